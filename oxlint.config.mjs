@@ -11,22 +11,23 @@ const MIDDLE_ROOMS = ['storage', 'peer', 'rpc']
 
 /** The rooms of src/server from the lowest to the highest; those of one step know nothing of each other. */
 const SERVER_STEPS = [
-  ['config', 'apply'],
-  ['consensus', 'monitoring', 'dns'],
-  ['snapshot', 'http'],
-  ['compaction', 'cluster'],
+  ['apply'],
+  ['consensus', 'monitoring'],
+  ['snapshot', 'etcd-files'],
+  ['cluster'],
+  ['upkeep'],
   ['services', 'bootstrap'],
 ]
 /** Files at the root of src/server that stand above all of its rooms. */
 const SERVER_TOP = [
-  ...['server', 'server-parts', 'upkeep', 'committed-entries', 'pause', 'addresses'],
+  ...['server', 'server-parts', 'committed-entries', 'pause', 'addresses'],
   ...['surroundings', 'client-sockets', 'client-wire', 'dns-sockets'],
   ...['server-start', 'running-server', 'server-process', 'command'],
 ]
 
 const ORDER =
   'Imports run one way: base <- raft | mvcc | lease | auth | bbolt | codec | tls <- storage | peer | rpc <- client <- server.'
-const BROWSER = 'src/console runs in a browser: it asks the server, and imports nothing of it.'
+const BROWSER = 'src/console/page runs in a browser: it asks the server, and imports nothing of it.'
 const SERVER_ORDER = `Inside src/server imports run one way: ${SERVER_STEPS.map((step) => step.join(' | ')).join(' <- ')} <- server.`
 const OUTSIDE = ['embed', 'test', 'bench', 'scripts', 'examples']
 
@@ -181,7 +182,7 @@ export default {
       rules: forbidFolders(['storage', 'peer', 'server', ...OUTSIDE], ORDER),
     },
     {
-      files: ['src/console/**/*.{ts,tsx}'],
+      files: ['src/console/page/**/*.{ts,tsx}'],
       rules: forbidFolders(
         ['base', ...LEAF_ROOMS, ...MIDDLE_ROOMS, 'client', 'server', ...OUTSIDE],
         BROWSER,

@@ -17,9 +17,9 @@ import {
   KVService,
   LeaseService,
 } from '../src/codec/etcdserverpb.ts'
-import { HealthMonitor } from '../src/server/commands/service/health-monitor.ts'
-import { Registration } from '../src/server/commands/service/registration.ts'
-import { keyOfInstance, valueOfInstance } from '../src/server/dns/service-instance.ts'
+import { HealthMonitor } from '../src/discovery/client/health-monitor.ts'
+import { Registration } from '../src/discovery/client/registration.ts'
+import { keyOfInstance, valueOfInstance } from '../src/discovery/service-instance.ts'
 import type { Options } from './options.ts'
 import { ServerCluster } from './server-cluster.ts'
 import type { Endpoint, Target } from './server-process.ts'

@@ -43,7 +43,7 @@ async function bundle() {
   const program = await rolldown({
     cwd: ROOT,
     input: {
-      'server/index': 'src/server/index.ts',
+      'server/index': 'src/main/index.ts',
       embed: 'src/embed.ts',
       vitest: 'src/vitest.ts',
       ...workers(),

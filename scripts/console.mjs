@@ -1,5 +1,5 @@
 /**
- * Makes dist/server/console, the pages for the browser, from src/console: one script, with the
+ * Makes dist/server/console, the pages for the browser, from src/console/page: one script, with the
  * packages it uses, and the files that are served as they are.
  */
 
@@ -8,7 +8,7 @@ import { extname, join } from 'node:path'
 import { rolldown } from 'rolldown'
 import { ROOT } from './setup.mjs'
 
-const SOURCE = join(ROOT, 'src', 'console')
+const SOURCE = join(ROOT, 'src', 'console', 'page')
 const OUTPUT = join(ROOT, 'dist', 'server', 'console')
 const SERVED = ['.css', '.html', '.svg']
 

@@ -16,13 +16,13 @@ import { World } from './embed/world.ts'
 
 export { StartError, type StartErrorCode } from './embed/start-error.ts'
 export type { FlagOptions, ServerOptions } from './embed/options.ts'
-export { registerService, watchService } from './embed/services.ts'
+export { registerService, watchService } from './discovery/client/services.ts'
 export type {
   RegisteredService,
   ServiceConnection,
   ServiceInstance,
   ServiceRegistration,
-} from './embed/services.ts'
+} from './discovery/client/services.ts'
 
 /** A server in this process. */
 export interface Server {

@@ -20,7 +20,7 @@ import {
   type ServerOptions,
 } from '../src/embed.ts'
 import { parseOptions } from '../src/embed/options.ts'
-import { FLAGS, flagNames } from '../src/server/config/flags.ts'
+import { FLAGS, flagNames } from '../src/config/flags.ts'
 import { freePort } from './support/free-port.ts'
 import { PATIENCE_MS } from './support/patience.ts'
 import { temporaryDirectory } from './support/storage.ts'

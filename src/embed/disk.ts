@@ -1,11 +1,11 @@
 /** Where an embedded server keeps its data: in memory, or in the folder that its settings name. */
 
 import { join } from 'node:path'
-import type { Config } from '../server/config/config.ts'
+import type { Config } from '../config/config.ts'
 import type { Log } from '../server/monitoring/logger.ts'
-import { openStorage, type StorageResult } from '../server/surroundings.ts'
-import { removeMember } from '../storage/log-place.ts'
-import { newMemoryDisks, openMemoryDisks } from '../storage/memory-disks.ts'
+import { openStorage, type StorageResult } from '../main/surroundings.ts'
+import { removeMember } from '../storage/log/log-place.ts'
+import { newMemoryDisks, openMemoryDisks } from '../storage/memory/memory-disks.ts'
 
 export interface Disk {
   open(onFatal: (error: Error) => void): Promise<StorageResult>

@@ -8,12 +8,12 @@
  */
 
 import { NO_MEMBER, type MemberId } from '../raft/types.ts'
-import { Addresses } from '../server/addresses.ts'
-import type { Config } from '../server/config/config.ts'
+import { Addresses } from '../main/addresses.ts'
+import type { Config } from '../config/config.ts'
 import { openLog, type Log } from '../server/monitoring/logger.ts'
-import { Pause } from '../server/pause.ts'
-import { RunningServer } from '../server/running-server.ts'
-import { realSurroundings, type Surroundings } from '../server/surroundings.ts'
+import { Pause } from '../main/pause.ts'
+import { RunningServer } from '../main/running-server.ts'
+import { realSurroundings, type Surroundings } from '../main/surroundings.ts'
 import { FolderDisk, MemoryDisk, type Disk } from './disk.ts'
 import { StartError } from './start-error.ts'
 import type { World } from './world.ts'

@@ -1,7 +1,7 @@
 /** All members of a world together: one is a server of its own, several are a cluster. */
 
 import { NO_MEMBER } from '../raft/types.ts'
-import type { AutoCompaction } from '../server/config/retention.ts'
+import type { AutoCompaction } from '../config/retention.ts'
 import { delay } from '../server/turn.ts'
 import type { EmbeddedMember } from './member.ts'
 import type { World } from './world.ts'

@@ -4,10 +4,10 @@
  */
 
 import { readFileSync } from 'node:fs'
-import { parseTexts, type Config } from '../server/config/config.ts'
-import { isFlagName, type FLAGS, type FlagName, type Settings } from '../server/config/flags.ts'
-import type { GivenText } from '../server/config/given-settings.ts'
-import type { ServerUrl } from '../server/config/server-url.ts'
+import { parseTexts, type Config } from '../config/config.ts'
+import { isFlagName, type FLAGS, type FlagName, type Settings } from '../config/flags.ts'
+import type { GivenText } from '../config/given-settings.ts'
+import type { ServerUrl } from '../config/server-url.ts'
 import { StartError } from './start-error.ts'
 
 /** `max-txn-ops` is the option `maxTxnOps`. */

@@ -10,9 +10,9 @@ import type { Transport } from '../peer/ports.ts'
 import type { MemberId } from '../raft/types.ts'
 import type { QueryCluster } from '../server/bootstrap/origin.ts'
 import type { PeerGateway } from '../server/cluster/peer-gateway.ts'
-import type { Config } from '../server/config/config.ts'
-import type { Pause } from '../server/pause.ts'
-import type { LocalMember } from '../server/surroundings.ts'
+import type { Config } from '../config/config.ts'
+import type { Pause } from '../main/pause.ts'
+import type { LocalMember } from '../main/surroundings.ts'
 
 export class World {
   /** Leases and history grow old by it; what waits for an answer does not. */

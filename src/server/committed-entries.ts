@@ -10,7 +10,7 @@ import type { Proposer } from './consensus/proposer.ts'
 import type { RaftNode } from './consensus/raft-node.ts'
 import type { Metrics } from './monitoring/metrics.ts'
 import type { SlowRequests } from './monitoring/slow-requests.ts'
-import type { Snapshotter } from './snapshot/snapshotter.ts'
+import type { Snapshotter } from './upkeep/snapshotter.ts'
 
 export interface CommittedEntriesPorts {
   readonly applier: Applier

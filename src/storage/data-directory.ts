@@ -27,13 +27,13 @@ import {
   removeMember,
   syncMember,
   warnOfOtherPlace,
-} from './log-place.ts'
+} from './log/log-place.ts'
 import { makeFolder } from './make-folder.ts'
 import type { RaftLogStore, StateStore, StoreOptions } from './ports.ts'
-import { openRaftLogStore } from './raft-log-store.ts'
-import { hasState } from './state-directory.ts'
-import { openStateStore, type OpenedStateStore } from './state-store.ts'
-import { TableLoader } from './table-loader.ts'
+import { openRaftLogStore } from './log/raft-log-store.ts'
+import { hasState } from './state/state-directory.ts'
+import { openStateStore, type OpenedStateStore } from './state/state-store.ts'
+import { TableLoader } from './leveldb/table-loader.ts'
 import { corrupt, type StorageFailure, unwritable } from './failure.ts'
 
 const FORMAT = 'quorate data 3\n'

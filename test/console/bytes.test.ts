@@ -7,7 +7,7 @@ import {
   shown,
   toBase64,
   type Bytes,
-} from '../../src/console/bytes.ts'
+} from '../../src/console/page/bytes.ts'
 
 const bytes = fc
   .uint8Array({ maxLength: 12 })

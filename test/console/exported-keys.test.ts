@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { Bytes } from '../../src/console/bytes.ts'
-import { exportedKey, importedKeys } from '../../src/console/exported-keys.ts'
+import type { Bytes } from '../../src/console/page/bytes.ts'
+import { exportedKey, importedKeys } from '../../src/console/page/exported-keys.ts'
 
 const bytes = fc.oneof(
   fc.uint8Array({ maxLength: 9 }).map((units) => Buffer.from(units)),

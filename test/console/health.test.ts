@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { MemberAnswer } from '../../src/console/answers.ts'
-import { healthOf } from '../../src/console/health.ts'
+import { healthOf } from '../../src/console/page/health.ts'
 
 const quiet = { writes: 0, reads: 0, syncMs: 2, delayMs: 1 }
 

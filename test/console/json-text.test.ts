@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { compactJson, indentedJson } from '../../src/console/json-text.ts'
+import { compactJson, indentedJson } from '../../src/console/page/json-text.ts'
 
 const structure = fc.oneof(
   fc.array(fc.jsonValue({ maxDepth: 3 }), { maxLength: 4 }),

@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest'
 import type { FolderAnswer, FolderQuestion } from '../../src/console/answers.ts'
-import { fromText, toBase64 } from '../../src/console/bytes.ts'
-import { KeyTree } from '../../src/console/key-tree.ts'
+import { fromText, toBase64 } from '../../src/console/page/bytes.ts'
+import { KeyTree } from '../../src/console/page/key-tree.ts'
 
 let keys: string[]
 let asked: FolderQuestion[]

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { fromText, type Bytes } from '../../src/console/bytes.ts'
-import { allowingRole, type Right, type RightType } from '../../src/console/rights.ts'
+import { fromText, type Bytes } from '../../src/console/page/bytes.ts'
+import { allowingRole, type Right, type RightType } from '../../src/console/page/rights.ts'
 
 const right = (type: RightType, key: string, rangeEnd = ''): Right => ({
   type,

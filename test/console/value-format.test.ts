@@ -2,8 +2,8 @@
 
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { fromText } from '../../src/console/bytes.ts'
-import { editable, fromEditor } from '../../src/console/value-format.ts'
+import { fromText } from '../../src/console/page/bytes.ts'
+import { editable, fromEditor } from '../../src/console/page/value-format.ts'
 
 /** As a browser's text area gives back what was put into it. */
 const throughTextArea = (text = ''): string => text.replaceAll(/\r\n?/g, '\n')

@@ -2,7 +2,10 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 
 import type { Entry, HardState } from '../../src/raft/types.ts'
-import { MemoryLogDisk, openMemoryRaftLogStore } from '../../src/storage/memory-raft-log-store.ts'
+import {
+  MemoryLogDisk,
+  openMemoryRaftLogStore,
+} from '../../src/storage/memory/memory-raft-log-store.ts'
 import type { RaftLogStore, RecoveredLog } from '../../src/storage/ports.ts'
 import { entriesFrom, mustOpenLog, plain, temporaryDirectory } from '../support/storage.ts'
 import { WatchedFiles } from '../support/watched-files.ts'

@@ -1,7 +1,10 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 
-import { MemoryStateDisk, openMemoryStateStore } from '../../src/storage/memory-state-store.ts'
+import {
+  MemoryStateDisk,
+  openMemoryStateStore,
+} from '../../src/storage/memory/memory-state-store.ts'
 import type { BackendRecord } from '../../src/base/ports.ts'
 import type { RecordView, StagedState, StateStore } from '../../src/storage/ports.ts'
 import { StagingError, ViewEndedError } from '../../src/storage/transfer-errors.ts'

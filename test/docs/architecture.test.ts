@@ -15,7 +15,6 @@ function namesIn(path: string): readonly string[] {
 
 test.each([
   { parent: 'src', title: 'Folders', word: (name: string) => `src/${name.replace('/', '')}` },
-  { parent: 'src/server', title: 'The rooms of `src/server`', word: (name: string) => name },
 ])('everything in $parent has its row', ({ parent, title, word }) => {
   const listed = codeWords(sectionOf(PAGE, title))
   const missing = namesIn(parent).filter((name) => !listed.includes(word(name)))

@@ -1,8 +1,8 @@
 /** docs/configuration.md has one line for each flag, as the table of flags has it. */
 
 import { expect, test } from 'vitest'
-import { environmentNameOf, FLAG_GROUPS, flagNames } from '../../src/server/config/flags.ts'
-import type { Flag } from '../../src/server/config/flags/flag.ts'
+import { environmentNameOf, FLAG_GROUPS, flagNames } from '../../src/config/flags.ts'
+import type { Flag } from '../../src/config/flags/flag.ts'
 import { sectionOf } from './pages.ts'
 
 const PAGE = 'docs/configuration.md'

@@ -1,11 +1,11 @@
 /** docs/metrics.md explains every metric of the server's own, and no other. */
 
 import { expect, test } from 'vitest'
-import { BackupMetrics } from '../../src/server/commands/backup/backup-metrics.ts'
-import { ImportMetrics } from '../../src/server/commands/import/import-metrics.ts'
-import { Lag } from '../../src/server/commands/import/lag.ts'
+import { BackupMetrics } from '../../src/cli/backup/backup-metrics.ts'
+import { ImportMetrics } from '../../src/cli/import/import-metrics.ts'
+import { Lag } from '../../src/cli/import/lag.ts'
 import { measureCalls } from '../../src/server/monitoring/handling-times.ts'
-import { DnsCounts } from '../../src/server/dns/dns-counts.ts'
+import { DnsCounts } from '../../src/discovery/dns/dns-counts.ts'
 import { PeerMetrics } from '../../src/server/monitoring/peer-metrics.ts'
 import { newMemoryServer } from '../support/memory-server.ts'
 import { codeWords, readPage } from './pages.ts'

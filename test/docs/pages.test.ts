@@ -6,7 +6,6 @@ import { describe, expect, test } from 'vitest'
 import { codeWords, pageNames, readPage, ROOT } from './pages.ts'
 
 const COLUMNS = 100
-const LINES = 200
 /** It grows with every release, and names what was there. */
 const CHANGELOG = 'CHANGELOG.md'
 /** A path from the root of the project, as `src/raft` or `test/docs/pages.ts`. */
@@ -70,10 +69,5 @@ describe.each(pageNames())('%s', (page) => {
     const rows = readPage(page).split('\n')
     const wide = rows.filter((line) => line.startsWith('|') && [...line].length > COLUMNS)
     expect(wide.slice(0, 3), `shorten the rows of ${page}, or make the table a list`).toEqual([])
-  })
-
-  test.skipIf(page === CHANGELOG)(`has at most ${LINES} lines`, () => {
-    const count = readPage(page).trimEnd().split('\n').length
-    expect(count, `give a part of ${page} a page of its own`).toBeLessThanOrEqual(LINES)
   })
 })

@@ -22,10 +22,11 @@ const FOLDERS = [...PURE, ...LEAVES, ...MIDDLE, 'client', 'server']
 
 /** The rooms of src/server, from the lowest step to the highest. */
 const SERVER_STEPS = [
-  ['config', 'apply'],
+  ['apply'],
   ['consensus', 'monitoring'],
-  ['snapshot', 'http'],
-  ['compaction', 'cluster'],
+  ['snapshot', 'etcd-files'],
+  ['cluster'],
+  ['upkeep'],
   ['services', 'bootstrap'],
 ]
 
@@ -143,7 +144,7 @@ const elsewhere: Sample[] = ['test/raft/a.ts', 'bench/a.ts'].map((file) => ({
   line: "import fs from 'node:fs'\nimport { a } from '../../src/server/a.ts'\na(fs, Date.now())",
 }))
 const ofThePage: Sample[] = FOLDERS.map((to) => ({
-  file: `src/console/keys/${to}.tsx`,
+  file: `src/console/page/keys/${to}.tsx`,
   line: `import { a } from '../../${to}/a.ts'\na()`,
 }))
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { Pulse, REST_MS } from '../../src/server/pulse.ts'
-import { MemoryStateStore } from '../../src/storage/memory-state-store.ts'
+import { MemoryStateStore } from '../../src/storage/memory/memory-state-store.ts'
 import { isSettled, ManualClock } from './support/doubles.ts'
 import { k, putRequest, rangeRequest } from './support/requests.ts'
 import { newDisks, TestServer } from './support/test-server.ts'

@@ -1,6 +1,6 @@
 /** When the writes of one disk are done: each takes its time, in order, and none during a stall. */
 
-import type { DiskSchedule } from '../../src/storage/memory-raft-log-store.ts'
+import type { DiskSchedule } from '../../src/storage/memory/memory-raft-log-store.ts'
 import { Draws } from './draws.ts'
 import type { Owner, World } from './world.ts'
 

@@ -2,7 +2,7 @@
 
 import { EMPTY_HARD_STATE } from '../../src/raft/types.ts'
 import type { Entry, HardState } from '../../src/raft/types.ts'
-import { decodeAnchor, decodeBlock, type StoredBlock } from '../../src/storage/log-block.ts'
+import { decodeAnchor, decodeBlock, type StoredBlock } from '../../src/storage/log/log-block.ts'
 
 export const ANCHOR_KEY = '\u0000'
 

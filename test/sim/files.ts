@@ -11,10 +11,10 @@
 
 import { basename, dirname } from 'node:path'
 import type { Files, RewrittenFile } from '../../src/storage/files.ts'
-import type { LevelDatabase } from '../../src/storage/level.ts'
-import type { DiskSchedule } from '../../src/storage/memory-raft-log-store.ts'
+import type { LevelDatabase } from '../../src/storage/leveldb/level.ts'
+import type { DiskSchedule } from '../../src/storage/memory/memory-raft-log-store.ts'
 import type { StoreOptions } from '../../src/storage/ports.ts'
-import { decodeAnchor } from '../../src/storage/log-block.ts'
+import { decodeAnchor } from '../../src/storage/log/log-block.ts'
 import { readUint64 } from '../../src/storage/uint64.ts'
 import { Draws } from './draws.ts'
 import { ANCHOR_KEY, DurableLog, sequenceOf } from './durable-log.ts'

@@ -8,7 +8,11 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { REAL_FILES, type Files } from '../../src/storage/files.ts'
-import type { LevelDatabase, LevelIterator, LevelSnapshot } from '../../src/storage/level.ts'
+import type {
+  LevelDatabase,
+  LevelIterator,
+  LevelSnapshot,
+} from '../../src/storage/leveldb/level.ts'
 import { temporaryDirectory } from '../support/storage.ts'
 import { SimFiles, STATE } from './files.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'

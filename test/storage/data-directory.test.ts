@@ -8,7 +8,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 
 import { openDataDirectory } from '../../src/storage/data-directory.ts'
 import type { OpenedDataDirectory } from '../../src/storage/data-directory.ts'
-import { openRaftLogStore } from '../../src/storage/raft-log-store.ts'
+import { openRaftLogStore } from '../../src/storage/log/raft-log-store.ts'
 import {
   mustOpenLog,
   mustOpenState,

@@ -5,8 +5,8 @@ import { join } from 'node:path'
 
 import { expect, test } from 'vitest'
 
-import { openRaftLogStore } from '../../src/storage/raft-log-store.ts'
-import { openStateStore } from '../../src/storage/state-store.ts'
+import { openRaftLogStore } from '../../src/storage/log/raft-log-store.ts'
+import { openStateStore } from '../../src/storage/state/state-store.ts'
 import {
   bytes,
   entriesFrom,

@@ -3,8 +3,8 @@
 import { performance } from 'node:perf_hooks'
 import { bootstrap } from '../../src/server/bootstrap/bootstrap.ts'
 import { Server } from '../../src/server/server.ts'
-import type { ServerOptions } from '../../src/server/config/server-options.ts'
-import { newMemoryDisks, openMemoryDisks } from '../../src/storage/memory-disks.ts'
+import type { ServerOptions } from '../../src/config/server-options.ts'
+import { newMemoryDisks, openMemoryDisks } from '../../src/storage/memory/memory-disks.ts'
 import { serverOptions } from '../server/support/test-server.ts'
 
 const MEMBER_ID = '8e9e05c52164694d'

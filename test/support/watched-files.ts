@@ -3,7 +3,7 @@
 import { setImmediate as turn } from 'node:timers/promises'
 
 import { REAL_FILES, type Files } from '../../src/storage/files.ts'
-import type { OpenedLevel } from '../../src/storage/level.ts'
+import type { OpenedLevel } from '../../src/storage/leveldb/level.ts'
 
 export class WatchedFiles {
   readonly files: Files

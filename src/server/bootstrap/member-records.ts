@@ -11,8 +11,8 @@
 import type { SrvRecord } from 'node:dns'
 import type { Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
-import type { RecordDiscovery } from '../config/discovery-settings.ts'
-import type { InitialMember } from '../config/initial-cluster.ts'
+import type { RecordDiscovery } from '../../config/discovery-settings.ts'
+import type { InitialMember } from '../../config/initial-cluster.ts'
 import type { FoundMembers } from './member-registry.ts'
 import { leadToSame, type ResolveHost } from './peer-places.ts'
 

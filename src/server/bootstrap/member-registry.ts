@@ -30,8 +30,8 @@ import {
 import { decodeKeyValue, type KeyValue } from '../../codec/mvccpb.ts'
 import type { MemberId } from '../../raft/types.ts'
 import { STATUS } from '../../rpc/status.ts'
-import { parseMembers, type InitialMember } from '../config/initial-cluster.ts'
-import { quoted } from '../config/texts.ts'
+import { parseMembers, type InitialMember } from '../../config/initial-cluster.ts'
+import { quoted } from '../../config/texts.ts'
 
 export interface RegistryPorts {
   /** A client of the other cluster, which begins with another endpoint each time. */

@@ -10,8 +10,8 @@
 
 import type { Logger } from '../../base/ports.ts'
 import type { MemberId } from '../../raft/types.ts'
-import type { Config } from '../config/config.ts'
-import type { InitialCluster, InitialMember } from '../config/initial-cluster.ts'
+import type { Config } from '../../config/config.ts'
+import type { InitialCluster, InitialMember } from '../../config/initial-cluster.ts'
 import { clusterIdOf, memberIdOf } from '../cluster/member-id.ts'
 import type { Member } from '../apply/membership.ts'
 import { leadToSame, type ResolveHost } from './peer-places.ts'

@@ -6,7 +6,7 @@
 import { lookup } from 'node:dns/promises'
 import { isIPv6 } from 'node:net'
 import type { Logger } from '../../base/ports.ts'
-import { comparableUrl, hasName, hostOf } from '../config/server-url.ts'
+import { comparableUrl, hasName, hostOf } from '../../config/server-url.ts'
 import { delay } from '../turn.ts'
 
 /** The addresses of a host; none when it is not known. Never rejects. */

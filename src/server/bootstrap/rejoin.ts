@@ -18,7 +18,7 @@
 
 import type { NewcomerAnswer, NewcomerQuestion } from '../../peer/newcomer-codec.ts'
 import type { MemberId } from '../../raft/types.ts'
-import type { InitialMember } from '../config/initial-cluster.ts'
+import type { InitialMember } from '../../config/initial-cluster.ts'
 import type { FoundingWitness } from './founding-witness.ts'
 import {
   addHint,

@@ -10,7 +10,7 @@ import { readdir, rename, rm } from 'node:fs/promises'
 import { basename, dirname, extname, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { createGzip } from 'node:zlib'
-import type { LogRotation } from '../config/log-rotation.ts'
+import type { LogRotation } from '../../config/log-rotation.ts'
 
 const TIME = /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}$/
 const COMPRESSED = '.gz'

@@ -7,7 +7,7 @@
 import { closeSync, fstatSync, mkdirSync, openSync, realpathSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { pino } from 'pino'
-import type { LogRotation } from '../config/log-rotation.ts'
+import type { LogRotation } from '../../config/log-rotation.ts'
 import { FullLogs } from './full-logs.ts'
 
 const MAX_UNWRITTEN_BYTES = 1024 * 1024

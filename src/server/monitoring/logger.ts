@@ -10,7 +10,7 @@
 import { styleText } from 'node:util'
 import { pino, type DestinationStream } from 'pino'
 import type { LogFields, Logger } from '../../base/ports.ts'
-import type { Config } from '../config/config.ts'
+import type { Config } from '../../config/config.ts'
 import { LogOutputs, type LogOutput, type StandardStream } from './log-outputs.ts'
 
 export type LogLevel = Config['logLevel']

@@ -4,7 +4,7 @@ import { Gauge, type Registry } from 'prom-client'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
 import { NO_MEMBER } from '../../raft/types.ts'
 import { shortId } from '../short-id.ts'
-import { ETCD_VERSION } from '../version.ts'
+import { ETCD_VERSION } from '../../config/version.ts'
 import type { MetricSources } from './metric-sources.ts'
 import { registerCounter, registerGauge } from './plain-metric.ts'
 

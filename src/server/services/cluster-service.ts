@@ -22,7 +22,7 @@ import type { Member, Membership } from '../apply/membership.ts'
 import type { ReadOutcome } from '../consensus/read-index.ts'
 import type { Reconfiguration } from '../cluster/reconfiguration.ts'
 import type { ResponseHeaders } from '../consensus/response-header.ts'
-import { parseUrls, PEER_SCHEMES } from '../config/server-url.ts'
+import { parseUrls, PEER_SCHEMES } from '../../config/server-url.ts'
 import { type ServiceMethod, unary } from './rpc.ts'
 import type { Caller } from '../caller.ts'
 

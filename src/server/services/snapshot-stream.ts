@@ -7,9 +7,9 @@ import { createHash } from 'node:crypto'
 import type { CallContext, ResponseStream } from '../../rpc/engine.ts'
 import type { SnapshotResponseInput } from '../../codec/etcdserverpb.ts'
 import { etcdError } from '../errors.ts'
-import type { EtcdSnapshot } from '../snapshot/etcd-snapshot.ts'
+import type { EtcdSnapshot } from '../etcd-files/etcd-snapshot.ts'
 import { nextTurn } from '../turn.ts'
-import { STORAGE_VERSION } from '../version.ts'
+import { STORAGE_VERSION } from '../../config/version.ts'
 
 /** As etcd cuts it. */
 const BLOB_BYTES = 32 * 1024

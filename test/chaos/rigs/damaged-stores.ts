@@ -10,8 +10,8 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { Entry } from '../../../src/raft/types.ts'
-import { openRaftLogStore } from '../../../src/storage/raft-log-store.ts'
-import { openStateStore } from '../../../src/storage/state-store.ts'
+import { openRaftLogStore } from '../../../src/storage/log/raft-log-store.ts'
+import { openStateStore } from '../../../src/storage/state/state-store.ts'
 import { imageOf, restoreImage, type Image } from '../../support/image.ts'
 
 export type Damage = { readonly name: string } & (

@@ -1,8 +1,8 @@
 /** Databases and snapshots of etcd, which an operator gets from anywhere. */
 
 import { DamagedDatabaseError } from '../../../src/bbolt/database-reader.ts'
-import { EtcdStateError } from '../../../src/server/snapshot/etcd-state.ts'
-import { WalReader } from '../../../src/server/snapshot/etcd-wal.ts'
+import { EtcdStateError } from '../../../src/server/etcd-files/etcd-state.ts'
+import { WalReader } from '../../../src/server/etcd-files/etcd-wal.ts'
 import { contentsOf, databaseOf } from '../../bbolt/support.ts'
 import { hold, unlessRefused, type Decoder } from '../decoder.ts'
 

@@ -4,7 +4,7 @@ import { encodeJson } from '../../../src/codec/json-reader.ts'
 import { messageType } from '../../../src/codec/json-types.ts'
 import { jsonOf } from '../../../src/codec/json-writer.ts'
 import { CodecError } from '../../../src/codec/wire.ts'
-import { JsonObjects } from '../../../src/server/http/json-objects.ts'
+import { JsonObjects } from '../../../src/gateway/json-objects.ts'
 import { hold, unlessRefused, type Decoder } from '../decoder.ts'
 
 const FULL_INPUTS = 1_000_000

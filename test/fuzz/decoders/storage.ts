@@ -19,7 +19,7 @@ import {
   initialCheckpoint,
   type Checkpoint,
 } from '../../../src/server/apply/checkpoint.ts'
-import * as copies from '../../../src/storage/checkpoint-record.ts'
+import * as copies from '../../../src/storage/state/checkpoint-record.ts'
 import { crc32c, viewOf } from '../../../src/storage/crc32c.ts'
 import {
   BlockEncoder,
@@ -27,7 +27,7 @@ import {
   decodeBlock,
   encodeAnchor,
   FIRST_ANCHOR,
-} from '../../../src/storage/log-block.ts'
+} from '../../../src/storage/log/log-block.ts'
 import { decodeRecord, RecordCodec } from '../../../src/storage/record-codec.ts'
 import { chunksOf, hold, isSame, unlessRefused, type Decoder } from '../decoder.ts'
 

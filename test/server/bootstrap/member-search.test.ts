@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { findMembers } from '../../../src/server/bootstrap/member-search.ts'
-import { parseCommandLine } from '../../../src/server/config/config.ts'
-import { foundCluster } from '../../../src/server/config/initial-cluster.ts'
+import { parseCommandLine } from '../../../src/config/config.ts'
+import { foundCluster } from '../../../src/config/initial-cluster.ts'
 import { recordingLogger } from '../support/doubles.ts'
 
 const REGISTRY = ['--discovery-token=t', '--discovery-endpoints=127.0.0.1:1']

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 
-import { parseCommandLine } from '../../../src/server/config/config.ts'
+import { parseCommandLine } from '../../../src/config/config.ts'
 import {
   identityBySettings,
   resolveJoin,

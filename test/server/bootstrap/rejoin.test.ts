@@ -8,7 +8,7 @@ import { FoundingWitness } from '../../../src/server/bootstrap/founding-witness.
 import type { ClusterAnswer, Origin } from '../../../src/server/bootstrap/origin.ts'
 import { Rejoin } from '../../../src/server/bootstrap/rejoin.ts'
 import { clusterIdOf, memberIdOf } from '../../../src/server/cluster/member-id.ts'
-import { parseCommandLine, type Config } from '../../../src/server/config/config.ts'
+import { parseCommandLine, type Config } from '../../../src/config/config.ts'
 import { recordingLogger } from '../support/doubles.ts'
 
 const NAMES = ['a', 'b', 'c'] as const

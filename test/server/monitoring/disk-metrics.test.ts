@@ -1,7 +1,7 @@
 /** What the disk takes its time for, told by the members that it happens to. */
 
 import { expect, test, vi } from 'vitest'
-import { MemoryStateStore } from '../../../src/storage/memory-state-store.ts'
+import { MemoryStateStore } from '../../../src/storage/memory/memory-state-store.ts'
 import { newMemoryServer } from '../../support/memory-server.ts'
 import { bytes, k, putRequest } from '../support/requests.ts'
 import { download } from '../support/snapshot-download.ts'

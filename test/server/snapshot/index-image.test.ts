@@ -12,7 +12,7 @@ import {
 } from '../../../src/server/snapshot/index-image.ts'
 import { RecountingBackend } from '../../../src/server/snapshot/recounting-backend.ts'
 import { restoreState } from '../../../src/server/snapshot/restore-state.ts'
-import { MemoryStateStore } from '../../../src/storage/memory-state-store.ts'
+import { MemoryStateStore } from '../../../src/storage/memory/memory-state-store.ts'
 import { TEST_FACTOR } from '../../support/test-factor.ts'
 import { entryDraft, requestEntry, toEntry, type EntryDraft } from '../support/arbitrary-entries.ts'
 import { recordingLogger } from '../support/doubles.ts'

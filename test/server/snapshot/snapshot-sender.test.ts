@@ -4,8 +4,11 @@ import { encodeRevisionParts } from '../../../src/mvcc/revision.ts'
 import type { OutgoingSnapshot } from '../../../src/peer/ports.ts'
 import { unmeasured } from '../../../src/server/monitoring/measure.ts'
 import { SnapshotSender } from '../../../src/server/snapshot/snapshot-sender.ts'
-import { Sweeper } from '../../../src/server/snapshot/sweeper.ts'
-import { openMemoryStateStore, MemoryStateDisk } from '../../../src/storage/memory-state-store.ts'
+import { Sweeper } from '../../../src/server/upkeep/sweeper.ts'
+import {
+  openMemoryStateStore,
+  MemoryStateDisk,
+} from '../../../src/storage/memory/memory-state-store.ts'
 import type { StateStore } from '../../../src/storage/ports.ts'
 import { ViewEndedError } from '../../../src/storage/transfer-errors.ts'
 import { requestEntry } from '../support/arbitrary-entries.ts'

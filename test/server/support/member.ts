@@ -11,7 +11,10 @@ import {
   initialCheckpoint,
   type Checkpoint,
 } from '../../../src/server/apply/checkpoint.ts'
-import { MemoryStateDisk, MemoryStateStore } from '../../../src/storage/memory-state-store.ts'
+import {
+  MemoryStateDisk,
+  MemoryStateStore,
+} from '../../../src/storage/memory/memory-state-store.ts'
 import { restoreState } from '../../../src/server/snapshot/restore-state.ts'
 
 export const CLUSTER_ID = '00000000000000c1'

@@ -4,7 +4,10 @@ import { LeaseTable } from '../../../src/lease/lease-table.ts'
 import type { Commit } from '../../../src/mvcc/store.ts'
 import { Store } from '../../../src/mvcc/store.ts'
 import type { KvState } from '../../../src/server/apply/apply-txn.ts'
-import { MemoryStateDisk, MemoryStateStore } from '../../../src/storage/memory-state-store.ts'
+import {
+  MemoryStateDisk,
+  MemoryStateStore,
+} from '../../../src/storage/memory/memory-state-store.ts'
 
 export class MemoryKv implements KvState {
   readonly disk = new MemoryStateDisk()

@@ -3,7 +3,10 @@
 import { RawNode } from '../../../src/raft/raw-node.ts'
 import type { Entry, Message, ReadState, SnapshotMetadata } from '../../../src/raft/types.ts'
 import { RaftNode, type RaftNodeEvents } from '../../../src/server/consensus/raft-node.ts'
-import { MemoryLogDisk, MemoryRaftLogStore } from '../../../src/storage/memory-raft-log-store.ts'
+import {
+  MemoryLogDisk,
+  MemoryRaftLogStore,
+} from '../../../src/storage/memory/memory-raft-log-store.ts'
 import type { LogBlock } from '../../../src/storage/ports.ts'
 import {
   ManualClock,

@@ -9,7 +9,7 @@
  */
 
 import { afterEach, beforeEach, vi } from 'vitest'
-import type { ServerOptions } from '../../../src/server/config/server-options.ts'
+import type { ServerOptions } from '../../../src/config/server-options.ts'
 import { Server } from '../../../src/server/server.ts'
 import { decodePeerRequest } from '../../../src/codec/quoratepb.ts'
 import { MemoryNetwork, type MemoryScheduler } from '../../../src/peer/memory-network.ts'

@@ -5,17 +5,17 @@ import type { CallContext, Method, RequestStream, ResponseStream } from '../../.
 import { bootstrap, type BootstrapOptions } from '../../../src/server/bootstrap/bootstrap.ts'
 import type { FoundingMember, Origin } from '../../../src/server/bootstrap/origin.ts'
 import { Server } from '../../../src/server/server.ts'
-import type { ServerOptions } from '../../../src/server/config/server-options.ts'
+import type { ServerOptions } from '../../../src/config/server-options.ts'
 import {
   newMemoryDisks as newDisks,
   openMemoryDisks as openDisks,
   type MemoryDisks as Disks,
-} from '../../../src/storage/memory-disks.ts'
-import type { DiskSchedule } from '../../../src/storage/memory-raft-log-store.ts'
+} from '../../../src/storage/memory/memory-disks.ts'
+import type { DiskSchedule } from '../../../src/storage/memory/memory-raft-log-store.ts'
 import { SOLO_TRANSPORT } from '../../support/solo-transport.ts'
 import { ManualClock, recordingLogger, seededRandom } from './doubles.ts'
 import { CLUSTER_ID, MEMBER_ID } from './member.ts'
-import { parseCommandLine } from '../../../src/server/config/config.ts'
+import { parseCommandLine } from '../../../src/config/config.ts'
 
 export { newDisks, openDisks, type Disks }
 

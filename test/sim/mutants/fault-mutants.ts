@@ -14,7 +14,7 @@ export const FAULT_MUTANTS: readonly Mutant[] = [
   {
     name: 'checkpoint-unchecked',
     bug: 'a damaged copy of the checkpoint is taken for good',
-    file: 'storage/checkpoint-record.ts',
+    file: 'storage/state/checkpoint-record.ts',
     was: '  if (crc32(bytes.subarray(CHECKED_FROM)) !== bytes.readUInt32BE(4)) return undefined\n',
     is: '',
     profile: 'bad-disks',
@@ -22,7 +22,7 @@ export const FAULT_MUTANTS: readonly Mutant[] = [
   {
     name: 'copy-not-used',
     bug: 'one damaged copy of the checkpoint costs the member its start',
-    file: 'storage/checkpoint-record.ts',
+    file: 'storage/state/checkpoint-record.ts',
     was: "  if (best === undefined) return { kind: copies.includes('damaged') ? 'damaged' : 'none' }",
     is: "  if (best === undefined || copies.includes('damaged'))\n    return { kind: copies.includes('damaged') ? 'damaged' : 'none' }",
     profile: 'bad-disks',
@@ -30,7 +30,7 @@ export const FAULT_MUTANTS: readonly Mutant[] = [
   {
     name: 'lost-flush',
     bug: 'a failed write of the state is taken for done (LevelDB goes on after a full disk)',
-    file: 'storage/record-flusher.ts',
+    file: 'storage/state/record-flusher.ts',
     was: '        this.#ports.onError(error)\n        return this.#ports.failStop.never()',
     is: '        void error\n        onDone?.()\n        this.#writing = undefined\n        return undefined',
     profile: 'bad-disks',
@@ -38,7 +38,7 @@ export const FAULT_MUTANTS: readonly Mutant[] = [
   {
     name: 'half-switch',
     bug: 'a start does not finish the change of states that a power cut interrupted',
-    file: 'storage/state-directory.ts',
+    file: 'storage/state/state-directory.ts',
     was: '      await this.files.move(this.#staged, this.live)\n      return true',
     is: '      return true',
     profile: 'snapshots',

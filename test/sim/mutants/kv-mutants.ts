@@ -87,7 +87,7 @@ export const KV_MUTANTS: readonly Mutant[] = [
   {
     name: 'tombstones-first',
     bug: 'a cut waits until it has written that puts go, not until that is durable: a crash brings keys back',
-    file: 'server/compaction/compactor.ts',
+    file: 'server/upkeep/compactor.ts',
     was: 'await this.#snapshotter.barrier()',
     is: 'await delay(2 * BLOCKED_RETRY_MS)', // a flush later
     profile: 'crash-storm',
@@ -95,7 +95,7 @@ export const KV_MUTANTS: readonly Mutant[] = [
   {
     name: 'cut-before-checkpoint',
     bug: 'history is cut before the checkpoint that knows of the compaction is durable',
-    file: 'server/compaction/compactor.ts',
+    file: 'server/upkeep/compactor.ts',
     was: `    await this.#snapshotter.take()
 `,
     is: '',

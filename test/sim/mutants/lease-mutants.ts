@@ -11,7 +11,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     name: 'lease-not-yet-there',
     profile: 'snapshots',
     bug: 'a member looks a lease up before it has applied its grant (etcd PR 13932)',
-    file: 'server/services/lease/lease-loop.ts',
+    file: 'server/upkeep/lease-loop.ts',
     was: `    const outcome = await this.#ports.confirmRead()
     if (outcome !== 'ready') return { ok: false, error: outcome }
     const remainder`,
@@ -20,14 +20,14 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   {
     name: 'ttl-of-demoted',
     bug: 'a member that has lost its leadership tells what leases have left (etcd PR 17704)',
-    file: 'server/services/lease/lease-loop.ts',
+    file: 'server/upkeep/lease-loop.ts',
     was: `    const outcome = await this.#ports.confirmRead()
     if (outcome !== 'ready') return { ok: false, error: outcome }
     const remainder`,
     is: '    const remainder',
     also: [
       {
-        file: 'server/services/lease/lease-loop.ts',
+        file: 'server/upkeep/lease-loop.ts',
         was: `    for (;;) {
       const refusal = await this.#confirm(deadlineMs)
       if (refusal !== undefined) return { ok: false, error: refusal }
@@ -55,7 +55,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   {
     name: 'stale-keep-alive',
     bug: 'a keep-alive is answered by a leader that has been replaced (etcd #15247)',
-    file: 'server/services/lease/lease-loop.ts',
+    file: 'server/upkeep/lease-loop.ts',
     was: '      const askedMs = clock.nowMs()\n      const outcome = await confirmRead()',
     is: "      const askedMs = clock.nowMs()\n      const outcome = (confirmRead, 'ready')",
   },

@@ -6,7 +6,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'log-cut-early',
     bug: 'the log is cut before the checkpoint behind it is durable (etcd #3591, #2819)',
-    file: 'server/snapshot/snapshotter.ts',
+    file: 'server/upkeep/snapshotter.ts',
     was: 'await this.#measure(() => this.#state.saveCheckpoint(encodeCheckpoint(checkpoint)))',
     is: `const saved = this.#measure(() => this.#state.saveCheckpoint(encodeCheckpoint(checkpoint)))
     const early = mark.index - this.#options.catchUpEntries
@@ -17,7 +17,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'checkpoint-before-records',
     bug: 'the applied index is durable before what was applied (etcd #13766)',
-    file: 'storage/state-store.ts',
+    file: 'storage/state/state-store.ts',
     was: '      await this.#flusher.barrier()\n',
     is: '',
     profile: 'crash-storm',
@@ -25,7 +25,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'unsynced-log',
     bug: 'the log is not synced (negative control)',
-    file: 'storage/log-segment.ts',
+    file: 'storage/log/log-segment.ts',
     was: 'this.#files.openAppender(this.directory, isSynced)',
     is: 'this.#files.openAppender(this.directory, isSynced && false)',
     profile: 'crash-storm',
@@ -33,7 +33,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'segment-before-anchor',
     bug: 'a part of the log is removed while the disk still says that it begins there',
-    file: 'storage/raft-log-store.ts',
+    file: 'storage/log/raft-log-store.ts',
     was: 'await this.#db.put(ANCHOR_KEY, encodeAnchor(anchor), { sync })',
     is: 'await this.#db.put(ANCHOR_KEY, encodeAnchor(anchor), { sync: sync && false })',
     profile: 'crash-storm',
@@ -41,7 +41,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'segment-too-soon',
     bug: 'a part of the log goes although its last group commit is needed',
-    file: 'storage/log-segments.ts',
+    file: 'storage/log/log-segments.ts',
     was: 'segment !== this.#newest && segment.lastSequence < sequence',
     is: 'segment !== this.#newest && segment.lastSequence <= sequence',
     profile: 'crash-storm',
@@ -49,13 +49,13 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'unsynced-checkpoint',
     bug: 'a checkpoint is not synced, and the log is cut behind it',
-    file: 'storage/state-database.ts',
+    file: 'storage/state/state-database.ts',
     was: 'return this.#copies.db.put(key, bytes, { sync: true })',
     is: 'return this.#copies.db.put(key, bytes, { sync: false })',
     // Else it would be durable a little later.
     also: [
       {
-        file: 'storage/state-store.ts',
+        file: 'storage/state/state-store.ts',
         was: '      await this.#database.settleCopies()\n',
         is: '',
       },
@@ -83,13 +83,13 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'unpublished-state',
     bug: 'a snapshot is put to use before it is durable',
-    file: 'storage/staged-state.ts',
+    file: 'storage/state/staged-state.ts',
     was: `      await database.barrier(this.#newestKey)
 `,
     is: '',
     also: [
       {
-        file: 'storage/state-directory.ts',
+        file: 'storage/state/state-directory.ts',
         was: '    await this.files.syncTree(this.staging)\n',
         is: '',
       },
@@ -99,7 +99,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'failed-write-ignored',
     bug: 'a failed write is not the end: later ones are acknowledged and lost (LevelDB, PostgreSQL fsync)',
-    file: 'storage/raft-log-store.ts',
+    file: 'storage/log/raft-log-store.ts',
     was: "      (error: unknown) => this.#fail('writing to', error),\n    )\n    return this.#appending",
     is: '      () => this.#onDurable(block, checksum),\n    )\n    return this.#appending',
     profile: 'bad-disks',
@@ -107,7 +107,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'failed-barrier-untold',
     bug: 'a checkpoint is saved although the records below it could not be made durable',
-    file: 'storage/state-database.ts',
+    file: 'storage/state/state-database.ts',
     was: '    await this.records.del(key)\n',
     is: '',
     profile: 'bad-disks',
@@ -115,18 +115,18 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'hole-in-log',
     bug: 'a log is taken to end where it cannot be read (LevelDB drops what it cannot read)',
-    file: 'storage/raft-log-store.ts',
+    file: 'storage/log/raft-log-store.ts',
     was: 'if (problem !== undefined) return problem\n    replay.add(block, block.checksum)',
     is: 'if (problem !== undefined) continue\n    replay.add(block, block.checksum)',
     also: [
       {
-        file: 'storage/raft-log-store.ts',
+        file: 'storage/log/raft-log-store.ts',
         was: "if (typeof block === 'string') return `${where} cannot be read: ${block}`",
         is: "if (typeof block === 'string') continue",
       },
       // Else the mark beside the log tells.
       {
-        file: 'storage/raft-log-store.ts',
+        file: 'storage/log/raft-log-store.ts',
         was: '  if (mark.sequence > lastSequence) {',
         is: '  if (mark.sequence > Infinity) {',
       },
@@ -136,7 +136,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'short-log-is-whole',
     bug: 'a log that lost its acknowledged end is taken for a torn one (FAST 2018, protocol-aware recovery)',
-    file: 'storage/raft-log-store.ts',
+    file: 'storage/log/raft-log-store.ts',
     was: '  if (mark.sequence > lastSequence) {',
     is: '  if (mark.sequence > Infinity) {',
     profile: 'bad-disks',

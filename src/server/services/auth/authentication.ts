@@ -2,8 +2,8 @@
 
 import type { AuthStore } from '../../../auth/auth-store.ts'
 import type { CallContext } from '../../../rpc/engine.ts'
-import { DEFAULT_AUTH_SETTINGS } from '../../config/auth-settings.ts'
-import type { ServerOptions } from '../../config/server-options.ts'
+import { DEFAULT_AUTH_SETTINGS } from '../../../config/auth-settings.ts'
+import type { ServerOptions } from '../../../config/server-options.ts'
 import type { Identity } from '../../../auth/identity.ts'
 import { etcdError } from '../../errors.ts'
 import { delay } from '../../turn.ts'

@@ -10,7 +10,7 @@
 import { constants, createHmac, sign, timingSafeEqual, verify } from 'node:crypto'
 import type { Asker } from '../../../auth/identity.ts'
 import { isCount } from '../../../base/field.ts'
-import { JWT_METHODS, type JwtSettings } from '../../config/auth-token.ts'
+import { JWT_METHODS, type JwtSettings } from '../../../config/auth-token.ts'
 
 /** Tokens whose signature was found to be right: checking it takes longer than most calls. */
 const KNOWN_MAX = 10_000

@@ -22,7 +22,7 @@ import {
 } from '../../../codec/etcdserverpb.ts'
 import type { KnownCompare } from '../../../codec/quoratepb.ts'
 import type { Alarms } from '../../apply/alarms.ts'
-import type { Compactor } from '../../compaction/compactor.ts'
+import type { Compactor } from '../../upkeep/compactor.ts'
 import { etcdError, type LateValues } from '../../errors.ts'
 import type { OperationCounts } from '../../monitoring/metric-sources.ts'
 import { PendingRead } from '../../consensus/pending-read.ts'

@@ -16,7 +16,7 @@ import {
 } from '../../../codec/etcdserverpb.ts'
 import { etcdError } from '../../errors.ts'
 import { KeepAliveStream } from './keep-alive-stream.ts'
-import type { LeaseLoop } from './lease-loop.ts'
+import type { LeaseLoop } from '../../upkeep/lease-loop.ts'
 import type { Proposer } from '../../consensus/proposer.ts'
 import type { ResponseHeaders } from '../../consensus/response-header.ts'
 import type { KeyAccess } from '../auth/key-access.ts'

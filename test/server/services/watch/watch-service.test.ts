@@ -18,7 +18,7 @@ import type { CallContext, RequestStream, ResponseStream } from '../../../../src
 import { STATUS, type StatusError } from '../../../../src/rpc/status.ts'
 import { ResponseHeaders } from '../../../../src/server/consensus/response-header.ts'
 import { WatchService } from '../../../../src/server/services/watch/watch-service.ts'
-import { WatchFeeder } from '../../../../src/server/services/watch/watch-feeder.ts'
+import { WatchFeeder } from '../../../../src/server/upkeep/watch-feeder.ts'
 import { MemoryBackend } from '../../../support/memory-backend.ts'
 import { ManualClock, seededRandom, turns } from '../../support/doubles.ts'
 import { CLUSTER_ID, MEMBER_ID } from '../../support/member.ts'

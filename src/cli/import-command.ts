@@ -1,0 +1,134 @@
+/** `quorate import --from …`: moves a running cluster here, or keeps a mirror of it. */
+
+import { performance } from 'node:perf_hooks'
+import type { Command } from 'commander'
+import { keyFromText } from '../base/key.ts'
+import {
+  clientCommand,
+  clientOptions,
+  endWhenAsked,
+  option,
+  parseEndpoints,
+  parseWholeNumber,
+  runClientCommand,
+  UsageError,
+  type ClientFlags,
+} from './client-command.ts'
+import type { ClientOptions } from '../client/etcd-client.ts'
+import { ImportMetrics } from './import/import-metrics.ts'
+import { runImport } from './import/importer.ts'
+import { Lag } from './import/lag.ts'
+import type { Proof } from './import/options.ts'
+import { grouped, keysText } from './import/progress.ts'
+import { checkCopiesOfServices, orderedSections, type Section } from './import/sections.ts'
+import { print } from './output.ts'
+
+interface Flags extends ClientFlags {
+  readonly from: readonly string[]
+  readonly fromCacert?: string
+  readonly fromCert?: string
+  readonly fromKey?: string
+  readonly fromUser?: string
+  readonly fromPassword?: string
+  readonly prefix?: readonly string[]
+  readonly destPrefix?: readonly string[]
+  readonly overwrite?: boolean
+  readonly cutOver?: boolean
+  readonly maxTxnOps: number
+  readonly listenMetricsUrl?: string
+}
+
+export function runImportCommand(words: readonly string[]): Promise<number> {
+  const command = newCommand()
+  return runClientCommand(command, words, async (to) => {
+    const flags = command.opts<Flags>()
+    const from = await sourceOptions(flags)
+    const sections = sectionsOf(flags)
+    const nowMs = (): number => performance.now()
+    const lag = new Lag(nowMs)
+    const metrics = new ImportMetrics(lag)
+    if (flags.listenMetricsUrl !== undefined) {
+      const { serveMetrics } = await import('./metrics-page.ts')
+      await serveMetrics(flags.listenMetricsUrl, metrics.registry)
+    }
+    endWhenAsked()
+    const tell = (text: string): void => print([text])
+    const { maxTxnOps, overwrite = false, cutOver = false } = flags
+    const options = { from, to, sections, maxTxnOps, overwrites: overwrite, cutsOver: cutOver }
+    const proof = await runImport(options, { metrics, lag, nowMs, tell, progress: process.stderr })
+    if (proof === undefined) print(['the import is over: another process has cut over'])
+    else print(reportOf(proof))
+    return 0
+  })
+}
+
+function newCommand(): Command {
+  const description =
+    'Copies the keys of a running cluster to another one, and then every change, until it is ended. ' +
+    'When it is started again, it goes on where it was. To move: let it run, stop the writers, and ' +
+    'run it once more with --cut-over; then point the clients to the new cluster.'
+  return clientCommand('import', description)
+    .option('--cut-over', 'end the import when both sides are equal, and give keys their leases')
+    .option('--prefix <text>', 'only keys that begin so; may be repeated', append)
+    .option('--dest-prefix <text>', 'what they begin with in the copy; one for each', append)
+    .option('--overwrite', 'change and delete keys that the target has already')
+    .option('--max-txn-ops <count>', "the target's limit of the same name", parseWholeNumber, 128)
+    .option('--listen-metrics-url <url>', 'serve /metrics there, with the lag')
+    .addOption(
+      option(
+        '--from <addresses>',
+        'servers of the cluster to copy; --endpoints are those to write to',
+      )
+        .argParser(parseEndpoints)
+        .makeOptionMandatory(),
+    )
+    .addOption(option('--from-cacert <file>', 'the same for --from as --cacert for --endpoints'))
+    .addOption(option('--from-cert <file>', 'as --cert'))
+    .addOption(option('--from-key <file>', 'as --key'))
+    .addOption(option('--from-user <name:password>', 'as --user'))
+    .addOption(option('--from-password <text>', 'as --password'))
+}
+
+function append(text: string, before: readonly string[] = []): readonly string[] {
+  return [...before, text]
+}
+
+function sourceOptions(flags: Flags): Promise<ClientOptions> {
+  const { from, fromCacert, fromCert, fromKey, fromUser, fromPassword, ...rest } = flags
+  const { insecureSkipTlsVerify, dialTimeout, commandTimeout } = rest
+  return clientOptions({
+    endpoints: from,
+    dialTimeout,
+    commandTimeout,
+    ...(fromCacert !== undefined && { cacert: fromCacert }),
+    ...(fromCert !== undefined && { cert: fromCert }),
+    ...(fromKey !== undefined && { key: fromKey }),
+    ...(fromUser !== undefined && { user: fromUser }),
+    ...(fromPassword !== undefined && { password: fromPassword }),
+    ...(insecureSkipTlsVerify !== undefined && { insecureSkipTlsVerify }),
+  })
+}
+
+function sectionsOf({ prefix = [], destPrefix = [] }: Flags): readonly Section[] {
+  if (destPrefix.length > 0 && destPrefix.length !== Math.max(prefix.length, 1)) {
+    throw new UsageError('--dest-prefix is given once for each --prefix, or not at all')
+  }
+  const prefixes = prefix.length === 0 ? [''] : prefix
+  const sections = prefixes.map((from, i) => {
+    return { from: keyFromText(from), to: keyFromText(destPrefix[i] ?? from) }
+  })
+  checkCopiesOfServices(sections)
+  return orderedSections(sections)
+}
+
+function reportOf(proof: Proof): readonly string[] {
+  const { revision, keys, leases, users, roles, isAuthEnabled, losses } = proof
+  return [
+    `equal: ${keysText(keys)} on both sides, at revision ${revision} of the source`,
+    `leases, each with its whole time to live: ${grouped(leases)}`,
+    ...(users + roles > 0 ? [`users: ${users}, roles: ${roles}`] : []),
+    ...(isAuthEnabled ? ['clients of the new cluster log in from now on, as before'] : []),
+    ...losses.map((loss) => `not carried over: ${loss}`),
+    'the import is over: point the clients to the new cluster',
+  ]
+}

@@ -1,0 +1,51 @@
+/** Walks all sections of both clusters side by side, and makes the target like the source. */
+
+import type { Key } from '../../base/key.ts'
+import type { Cluster } from './cluster.ts'
+import { compareKeys } from './differences.ts'
+import { keyPages } from './key-pages.ts'
+import type { Position } from './mark.ts'
+import { prefixRange, renamed, type Section } from './sections.ts'
+import type { Target } from './target.ts'
+
+export interface CopyParts {
+  readonly source: Cluster
+  readonly to: Cluster
+  readonly target: Target
+  readonly sections: readonly Section[]
+}
+
+/** One page of the source that is in the target now. */
+export interface CopiedPage {
+  readonly keys: number
+  readonly changes: number
+  /** Leases of the keys that have one, by their names in the target. */
+  readonly leases: readonly (readonly [Key, bigint])[]
+}
+
+/** As the source was at `revision`. The mark tells the position while it runs, not at its end. */
+export async function* copySections(
+  { source, to, target, sections }: CopyParts,
+  { revision, copied }: Position,
+): AsyncGenerator<CopiedPage, void> {
+  const first = copied?.section ?? 0
+  for (const [i, section] of sections.entries()) {
+    if (i < first) continue
+    let last = i === copied?.section ? copied.key : undefined
+    const pages = compareKeys(
+      keyPages(source, prefixRange(section.from, last), revision),
+      keyPages(to, prefixRange(section.to, last && renamed(section, last)), 0),
+      (key) => renamed(section, key),
+    )
+    for await (const { page, changes } of pages) {
+      last = page.at(-1)?.key ?? last
+      const position =
+        last === undefined ? { revision: 0 } : { revision, copied: { section: i, key: last } }
+      if (changes.length > 0) await target.write(changes, position)
+      const leases = page.flatMap(({ key, lease }) => {
+        return lease === 0n ? [] : [[renamed(section, key), lease] as const]
+      })
+      yield { keys: page.length, changes: changes.length, leases }
+    }
+  }
+}

@@ -1,0 +1,44 @@
+/** The keys of a range, in order and in pages of about a megabyte. */
+
+import type { Key } from '../../base/key.ts'
+import { decodeKeyValue, type KeyValue } from '../../codec/mvccpb.ts'
+import type { Cluster } from './cluster.ts'
+import { isMarkKey } from './mark.ts'
+import type { WireRange } from './sections.ts'
+
+const PAGE_BYTES = 1_000_000
+const FIRST_KEYS = 100
+const KEYS_MAX = 2000
+
+/**
+ * One page is on its way while the one before is used. With `revision` 0 each page is as the keys are
+ * when it is read. Marks of imports are left out.
+ */
+export async function* keyPages(
+  cluster: Cluster,
+  { key, rangeEnd }: WireRange,
+  revision: number,
+): AsyncGenerator<readonly KeyValue[], void> {
+  let limit = FIRST_KEYS
+  let next = cluster.range({ key, rangeEnd, revision, limit })
+  for (;;) {
+    const { kvs, more } = await next
+    const page = kvs.map(decodeKeyValue)
+    const last = page.at(-1)
+    if (more && last !== undefined) {
+      limit = nextLimit(kvs)
+      next = cluster.range({ key: `${last.key}\0` as Key, rangeEnd, revision, limit })
+      // Told when it is waited for, which may never come.
+      next.catch(() => undefined)
+    }
+    yield page.filter((record) => !isMarkKey(record.key))
+    if (!more || last === undefined) return
+  }
+}
+
+/** At most twice as many: the next values may be far larger. */
+function nextLimit(kvs: readonly Uint8Array[]): number {
+  const bytes = kvs.reduce((sum, { length }) => sum + length, 0)
+  const fitting = Math.floor((kvs.length * PAGE_BYTES) / Math.max(bytes, 1))
+  return Math.max(1, Math.min(fitting, kvs.length * 2, KEYS_MAX))
+}

@@ -1,0 +1,78 @@
+/** Gives the copies the leases of their originals, when the clients that keep them alive move over. */
+
+import type { Key } from '../../base/key.ts'
+import {
+  decodeLeaseLeasesResponse,
+  decodeLeaseTimeToLiveResponse,
+  encodeLeaseGrantRequest,
+  encodeLeaseKeepAliveRequest,
+  encodeLeaseLeasesRequest,
+  encodeLeaseTimeToLiveRequest,
+  LeaseService,
+} from '../../codec/etcdserverpb.ts'
+import { STATUS } from '../../rpc/status.ts'
+import { CallError } from '../../client/client-call.ts'
+import type { Cluster } from './cluster.ts'
+import type { Target } from './target.ts'
+
+const CALLS_AT_ONCE = 32
+
+export interface LeaseParts {
+  readonly source: Cluster
+  readonly to: Cluster
+  readonly target: Target
+}
+
+/**
+ * `leaseOfKey` has the keys of the target. Leases keep their ids, and each begins with its whole time
+ * to live. How many there are; `all` counts those without keys too. Undefined when one of a key has
+ * ended: the source has deleted the key with it, and no key is given a lease then.
+ */
+export async function carryLeases(
+  { source, to, target }: LeaseParts,
+  leaseOfKey: ReadonlyMap<Key, bigint>,
+  all: boolean,
+): Promise<number | undefined> {
+  const ids = new Set(leaseOfKey.values())
+  if (all) for (const id of await listLeases(source)) ids.add(id)
+  const alive = new Set<bigint>()
+  const waiting = [...ids]
+  const carry = async (): Promise<void> => {
+    for (let id = waiting.pop(); id !== undefined; id = waiting.pop()) {
+      if (await carryLease(source, to, id)) alive.add(id)
+    }
+  }
+  await Promise.all(Array.from({ length: CALLS_AT_ONCE }, carry))
+  if ([...leaseOfKey.values()].some((id) => !alive.has(id))) return undefined
+  await target.attach(leaseOfKey)
+  return alive.size
+}
+
+async function listLeases(cluster: Cluster): Promise<readonly bigint[]> {
+  const answer = await cluster.call(LeaseService.leaseLeases.path, encodeLeaseLeasesRequest({}))
+  return decodeLeaseLeasesResponse(answer).leases.map(({ id }) => id)
+}
+
+/** False when it has ended meanwhile. */
+async function carryLease(source: Cluster, to: Cluster, id: bigint): Promise<boolean> {
+  const { leaseTimeToLive, leaseGrant } = LeaseService
+  const answer = await source.call(leaseTimeToLive.path, encodeLeaseTimeToLiveRequest({ id }))
+  const { ttl, grantedTtl } = decodeLeaseTimeToLiveResponse(answer)
+  if (ttl < 0) return false
+  try {
+    await to.call(leaseGrant.path, encodeLeaseGrantRequest({ id, ttl: grantedTtl }))
+  } catch (error) {
+    if (!(error instanceof CallError) || error.code !== STATUS.FAILED_PRECONDITION) throw error
+    // It is there already: from a restored snapshot, or from an import that was interrupted here.
+    await renewLease(to, id)
+  }
+  return true
+}
+
+/** Its clients need time to move, and some of its own may have passed. */
+async function renewLease(to: Cluster, id: bigint): Promise<void> {
+  const call = await to.open(LeaseService.leaseKeepAlive.path)
+  call.send(encodeLeaseKeepAliveRequest({ id }))
+  call.end()
+  for await (const _answer of call.answers()) continue
+}

@@ -1,0 +1,187 @@
+/** An import for as long as its connections hold: the first copy, then every change. */
+
+import { EMPTY_KEY, type Key } from '../../base/key.ts'
+import { delay } from '../../server/turn.ts'
+import { Backlog } from './backlog.ts'
+import { copySections } from './copy.ts'
+import { carryUsers, cutOver, type Equal } from './cut-over.ts'
+import type { CarriedUsers, Proof, SessionParts } from './options.ts'
+import { keysText, Progress } from './progress.ts'
+import { prefixRange } from './sections.ts'
+import { SourceWatch } from './source-watch.ts'
+import type { Target } from './target.ts'
+
+/** How often the source is asked how far it is. */
+const ASK_MS = 1000
+/** Clients wait meanwhile. */
+const ASK_TO_CUT_OVER_MS = 100
+/** How often the mark is renewed, also when there is nothing to copy. */
+const RENEWAL_MS = 10_000
+/** After which the source will send nothing more from before a revision. */
+const SETTLING_MS = 60_000
+
+export class Session {
+  readonly #parts: SessionParts
+  readonly #target: Target
+  #isOver = false
+
+  constructor(parts: SessionParts, target: Target) {
+    this.#parts = parts
+    this.#target = target
+  }
+
+  /** Resolves when the import has cut over. */
+  async run(): Promise<Proof> {
+    const { revision, copied } = this.#target.position
+    if (revision === 0 || copied !== undefined) await this.#copy()
+    const { source, sections } = this.#parts
+    const watch = await SourceWatch.open(source, sections, this.#target.position.revision)
+    const backlog = new Backlog()
+    try {
+      return await Promise.race([
+        this.#listen(watch, backlog),
+        this.#ask(watch),
+        this.#follow(backlog),
+      ])
+    } finally {
+      this.#isOver = true
+    }
+  }
+
+  async #copy(): Promise<void> {
+    const { metrics, progress: output, nowMs, tell } = this.#parts
+    const { position } = this.#target
+    const revision = position.copied === undefined ? await this.#revision() : position.revision
+    const total = await this.#count(revision)
+    const progress = new Progress(total, output, nowMs)
+    const from = { ...position, revision }
+    for await (const { keys, changes } of copySections(
+      { ...this.#parts, target: this.#target },
+      from,
+    )) {
+      progress.add(keys)
+      metrics.countChanges(changes)
+    }
+    progress.end()
+    await this.#target.write([], { revision })
+    tell(`copied ${keysText(total)}, as of revision ${revision}`)
+  }
+
+  #revision(): Promise<number> {
+    const { source, sections } = this.#parts
+    return source.revision(sections[0]?.from ?? EMPTY_KEY)
+  }
+
+  async #count(revision: number): Promise<number> {
+    let total = 0
+    for (const { from } of this.#parts.sections) {
+      const range = { ...prefixRange(from), revision, countOnly: true }
+      total += (await this.#parts.source.range(range)).count
+    }
+    return total
+  }
+
+  async #listen(watch: SourceWatch, backlog: Backlog): Promise<never> {
+    for await (const { changes, revision } of watch.steps()) await backlog.add(changes, revision)
+    throw new Error('a watch has no end')
+  }
+
+  async #ask(watch: SourceWatch): Promise<never> {
+    const { lag, nowMs, cutsOver } = this.#parts
+    while (!this.#isOver) {
+      const atMs = nowMs()
+      lag.sample(await this.#revision(), atMs)
+      watch.askProgress()
+      await delay(cutsOver ? ASK_TO_CUT_OVER_MS : ASK_MS)
+    }
+    throw new Error('the session is over')
+  }
+
+  /** Copies what comes. To cut over, both sides must be equal, and nothing may come after that. */
+  async #follow(backlog: Backlog): Promise<Proof> {
+    const { lag, metrics, cutsOver, tell } = this.#parts
+    const marker = new QuietMarker(this.#target, this.#parts.nowMs)
+    let equal: Equal | undefined
+    let carried: CarriedUsers | string | undefined
+    let wasInStep = false
+    for (;;) {
+      const { changes, revision, changedAt } = await backlog.take()
+      if (changes.length > 0) {
+        if (equal !== undefined) tell('the source is still written to: waiting until it is not')
+        equal = carried = undefined
+        await this.#target.write(changes, { revision: changedAt })
+        metrics.countChanges(changes.length)
+      }
+      lag.reach(revision)
+      await marker.reach(revision)
+      if (!lag.isInStep) continue
+      if (!cutsOver) {
+        if (!wasInStep) {
+          tell('in step: from now on every change is copied as it comes')
+          await marker.renew(revision)
+        }
+        wasInStep = true
+        continue
+      }
+      if (equal === undefined) equal = await this.#prove(revision)
+      else if (carried === undefined) carried = await carryUsers(this.#parts)
+      else {
+        const proof = await cutOver(this.#parts, this.#target, equal, carried)
+        if (proof !== undefined) return proof
+      }
+    }
+  }
+
+  /** Compares all keys, and copies those again that differ, until none does. */
+  async #prove(revision: number): Promise<Equal> {
+    for (;;) {
+      const leaseOfKey = new Map<Key, bigint>()
+      let [keyCount, differences] = [0, 0]
+      const parts = { ...this.#parts, target: this.#target }
+      for await (const { keys, changes, leases } of copySections(parts, { revision })) {
+        keyCount += keys
+        differences += changes
+        for (const [key, lease] of leases) leaseOfKey.set(key, lease)
+      }
+      if (differences === 0) return { revision, keys: keyCount, leaseOfKey }
+      await this.#target.write([], { revision })
+      this.#parts.tell(`${keysText(differences)} differed, copied again`)
+    }
+  }
+}
+
+/**
+ * Renews the mark while nothing is copied: others see by it that the copy is in step, and the source
+ * does not forget where an import stands whose keys never change.
+ *
+ * Why only with the revision of a while ago: see Taken.
+ */
+class QuietMarker {
+  readonly #target: Target
+  readonly #nowMs: () => number
+  #settled = 0
+  #settledAtMs: number
+  #renewedAtMs: number
+
+  constructor(target: Target, nowMs: () => number) {
+    this.#target = target
+    this.#nowMs = nowMs
+    this.#settledAtMs = this.#renewedAtMs = nowMs()
+  }
+
+  async reach(revision: number): Promise<void> {
+    if (this.#nowMs() - this.#renewedAtMs >= RENEWAL_MS) await this.renew(revision)
+  }
+
+  async renew(revision: number): Promise<void> {
+    const nowMs = this.#nowMs()
+    this.#renewedAtMs = nowMs
+    let { position } = this.#target
+    if (nowMs - this.#settledAtMs >= SETTLING_MS) {
+      if (this.#settled > position.revision) position = { revision: this.#settled }
+      this.#settled = revision
+      this.#settledAtMs = nowMs
+    }
+    await this.#target.write([], position)
+  }
+}

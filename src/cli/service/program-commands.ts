@@ -1,0 +1,178 @@
+/** `quorate service run` and `register`: list a program while it is well. */
+
+import { spawn, type ChildProcess } from 'node:child_process'
+import { once } from 'node:events'
+import { constants, hostname } from 'node:os'
+import { InvalidArgumentError, Option, type Command } from 'commander'
+import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
+import { isHost } from '../../discovery/dns-name.ts'
+import { DEFAULT_ZONE, keyOfInstance } from '../../discovery/service-instance.ts'
+import {
+  clientCommand,
+  parseDuration,
+  parseWholeNumber,
+  runClientCommand,
+  UsageError,
+} from '../client-command.ts'
+import { checkOfCommand, checkOfUrl, type Check } from '../../discovery/client/health-check.ts'
+import { HealthMonitor } from '../../discovery/client/health-monitor.ts'
+import { localAddress } from '../../discovery/client/local-address.ts'
+import { Registration } from '../../discovery/client/registration.ts'
+
+interface ServiceFlags {
+  readonly name: string
+  readonly port: number
+  readonly host?: string
+  readonly id?: string
+  readonly zone: string
+  readonly ttl: number
+  readonly weight?: number
+  readonly check?: string
+  readonly checkCommand?: string
+  readonly interval: number
+  readonly timeout: number
+  readonly successBeforePassing: number
+  readonly failuresBeforeCritical: number
+}
+
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+
+export function runProgram(words: readonly string[]): Promise<number> {
+  const command = withServiceFlags(
+    clientCommand(
+      'service run',
+      'Runs a program, and lists it as a service while it runs and its check passes.',
+    ),
+  ).argument('<program...>', 'with its own flags, behind --')
+  return runClientCommand(command, words, async (options, [program = '', ...args]) => {
+    const service = listedService(options, command.opts<ServiceFlags>())
+    const child = spawn(program, args, { stdio: 'inherit' })
+    // Throws when there is no such program: then it is never listed.
+    await once(child, 'spawn')
+    service.begin()
+    // Nobody is to be sent to a program that is about to end.
+    const stop = (signal: NodeJS.Signals): void => {
+      void service.close().then(() => child.kill(signal))
+    }
+    for (const signal of SIGNALS) process.on(signal, stop)
+    try {
+      return await exitCodeOf(child)
+    } finally {
+      for (const signal of SIGNALS) process.off(signal, stop)
+      await service.close()
+    }
+  })
+}
+
+async function exitCodeOf(child: ChildProcess): Promise<number> {
+  const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null]
+  return code ?? 128 + (signal === null ? 0 : constants.signals[signal])
+}
+
+export function register(words: readonly string[]): Promise<number> {
+  const command = withServiceFlags(
+    clientCommand(
+      'service register',
+      'Lists a program that runs already, until this command is ended.',
+    ),
+  )
+  return runClientCommand(command, words, async (options) => {
+    const service = listedService(options, command.opts<ServiceFlags>())
+    service.begin()
+    await new Promise<void>((resolve) => {
+      for (const signal of SIGNALS) process.once(signal, () => resolve())
+    })
+    await service.close()
+    return 0
+  })
+}
+
+/** Throws a sentence when the flags are wrong. */
+function listedService(options: ClientOptions, flags: ServiceFlags): ListedService {
+  const { name: service, port, weight, zone, ttl } = flags
+  let { host = '' } = flags
+  if (host !== '' && !isHost(host)) throw new UsageError(`"${host}" is no address and no name`)
+  const id = flags.id ?? `${hostname()}-${port}`
+  const check = checkOf(flags)
+  const say = (text: string): void =>
+    void process.stderr.write(`quorate: ${service}/${id} ${text}\n`)
+  const instance = {
+    key: keyOfInstance(service, id, zone),
+    fields: async () => {
+      host ||= await localAddress(options)
+      return { host, port, weight }
+    },
+  }
+  const registration = new Registration(new EtcdClient(options), instance, ttl, {
+    onListed: (isListed) =>
+      say(isListed ? `is listed at ${host}:${port}` : 'is not listed any more'),
+    onProblem: (reason) => say(`has a problem: ${reason}`),
+  })
+  if (check === undefined) {
+    return { begin: () => void registration.list(), close: () => registration.close() }
+  }
+  const { interval: intervalMs, timeout: timeoutMs, ...thresholds } = flags
+  const monitor = new HealthMonitor(check, { intervalMs, timeoutMs, ...thresholds }, (result) => {
+    const { status, output } = result
+    say(status === 'passing' ? 'passes its check' : `fails its check: ${output}`)
+    return registration.follow(result)
+  })
+  return {
+    begin: () => void monitor.start(),
+    close: () => {
+      monitor.stop()
+      return registration.close()
+    },
+  }
+}
+
+interface ListedService {
+  /** Begins to check the program, and lists it while it is well. */
+  readonly begin: () => void
+  readonly close: () => Promise<void>
+}
+
+function checkOf({ check, checkCommand }: ServiceFlags): Check | undefined {
+  if (check !== undefined && checkCommand !== undefined) {
+    throw new UsageError('--check and --check-command exclude each other')
+  }
+  if (checkCommand !== undefined) return checkOfCommand(checkCommand)
+  return check === undefined ? undefined : checkOfUrl(check)
+}
+
+function withServiceFlags(command: Command): Command {
+  return command
+    .requiredOption('--name <name>', 'of the service: web is web.skydns.local in DNS')
+    .requiredOption('--port <number>', 'where it listens', parsePort)
+    .option(
+      '--host <address>',
+      'where others find it (default: this machine, as the server sees it)',
+    )
+    .option('--id <text>', 'tells it from others of the same name (default: host name and port)')
+    .option('--zone <name>', 'domain of the service', DEFAULT_ZONE)
+    .option('--weight <number>', 'its part among others', parseWholeNumber)
+    .addOption(
+      new Option('--ttl <duration>', 'how long it stays listed when this machine dies')
+        .argParser((text) => Math.ceil(parseDuration(text) / 1000))
+        .default(15, '15s'),
+    )
+    .option(
+      '--check <url>',
+      'http(s)://…, tcp://host:port or grpc(s)://host:port; listed while it answers',
+    )
+    .option('--check-command <line>', 'for the shell; listed while it ends with 0')
+    .addOption(duration('--interval <duration>', 'between two checks', 10_000, '10s'))
+    .addOption(duration('--timeout <duration>', 'for a check', 10_000, '10s'))
+    .option('--success-before-passing <count>', 'in a row', parseWholeNumber, 1)
+    .option('--failures-before-critical <count>', 'in a row', parseWholeNumber, 1)
+}
+
+function duration(flags: string, text: string, value: number, shown: string): Option {
+  return new Option(flags, text).argParser(parseDuration).default(value, shown)
+}
+
+function parsePort(text: string): number {
+  const value = parseWholeNumber(text)
+  if (value > 0 && value <= 65535) return value
+  throw new InvalidArgumentError('It is not a port.')
+}

@@ -1,0 +1,113 @@
+/** `quorate service list` and `watch`: which instances there are, and who comes and goes. */
+
+import type { Command } from 'commander'
+import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
+import { isBehind } from '../../discovery/datacenters.ts'
+import { joinNames } from '../../discovery/dns-name.ts'
+import {
+  addressOf,
+  DEFAULT_ZONE,
+  type ServiceInstance,
+  type ServiceScope,
+} from '../../discovery/service-instance.ts'
+import {
+  findScopes,
+  listServices,
+  type CheckedInstance,
+  type FoundScopes,
+  type ReadRange,
+} from '../../discovery/service-listing.ts'
+import { clientCommand, runClientCommand } from '../client-command.ts'
+import { outputOption, print } from '../output.ts'
+import { isOwnDatacenter } from '../../discovery/client/own-datacenter.ts'
+import { readerOf, serviceChanges } from '../../discovery/client/service-changes.ts'
+
+interface ListFlags {
+  readonly zone: string
+  readonly dc?: string
+  readonly writeOut: string
+}
+
+export function list(words: readonly string[]): Promise<number> {
+  const command = withListFlags(
+    clientCommand('service list', 'Prints the instances of a service, or of all.'),
+  )
+  return runClientCommand(command, words, async (options, [service = '']) => {
+    const { zone, writeOut, dc: datacenter } = command.opts<ListFlags>()
+    const client = new EtcdClient(options)
+    const read = readerOf(client)
+    const found = await scopesOf(options, read, { service, zone, datacenter })
+    const { instances, failing } = await listServices(read, found)
+    await client.close()
+    if (writeOut === 'json') print([JSON.stringify(instances)])
+    else print(instances.map((one) => lineOf(one) + checkText(one)))
+    tellLag(found)
+    // Beside what programs read: nobody is to be sent there.
+    for (const one of failing) process.stderr.write(`${lineOf(one)}${checkText(one)}\n`)
+    return 0
+  })
+}
+
+export function watch(words: readonly string[]): Promise<number> {
+  const command = withListFlags(
+    clientCommand('service watch', 'Prints the instances, then who comes and who goes.'),
+  )
+  return runClientCommand(command, words, async (options, [service = '']) => {
+    const { zone, writeOut, dc: datacenter } = command.opts<ListFlags>()
+    const client = new EtcdClient(options)
+    const show = (type: 'added' | 'removed', instance: ServiceInstance): void => {
+      if (writeOut === 'json') print([JSON.stringify({ type, instance })])
+      else print([`${type === 'added' ? '+' : '-'} ${lineOf(instance)}`])
+    }
+    const read = readerOf(client)
+    const found = await scopesOf(options, read, { service, zone, datacenter })
+    const { instances, revision } = await listServices(read, found)
+    tellLag(found)
+    for (const instance of instances) show('added', instance)
+    for await (const change of serviceChanges(client, found.scopes, revision)) {
+      show(change.type, change.instance)
+    }
+    throw new Error('the server has ended the watch')
+  })
+}
+
+function scopesOf(
+  options: ClientOptions,
+  read: ReadRange,
+  scope: ServiceScope,
+): Promise<FoundScopes> {
+  return findScopes(read, scope, Date.now(), (name) => isOwnDatacenter(options, name))
+}
+
+/** Beside what programs read. */
+function tellLag({ datacenters = [] }: FoundScopes): void {
+  for (const one of datacenters.filter(isBehind)) {
+    const { name, lagSeconds } = one
+    const how = lagSeconds === null ? 'is not complete yet' : `is ${lagSeconds} s behind`
+    process.stderr.write(`quorate: the copy from ${name} ${how}\n`)
+  }
+}
+
+/** `  passing since 2026-01-31 12:00:00: HTTP status 200` */
+function checkText({ check }: CheckedInstance): string {
+  if (check === undefined) return ''
+  const { status, since, output } = check
+  // In Sweden's form, which is that of ISO 8601, and by the clock on the wall.
+  const time = new Date(since).toLocaleString('sv')
+  // A program has written it: nothing in it is to reach the terminal but text.
+  const text = output.replaceAll(/\p{Cc}+/gu, ' ')
+  return `  ${status} since ${time}${text === '' ? '' : `: ${text}`}`
+}
+
+function lineOf(instance: ServiceInstance): string {
+  const { service, id, datacenter } = instance
+  return `${joinNames(service, datacenter)}/${id} ${addressOf(instance)}`
+}
+
+function withListFlags(command: Command): Command {
+  return command
+    .argument('[name]', 'all services when absent')
+    .option('--zone <name>', 'domain of the services', DEFAULT_ZONE)
+    .option('--dc <name>', 'of another data centre, or of all: nearest first')
+    .addOption(outputOption('simple', 'json'))
+}

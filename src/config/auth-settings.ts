@@ -1,0 +1,58 @@
+/** How clients show who they are, and what is written down about it. */
+
+import type { ReadFile } from '../tls/tls-files.ts'
+import { parseTokenSettings, type TokenSettings } from './auth-token.ts'
+import type { Settings } from './flags.ts'
+
+export interface AuthSettings {
+  readonly tokens: TokenSettings
+  /** How long a simple token lives that is not used. */
+  readonly simpleTokenTtlMs: number
+  readonly bcryptCost: number
+  /** The name in a client's certificate stands for a user. */
+  readonly usesCertificateNames: boolean
+  /** As those of the log; none for no audit log. */
+  readonly auditOutputs: readonly string[]
+}
+
+export type ReadAuthSettings =
+  | { readonly ok: true; readonly settings: AuthSettings; readonly warnings: readonly string[] }
+  /** Why the text given for --auth-token is none. */
+  | { readonly ok: false; readonly reason: string }
+
+const BCRYPT_COST = { min: 4, max: 31, default: 10 } as const
+const DEFAULT_TOKEN_TTL_S = 300
+
+export const DEFAULT_AUTH_SETTINGS: AuthSettings = {
+  tokens: { type: 'simple' },
+  simpleTokenTtlMs: DEFAULT_TOKEN_TTL_S * 1000,
+  bcryptCost: BCRYPT_COST.default,
+  usesCertificateNames: false,
+  auditOutputs: [],
+}
+
+export function authSettingsOf(settings: Settings, readFile: ReadFile): ReadAuthSettings {
+  const parsed = parseTokenSettings(settings['auth-token'], readFile)
+  if (!parsed.ok) return parsed
+  const warnings = [...parsed.warnings]
+  let bcryptCost = settings['bcrypt-cost']
+  // As etcd, which goes on with a warning too.
+  if (bcryptCost < BCRYPT_COST.min || bcryptCost > BCRYPT_COST.max) {
+    warnings.push(
+      `bcrypt-cost ${bcryptCost} is not from ${BCRYPT_COST.min} to ${BCRYPT_COST.max}: ` +
+        `${BCRYPT_COST.default} is used`,
+    )
+    bcryptCost = BCRYPT_COST.default
+  }
+  return {
+    ok: true,
+    settings: {
+      tokens: parsed.settings,
+      simpleTokenTtlMs: (settings['auth-token-ttl'] || DEFAULT_TOKEN_TTL_S) * 1000,
+      bcryptCost,
+      usesCertificateNames: settings['client-cert-auth'],
+      auditOutputs: settings['audit-log'],
+    },
+    warnings,
+  }
+}

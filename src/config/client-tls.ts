@@ -1,0 +1,59 @@
+/** The settings for TLS with clients. */
+
+import { join } from 'node:path'
+import type { ReadFile } from '../tls/tls-files.ts'
+import type { SelfSigned } from '../tls/self-signed.ts'
+import type { Settings } from './flags.ts'
+import { listeningTlsOf, type ListeningTls, type TlsFlags } from './listening-tls.ts'
+import { isSecure, type ServerUrl } from './server-url.ts'
+
+const FLAGS: TlsFlags = {
+  audience: 'client',
+  certFile: 'cert-file',
+  keyFile: 'key-file',
+  trustedCaFile: 'trusted-ca-file',
+  crlFile: 'client-crl-file',
+  clientCertAuth: 'client-cert-auth',
+}
+
+/** `readFile` throws when it cannot. */
+export function clientTlsOf(
+  settings: Settings,
+  dataDirectory: string,
+  readFile: ReadFile,
+): ListeningTls {
+  const ofMonitors = settings['listen-metrics-urls'].filter(isSecure)
+  const ofClients = [...settings['listen-client-urls'], ...settings['listen-client-http-urls']]
+  const urls = [...ofClients, ...ofMonitors]
+  const tls = {
+    certFile: settings['cert-file'],
+    keyFile: settings['key-file'],
+    trustedCaFile: settings['trusted-ca-file'],
+    clientCertAuth: settings['client-cert-auth'],
+    crlFile: settings['client-crl-file'],
+    allowedHosts: settings['client-cert-allowed-hostname'],
+    minVersion: settings['tls-min-version'],
+    maxVersion: settings['tls-max-version'],
+    cipherSuites: settings['cipher-suites'],
+  }
+  const selfSigned = settings['auto-tls']
+    ? selfSignedIn(dataDirectory, 'client', urls, settings)
+    : undefined
+  return listeningTlsOf(urls, tls, FLAGS, selfSigned, readFile)
+}
+
+/** Where etcd keeps it, too. */
+export function selfSignedIn(
+  dataDirectory: string,
+  audience: TlsFlags['audience'],
+  urls: readonly ServerUrl[],
+  settings: Settings,
+): SelfSigned {
+  const folder = join(dataDirectory, 'fixtures', audience)
+  return {
+    certFile: join(folder, 'cert.pem'),
+    keyFile: join(folder, 'key.pem'),
+    hosts: urls.map(({ host }) => host),
+    years: settings['self-signed-cert-validity'],
+  }
+}

@@ -1,0 +1,341 @@
+/**
+ * From the three sources of settings to one checked Config.
+ *
+ *     flags ─┐                        a flag and its variable together are an error;
+ *     ETCD_… ├─► texts by flag ─► values ─► Config        with a config file, the file
+ *     file  ─┘                        alone counts
+ *
+ * Everything that can be known to be wrong before the disk or a socket is touched is found here;
+ * what matters to a new data directory alone waits in Config.initialCluster until there is one.
+ * Texts follow etcd's where it has one.
+ */
+
+import type { SelfSigned } from '../tls/self-signed.ts'
+import type { DialingTls } from '../tls/tls-dialer.ts'
+import type { ReadFile } from '../tls/tls-files.ts'
+import type { TlsSettings } from '../tls/tls-settings.ts'
+import type { AutoCompaction } from './retention.ts'
+import { authSettingsOf, type AuthSettings } from './auth-settings.ts'
+import { clientTlsOf } from './client-tls.ts'
+import { helpText, readCommandLine } from './command-line.ts'
+import { discoveryOf, type Discovery } from './discovery-settings.ts'
+import type { Parsed } from './flag-values.ts'
+import { FLAGS, flagNames, type Settings } from './flags.ts'
+import { loneInitialCluster, readInitialCluster, type InitialCluster } from './initial-cluster.ts'
+import type { LogRotation } from './log-rotation.ts'
+import {
+  checkUnsupported,
+  fromFile,
+  fromFlagsAndEnvironment,
+  Refusal,
+  trimmed,
+  type Environment,
+  type Given,
+  type GivenText,
+} from './given-settings.ts'
+import { peerTlsOf } from './peer-tls.ts'
+import { parseRetention } from './retention.ts'
+import { quoted } from './texts.ts'
+import type { ServerUrl } from './server-url.ts'
+import { checkClientUrls, checkSettings, doubtsAbout, MAX_REQUEST_BYTES } from './settings-check.ts'
+import { versionText } from './version.ts'
+
+export interface Config {
+  readonly name: string
+  readonly dataDirectory: string
+  /** The disk that the log has for itself. */
+  readonly walDirectory: string | undefined
+  readonly listenClientUrls: readonly ServerUrl[]
+  /** When there are any, `listenClientUrls` are for gRPC alone. */
+  readonly listenClientHttpUrls: readonly ServerUrl[]
+  readonly enableGrpcGateway: boolean
+  readonly console: Settings['console']
+  readonly listenDnsUrls: readonly ServerUrl[]
+  readonly dnsZones: readonly string[]
+  /** Each is one that `parseResolver` reads. */
+  readonly dnsForwarders: readonly string[]
+  /** Empty when it has no name. */
+  readonly datacenter: string
+  /** Origins of web pages, or `*`. */
+  readonly cors: readonly string[]
+  /** Names without ports, or `*`. */
+  readonly hostWhitelist: readonly string[]
+  readonly advertiseClientUrls: readonly ServerUrl[]
+  /** For the https URLs among those; there when there is one. */
+  readonly clientTls: TlsSettings | undefined
+  readonly auth: AuthSettings
+  readonly listenPeerUrls: readonly ServerUrl[]
+  /** For the https URLs among those. */
+  readonly peerTls: TlsSettings | undefined
+  /** For the https URLs of other members. */
+  readonly peerDialing: DialingTls
+  /** Certificates to make before anybody listens. */
+  readonly selfSigned: readonly SelfSigned[]
+  readonly initialAdvertisePeerUrls: readonly ServerUrl[]
+  /** For a new data directory alone: what is wrong in it does not hold up a known member. */
+  readonly initialCluster: InitialCluster
+  /** How a new member finds the others; `initialCluster` then has nobody but this one. */
+  readonly discovery: Discovery | undefined
+  readonly initialClusterToken: string
+  readonly initialClusterState: Settings['initial-cluster-state']
+  /** A known member goes on without the others. */
+  readonly forceNewCluster: boolean
+  /** A member without data asks the cluster to replace it, and for its vote when it has caught up. */
+  readonly rejoinAfterLoss: boolean
+  readonly heartbeatIntervalMs: number
+  readonly electionTimeoutMs: number
+  /** Applied log entries between two checkpoints. */
+  readonly snapshotCount: number
+  /** Log entries kept behind a checkpoint. */
+  readonly snapshotCatchUpEntries: number
+  readonly preVote: boolean
+  readonly unsafeNoFsync: boolean
+  readonly initialElectionTickAdvance: boolean
+  readonly strictReconfigCheck: boolean
+  readonly maxLearners: number
+  readonly autoCompaction: AutoCompaction | undefined
+  /** Infinity when there is no quota. */
+  readonly quotaBackendBytes: number
+  readonly maxRequestBytes: number
+  readonly maxTxnOps: number
+  readonly maxConnections: number
+  readonly maxConcurrentStreams: number
+  readonly grpcEngine: Settings['grpc-engine']
+  /** Client connections are served in a thread of their own. */
+  readonly rpcThread: boolean
+  /** Undefined for the engine's default. */
+  readonly grpcKeepaliveMinTimeMs: number | undefined
+  readonly grpcKeepaliveIntervalMs: number | undefined
+  readonly grpcKeepaliveTimeoutMs: number | undefined
+  readonly watchProgressNotifyIntervalMs: number
+  readonly logLevel: Settings['log-level']
+  readonly logFormat: Settings['log-format']
+  /** `stderr`, `stdout` or paths; at least one, each once. */
+  readonly logOutputs: readonly string[]
+  /** Undefined when somebody else sees to full log files. */
+  readonly logRotation: LogRotation | undefined
+  /** A request is slow when the work on the store takes longer, */
+  readonly warningApplyMs: number
+  /** or all of it. */
+  readonly warningRequestMs: number
+  readonly metrics: Settings['metrics']
+  readonly listenMetricsUrls: readonly ServerUrl[]
+}
+
+export type ParsedCommandLine =
+  | { readonly type: 'run'; readonly config: Config; readonly warnings: readonly string[] }
+  /** For stdout. */
+  | { readonly type: 'print'; readonly text: string; readonly exitCode: 0 }
+  /** One sentence for stderr. */
+  | { readonly type: 'fail'; readonly message: string; readonly exitCode: 2 }
+
+const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3
+const DEFAULT_SNAPSHOT_COUNT = 10_000
+/** What 0 means, as in Go. */
+const UNLIMITED_STREAMS = 4294967295
+const DEFAULT_PROGRESS_NOTIFY_MS = 600_000
+const MIN_PROGRESS_NOTIFY_MS = 100
+const DEFAULT_WARNING_REQUEST_MS = 300
+/** Timers cannot wait longer. */
+const MAX_TIMER_MS = 2 ** 30
+
+/**
+ * `argv` are the words behind the program's name. `readFile` gives what is in a file, or throws.
+ * Apart from that, and the program's own version, nothing outside the arguments is looked at.
+ */
+export function parseCommandLine(
+  argv: readonly string[],
+  env: Environment,
+  readFile: ReadFile,
+): ParsedCommandLine {
+  const commandLine = readCommandLine(argv)
+  switch (commandLine.type) {
+    case 'help':
+      return { type: 'print', text: helpText(), exitCode: 0 }
+    case 'version':
+      return { type: 'print', text: versionText(), exitCode: 0 }
+    case 'fail':
+      return { type: 'fail', message: commandLine.message, exitCode: 2 }
+    case 'flags':
+      break
+  }
+  return parseGiven(readFile, (warnings) => {
+    const path = commandLine.given.get('config-file') || env['ETCD_CONFIG_FILE'] || ''
+    return path === ''
+      ? fromFlagsAndEnvironment(commandLine.given, env, warnings)
+      : fromFile(path, readFile, commandLine.given, env, warnings)
+  })
+}
+
+/** The same for texts by flag that did not come from a command line, each with its own label. */
+export function parseTexts(
+  texts: ReadonlyMap<string, GivenText>,
+  readFile: ReadFile,
+): Exclude<ParsedCommandLine, { type: 'print' }> {
+  return parseGiven(readFile, (warnings) => {
+    const path = texts.get('config-file')?.value ?? ''
+    if (path === '') return { texts, fromFile: false }
+    return fromFile(path, readFile, new Map(), {}, warnings)
+  })
+}
+
+function parseGiven(
+  readFile: ReadFile,
+  find: (warnings: string[]) => Given,
+): Exclude<ParsedCommandLine, { type: 'print' }> {
+  const warnings: string[] = []
+  try {
+    const given = trimmed(find(warnings))
+    const config = toConfig(toSettings(given, warnings), given, readFile, warnings)
+    return { type: 'run', config: deepFreeze(config), warnings }
+  } catch (error) {
+    if (error instanceof Refusal) return { type: 'fail', message: error.message, exitCode: 2 }
+    throw error
+  }
+}
+
+function toSettings(given: Given, warnings: string[]): Settings {
+  checkUnsupported(given, warnings)
+  const entries = flagNames().map((name): [string, unknown] => {
+    const text = given.texts.get(name)
+    const parsed: Parsed<unknown> = FLAGS[name].parse(text?.value ?? FLAGS[name].default)
+    return [name, valueOf(parsed, given, name)]
+  })
+  return Object.fromEntries(entries) as Settings
+}
+
+/** The value, or the refusal of what was given for the flag. */
+function valueOf<T>(parsed: Parsed<T>, { texts }: Given, name: keyof Settings): T {
+  if (parsed.ok) return parsed.value
+  const { value, label } = texts.get(name) ?? { value: FLAGS[name].default, label: `--${name}` }
+  throw new Refusal(`invalid value ${quoted(value)} for ${label}: ${parsed.reason}`)
+}
+
+/** Where the flag was given, for messages. */
+function labelOf({ texts }: Given, name: keyof Settings): string {
+  return texts.get(name)?.label ?? `--${name}`
+}
+
+function toConfig(
+  settings: Settings,
+  given: Given,
+  readFile: ReadFile,
+  warnings: string[],
+): Config {
+  checkSettings(settings)
+  checkClientUrls(given, warnings)
+  const dataDirectory = settings['data-dir'] || `${settings.name}.etcd`
+  const clientTls = clientTlsOf(settings, dataDirectory, readFile)
+  if (!clientTls.ok) throw new Refusal(clientTls.message)
+  const peerTls = peerTlsOf(settings, dataDirectory, readFile)
+  if (!peerTls.ok) throw new Refusal(peerTls.message)
+  warnings.push(...clientTls.warnings, ...peerTls.warnings)
+  const auth = authSettingsOf(settings, readFile)
+  if (!auth.ok) throw new Refusal(`${labelOf(given, 'auth-token')}: ${auth.reason}`)
+  warnings.push(...auth.warnings)
+  const namesMembers = (given.texts.get('initial-cluster')?.value ?? '') !== ''
+  const discovery = discoveryOf(settings, namesMembers)
+  if (!discovery.ok) throw new Refusal(discovery.message)
+  warnings.push(...discovery.warnings)
+  const quota = settings['quota-backend-bytes']
+  warnings.push(...doubtsAbout(settings))
+  return {
+    name: settings.name,
+    dataDirectory,
+    walDirectory: settings['wal-dir'] || undefined,
+    listenClientUrls: settings['listen-client-urls'],
+    listenClientHttpUrls: settings['listen-client-http-urls'],
+    enableGrpcGateway: settings['enable-grpc-gateway'],
+    console: settings.console,
+    listenDnsUrls: settings['listen-dns-urls'],
+    dnsZones: settings['dns-zones'],
+    dnsForwarders: settings['dns-forwarders'],
+    datacenter: settings.datacenter,
+    cors: settings.cors,
+    hostWhitelist: settings['host-whitelist'],
+    advertiseClientUrls: settings['advertise-client-urls'],
+    clientTls: clientTls.settings,
+    peerTls: peerTls.listening,
+    peerDialing: peerTls.dialing,
+    selfSigned: [clientTls.selfSigned, peerTls.selfSigned].filter((one) => one !== undefined),
+    auth: auth.settings,
+    listenPeerUrls: settings['listen-peer-urls'],
+    initialAdvertisePeerUrls: settings['initial-advertise-peer-urls'],
+    initialCluster: initialClusterOf(settings, given, discovery.discovery),
+    discovery: discovery.discovery,
+    initialClusterToken: settings['initial-cluster-token'],
+    initialClusterState: settings['initial-cluster-state'],
+    forceNewCluster: settings['force-new-cluster'],
+    rejoinAfterLoss: settings['rejoin-after-loss'],
+    heartbeatIntervalMs: settings['heartbeat-interval'],
+    electionTimeoutMs: settings['election-timeout'],
+    snapshotCount: settings['snapshot-count'] || DEFAULT_SNAPSHOT_COUNT,
+    snapshotCatchUpEntries: settings['snapshot-catchup-entries'],
+    preVote: settings['pre-vote'],
+    unsafeNoFsync: settings['unsafe-no-fsync'],
+    initialElectionTickAdvance: settings['initial-election-tick-advance'],
+    strictReconfigCheck: settings['strict-reconfig-check'],
+    maxLearners: settings['max-learners'],
+    autoCompaction: autoCompactionOf(settings, given),
+    quotaBackendBytes: quota < 0 ? Infinity : quota || DEFAULT_QUOTA_BYTES,
+    maxRequestBytes: Math.min(settings['max-request-bytes'], MAX_REQUEST_BYTES),
+    maxTxnOps: settings['max-txn-ops'],
+    maxConnections: settings['max-connections'],
+    maxConcurrentStreams: settings['max-concurrent-streams'] || UNLIMITED_STREAMS,
+    grpcEngine: settings['grpc-engine'],
+    rpcThread: settings['rpc-thread'],
+    grpcKeepaliveMinTimeMs: positive(settings['grpc-keepalive-min-time']),
+    grpcKeepaliveIntervalMs: positive(settings['grpc-keepalive-interval']),
+    grpcKeepaliveTimeoutMs: positive(settings['grpc-keepalive-timeout']),
+    watchProgressNotifyIntervalMs: progressNotifyMs(settings, warnings),
+    logLevel: settings['log-level'],
+    logFormat: settings['log-format'],
+    logOutputs: settings['log-outputs'],
+    logRotation: settings['enable-log-rotation'] ? settings['log-rotation-config-json'] : undefined,
+    warningApplyMs: settings['warning-apply-duration'],
+    warningRequestMs: settings['warning-unary-request-duration'] || DEFAULT_WARNING_REQUEST_MS,
+    metrics: settings.metrics,
+    listenMetricsUrls: settings['listen-metrics-urls'],
+  }
+}
+
+/** As etcd: 0 and below stand for the default. Timers cannot wait longer than about 12 days. */
+function positive(durationMs: number): number | undefined {
+  return durationMs > 0 ? Math.min(durationMs, MAX_TIMER_MS) : undefined
+}
+
+/** As etcd: 0 and below stand for the default, and what is too short is lengthened. */
+function progressNotifyMs(settings: Settings, warnings: string[]): number {
+  const given = settings['watch-progress-notify-interval']
+  if (given <= 0) return DEFAULT_PROGRESS_NOTIFY_MS
+  if (given >= MIN_PROGRESS_NOTIFY_MS) return Math.min(given, MAX_TIMER_MS)
+  warnings.push(`watch-progress-notify-interval ${given}ms is lengthened to 100ms, the least`)
+  return MIN_PROGRESS_NOTIFY_MS
+}
+
+function initialClusterOf(
+  settings: Settings,
+  { texts }: Given,
+  discovery: Discovery | undefined,
+): InitialCluster {
+  const initial = {
+    name: settings.name,
+    state: settings['initial-cluster-state'],
+    advertisedPeerUrls: settings['initial-advertise-peer-urls'],
+  }
+  const text = texts.get('initial-cluster')
+  if (text === undefined || discovery !== undefined) return loneInitialCluster(initial)
+  return readInitialCluster(text.value, text.label, initial)
+}
+
+function autoCompactionOf(settings: Settings, given: Given): AutoCompaction | undefined {
+  const mode = settings['auto-compaction-mode']
+  const parsed = parseRetention(mode, settings['auto-compaction-retention'])
+  return valueOf(parsed, given, 'auto-compaction-retention')
+}
+
+function deepFreeze<T>(value: T): T {
+  if (typeof value !== 'object' || value === null) return value
+  for (const inner of Object.values(value)) deepFreeze(inner)
+  return Object.freeze(value)
+}

@@ -1,0 +1,111 @@
+/**
+ * How a new member is to find the others when --initial-cluster does not name them. Only a start with a
+ * new data directory needs any of it, so files are read then, and not here.
+ */
+
+import type { Keepalive } from '../client/keepalive.ts'
+import type { Settings } from './flags.ts'
+
+export type Discovery = RegistryDiscovery | RecordDiscovery
+
+/** The members register in another cluster, as etcd's "v3 discovery" does. */
+export interface RegistryDiscovery {
+  readonly type: 'registry'
+  /** What the members have in common: it is also the token of their cluster. */
+  readonly token: string
+  readonly endpoints: readonly string[]
+  readonly dialTimeoutMs: number
+  readonly requestTimeoutMs: number
+  readonly keepalive: Keepalive
+  readonly tls: RegistryTls
+  readonly user: { readonly name: string; readonly password: string } | undefined
+}
+
+export interface RegistryTls {
+  /** For endpoints that do not say so by http:// or https://. */
+  readonly isOn: boolean
+  readonly isUnchecked: boolean
+  /** Empty names stand for no file. */
+  readonly caFile: string
+  readonly certFile: string
+  readonly keyFile: string
+}
+
+/** SRV records of DNS list the members. */
+export interface RecordDiscovery {
+  readonly type: 'records'
+  readonly domain: string
+  /** Tells clusters of one domain apart; may be empty. */
+  readonly serviceName: string
+}
+
+export type DiscoverySettings =
+  | {
+      readonly ok: true
+      /** Undefined when the settings name the members. */
+      readonly discovery: Discovery | undefined
+      readonly warnings: readonly string[]
+    }
+  /** One sentence. */
+  | { readonly ok: false; readonly message: string }
+
+/** Go's gRPC pings no more often, whatever it is told, because servers send such clients away. */
+const MIN_PING_INTERVAL_MS = 10_000
+
+export function discoveryOf(settings: Settings, namesMembers: boolean): DiscoverySettings {
+  const token = settings['discovery-token']
+  const endpoints = settings['discovery-endpoints']
+  const domain = settings['discovery-srv']
+  const ways = [namesMembers, endpoints.length > 0, domain !== '']
+  if (ways.filter(Boolean).length > 1) {
+    const message =
+      'multiple discovery or bootstrap flags are set. ' +
+      'Choose one of "initial-cluster", "discovery-endpoints" or "discovery-srv"'
+    return { ok: false, message }
+  }
+  if ((token !== '') !== endpoints.length > 0) {
+    return { ok: false, message: 'both --discovery-token and --discovery-endpoints must be set' }
+  }
+  if (endpoints.length > 0) return registryOf(settings)
+  const serviceName = settings['discovery-srv-name']
+  const discovery: Discovery = { type: 'records', domain, serviceName }
+  return { ok: true, discovery: domain === '' ? undefined : discovery, warnings: [] }
+}
+
+function registryOf(settings: Settings): DiscoverySettings {
+  const certFile = settings['discovery-cert']
+  const keyFile = settings['discovery-key']
+  const caFile = settings['discovery-cacert']
+  if ((certFile === '') !== (keyFile === '')) {
+    return { ok: false, message: '--discovery-cert and --discovery-key must be given together' }
+  }
+  const isUnchecked = settings['discovery-insecure-skip-tls-verify']
+  const isOn =
+    !settings['discovery-insecure-transport'] || isUnchecked || certFile !== '' || caFile !== ''
+  const user = userOf(settings)
+  const discovery: Discovery = {
+    type: 'registry',
+    token: settings['discovery-token'],
+    endpoints: settings['discovery-endpoints'],
+    dialTimeoutMs: settings['discovery-dial-timeout'],
+    requestTimeoutMs: settings['discovery-request-timeout'],
+    keepalive: {
+      intervalMs: Math.max(settings['discovery-keepalive-time'], MIN_PING_INTERVAL_MS),
+      timeoutMs: settings['discovery-keepalive-timeout'],
+    },
+    tls: { isOn, isUnchecked, caFile, certFile, keyFile },
+    user: user?.password === '' ? undefined : user,
+  }
+  const warnings =
+    user?.password === '' ? ['--discovery-user has no effect without --discovery-password'] : []
+  return { ok: true, discovery, warnings }
+}
+
+/** The password may stand behind the name, as in etcdctl. */
+function userOf(settings: Settings): RegistryDiscovery['user'] {
+  const user = settings['discovery-user']
+  const password = settings['discovery-password']
+  if (user === '') return undefined
+  const [, name = user, own = ''] = (password === '' && /^([^:]+):([^]*)$/.exec(user)) || []
+  return { name, password: password || own }
+}

@@ -1,0 +1,29 @@
+/** Which addresses let everybody in who reaches them. */
+
+import { needsClientCertificate, type TlsSettings } from '../tls/tls-settings.ts'
+import type { Config } from './config.ts'
+import { isSecure, type ServerUrl } from './server-url.ts'
+
+type Listening = Pick<Config, 'listenClientUrls' | 'clientTls' | 'listenPeerUrls' | 'peerTls'>
+
+export const EXPOSED =
+  'everybody who reaches these addresses can read and change all data: ask for certificates ' +
+  '(--trusted-ca-file, --peer-trusted-ca-file), enable auth for clients, or listen on loopback alone'
+
+/** URLs beyond this machine behind which neither a certificate nor, for clients, a login is needed. */
+export function exposedUrls(config: Listening, isAuthEnabled: boolean): readonly string[] {
+  const { listenClientUrls, clientTls, listenPeerUrls, peerTls } = config
+  const forClients = isAuthEnabled ? [] : openAmong(listenClientUrls, clientTls)
+  return [...forClients, ...openAmong(listenPeerUrls, peerTls)]
+}
+
+function openAmong(urls: readonly ServerUrl[], tls: TlsSettings | undefined): string[] {
+  const isGuarded = tls !== undefined && needsClientCertificate(tls)
+  return urls
+    .filter((url) => !isLoopback(url) && !(isGuarded && isSecure(url)))
+    .map(({ href }) => href)
+}
+
+function isLoopback({ host, path }: ServerUrl): boolean {
+  return path !== undefined || /^(localhost|127\.[\d.]+|::1)$/.test(host)
+}

@@ -1,0 +1,116 @@
+/**
+ * Where settings come from: flags and variables together, or a file alone. The outcome is a text for
+ * each flag that was given, with the name under which it was.
+ */
+
+import { reasonOf } from '../base/reason.ts'
+import type { ReadFile } from '../tls/tls-files.ts'
+import { readConfigFile } from './config-file.ts'
+import { environmentNameOf } from './flags.ts'
+import { flagOfVariable } from './known-flags.ts'
+import { isDefault, UNSUPPORTED_FLAGS } from './unsupported-flags.ts'
+
+export type Environment = Readonly<Record<string, string | undefined>>
+
+/** Set for reasons of their own where etcd runs: container images, and ports to unusual machines. */
+const SPECIAL_VARIABLES = ['ETCD_VERSION', 'ETCD_UNSUPPORTED_ARCH']
+
+/** A setting that cannot be. Outside of these files it is a `fail`. */
+export class Refusal extends Error {
+  override readonly name = 'Refusal'
+}
+
+export interface GivenText {
+  readonly value: string
+  /** Where it was given, for messages: `--name`, `ETCD_NAME`, or `name in etcd.yml`. */
+  readonly label: string
+}
+
+export interface Given {
+  readonly texts: ReadonlyMap<string, GivenText>
+  readonly fromFile: boolean
+}
+
+/** A value that was mounted from a file, or folded over several lines, ends with a line's end. */
+export function trimmed({ texts, fromFile: isFromFile }: Given): Given {
+  const entries = [...texts].map(([name, { value, label }]): [string, GivenText] => [
+    name,
+    { value: value.trim(), label },
+  ])
+  return { texts: new Map(entries), fromFile: isFromFile }
+}
+
+export function fromFlagsAndEnvironment(
+  flags: ReadonlyMap<string, string>,
+  env: Environment,
+  warnings: string[],
+): Given {
+  const texts = new Map<string, GivenText>()
+  for (const [flag, value] of flags) texts.set(flag, { value, label: `--${flag}` })
+  for (const [variable, value] of variablesOf(env)) {
+    const flag = flagOfVariable(variable)
+    if (flag === undefined) {
+      if (!SPECIAL_VARIABLES.includes(variable)) {
+        warnings.push(`unrecognized environment variable ${variable}`)
+      }
+    } else if (flags.has(flag)) {
+      throw new Refusal(
+        `conflicting environment variable ${variable} is shadowed by corresponding command-line ` +
+          `flag --${flag} (either unset environment variable or disable flag)`,
+      )
+    } else if (value !== '' && !(texts.has(flag) && variable !== environmentNameOf(flag))) {
+      texts.set(flag, { value, label: variable })
+    }
+  }
+  return { texts, fromFile: false }
+}
+
+export function fromFile(
+  path: string,
+  readFile: ReadFile,
+  flags: ReadonlyMap<string, string>,
+  env: Environment,
+  warnings: string[],
+): Given {
+  const file = readConfigFile(path, readOrRefuse(path, readFile))
+  if (!file.ok) throw new Refusal(file.message)
+  warnings.push(...file.warnings)
+  const ignored = [
+    ...[...flags.keys()].filter((flag) => flag !== 'config-file').map((flag) => `--${flag}`),
+    ...variablesOf(env)
+      .map(([variable]) => variable)
+      .filter((variable) => variable !== 'ETCD_CONFIG_FILE'),
+  ]
+  if (ignored.length > 0) {
+    warnings.push(`settings are read from ${path} alone; ignored: ${ignored.join(', ')}`)
+  }
+  const texts = new Map<string, GivenText>()
+  for (const [flag, { value, key }] of file.given) {
+    texts.set(flag, { value, label: `${key} in ${path}` })
+  }
+  return { texts, fromFile: true }
+}
+
+function variablesOf(env: Environment): [name: string, value: string][] {
+  return Object.entries(env).flatMap(([name, value]): [string, string][] =>
+    name.startsWith('ETCD_') && value !== undefined ? [[name, value]] : [],
+  )
+}
+
+function readOrRefuse(path: string, readFile: ReadFile): string | Buffer {
+  try {
+    return readFile(path)
+  } catch (error) {
+    throw new Refusal(`cannot read the config file ${path}: ${reasonOf(error)}`)
+  }
+}
+
+export function checkUnsupported({ texts }: Given, warnings: string[]): void {
+  for (const [name, { value, label }] of texts) {
+    const flag = UNSUPPORTED_FLAGS[name]
+    if (flag === undefined || isDefault(flag, value)) continue
+    const instead = flag.instead === undefined ? '' : `: ${flag.instead}`
+    if (flag.isRefused) throw new Refusal(`${label} is not supported${instead}`)
+    warnings.push(`${label} has no effect here${instead}`)
+  }
+}

@@ -1,0 +1,99 @@
+/**
+ * The settings for TLS between members. A member that listens without TLS may still have to dial
+ * one that listens with it: a cluster changes over one member at a time.
+ */
+
+import type { ReadFile } from '../tls/tls-files.ts'
+import type { SelfSigned } from '../tls/self-signed.ts'
+import type { DialingTls } from '../tls/tls-dialer.ts'
+import type { TlsSettings } from '../tls/tls-settings.ts'
+import { selfSignedIn } from './client-tls.ts'
+import type { Settings } from './flags.ts'
+import { listeningTlsOf, problemInFiles, type TlsFlags } from './listening-tls.ts'
+
+export type PeerTls =
+  | {
+      readonly ok: true
+      /** Undefined when no URL is https. */
+      readonly listening: TlsSettings | undefined
+      readonly dialing: DialingTls
+      readonly selfSigned: SelfSigned | undefined
+      readonly warnings: readonly string[]
+    }
+  /** One sentence. */
+  | { readonly ok: false; readonly message: string }
+
+const FLAGS: TlsFlags = {
+  audience: 'peer',
+  certFile: 'peer-cert-file',
+  keyFile: 'peer-key-file',
+  trustedCaFile: 'peer-trusted-ca-file',
+  crlFile: 'peer-crl-file',
+  clientCertAuth: 'peer-client-cert-auth',
+}
+const DIAL_FLAGS: TlsFlags = {
+  ...FLAGS,
+  certFile: 'peer-client-cert-file',
+  keyFile: 'peer-client-key-file',
+}
+
+/** `readFile` throws when it cannot. */
+export function peerTlsOf(settings: Settings, dataDirectory: string, readFile: ReadFile): PeerTls {
+  const urls = settings['listen-peer-urls']
+  const tls = {
+    certFile: settings['peer-cert-file'],
+    keyFile: settings['peer-key-file'],
+    trustedCaFile: settings['peer-trusted-ca-file'],
+    clientCertAuth: settings['peer-client-cert-auth'],
+    crlFile: settings['peer-crl-file'],
+    allowedNames: settings['peer-cert-allowed-cn'],
+    allowedHosts: settings['peer-cert-allowed-hostname'],
+    checksAddress: !settings['peer-skip-client-san-verification'],
+    minVersion: settings['tls-min-version'],
+    maxVersion: settings['tls-max-version'],
+    cipherSuites: settings['cipher-suites'],
+  }
+  if (tls.allowedNames.length > 0 && tls.allowedHosts.length > 0) {
+    const message =
+      '--peer-cert-allowed-cn and --peer-cert-allowed-hostname are mutually exclusive: give one'
+    return { ok: false, message }
+  }
+  const selfSigned = settings['peer-auto-tls']
+    ? selfSignedIn(dataDirectory, 'peer', urls, settings)
+    : undefined
+  const listening = listeningTlsOf(urls, tls, FLAGS, selfSigned, readFile)
+  if (!listening.ok) return listening
+  const dialing = dialingOf(settings, tls, readFile)
+  if (!dialing.ok) return dialing
+  return {
+    ok: true,
+    listening: listening.settings,
+    dialing: {
+      settings: dialing.settings,
+      // Members that have made their certificates themselves cannot know each other.
+      isUnchecked: selfSigned !== undefined && tls.certFile === '',
+    },
+    selfSigned: listening.selfSigned,
+    warnings: listening.warnings,
+  }
+}
+
+type DialSettings =
+  | { readonly ok: true; readonly settings: TlsSettings }
+  | { readonly ok: false; readonly message: string }
+
+/** Other members see the certificate of this one's listener, unless there is another for them. */
+function dialingOf(settings: Settings, listening: TlsSettings, readFile: ReadFile): DialSettings {
+  const certFile = settings['peer-client-cert-file']
+  const keyFile = settings['peer-client-key-file']
+  const hasOwn = certFile !== '' || keyFile !== ''
+  const dialing = hasOwn ? { ...listening, certFile, keyFile } : listening
+  const flags = hasOwn ? DIAL_FLAGS : FLAGS
+  if ((dialing.certFile === '') !== (dialing.keyFile === '')) {
+    const message = `--${flags.certFile} and --${flags.keyFile} must be given together`
+    return { ok: false, message }
+  }
+  const isGiven = [dialing.certFile, dialing.trustedCaFile, dialing.crlFile].some((path) => path)
+  const message = isGiven ? problemInFiles(dialing, flags, readFile) : undefined
+  return message === undefined ? { ok: true, settings: dialing } : { ok: false, message }
+}

@@ -1,0 +1,124 @@
+/**
+ * Whether settings, each a value that its flag takes, go together and are wise. What cannot be is
+ * refused, with etcd's text where it has one; what may not be meant is a warning.
+ */
+
+import { opensslCipher } from '../tls/tls-settings.ts'
+import { FLAGS, type Settings } from './flags.ts'
+import { Refusal, type Given } from './given-settings.ts'
+import { addressOf, isBindable, isSecure, type ServerUrl } from './server-url.ts'
+
+const RECOMMENDED_QUOTA_BYTES = 8 * 1024 ** 3
+const RECOMMENDED_REQUEST_BYTES = 10 * 1024 ** 2
+/** A log entry has to fit into what members send each other at once. */
+export const MAX_REQUEST_BYTES = 32 * 1024 ** 2
+const MAX_ELECTION_TIMEOUT_MS = 50_000
+
+export function checkSettings(settings: Settings): void {
+  checkBindUrls(settings)
+  checkAdvertisedUrls(settings)
+  checkTimeouts(settings)
+  if (settings['rejoin-after-loss'] && !settings['pre-vote']) {
+    throw new Refusal('--rejoin-after-loss needs --pre-vote')
+  }
+}
+
+const LISTEN_FLAGS = [
+  'listen-peer-urls',
+  'listen-client-urls',
+  'listen-client-http-urls',
+  'listen-metrics-urls',
+  'listen-dns-urls',
+] as const
+
+function checkBindUrls(settings: Settings): void {
+  const byAddress = new Map<string, { readonly flag: string; readonly url: ServerUrl }>()
+  for (const flag of LISTEN_FLAGS) {
+    for (const url of settings[flag]) {
+      if (!isBindable(url)) {
+        throw new Refusal(
+          `--${flag}: expected IP in URL for binding (${url.href}): use http://0.0.0.0:${url.port} ` +
+            'here, and the name in what is advertised',
+        )
+      }
+      const address = addressOf(url)
+      const other = byAddress.get(address)
+      // Clients may find http and https at one address.
+      const isShared = other?.flag === flag && isSecure(other.url) !== isSecure(url)
+      if (other !== undefined && (url.port !== 0 || url.path !== undefined) && !isShared) {
+        throw new Refusal(`--${other.flag} and --${flag} have the same address ${url.href}`)
+      }
+      byAddress.set(address, { flag, url })
+    }
+  }
+}
+
+function checkAdvertisedUrls(settings: Settings): void {
+  for (const flag of ['initial-advertise-peer-urls', 'advertise-client-urls'] as const) {
+    const empty = settings[flag].find(({ host, path }) => host === '' && path === undefined)
+    if (empty !== undefined) {
+      const shown = settings[flag].map((url) => url.href).join(',')
+      throw new Refusal(
+        `--${flag} "${shown}" must be "host:port" (unexpected empty host (${empty.href}))`,
+      )
+    }
+  }
+}
+
+function checkTimeouts(settings: Settings): void {
+  const heartbeatIntervalMs = settings['heartbeat-interval']
+  const electionTimeoutMs = settings['election-timeout']
+  if (heartbeatIntervalMs === 0) throw new Refusal('--heartbeat-interval must be >0 (set to 0ms)')
+  if (electionTimeoutMs === 0) throw new Refusal('--election-timeout must be >0 (set to 0ms)')
+  if (5 * heartbeatIntervalMs > electionTimeoutMs) {
+    throw new Refusal(
+      `--election-timeout[${electionTimeoutMs}ms] should be at least as 5 times as ` +
+        `--heartbeat-interval[${heartbeatIntervalMs}ms]`,
+    )
+  }
+  if (electionTimeoutMs > MAX_ELECTION_TIMEOUT_MS) {
+    throw new Refusal(
+      `--election-timeout[${electionTimeoutMs}ms] is too long, and should be set less than ` +
+        `${MAX_ELECTION_TIMEOUT_MS}ms`,
+    )
+  }
+}
+
+/** etcd takes a file without the second list as advertising its default, and so must we. */
+export function checkClientUrls({ texts, fromFile: inFile }: Given, warnings: string[]): void {
+  if (!texts.has('listen-client-urls') || texts.has('advertise-client-urls')) return
+  if (!inFile) {
+    throw new Refusal(
+      '--advertise-client-urls is required when --listen-client-urls is set explicitly',
+    )
+  }
+  const shown = FLAGS['advertise-client-urls'].default
+  warnings.push(
+    `listen-client-urls is set, but advertise-client-urls is not: ${shown} is advertised`,
+  )
+}
+
+/** What is accepted, but may not be what somebody wants. */
+export function doubtsAbout(settings: Settings): readonly string[] {
+  const doubts: string[] = []
+  const quota = settings['quota-backend-bytes']
+  if (quota > RECOMMENDED_QUOTA_BYTES) {
+    doubts.push(`quota-backend-bytes ${quota} exceeds the recommended ${RECOMMENDED_QUOTA_BYTES}`)
+  }
+  if (settings['unsafe-no-fsync']) {
+    doubts.push(
+      'unsafe-no-fsync: a crash of the machine loses writes, and the member may not start again',
+    )
+  }
+  const requestBytes = settings['max-request-bytes']
+  if (requestBytes > MAX_REQUEST_BYTES) {
+    doubts.push(`max-request-bytes ${requestBytes} is lowered to ${MAX_REQUEST_BYTES}, the most`)
+  } else if (requestBytes > RECOMMENDED_REQUEST_BYTES) {
+    doubts.push(
+      `max-request-bytes ${requestBytes} exceeds the recommended ${RECOMMENDED_REQUEST_BYTES}`,
+    )
+  }
+  const missing = settings['cipher-suites'].filter((name) => opensslCipher(name) === '')
+  if (missing.length > 0) doubts.push(`cipher suites that do not exist here: ${missing.join(', ')}`)
+  return doubts
+}

@@ -1,0 +1,178 @@
+/**
+ * Finds keys by a part of their names, or of their values. The server gives each question a moment;
+ * the page asks on until there is enough, or nothing left.
+ */
+
+import { useSignal, type Signal } from '@preact/signals'
+import type { JSX } from 'preact'
+import { useEffect, useRef } from 'preact/hooks'
+import type { SearchAnswer, SearchQuestion } from '../../answers.ts'
+import { fromBase64, fromShown, shown, toBase64 } from '../bytes.ts'
+import { searchablePlaces } from '../folders.ts'
+import { Problem } from '../problem.tsx'
+import { linkTo } from '../route.ts'
+import { ask } from '../server.ts'
+import { t } from '../texts.ts'
+
+/** Names that are found at a time. */
+const ENOUGH = 200
+const TYPING_MS = 200
+
+interface Found {
+  readonly keys: readonly string[]
+  readonly looked: number
+  /** The places that are still to be looked through. */
+  readonly places: readonly string[] | undefined
+  /** Where to go on in the first of them. */
+  readonly next: string | null
+  readonly isBusy: boolean
+  readonly error?: unknown
+}
+
+const NOTHING: Found = { keys: [], looked: 0, places: undefined, next: null, isBusy: true }
+
+export function Search({ isActive }: { readonly isActive: Signal<boolean> }): JSX.Element {
+  const text = useSignal('')
+  const inValues = useSignal(false)
+  const found = useSignal(NOTHING)
+  const abort = useRef<AbortController | undefined>(undefined)
+  const field = useRef<HTMLInputElement>(null)
+
+  const run = (before: Found): void => {
+    abort.current?.abort()
+    const controller = (abort.current = new AbortController())
+    const question = { text: toBase64(fromShown(text.value)), inValues: inValues.value }
+    void search(question, before, controller.signal, (state) => {
+      // Another one may have taken its place.
+      if (abort.current === controller) found.value = state
+    })
+  }
+
+  useEffect(() => {
+    isActive.value = text.value !== ''
+    abort.current?.abort()
+    if (text.value === '') return undefined
+    const timer = setTimeout(() => run(NOTHING), TYPING_MS)
+    return () => clearTimeout(timer)
+  }, [text.value, inValues.value])
+  useEffect(() => () => abort.current?.abort(), [])
+  useSlash(field)
+
+  return (
+    <search>
+      <div class="search">
+        <input
+          ref={field}
+          type="search"
+          placeholder={t('searchKeys')}
+          aria-label={t('searchKeys')}
+          value={text.value}
+          onInput={(event) => (text.value = event.currentTarget.value)}
+        />
+        <label>
+          <input
+            type="checkbox"
+            checked={inValues.value}
+            onChange={(event) => (inValues.value = event.currentTarget.checked)}
+          />
+          {t('inValues')}
+        </label>
+      </div>
+      {isActive.value && (
+        <Results
+          found={found.value}
+          onStop={() => abort.current?.abort()}
+          onGoOn={() => run(found.value)}
+        />
+      )}
+    </search>
+  )
+}
+
+interface ResultsProps {
+  readonly found: Found
+  readonly onStop: () => void
+  readonly onGoOn: () => void
+}
+
+function Results({ found, onStop, onGoOn }: ResultsProps): JSX.Element {
+  const { keys, looked, places, isBusy, error } = found
+  return (
+    <>
+      <ul class="results">
+        {keys.map((key) => {
+          const name = shown(fromBase64(key))
+          return (
+            <li key={key}>
+              <a href={linkTo('keys', { key: name })}>{name}</a>
+            </li>
+          )
+        })}
+      </ul>
+      <Problem error={error} />
+      <p class="foot" role="status">
+        <span>
+          {isBusy
+            ? t('looking', { looked })
+            : keys.length === 0
+              ? t('nothingFound')
+              : t('found', { count: keys.length })}
+        </span>
+        {isBusy ? (
+          <button type="button" onClick={onStop}>
+            {t('stop')}
+          </button>
+        ) : (
+          places?.length !== 0 && (
+            <button type="button" onClick={onGoOn}>
+              {t('goOn')}
+            </button>
+          )
+        )}
+      </p>
+    </>
+  )
+}
+
+async function search(
+  question: SearchQuestion,
+  before: Found,
+  abort: AbortSignal,
+  tell: (found: Found) => void,
+): Promise<void> {
+  const { error: _, ...known } = before
+  let found: Found = { ...known, isBusy: true }
+  const enough = found.keys.length + ENOUGH
+  tell(found)
+  try {
+    let places = found.places ?? (await searchablePlaces())
+    while (found.isBusy) {
+      const [prefix = ''] = places
+      const after = found.next === null ? {} : { after: found.next }
+      const asked = { ...question, ...after, prefix, limit: ENOUGH }
+      const answer = await ask<SearchAnswer>('api/search', asked, abort)
+      if (answer.next === null) places = places.slice(1)
+      const keys = [...found.keys, ...answer.keys]
+      const isBusy = places.length > 0 && keys.length < enough
+      const looked = found.looked + answer.looked
+      found = { keys, looked, places, next: answer.next, isBusy }
+      tell(found)
+    }
+  } catch (error) {
+    tell({ ...found, isBusy: false, ...(abort.aborted ? {} : { error }) })
+  }
+}
+
+/** The key that goes to the search on most pages. */
+function useSlash(field: { readonly current: HTMLInputElement | null }): void {
+  useEffect(() => {
+    const onKey = (event: KeyboardEvent): void => {
+      const isTyping = event.target instanceof Element && event.target.matches('input, textarea')
+      if (event.key !== '/' || isTyping || event.ctrlKey || event.metaKey) return
+      event.preventDefault()
+      field.current?.focus()
+    }
+    addEventListener('keydown', onKey)
+    return () => removeEventListener('keydown', onKey)
+  }, [field])
+}

@@ -1,0 +1,239 @@
+/** Services that DNS answers for: who is there, since when, and who has gone. */
+
+import { useSignal, type ReadonlySignal, type Signal } from '@preact/signals'
+import type { JSX } from 'preact'
+import { useEffect } from 'preact/hooks'
+import type { ServicesAnswer, ServicesQuestion, ServiceState } from '../answers.ts'
+import { fromBase64, fromText, shown, toBase64, type Bytes } from './bytes.ts'
+import { followKeys } from './follow.ts'
+import type { Polled } from './polled.ts'
+import { Problem } from './problem.tsx'
+import { goTo, linkTo, route } from './route.ts'
+import { ask } from './server.ts'
+import { t } from './texts.ts'
+
+type Datacenter = ServicesAnswer['datacenters'][number]
+
+/** An import tells every ten seconds that it is in step. */
+const BEHIND_SECONDS = 30
+const REFRESH_MS = 10_000
+
+export function ServicesPage(): JSX.Element {
+  const { parameters } = route.value
+  const [domain, datacenter] = [parameters.get('domain') ?? '', parameters.get('dc') ?? '']
+  const datacenters = useSignal<ServicesAnswer['datacenters']>([])
+  return (
+    <div class="page">
+      <div class="choice">
+        <label>
+          {t('domain')}
+          <input
+            defaultValue={domain}
+            spellcheck={false}
+            autocomplete="off"
+            placeholder="skydns.local"
+            onChange={(event) =>
+              goTo('services', { domain: event.currentTarget.value.trim(), dc: datacenter })
+            }
+          />
+        </label>
+        {(datacenters.value.length > 0 || datacenter !== '') && (
+          <label>
+            {t('datacenter')}
+            <select
+              value={datacenter}
+              onChange={(event) => goTo('services', { domain, dc: event.currentTarget.value })}
+            >
+              <option value="">{t('thisDatacenter')}</option>
+              {datacenters.value.map(({ name }) => (
+                <option key={name}>{name}</option>
+              ))}
+            </select>
+          </label>
+        )}
+      </div>
+      <Copy of={datacenters.value.find(({ name }) => name === datacenter)} />
+      <Services
+        key={`${datacenter} ${domain}`}
+        folder={folderOf(domain, datacenter)}
+        isCopy={datacenter !== ''}
+        datacenters={datacenters}
+      />
+      <p class="quiet">{t('servicesHelp')}</p>
+    </div>
+  )
+}
+
+/** How young the copy is that the page shows. */
+function Copy({ of: copy }: { readonly of: Datacenter | undefined }): JSX.Element | null {
+  if (copy === undefined) return null
+  const { lagSeconds } = copy
+  if (lagSeconds === null) return <p class="problem">{t('copyIncomplete')}</p>
+  const isBehind = lagSeconds > BEHIND_SECONDS
+  return (
+    <p class={isBehind ? 'problem' : 'quiet'}>
+      {t(isBehind ? 'copyBehind' : 'copyInStep', { count: lagSeconds })}
+    </p>
+  )
+}
+
+interface ServicesProps {
+  readonly folder: Bytes
+  readonly isCopy: boolean
+  readonly datacenters: Signal<ServicesAnswer['datacenters']>
+}
+
+function Services({ folder, isCopy, datacenters }: ServicesProps): JSX.Element {
+  const { answer, error } = useServices(folder).value
+  useEffect(() => {
+    if (answer !== undefined) datacenters.value = answer.datacenters
+  }, [answer])
+  return (
+    <>
+      <Problem error={error} />
+      {answer !== undefined && answer.failing.length > 0 && (
+        <section>
+          <h2>{t('failingServices')}</h2>
+          <Instances instances={answer.failing} since="failingSince" />
+        </section>
+      )}
+      {answer?.instances.length === 0 && <p class="empty quiet">{t('noServices')}</p>}
+      {answer && (
+        <Instances instances={answer.instances} since={isCopy ? 'copiedSince' : 'listedSince'} />
+      )}
+      {answer?.more === true && (
+        <p class="quiet">{t('servicesShown', { count: answer.instances.length })}</p>
+      )}
+      {answer !== undefined && answer.removed.length > 0 && (
+        <section>
+          <h2>{t('goneServices')}</h2>
+          <Instances instances={answer.removed} since="goneSince" />
+        </section>
+      )}
+    </>
+  )
+}
+
+interface InstancesProps {
+  readonly instances: readonly ServiceState[]
+  /** What their times tell. */
+  readonly since: 'listedSince' | 'copiedSince' | 'failingSince' | 'goneSince'
+}
+
+function Instances({ instances, since }: InstancesProps): JSX.Element | null {
+  if (instances.length === 0) return null
+  // A copy has no lease, and checks only where they are copied, too.
+  const isCopy = since === 'copiedSince'
+  const hasState = isCopy ? instances.some(({ check }) => check) : since !== 'goneSince'
+  return (
+    <section>
+      <table class="services">
+        <thead>
+          <tr>
+            <th>{t('service')}</th>
+            <th>{t('instance')}</th>
+            <th>{t('address')}</th>
+            <th>{t(since)}</th>
+            {hasState && <th>{t('state')}</th>}
+          </tr>
+        </thead>
+        <tbody>
+          {instances.map((instance) => (
+            <tr key={instance.key}>
+              <td>{instance.service}</td>
+              <td>
+                <a href={linkTo('history', { key: shown(fromBase64(instance.key)) })}>
+                  {instance.id}
+                </a>
+              </td>
+              <td class="code">{addressOf(instance)}</td>
+              <td>{instance.time === null ? '–' : new Date(instance.time).toLocaleString()}</td>
+              {hasState && <td>{(!isCopy || instance.check) && <State instance={instance} />}</td>}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </section>
+  )
+}
+
+/** What the check has said last. Without one an instance is there for as long as its lease. */
+function State({ instance }: { readonly instance: ServiceState }): JSX.Element {
+  const { leaseSeconds, check } = instance
+  if (check !== undefined) {
+    const isPassing = check.status === 'passing'
+    return (
+      <span title={new Date(check.since).toLocaleString()}>
+        <span class={`kind ${isPassing ? 'createdAt' : 'deletedAt'}`}>
+          {t(isPassing ? 'passes' : 'fails')}
+        </span>{' '}
+        <span class="quiet">{check.output}</span>
+      </span>
+    )
+  }
+  if (leaseSeconds === null) return <span class="quiet">{t('noLease')}</span>
+  return (
+    <>
+      <span class="kind createdAt">{t('alive')}</span>{' '}
+      <span class="quiet">{t('leaseOf', { count: leaseSeconds })}</span>
+    </>
+  )
+}
+
+/** What is there, and again after each change. */
+function useServices(folder: Bytes): ReadonlySignal<Polled<ServicesAnswer>> {
+  const state = useSignal<Polled<ServicesAnswer>>({ answer: undefined, error: undefined })
+  useEffect(() => {
+    let isLoading = false
+    /** Something has changed since the last question. */
+    let isStale = false
+    const onError = (error: unknown): void => void (state.value = { ...state.value, error })
+    const load = async (abort?: AbortSignal): Promise<number> => {
+      const question: ServicesQuestion = { prefix: toBase64(folder) }
+      const answer = await ask<ServicesAnswer>('api/services', question, abort)
+      state.value = { answer, error: undefined }
+      return answer.revision
+    }
+    const loadAgain = async (): Promise<void> => {
+      isStale = true
+      if (isLoading) return
+      isLoading = true
+      try {
+        while (isStale) {
+          isStale = false
+          await load()
+        }
+      } finally {
+        isLoading = false
+      }
+    }
+    const unfollow = followKeys(folder, true, {
+      begin: async (abort) => (await load(abort)) + 1,
+      onNews: ({ events }) => {
+        if (events.length > 0) loadAgain().catch(onError)
+      },
+      onError,
+    })
+    // What changes beside the keys: a check that fails in another way, a copy that falls behind.
+    const timer = setInterval(() => {
+      if (!document.hidden) loadAgain().catch(onError)
+    }, REFRESH_MS)
+    return () => {
+      clearInterval(timer)
+      unfollow()
+    }
+  }, [])
+  return state
+}
+
+/** Where the keys of all names below a domain are: `/skydns/local/skydns/` for `skydns.local`. */
+function folderOf(domain: string, datacenter: string): Bytes {
+  const labels = domain.toLowerCase().split('.').reverse()
+  const root = datacenter === '' ? '/skydns' : `quorate/services/${datacenter}`
+  return fromText([root, ...labels.filter((label) => label !== ''), ''].join('/'))
+}
+
+function addressOf({ host, port }: ServiceState): string {
+  if (port === 0) return host
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+}

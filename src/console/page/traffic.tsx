@@ -1,0 +1,65 @@
+/** Where the last changes were, and the largest values among them. */
+
+import type { JSX } from 'preact'
+import type { TrafficAnswer } from '../answers.ts'
+import { fromBase64, shown } from './bytes.ts'
+import { usePolled } from './polled.ts'
+import { linkTo } from './route.ts'
+import { number, t } from './texts.ts'
+
+const POLL_MS = 10_000
+
+export function Traffic(): JSX.Element | null {
+  const { answer } = usePolled<TrafficAnswer>('api/traffic', POLL_MS).value
+  if (answer === undefined || answer.changes === 0) return null
+  const { changes, folders, values } = answer
+  return (
+    <section>
+      <h2>{t('lastChanges', { count: changes })}</h2>
+      <div class="halves">
+        <table>
+          <thead>
+            <tr>
+              <th>{t('folder')}</th>
+              <th class="number">{t('changes')}</th>
+            </tr>
+          </thead>
+          <tbody>
+            {folders.map(({ key, count }) => {
+              const folder = shown(fromBase64(key))
+              return (
+                <tr key={key}>
+                  <td class="code">
+                    <a href={linkTo('history', { folder })}>{folder}</a>
+                  </td>
+                  <td class="number">{number(count)}</td>
+                </tr>
+              )
+            })}
+          </tbody>
+        </table>
+        <table>
+          <thead>
+            <tr>
+              <th>{t('largestValues')}</th>
+              <th class="number">{t('bytes')}</th>
+            </tr>
+          </thead>
+          <tbody>
+            {values.map(({ key, bytes }) => {
+              const name = shown(fromBase64(key))
+              return (
+                <tr key={key}>
+                  <td class="code">
+                    <a href={linkTo('keys', { key: name })}>{name}</a>
+                  </td>
+                  <td class="number">{number(bytes)}</td>
+                </tr>
+              )
+            })}
+          </tbody>
+        </table>
+      </div>
+    </section>
+  )
+}

@@ -1,0 +1,99 @@
+/**
+ * The console: pages for people, at /ui/ on the client port.
+ *
+ *     /, /ui        lead browsers to /ui/
+ *     /ui/          the page, and the files that belong to it
+ *     /ui/v3/…      the JSON API, for this page alone: there too while --enable-grpc-gateway is off
+ *     /ui/api/…     what the JSON API cannot tell: see `services/console`
+ *
+ * All is found by relative addresses, so that a proxy may put it below any path.
+ */
+
+import type { Logger } from '../../base/ports.ts'
+import type { Method } from '../../rpc/engine.ts'
+import {
+  sendReply,
+  type HttpBody,
+  type HttpReply,
+  type HttpRequest,
+  type HttpResponse,
+} from '../../rpc/http-exchange.ts'
+import { STATUS, StatusError } from '../../rpc/status.ts'
+import { isOwnPage } from '../../gateway/access-rules.ts'
+import { ConsoleCall } from './console-call.ts'
+import type { ConsoleFiles } from './console-files.ts'
+import { errorReply, NOT_ALLOWED, NOT_FOUND } from '../../gateway/gateway-errors.ts'
+import type { JsonGateway } from '../../gateway/json-gateway.ts'
+
+const ROOT = '/ui/'
+const JSON_API = '/ui/v3/'
+const OWN_API = '/ui/api/'
+
+/** Calls of the JSON API that change nothing. */
+const READING: ReadonlySet<string> = new Set([
+  ...['kv/range', 'watch', 'lease/timetolive', 'lease/leases'],
+  ...['cluster/member/list', 'maintenance/status'],
+  ...['auth/authenticate', 'auth/status'],
+  ...['auth/user/get', 'auth/user/list', 'auth/role/get', 'auth/role/list'],
+])
+
+export interface ConsoleParts {
+  readonly files: ConsoleFiles
+  readonly gateway: JsonGateway
+  /** Methods of `services/console`, behind their guards. */
+  readonly methods: readonly Method[]
+  readonly isReadOnly: boolean
+  readonly logger: Logger
+}
+
+export class Console {
+  readonly #parts: ConsoleParts
+  readonly #methods: ReadonlyMap<string, Method>
+
+  constructor(parts: ConsoleParts) {
+    this.#parts = parts
+    this.#methods = new Map(
+      parts.methods.map((method) => [method.path.slice(method.path.lastIndexOf('/') + 1), method]),
+    )
+  }
+
+  /** False when the path is none of the console's; then nothing was answered. */
+  handle(path: string, request: HttpRequest, body: HttpBody, response: HttpResponse): boolean {
+    if (path === '/ui' || (path === '/' && isBrowser(request))) {
+      sendReply(response, { status: 302, headers: { location: 'ui/', vary: 'Accept' }, body: '' })
+      return true
+    }
+    if (!path.startsWith(ROOT)) return false
+    if (path.startsWith(JSON_API)) this.#callJson(path, request, body, response)
+    else if (path.startsWith(OWN_API)) this.#callOwn(path, request, body, response)
+    else this.#parts.files.send(path.slice(ROOT.length), request, response)
+    return true
+  }
+
+  #callJson(path: string, request: HttpRequest, body: HttpBody, response: HttpResponse): void {
+    const isForbidden = this.#parts.isReadOnly && !READING.has(path.slice(JSON_API.length))
+    if (!isOwnPage(request)) sendReply(response, FOREIGN)
+    else if (isForbidden) sendReply(response, READ_ONLY)
+    else this.#parts.gateway.handle(path.slice(ROOT.length - 1), request, body, response)
+  }
+
+  #callOwn(path: string, request: HttpRequest, body: HttpBody, response: HttpResponse): void {
+    const method = this.#methods.get(path.slice(OWN_API.length))
+    if (!isOwnPage(request)) sendReply(response, FOREIGN)
+    else if (method?.kind !== 'unary') sendReply(response, NOT_FOUND)
+    else if (request.method !== 'POST') sendReply(response, NOT_ALLOWED)
+    else new ConsoleCall(method, request, response, this.#parts.logger).run(body)
+  }
+}
+
+/** Programs that look whether something is there get what etcd answers. */
+function isBrowser({ method, headers }: HttpRequest): boolean {
+  return method === 'GET' && headers['accept']?.includes('text/html') === true
+}
+
+const FOREIGN = forbidden('pages of other origins may not use the console')
+const READ_ONLY = forbidden('the console is read-only: see --console')
+
+function forbidden(message: string): HttpReply {
+  return errorReply(new StatusError(STATUS.PERMISSION_DENIED, message))
+}

@@ -1,0 +1,99 @@
+/**
+ * Leases, and who holds and who waits: locks and elections are queues of keys that are named after
+ * their leases, as `name/694d81417acd4756`. The oldest key has its turn.
+ */
+
+import type { LeaseState, LockPlace, LocksAnswer } from '../answers.ts'
+import type { Key } from '../../base/key.ts'
+import type { Lease } from '../../lease/lease-table.ts'
+import type { Store } from '../../mvcc/store.ts'
+import type { Caller } from '../../server/caller.ts'
+import type { GiveWay, SlicedReads } from '../../server/consensus/sliced-reads.ts'
+import { delay } from '../../server/turn.ts'
+import type { LeaseLoop } from '../../server/upkeep/lease-loop.ts'
+import type { RevisionTimes } from './key-history.ts'
+import { base64 } from './prefix.ts'
+
+/** What is told of it: leases, keys of each, queues, and places in each. */
+const LEASES_MAX = 100
+const KEYS_MAX = 10
+const QUEUES_MAX = 200
+const PLACES_MAX = 100
+/** Keys looked at between two turns of the event loop. */
+const SLICE_KEYS = 1000
+/** How long the leader may take to tell what the leases have left. */
+const ANSWER_MS = 1000
+
+export interface LockViewPorts {
+  readonly store: Store
+  readonly times: RevisionTimes
+  readonly leaseLoop: Pick<LeaseLoop, 'list' | 'lookUp'>
+  readonly hasLeader: () => boolean
+  readonly reads: SlicedReads
+  /** Whether the caller may read all keys of the lease; others are not told. */
+  readonly mayRead: (lease: Lease) => boolean
+}
+
+export async function viewLocks(ports: LockViewPorts, caller: Caller): Promise<LocksAnswer> {
+  const leases = ports.leaseLoop.list().filter(ports.mayRead)
+  const queues = await ports.reads.run(caller, (giveWay) => queuesOf(ports, leases, giveWay))
+  const shown = leases.slice(0, LEASES_MAX)
+  const tooLate = delay(ANSWER_MS)
+  const left = await Promise.all(shown.map((lease) => leftSeconds(ports, lease, tooLate)))
+  return {
+    queues: [...queues].slice(0, QUEUES_MAX).map(([name, places]) => ({
+      name: base64(name),
+      places: places.toSorted((a, b) => a.createRevision - b.createRevision).slice(0, PLACES_MAX),
+    })),
+    leases: shown.map((lease, i) => stateOf(lease, left[i] ?? null)),
+    leaseCount: leases.length,
+  }
+}
+
+async function queuesOf(
+  { store, times }: LockViewPorts,
+  leases: readonly Lease[],
+  giveWay: GiveWay,
+): Promise<ReadonlyMap<Key, LockPlace[]>> {
+  const queues = new Map<Key, LockPlace[]>()
+  let looked = 0
+  for (const { id, keys } of leases) {
+    const lease = id.toString(16)
+    for (const key of keys.inOrder()) {
+      if (++looked % SLICE_KEYS === 0) await giveWay()
+      if (!key.endsWith(`/${lease}`)) continue
+      const version = store.versionAt(key, store.currentRevision)
+      if (version === undefined) continue
+      const { createRevision } = version
+      const name = key.slice(0, -lease.length - 1) as Key
+      const time = times.timeOf(createRevision) ?? null
+      const place = { key: base64(key), lease, createRevision, time }
+      const places = queues.get(name)
+      if (places === undefined) queues.set(name, [place])
+      else places.push(place)
+    }
+  }
+  return queues
+}
+
+/** Only the leader knows. */
+async function leftSeconds(
+  { leaseLoop, hasLeader }: LockViewPorts,
+  { id }: Lease,
+  tooLate: Promise<void>,
+): Promise<number | null> {
+  if (!hasLeader()) return null
+  const outcome = await Promise.race([leaseLoop.lookUp(id), tooLate])
+  if (outcome === undefined || !outcome.ok || outcome.lease === undefined) return null
+  return Math.ceil(outcome.remainingMs / 1000)
+}
+
+function stateOf({ id, ttl, keys }: Lease, left: number | null): LeaseState {
+  return {
+    id: id.toString(16),
+    ttlSeconds: ttl,
+    leftSeconds: left,
+    keys: keys.inOrder().slice(0, KEYS_MAX).map(base64),
+    keyCount: keys.size,
+  }
+}

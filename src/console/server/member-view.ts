@@ -1,0 +1,77 @@
+/** This member, and the others as it sees them. */
+
+import type { FollowerProgress, MemberAnswer } from '../answers.ts'
+import { AlarmType } from '../../codec/etcdserverpb.ts'
+import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
+import type { RaftStatus } from '../../raft/status.ts'
+import type { StateStore } from '../../storage/ports.ts'
+import type { Applier } from '../../server/apply/applier.ts'
+import type { Member } from '../../server/apply/membership.ts'
+import type { Peers } from '../../server/cluster/peers.ts'
+import type { RaftNode } from '../../server/consensus/raft-node.ts'
+import type { ElectionLog } from '../../server/monitoring/election-log.ts'
+import type { RecentFigures } from '../../server/monitoring/recent-figures.ts'
+import { ETCD_VERSION } from '../../config/version.ts'
+
+export interface MemberViewPorts {
+  readonly applier: Applier
+  readonly raftNode: Pick<RaftNode, 'status'>
+  readonly peers: Pick<Peers, 'activeSinceMs' | 'roundTripMs' | 'snapshotProgress'>
+  readonly state: StateStore
+  readonly figures: RecentFigures
+  readonly elections: ElectionLog
+  /** Infinity when there is none. */
+  readonly quotaBackendBytes: number
+}
+
+export async function viewMember(ports: MemberViewPorts): Promise<MemberAnswer> {
+  const { applier, peers, state, figures, quotaBackendBytes } = ports
+  const { store, membership, alarms } = applier
+  const diskBytes = await state.diskBytes()
+  const status = ports.raftNode.status()
+  const { id: memberId, term } = status
+  return {
+    leader: status.leader === NO_MEMBER ? '' : status.leader,
+    memberId,
+    term,
+    version: ETCD_VERSION,
+    revision: store.currentRevision,
+    keyCount: store.keyCount,
+    diskBytes,
+    usedBytes: state.bytesInUse,
+    quotaBytes: Number.isFinite(quotaBackendBytes) ? quotaBackendBytes : 0,
+    alarms: Object.entries(AlarmType).flatMap(([name, type]) =>
+      type !== AlarmType.NONE && alarms.isActive(type) ? [name] : [],
+    ),
+    members: membership.members.toSorted(byName).map(({ id, name, clientUrls, isLearner }) => ({
+      id,
+      name,
+      clientUrls,
+      isLearner,
+      isReachable: id === memberId || peers.activeSinceMs(id) !== undefined,
+      roundTripMs: peers.roundTripMs(id) ?? null,
+      progress: progressOf(status, id),
+      snapshot: peers.snapshotProgress(id) ?? null,
+    })),
+    raft: {
+      role: status.role,
+      commit: status.commit,
+      applied: applier.appliedIndex,
+      firstIndex: status.firstIndex,
+      lastIndex: status.lastIndex,
+      elections: ports.elections.last,
+    },
+    seconds: figures.seconds,
+  }
+}
+
+function byName(a: Member, b: Member): number {
+  return a.name < b.name ? -1 : 1
+}
+
+function progressOf(status: RaftStatus, id: MemberId): FollowerProgress | null {
+  const progress = status.progress.get(id)
+  if (progress === undefined) return null
+  const { match, next, state, paused, inflight, inflightBytes } = progress
+  return { match, next, state, isPaused: paused, inFlight: inflight, inFlightBytes: inflightBytes }
+}

@@ -1,0 +1,159 @@
+/** Services as DNS answers for them: their instances, and those that were taken out lately. */
+
+import type { ServiceState, ServicesAnswer } from '../answers.ts'
+import { endOfPrefix, prefixRange, rangeEnd, rangeStart } from '../../base/key-range.ts'
+import type { Key } from '../../base/key.ts'
+import type { LeaseTable } from '../../lease/lease-table.ts'
+import { decodeKeyValue, leaseOf, type EncodedKeyValue } from '../../mvcc/kv.ts'
+import type { Store } from '../../mvcc/store.ts'
+import type { GiveWay } from '../../server/consensus/sliced-reads.ts'
+import { readCheck, type CheckResult } from '../../discovery/check-results.ts'
+import type { Datacenter } from '../../discovery/datacenters.ts'
+import { SERVICE_PREFIX } from '../../discovery/dns-name.ts'
+import { instanceOf } from '../../discovery/service-instance.ts'
+import {
+  checkKeyOf,
+  COPIES,
+  datacenterOfKey,
+  homeKey,
+  keyIn,
+} from '../../discovery/service-keys.ts'
+import type { RevisionTimes } from './key-history.ts'
+import { base64 } from './prefix.ts'
+import { wrong, type Question } from './question.ts'
+
+const INSTANCES = 1000
+/** The last changes, among which those are looked for that took an instance out. */
+const CHANGES = 100
+/** Records read between two turns of the event loop; fewer when they are long. */
+const SLICE_RECORDS = 100
+const SLICE_BYTES = 256 * 1024
+/** Results among which those are looked for that say no. */
+const CHECKS_MAX = 20_000
+const CRITICAL = Buffer.from('"critical"')
+
+export interface ServiceViewPorts {
+  readonly store: Store
+  readonly times: RevisionTimes
+  readonly leases: Pick<LeaseTable, 'get'>
+  /** Whose services the caller may see. */
+  readonly datacenters: readonly Datacenter[]
+  /** The caller may see what checks say. */
+  readonly showsChecks: boolean
+}
+
+export async function viewServices(
+  ports: ServiceViewPorts,
+  question: Question,
+  giveWay: GiveWay,
+): Promise<ServicesAnswer> {
+  const prefix = question.key('prefix')
+  if (!prefix.startsWith(SERVICE_PREFIX) && !prefix.startsWith(COPIES)) {
+    throw wrong(`prefix has to begin with ${SERVICE_PREFIX} or ${COPIES}`)
+  }
+  const { store } = ports
+  // Who follows the changes behind it misses none, whatever comes between the slices.
+  const revision = store.currentRevision
+  const removed = removedBelow(ports, prefix)
+  const instances: ServiceState[] = []
+  const end = endOfPrefix(prefix)
+  let start: Key | undefined = prefix
+  while (start !== undefined && instances.length < INSTANCES) {
+    const versions = store.versionsAt(start, end, store.currentRevision, SLICE_RECORDS)
+    start = undefined
+    let bytes = 0
+    for (const { key, modRevision, createRevision } of versions) {
+      const record = store.record(modRevision)
+      instances.push(...stateIn(ports, key, record, createRevision))
+      bytes += record.length
+      start = `${key}\0` as Key
+      if (bytes >= SLICE_BYTES || instances.length === INSTANCES) break
+    }
+    if (start !== undefined) await giveWay()
+  }
+  const more =
+    start !== undefined && store.versionsAt(start, end, store.currentRevision, 1).length > 0
+  const failing = ports.showsChecks ? await failingBelow(ports, prefix, giveWay) : []
+  const failingKeys = new Set(failing.map(({ key }) => key))
+  return {
+    revision,
+    instances,
+    more,
+    failing,
+    removed: removed.filter(({ key }) => !failingKeys.has(key)),
+    datacenters: ports.datacenters.map(({ name, lagSeconds }) => ({ name, lagSeconds })),
+  }
+}
+
+/** Those whose check says that they are not well, and that are not there. */
+async function failingBelow(
+  { store }: ServiceViewPorts,
+  prefix: Key,
+  giveWay: GiveWay,
+): Promise<ServiceState[]> {
+  const failing: ServiceState[] = []
+  const range = prefixRange(checkKeyOf(prefix) as Key)
+  let start = rangeStart(range)
+  for (let seen = 0; seen < CHECKS_MAX; seen += SLICE_RECORDS) {
+    const { currentRevision } = store
+    const versions = store.versionsAt(start, rangeEnd(range), currentRevision, SLICE_RECORDS)
+    for (const { key: checkKey, modRevision } of versions) {
+      start = `${checkKey}\0` as Key
+      const record = store.record(modRevision)
+      // Most are well, and need not be read any further.
+      if (!Buffer.from(record.buffer, record.byteOffset, record.length).includes(CRITICAL)) continue
+      const key = keyIn(datacenterOfKey(checkKey), homeKey(checkKey)) as Key
+      const check = readCheck(decodeKeyValue(record).value)
+      const instance = instanceOf(record, '')
+      if (check?.status !== 'critical' || instance === undefined || isThere(store, key)) continue
+      const { service, id, host, port } = instance
+      const time = Date.parse(check.since) || null
+      failing.push({ key: base64(key), service, id, host, port, time, leaseSeconds: null, check })
+      if (failing.length === INSTANCES) return failing
+    }
+    if (versions.length < SLICE_RECORDS) break
+    await giveWay()
+  }
+  return failing
+}
+
+function isThere(store: Store, key: Key): boolean {
+  return store.versionsAt(key, `${key}\0` as Key, store.currentRevision, 1).length > 0
+}
+
+function checkOf({ store, showsChecks }: ServiceViewPorts, key: Key): CheckResult | undefined {
+  if (!showsChecks) return undefined
+  const checkKey = checkKeyOf(key) as Key
+  const [version] = store.versionsAt(checkKey, `${checkKey}\0` as Key, store.currentRevision, 1)
+  return version && readCheck(decodeKeyValue(store.record(version.modRevision)).value)
+}
+
+/** Newest first. */
+function removedBelow(ports: ServiceViewPorts, prefix: Key): ServiceState[] {
+  const { store } = ports
+  const seen = new Set<Key>()
+  return store.newestChanges(prefixRange(prefix), CHANGES).flatMap((change) => {
+    const { key, main, version, previous } = change
+    const isNewest = !seen.has(key)
+    seen.add(key)
+    if (!isNewest || version !== 0 || previous === undefined) return []
+    return stateIn(ports, key, store.record(previous), main)
+  })
+}
+
+/** Nothing for what is no instance. */
+function stateIn(
+  ports: ServiceViewPorts,
+  key: Key,
+  record: EncodedKeyValue,
+  sinceRevision: number,
+): ServiceState[] {
+  const instance = instanceOf(record, '')
+  if (instance === undefined) return []
+  const { service, id, host, port } = instance
+  const time = ports.times.timeOf(sinceRevision) ?? null
+  const leaseSeconds = ports.leases.get(leaseOf(record))?.ttl ?? null
+  const check = checkOf(ports, key)
+  const state = { key: base64(key), service, id, host, port, time, leaseSeconds }
+  return [check === undefined ? state : { ...state, check }]
+}

@@ -1,0 +1,41 @@
+/** What was written lately: in which folders the most, and the largest values. */
+
+import type { TrafficAnswer } from '../answers.ts'
+import type { Key } from '../../base/key.ts'
+import type { Store } from '../../mvcc/store.ts'
+import type { GiveWay } from '../../server/consensus/sliced-reads.ts'
+import { base64 } from './prefix.ts'
+
+/** The last changes that are looked at. */
+const CHANGES = 1000
+const SLICE_CHANGES = 200
+/** Folders and values that are told. */
+const TOLD = 10
+/** `/registry/pods/default` counts for `/registry/pods/`. */
+const FOLDER = /^.?[^/]*\/(?:[^/]*\/)?/s
+
+export async function viewTraffic(store: Store, giveWay: GiveWay): Promise<TrafficAnswer> {
+  const pin = store.pin(store.compactedRevision)
+  try {
+    const changes = store.newestChanges({ type: 'all' }, CHANGES)
+    const folders = new Map<string, number>()
+    const sizes = new Map<Key, number>()
+    for (const [i, { key, main, sub, version }] of changes.entries()) {
+      const folder = FOLDER.exec(key)?.[0] ?? key
+      folders.set(folder, (folders.get(folder) ?? 0) + 1)
+      if (version > 0 && !sizes.has(key)) sizes.set(key, store.record({ main, sub }).length)
+      if (i % SLICE_CHANGES === SLICE_CHANGES - 1) await giveWay()
+    }
+    return {
+      changes: changes.length,
+      folders: largest(folders).map(([folder, count]) => ({ key: base64(folder as Key), count })),
+      values: largest(sizes).map(([key, bytes]) => ({ key: base64(key), bytes })),
+    }
+  } finally {
+    pin.release()
+  }
+}
+
+function largest<Name>(amounts: ReadonlyMap<Name, number>): [Name, number][] {
+  return [...amounts].toSorted(([, a], [, b]) => b - a).slice(0, TOLD)
+}

@@ -1,0 +1,207 @@
+/**
+ * Keeps an instance listed for as long as it is wanted and this process lives: under a lease, which is
+ * renewed three times in its life. A connection that is lost, a leader that changes or a lease that
+ * has ended meanwhile are made up for at the next renewal.
+ *
+ * The last result of its check stays there under the same lease, also while it is not listed.
+ */
+
+import { setTimeout as elapse } from 'node:timers/promises'
+import { keyFromText } from '../../base/key.ts'
+import { reasonOf } from '../../base/reason.ts'
+import {
+  decodeLeaseGrantResponse,
+  encodeLeaseGrantRequest,
+  encodeLeaseRevokeRequest,
+  encodeTxnRequest,
+  KVService,
+  LeaseService,
+  type RequestOpInput,
+} from '../../codec/etcdserverpb.ts'
+import { CallError } from '../../client/client-call.ts'
+import type { EtcdClient } from '../../client/etcd-client.ts'
+import { LeaseRenewals } from '../../client/lease-renewals.ts'
+import { STATUS } from '../../rpc/status.ts'
+import { valueOfCheck, type CheckResult } from '../check-results.ts'
+import { valueOfInstance, type ServiceInstance } from '../service-instance.ts'
+import { checkKeyOf } from '../service-keys.ts'
+
+type InstanceFields = Pick<ServiceInstance, 'host' | 'port' | 'weight'>
+
+export interface RegisteredInstance {
+  readonly key: string
+  /** Asked for until it can be told: the first time that a server can be reached. */
+  readonly fields: () => Promise<InstanceFields>
+}
+
+export interface RegistrationEvents {
+  /** The key is there, or not any more. */
+  readonly onListed: (isListed: boolean) => void
+  /** A step has failed; all but the last are tried again. Told once for each reason. */
+  readonly onProblem: (reason: string) => void
+}
+
+const RENEWALS = 3
+const RETRY_MS = 500
+const CLOSE_LIMIT_MS = 1000
+const RENEWAL_LIMIT_MS = 5000
+
+export class Registration {
+  readonly #client: EtcdClient
+  readonly #renewals: LeaseRenewals
+  readonly #instance: RegisteredInstance
+  readonly #ttl: number
+  readonly #events: RegistrationEvents
+  #lease: bigint | undefined
+  #isWanted = false
+  #isListed = false
+  #check: CheckResult | undefined
+  /** The one that is there. */
+  #writtenCheck: CheckResult | undefined
+  #mayTellChecks = true
+  #isClosed = false
+  #problem = ''
+  #timer: NodeJS.Timeout | undefined
+  /** One step after the other. */
+  #work: Promise<void> = Promise.resolve()
+
+  /** `ttl` in seconds: how long the key outlives this process. */
+  constructor(
+    client: EtcdClient,
+    instance: RegisteredInstance,
+    ttl: number,
+    events: RegistrationEvents,
+  ) {
+    this.#client = client
+    this.#renewals = new LeaseRenewals(client, RENEWAL_LIMIT_MS)
+    this.#instance = instance
+    this.#ttl = ttl
+    this.#events = events
+  }
+
+  /** For an instance that nobody checks. Resolves when the first attempt is over. */
+  list(): Promise<void> {
+    this.#isWanted = true
+    return this.#plan()
+  }
+
+  /** Lists it while its check passes. Resolves when the first attempt is over. */
+  follow(check: CheckResult): Promise<void> {
+    this.#isWanted = check.status === 'passing'
+    this.#check = check
+    return this.#plan()
+  }
+
+  /**
+   * Takes the keys out at once. When no server answers soon, they go with their lease: whoever ends is
+   * not to wait for that.
+   */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    clearTimeout(this.#timer)
+    const late = new AbortController()
+    await Promise.race([
+      this.#revoke().then(() => this.#client.close()),
+      elapse(CLOSE_LIMIT_MS, undefined, { signal: late.signal }).catch(() => undefined),
+    ])
+    late.abort()
+    void this.#client.close()
+  }
+
+  async #revoke(): Promise<void> {
+    await this.#work
+    const id = this.#lease
+    if (id === undefined) return
+    this.#lease = undefined
+    const request = encodeLeaseRevokeRequest({ id })
+    try {
+      await this.#client.call(LeaseService.leaseRevoke.path, request)
+      this.#setListed(false)
+    } catch (error) {
+      this.#tell(`it goes when its lease ends: ${reasonOf(error)}`)
+    }
+  }
+
+  #plan(): Promise<void> {
+    clearTimeout(this.#timer)
+    this.#work = this.#work.then(() => this.#step())
+    return this.#work
+  }
+
+  async #step(): Promise<void> {
+    if (this.#isClosed) return
+    let pauseMs = (this.#ttl * 1000) / RENEWALS
+    try {
+      await this.#keepLease()
+      await this.#write()
+      this.#problem = ''
+    } catch (error) {
+      this.#tell(reasonOf(error))
+      // The next one may be to another server.
+      await this.#client.close()
+      pauseMs = Math.min(pauseMs, RETRY_MS)
+    }
+    if (!this.#isClosed) this.#timer = setTimeout(() => void this.#plan(), pauseMs)
+  }
+
+  async #keepLease(): Promise<void> {
+    if (this.#lease !== undefined && (await this.#renewals.renew(this.#lease)) === 0) {
+      this.#lease = undefined
+      this.#writtenCheck = undefined
+      this.#setListed(false)
+    }
+    this.#lease ??= await this.#grant()
+  }
+
+  /** What has changed, in one write: nobody sees an instance and its check disagree. */
+  async #write(): Promise<void> {
+    const [isWanted, check] = [this.#isWanted, this.#check]
+    const isNews = isWanted !== this.#isListed
+    const hasResult = check !== undefined && check !== this.#writtenCheck && this.#mayTellChecks
+    if (!isNews && !hasResult) return
+    const { key } = this.#instance
+    const fields = await this.#instance.fields()
+    const success: RequestOpInput[] = []
+    if (isNews && isWanted) success.push(this.#put(key, valueOfInstance(fields)))
+    else if (isNews) {
+      const value = { key: keyFromText(key) }
+      success.push({ request: { case: 'requestDeleteRange', value } })
+    }
+    if (hasResult) success.push(this.#put(checkKeyOf(key), valueOfCheck(fields, check)))
+    try {
+      await this.#client.call(KVService.txn.path, encodeTxnRequest({ success }))
+    } catch (error) {
+      const isDenied = error instanceof CallError && error.code === STATUS.PERMISSION_DENIED
+      if (!isDenied || !hasResult) throw error
+      // Those who may write services alone list them all the same.
+      this.#mayTellChecks = false
+      await this.#write()
+      return
+    }
+    this.#writtenCheck = check
+    this.#setListed(isWanted)
+  }
+
+  #put(key: string, value: Uint8Array): RequestOpInput {
+    const put = { key: keyFromText(key), value, lease: this.#lease ?? 0n }
+    return { request: { case: 'requestPut', value: put } }
+  }
+
+  async #grant(): Promise<bigint> {
+    const request = encodeLeaseGrantRequest({ ttl: this.#ttl })
+    const answer = await this.#client.call(LeaseService.leaseGrant.path, request)
+    return decodeLeaseGrantResponse(answer).id
+  }
+
+  #tell(problem: string): void {
+    if (problem === this.#problem) return
+    this.#problem = problem
+    this.#events.onProblem(problem)
+  }
+
+  #setListed(isListed: boolean): void {
+    if (this.#isListed === isListed) return
+    this.#isListed = isListed
+    this.#events.onListed(isListed)
+  }
+}

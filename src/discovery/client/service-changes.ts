@@ -1,0 +1,58 @@
+/** The instances of services as they come and go. */
+
+import {
+  decodeRangeResponse,
+  decodeWatchResponse,
+  encodeRangeRequest,
+  encodeWatchRequest,
+  KVService,
+  WatchService,
+} from '../../codec/etcdserverpb.ts'
+import { Event_EventType, type Event } from '../../codec/mvccpb.ts'
+import type { EtcdClient } from '../../client/etcd-client.ts'
+import {
+  instanceOf,
+  rangeOfScope,
+  type ServiceInstance,
+  type ServiceScope,
+} from '../service-instance.ts'
+import type { ReadRange } from '../service-listing.ts'
+
+export interface ServiceChange {
+  readonly type: 'added' | 'removed'
+  readonly instance: ServiceInstance
+}
+
+/** Reads with the rights of the client's user. */
+export function readerOf(client: EtcdClient): ReadRange {
+  return async (request) =>
+    decodeRangeResponse(await client.call(KVService.range.path, encodeRangeRequest(request)))
+}
+
+/** What changes behind `revision`, until the server ends it. Throws when the watch is cancelled. */
+export async function* serviceChanges(
+  client: EtcdClient,
+  scopes: readonly ServiceScope[],
+  revision: number,
+): AsyncGenerator<ServiceChange, void> {
+  const call = await client.open(WatchService.watch.path)
+  for (const scope of scopes) {
+    const value = { ...rangeOfScope(scope), startRevision: revision + 1, prevKv: true }
+    call.send(encodeWatchRequest({ requestUnion: { case: 'createRequest', value } }))
+  }
+  const zone = scopes[0]?.zone ?? ''
+  for await (const answer of call.answers()) {
+    const { events, canceled, cancelReason } = decodeWatchResponse(answer)
+    if (canceled) throw new Error(`the watch was cancelled: ${cancelReason}`)
+    for (const event of events) yield* changesIn(event, zone)
+  }
+}
+
+/** An instance that says something else than before goes, and comes. */
+function* changesIn({ type, kv, prevKv }: Event, zone: string): Generator<ServiceChange> {
+  const before = prevKv && instanceOf(prevKv, zone)
+  const after = type === Event_EventType.PUT && kv ? instanceOf(kv, zone) : undefined
+  if (JSON.stringify(before) === JSON.stringify(after)) return
+  if (before !== undefined) yield { type: 'removed', instance: before }
+  if (after !== undefined) yield { type: 'added', instance: after }
+}

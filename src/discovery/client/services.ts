@@ -1,0 +1,195 @@
+/** Services for programs: being found, and finding others. */
+
+import { hostname } from 'node:os'
+import { setTimeout as elapse } from 'node:timers/promises'
+import { createSecureContext, type SecureContextOptions } from 'node:tls'
+import { STATUS } from '../../rpc/status.ts'
+import { CallError } from '../../client/client-call.ts'
+import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
+import { checkOfUrl, type Check } from './health-check.ts'
+import { HealthMonitor } from './health-monitor.ts'
+import { localAddress } from './local-address.ts'
+import { isOwnDatacenter } from './own-datacenter.ts'
+import { Registration } from './registration.ts'
+import { DEFAULT_ZONE, keyOfInstance, type ServiceInstance } from '../service-instance.ts'
+import { joinNames } from '../dns-name.ts'
+import { findScopes, listServices, UnknownDatacenterError } from '../service-listing.ts'
+import { readerOf, serviceChanges } from './service-changes.ts'
+
+export type { ServiceInstance } from '../service-instance.ts'
+
+/** Which cluster is meant, and who asks. */
+export interface ServiceConnection {
+  /** `host:port` or URLs; the first that answers. 127.0.0.1:2379 when absent. */
+  readonly endpoints?: string | readonly string[] | undefined
+  readonly user?: { readonly name: string; readonly password: string } | undefined
+  readonly tls?: SecureContextOptions | undefined
+  /** Domain of the service, `skydns.local` when absent. */
+  readonly zone?: string | undefined
+}
+
+export interface ServiceRegistration extends ServiceConnection {
+  /** `web` is `web.skydns.local` in DNS. */
+  readonly name: string
+  readonly port: number
+  /** Where others find it; this machine's address towards the cluster when absent. */
+  readonly host?: string | undefined
+  /** Tells it from others of the same name; host name and port when absent. */
+  readonly id?: string | undefined
+  readonly weight?: number | undefined
+  /** How many seconds it stays listed when this process dies; 15 when absent. */
+  readonly ttl?: number | undefined
+  /** A URL, or a function that throws when the program is not well. Listed while it passes. */
+  readonly check?: string | (() => void | Promise<void>) | undefined
+  /** Milliseconds between two checks; 10,000 when absent. */
+  readonly checkInterval?: number | undefined
+  /** Told of what will be tried again by itself. */
+  readonly onProblem?: ((reason: string) => void) | undefined
+}
+
+export interface RegisteredService {
+  /** Takes it out at once. */
+  close(): Promise<void>
+  [Symbol.asyncDispose](): Promise<void>
+}
+
+const DIAL_TIMEOUT_MS = 2000
+const CALL_TIMEOUT_MS = 5000
+const CHECK_INTERVAL_MS = 10_000
+/** The least time for a check: that a machine is busy is no fault of the program. */
+const CHECK_TIMEOUT_MIN_MS = 1000
+const RETRY_MS = 500
+/** Errors that no other attempt makes good: wrong names, missing rights. */
+const LASTING: ReadonlySet<number> = new Set([STATUS.INVALID_ARGUMENT, STATUS.PERMISSION_DENIED])
+
+/**
+ * Lists this program, or another one, as an instance of a service, until it is closed or dies.
+ * Resolves when it is listed, unless its first check or the first attempt fails.
+ */
+export async function registerService(options: ServiceRegistration): Promise<RegisteredService> {
+  const { name: service, port, weight, ttl = 15, zone = DEFAULT_ZONE } = options
+  const client = clientOptions(options)
+  const id = options.id ?? `${hostname()}-${port}`
+  let { host } = options
+  const instance = {
+    key: keyOfInstance(service, id, zone),
+    fields: async () => {
+      host ??= await localAddress(client)
+      return { host, port, weight }
+    },
+  }
+  const events = {
+    onListed: () => undefined,
+    onProblem: (reason: string) => options.onProblem?.(reason),
+  }
+  const registration = new Registration(new EtcdClient(client), instance, ttl, events)
+  const monitor = await begin(registration, options)
+  const close = async (): Promise<void> => {
+    monitor?.stop()
+    await registration.close()
+  }
+  return { close, [Symbol.asyncDispose]: close }
+}
+
+async function begin(
+  registration: Registration,
+  { check, checkInterval = CHECK_INTERVAL_MS, onProblem }: ServiceRegistration,
+): Promise<HealthMonitor | undefined> {
+  if (check === undefined) {
+    await registration.list()
+    return undefined
+  }
+  const run: Check = typeof check === 'string' ? checkOfUrl(check) : checkOfFunction(check)
+  const timeoutMs = Math.max(checkInterval, CHECK_TIMEOUT_MIN_MS)
+  const timing = { intervalMs: checkInterval, timeoutMs }
+  const monitor = new HealthMonitor(
+    run,
+    { ...timing, successBeforePassing: 1, failuresBeforeCritical: 1 },
+    (result) => {
+      if (result.status === 'critical') onProblem?.(result.output)
+      return registration.follow(result)
+    },
+  )
+  await monitor.start()
+  return monitor
+}
+
+function checkOfFunction(check: () => void | Promise<void>): Check {
+  return async () => {
+    await check()
+    return ''
+  }
+}
+
+/**
+ * The instances of a service as they are, and again after each change. Lost connections are made up
+ * for; missing rights are an error. The loop ends with `break`.
+ */
+export async function* watchService(
+  options: ServiceConnection & {
+    readonly name: string
+    /** Another data centre, or `all`: nearest first. */
+    readonly datacenter?: string | undefined
+  },
+): AsyncGenerator<readonly ServiceInstance[], void> {
+  const { name: service, zone = DEFAULT_ZONE, datacenter } = options
+  const connection = clientOptions(options)
+  const client = new EtcdClient(connection)
+  let last = ''
+  try {
+    for (;;) {
+      try {
+        const read = readerOf(client)
+        const isOwn = (name: string): Promise<boolean> => isOwnDatacenter(connection, name)
+        const found = await findScopes(read, { service, zone, datacenter }, Date.now(), isOwn)
+        const { revision, instances } = await listServices(read, found)
+        const nearness = found.scopes.map((scope) => scope.datacenter)
+        const known = new Map<string, ServiceInstance>()
+        for (const { check: _check, ...one } of instances) known.set(idOf(one), one)
+        const listed = inOrder(known, nearness)
+        const shown = JSON.stringify(listed)
+        if (shown !== last) yield listed
+        last = shown
+        for await (const { type, instance } of serviceChanges(client, found.scopes, revision)) {
+          if (type === 'added') known.set(idOf(instance), instance)
+          else known.delete(idOf(instance))
+          const now = inOrder(known, nearness)
+          last = JSON.stringify(now)
+          yield now
+        }
+      } catch (error) {
+        if (error instanceof CallError && LASTING.has(error.code)) throw error
+        if (error instanceof UnknownDatacenterError) throw error
+        await client.close()
+        await elapse(RETRY_MS)
+      }
+    }
+  } finally {
+    await client.close()
+  }
+}
+
+/** The same one for the same instances, in whatever order they came. */
+function inOrder(
+  known: ReadonlyMap<string, ServiceInstance>,
+  nearness: readonly (string | undefined)[],
+): readonly ServiceInstance[] {
+  const rank = ({ datacenter }: ServiceInstance): number => nearness.indexOf(datacenter)
+  return [...known]
+    .toSorted(([a, one], [b, other]) => rank(one) - rank(other) || (a < b ? -1 : 1))
+    .map(([, one]) => one)
+}
+
+function idOf({ service, id, datacenter }: ServiceInstance): string {
+  return joinNames(id, service, datacenter)
+}
+
+function clientOptions({ endpoints, user, tls }: ServiceConnection): ClientOptions {
+  return {
+    endpoints: typeof endpoints === 'string' ? [endpoints] : (endpoints ?? ['127.0.0.1:2379']),
+    tls: tls && { secureContext: createSecureContext(tls), rejectUnauthorized: true },
+    user,
+    dialTimeoutMs: DIAL_TIMEOUT_MS,
+    callTimeoutMs: CALL_TIMEOUT_MS,
+  }
+}

@@ -1,0 +1,208 @@
+/**
+ * A question as it came from the network, to the answer as it goes back.
+ *
+ *     in a zone of ours ── ZoneAnswers, from the keys
+ *     elsewhere ────────── the forwarder, or REFUSED
+ */
+
+import {
+  AUTHORITATIVE_ANSWER,
+  decode,
+  encode,
+  encodingLength,
+  RECURSION_AVAILABLE,
+  RECURSION_DESIRED,
+  TRUNCATED_RESPONSE,
+  type Answer,
+  type OptAnswer,
+  type Packet,
+  type Question as PacketQuestion,
+} from 'dns-packet'
+import { AnswerCache } from './answer-cache.ts'
+import { isBelow, readName, zoneOf } from '../dns-name.ts'
+import type { Forwarder } from './forwarder.ts'
+import type { ZoneAnswers } from './zone-answers.ts'
+
+export type DnsTransport = 'udp' | 'tcp'
+
+const HEADER_BYTES = 12
+const IS_RESPONSE = 0x80
+const OPCODE = 0x78
+/** What fits without EDNS0, and what passes every network with it. */
+const PLAIN_BYTES = 512
+const UDP_BYTES_MAX = 1232
+const TCP_BYTES_MAX = 65_535
+const RCODE = { formatError: 1, failure: 2, noName: 3, notImplemented: 4, refused: 5 } as const
+/** The upper half of BADVERS, which stands in the OPT record. */
+const BAD_VERSION = 1
+/** An OPT record, and a signature that is not looked at. */
+const ADDITIONALS_MAX = 2
+
+export class DnsResponder {
+  readonly #answers: ZoneAnswers
+  readonly #zones: readonly string[]
+  readonly #forwarder: Forwarder | undefined
+  readonly #kept = { udp: new AnswerCache(), tcp: new AnswerCache() }
+  #turn = 0
+
+  constructor(answers: ZoneAnswers, zones: readonly string[], forwarder?: Forwarder) {
+    this.#answers = answers
+    this.#zones = zones
+    this.#forwarder = forwarder
+  }
+
+  /** Undefined for what is no question: an answer to it might be answered again. */
+  respond(bytes: Buffer, transport: DnsTransport): Buffer | Promise<Buffer> | undefined {
+    const cache = this.#kept[transport]
+    const kept = cache.find(bytes, this.#answers.version)
+    if (kept !== undefined) return kept
+    const answer = this.#answer(bytes, transport)
+    if (Buffer.isBuffer(answer)) cache.add(bytes, answer)
+    return answer
+  }
+
+  #answer(bytes: Buffer, transport: DnsTransport): Buffer | Promise<Buffer> | undefined {
+    if (bytes.length < HEADER_BYTES || (bytes.readUInt8(2) & IS_RESPONSE) !== 0) return undefined
+    if ((bytes.readUInt8(2) & OPCODE) !== 0) return refusal(bytes, RCODE.notImplemented)
+    const packet = readQuery(bytes)
+    const question = packet?.questions?.[0]
+    if (packet === undefined || question === undefined) return refusal(bytes, RCODE.formatError)
+    const edns = packet.additionals?.find((one): one is OptAnswer => one.type === 'OPT')
+    const reply = new Reply(packet, edns, transport)
+    if (edns !== undefined && edns.ednsVersion !== 0) return reply.badVersion()
+    const name = readName(question.name === '.' ? '' : question.name)
+    const zone = name === undefined ? undefined : zoneOf(name, this.#zones)
+    if (name === undefined || zone === undefined || question.class !== 'IN') {
+      const forwarder = this.#forwarder
+      if (forwarder === undefined || forwarder.isOwnProbe(name ?? '')) {
+        return reply.error(RCODE.refused)
+      }
+      return forwarder.ask(bytes, transport)
+    }
+    const { isKnown, answers, additionals } = this.#answers.answer({
+      name,
+      zone,
+      type: question.type,
+    })
+    const own = answers.map((answer) =>
+      answer.name === name ? { ...answer, name: question.name } : answer,
+    )
+    if (own.length === 0) return reply.nothing(isKnown, this.#answers.authority(zone))
+    const last = own.at(-1)
+    if (this.#forwarder === undefined || last?.type !== 'CNAME' || question.type === 'CNAME') {
+      return reply.full(this.#rotated(own), additionals)
+    }
+    return this.#completed(reply, own, last.data, question, zone)
+  }
+
+  /** Clients take the first: each entry is that by turns. An alias has to stay before its host. */
+  #rotated(answers: Answer[]): Answer[] {
+    if (answers.length < 2 || answers.some(({ type }) => type === 'CNAME')) return answers
+    const start = this.#turn++ % answers.length
+    return [...answers.slice(start), ...answers.slice(0, start)]
+  }
+
+  /** Programs expect the address behind an alias, too, where others know it. */
+  async #completed(
+    reply: Reply,
+    own: Answer[],
+    target: string,
+    { type }: PacketQuestion,
+    zone: string,
+  ): Promise<Buffer> {
+    const more = isBelow(target, zone) ? [] : await this.#forwarder?.resolve(target, type)
+    return reply.full([...own, ...(more ?? [])], [], this.#forwarder !== undefined)
+  }
+}
+
+/** The one question of a query that has nothing else of weight in it. */
+function readQuery(bytes: Buffer): Packet | undefined {
+  const hasOneQuestion = bytes.readUInt16BE(4) === 1 && bytes.readUInt32BE(6) === 0
+  if (!hasOneQuestion || bytes.readUInt16BE(10) > ADDITIONALS_MAX) return undefined
+  try {
+    return decode(bytes)
+  } catch {
+    return undefined
+  }
+}
+
+/** The header alone, for what cannot be read. */
+function refusal(bytes: Buffer, rcode: number): Buffer {
+  const reply = Buffer.alloc(HEADER_BYTES)
+  bytes.copy(reply, 0, 0, 2)
+  reply[2] = (bytes.readUInt8(2) & (OPCODE | 1)) | IS_RESPONSE
+  reply[3] = rcode
+  return reply
+}
+
+class Reply {
+  readonly #query: Packet
+  readonly #edns: OptAnswer | undefined
+  readonly #maxBytes: number
+
+  constructor(query: Packet, edns: OptAnswer | undefined, transport: DnsTransport) {
+    this.#query = query
+    this.#edns = edns
+    const asked = Math.max(edns?.udpPayloadSize ?? PLAIN_BYTES, PLAIN_BYTES)
+    this.#maxBytes = transport === 'tcp' ? TCP_BYTES_MAX : Math.min(asked, UDP_BYTES_MAX)
+  }
+
+  badVersion(): Buffer {
+    return encode(this.#packet(0, {}, BAD_VERSION))
+  }
+
+  error(rcode: number): Buffer {
+    return encode(this.#packet(rcode, {}))
+  }
+
+  nothing(isKnown: boolean, authority: Answer): Buffer {
+    const rcode = isKnown ? 0 : RCODE.noName
+    return encode(this.#packet(rcode | AUTHORITATIVE_ANSWER, { authorities: [authority] }))
+  }
+
+  /** Addresses that have no room are left out; answers that have none make the client use TCP. */
+  full(answers: Answer[], additionals: readonly Answer[], isRecursive = false): Buffer {
+    const flags = AUTHORITATIVE_ANSWER | (isRecursive ? RECURSION_AVAILABLE : 0)
+    const whole = this.#packet(flags, { answers, additionals: [...additionals] })
+    if (encodingLength(whole) <= this.#maxBytes) return encode(whole)
+    const bare = this.#packet(flags, {})
+    let room = this.#maxBytes - encodingLength(bare)
+    const fitting = (records: readonly Answer[]): Answer[] =>
+      records.filter((record) => (room -= lengthOf(record)) >= 0)
+    const kept = fitting(answers)
+    const isCut = kept.length < answers.length
+    const more = isCut ? [] : fitting(additionals)
+    const cut = isCut ? TRUNCATED_RESPONSE : 0
+    return encode(this.#packet(flags | cut, { answers: kept, additionals: more }))
+  }
+
+  #packet(flags: number, { additionals = [], ...sections }: Packet, extendedRcode = 0): Packet {
+    const { id, questions } = this.#query
+    const asked = (this.#query.flags ?? 0) & RECURSION_DESIRED
+    return {
+      type: 'response',
+      ...(id !== undefined && { id }),
+      ...(questions && { questions }),
+      flags: flags | asked,
+      ...sections,
+      additionals: this.#edns ? [...additionals, optRecord(extendedRcode)] : additionals,
+    }
+  }
+}
+
+function optRecord(extendedRcode: number): OptAnswer {
+  return {
+    type: 'OPT',
+    name: '.',
+    udpPayloadSize: UDP_BYTES_MAX,
+    extendedRcode,
+    ednsVersion: 0,
+    flags: 0,
+    flag_do: false,
+    options: [],
+  }
+}
+
+function lengthOf(record: Answer): number {
+  return encodingLength({ answers: [record] }) - HEADER_BYTES
+}

@@ -1,0 +1,208 @@
+/**
+ * The entries below a name, read from this member's own store: also while no member leads. What this
+ * data centre does not know is looked for in the copies from others, nearest first.
+ */
+
+import { keyFromText, keyToBytes } from '../base/key.ts'
+import { prefixRange, type KeyRange } from '../base/key-range.ts'
+import type { LeaseTable } from '../lease/lease-table.ts'
+import { decodeKeyValue } from '../mvcc/kv.ts'
+import type { Store } from '../mvcc/store.ts'
+import type { Datacenters } from './datacenters.ts'
+import { joinNames, keyOfName, splitName } from './dns-name.ts'
+import { readEntry, type ServiceEntry } from './service-entry.ts'
+import { homeKey, keyIn } from './service-keys.ts'
+
+export interface DirectoryState {
+  readonly store: Store
+  readonly leases: LeaseTable
+  /** Grows with each change of a key below /skydns/, here or in a copy. */
+  readonly changeCount: () => number
+  readonly datacenters: Pick<Datacenters, 'list' | 'version'>
+}
+
+/** What one question may cost the thread that all else runs on: below a name, and in all. */
+const ENTRIES_MAX = 500
+const READS_MAX = 2000
+/** An entry counts once for each of these: nobody's host has so long a name. */
+const ENTRY_BYTES = 1024
+const WILDCARDS: ReadonlySet<string> = new Set(['*', 'any'])
+/** Copies have no leases that would tell how long an entry may be remembered. */
+const COPY_TTL = 30
+
+/** A name, and where its entries are. */
+interface Place {
+  readonly name: string
+  /** Undefined for this one. */
+  readonly datacenter?: string
+}
+
+export class ServiceDirectory {
+  readonly #state: DirectoryState
+  readonly #zones: readonly string[]
+  readonly #ownName: string
+  #readsLeft = READS_MAX
+  #seen = { generation: -1, changes: -1, order: -1 }
+  #version = 0
+
+  /** `ownName` is that of this data centre, if it has one. */
+  constructor(state: DirectoryState, zones: readonly string[], ownName = '') {
+    this.#state = state
+    this.#zones = zones
+    this.#ownName = ownName
+  }
+
+  /** Before each question. Entries can lead to others on and on, and whoever writes them may err. */
+  begin(): void {
+    this.#readsLeft = READS_MAX
+  }
+
+  /** What the question has read so far. */
+  get reads(): number {
+    return READS_MAX - this.#readsLeft
+  }
+
+  get revision(): number {
+    return this.#state.store.currentRevision
+  }
+
+  /** Grows whenever an entry may be another. Asked for with each question. */
+  get version(): number {
+    const { store, changeCount, datacenters } = this.#state
+    const [generation, changes, order] = [store.generation, changeCount(), datacenters.version]
+    const seen = this.#seen
+    if (generation !== seen.generation || changes !== seen.changes || order !== seen.order) {
+      this.#seen = { generation, changes, order }
+      this.#version++
+    }
+    return this.#version
+  }
+
+  /** Entries of the name alone; undefined when there is no such name. */
+  at(name: string): readonly ServiceEntry[] | undefined {
+    for (const place of this.#places(name)) {
+      const entries = this.#at(place)
+      if (entries !== undefined || this.#below(place) !== undefined) return entries
+    }
+    return undefined
+  }
+
+  /**
+   * All below the name, or else those of the name alone. The label `*`, or `any`, stands for
+   * whatever is there.
+   */
+  below(name: string): readonly ServiceEntry[] | undefined {
+    for (const place of this.#places(name)) {
+      const entries = this.#below(place)
+      if (entries !== undefined) return entries
+    }
+    return undefined
+  }
+
+  /** The same, in this data centre alone. */
+  ownBelow(name: string): readonly ServiceEntry[] | undefined {
+    return this.#below({ name })
+  }
+
+  /** `web.skydns.local` may be anywhere; `web.dc2.skydns.local` is here, or in dc2. */
+  *#places(name: string): Generator<Place, void> {
+    yield { name }
+    const { list } = this.#state.datacenters
+    const [inner, zone] = splitName(name, this.#zones)
+    const last = inner.slice(inner.lastIndexOf('.') + 1)
+    const nameThere = joinNames(inner.slice(0, -last.length - 1), zone)
+    if (last !== '' && last === this.#ownName) yield { name: nameThere }
+    else if (list.some((one) => one.name === last)) yield { name: nameThere, datacenter: last }
+    else for (const { name: datacenter } of list) yield { name, datacenter }
+  }
+
+  #at({ name, datacenter }: Place): readonly ServiceEntry[] | undefined {
+    const key = keyFromText(keyIn(datacenter, keyOfName(name)))
+    return this.#read({ type: 'point', key }, datacenter, () => true)
+  }
+
+  #below(place: Place): readonly ServiceEntry[] | undefined {
+    const { name, datacenter } = place
+    const read = (
+      start: string,
+      isWanted: (key: string) => boolean,
+    ): readonly ServiceEntry[] | undefined =>
+      this.#read(prefixRange(keyFromText(keyIn(datacenter, start))), datacenter, isWanted)
+    const segments = keyOfName(name).split('/')
+    const wildcard = segments.findIndex((segment) => WILDCARDS.has(segment))
+    if (wildcard !== -1) {
+      return read(`${segments.slice(0, wildcard).join('/')}/`, (key) => matches(key, segments))
+    }
+    return read(`${keyOfName(name)}/`, () => true) ?? this.#at(place)
+  }
+
+  #read(
+    range: KeyRange,
+    datacenter: string | undefined,
+    isWanted: (key: string) => boolean,
+  ): readonly ServiceEntry[] | undefined {
+    if (this.#readsLeft <= 0) return undefined
+    const { store } = this.#state
+    const entries: ServiceEntry[] = []
+    let hasKeys = false
+    for (const { modRevision } of store.cursor(range, store.currentRevision).next(ENTRIES_MAX)) {
+      const record = store.record(modRevision)
+      this.#readsLeft -= Math.ceil(record.length / ENTRY_BYTES)
+      const { key: storedKey, value, lease } = decodeKeyValue(record)
+      const key = homeKey(Buffer.from(keyToBytes(storedKey)).toString())
+      if (!isWanted(key)) continue
+      hasKeys = true
+      const entry = readEntry(key, value, this.#ttlOf(lease, datacenter))
+      if (entry !== undefined) entries.push(this.#named(entry, datacenter))
+      if (this.#readsLeft <= 0) break
+    }
+    return hasKeys ? sameGroup(entries) : undefined
+  }
+
+  #ttlOf(lease: bigint, datacenter: string | undefined): number | undefined {
+    if (datacenter !== undefined) return COPY_TTL
+    return lease === 0n ? undefined : this.#state.leases.get(lease)?.ttl
+  }
+
+  /** Its names say where it is: here the same ones may stand for others. */
+  #named(entry: ServiceEntry, datacenter: string | undefined): ServiceEntry {
+    if (datacenter === undefined) return entry
+    const there = (name: string): string => {
+      const [inner, zone] = splitName(name, this.#zones)
+      return zone === undefined ? name : joinNames(inner, datacenter, zone)
+    }
+    const host = entry.kind === 'name' ? there(entry.host) : entry.host
+    return { ...entry, name: there(entry.name), host }
+  }
+}
+
+function matches(key: string, segments: readonly string[]): boolean {
+  const parts = key.split('/')
+  return segments.every((segment, at) =>
+    WILDCARDS.has(segment) ? at < parts.length : segment === parts[at],
+  )
+}
+
+/**
+ * Entries that name a group belong to different answers. The one nearest to the name says which group
+ * this answer is for; when others as near disagree, all are in it.
+ */
+function sameGroup(entries: readonly ServiceEntry[]): readonly ServiceEntry[] {
+  if (entries.every(({ group }) => group === '')) return entries
+  let [nearest] = entries
+  for (const entry of entries) {
+    if (nearest === undefined || depthOf(entry) >= depthOf(nearest)) continue
+    if (entry.group === '') break
+    nearest = entry
+  }
+  if (nearest === undefined || nearest.group === '') return entries
+  const { group } = nearest
+  const depth = depthOf(nearest)
+  const others = entries.filter((one) => one.group !== '' && one.group !== group)
+  if (others.some((one) => depthOf(one) === depth)) return entries
+  return entries.filter((one) => !others.includes(one))
+}
+
+function depthOf({ key }: ServiceEntry): number {
+  return key.split('/').length
+}

@@ -1,0 +1,110 @@
+/**
+ * What all calls of the JSON API have in common: the context that a service sees, and when they are
+ * over. A call is counted and refused like one that came by gRPC.
+ */
+
+import { CallState, type CallOptions } from '../rpc/call-state.ts'
+import type { CallContext, Method } from '../rpc/engine.ts'
+import { timeoutMsOf } from '../rpc/grpc-timeout.ts'
+import type { HttpRequest, HttpResponse } from '../rpc/http-exchange.ts'
+import { STATUS, StatusError } from '../rpc/status.ts'
+import { encodeJson } from '../codec/json-reader.ts'
+import type { MethodTypes } from '../codec/json-types.ts'
+import { CodecError } from '../codec/wire.ts'
+
+/** One method as the gateway serves it. */
+export interface Route {
+  readonly method: Method
+  readonly types: MethodTypes
+}
+
+export interface GatewayOptions extends CallOptions {
+  /** The largest message, in protobuf. */
+  readonly maxReceiveBytes: number
+  /** As an engine has it. */
+  readonly maxUntakenBytes?: number
+}
+
+/** Begins the header of a token in requests that are HTTP alone. */
+const BEARER = 'Bearer '
+/** Headers that become metadata, without the rest of their names. */
+const METADATA_PREFIX = 'grpc-metadata-'
+const TOKEN_HEADER = `${METADATA_PREFIX}token`
+
+export class GatewayContext implements CallContext {
+  readonly state: CallState
+  readonly #request: HttpRequest
+  #deadline: NodeJS.Timeout | undefined
+
+  constructor({ method }: Pick<Route, 'method'>, request: HttpRequest, options: CallOptions) {
+    this.#request = request
+    this.state = new CallState(method, options)
+  }
+
+  /** Tells when the client has gone or has waited long enough. Throws at a wrong time-out. */
+  watchEnd(response: HttpResponse, onDeadline: (error: StatusError) => void): void {
+    response.onGone(() => {
+      this.finish()
+      this.state.cancel(STATUS.CANCELLED)
+    })
+    const timeout = this.#request.headers['grpc-timeout']
+    if (timeout === undefined) return
+    const timeoutMs = timeoutMsOf(timeout)
+    if (timeoutMs === undefined) {
+      const text = `malformed grpc-timeout: ${JSON.stringify(timeout)}`
+      throw new StatusError(STATUS.INVALID_ARGUMENT, text)
+    }
+    this.#deadline = setTimeout(
+      () => {
+        if (this.state.isFinished) return
+        this.state.cancel(STATUS.DEADLINE_EXCEEDED)
+        onDeadline(new StatusError(STATUS.DEADLINE_EXCEEDED, 'context deadline exceeded'))
+      },
+      Math.min(timeoutMs, 2 ** 31 - 1),
+    )
+  }
+
+  /** No deadline is waited for any more. */
+  finish(): void {
+    clearTimeout(this.#deadline)
+  }
+
+  metadata(name: string): string | undefined {
+    const { headers } = this.#request
+    if (name !== 'token') return headers[METADATA_PREFIX + name]
+    const given = headers[TOKEN_HEADER]
+    if (given !== undefined) return given
+    const { authorization } = headers
+    return authorization?.startsWith(BEARER) ? authorization.slice(BEARER.length) : authorization
+  }
+
+  get peerAddress(): string {
+    return this.#request.peerAddress
+  }
+
+  get cancelled(): boolean {
+    return this.state.isCancelled
+  }
+
+  onCancel(listener: () => void): void {
+    this.state.onCancel(listener)
+  }
+}
+
+/** A request as the method's codec reads it. Throws the StatusError to answer with. */
+export function encodeRequest({ types }: Route, text: string, maxBytes: number): Buffer {
+  let bytes: Buffer
+  try {
+    bytes = encodeJson(types.request, text)
+  } catch (error) {
+    if (error instanceof CodecError) throw badRequest(error)
+    throw error
+  }
+  if (bytes.length <= maxBytes) return bytes
+  const text_ = `grpc: received message larger than max (${bytes.length} vs. ${maxBytes})`
+  throw new StatusError(STATUS.RESOURCE_EXHAUSTED, text_)
+}
+
+export function badRequest({ message }: CodecError): StatusError {
+  return new StatusError(STATUS.INVALID_ARGUMENT, message)
+}

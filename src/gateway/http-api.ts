@@ -1,0 +1,168 @@
+/**
+ * What the client port says over plain HTTP: health, version, metrics and variables. Paths and bodies
+ * are etcd's.
+ */
+
+import type { Logger } from '../base/ports.ts'
+import {
+  sendReply,
+  type HttpBody,
+  type HttpReply,
+  type HttpRequest,
+  type HttpResponse,
+} from '../rpc/http-exchange.ts'
+import type { Membership } from '../server/apply/membership.ts'
+import { debugVariables } from './debug-variables.ts'
+import { LIVEZ_CHECKS, READYZ_CHECKS, type CheckName, type Health } from './health.ts'
+import type { CheckPath, Metrics } from '../server/monitoring/metrics.ts'
+import type { RaftStatus } from '../raft/status.ts'
+import { plainTarget, readTarget } from './request-target.ts'
+import { ETCD_VERSION, STORAGE_VERSION } from '../config/version.ts'
+
+interface Reply {
+  readonly status: number
+  readonly body: string
+  readonly contentType: string
+  readonly location?: string
+}
+
+type Handler = (query: URLSearchParams) => Promise<Reply> | Reply
+
+const TEXT = 'text/plain; charset=utf-8'
+const JSON_TYPE = 'application/json'
+
+export interface HttpApiParts {
+  readonly health: Health
+  readonly metrics: Metrics
+  readonly membership: Membership
+  readonly raftStatus: () => RaftStatus
+  readonly logger: Logger
+}
+
+export class HttpApi {
+  readonly #health: Health
+  readonly #metrics: Metrics
+  readonly #membership: Membership
+  readonly #logger: Logger
+  readonly #routes: ReadonlyMap<string, Handler>
+
+  constructor({ health, metrics, membership, raftStatus, logger }: HttpApiParts) {
+    this.#health = health
+    this.#metrics = metrics
+    this.#membership = membership
+    this.#logger = logger
+    this.#routes = new Map<string, Handler>([
+      ['/health', (query) => this.#healthReply(query)],
+      ['/version', () => this.#versionReply()],
+      ['/metrics', () => this.#metricsReply()],
+      ['/debug/vars', () => jsonReply(debugVariables(raftStatus()))],
+      ...this.#checkRoutes('livez', LIVEZ_CHECKS),
+      ...this.#checkRoutes('readyz', READYZ_CHECKS),
+    ])
+  }
+
+  /** An HttpHandler. */
+  handle({ method, target }: HttpRequest, _body: HttpBody, response: HttpResponse): void {
+    this.#reply(method, target).then(
+      (reply) => sendReply(response, toHttp(reply)),
+      (error) => {
+        this.#logger.error('HTTP request failed', { url: target, error })
+        const reply = { status: 500, body: 'Internal Server Error\n', contentType: TEXT }
+        sendReply(response, toHttp(reply))
+      },
+    )
+  }
+
+  async #reply(method: string, target: string): Promise<Reply> {
+    // Load balancers ask so whether the server is there, and browsers what they may send.
+    if (method === 'OPTIONS') return { status: 200, body: '', contentType: TEXT }
+    const { pathname, searchParams } = readTarget(target)
+    const handler = this.#routes.get(pathname)
+    if (handler === undefined) {
+      const location = plainTarget(target)
+      if (location !== undefined) return { status: 307, body: '', contentType: TEXT, location }
+      return { status: 404, body: '404 page not found\n', contentType: TEXT }
+    }
+    if (method !== 'GET' && !(method === 'HEAD' && pathname === '/metrics')) {
+      return { status: 405, body: 'Method Not Allowed\n', contentType: TEXT }
+    }
+    return handler(searchParams)
+  }
+
+  async #healthReply(query: URLSearchParams): Promise<Reply> {
+    const reason = await this.#health.reason({
+      exclude: query.getAll('exclude'),
+      serializable: query.get('serializable') === 'true',
+    })
+    const healthy = reason === ''
+    this.#metrics.onHealth(healthy)
+    const body = JSON.stringify({ health: String(healthy), reason })
+    if (healthy) return { status: 200, body, contentType: TEXT }
+    this.#logger.warn('/health error', { output: body, 'status-code': 503 })
+    return { status: 503, body: `${body}\n`, contentType: TEXT }
+  }
+
+  #versionReply(): Reply {
+    const clusterVersion = this.#membership.clusterVersion
+    return jsonReply({
+      etcdserver: ETCD_VERSION,
+      etcdcluster: clusterVersion === '' ? 'not_decided' : clusterVersion,
+      storage: STORAGE_VERSION,
+    })
+  }
+
+  async #metricsReply(): Promise<Reply> {
+    const { contentType } = this.#metrics.registry
+    return { status: 200, body: await this.#metrics.scrape(), contentType }
+  }
+
+  /** The path itself runs all its checks; each check has a path of its own below it. */
+  #checkRoutes(path: CheckPath, names: readonly CheckName[]): [string, Handler][] {
+    return [
+      [
+        `/${path}`,
+        (query) => this.#checksReply(path, without(names, query.getAll('exclude')), query),
+      ],
+      ...names.map((name): [string, Handler] => [
+        `/${path}/${name}`,
+        (query) => this.#checksReply(path, [name], query),
+      ]),
+    ]
+  }
+
+  async #checksReply(
+    path: CheckPath,
+    names: readonly CheckName[],
+    query: URLSearchParams,
+  ): Promise<Reply> {
+    const lines: string[] = []
+    let failed = false
+    for (const name of names) {
+      const failure = await this.#health.check(name)
+      failed ||= failure !== undefined
+      this.#metrics.onCheck(path, name, failure === undefined)
+      lines.push(failure === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${failure}\n`)
+    }
+    if (failed) return { status: 503, body: `${lines.join('')}\n`, contentType: TEXT }
+    const details = query.has('verbose') ? lines.join('') : ''
+    return { status: 200, body: `${details}ok\n`, contentType: TEXT }
+  }
+}
+
+function without(names: readonly CheckName[], excluded: readonly string[]): CheckName[] {
+  return names.filter((name) => !excluded.includes(name))
+}
+
+function jsonReply(content: object): Reply {
+  return { status: 200, body: JSON.stringify(content), contentType: JSON_TYPE }
+}
+
+function toHttp({ status, body, contentType, location }: Reply): HttpReply {
+  const headers = {
+    'content-type': contentType,
+    'x-content-type-options': 'nosniff',
+    ...(status === 405 ? { allow: 'GET' } : {}),
+    ...(location !== undefined && { location }),
+  }
+  return { status, headers, body }
+}

@@ -1,0 +1,97 @@
+/**
+ * The JSON API: each path below /v3 is a call of a gRPC method, with its request as the body. It is
+ * dispatched in this process, to the same guarded methods that the gRPC engine serves.
+ */
+
+import { methodTypes } from '../codec/json-types.ts'
+import { AnswerRooms } from '../rpc/answer-room.ts'
+import { ENGINE_DEFAULTS, type Method } from '../rpc/engine.ts'
+import {
+  readBody,
+  sendReply,
+  type HttpBody,
+  type HttpRequest,
+  type HttpResponse,
+} from '../rpc/http-exchange.ts'
+import { STATUS, StatusError } from '../rpc/status.ts'
+import type { GatewayOptions, Route } from './gateway-call.ts'
+import { errorReply, NOT_ALLOWED, NOT_FOUND } from './gateway-errors.ts'
+import { GATEWAY_PATHS } from './gateway-paths.ts'
+import { StreamCall } from './stream-call.ts'
+import { UnaryCall } from './unary-call.ts'
+
+/** Clients of etcd 3.3 use the other name. */
+const PREFIX = /^\/v3(?:beta)?\//
+/** Beside the base64 of the largest message, for names and other fields. */
+const JSON_OVERHEAD_BYTES = 16 * 1024
+
+export class JsonGateway {
+  readonly #options: GatewayOptions & { readonly maxBodyBytes: number }
+  /** By what comes after the prefix. Undefined where the method is not served. */
+  readonly #methods = new Map<string, Method | undefined>()
+  /** By path. They are made when they are first called. */
+  readonly #routes = new Map<string, Route>()
+  readonly #rooms: AnswerRooms
+
+  /** `methods` as they are served, behind their guards. */
+  constructor(methods: readonly Method[], options: GatewayOptions) {
+    const maxBodyBytes = Math.ceil((options.maxReceiveBytes * 4) / 3) + JSON_OVERHEAD_BYTES
+    this.#options = { ...options, maxBodyBytes }
+    this.#rooms = new AnswerRooms(options.maxUntakenBytes ?? ENGINE_DEFAULTS.maxUntakenBytes)
+    const served = new Map(methods.map((method) => [method.path, method]))
+    for (const [name, path] of GATEWAY_PATHS) this.#methods.set(name, served.get(path))
+  }
+
+  /** False when the path is none of the API's; then nothing was answered. */
+  handle(path: string, request: HttpRequest, body: HttpBody, response: HttpResponse): boolean {
+    const known = this.#routes.get(path)
+    if (known !== undefined && isCall(request, known)) {
+      this.#call(known, request, body, response)
+      return true
+    }
+    const prefix = PREFIX.exec(path)
+    if (prefix === null) return false
+    const name = path.slice(prefix[0].length)
+    const route = this.#newRoute(path, name)
+    if (!this.#methods.has(name)) sendReply(response, NOT_FOUND)
+    else if (!isCall(request, route)) sendReply(response, NOT_ALLOWED)
+    else if (route === undefined) sendReply(response, errorReply(unimplemented(name)))
+    else this.#call(route, request, body, response)
+    return true
+  }
+
+  #newRoute(path: string, name: string): Route | undefined {
+    const method = this.#methods.get(name)
+    if (method === undefined) return undefined
+    const route = { method, types: methodTypes(method.path) }
+    this.#routes.set(path, route)
+    return route
+  }
+
+  #call(route: Route, request: HttpRequest, body: HttpBody, response: HttpResponse): void {
+    const { method } = route
+    const { maxBodyBytes } = this.#options
+    if (method.kind !== 'unary') {
+      new StreamCall(route, request, body, response, this.#options).run()
+      return
+    }
+    readBody(request, body, maxBodyBytes, (bytes) => {
+      if (bytes === undefined) sendReply(response, errorReply(tooLarge(maxBodyBytes)))
+      else new UnaryCall(route, request, response, this.#options, this.#rooms).run(method, bytes)
+    })
+  }
+}
+
+/** Streams are there for WebSockets too, which begin as GET. */
+function isCall({ method, isWebSocket }: HttpRequest, route: Route | undefined): boolean {
+  return isWebSocket === true ? route?.method.kind !== 'unary' : method === 'POST'
+}
+
+function unimplemented(name: string): StatusError {
+  return new StatusError(STATUS.UNIMPLEMENTED, `${name} is not served by this version`)
+}
+
+function tooLarge(maxBytes: number): StatusError {
+  const text = `the body is larger than ${maxBytes} bytes, which --max-request-bytes allows`
+  return new StatusError(STATUS.RESOURCE_EXHAUSTED, text)
+}

@@ -1,0 +1,70 @@
+/**
+ * Cuts a request's body into the JSON objects that follow each other in it, with or without
+ * something between them. Each is checked when it is parsed; here only its end is looked for.
+ */
+
+import { CodecError } from '../codec/wire.ts'
+import { GatheredBytes } from '../rpc/gathered-bytes.ts'
+
+const QUOTE = 0x22
+const BACKSLASH = 0x5c
+const OPEN = 0x7b
+const CLOSE = 0x7d
+const SPACES: ReadonlySet<number> = new Set([0x20, 0x09, 0x0a, 0x0d])
+
+export class JsonObjects {
+  readonly #maxBytes: number
+  readonly #onObject: (text: string) => void
+  /** What has come of the object that has begun. */
+  #begun = new GatheredBytes()
+  #depth = 0
+  #isInString = false
+  #isEscaped = false
+
+  constructor(maxBytes: number, onObject: (text: string) => void) {
+    this.#maxBytes = maxBytes
+    this.#onObject = onObject
+  }
+
+  /** Throws a CodecError at what is no object, and at one that is too large. */
+  push(bytes: Buffer): void {
+    let start = 0
+    for (let at = 0; at < bytes.length; at++) {
+      const byte = bytes[at] ?? 0
+      if (this.#depth === 0) {
+        if (SPACES.has(byte)) continue
+        if (byte !== OPEN) throw new CodecError('the body has to be JSON objects')
+        this.#depth = 1
+        start = at
+      } else if (this.#isInString) this.#onStringByte(byte)
+      else if (byte === QUOTE) this.#isInString = true
+      else if (byte === OPEN) this.#depth++
+      else if (byte === CLOSE && --this.#depth === 0) this.#finish(bytes.subarray(start, at + 1))
+    }
+    if (this.#depth > 0) this.#keep(bytes.subarray(start))
+  }
+
+  /** The body is complete. */
+  end(): void {
+    if (this.#depth > 0) throw new CodecError('the body ends inside of a JSON object')
+  }
+
+  #onStringByte(byte: number): void {
+    if (this.#isEscaped) this.#isEscaped = false
+    else if (byte === BACKSLASH) this.#isEscaped = true
+    else if (byte === QUOTE) this.#isInString = false
+  }
+
+  #finish(rest: Buffer): void {
+    this.#keep(rest)
+    const text = this.#begun.whole.toString()
+    this.#begun = new GatheredBytes()
+    this.#onObject(text)
+  }
+
+  #keep(part: Buffer): void {
+    const size = this.#begun.size + part.length
+    if (size > this.#maxBytes) throw new CodecError('a JSON object is too large')
+    this.#begun.add(part)
+  }
+}

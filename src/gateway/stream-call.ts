@@ -1,0 +1,208 @@
+/**
+ * A call of the JSON API whose responses are a stream. Each is one line, and one chunk of HTTP/1.1:
+ *
+ *     {"result":{…}}
+ *     {"error":{…}}      the end, unless it comes first: then it is an answer like any other
+ *
+ * Over a WebSocket each is a message.
+ */
+
+import { BidiRequests, type BidiHost } from '../rpc/bidi-requests.ts'
+import { jsonOf } from '../codec/json-writer.ts'
+import { CodecError } from '../codec/wire.ts'
+import type { Method, ResponseStream } from '../rpc/engine.ts'
+import {
+  sendReply,
+  SWITCHING_PROTOCOLS,
+  type HttpBody,
+  type HttpRequest,
+  type HttpResponse,
+} from '../rpc/http-exchange.ts'
+import { STATUS, StatusError } from '../rpc/status.ts'
+import {
+  badRequest,
+  encodeRequest,
+  GatewayContext,
+  type GatewayOptions,
+  type Route,
+} from './gateway-call.ts'
+import { errorReply, streamError } from './gateway-errors.ts'
+import { JsonObjects } from './json-objects.ts'
+
+/** Requests that the service has not taken, before the client has to wait. */
+const WAITING_BYTES_MAX = 64 * 1024
+const HEADERS = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' }
+const WATCH = '/etcdserverpb.Watch/Watch'
+
+export class StreamCall implements ResponseStream<unknown>, BidiHost {
+  readonly #route: Route
+  readonly #body: HttpBody
+  readonly #response: HttpResponse
+  readonly #isWebSocket: boolean
+  readonly #options: GatewayOptions
+  readonly #context: GatewayContext
+  readonly #objects: JsonObjects
+  #requests: BidiRequests | undefined
+  #request: Buffer | undefined
+  #waitingBytes = 0
+  #isPaused = false
+  /** Something has come that the service can answer. */
+  #hasAsked = false
+  #hasStarted = false
+
+  /** `maxBodyBytes` is for one request of the stream. */
+  constructor(
+    route: Route,
+    request: HttpRequest,
+    body: HttpBody,
+    response: HttpResponse,
+    options: GatewayOptions & { readonly maxBodyBytes: number },
+  ) {
+    this.#route = route
+    this.#body = body
+    this.#response = response
+    this.#isWebSocket = request.isWebSocket === true
+    this.#options = options
+    this.#context = new GatewayContext(route, request, options)
+    this.#objects = new JsonObjects(options.maxBodyBytes, (text) => this.#onObject(text))
+  }
+
+  run(): void {
+    const { method } = this.#route
+    this.#response.onGone(() => this.#response.end())
+    this.#guard(() => {
+      if (this.#isWebSocket) this.#start(SWITCHING_PROTOCOLS)
+      this.#context.watchEnd(this.#response, (error) => this.#sendError(error))
+      if (method.kind === 'bidi') {
+        this.#requests = new BidiRequests(this)
+        method.handle(this.#requests, this, this.#context)
+      }
+      this.#body.onMessage((bytes) => this.#guard(() => this.#onBody(bytes)))
+      this.#body.onEnd(() => this.#guard(() => this.#onBodyEnd(method)))
+    })
+  }
+
+  // The response stream.
+
+  send(response: unknown): boolean {
+    const { state } = this.#context
+    if (state.isFinished) return false
+    try {
+      const text = jsonOf(this.#route.types.response, state.encode(response))
+      return this.#write(`{"result":${text}}`)
+    } catch (thrown) {
+      this.onThrown(thrown)
+      return false
+    }
+  }
+
+  onDrain(listener: () => void): void {
+    this.#response.onDrain(() => {
+      if (!this.isOver) this.#guard(listener)
+    })
+  }
+
+  end(): void {
+    if (!this.#context.state.finish(STATUS.OK)) return
+    this.#context.finish()
+    if (!this.#hasStarted) this.#start(200)
+    this.#response.end()
+  }
+
+  fail(error: StatusError): void {
+    if (this.#context.state.finish(error.code)) this.#sendError(error)
+  }
+
+  // From the requests.
+
+  get isOver(): boolean {
+    return this.#context.state.isFinished
+  }
+
+  decode(bytes: Buffer): unknown {
+    return this.#context.state.decode(bytes)
+  }
+
+  onThrown(thrown: unknown): void {
+    const { state } = this.#context
+    state.abort(() => this.fail(state.statusOf(thrown)))
+  }
+
+  credit(bytes: number): void {
+    this.#waitingBytes -= bytes
+    if (!this.#isPaused || this.#waitingBytes >= WAITING_BYTES_MAX) return
+    this.#isPaused = false
+    this.#body.resume()
+  }
+
+  /** What waits is bounded by what is read of the body. */
+  hold(): boolean {
+    return true
+  }
+
+  #onBody(bytes: Buffer): void {
+    if (this.isOver) return
+    this.#objects.push(bytes)
+    if (this.#isPaused || this.#waitingBytes < WAITING_BYTES_MAX) return
+    this.#isPaused = true
+    this.#body.pause()
+  }
+
+  #onObject(text: string): void {
+    const { method } = this.#route
+    const bytes = encodeRequest(this.#route, text, this.#options.maxReceiveBytes)
+    if (this.#requests === undefined) {
+      this.#request ??= bytes
+      return
+    }
+    if (method.path === WATCH && bytes.length === 0) throw emptyWatch()
+    this.#hasAsked = true
+    this.#waitingBytes += bytes.length
+    this.#requests.add(bytes)
+    this.#requests.account(bytes.length)
+  }
+
+  #onBodyEnd(method: Method): void {
+    if (this.isOver) return
+    this.#objects.end()
+    if (method.path === WATCH && !this.#hasAsked) throw emptyWatch()
+    if (method.kind === 'server-stream') {
+      const request = this.#context.state.decode(this.#request ?? Buffer.alloc(0))
+      method.handle(request, this, this.#context)
+    } else this.#requests?.end()
+  }
+
+  #write(text: string): boolean {
+    if (!this.#hasStarted) this.#start(200)
+    return this.#response.write(Buffer.from(this.#isWebSocket ? text : `${text}\n`))
+  }
+
+  #start(status: number): void {
+    this.#hasStarted = true
+    this.#response.start(status, HEADERS)
+  }
+
+  #sendError(error: StatusError): void {
+    this.#context.finish()
+    if (!this.#hasStarted) {
+      sendReply(this.#response, errorReply(error))
+      return
+    }
+    this.#write(streamError(error))
+    this.#response.end()
+  }
+
+  #guard(run: () => void): void {
+    try {
+      run()
+    } catch (thrown) {
+      this.onThrown(thrown instanceof CodecError ? badRequest(thrown) : thrown)
+    }
+  }
+}
+
+/** etcd leaves such a client waiting for ever. */
+function emptyWatch(): StatusError {
+  const text = 'a watch request needs create_request, cancel_request or progress_request'
+  return new StatusError(STATUS.INVALID_ARGUMENT, text)
+}

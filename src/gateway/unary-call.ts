@@ -1,0 +1,156 @@
+/** A call of the JSON API with one request and one response. */
+
+import { listenTo, type PendingListener } from '../base/pending.ts'
+import { jsonOf, jsonPieces } from '../codec/json-writer.ts'
+import { LARGE_ANSWER_BYTES, type AnswerRooms, type LargeRead } from '../rpc/answer-room.ts'
+import { isRead, type Method } from '../rpc/engine.ts'
+import { sendReply, type HttpRequest, type HttpResponse } from '../rpc/http-exchange.ts'
+import { STATUS } from '../rpc/status.ts'
+import { encodeRequest, GatewayContext, type GatewayOptions, type Route } from './gateway-call.ts'
+import { errorReply } from './gateway-errors.ts'
+
+/** From here on a response is sent in pieces, with a turn for others after each. */
+const LARGE_BYTES = 256 * 1024
+const HEADERS = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' }
+
+type UnaryMethod = Extract<Method, { kind: 'unary' }>
+
+export class UnaryCall implements PendingListener<unknown>, LargeRead {
+  readonly #route: Route
+  readonly #response: HttpResponse
+  readonly #options: GatewayOptions
+  readonly #context: GatewayContext
+  readonly #rooms: AnswerRooms
+  /** Does a read again; undefined for what is none. */
+  #again: (() => void) | undefined
+
+  constructor(
+    route: Route,
+    request: HttpRequest,
+    response: HttpResponse,
+    options: GatewayOptions,
+    rooms: AnswerRooms,
+  ) {
+    this.#rooms = rooms
+    this.#route = route
+    this.#response = response
+    this.#options = options
+    this.#context = new GatewayContext(route, request, options)
+  }
+
+  run(method: UnaryMethod, body: Buffer): void {
+    const { state } = this.#context
+    try {
+      this.#context.watchEnd(this.#response, (error) =>
+        sendReply(this.#response, errorReply(error)),
+      )
+      const text = body.toString()
+      const bytes = encodeRequest(this.#route, text, this.#options.maxReceiveBytes)
+      const request = state.decode(bytes)
+      if (isRead(method, request)) this.#again = () => this.#handle(method, request)
+      this.#handle(method, request)
+    } catch (thrown) {
+      this.onFailure(thrown)
+    }
+  }
+
+  readAgain(): void {
+    if (this.#context.state.isFinished) this.#leave()
+    else this.#again?.()
+  }
+
+  #handle(method: UnaryMethod, request: unknown): void {
+    try {
+      listenTo(method.handle(request, this.#context), this)
+    } catch (thrown) {
+      this.onFailure(thrown)
+    }
+  }
+
+  onValue(response: unknown): void {
+    const { state } = this.#context
+    if (state.isFinished) {
+      this.#leave()
+      this.#response.end()
+      return
+    }
+    let bytes: Buffer
+    try {
+      bytes = state.draft(response)
+    } catch (thrown) {
+      this.onFailure(thrown)
+      return
+    }
+    const isCounted = this.#isCounted(bytes)
+    if (isCounted && !this.#hasRoomFor(bytes)) return
+    state.onSent(bytes)
+    this.#context.finish()
+    state.finish(STATUS.OK)
+    const { types } = this.#route
+    if (bytes.length >= LARGE_BYTES) {
+      this.#sendPieces(jsonPieces(types.response, bytes))
+      return
+    }
+    const body = jsonOf(types.response, bytes)
+    if (isCounted) {
+      this.#sendCounted(Buffer.from(body))
+      return
+    }
+    this.#leave() // it was counted before it was read again
+    sendReply(this.#response, { status: 200, headers: HEADERS, body })
+  }
+
+  #isCounted({ length }: Buffer): boolean {
+    return length >= LARGE_BYTES || (this.#response.isCrowded ?? length >= LARGE_ANSWER_BYTES)
+  }
+
+  /** The answer of a read that finds no room on its connection is forgotten. */
+  #hasRoomFor({ length }: Buffer): boolean {
+    if (this.#again === undefined) return true
+    this.#response.onGone(() => {
+      this.#leave()
+      this.#response.end()
+    })
+    return this.#rooms.enter(this.#context.peerAddress, this, length)
+  }
+
+  #leave(): void {
+    this.#rooms.leave(this.#context.peerAddress, this)
+  }
+
+  onFailure(thrown: unknown): void {
+    this.#leave()
+    const error = this.#context.state.statusOf(thrown)
+    this.#context.finish()
+    if (this.#context.state.finish(error.code)) sendReply(this.#response, errorReply(error))
+    else this.#response.end()
+  }
+
+  /** Has its room until the client has taken it. */
+  #sendCounted(body: Buffer): void {
+    const response = this.#response
+    const end = (): void => {
+      this.#leave()
+      response.end()
+    }
+    response.start(200, HEADERS)
+    response.onDrain(end)
+    response.onGone(end)
+    if (response.write(body)) end()
+  }
+
+  #sendPieces(pieces: Iterator<string, void>): void {
+    const response = this.#response
+    const sendNext = (): void => {
+      const { done, value } = pieces.next()
+      if (done === true || response.isGone) {
+        this.#leave()
+        response.end()
+      } else if (response.write(Buffer.from(value))) setImmediate(sendNext)
+    }
+    response.start(200, HEADERS)
+    response.onDrain(sendNext)
+    response.onGone(() => response.end())
+    sendNext()
+  }
+}

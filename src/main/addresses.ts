@@ -1,0 +1,214 @@
+/**
+ * The addresses of a server, taken before anything else happens: a start that fails for a port that
+ * is in use has not founded a member whose address is then wrong for ever.
+ *
+ *   take ─► data directory, bootstrap ─► give each to the listener that takes its place
+ *
+ * Clients that connect meanwhile are turned away, as before the start.
+ */
+
+import { lstat, rm } from 'node:fs/promises'
+import { connect, createServer, type AddressInfo, type Server } from 'node:net'
+import { BACKLOG } from '../rpc/listener.ts'
+import type { Config } from '../config/config.ts'
+import type { InitialCluster } from '../config/initial-cluster.ts'
+import type { ServerUrl } from '../config/server-url.ts'
+
+export type TakenAddresses = { readonly ok: true; readonly addresses: Addresses } | BindFailure
+
+export interface BindFailure {
+  readonly ok: false
+  /** The system's, for example EADDRINUSE. */
+  readonly code: string
+  /** One sentence for the operator. */
+  readonly message: string
+}
+
+const LISTEN_FLAGS = {
+  listenPeerUrls: 'listen-peer-urls',
+  listenClientUrls: 'listen-client-urls',
+  listenClientHttpUrls: 'listen-client-http-urls',
+  listenMetricsUrls: 'listen-metrics-urls',
+  listenDnsUrls: 'listen-dns-urls',
+} as const
+
+const LISTEN_SETTINGS = Object.keys(LISTEN_FLAGS) as (keyof typeof LISTEN_FLAGS)[]
+
+export class Addresses {
+  /** The settings, with the port that was bound wherever they ask for any free one. */
+  readonly config: Config
+  /** By address, as far as they have not been given away. */
+  readonly #servers: Map<string, Server>
+
+  private constructor(config: Config, servers: Map<string, Server>) {
+    this.config = config
+    this.#servers = servers
+  }
+
+  static async take(config: Config): Promise<TakenAddresses> {
+    const servers = new Map<string, Server>()
+    let bound = config
+    for (const name of LISTEN_SETTINGS) {
+      const urls: ServerUrl[] = []
+      for (const url of config[name]) {
+        // http and https may share an address.
+        if ((url.port !== 0 || url.path !== undefined) && servers.has(address(url))) {
+          urls.push(url)
+          continue
+        }
+        const server = createServer((socket) => socket.destroy()).unref()
+        const code = await listen(server, url)
+        if (code !== undefined) {
+          await closeAll(servers)
+          return bindFailure(url, code, LISTEN_FLAGS[name])
+        }
+        const named = withPort(url, portOf(server))
+        urls.push(named)
+        servers.set(address(named), server)
+      }
+      bound = { ...bound, [name]: urls }
+    }
+    return { ok: true, addresses: new Addresses(advertised(bound), servers) }
+  }
+
+  /** What listens there, for the one that takes its place and closes it; undefined if it has gone. */
+  give(url: ServerUrl): Server | undefined {
+    const server = this.#servers.get(address(url))
+    this.#servers.delete(address(url))
+    return server
+  }
+
+  /** For a Unix socket, which nobody can take over from another: it is opened anew. */
+  async free(url: ServerUrl): Promise<void> {
+    const server = this.give(url)
+    if (server !== undefined) await closeAll(new Map([[address(url), server]]))
+  }
+
+  /** Frees what was not given away. */
+  async release(): Promise<void> {
+    await closeAll(this.#servers)
+    this.#servers.clear()
+  }
+}
+
+/**
+ * What to listen on, as in Go: localhost is the IPv4 loopback, whatever the name service prefers.
+ * Every address is one of IPv6 too, where there is IPv6: Node does so when it is given no host.
+ */
+export function bindHost({ host }: ServerUrl): string {
+  if (host === 'localhost') return '127.0.0.1'
+  return host === '0.0.0.0' || host === '::' ? '' : host
+}
+
+/** For people, and to tell addresses apart. */
+export function address({ host, port, path }: ServerUrl): string {
+  if (path !== undefined) return path
+  if (host === 'localhost') return `127.0.0.1:${port}`
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+}
+
+export function bindFailure(url: ServerUrl, code: string, flag: string): BindFailure {
+  return { ok: false, code, message: `cannot listen on ${address(url)}: ${reason(code, flag)}` }
+}
+
+function reason(code: string, flag: string): string {
+  switch (code) {
+    case 'EADDRINUSE':
+      return `address already in use; stop what listens there, or choose another with --${flag}`
+    case 'EADDRNOTAVAIL':
+      return `it is not an address of this machine; choose another with --${flag}`
+    case 'EACCES':
+      return `no permission; choose a port above 1023 with --${flag}`
+    default:
+      return code
+  }
+}
+
+/** The system's code when it did not work. */
+async function listen(server: Server, url: ServerUrl): Promise<string | undefined> {
+  const code = await listenOnce(server, url)
+  if (code !== 'EADDRINUSE' || url.path === undefined) return code
+  if (!(await isSocket(url.path)) || (await isAnswered(url.path))) return code
+  // A process that was killed has left its socket behind.
+  await rm(url.path, { force: true })
+  return listenOnce(server, url)
+}
+
+function listenOnce(server: Server, url: ServerUrl): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const fail = (error: NodeJS.ErrnoException): void => resolve(error.code ?? error.message)
+    server.once('error', fail)
+    const { path, port } = url
+    const host = bindHost(url)
+    const at = path === undefined ? { port, ...(host !== '' && { host }) } : { path }
+    server.listen({ ...at, backlog: BACKLOG }, () => {
+      server.off('error', fail)
+      resolve(undefined)
+    })
+  })
+}
+
+/** Anything else at the path is somebody's file. */
+async function isSocket(path: string): Promise<boolean> {
+  const found = await lstat(path).catch(() => undefined)
+  return found?.isSocket() === true
+}
+
+function isAnswered(path: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect(path)
+    socket.once('connect', () => {
+      socket.destroy()
+      resolve(true)
+    })
+    socket.once('error', () => resolve(false))
+  })
+}
+
+async function closeAll(servers: ReadonlyMap<string, Server>): Promise<void> {
+  await Promise.all(
+    Array.from(
+      servers.values(),
+      (server) => new Promise<void>((resolve) => server.close(() => resolve())),
+    ),
+  )
+}
+
+/** 0 for a Unix socket. */
+function portOf(server: Server): number {
+  const bound = server.address() as AddressInfo | string
+  return typeof bound === 'string' ? 0 : bound.port
+}
+
+/** An advertised URL that names no port means the first that is listened on. */
+function advertised(config: Config): Config {
+  const clientPort = config.listenClientUrls[0]?.port ?? 0
+  const peerPort = config.listenPeerUrls[0]?.port ?? 0
+  return {
+    ...config,
+    advertiseClientUrls: config.advertiseClientUrls.map((url) => withPort(url, clientPort)),
+    initialAdvertisePeerUrls: config.initialAdvertisePeerUrls.map((url) => withPort(url, peerPort)),
+    initialCluster: withOwnPort(config.initialCluster, config.name, peerPort),
+  }
+}
+
+/** The first members are known by their peer URLs, this one's among them. */
+function withOwnPort(initial: InitialCluster, name: string, port: number): InitialCluster {
+  if (!initial.ok) return initial
+  const members = initial.members.map((member) =>
+    member.name === name || initial.members.length === 1
+      ? { ...member, peerUrls: member.peerUrls.map((href) => hrefWithPort(href, port)) }
+      : member,
+  )
+  return { ...initial, members }
+}
+
+function withPort(url: ServerUrl, port: number): ServerUrl {
+  return url.port === 0 && url.path === undefined
+    ? { ...url, port, href: hrefWithPort(url.href, port) }
+    : url
+}
+
+function hrefWithPort(href: string, port: number): string {
+  return href.replace(/:0+$/, `:${port}`)
+}

@@ -1,0 +1,43 @@
+/**
+ * All that the client port answers over plain HTTP:
+ *
+ *     request ─ access rules ─┬─ /v3/…     JSON gateway
+ *                             ├─ /, /ui/…  console
+ *                             ├─ /services lists of services
+ *                             └─ else      health, version, metrics
+ */
+
+import type { HttpHandler } from '../rpc/http-exchange.ts'
+import { withRules, type AccessRules } from '../gateway/access-rules.ts'
+import type { Console } from '../console/server/console.ts'
+import type { HttpApi } from '../gateway/http-api.ts'
+import type { JsonGateway } from '../gateway/json-gateway.ts'
+import { pathOf } from '../gateway/request-target.ts'
+import type { ServiceLists } from '../discovery/service-lists.ts'
+
+/** What answers there. Undefined are those that are switched off. */
+export interface ClientHttpParts {
+  readonly api: HttpApi
+  readonly gateway: JsonGateway | undefined
+  readonly console?: Console | undefined
+  readonly services: ServiceLists
+}
+
+export function clientHttp(
+  { api, gateway, console, services }: ClientHttpParts,
+  rules: AccessRules,
+): HttpHandler {
+  const handler: HttpHandler = (request, body, response) => {
+    const pathname = pathOf(request.target)
+    // Browsers ask what they may send; the answer is in the headers that the rules add.
+    const isPreflight = request.method === 'OPTIONS'
+    const isAnswered =
+      !isPreflight &&
+      (gateway?.handle(pathname, request, body, response) === true ||
+        console?.handle(pathname, request, body, response) === true ||
+        services.handle(pathname, request, response))
+    if (isAnswered) return
+    api.handle(request, body, response)
+  }
+  return withRules(handler, rules)
+}

@@ -1,0 +1,154 @@
+/** The sockets that clients and monitors connect to: one listener for each URL in the settings. */
+
+import type { Logger } from '../base/ports.ts'
+import { BAD_TLS_FILES, Listener } from '../rpc/listener.ts'
+import { NativeEngine } from '../rpc/native/native-engine.ts'
+import type { TlsSettings } from '../tls/tls-settings.ts'
+import type { Wire, WireListener } from '../rpc/wire.ts'
+import { address, bindFailure, bindHost, type Addresses, type BindFailure } from './addresses.ts'
+import type { HttpApi } from '../gateway/http-api.ts'
+import { isSecure, type ServerUrl } from '../config/server-url.ts'
+import { openFilesLimit } from '../server/monitoring/open-files.ts'
+
+export type OpenedSockets = { readonly ok: true; readonly sockets: ClientSockets } | BindFailure
+
+export interface ClientSocketsOptions {
+  /** Taken, and known by the URLs of the settings in there. */
+  readonly addresses: Addresses
+  readonly wire: Wire
+  readonly http: HttpApi
+  readonly logger: Logger
+  /** Without it, the process may end although it listens. */
+  readonly keepsAlive: boolean
+}
+
+export class ClientSockets {
+  readonly #options: ClientSocketsOptions
+  readonly #listeners: WireListener[] = []
+  readonly #metricsListeners: Listener[] = []
+  readonly #clientAddresses: readonly string[]
+
+  private constructor(options: ClientSocketsOptions) {
+    this.#options = options
+    const { listenClientUrls, listenClientHttpUrls } = options.addresses.config
+    this.#clientAddresses = [
+      ...new Set([...listenClientUrls, ...listenClientHttpUrls].map(address)),
+    ]
+  }
+
+  /**
+   * Listens. Monitors are served from now on, clients wait until `serve`. When it fails, everything
+   * is closed, the wire too.
+   */
+  static async open(options: ClientSocketsOptions): Promise<OpenedSockets> {
+    const sockets = new ClientSockets(options)
+    const failure = await sockets.#open()
+    if (failure === undefined) return { ok: true, sockets }
+    await sockets.close(0)
+    return failure
+  }
+
+  async #open(): Promise<BindFailure | undefined> {
+    const { addresses, logger } = this.#options
+    const { config } = addresses
+    for (const url of config.listenMetricsUrls) {
+      const failure = await this.#listenForMetrics(url, config.clientTls)
+      if (failure !== undefined) return failure
+      logger.info('serving metrics', { address: address(url) })
+    }
+    for (const flag of ['listen-client-urls', 'listen-client-http-urls'] as const) {
+      const isForHttp = flag === 'listen-client-http-urls'
+      const all = isForHttp ? config.listenClientHttpUrls : config.listenClientUrls
+      for (const one of new Set(all.map(address))) {
+        const urls = all.filter((url) => address(url) === one)
+        const isGrpcAlone = !isForHttp && config.listenClientHttpUrls.length > 0
+        const failure = await this.#listenForClients(urls, config.clientTls, flag, isGrpcAlone)
+        if (failure !== undefined) return failure
+      }
+    }
+    return undefined
+  }
+
+  serve(): void {
+    for (const listener of this.#listeners) listener.open()
+    for (const one of this.#clientAddresses) {
+      this.#options.logger.info('ready to serve client requests', { address: one })
+    }
+  }
+
+  /** Lets what is in flight end for `graceMs`. */
+  async close(graceMs: number): Promise<void> {
+    await Promise.all(this.#metricsListeners.map((listener) => listener.close(0)))
+    await Promise.all(this.#listeners.map((listener) => listener.close(graceMs)))
+    await this.#options.wire.end()
+  }
+
+  /** `urls` have the same address: http, https, or one of each. */
+  async #listenForClients(
+    urls: readonly ServerUrl[],
+    tls: TlsSettings | undefined,
+    flag: 'listen-client-urls' | 'listen-client-http-urls',
+    isGrpcAlone: boolean,
+  ): Promise<BindFailure | undefined> {
+    const [url] = urls
+    if (url === undefined) return undefined
+    const { addresses, wire, keepsAlive } = this.#options
+    const count = this.#clientAddresses.length
+    const { maxConnections } = addresses.config
+    const limits = { maxConnections: connectionsMax(openFilesLimit(), count, maxConnections) }
+    const security =
+      tls !== undefined && urls.some(isSecure) ? { tls, isTlsOptional: !urls.every(isSecure) } : {}
+    if (url.path !== undefined) await addresses.free(url)
+    const taken = addresses.give(url)
+    const at = {
+      host: bindHost(url),
+      port: url.port,
+      path: url.path,
+      taken,
+      isUnref: !keepsAlive,
+      isGrpcAlone,
+      ...security,
+    }
+    const listening = await wire.listen(at, limits)
+    if (!listening.ok) {
+      const { code, message } = listening
+      if (code === BAD_TLS_FILES) return { ok: false, code: 'ERR_TLS', message }
+      return bindFailure(url, code, flag)
+    }
+    this.#listeners.push(listening.listener)
+    return undefined
+  }
+
+  async #listenForMetrics(
+    url: ServerUrl,
+    tls: TlsSettings | undefined,
+  ): Promise<BindFailure | undefined> {
+    const { addresses, http, logger, keepsAlive } = this.#options
+    const security = tls !== undefined && isSecure(url) ? { tls } : {}
+    const taken = addresses.give(url)
+    const listening = await Listener.listen(
+      { host: bindHost(url), port: url.port, taken, isUnref: !keepsAlive, ...security },
+      // Monitors call nothing: they get what is answered over HTTP.
+      {
+        engine: new NativeEngine([], { logger, maxReceiveBytes: 0 }),
+        onHttp: http.handle.bind(http),
+        logger,
+      },
+    )
+    if (!listening.ok) return bindFailure(url, listening.code, 'listen-metrics-urls')
+    this.#metricsListeners.push(listening.listener)
+    return undefined
+  }
+}
+
+/** Files that the two databases, their compactions and the process itself may have open. */
+const RESERVED_FILES = 1200
+
+/**
+ * Connections that one of `listeners` may have. They share the process's open files with the
+ * databases, and a database that cannot open a file ends the process.
+ */
+export function connectionsMax(openFiles: number, listeners: number, wanted: number): number {
+  const left = Math.max(openFiles - RESERVED_FILES, Math.floor(openFiles / 4))
+  return Math.max(1, Math.floor(Math.min(left, wanted) / listeners))
+}

@@ -1,0 +1,100 @@
+/** What clients reach of a server: its calls by gRPC and as JSON, and pages for a browser. */
+
+import { SERVICES } from '../codec/etcdserverpb.ts'
+import type { Method } from '../rpc/engine.ts'
+import { newEngine, type EngineSettings } from '../rpc/engines.ts'
+import type { HttpHandler } from '../rpc/http-exchange.ts'
+import { LocalWire, type Wire } from '../rpc/wire.ts'
+import type { Config } from '../config/config.ts'
+import { GRPC_OVERHEAD_BYTES } from '../config/server-options.ts'
+import { clientHttp } from './client-http.ts'
+import { ConsoleFiles } from '../console/server/console-files.ts'
+import { Console } from '../console/server/console.ts'
+import { JsonGateway } from '../gateway/json-gateway.ts'
+import { ServiceLists } from '../discovery/service-lists.ts'
+import { measureCalls } from '../server/monitoring/handling-times.ts'
+import type { Log } from '../server/monitoring/logger.ts'
+import type { Server } from '../server/server.ts'
+import { METADATA_NAMES } from '../server/services/call-guard.ts'
+import type { Surroundings } from './surroundings.ts'
+
+export interface WirePorts {
+  readonly log: Log
+  /** The thread that serves the connections has failed. */
+  readonly onFatal: (error: Error) => void
+}
+
+/** Serves `server` to the listeners that the wire is asked for. */
+export async function openWire(
+  server: Server,
+  config: Config,
+  surroundings: Surroundings,
+  { log, onFatal }: WirePorts,
+): Promise<Wire> {
+  const { calls, registry } = server.metrics
+  const all = server.methods()
+  const isMeasured = config.metrics === 'extensive'
+  const served = isMeasured ? measureCalls(all, registry, surroundings.clock) : all
+  calls.expect(served)
+  const answered = newHttp(server, served, config, surroundings, log)
+  const { pause } = surroundings
+  const methods = pause === undefined ? served : served.map((one) => pause.method(one))
+  const onHttp = pause === undefined ? answered : pause.http(answered)
+  const { grpcEngine: engine, rpcThread } = config
+  const logger = log.logger('rpc')
+  const engineSettings = engineSettingsOf(config)
+  if (!rpcThread) {
+    const options = { ...engineSettings, logger, observer: calls }
+    return new LocalWire({ engine: await newEngine(engine, methods, options), onHttp, logger })
+  }
+  const { WireThread } = await import('../rpc/bridge/wire-thread.ts')
+  const settings = { engine, engineSettings, metadataNames: METADATA_NAMES }
+  const wire = new WireThread({ settings, methods, onHttp, logger, onFatal })
+  calls.readFrom(wire.counts)
+  return wire
+}
+
+function newHttp(
+  server: Server,
+  methods: readonly Method[],
+  config: Config,
+  { wallMs }: Surroundings,
+  log: Log,
+): HttpHandler {
+  const logger = log.logger('rpc')
+  const { maxReceiveBytes } = engineSettingsOf(config)
+  const observer = server.metrics.calls
+  const gateway = new JsonGateway(methods, { logger, observer, maxReceiveBytes })
+  const parts = {
+    api: server.http,
+    gateway: config.enableGrpcGateway ? gateway : undefined,
+    console: newConsole(server, config, gateway, log),
+    services: new ServiceLists(methods, { logger, wallMs, datacenter: config.datacenter }),
+  }
+  return clientHttp(parts, config)
+}
+
+function newConsole(
+  server: Server,
+  { console: mode }: Config,
+  gateway: JsonGateway,
+  log: Log,
+): Console | undefined {
+  if (mode === 'off') return undefined
+  const logger = log.logger('console')
+  const files = new ConsoleFiles(mode, logger)
+  const methods = server.consoleMethods()
+  return new Console({ files, gateway, methods, isReadOnly: mode === 'read-only', logger })
+}
+
+function engineSettingsOf(config: Config): EngineSettings {
+  const { grpcKeepaliveIntervalMs, grpcKeepaliveTimeoutMs, grpcKeepaliveMinTimeMs } = config
+  return {
+    maxReceiveBytes: config.maxRequestBytes + GRPC_OVERHEAD_BYTES,
+    maxConcurrentStreams: config.maxConcurrentStreams,
+    services: SERVICES,
+    ...(grpcKeepaliveIntervalMs && { keepaliveMs: grpcKeepaliveIntervalMs }),
+    ...(grpcKeepaliveTimeoutMs && { keepaliveTimeoutMs: grpcKeepaliveTimeoutMs }),
+    ...(grpcKeepaliveMinTimeMs && { keepaliveMinTimeMs: grpcKeepaliveMinTimeMs }),
+  }
+}

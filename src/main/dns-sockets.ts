@@ -1,0 +1,54 @@
+/** DNS as the settings ask for it: a server for each URL, all with the same answers. */
+
+import type { Registry } from 'prom-client'
+import type { Logger } from '../base/ports.ts'
+import { address, bindFailure, bindHost, type Addresses, type BindFailure } from './addresses.ts'
+import { parseResolver } from '../config/resolver.ts'
+import { DnsCounts } from '../discovery/dns/dns-counts.ts'
+import { readName } from '../discovery/dns-name.ts'
+import { DnsResponder } from '../discovery/dns/dns-responder.ts'
+import { DnsServer } from '../discovery/dns/dns-server.ts'
+import { Forwarder } from '../discovery/dns/forwarder.ts'
+import { ServiceDirectory, type DirectoryState } from '../discovery/service-directory.ts'
+import { ZoneAnswers } from '../discovery/dns/zone-answers.ts'
+
+export type OpenedDns = { readonly ok: true; readonly dns: DnsSockets } | BindFailure
+
+export class DnsSockets {
+  readonly #servers: DnsServer[] = []
+
+  static async open(
+    addresses: Addresses,
+    state: DirectoryState,
+    registry: Registry,
+    logger: Logger,
+    keepsAlive: boolean,
+  ): Promise<OpenedDns> {
+    const { listenDnsUrls, dnsZones, dnsForwarders, datacenter } = addresses.config
+    const dns = new DnsSockets()
+    const resolvers = dnsForwarders.flatMap((one) => parseResolver(one) ?? [])
+    const forwarder = resolvers.length > 0 ? new Forwarder(resolvers, logger) : undefined
+    const zones = dnsZones.flatMap((zone) => readName(zone) ?? [])
+    const answers = new ZoneAnswers(new ServiceDirectory(state, zones, datacenter))
+    const responder = new DnsResponder(answers, zones, forwarder)
+    const counts = new DnsCounts()
+    counts.register(registry)
+    for (const url of listenDnsUrls) {
+      const at = { host: bindHost(url), port: url.port, taken: addresses.give(url) }
+      const listening = await DnsServer.listen(at, { responder, counts, logger })
+      if (!listening.ok) {
+        await dns.close()
+        return bindFailure(url, listening.code, 'listen-dns-urls')
+      }
+      if (!keepsAlive) listening.server.unref()
+      dns.#servers.push(listening.server)
+      logger.info('answering DNS', { address: address(url), zones: dnsZones.join(',') })
+    }
+    forwarder?.findLoops()
+    return { ok: true, dns }
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#servers.map((server) => server.close()))
+  }
+}

@@ -1,0 +1,205 @@
+/**
+ * What a server stands on: time, a disk, and a way to the other members. The real ones are here; a
+ * program that embeds servers may give them others.
+ */
+
+import { randomInt } from 'node:crypto'
+import { performance } from 'node:perf_hooks'
+import type { Clock, Random } from '../base/ports.ts'
+import { reasonOf } from '../base/reason.ts'
+import type { ListenUrl } from '../peer/acceptor.ts'
+import { queryCluster } from '../peer/cluster-query.ts'
+import { openLobby, type OpenedLobby } from '../peer/lobby.ts'
+import type { NewcomerAnswer, NewcomerQuestion } from '../peer/newcomer-codec.ts'
+import { askAsNewcomer } from '../peer/newcomer-query.ts'
+import type { Transport } from '../peer/ports.ts'
+import { TcpTransport } from '../peer/tcp-transport.ts'
+import { openDataDirectory } from '../storage/data-directory.ts'
+import { openRaftLogStore } from '../storage/log/raft-log-store.ts'
+import { openStateStore } from '../storage/state/state-store.ts'
+import { ensureSelfSigned } from '../tls/self-signed.ts'
+import { TlsDialer } from '../tls/tls-dialer.ts'
+import { bindHost, type Addresses } from './addresses.ts'
+import type { OpenedStorage } from '../server/bootstrap/bootstrap.ts'
+import type { ClusterIdentity, QueryCluster } from '../server/bootstrap/origin.ts'
+import { patientLookup, type ResolveHost } from '../server/bootstrap/peer-places.ts'
+import type { FoundingWitness } from '../server/bootstrap/founding-witness.ts'
+import type { AskAsNewcomer } from '../server/bootstrap/rejoin.ts'
+import type { PeerGateway } from '../server/cluster/peer-gateway.ts'
+import type { Config } from '../config/config.ts'
+import type { Log } from '../server/monitoring/logger.ts'
+import type { PeerMetrics } from '../server/monitoring/peer-metrics.ts'
+import type { Pause } from './pause.ts'
+import { findDataPlace } from '../server/etcd-files/data-place.ts'
+import type { StorageFailure } from '../storage/failure.ts'
+
+export interface Surroundings {
+  /** Never moved: what waits is measured by it. */
+  readonly clock: Clock
+  /** What leases and history grow old by. */
+  readonly ageClock: Clock
+  /** Milliseconds since 1970. */
+  readonly wallMs: () => number
+  readonly random: Random
+  /** The process is this server's own, and its metrics tell of it. */
+  readonly ownsProcess: boolean
+  /** The process goes on for as long as the server listens. */
+  readonly keepsAlive: boolean
+  /** What can hold the server still; nothing can when it is absent. */
+  readonly pause?: Pause
+  readonly openStorage: (onFatal: (error: Error) => void) => Promise<StorageResult>
+  readonly openTransport: (local: LocalMember) => Promise<TransportResult>
+  /** Asks the member behind a peer URL for its cluster. */
+  readonly query: QueryCluster
+  readonly resolve: ResolveHost
+  /** How members find out together who they are; undefined where none ever loses its data. */
+  readonly newcomers: NewcomerPorts | undefined
+}
+
+export interface NewcomerPorts {
+  readonly ask: AskAsNewcomer
+  /** Listens for the others until it is a member. */
+  readonly openLobby: (
+    addresses: Addresses,
+    answer: (question: NewcomerQuestion) => Promise<NewcomerAnswer>,
+  ) => Promise<OpenedLobby>
+}
+
+export type StorageResult = { readonly ok: true; readonly storage: OpenedStorage } | StorageFailure
+
+export type TransportResult =
+  | { readonly ok: true; readonly transport: Transport }
+  /** One sentence for the operator. */
+  | { readonly ok: false; readonly message: string }
+
+/** The member that the others are to reach. */
+export interface LocalMember {
+  readonly identity: ClusterIdentity
+  /** With the ports that were bound. */
+  readonly config: Config
+  readonly addresses: Addresses
+  readonly gateway: PeerGateway
+  readonly witness: FoundingWitness
+  readonly observer: PeerMetrics
+}
+
+export const CLOCK: Clock = { nowMs: () => performance.now() }
+const RANDOM: Random = { below: (bound) => randomInt(bound) }
+
+/** The folder that the settings name, TCP, and the machine's clocks. */
+export function realSurroundings(config: Config, log: Log): Surroundings {
+  const dialer = new TlsDialer(config.peerDialing, log.logger('peer'))
+  return {
+    clock: CLOCK,
+    ageClock: CLOCK,
+    wallMs: () => Date.now(),
+    random: RANDOM,
+    ownsProcess: true,
+    keepsAlive: true,
+    openStorage: (onFatal) => openStorage(config, log, onFatal),
+    openTransport: (local) => listenForPeers(local, dialer, log),
+    query: (url, timeoutMs) => askForCluster(url, timeoutMs, dialer),
+    resolve: patientLookup(log.logger('server')),
+    newcomers: {
+      ask: (url, question, timeoutMs) => askAsNewcomer(url, question, timeoutMs, CLOCK, dialer),
+      openLobby: async (addresses, answerNewcomer) =>
+        openLobby({
+          listenUrls: await peerAddresses(addresses),
+          tls: addresses.config.peerTls,
+          answerNewcomer,
+          clock: CLOCK,
+          logger: log.logger('peer'),
+        }),
+    },
+  }
+}
+
+async function listenForPeers(
+  { identity, config, addresses, gateway, witness, observer }: LocalMember,
+  dialer: TlsDialer,
+  log: Log,
+): Promise<TransportResult> {
+  return TcpTransport.listen({
+    clusterId: identity.clusterId,
+    memberId: identity.memberId,
+    listenUrls: await peerAddresses(addresses),
+    advertiseUrls: config.initialAdvertisePeerUrls.map(({ href }) => href),
+    events: gateway,
+    describeCluster: () => gateway.describeCluster(),
+    answerNewcomer: async (question) =>
+      question.type === 'founding' ? witness.answer(question) : gateway.readmit(question),
+    clock: CLOCK,
+    random: RANDOM,
+    logger: log.logger('peer'),
+    observer,
+    tls: { listening: config.peerTls, dialer },
+  })
+}
+
+async function peerAddresses(addresses: Addresses): Promise<ListenUrl[]> {
+  const urls: ListenUrl[] = []
+  for (const url of addresses.config.listenPeerUrls) {
+    if (url.path !== undefined) await addresses.free(url)
+    urls.push({ ...url, host: bindHost(url), taken: addresses.give(url) })
+  }
+  return urls
+}
+
+/** Leaves nothing open when it fails. */
+export async function openStorage(
+  config: Config,
+  log: Log,
+  onFatal: (error: Error) => void,
+): Promise<StorageResult> {
+  const options = { onFatal, logger: log.logger('storage') }
+  const place = await findDataPlace(config.dataDirectory, options.logger, config.walDirectory)
+  if (!place.ok) return place
+  const opened = await openDataDirectory(place.path, options.logger, config.walDirectory)
+  if (!opened.ok) return opened
+  const unwritten = await makeCertificates(config, log)
+  if (unwritten !== undefined) return unwritten
+  const startMs = CLOCK.nowMs()
+  const raftLog = await openRaftLogStore(opened.directory.log, {
+    ...options,
+    unsafeNoFsync: config.unsafeNoFsync,
+  })
+  if (!raftLog.ok) return raftLog
+  const state = await openStateStore(opened.directory.state, options)
+  if (!state.ok) {
+    await raftLog.store.close()
+    return state
+  }
+  options.logger.info('opened the data directory', {
+    path: config.dataDirectory,
+    'log-entries': raftLog.recovered.entries.length,
+    'log-bytes': raftLog.recovered.bytes,
+    'took-ms': Math.round(CLOCK.nowMs() - startMs),
+  })
+  const storage = {
+    log: raftLog.store,
+    recoveredLog: raftLog.recovered,
+    state: state.store,
+    recoveredCheckpoint: state.checkpoint,
+  }
+  return { ok: true, storage }
+}
+
+/** They are kept in the data directory, as in etcd. */
+async function makeCertificates(config: Config, log: Log): Promise<StorageFailure | undefined> {
+  try {
+    for (const one of config.selfSigned) await ensureSelfSigned(one, log.logger('server'))
+    return undefined
+  } catch (error) {
+    const message = `cannot write a self-signed certificate: ${reasonOf(error)}`
+    return { ok: false, error: 'unwritable', message }
+  }
+}
+
+async function askForCluster(
+  url: string,
+  timeoutMs: number,
+  dialer: TlsDialer,
+): ReturnType<QueryCluster> {
+  const answer = await queryCluster(url, timeoutMs, CLOCK, dialer)
+  return answer.ok ? answer : { ok: false, reason: answer.message }
+}

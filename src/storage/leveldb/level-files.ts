@@ -1,0 +1,185 @@
+/**
+ * What LevelDB does not do with its files itself: make its log as long as it will become
+ * (extendLogFile), and check that the files it is about to use are what it once wrote (findDamage).
+ *
+ * It reads blocks without verifying their checksums, so one flipped bit makes records vanish,
+ * come back from the dead, or trip an assertion that ends the process without a word. So before
+ * a database is opened, its manifest is read for the list of live tables, and every block of
+ * these is checked.
+ *
+ * In log files it does verify, and drops what is damaged. But one that it cannot read, for want of
+ * a right or of descriptors, it takes for an empty one, and deletes it: so it is read here first.
+ */
+
+import { open, readdir, stat, truncate } from 'node:fs/promises'
+import { join } from 'node:path'
+
+import { reasonOf } from '../../base/reason.ts'
+import { fileName, readVersion, type LiveTable } from './level-manifest.ts'
+import { tableDamage } from './level-table.ts'
+
+const LOG_PIECE_BYTES = 1024 * 1024
+
+/**
+ * A phrase about the first damage found in the database's files, or undefined. Rejects when a log
+ * file cannot be read.
+ *
+ * The log file that the manifest names is looked for as well: it is deleted only when a later
+ * edit of the manifest is durable. So if it is gone, that later edit was lost, and with it a
+ * table, although the manifest reads like one whose end was torn in a crash.
+ *
+ * Tables without a key from `checkedFrom` on are not read: their size alone is looked at.
+ */
+export async function findDamage(
+  directory: string,
+  checkedFrom: Buffer = Buffer.alloc(0),
+): Promise<string | undefined> {
+  const version = await readVersion(directory)
+  if (version === undefined) return undefined
+  if (version === 'damaged') return 'its manifest is damaged'
+  const { logNumber, tables } = version
+  if (logNumber > 0) {
+    const log = fileName(logNumber, 'log')
+    const found = await stat(join(directory, log)).catch(() => undefined)
+    if (found === undefined) return `its log file ${log} is missing, or the manifest lost its end`
+    await readLogs(directory, logNumber)
+  }
+  const checked: LiveTable[] = []
+  for (const table of tables.values()) {
+    if (table.largest.compare(checkedFrom) >= 0) {
+      checked.push(table)
+      continue
+    }
+    const name = fileName(table.number, 'ldb')
+    const found = await stat(join(directory, name)).catch(() => undefined)
+    if (found?.size !== table.size) return `table ${name} is missing, or not as long as it was`
+  }
+  for await (const { name, content } of readTables(directory, checked)) {
+    const damage = damageIn(content)
+    if (damage !== undefined && (await isLive(directory, name))) return `table ${name} ${damage}`
+  }
+  return undefined
+}
+
+/** Reads the log files that LevelDB will read. A stream's small pieces take twice the processor time. */
+async function readLogs(directory: string, firstNumber: number): Promise<void> {
+  const numbers = logNumbers(await readdir(directory)).filter((number) => number >= firstNumber)
+  if (numbers.length === 0) return
+  const memory = Buffer.allocUnsafeSlow(LOG_PIECE_BYTES)
+  for (const number of numbers) {
+    const file = await open(join(directory, fileName(number, 'log')))
+    try {
+      while ((await file.read(memory)).bytesRead > 0);
+    } finally {
+      await file.close()
+    }
+  }
+}
+
+export interface ReadTable {
+  readonly name: string
+  /** Or a phrase about why there is none. */
+  readonly content: Buffer | string
+}
+
+/** One after the other; the next is read while one is used, so the memory of two does for all. */
+async function* readTables(
+  directory: string,
+  tables: readonly LiveTable[],
+): AsyncGenerator<ReadTable> {
+  const largest = largestSize(tables)
+  let [memory, other] = [Buffer.allocUnsafeSlow(largest), Buffer.allocUnsafeSlow(largest)]
+  let ahead: Promise<ReadTable> | undefined
+  for (const table of tables) {
+    const reading = readTable(directory, table, memory)
+    if (ahead !== undefined) yield await ahead
+    ahead = reading
+    ;[memory, other] = [other, memory]
+  }
+  if (ahead !== undefined) yield await ahead
+}
+
+/** A phrase about the damage in a file that is a table. It gives back memory, to be used for the next. */
+export async function damageOf(
+  directory: string,
+  name: string,
+  memory: Buffer = Buffer.alloc(0),
+): Promise<{ readonly damage: string | undefined; readonly memory: Buffer }> {
+  const { size } = await stat(join(directory, name))
+  const room = size > memory.length ? Buffer.allocUnsafeSlow(size) : memory
+  const number = Number.parseInt(name, 10)
+  const { content } = await readTable(directory, { number, size }, room)
+  return { damage: damageIn(content), memory: room }
+}
+
+function damageIn(content: ReadTable['content']): string | undefined {
+  if (typeof content === 'string') return content
+  const damage = tableDamage(content)
+  return damage === undefined ? undefined : `is damaged: ${damage}`
+}
+
+/** In a database that is in use, LevelDB may have replaced a table by another one. */
+async function isLive(directory: string, table: string): Promise<boolean> {
+  const version = await readVersion(directory)
+  return typeof version !== 'object' || version.tables.has(Number.parseInt(table, 10))
+}
+
+function largestSize(tables: readonly LiveTable[]): number {
+  return tables.reduce((largest, { size }) => Math.max(largest, size), 0)
+}
+
+/** Into `memory`, which has room for it. */
+export async function readTable(
+  directory: string,
+  { number, size }: Pick<LiveTable, 'number' | 'size'>,
+  memory: Buffer,
+): Promise<ReadTable> {
+  const name = fileName(number, 'ldb')
+  const content = memory.subarray(0, size)
+  try {
+    const found = await readWhole(join(directory, name), content)
+    if (found === size) return { name, content }
+    return { name, content: `has ${found} bytes instead of ${size}` }
+  } catch (error) {
+    return { name, content: `cannot be read: ${reasonOf(error)}` }
+  }
+}
+
+/** The size of the file, which was read when that is the size of `content`. */
+async function readWhole(path: string, content: Buffer): Promise<number> {
+  const file = await open(path)
+  try {
+    const { size } = await file.stat()
+    let at = 0
+    while (at < size && size === content.length) {
+      const { bytesRead } = await file.read(content, at)
+      if (bytesRead === 0) return at
+      at += bytesRead
+    }
+    return size
+  } finally {
+    await file.close()
+  }
+}
+
+/**
+ * Makes the newest log file of a database at least `bytes` long, zeros behind what is in it. A reader
+ * skips zeros as it skips the end of a file. One that is at least half as long is left alone.
+ */
+export async function extendLogFile(directory: string, bytes: number): Promise<void> {
+  const name = newestLogFile(await readdir(directory))
+  if (name === undefined) return
+  const path = join(directory, name)
+  const { size } = await stat(path)
+  if (size < bytes / 2) await truncate(path, bytes)
+}
+
+/** The log file that takes new writes, among the names in a database's directory. */
+export function newestLogFile(names: readonly string[]): string | undefined {
+  const numbers = logNumbers(names)
+  return numbers.length === 0 ? undefined : fileName(Math.max(...numbers), 'log')
+}
+
+function logNumbers(names: readonly string[]): readonly number[] {
+  return names.flatMap((name) => (/^\d+\.log$/.test(name) ? [Number.parseInt(name, 10)] : []))
+}

@@ -1,0 +1,110 @@
+/**
+ * LevelDB's log files: records, cut into fragments, none of which reaches across a multiple of
+ * 32 KiB in the file.
+ *
+ *     fragment   checksum of the rest, 4 bytes | length of the data, 2 | type, 1 | data
+ *     type       1 whole record, 2 its first fragment, 3 one in the middle, 4 its last
+ *     entry      a record that puts one: sequence, 8 bytes | count 1, 4 | put 1, 1 | key | value
+ *
+ * Format: LevelDB 1.20, doc/log_format.txt, db/write_batch.cc.
+ */
+
+import { crc32c, masked, viewOf } from '../crc32c.ts'
+import { asBuffer } from '../uint64.ts'
+
+const BLOCK_BYTES = 32 * 1024
+const HEADER_BYTES = 7
+const TYPE_AT = 6
+const WHOLE = 1
+const FIRST = 2
+const MIDDLE = 3
+const LAST = 4
+const PUT = 1
+
+/**
+ * The records of a file. It ends at the first bad one: a torn tail when that is in the file's last
+ * block, damage when it is before.
+ */
+export function* logRecords(content: Buffer): Generator<Buffer | 'damaged'> {
+  const view = viewOf(content)
+  let fragments: Buffer[] = []
+  let offset = 0
+  while (offset + HEADER_BYTES <= content.length) {
+    const left = BLOCK_BYTES - (offset % BLOCK_BYTES)
+    if (left < HEADER_BYTES) {
+      offset += left
+      continue
+    }
+    const end = offset + HEADER_BYTES + content.readUInt16LE(offset + 4)
+    const type = content[offset + TYPE_AT] ?? 0
+    const isWhole = type >= WHOLE && type <= LAST && end <= content.length
+    if (!isWhole || content.readUInt32LE(offset) !== masked(crc32c(view, offset + TYPE_AT, end))) {
+      if (offset + left < content.length) yield 'damaged'
+      return
+    }
+    if (type === WHOLE || type === FIRST) fragments = []
+    fragments.push(content.subarray(offset + HEADER_BYTES, end))
+    if (type === WHOLE || type === LAST) yield Buffer.concat(fragments)
+    offset = end
+  }
+}
+
+/** A record that puts one entry. LevelDB takes the entry with the highest `sequence` of a key. */
+export function putRecord(
+  offset: number,
+  sequence: number,
+  key: Uint8Array,
+  value: Uint8Array,
+): Buffer[] {
+  return recordPieces(offset, [headOf(sequence, key, value.length), asBuffer(value)])
+}
+
+/**
+ * The pieces of the record that `parts` are together, to be written one behind the other from `offset` of
+ * the file on. Fragments may end anywhere: each part has its own, so that nothing is copied.
+ */
+export function recordPieces(offset: number, parts: readonly Buffer[]): Buffer[] {
+  const pieces: Buffer[] = []
+  let at = offset
+  for (const [i, data] of parts.entries()) {
+    const view = viewOf(data)
+    let from = 0
+    do {
+      const left = BLOCK_BYTES - (at % BLOCK_BYTES)
+      if (left < HEADER_BYTES) {
+        pieces.push(Buffer.alloc(left))
+        at += left
+      }
+      const room = BLOCK_BYTES - (at % BLOCK_BYTES) - HEADER_BYTES
+      const end = Math.min(data.length, from + room)
+      const isFirst = i === 0 && from === 0
+      const isLast = i === parts.length - 1 && end === data.length
+      const header = Buffer.allocUnsafe(HEADER_BYTES)
+      header[TYPE_AT] = isFirst ? (isLast ? WHOLE : FIRST) : isLast ? LAST : MIDDLE
+      const checksum = crc32c(view, from, end, crc32c(viewOf(header), TYPE_AT, HEADER_BYTES))
+      header.writeUInt32LE(masked(checksum), 0)
+      header.writeUInt16LE(end - from, 4)
+      pieces.push(header, data.subarray(from, end))
+      at += HEADER_BYTES + end - from
+      from = end
+    } while (from < data.length)
+  }
+  return pieces
+}
+
+/** The bytes before the value in a record that puts one entry. */
+function headOf(sequence: number, key: Uint8Array, valueBytes: number): Buffer {
+  const head = Buffer.alloc(13)
+  head.writeUInt32LE(sequence % 2 ** 32, 0)
+  head.writeUInt32LE(Math.floor(sequence / 2 ** 32), 4)
+  head.writeUInt32LE(1, 8)
+  head[12] = PUT
+  return Buffer.concat([head, varint(key.length), key, varint(valueBytes)])
+}
+
+export function varint(value: number): Buffer {
+  const bytes: number[] = []
+  let rest = value
+  for (; rest >= 128; rest = Math.floor(rest / 128)) bytes.push((rest % 128) | 128)
+  return Buffer.from([...bytes, rest])
+}

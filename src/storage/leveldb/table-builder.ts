@@ -1,0 +1,182 @@
+/**
+ * The bytes of a table (level-table.ts), made of records that come in the order of their keys. LevelDB
+ * itself would take each record through its log and its memory first.
+ *
+ * Keys are spelt out, which is a part of what the format allows, and there is no filter, which would
+ * help those alone who look for what is not there.
+ *
+ * Format: LevelDB 1.20, doc/table_format.txt, table/block_builder.cc.
+ */
+
+import { crc32c, masked, viewOf } from '../crc32c.ts'
+import { KEY_TRAILER_BYTES } from './level-manifest.ts'
+import { FOOTER_BYTES, TABLE_MAGIC } from './level-table.ts'
+import { CHECKSUM_BYTES, RECORD_PREFIX } from '../record-codec.ts'
+
+/** A table ends behind the record with which it gets so long, a block likewise. */
+const TABLE_BYTES = 8 * 1024 * 1024
+const BLOCK_BYTES = 4096
+/** Every so many entries of a block the place of one is noted, for a search. */
+const RESTART_ENTRIES = 16
+/** What an entry has beside its key and value, at most: four numbers, trailer, checksum, a place. */
+const ENTRY_BYTES_MAX = 40
+const SLACK_BYTES = 1024 * 1024
+/** The sequence of all entries, and that they put: what a table is made of was written at once. */
+export const SEQUENCE = 1
+const TRAILER = Buffer.from([1, SEQUENCE, 0, 0, 0, 0, 0, 0])
+
+interface Block {
+  readonly lastKey: Buffer
+  readonly offset: number
+  readonly size: number
+}
+
+export class TableBuilder {
+  #table: Buffer
+  #view: DataView
+  #at: number
+  #blockStart: number
+  #restarts: number[]
+  #blockEntries: number
+  /** Where the key of the last entry is, with its trailer. */
+  #keyStart: number
+  #keyEnd: number
+  #firstKey: Buffer
+  readonly #blocks: Block[]
+
+  constructor() {
+    this.#table = Buffer.allocUnsafeSlow(TABLE_BYTES + SLACK_BYTES)
+    this.#view = viewOf(this.#table)
+    this.#at = 0
+    this.#blockStart = 0
+    this.#restarts = []
+    this.#blockEntries = 0
+    this.#keyStart = 0
+    this.#keyEnd = 0
+    this.#firstKey = Buffer.alloc(0)
+    this.#blocks = []
+  }
+
+  get isEmpty(): boolean {
+    return this.#at === 0
+  }
+
+  get isFull(): boolean {
+    return this.#at >= TABLE_BYTES
+  }
+
+  /** The keys of the first and the last entry, as LevelDB has them. */
+  get bounds(): { readonly smallest: Buffer; readonly largest: Buffer } {
+    return { smallest: this.#firstKey, largest: this.#blocks.at(-1)?.lastKey ?? this.#firstKey }
+  }
+
+  add(key: Uint8Array, value: Uint8Array): void {
+    this.#makeRoom(key.length + value.length + ENTRY_BYTES_MAX)
+    if (this.#blockEntries++ % RESTART_ENTRIES === 0) {
+      this.#restarts.push(this.#at - this.#blockStart)
+    }
+    const table = this.#table
+    this.#varint(0)
+    this.#varint(1 + key.length + KEY_TRAILER_BYTES)
+    this.#varint(value.length + CHECKSUM_BYTES)
+    const keyStart = this.#at
+    const trailerStart = keyStart + 1 + key.length
+    const valueStart = trailerStart + KEY_TRAILER_BYTES
+    const valueEnd = valueStart + value.length
+    table[keyStart] = RECORD_PREFIX
+    table.set(key, keyStart + 1)
+    table.set(TRAILER, trailerStart)
+    table.set(value, valueStart)
+    const keyChecksum = crc32c(this.#view, keyStart, trailerStart)
+    this.#view.setUint32(valueEnd, crc32c(this.#view, valueStart, valueEnd, keyChecksum))
+    this.#keyStart = keyStart
+    this.#keyEnd = valueStart
+    this.#at = valueEnd + CHECKSUM_BYTES
+    if (this.#firstKey.length === 0) this.#firstKey = this.#lastKey()
+    if (this.#at - this.#blockStart >= BLOCK_BYTES) this.#endBlock()
+  }
+
+  /** The whole table, in memory that the next one takes over after `clear`. */
+  finish(): Buffer {
+    if (this.#blockEntries > 0) this.#endBlock()
+    const filters = this.#endBlockOf([])
+    const index = this.#endBlockOf(this.#blocks)
+    this.#makeRoom(FOOTER_BYTES)
+    const footer = this.#at
+    this.#table.fill(0, footer, footer + FOOTER_BYTES)
+    for (const { offset, size } of [filters, index]) {
+      this.#varint(offset)
+      this.#varint(size)
+    }
+    this.#at = footer + FOOTER_BYTES
+    this.#table.set(TABLE_MAGIC, this.#at - TABLE_MAGIC.length)
+    return this.#table.subarray(0, this.#at)
+  }
+
+  clear(): void {
+    this.#at = 0
+    this.#blockStart = 0
+    this.#firstKey = Buffer.alloc(0)
+    this.#blocks.length = 0
+  }
+
+  #lastKey(): Buffer {
+    return Buffer.from(this.#table.subarray(this.#keyStart, this.#keyEnd))
+  }
+
+  #endBlock(): void {
+    const lastKey = this.#lastKey()
+    this.#blocks.push({ lastKey, ...this.#closeBlock() })
+  }
+
+  /** A block that tells where others are. */
+  #endBlockOf(blocks: readonly Block[]): Omit<Block, 'lastKey'> {
+    for (const { lastKey, offset, size } of blocks) {
+      this.#makeRoom(lastKey.length + ENTRY_BYTES_MAX)
+      this.#restarts.push(this.#at - this.#blockStart)
+      this.#varint(0)
+      this.#varint(lastKey.length)
+      const lengthAt = this.#at++
+      this.#table.set(lastKey, this.#at)
+      this.#at += lastKey.length
+      const handleStart = this.#at
+      this.#varint(offset)
+      this.#varint(size)
+      this.#table[lengthAt] = this.#at - handleStart
+    }
+    // LevelDB has one even in a block without entries.
+    if (blocks.length === 0) this.#restarts.push(0)
+    return this.#closeBlock()
+  }
+
+  #closeBlock(): Omit<Block, 'lastKey'> {
+    this.#makeRoom(4 * (this.#restarts.length + 1) + 5)
+    for (const restart of [...this.#restarts, this.#restarts.length]) {
+      this.#view.setUint32(this.#at, restart, true)
+      this.#at += 4
+    }
+    const offset = this.#blockStart
+    const size = this.#at - offset
+    this.#table[this.#at++] = 0 // not compressed
+    this.#view.setUint32(this.#at, masked(crc32c(this.#view, offset, this.#at)), true)
+    this.#at += 4
+    this.#blockStart = this.#at
+    this.#blockEntries = 0
+    this.#restarts = []
+    return { offset, size }
+  }
+
+  #varint(value: number): void {
+    let rest = value
+    for (; rest >= 128; rest = Math.floor(rest / 128)) this.#table[this.#at++] = (rest % 128) | 128
+    this.#table[this.#at++] = rest
+  }
+
+  #makeRoom(bytes: number): void {
+    if (this.#at + bytes <= this.#table.length) return
+    const larger = Buffer.allocUnsafeSlow(this.#at + bytes + SLACK_BYTES)
+    larger.set(this.#table.subarray(0, this.#at))
+    this.#table = larger
+    this.#view = viewOf(larger)
+  }
+}

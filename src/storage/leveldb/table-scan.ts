@@ -1,0 +1,298 @@
+/**
+ * All records of a state database of which every entry is in a table, or all from a key on, read
+ * from LevelDB's tables themselves. Its iterator makes two Buffers for each record on the way from
+ * C++, which costs more than all that a restore or a backup does with them, and maps the tables into
+ * memory, where they stay.
+ *
+ *     tables, by their first key     ├─────1─────┤
+ *                                                 ├────2────┤
+ *     a key in two tables counts                     ├─3─┤            (the newer entry of it)
+ *     as the newer one has it                                ├────4────┤
+ *
+ * LevelDB may replace tables at the same time. One that is gone has its entries in others: the
+ * manifest is read again, and the scan goes on behind the last key.
+ */
+
+import type { BackendRecord } from '../../base/ports.ts'
+import { readVersion, type LiveTable, type Version } from './level-manifest.ts'
+import { TableCursor } from './level-table.ts'
+import { CHECKSUM_BYTES, isRecordWhole } from '../record-codec.ts'
+import {
+  NO_THREADS,
+  TABLE_THREADS,
+  TableReader,
+  type CheckedTable,
+  type TableThreads,
+} from './table-reader.ts'
+import { ViewEndedError } from '../transfer-errors.ts'
+import type { OpenRead, ViewHost } from '../open-reads.ts'
+
+const BATCH_RECORDS = 1000
+const BATCH_BYTES = 256 * 1024
+const KEYS_BYTES = 64 * 1024
+/** The length of a stored key's prefix. */
+const PREFIX_BYTES = 1
+
+interface ReadAhead {
+  readonly table: LiveTable
+  readonly memory: Buffer
+  readonly reading: Promise<CheckedTable>
+}
+
+interface OpenTable {
+  readonly cursor: TableCursor
+  readonly largest: Buffer
+  readonly isChecked: boolean
+  /** What its bytes stand in. */
+  readonly memory: Buffer
+}
+
+export class TableScan implements OpenRead {
+  readonly #directory: string
+  readonly #start: Buffer
+  readonly #host: ViewHost
+  #threads: TableThreads
+  #reader: TableReader | undefined
+  /** Neither open nor ahead, by their smallest keys. */
+  #waiting: LiveTable[]
+  /** By the entries that they are on: the smallest key first, of equal ones the newest. */
+  #open: OpenTable[]
+  /** The stored keys of records one behind the other, up to the last that was passed. */
+  #keys: Buffer
+  #lastStart: number
+  #lastEnd: number
+  /** The next of those that wait, read while the open ones are used. */
+  #ahead: ReadAhead | undefined
+  /** Memory of finished tables. Used again between two batches: the last records stand in it. */
+  #memories: Buffer[]
+  /** Of the tables that waited at the last look. */
+  #largestBytes: number
+  /** Entries that were written later are left out. */
+  #lastSequence: number
+  /** The store has ended the scan while its records are being read. */
+  #isEnded: boolean
+
+  /** `start` is a key as stored. */
+  constructor(
+    directory: string,
+    host: ViewHost,
+    start: Buffer = Buffer.alloc(0),
+    threads = TABLE_THREADS,
+  ) {
+    this.#directory = directory
+    this.#start = start
+    this.#host = host
+    this.#threads = threads
+    this.#reader = undefined
+    this.#waiting = []
+    this.#open = []
+    this.#keys = Buffer.alloc(0)
+    this.#lastStart = 0
+    this.#lastEnd = 0
+    this.#ahead = undefined
+    this.#memories = []
+    this.#largestBytes = 0
+    this.#lastSequence = Infinity
+    this.#isEnded = false
+  }
+
+  /**
+   * Leaves out what is written from now on. Call it while nothing is being written; and so that LevelDB
+   * keeps what later writes replace, take a snapshot before their first compaction.
+   *
+   * Such a scan runs beside other work, and checks records by itself: memory that was shared with a
+   * thread comes back late.
+   */
+  async fix(): Promise<void> {
+    this.#threads = NO_THREADS
+    this.#lastSequence = (await this.#version()).lastSequence
+  }
+
+  /** In key order, to be called once. A batch is good until the next one is asked for. */
+  async *batches(): AsyncGenerator<readonly BackendRecord[]> {
+    try {
+      await this.#look()
+      while (await this.#openTables()) {
+        const batch = this.#nextBatch()
+        if (batch.length > 0) yield batch
+      }
+    } catch (error) {
+      throw this.#isEnded ? new ViewEndedError() : this.#host.onReadError(error)
+    } finally {
+      this.#reader?.close()
+      this.#host.onEnded(this)
+    }
+  }
+
+  async end(): Promise<void> {
+    this.#isEnded = true
+    await this.#ahead?.reading
+    this.#reader?.close()
+  }
+
+  #checkWanted(): void {
+    if (this.#isEnded) throw new ViewEndedError()
+  }
+
+  /** Finds the tables that have keys behind the last one. */
+  async #look(): Promise<void> {
+    const version = await this.#version()
+    const last = this.#lastKey
+    this.#waiting = [...version.tables.values()]
+      .filter(({ largest }) => largest.compare(last) > 0 && largest.compare(this.#start) >= 0)
+      .sort((a, b) => a.smallest.compare(b.smallest))
+    this.#memories.push(...this.#open.map(({ memory }) => memory))
+    this.#open = []
+    const bytes = this.#waiting.reduce((sum, { size }) => sum + size, 0)
+    this.#largestBytes = this.#waiting.reduce((largest, { size }) => Math.max(largest, size), 0)
+    this.#reader ??= new TableReader(this.#directory, bytes, this.#threads)
+    this.#readAhead()
+  }
+
+  async #version(): Promise<Version> {
+    const version = await readVersion(this.#directory)
+    if (version === undefined) throw new Error('its manifest cannot be read')
+    if (version === 'damaged') throw new Error('its manifest is damaged')
+    return version
+  }
+
+  get #lastKey(): Buffer {
+    return this.#keys.subarray(this.#lastStart, this.#lastEnd)
+  }
+
+  /** Opens those that may have the next key; false when there is none. */
+  async #openTables(): Promise<boolean> {
+    for (;;) {
+      this.#checkWanted()
+      const [first] = this.#open
+      const next = this.#ahead
+      if (next === undefined) return first !== undefined
+      if (first !== undefined && first.cursor.compareKey(next.table.smallest) < 0) return true
+      await this.#openNext(next)
+    }
+  }
+
+  async #openNext({ table, memory, reading }: ReadAhead): Promise<void> {
+    const { name, content, isChecked } = await reading
+    if (typeof content === 'string') {
+      const version = await readVersion(this.#directory)
+      const isReplaced = typeof version === 'object' && !version.tables.has(table.number)
+      if (!isReplaced) throw new Error(`table ${name} ${content}`)
+      await this.#look()
+      return
+    }
+    const cursor = new TableCursor(content)
+    const last = this.#lastKey
+    let hasMore = cursor.next()
+    while (hasMore && (cursor.compareKey(last) <= 0 || cursor.compareKey(this.#start) < 0)) {
+      hasMore = cursor.next()
+    }
+    if (hasMore) this.#place({ cursor, largest: table.largest, isChecked, memory })
+    else this.#memories.push(memory)
+    this.#readAhead()
+  }
+
+  #readAhead(): void {
+    const table = this.#waiting.shift()
+    const reader = this.#reader
+    this.#ahead = undefined
+    if (table === undefined || reader === undefined || this.#isEnded) return
+    const memory = this.#memoryFor(table.size, reader)
+    this.#ahead = { table, memory, reading: reader.read(table, memory) }
+  }
+
+  /** Room for any table: each that was made for one would have to make way for the next larger one. */
+  #memoryFor(bytes: number, reader: TableReader): Buffer {
+    const at = this.#memories.findIndex(({ length }) => length >= bytes)
+    // When all are too small, one makes way: else they would pile up.
+    const [memory] = this.#memories.splice(at, 1)
+    return at < 0 || memory === undefined ? reader.memory(this.#largestBytes) : memory
+  }
+
+  /** What can be had of the open tables before another one is needed. */
+  #nextBatch(): readonly BackendRecord[] {
+    const batch = new Batch()
+    while (!batch.isFull) {
+      const [first] = this.#open
+      const next = this.#ahead?.table
+      if (first === undefined) break
+      if (next !== undefined && first.cursor.compareKey(next.smallest) >= 0) break
+      this.#takeRun(first, batch)
+    }
+    return batch.records
+  }
+
+  /** The records of the first table up to the next key of another. */
+  #takeRun(table: OpenTable, batch: Batch): void {
+    const { cursor, largest, isChecked, memory } = table
+    const bound = this.#nextElsewhere()
+    // Nearly always: tables of records lie side by side.
+    const isAlone = bound === undefined || largest.compare(bound) < 0
+    let hasMore = true
+    do {
+      const record = this.#take(cursor, isChecked)
+      if (record !== undefined) batch.add(record)
+      hasMore = cursor.next()
+    } while (hasMore && !batch.isFull && (isAlone || cursor.compareKey(bound) < 0))
+    this.#open.shift()
+    if (hasMore) this.#place(table)
+    else this.#memories.push(memory)
+  }
+
+  #nextElsewhere(): Buffer | undefined {
+    const open = this.#open[1]?.cursor.key
+    const waiting = this.#ahead?.table.smallest
+    if (open === undefined || waiting === undefined) return open ?? waiting
+    return open.compare(waiting) < 0 ? open : waiting
+  }
+
+  #place(table: OpenTable): void {
+    const at = this.#open.findIndex(({ cursor }) => isBefore(table.cursor, cursor))
+    this.#open.splice(at < 0 ? this.#open.length : at, 0, table)
+  }
+
+  /** Undefined for a deletion, for what an entry before this one has replaced, and for what is too new. */
+  #take(cursor: TableCursor, isChecked: boolean): BackendRecord | undefined {
+    if (cursor.sequence > this.#lastSequence) return undefined
+    if (cursor.hasKey(this.#keys, this.#lastStart, this.#lastEnd)) return undefined
+    this.#keepKey(cursor)
+    if (cursor.isDeletion) return undefined
+    const { keyView, keyLength, tableView, valueStart, valueEnd } = cursor
+    const isWhole = isChecked || isRecordWhole(keyView, keyLength, tableView, valueStart, valueEnd)
+    const value = isWhole
+      ? cursor.table.subarray(valueStart, valueEnd - CHECKSUM_BYTES)
+      : this.#host.decode(cursor.key, cursor.table.subarray(valueStart, valueEnd))
+    return { key: this.#keys.subarray(this.#lastStart + PREFIX_BYTES, this.#lastEnd), value }
+  }
+
+  /** Records keep what they stand in: memory that is full is not used again. */
+  #keepKey(cursor: TableCursor): void {
+    const { keyLength } = cursor
+    if (this.#lastEnd + keyLength > this.#keys.length) {
+      this.#keys = Buffer.allocUnsafeSlow(Math.max(KEYS_BYTES, keyLength))
+      this.#lastEnd = 0
+    }
+    this.#lastStart = this.#lastEnd
+    this.#lastEnd += keyLength
+    cursor.copyKey(this.#keys, this.#lastStart)
+  }
+}
+
+class Batch {
+  readonly records: BackendRecord[] = []
+  #bytes = 0
+
+  get isFull(): boolean {
+    return this.records.length >= BATCH_RECORDS || this.#bytes >= BATCH_BYTES
+  }
+
+  add(record: BackendRecord): void {
+    this.records.push(record)
+    this.#bytes += record.value.length
+  }
+}
+
+function isBefore(a: TableCursor, b: TableCursor): boolean {
+  const order = a.compareKey(b.key)
+  return order < 0 || (order === 0 && a.sequence > b.sequence)
+}

@@ -1,0 +1,35 @@
+/** The program of a thread that reads tables and checks the records in them. */
+
+import { parentPort } from 'node:worker_threads'
+
+import { assert } from '../../base/assert.ts'
+import { readTable } from './level-files.ts'
+import { TableCursor } from './level-table.ts'
+import { isRecordWhole } from '../record-codec.ts'
+import type { TableRequest } from './table-reader.ts'
+
+assert(parentPort !== null, 'this is the program of a worker thread')
+const port = parentPort
+port.on('message', (request: TableRequest) => {
+  void isTableWhole(request).then((isWhole) => port.postMessage(isWhole))
+})
+
+async function isTableWhole(request: TableRequest): Promise<boolean> {
+  const { directory, memory } = request
+  const { content } = await readTable(directory, request, Buffer.from(memory))
+  return typeof content !== 'string' && areRecordsWhole(content)
+}
+
+function areRecordsWhole(table: Buffer): boolean {
+  try {
+    const cursor = new TableCursor(table)
+    while (cursor.next()) {
+      const { keyView, keyLength, tableView, valueStart, valueEnd } = cursor
+      if (cursor.isDeletion) continue
+      if (!isRecordWhole(keyView, keyLength, tableView, valueStart, valueEnd)) return false
+    }
+    return true
+  } catch {
+    return false
+  }
+}

@@ -1,0 +1,129 @@
+/**
+ * A part of the Raft log: a LevelDB of its own, which holds some of the blocks.
+ *
+ *   01 <sequence>   a block (log-block.ts), so that key order is the order of writing
+ *
+ * LevelDB makes it and reads it, and is closed while blocks are added (level-appender.ts). So they
+ * are written a second time, as tables, only when LevelDB recovers them at a start.
+ */
+
+import { assert } from '../../base/assert.ts'
+import type { Files } from '../files.ts'
+import type { LevelAppender } from '../leveldb/level-appender.ts'
+import type { LevelDatabase } from '../leveldb/level.ts'
+import { asBuffer, readUint64, writeUint64 } from '../uint64.ts'
+import type { StorageFailure } from '../failure.ts'
+
+const BLOCK_PREFIX = 1
+const BLOCK_KEY_BYTES = 9
+const READ_BLOCKS = 1000
+const READ_BATCH_BYTES = 4 * 1024 * 1024
+
+/** Room for all that a segment holds, so that LevelDB makes one table of it. */
+const LEVEL_OPTIONS = {
+  writeBufferSize: 128 * 1024 * 1024,
+  cacheSize: 1024 * 1024,
+  maxFileSize: 16 * 1024 * 1024,
+  maxOpenFiles: 100,
+}
+
+export type StoredBlockEntry = readonly [key: Uint8Array, value: Uint8Array]
+
+export class LogSegment {
+  readonly number: number
+  readonly directory: string
+  readonly #files: Files
+  /** While it is read. */
+  #db: LevelDatabase | undefined
+  /** While blocks are added. */
+  #appender: LevelAppender | undefined
+  #closing: Promise<void>
+  #bytes: number
+  #lastSequence: number
+
+  constructor(files: Files, number: number, directory: string) {
+    this.number = number
+    this.directory = directory
+    this.#files = files
+    this.#db = undefined
+    this.#appender = undefined
+    this.#closing = Promise.resolve()
+    this.#bytes = 0
+    this.#lastSequence = 0
+  }
+
+  /** To be read; made when the directory is absent or empty. Undefined when that went well. */
+  async open(): Promise<StorageFailure | undefined> {
+    const opened = await this.#files.openLevel(this.directory, LEVEL_OPTIONS)
+    if (!opened.ok) return opened
+    this.#db = opened.db
+    return undefined
+  }
+
+  /** The size of the blocks that were read or appended. */
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  /** The sequence of the newest block that was read or appended; 0 when there is none. */
+  get lastSequence(): number {
+    return this.#lastSequence
+  }
+
+  /** The blocks from `sequence` on, in order. Once, while it is open. */
+  async *read(sequence: number): AsyncGenerator<readonly StoredBlockEntry[]> {
+    assert(this.#db !== undefined, 'a segment is open while it is read')
+    const iterator = this.#db.iterator({
+      gte: blockKey(sequence),
+      highWaterMarkBytes: READ_BATCH_BYTES,
+    })
+    try {
+      for (;;) {
+        const batch = await iterator.nextv(READ_BLOCKS)
+        const last = batch.at(-1)
+        if (last === undefined) return
+        for (const [, { length }] of batch) this.#bytes += length
+        this.#lastSequence = readUint64(asBuffer(last[0]), 1)
+        yield batch
+      }
+    } finally {
+      await iterator.close()
+    }
+  }
+
+  /** From now on blocks can be added. Once, after it was opened and closed. */
+  async startAppending(isSynced: boolean): Promise<void> {
+    this.#appender = await this.#files.openAppender(this.directory, isSynced)
+  }
+
+  /** Resolves when it is on disk. */
+  append(sequence: number, bytes: Buffer, mayBlock: boolean): Promise<void> {
+    assert(this.#appender !== undefined, 'a segment takes blocks after startAppending')
+    this.#bytes += bytes.length
+    this.#lastSequence = sequence
+    return this.#appender.put(sequence, blockKey(sequence), bytes, mayBlock)
+  }
+
+  /** May be called more than once: it resolves when all is closed that was open. */
+  close(): Promise<void> {
+    const before = this.#closing.catch(() => undefined)
+    this.#closing = before.then(() => this.#close())
+    return this.#closing
+  }
+
+  async #close(): Promise<void> {
+    const [db, appender] = [this.#db, this.#appender]
+    this.#db = undefined
+    this.#appender = undefined
+    await db?.close()
+    await appender?.close()
+  }
+}
+
+/** The key at which a block is stored. */
+export function blockKey(sequence: number): Buffer {
+  const key = Buffer.allocUnsafe(BLOCK_KEY_BYTES)
+  key[0] = BLOCK_PREFIX
+  writeUint64(key, sequence, 1)
+  return key
+}

@@ -1,0 +1,309 @@
+/**
+ * The Raft log on LevelDB: one synced write of one value per group commit (log-block.ts).
+ *
+ *   00               anchor: blocks before it are void
+ *   segment-…        databases in this one's directory, which hold the blocks (log-segments.ts)
+ *   durable-mark     a file beside them (durable-marker.ts)
+ *
+ * Invariant: what open() returns contains every entry whose append resolved, or open() refuses.
+ * Exception: the marker lags by 10 ms, so damage to the newest writes may go unnoticed.
+ *
+ * Compaction moves the anchor and removes the segments that hold nothing behind it. If there are
+ * any, the anchor is synced first: the one before would ask for their blocks. If there are none it
+ * is not: should a crash lose it, the log is merely longer.
+ */
+
+import { join } from 'node:path'
+
+import { assert } from '../../base/assert.ts'
+import type { Logger } from '../../base/ports.ts'
+import { reasonOf } from '../../base/reason.ts'
+import type { Entry } from '../../raft/types.ts'
+import { DurableMarker, readMarker } from './durable-marker.ts'
+import { FailStop } from '../fail-stop.ts'
+import { REAL_FILES } from '../files.ts'
+import type { Files } from '../files.ts'
+import type { LevelDatabase } from '../leveldb/level.ts'
+import { BlockEncoder, decodeAnchor, decodeBlock, encodeAnchor, FIRST_ANCHOR } from './log-block.ts'
+import type { LogAnchor, StoredBlock } from './log-block.ts'
+import { EntryReplay, LogReplay } from './log-replay.ts'
+import { blockKey, type StoredBlockEntry } from './log-segment.ts'
+import { LogSegments, type LogFailure } from './log-segments.ts'
+import type { LogBlock, RaftLogStore, RecoveredLog, StoreOptions } from '../ports.ts'
+import { corrupt, explainOpenFailure, type StorageFailure } from '../failure.ts'
+
+export type OpenedRaftLog =
+  | { readonly ok: true; readonly store: RaftLogStore; readonly recovered: RecoveredLog }
+  | StorageFailure
+
+const ANCHOR_KEY = Buffer.from([0])
+const MARKER_NAME = 'durable-mark'
+
+/** For the anchor alone. */
+const LEVEL_OPTIONS = {
+  writeBufferSize: 64 * 1024,
+  cacheSize: 64 * 1024,
+  maxFileSize: 1024 * 1024,
+  maxOpenFiles: 100,
+}
+
+/**
+ * Opens the log in `directory` and replays it; creates it when the directory is absent or empty.
+ * A tail that a crash tore before anybody was promised it is absent from what is recovered.
+ * Anything else that is missing or changed is refused.
+ */
+export async function openRaftLogStore(
+  directory: string,
+  options: StoreOptions,
+): Promise<OpenedRaftLog> {
+  const { files = REAL_FILES, logger, unsafeNoFsync = false } = options
+  const opened = await files.openLevel(directory, LEVEL_OPTIONS)
+  if (!opened.ok) return opened
+  const { db } = opened
+  const failStop = new FailStop(options.onFatal)
+  const onFailure: LogFailure = (doing, error) => {
+    failStop.fail(`${doing} the raft log in ${directory} failed: ${reasonOf(error)}`, error)
+  }
+  // LevelDB locks the database of the anchor, so this process has the directory to itself.
+  const segments = new LogSegments(
+    { files, logger, onFailure, isSynced: !unsafeNoFsync },
+    directory,
+  )
+  const refuse = async (failure: StorageFailure): Promise<StorageFailure> => {
+    await segments.close()
+    await db.close()
+    return failure
+  }
+  try {
+    const read = await readLog(directory, db, segments)
+    if (!read.ok) return await refuse(read)
+    const { replay, recovered } = read
+    const markerPath = join(directory, MARKER_NAME)
+    const problem = await checkMarker(files, markerPath, replay, logger)
+    if (problem !== undefined) return await refuse(corrupt(directory, problem))
+    // What recovery found is durable now: LevelDB has written it again as synced tables.
+    await segments.removeBefore(replay.anchor.sequence)
+    const marker = await DurableMarker.open(files, markerPath, (error) =>
+      onFailure('writing the durable mark of', error),
+    )
+    const { nextSequence, lastIndex, checksum } = replay
+    marker.record({ sequence: nextSequence - 1, lastIndex, checksum })
+    const store = new LevelRaftLogStore(db, segments, marker, replay, failStop, onFailure)
+    return { ok: true, store, recovered }
+  } catch (error) {
+    return refuse(explainOpenFailure(directory, error))
+  }
+}
+
+type ReadLog =
+  | { readonly ok: true; readonly replay: LogReplay; readonly recovered: RecoveredLog }
+  | StorageFailure
+
+async function readLog(
+  directory: string,
+  db: LevelDatabase,
+  segments: LogSegments,
+): Promise<ReadLog> {
+  const anchor = await readAnchor(db)
+  if (anchor === undefined) return corrupt(directory, 'its anchor record is damaged')
+  const replay = new LogReplay(anchor)
+  const entries = new EntryReplay()
+  let bytes = 0
+  for await (const opened of segments.open()) {
+    if (!opened.ok) return opened
+    const { segment } = opened
+    for await (const blocks of segment.read(anchor.sequence)) {
+      const problem = addBlocks(replay, entries, blocks)
+      if (problem !== undefined) return corrupt(directory, problem)
+    }
+    bytes += segment.bytes
+  }
+  // Compaction leaves the newest block, which has the vote.
+  const wasCompacted = anchor.sequence > FIRST_ANCHOR.sequence || anchor.compacted > 0
+  if (wasCompacted && replay.nextSequence === anchor.sequence) {
+    return corrupt(directory, `all group commits after index ${anchor.compacted} are missing`)
+  }
+  const { hardState, compacted } = replay
+  const recovered = { hardState, entries: entries.live(compacted), compacted, bytes }
+  return { ok: true, replay, recovered }
+}
+
+async function readAnchor(db: LevelDatabase): Promise<LogAnchor | undefined> {
+  const value = await db.get(ANCHOR_KEY)
+  return value === undefined ? FIRST_ANCHOR : decodeAnchor(value)
+}
+
+/** Or a phrase that says where the log is damaged. */
+function addBlocks(
+  replay: LogReplay,
+  entries: EntryReplay,
+  blocks: readonly StoredBlockEntry[],
+): string | undefined {
+  for (const [key, value] of blocks) {
+    const block = decodeBlock(value)
+    const where = `the group commit after index ${replay.lastIndex}`
+    if (typeof block === 'string') return `${where} cannot be read: ${block}`
+    if (Buffer.compare(key, blockKey(block.sequence)) !== 0) {
+      return `${where} is stored in the wrong place`
+    }
+    const problem = replay.problemWith(block)
+    if (problem !== undefined) return problem
+    replay.add(block, block.checksum)
+    entries.add(block)
+  }
+  return undefined
+}
+
+/** What the marker witnesses against the log, or undefined. */
+async function checkMarker(
+  files: Files,
+  path: string,
+  replay: LogReplay,
+  logger: Logger,
+): Promise<string | undefined> {
+  const found = await readMarker(files, path)
+  const lastSequence = replay.nextSequence - 1
+  if (found.kind !== 'found') {
+    if (lastSequence > 0) logger.warn('raft log has no durable mark', { path, kind: found.kind })
+    return undefined
+  }
+  const { mark } = found
+  if (mark.sequence > lastSequence) {
+    const count = mark.sequence - lastSequence
+    return `it ends at index ${replay.lastIndex}, but the ${count} group commits after it, up to index ${mark.lastIndex}, had been acknowledged`
+  }
+  const checksum = replay.checksumAt(mark.sequence)
+  if (checksum !== undefined && checksum !== mark.checksum) {
+    return `the group commit that ended at index ${mark.lastIndex} is not the one that was written`
+  }
+  return undefined
+}
+
+class LevelRaftLogStore implements RaftLogStore {
+  readonly #db: LevelDatabase
+  readonly #segments: LogSegments
+  readonly #marker: DurableMarker
+  readonly #replay: LogReplay
+  readonly #failStop: FailStop
+  readonly #onFailure: LogFailure
+  readonly #encoder: BlockEncoder
+  #appending: Promise<void> | undefined
+  #compacting: Promise<void>
+
+  constructor(
+    db: LevelDatabase,
+    segments: LogSegments,
+    marker: DurableMarker,
+    replay: LogReplay,
+    failStop: FailStop,
+    onFailure: LogFailure,
+  ) {
+    this.#db = db
+    this.#segments = segments
+    this.#marker = marker
+    this.#replay = replay
+    this.#failStop = failStop
+    this.#onFailure = onFailure
+    this.#encoder = new BlockEncoder()
+    this.#appending = undefined
+    this.#compacting = Promise.resolve()
+  }
+
+  append(block: LogBlock, mayBlock = false): Promise<void> {
+    const { entries } = block
+    assertContiguous(entries, this.#replay)
+    const { nextSequence, checksum, compacted } = this.#replay
+    const hardState = block.hardState ?? this.#replay.hardState
+    // Why without a spread: it took a twentieth of a follower's time.
+    const stored = {
+      sequence: nextSequence,
+      previousChecksum: checksum,
+      compacted,
+      reset: false,
+      hardState,
+      entries,
+    }
+    return this.#write(stored, mayBlock)
+  }
+
+  async reset(index: number): Promise<void> {
+    const { nextSequence, checksum, hardState, compacted } = this.#replay
+    assert(index >= compacted, 'a log is not reset below its compacted index', { index, compacted })
+    await this.#write({
+      sequence: nextSequence,
+      previousChecksum: checksum,
+      compacted: index,
+      reset: true,
+      hardState,
+      entries: [],
+    })
+    await this.compact(index)
+  }
+
+  compact(index: number): Promise<void> {
+    const { lastIndex } = this.#replay
+    assert(index <= lastIndex, 'a log is compacted up to its last index', { index, lastIndex })
+    this.#replay.compactTo(index)
+    this.#compacting = this.#compacting.then(() => this.#dropBlocks())
+    return this.#compacting
+  }
+
+  async close(): Promise<void> {
+    if (!this.#failStop.failed) {
+      await this.#appending
+      await this.#compacting
+    }
+    await this.#segments.close()
+    await this.#db.close()
+    await this.#marker.close()
+  }
+
+  #write(block: StoredBlock, mayBlock = false): Promise<void> {
+    if (this.#failStop.failed) return this.#failStop.never()
+    assert(this.#appending === undefined, 'one append to the raft log at a time')
+    const { bytes, checksum } = this.#encoder.encode(block)
+    this.#appending = this.#segments.append(block.sequence, bytes, mayBlock).then(
+      () => this.#onDurable(block, checksum),
+      (error: unknown) => this.#fail('writing to', error),
+    )
+    return this.#appending
+  }
+
+  #onDurable(block: StoredBlock, checksum: number): void | Promise<void> {
+    this.#appending = undefined
+    if (this.#failStop.failed) return this.#failStop.never()
+    this.#replay.add(block, checksum)
+    const { lastIndex } = this.#replay
+    this.#marker.record({ sequence: block.sequence, lastIndex, checksum })
+  }
+
+  async #dropBlocks(): Promise<void> {
+    if (this.#failStop.failed) return this.#failStop.never()
+    const anchor = this.#replay.drop()
+    try {
+      const sync = this.#segments.hasBefore(anchor.sequence)
+      await this.#db.put(ANCHOR_KEY, encodeAnchor(anchor), { sync })
+      await this.#segments.removeBefore(anchor.sequence)
+    } catch (error) {
+      return this.#fail('compacting', error)
+    }
+  }
+
+  #fail(doing: string, error: unknown): Promise<never> {
+    this.#onFailure(doing, error)
+    return this.#failStop.never()
+  }
+}
+
+function assertContiguous(entries: readonly Entry[], replay: LogReplay): void {
+  const first = entries[0]
+  if (first === undefined) return
+  const { compacted, lastIndex } = replay
+  if (first.index <= compacted || first.index > lastIndex + 1) {
+    assert(false, 'entries continue the log', { first: first.index, compacted, lastIndex })
+  }
+  for (let i = 1; i < entries.length; i++) {
+    const index = entries[i]?.index
+    if (index !== first.index + i) assert(false, 'entries are contiguous', { index, i })
+  }
+}

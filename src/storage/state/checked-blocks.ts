@@ -1,0 +1,85 @@
+/**
+ * Blocks in a file, of which a reader gets those that are as they were written:
+ *
+ *     length, 4 bytes | CRC-32C, 4 bytes | block | …
+ *
+ * A very long block stands there in parts, all but the last marked in their lengths, and checksums. So a
+ * reader that meets a damaged length does not gather the rest of the file.
+ */
+
+import { crc32c, viewOf } from '../crc32c.ts'
+
+const HEAD_BYTES = 8
+const PART_BYTES_MAX = 16 * 1024 * 1024
+/** Added to the length of a part that is not the last. */
+const IS_CONTINUED = 2 ** 31
+/** Together blocks make writes of about this size. */
+const PIECE_BYTES = 256 * 1024
+
+export async function* toPieces(
+  blocks: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array, void> {
+  let waiting: Uint8Array[] = []
+  let bytes = 0
+  for await (const block of blocks) {
+    for (const part of partsOf(block)) waiting.push(part)
+    bytes += HEAD_BYTES + block.length
+    if (bytes < PIECE_BYTES) continue
+    yield Buffer.concat(waiting)
+    waiting = []
+    bytes = 0
+  }
+  yield Buffer.concat(waiting)
+}
+
+/** With their heads. */
+function* partsOf(block: Uint8Array): Generator<Uint8Array> {
+  let at = 0
+  do {
+    const part = block.subarray(at, at + PART_BYTES_MAX)
+    at += part.length
+    const mark = at < block.length ? IS_CONTINUED : 0
+    const head = Buffer.allocUnsafe(HEAD_BYTES)
+    head.writeUInt32LE(mark + part.length, 0)
+    head.writeUInt32LE(crc32c(viewOf(part), 0, part.length, mark), 4)
+    yield head
+    yield part
+  } while (at < block.length)
+}
+
+/**
+ * Ends before the first block that is damaged or not whole. A block is good until the next one is asked
+ * for.
+ */
+export async function* fromPieces(
+  pieces: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array, void> {
+  let memory = Buffer.alloc(0)
+  let length = 0
+  const parts: Uint8Array[] = []
+  for await (const piece of pieces) {
+    if (length + piece.length > memory.length) {
+      const larger = Buffer.allocUnsafeSlow(2 * (length + piece.length))
+      larger.set(memory.subarray(0, length))
+      memory = larger
+    }
+    memory.set(piece, length)
+    length += piece.length
+    let at = 0
+    while (length - at >= HEAD_BYTES) {
+      const head = memory.readUInt32LE(at)
+      const mark = head < IS_CONTINUED ? 0 : IS_CONTINUED
+      const start = at + HEAD_BYTES
+      const end = start + head - mark
+      if (end - start > PART_BYTES_MAX) return
+      if (end > length) break
+      if (crc32c(viewOf(memory), start, end, mark) !== memory.readUInt32LE(at + 4)) return
+      const part = memory.subarray(start, end)
+      if (mark !== 0) parts.push(Buffer.from(part))
+      else yield parts.length === 0 ? part : Buffer.concat([...parts.splice(0), part])
+      at = end
+    }
+    memory.copyWithin(0, at, length)
+    length -= at
+  }
+}

@@ -1,0 +1,138 @@
+/**
+ * The records of a state database as they are at one moment, read in batches: what is stored,
+ * merged with what was written and has not been stored by then.
+ *
+ *     stored     a  b     d  e
+ *     pending       b'  c  d̸           ─►  a  b'  c  e
+ */
+
+import { keyFromBytes, keyToBytes } from '../../base/key.ts'
+import type { Key } from '../../base/key.ts'
+import type { BackendRecord } from '../../base/ports.ts'
+import type { OpenRead, ViewHost } from '../open-reads.ts'
+import type { RecordView } from '../ports.ts'
+import type { StoredRecords } from './stored-records.ts'
+import { ViewEndedError } from '../transfer-errors.ts'
+import type { PendingWrite } from './write-buffer.ts'
+
+const BATCH_RECORDS = 1000
+const BATCH_BYTES = 256 * 1024
+
+type Batch = readonly BackendRecord[]
+
+export class LevelRecordView implements RecordView, OpenRead, AsyncIterator<Batch, undefined> {
+  readonly #stored: StoredRecords
+  readonly #pending: readonly PendingWrite[]
+  readonly #host: ViewHost
+  #pendingAt: number
+  /** Not handed out yet. */
+  #merged: BackendRecord[]
+  #closing: Promise<void> | undefined
+  /** By the store, under the hands of the reader. */
+  #isEnded: boolean
+
+  /**
+   * `pending` are the writes on their way to the database, one per key and in key order; those of them
+   * that have arrived do no harm.
+   */
+  constructor(stored: StoredRecords, pending: readonly PendingWrite[], host: ViewHost) {
+    this.#stored = stored
+    this.#pending = pending
+    this.#host = host
+    this.#pendingAt = 0
+    this.#merged = []
+    this.#closing = undefined
+    this.#isEnded = false
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this
+  }
+
+  async next(): Promise<IteratorResult<Batch, undefined>> {
+    const value = await this.#nextBatch()
+    if (this.#isEnded) throw new ViewEndedError()
+    if (value.length > 0) return { done: false, value }
+    await this.close()
+    return { done: true, value: undefined }
+  }
+
+  async return(): Promise<IteratorResult<Batch, undefined>> {
+    await this.close()
+    return { done: true, value: undefined }
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close()
+    return this.#closing
+  }
+
+  end(): Promise<void> {
+    this.#isEnded = true
+    return this.close()
+  }
+
+  async #close(): Promise<void> {
+    await this.#stored.close()
+    this.#host.onEnded(this)
+  }
+
+  /** An empty one at the end, and when the view was closed. */
+  async #nextBatch(): Promise<Batch> {
+    if (this.#closing !== undefined) return []
+    try {
+      return await this.#read()
+    } catch (error) {
+      // Whoever closes a view while it reads has ended the reading.
+      if (this.#closing !== undefined) return []
+      await this.close()
+      throw this.#host.onReadError(error)
+    }
+  }
+
+  async #read(): Promise<Batch> {
+    while (this.#merged.length === 0) {
+      const stored = await this.#stored.next()
+      if (stored.length === 0) {
+        while (this.#mergePending(undefined) !== undefined);
+        break
+      }
+      if (this.#pendingAt === this.#pending.length) return stored
+      for (const record of stored) {
+        const isReplaced = this.#mergePendingUpTo(record.key)
+        if (!isReplaced) this.#merged.push(record)
+      }
+    }
+    return this.#takeBatch()
+  }
+
+  /** Merges the pending writes before `stored` and the one of it; whether there is one of it. */
+  #mergePendingUpTo(stored: Uint8Array): boolean {
+    if (this.#pendingAt === this.#pending.length) return false
+    const end = keyFromBytes(stored)
+    let merged = this.#mergePending(end)
+    while (merged !== undefined && merged < end) merged = this.#mergePending(end)
+    return merged === end
+  }
+
+  /** Merges one pending write whose key is not above `last`, and tells its key. */
+  #mergePending(last: Key | undefined): Key | undefined {
+    const write = this.#pending[this.#pendingAt]
+    if (write === undefined || (last !== undefined && write.key > last)) return undefined
+    this.#pendingAt++
+    const { key, value } = write
+    if (value !== undefined) this.#merged.push({ key: keyToBytes(key), value })
+    return key
+  }
+
+  #takeBatch(): Batch {
+    let bytes = 0
+    let count = 0
+    for (const { key, value } of this.#merged) {
+      if (count === BATCH_RECORDS || bytes >= BATCH_BYTES) break
+      bytes += key.length + value.length
+      count++
+    }
+    return this.#merged.splice(0, count)
+  }
+}

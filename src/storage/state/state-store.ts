@@ -1,0 +1,399 @@
+/**
+ * The state store on LevelDB: records written unsynced (record-flusher.ts), and a checkpoint
+ * that makes all of them durable.
+ *
+ * Why a barrier before the checkpoint: LevelDB keeps no order between unsynced writes when it
+ * turns to a new log file, because the old one is closed without fsync. compactRange first turns
+ * to a new log file and waits until the memtable behind the old one is a synced table that the
+ * synced manifest names; over a key interval without any key that is all it does.
+ *
+ * Invariant: a checkpoint that open() returns has every record written before it was saved.
+ */
+
+import { join } from 'node:path'
+
+import type { BackendRecord } from '../../base/ports.ts'
+import { assert } from '../../base/assert.ts'
+import { keyFromBytes } from '../../base/key.ts'
+import { reasonOf } from '../../base/reason.ts'
+import { fromPieces, toPieces } from './checked-blocks.ts'
+import { encodeCheckpoint } from './checkpoint-record.ts'
+import { FailStop } from '../fail-stop.ts'
+import { REAL_FILES } from '../files.ts'
+import type { Exported, StagedState, StateStore, StoreOptions } from '../ports.ts'
+import { decodeRecord, RecordCodec, storedBound } from '../record-codec.ts'
+import { RecordFlusher } from './record-flusher.ts'
+import { LevelStagedState } from './staged-state.ts'
+import { COPIES, INDEX_FILE, openStateDatabase, RECORDS, stateBytes } from './state-database.ts'
+import type { OpenedStateDatabase, StateDatabase } from './state-database.ts'
+import { StateDirectory } from './state-directory.ts'
+import { StateReads } from './state-reads.ts'
+import { corrupt, type StorageFailure, unwritable } from '../failure.ts'
+
+export type OpenedStateStore =
+  | {
+      readonly ok: true
+      readonly store: StateStore
+      /** What the last saveCheckpoint saved; undefined when none ever completed. */
+      readonly checkpoint: Uint8Array | undefined
+    }
+  | StorageFailure
+
+/**
+ * Opens the store in `directory`; creates it when the directory is absent or empty. A damaged
+ * copy of the checkpoint is repaired from the other; both damaged is refused. An installation
+ * that a crash interrupted is finished, one that had not begun is forgotten. Call it with the
+ * Raft log open: that is the lock on both.
+ */
+export async function openStateStore(
+  path: string,
+  options: StoreOptions,
+): Promise<OpenedStateStore> {
+  const directory = new StateDirectory(options.files ?? REAL_FILES, path)
+  const opened = await openRecovered(directory, options)
+  if (!opened.ok) return opened
+  const { database, saved } = opened
+  try {
+    await directory.removeStaged()
+    await directory.removeOld()
+  } catch (error) {
+    await database.close()
+    return unwritable(path, error)
+  }
+  const store = new LevelStateStore(directory, opened, options)
+  return { ok: true, store, checkpoint: saved?.checkpoint }
+}
+
+async function openRecovered(
+  directory: StateDirectory,
+  { logger, hasNewTables }: StoreOptions,
+): Promise<OpenedStateDatabase> {
+  const { live } = directory
+  try {
+    if (!(await directory.recover())) {
+      return corrupt(live, 'it is missing beside what is left of an installed state')
+    }
+  } catch (error) {
+    return unwritable(live, error)
+  }
+  return openStateDatabase(directory.files, live, logger, hasNewTables)
+}
+
+class LevelStateStore implements StateStore {
+  readonly #directory: StateDirectory
+  readonly #options: StoreOptions
+  readonly #failStop: FailStop
+  readonly #codec: RecordCodec
+  #database: StateDatabase
+  #flusher: RecordFlusher
+  #reads: StateReads
+  #checkpointSequence: number
+  #checkpointBytes: number
+  #bytesInUse: number
+  #recordsInUse: number
+  #isSaving: boolean
+  #defragmenting: Promise<void>
+  #staged: LevelStagedState | undefined
+  #installing: Promise<void> | undefined
+  #removing: Promise<void>
+  #isClosed: boolean
+  #onWritten: (seconds: number) => void
+
+  constructor(
+    directory: StateDirectory,
+    { database, saved }: Extract<OpenedStateDatabase, { ok: true }>,
+    options: StoreOptions,
+  ) {
+    this.#directory = directory
+    this.#options = options
+    this.#failStop = new FailStop(options.onFatal)
+    this.#codec = new RecordCodec()
+    this.#database = database
+    this.#flusher = this.#newFlusher()
+    this.#reads = this.#newReads()
+    this.#checkpointSequence = saved?.sequence ?? 0
+    this.#checkpointBytes = saved?.checkpoint.length ?? 0
+    this.#bytesInUse = 0
+    this.#recordsInUse = 0
+    this.#isSaving = false
+    this.#defragmenting = Promise.resolve()
+    this.#staged = undefined
+    this.#installing = undefined
+    this.#removing = Promise.resolve()
+    this.#isClosed = false
+    this.#onWritten = () => undefined
+  }
+
+  get bytesInUse(): number {
+    return this.#bytesInUse
+  }
+
+  get checkpointBytes(): number {
+    return this.#checkpointBytes
+  }
+
+  get recordsInUse(): number {
+    return this.#recordsInUse
+  }
+
+  get pendingBytes(): number {
+    return this.#flusher.bytes
+  }
+
+  get isRead(): boolean {
+    return !this.#reads.isEmpty
+  }
+
+  setBytesInUse(bytes: number): void {
+    this.#bytesInUse = bytes
+  }
+
+  setRecordsInUse(records: number): void {
+    this.#recordsInUse = records
+  }
+
+  get(key: Uint8Array): Uint8Array | undefined {
+    this.#checkLive()
+    const name = keyFromBytes(key)
+    const pending = this.#flusher.find(name)
+    if (pending !== undefined) return pending.value
+    const storedKey = this.#codec.key(name)
+    const stored = this.#read(storedKey)
+    return stored === undefined ? undefined : this.#decode(storedKey, stored)
+  }
+
+  put(key: Uint8Array, value: Uint8Array): void {
+    this.#checkLive()
+    const name = keyFromBytes(key)
+    const replaced = this.#flusher.find(name)?.value
+    if (replaced === undefined) this.#recordsInUse++
+    else this.#bytesInUse -= key.length + replaced.length
+    this.#bytesInUse += key.length + value.length
+    this.#flusher.add(name, value)
+  }
+
+  delete(key: Uint8Array): void {
+    const value = this.get(key)
+    if (value === undefined) return
+    this.#bytesInUse -= key.length + value.length
+    this.#recordsInUse--
+    this.#flusher.add(keyFromBytes(key), undefined)
+  }
+
+  scan(start: Uint8Array, end: Uint8Array): AsyncGenerator<readonly BackendRecord[]> {
+    this.#checkLive()
+    return this.#reads.scan(start, end)
+  }
+
+  readAll(start?: Uint8Array): AsyncGenerator<readonly BackendRecord[]> {
+    this.#checkLive()
+    return this.#reads.readAll(start)
+  }
+
+  async exportRecords<T>(atOnce: () => T): Promise<Exported<T>> {
+    this.#checkLive()
+    return this.#reads.exportRecords(atOnce)
+  }
+
+  readsEnded(withinMs: number): Promise<void> {
+    return this.#reads.ended(withinMs)
+  }
+
+  flush(): Promise<void> {
+    return this.#flusher.flush()
+  }
+
+  flushBatch(): Promise<void> {
+    return this.#flusher.flushBatch()
+  }
+
+  async saveCheckpoint(checkpoint: Uint8Array): Promise<void> {
+    this.#checkLive()
+    assert(!this.#isSaving, 'one checkpoint is saved at a time')
+    this.#isSaving = true
+    await this.flush()
+    const sequence = this.#checkpointSequence + 1
+    const bytes = encodeCheckpoint({ sequence, checkpoint })
+    try {
+      await this.#flusher.barrier()
+      for (const position of COPIES) {
+        if (this.#failStop.failed) return await this.#failStop.never()
+        await this.#database.writeCopy(position, bytes)
+      }
+      await this.#database.settleCopies()
+    } catch (error) {
+      this.#fail('saving a checkpoint to', error)
+    }
+    if (this.#failStop.failed) await this.#failStop.never()
+    this.#checkpointSequence = sequence
+    this.#checkpointBytes = checkpoint.length
+    this.#isSaving = false
+  }
+
+  async stage(): Promise<StagedState> {
+    const { failed } = this.#failStop
+    if (failed) return this.#failStop.never()
+    const before = this.#staged
+    assert(before?.isOpen !== true, 'one state is staged at a time')
+    const staged = new LevelStagedState(this.#directory, this.#options.logger)
+    this.#staged = staged
+    await before?.abort()
+    await this.#installing
+    await this.#removing
+    await staged.begin()
+    return staged
+  }
+
+  async install(staged: StagedState): Promise<void> {
+    this.#checkLive()
+    const ready = this.#staged
+    assert(ready !== undefined && ready === staged, 'a staged state of this store is installed')
+    assert(!this.#isSaving, 'no checkpoint is saved while a state is installed')
+    assert(!this.#reads.has('scan'), 'no scan is under way when a state is installed')
+    ready.markInstalled()
+    this.#reads.refuse()
+    this.#flusher.end()
+    this.#installing = this.#install().catch((error: unknown) => {
+      this.#fail('installing a state in', error)
+      return this.#failStop.never()
+    })
+    await this.#installing
+  }
+
+  saveIndex(blocks: AsyncIterable<Uint8Array>): Promise<void> {
+    this.#checkLive()
+    return this.#directory.files.writeWhole(this.#indexPath, toPieces(blocks))
+  }
+
+  readIndex(): AsyncIterable<Uint8Array> {
+    this.#checkLive()
+    return fromPieces(this.#directory.files.readPieces(this.#indexPath))
+  }
+
+  observeWrites(onWritten: (seconds: number) => void): void {
+    this.#onWritten = onWritten
+  }
+
+  diskBytes(): Promise<number> {
+    return stateBytes(this.#directory.files, this.#directory.live)
+  }
+
+  async defragment(start?: Uint8Array): Promise<void> {
+    await this.#installing
+    await this.flush()
+    const defragmenting = this.#database.rewriteRecords(
+      start === undefined ? RECORDS.start : storedBound(start),
+    )
+    this.#defragmenting = defragmenting.catch(() => undefined)
+    await defragmenting
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    this.#reads.refuse()
+    if (!this.#failStop.failed) {
+      await this.#installing
+      await this.flush()
+      await this.#flusher.idle()
+    }
+    this.#flusher.end()
+    await this.#reads.end()
+    await this.#staged?.abort()
+    await this.#removing
+    await this.#database.close()
+  }
+
+  /** Writes of the old state that wait are dropped: the new one is newer. */
+  async #install(): Promise<void> {
+    await this.#flusher.idle()
+    await this.#defragmenting
+    await this.#reads.end()
+    await this.#removing
+    await this.#database.close()
+    await this.#directory.switch()
+    const opened = await openStateDatabase(
+      this.#directory.files,
+      this.#directory.live,
+      this.#options.logger,
+    )
+    if (!opened.ok) throw new Error(opened.message)
+    if (opened.saved === undefined) throw new Error('the installed state has no checkpoint')
+    this.#database = opened.database
+    this.#flusher = this.#newFlusher()
+    this.#reads = this.#newReads()
+    this.#checkpointSequence = opened.saved.sequence
+    this.#checkpointBytes = opened.saved.checkpoint.length
+    this.#bytesInUse = 0
+    this.#recordsInUse = 0
+    this.#installing = undefined
+    this.#removing = this.#removeOld()
+  }
+
+  async #removeOld(): Promise<void> {
+    try {
+      await this.#directory.removeOld()
+    } catch (error) {
+      // The next stage(), or the next start, tries again.
+      this.#options.logger.warn('cannot remove the replaced state', { error: reasonOf(error) })
+    }
+  }
+
+  #checkLive(): void {
+    assert(!this.#isClosed, 'a closed state store is left alone')
+    assert(this.#installing === undefined, 'a state store that is being replaced is left alone')
+  }
+
+  get #indexPath(): string {
+    return join(this.#directory.live, INDEX_FILE)
+  }
+
+  /** To be called for each new database. */
+  #newReads(): StateReads {
+    return new StateReads({
+      directory: this.#directory,
+      database: this.#database,
+      flusher: this.#flusher,
+      decode: (storedKey, stored) => this.#decode(storedKey, stored),
+      onReadError: (error) => this.#fail('reading', error),
+      onDamage: (damage) => this.#onDamage(damage),
+    })
+  }
+
+  /** Without a saved index the next start checks all tables first, and is refused. */
+  async #onDamage(damage: string): Promise<Error> {
+    const { files, live } = this.#directory
+    await files.remove(this.#indexPath).catch(() => undefined)
+    return this.#failStop.fail(corrupt(live, damage).message)
+  }
+
+  #newFlusher(): RecordFlusher {
+    return new RecordFlusher(this.#database, this.#codec, {
+      failStop: this.#failStop,
+      onError: (error) => void this.#fail('writing to', error),
+      onWritten: (seconds) => this.#onWritten(seconds),
+    })
+  }
+
+  #read(storedKey: Buffer): Uint8Array | undefined {
+    try {
+      return this.#database.records.getSync(storedKey)
+    } catch (error) {
+      throw this.#fail('reading', error)
+    }
+  }
+
+  #decode(storedKey: Uint8Array, stored: Uint8Array): Uint8Array {
+    const value = decodeRecord(storedKey, stored)
+    if (value !== undefined) return value
+    const name = Buffer.from(storedKey.subarray(1)).toString('hex')
+    throw this.#failStop.fail(`state record ${name} in ${this.#directory.live} is corrupt`)
+  }
+
+  #fail(doing: string, error: unknown): Error {
+    const reason = reasonOf(error)
+    return this.#failStop.fail(
+      `${doing} the state store in ${this.#directory.live} failed: ${reason}`,
+      error,
+    )
+  }
+}

@@ -1,0 +1,370 @@
+/** The commands for clients, run in this process against a server in memory. */
+
+import { execFile } from 'node:child_process'
+import { tmpdir } from 'node:os'
+import { Readable } from 'node:stream'
+import { promisify } from 'node:util'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { startCluster, startServer, type Server } from '../../src/embed.ts'
+import { COMMAND_NAMES, inFlags, runCommand } from '../../src/cli/commands.ts'
+import { helpText } from '../../src/config/command-line.ts'
+import { CertificateFolder, signedBy } from '../support/certificates.ts'
+import { cleanEnvironment } from '../support/child-process.ts'
+import { freePort } from '../support/free-port.ts'
+import { findEtcdctl, isMissing, programOf, suiteName } from '../support/programs.ts'
+import { until } from '../support/until.ts'
+
+interface Ended {
+  readonly code: number | undefined
+  readonly stdout: string
+  readonly stderr: string
+}
+
+const etcdctl = findEtcdctl()
+let server: Server
+let endpoint: string
+
+beforeAll(async () => {
+  server = await startServer()
+  endpoint = server.endpoints[0] ?? ''
+  process.stdout.setMaxListeners(0)
+})
+afterAll(() => server.stop())
+
+/** What is written to a stream of the process until the test ends. */
+function captured(stream: NodeJS.WriteStream): Buffer[] {
+  const chunks: Buffer[] = []
+  const spy = vi.spyOn(stream, 'write').mockImplementation((chunk) => {
+    chunks.push(Buffer.from(chunk))
+    return true
+  })
+  onTestFinished(() => spy.mockRestore())
+  return chunks
+}
+
+async function run(...words: string[]): Promise<Ended> {
+  const [stdout, stderr] = [captured(process.stdout), captured(process.stderr)]
+  const code = await runCommand(words)
+  return { code, stdout: textOf(stdout), stderr: textOf(stderr) }
+}
+
+function textOf(chunks: readonly Buffer[]): string {
+  return Buffer.concat(chunks).toString()
+}
+
+/** With the server's address. */
+function ask(...words: string[]): Promise<Ended> {
+  return run(...words, '--endpoints', endpoint)
+}
+
+function ok(stdout: string): Ended {
+  return { code: 0, stdout, stderr: '' }
+}
+
+describe('words that ask for help', () => {
+  test.each([
+    ...COMMAND_NAMES,
+    ...['run', 'register', 'list', 'watch'].map((one) => `service ${one}`),
+  ])('%s --help fits a terminal of 80 columns', async (name) => {
+    const { code, stdout } = await run(...name.split(' '), '--help')
+    expect(code).toBe(0)
+    expect(stdout).toContain(`quorate ${name}`)
+    expect(stdout.split('\n').filter((line) => line.length > 80)).toEqual([])
+  })
+
+  test('the help of the server names every command', () => {
+    const words = helpText().split(/\W+/)
+    expect(COMMAND_NAMES.filter((name) => !words.includes(name))).toEqual([])
+  })
+
+  test('a command that is not there is named, with the nearest one or a way out', async () => {
+    for (const [word, hint] of [
+      ['putt', 'did you mean put?'],
+      ['member', 'see --help, or use etcdctl, which has more'],
+    ] as const) {
+      const stderr = `there is no command ${word}; ${hint}\n`
+      expect(await run(word, 'list')).toEqual({ code: 2, stdout: '', stderr })
+    }
+    expect(await run('--name', 'put')).toMatchObject({ code: undefined, stderr: '' })
+  })
+
+  test('a folder is no snapshot', async () => {
+    expect(await run('restore', tmpdir())).toMatchObject({
+      code: 1,
+      stderr: `cannot restore ${tmpdir()}: it is a folder; name a file in it\n`,
+    })
+  })
+
+  test('help and version are flags too', () => {
+    expect(inFlags(['help', 'get'])).toEqual(['get', '--help'])
+    expect(inFlags(['version'])).toEqual(['--version'])
+    expect(inFlags(['put', 'help', 'version'])).toEqual(['put', 'help', 'version'])
+    expect(inFlags([])).toEqual([])
+  })
+})
+
+describe('the commands for keys', () => {
+  test('put, get and del', async () => {
+    expect(await ask('put', 'hello', 'world')).toEqual(ok('OK\n'))
+    expect(await ask('get', 'hello')).toEqual(ok('hello\nworld\n'))
+    expect(await ask('del', 'hello')).toEqual(ok('1\n'))
+    expect(await ask('get', 'hello')).toEqual(ok(''))
+  })
+
+  test('put reads a value from standard input, and takes one that begins with a dash', async () => {
+    const stdin = vi.spyOn(process, 'stdin', 'get')
+    onTestFinished(() => stdin.mockRestore())
+    stdin.mockReturnValue(Readable.from([Buffer.from('from '), Buffer.from('a file')]) as never)
+    expect(await ask('put', 'piped')).toEqual(ok('OK\n'))
+    expect(await ask('get', 'piped', '--print-value-only')).toEqual(ok('from a file\n'))
+    await run('put', '--endpoints', endpoint, '--', 'dash', '-1')
+    expect((await ask('get', 'dash')).stdout).toBe('dash\n-1\n')
+  })
+
+  test('a watch prints what has been and what comes, until the server ends', async () => {
+    const own = await startServer()
+    const [address = ''] = own.endpoints
+    await run('put', 'watched', 'old', '--endpoints', address)
+    const stdout = captured(process.stdout)
+    const stderr = captured(process.stderr)
+    const words = ['watch', 'watch', '--prefix', '--rev', '1', '--prev-kv', '--endpoints', address]
+    const watching = runCommand(words)
+    await until('the old event', () => textOf(stdout).includes('old') || undefined)
+    await runCommand(['put', 'watched', 'new', '--endpoints', address])
+    await runCommand(['del', 'watched', '--endpoints', address])
+    await until('the deletion', () => textOf(stdout).includes('DELETE') || undefined)
+    await own.stop()
+    expect(await watching).toBe(1)
+    const lines = textOf(stdout).replaceAll(/^(OK|1)\n/gm, '')
+    expect(lines).toBe(
+      'PUT\nwatched\nold\nPUT\nwatched\nold\nwatched\nnew\nDELETE\nwatched\nnew\nwatched\n\n',
+    )
+    expect(textOf(stderr)).toMatch(/^Error: .+\n$/)
+  })
+
+  test('a watch from compacted history says so', async () => {
+    const own = await startServer({ autoCompactionRetention: '10m' })
+    onTestFinished(() => own.stop())
+    const [address = ''] = own.endpoints
+    for (const value of ['1', '2', '3']) await run('put', 'a', value, '--endpoints', address)
+    await own.advance(30 * 60_000)
+    const { code, stderr } = await run('watch', 'a', '--rev', '2', '--endpoints', address)
+    expect({ code, stderr }).toEqual({
+      code: 1,
+      stderr: expect.stringMatching(/cancelled: the history before revision \d is compacted\n$/),
+    })
+  })
+})
+
+describe('which server is meant', () => {
+  test('flags may come first, and from the environment', async () => {
+    await ask('put', 'where', 'here')
+    expect(await run(`--endpoints=${endpoint}`, '-w', 'json', 'get', 'where')).toMatchObject({
+      stdout: expect.stringMatching(/^\{"header":\{.*"value":"aGVyZQ=="\}\],"count":1\}\n$/),
+    })
+    vi.stubEnv('ETCDCTL_ENDPOINTS', `127.0.0.1:1, ${endpoint}`)
+    vi.stubEnv('ETCDCTL_USER', '')
+    expect((await run('get', 'where')).stdout).toBe('where\nhere\n')
+  })
+
+  test('a user is let in where nobody needs a name', async () => {
+    expect((await ask('get', 'a', '--user', 'root:secret')).code).toBe(0)
+  })
+
+  test('where users have to log in, the flag for it is named', async () => {
+    const own = await startServer()
+    onTestFinished(() => own.stop())
+    const [address = ''] = own.endpoints
+    const root = { name: 'root', user: 'root', role: 'root', options: { no_password: true } }
+    for (const call of ['user/add', 'role/add', 'user/grant', 'enable']) {
+      const response = await fetch(`${address}/v3/auth/${call}`, {
+        method: 'POST',
+        body: JSON.stringify(root),
+      })
+      expect(await response.json()).toHaveProperty('header')
+    }
+    expect(await run('put', 'a', 'b', '--endpoints', address)).toEqual({
+      code: 1,
+      stdout: '',
+      stderr: 'Error: etcdserver: user name is empty: log in with --user name:password\n',
+    })
+    const { stderr } = await run('status', '--endpoints', address)
+    expect(stderr).toContain('user name is empty: log in with --user name:password')
+  })
+
+  test('an address where nobody listens is named, with the flag', async () => {
+    const address = `127.0.0.1:${await freePort()}`
+    const { code, stderr } = await run('get', 'a', '--endpoints', address)
+    expect(code).toBe(1)
+    expect(stderr).toContain(`--endpoints (connect ECONNREFUSED ${address})`)
+  })
+
+  test.each(['unix', 'unixs'])('a server may be at a socket, by %s://', async (scheme) => {
+    const files = new CertificateFolder()
+    onTestFinished(() => files.remove())
+    const url = `${scheme}://${files.path}/socket`
+    const { certFile, keyFile } = files
+    const secure = scheme === 'unixs' ? { certFile, keyFile } : {}
+    const own = await startServer({ listenClientUrls: url, advertiseClientUrls: url, ...secure })
+    onTestFinished(() => own.stop())
+    const there = ['--endpoints', url, ...(scheme === 'unixs' ? ['--cacert', files.caFile] : [])]
+    expect(await run('put', 'a', '1', ...there)).toEqual(ok('OK\n'))
+    expect((await run('health', ...there)).stdout).toMatch(/socket is healthy/)
+  })
+
+  test('what no server can read is told in its words', async () => {
+    const { code, stderr } = await ask('get', 'a', '--rev', '1000')
+    expect({ code, stderr }).toEqual({
+      code: 1,
+      stderr: 'Error: etcdserver: mvcc: required revision is a future revision\n',
+    })
+  })
+
+  test.each([
+    [['get']],
+    [['get', 'a', '--no-such-flag']],
+    [['get', 'a', '--limit', 'many']],
+    [['get', 'a', '--prefix', '--from-key']],
+    [['get', 'a', '--cert', 'a.pem']],
+    [['get', 'a', '--user', 'nameless']],
+  ])('%j ends with code 2 and a sentence', async (words) => {
+    const { code, stdout, stderr } = await ask(...words)
+    expect({ code, stdout }).toEqual({ code: 2, stdout: '' })
+    expect(stderr).toMatch(/^error: .+\n/i)
+  })
+
+  test('over TLS: with the authority, without it, and without TLS', async () => {
+    const files = new CertificateFolder()
+    onTestFinished(() => files.remove())
+    const clientCert = files.write('client.pem', files.client.cert)
+    const clientKey = files.write('client-key.pem', files.client.key)
+    const secure = await startServer({
+      certFile: files.certFile,
+      keyFile: files.keyFile,
+      trustedCaFile: files.caFile,
+      clientCertAuth: true,
+    })
+    onTestFinished(() => secure.stop())
+    const [url = ''] = secure.endpoints
+    const identity = ['--cert', clientCert, '--key', clientKey]
+    const trusting = ['--cacert', files.caFile, ...identity, '--endpoints', url]
+    expect(await run('put', 'a', '1', ...trusting)).toEqual(ok('OK\n'))
+    expect((await run('health', ...trusting)).code).toBe(0)
+    const untrusting = await run('get', 'a', ...identity, '--endpoints', url)
+    expect(untrusting).toMatchObject({ code: 1, stderr: expect.stringMatching(/with --cacert/) })
+    const unknown = ['--cacert', files.caFile, '--endpoints', url]
+    for (const command of [['get', 'a'], ['health']]) {
+      const { code, stdout, stderr } = await run(...command, ...unknown)
+      expect(code).toBe(1)
+      expect(stdout + stderr).toContain('it wants a certificate; name one with --cert and --key')
+    }
+    const unencrypted = await run('get', 'a', '--endpoints', endpoint.replace('http:', 'https:'))
+    expect(unencrypted.stderr).toContain('it does not speak TLS; try http://')
+    const plain = await run('get', 'a', '--endpoints', url.replace('https://', ''))
+    expect(plain).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/https:\/\/.* port for members/),
+    })
+    const missing = await run('get', 'a', '--cacert', 'nowhere.pem')
+    expect(missing).toMatchObject({ code: 1, stderr: expect.stringMatching(/read nowhere\.pem/) })
+  })
+
+  test('over TLS, by a name that its certificate does not have', async () => {
+    const files = new CertificateFolder()
+    onTestFinished(() => files.remove())
+    const { cert, key } = signedBy(files.authority, 'elsewhere', ['db.example', '10.0.0.1'])
+    const secure = await startServer({
+      certFile: files.write('elsewhere.pem', cert),
+      keyFile: files.write('elsewhere-key.pem', key),
+    })
+    onTestFinished(() => secure.stop())
+    const { stderr } = await run(
+      'get',
+      'a',
+      '--cacert',
+      files.caFile,
+      '--endpoints',
+      secure.endpoints[0] ?? '',
+    )
+    expect(stderr).toContain(
+      '(its certificate is not for 127.0.0.1; call the server db.example or 10.0.0.1)',
+    )
+  })
+})
+
+describe('how servers are', () => {
+  test('health is told for each, and the code is 1 when one is not well', async () => {
+    const gone = `127.0.0.1:${await freePort()}`
+    expect(await ask('health')).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/ is healthy: took /),
+    })
+    const both = await run('health', '--endpoints', `${endpoint},${gone}`)
+    expect(both.code).toBe(1)
+    expect(both.stdout).toMatch(/ is healthy: .*\n.* is unhealthy: connect ECONNREFUSED .*\n$/)
+  })
+
+  test('an alarm makes a server unwell, and is named', async () => {
+    const alone = await startServer({ quotaBackendBytes: 20_000 })
+    onTestFinished(() => alone.stop())
+    const [address = ''] = alone.endpoints
+    await run('put', 'big', 'x'.repeat(30_000), '--endpoints', address)
+    const { stderr } = await run('put', 'big', 'x'.repeat(30_000), '--endpoints', address)
+    expect(stderr).toContain('space exceeded: compact the history')
+    const { code, stdout } = await run('health', '--endpoints', address)
+    expect({ code, stdout }).toEqual({
+      code: 1,
+      stdout: `${address} is unhealthy: ALARM NOSPACE\n`,
+    })
+  })
+
+  test('without a majority, the call that waits in vain names the command that tells', async () => {
+    const cluster = await startCluster(3)
+    onTestFinished(() => cluster.stop())
+    const [alive, ...others] = cluster.members
+    for (const other of others) await other.kill()
+    const there = ['--endpoints', alive?.endpoints[0] ?? '', '--command-timeout', '300ms']
+    const { stderr } = await run('get', 'a', ...there)
+    expect(stderr).toMatch(/deadline exceeded: ask "quorate health --cluster" why/)
+    const { stdout } = await run('health', '--cluster', ...there)
+    expect(stdout.match(/is unhealthy/g)).toHaveLength(3)
+  })
+
+  test('status is a line, a table or JSON', async () => {
+    const line = await ask('status', '--cluster')
+    expect(line.stdout).toMatch(/^http\S+, [0-9a-f]+, 3\.\d+\.\d+, \d\S* k?B, true, false, \d/)
+    const { stdout } = await ask('status', '-w', 'table')
+    expect(
+      new Set(
+        stdout
+          .trimEnd()
+          .split('\n')
+          .map((row) => row.length),
+      ).size,
+    ).toBe(1)
+    const [{ Status }] = JSON.parse((await ask('status', '-w', 'json')).stdout)
+    expect(Status).toMatchObject({ raftTerm: expect.any(Number), version: expect.any(String) })
+  })
+})
+
+describe.skipIf(isMissing(etcdctl))(suiteName('beside etcdctl', etcdctl), () => {
+  test.each([
+    ['get', 'k1'],
+    ['get', 'k', '--prefix', '--keys-only'],
+    ['get', 'k', '--prefix', '--limit=1', '--write-out=json'],
+    ['get', 'k', '--prefix', '--limit=2', '--order=DESCEND', '--sort-by=VALUE'],
+    ['get', 'k2', 'k9', '-w', 'json'],
+    ['get', 'k2', '--from-key', '--print-value-only'],
+    ['put', 'k1', 'again', '--prev-kv'],
+    ['del', 'none', '--prev-kv'],
+  ])('%s %s %s %s prints the same', async (...words) => {
+    await server.clear()
+    for (const [i, value] of ['c', 'a', 'b', ''].entries()) await ask('put', `k${i + 1}`, value)
+    const ours = await ask(...words)
+    if (words[0] === 'put') await ask('put', 'k1', 'c')
+    const { path } = programOf(etcdctl)
+    const options = { env: cleanEnvironment() }
+    const theirs = await promisify(execFile)(path, [...words, '--endpoints', endpoint], options)
+    expect(ours).toEqual(ok(theirs.stdout))
+  })
+})

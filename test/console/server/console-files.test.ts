@@ -1,0 +1,66 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { gunzipSync } from 'node:zlib'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { HttpHeaders, HttpResponse } from '../../../src/rpc/http-exchange.ts'
+import { ConsoleFiles } from '../../../src/console/server/console-files.ts'
+import { recordingLogger } from '../../server/support/doubles.ts'
+
+interface Answer {
+  readonly status: number
+  readonly headers: HttpHeaders
+  readonly body: Buffer
+}
+
+const folder = mkdtempSync(join(tmpdir(), 'quorate-console-'))
+const files = new ConsoleFiles('read-only', recordingLogger(), pathToFileURL(`${folder}/`))
+
+beforeAll(() => {
+  writeFileSync(join(folder, 'index.html'), '<html data-console="on">')
+  writeFileSync(join(folder, 'main.js'), 'start()')
+  writeFileSync(join(folder, 'notes.txt'), 'nobody asked')
+})
+afterAll(() => rmSync(folder, { recursive: true }))
+
+function ask(name: string, headers: HttpHeaders = {}, method = 'GET'): Promise<Answer> {
+  return new Promise((resolve) => {
+    let head: Pick<Answer, 'status' | 'headers'>
+    const response: HttpResponse = {
+      isGone: false,
+      onGone: () => undefined,
+      start: (status, given) => void (head = { status, headers: given }),
+      write: () => true,
+      onDrain: () => undefined,
+      end: (body = Buffer.alloc(0)) => resolve({ ...head, body: Buffer.from(body) }),
+      cut: () => undefined,
+    }
+    const request = { method, target: `/ui/${name}`, headers, peerAddress: '', isSecure: false }
+    files.send(name, request, response)
+  })
+}
+
+test('the page knows what --console says, and may load nothing from elsewhere', async () => {
+  const { status, headers, body } = await ask('')
+  expect([status, body.toString()]).toEqual([200, '<html data-console="read-only">'])
+  const policy = headers['content-security-policy']?.split('; ')
+  expect(policy).toContain("default-src 'none'")
+  expect(policy).toContain("frame-ancestors 'none'")
+  expect(policy?.filter((rule) => /\*|http|unsafe|data:/.test(rule))).toEqual([])
+})
+
+test('a file is sent compressed to who takes that, and once', async () => {
+  const { headers, body } = await ask('main.js', { 'accept-encoding': 'gzip, br' })
+  expect(headers).toMatchObject({ 'content-encoding': 'gzip' })
+  expect(gunzipSync(body).toString()).toBe('start()')
+  const again = await ask('main.js', { 'if-none-match': headers['etag'] })
+  expect([again.status, again.body.length]).toEqual([304, 0])
+})
+
+test('nothing else is there', async () => {
+  for (const name of ['notes.txt', '../main.js', 'nothing.js']) {
+    expect((await ask(name)).status).toBe(404)
+  }
+  expect((await ask('main.js', {}, 'DELETE')).status).toBe(405)
+})

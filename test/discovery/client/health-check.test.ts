@@ -1,0 +1,113 @@
+import { existsSync, readdirSync, readlinkSync } from 'node:fs'
+import { createServer, type Server } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { afterAll, beforeAll, expect, test, vi } from 'vitest'
+import { startServer, type Server as Quorate } from '../../../src/embed.ts'
+import { checkOfCommand, checkOfUrl } from '../../../src/discovery/client/health-check.ts'
+import { HealthMonitor } from '../../../src/discovery/client/health-monitor.ts'
+import { freePort } from '../../support/free-port.ts'
+import { until } from '../../support/until.ts'
+
+let quorate: Quorate
+let http: Server
+let port: number
+
+beforeAll(async () => {
+  quorate = await startServer()
+  // The path is the status; /0 never answers.
+  http = createServer(({ url = '' }, response) => {
+    if (url !== '/0') response.writeHead(Number(url.slice(1))).end()
+  })
+  await new Promise<void>((resolve) => void http.listen(0, '127.0.0.1', resolve))
+  port = (http.address() as AddressInfo).port
+})
+afterAll(async () => {
+  http.closeAllConnections()
+  http.close()
+  await quorate.stop()
+})
+
+/** Nothing comes near it, unless it hangs. */
+const LONG_MS = 60_000
+
+test('what is well passes', async () => {
+  const grpc = `grpc://${quorate.endpoints[0]?.replace('http://', '')}`
+  for (const url of [`http://127.0.0.1:${port}/204`, `tcp://127.0.0.1:${port}`, grpc]) {
+    await checkOfUrl(url)(LONG_MS)
+  }
+  await checkOfCommand('true && test 1 = 1')(LONG_MS)
+})
+
+test('what is not well says why', async () => {
+  const url = `http://127.0.0.1:${port}`
+  await expect(checkOfUrl(`${url}/503`)(LONG_MS)).rejects.toThrow('HTTP status 503')
+  await expect(checkOfUrl(`${url}/0`)(20)).rejects.toThrow('no answer after 20 ms')
+  const free = await freePort()
+  await expect(checkOfUrl(`tcp://127.0.0.1:${free}`)(LONG_MS)).rejects.toThrow('ECONNREFUSED')
+  const full = 'echo disk full; exit 3'
+  await expect(checkOfCommand(full)(LONG_MS)).rejects.toThrow('exit code 3: disk full')
+  await expect(checkOfCommand('sleep 60 | cat')(20)).rejects.toThrow('no answer after 20 ms')
+  const unknown = `grpc://${quorate.endpoints[0]?.replace('http://', '')}/no.such.Service`
+  await expect(checkOfUrl(unknown)(LONG_MS)).rejects.toThrow('unknown service')
+})
+
+test('what a command has left running keeps nothing of the check open', async () => {
+  const sockets = (): string[] => {
+    const files = readdirSync('/proc/self/fd').map((fd) => `/proc/self/fd/${fd}`)
+    // The folder itself was open while it was read.
+    const open = files.filter((file) => existsSync(file)).map((file) => readlinkSync(file))
+    return open.filter((name) => name.startsWith('socket:'))
+  }
+  const before = new Set(sockets())
+  const output = await checkOfCommand('sleep 1000 & echo $!')(LONG_MS)
+  const pid = Number(/exit code 0: (\d+)/.exec(output)?.[1])
+  try {
+    await until('its output is closed', () => sockets().every((one) => before.has(one)))
+  } finally {
+    process.kill(pid)
+  }
+})
+
+test('it takes several results in a row to change what is said', async () => {
+  vi.useFakeTimers()
+  const results = [...'--+-++-+--']
+  const seen: boolean[] = []
+  const timing = { intervalMs: 10, timeoutMs: 10 }
+  const monitor = new HealthMonitor(
+    async () => {
+      if (results.shift() === '-') throw new Error('not well')
+      return ''
+    },
+    { ...timing, successBeforePassing: 2, failuresBeforeCritical: 2 },
+    ({ status }) => void seen.push(status === 'passing', results.length > 0),
+  )
+  await monitor.start()
+  while (results.length > 0) await vi.advanceTimersByTimeAsync(10)
+  monitor.stop()
+  vi.useRealTimers()
+  // After "++" with more to come, and after the last "--".
+  expect(seen).toEqual([true, true, false, false])
+})
+
+test('whoever fails from the start is told of then, and of other failures once a minute', async () => {
+  vi.useFakeTimers()
+  let checks = 0
+  const told: string[] = []
+  const timing = { intervalMs: 10_000, timeoutMs: 10, successBeforePassing: 1 }
+  const monitor = new HealthMonitor(
+    async () => {
+      throw new Error(`failure ${checks++}`)
+    },
+    { ...timing, failuresBeforeCritical: 1 },
+    ({ status, output }) => void told.push(`${status} ${output}`),
+  )
+  await monitor.start()
+  await vi.advanceTimersByTimeAsync(4900)
+  expect(told).toEqual([])
+  await vi.advanceTimersByTimeAsync(59_000)
+  expect(told).toEqual(['critical failure 20'])
+  await vi.advanceTimersByTimeAsync(60_000)
+  expect(told).toHaveLength(2)
+  monitor.stop()
+  vi.useRealTimers()
+})

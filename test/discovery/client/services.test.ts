@@ -1,0 +1,97 @@
+/** Being found, and finding others, from a program. */
+
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import {
+  registerService,
+  startCluster,
+  startServer,
+  watchService,
+  type Server,
+  type ServiceInstance,
+} from '../../../src/embed.ts'
+import { until } from '../../support/until.ts'
+
+let server: Server
+beforeAll(async () => {
+  server = await startServer()
+})
+afterAll(() => server.stop())
+
+/** The ports of what is listed, after each change. */
+async function* portsOf(
+  name: string,
+  { endpoints }: Pick<Server, 'endpoints'> = server,
+): AsyncGenerator<readonly number[]> {
+  for await (const found of watchService({ endpoints, name })) {
+    yield found.map(({ port }: ServiceInstance) => port).toSorted((a, b) => a - b)
+  }
+}
+
+test('instances come and go, and their watcher hears of each', async () => {
+  const { endpoints } = server
+  const ports = portsOf('web')
+  expect((await ports.next()).value).toEqual([])
+  const one = await registerService({ endpoints, name: 'web', port: 1, weight: 5 })
+  expect((await ports.next()).value).toEqual([1])
+  {
+    await using _two = await registerService({ endpoints, name: 'web', port: 2 })
+    expect((await ports.next()).value).toEqual([1, 2])
+  }
+  expect((await ports.next()).value).toEqual([1])
+  await one.close()
+  expect((await ports.next()).value).toEqual([])
+  await ports.return(undefined)
+})
+
+test('an instance is listed while its check passes', async () => {
+  const ports = portsOf('checked')
+  await ports.next()
+  let isWell = true
+  const check = (): void => {
+    if (!isWell) throw new Error('not well')
+  }
+  const options = { endpoints: server.endpoints, name: 'checked', port: 1 }
+  await using _service = await registerService({ ...options, check, checkInterval: 10 })
+  expect((await ports.next()).value).toEqual([1])
+  isWell = false
+  expect((await ports.next()).value).toEqual([])
+  isWell = true
+  expect((await ports.next()).value).toEqual([1])
+  await ports.return(undefined)
+})
+
+test('a watcher is told nothing again when its connection was lost', async () => {
+  await using cluster = await startCluster(1)
+  const { endpoints } = cluster
+  const ports = portsOf('web', cluster)
+  await ports.next()
+  const check = (): void => undefined
+  await using _later = await registerService({ endpoints, name: 'web', id: 'z', port: 1, check })
+  expect((await ports.next()).value).toEqual([1])
+  await using _first = await registerService({ endpoints, name: 'web', id: 'a', port: 2, check })
+  expect((await ports.next()).value).toEqual([1, 2])
+  const leader = await cluster.leader()
+  await leader.kill()
+  await leader.restart()
+  let isTold = false
+  const news = ports.next().finally(() => (isTold = true))
+  await until('it watches again', async () => {
+    const page = await fetch(`${endpoints[0]}/metrics`)
+    return isTold || /^etcd_debugging_mvcc_watcher_total [1-9]/m.test(await page.text())
+  })
+  await using _new = await registerService({ endpoints, name: 'web', port: 3 })
+  expect((await news).value).toEqual([1, 2, 3])
+  await ports.return(undefined)
+})
+
+test('a server that has lost everything gets it again', async () => {
+  const options = { endpoints: server.endpoints, name: 'again', port: 1, ttl: 2 }
+  await using _service = await registerService(options)
+  await server.clear()
+  await until('it is listed again', async () => {
+    const ports = portsOf('again')
+    const { value } = await ports.next()
+    await ports.return(undefined)
+    return String(value) === '1'
+  })
+})

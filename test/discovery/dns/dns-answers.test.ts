@@ -1,0 +1,348 @@
+/** Questions and answers on a server in memory: the examples of CoreDNS' plugin, and the protocol. */
+
+import {
+  decode,
+  encode,
+  type Answer,
+  type DecodedPacket,
+  type Packet,
+  type RecordType,
+} from 'dns-packet'
+import fc from 'fast-check'
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
+import { DnsResponder, type DnsTransport } from '../../../src/discovery/dns/dns-responder.ts'
+import { ServiceDirectory } from '../../../src/discovery/service-directory.ts'
+import { ZoneAnswers } from '../../../src/discovery/dns/zone-answers.ts'
+import type { Server } from '../../../src/server/server.ts'
+import { callerOf } from '../../support/direct-calls.ts'
+import { newMemoryServer } from '../../support/memory-server.ts'
+
+const ZONES = ['skydns.local', '0.0.10.in-addr.arpa', 'plain.test']
+
+/** Keys as the plugin's page has them, and as external-dns writes them. */
+const ENTRIES: Readonly<Record<string, object>> = {
+  'arpa/in-addr/10/0/0/127': { host: 'reverse.skydns.local.' },
+  'test/plain/': { host: '1.1.1.1', ttl: 60 },
+  'test/plain/x2': { host: '1.1.1.2', ttl: '60' },
+  'local/skydns/dns/apex/a': { host: '10.0.0.80' },
+  'local/skydns/dns/ns/a': { host: '10.0.0.53' },
+  'local/skydns/web/1': { host: '10.0.0.1', port: 8080, ttl: 20 },
+  'local/skydns/web/2': { host: '10.0.0.2', port: 8081, weight: 50 },
+  'local/skydns/web/3': { host: 'fd00::3', port: 8080, priority: 20 },
+  'local/skydns/alias': { host: 'web.skydns.local' },
+  'local/skydns/away': { host: 'www.example.com', port: 443, ttl: '30' },
+  'local/skydns/loop': { host: 'pool.skydns.local' },
+  'local/skydns/pool': { host: 'loop.skydns.local' },
+  'local/skydns/note': { text: `a note ${'x'.repeat(300)}` },
+  'local/skydns/mail/1': { host: '10.0.0.25', mail: true, priority: 5 },
+  'local/skydns/ext/5e2f': { host: '10.0.1.1', targetstrip: 1, text: 'heritage=external-dns' },
+  'local/skydns/team/red/1': { host: '10.0.2.1', group: 'red' },
+  'local/skydns/team/1': { host: '10.0.2.2', group: 'blue' },
+  'local/skydns/team/blue/1': { host: '10.0.2.3', group: 'blue' },
+}
+
+let wallMs = 1_000_000
+let server: Server
+let call: ReturnType<typeof callerOf>
+let responder: DnsResponder
+beforeAll(async () => {
+  server = await newMemoryServer({ wallMs: () => wallMs })
+  await server.start()
+  call = callerOf(server)
+  for (const [path, entry] of Object.entries(ENTRIES)) await put(path, JSON.stringify(entry))
+  await put('local/skydns/broken/1', 'no JSON')
+  await put('local/skydns/broken/2', '{"host":"10.0.0.9"}')
+  responder = new DnsResponder(
+    new ZoneAnswers(new ServiceDirectory(server.directory, ZONES, 'here')),
+    ZONES,
+  )
+})
+afterAll(() => server.stop())
+
+async function put(path: string, value: string, lease = 0): Promise<void> {
+  await call('KV.Put', { key: Buffer.from(`/skydns/${path}`), value: Buffer.from(value), lease })
+}
+
+function answerTo(query: Packet, transport: DnsTransport = 'udp'): DecodedPacket & Coded {
+  const answer = responder.respond(encode({ id: 7, ...query }), transport)
+  if (!Buffer.isBuffer(answer)) throw new Error('no answer at once')
+  return decode(answer) as DecodedPacket & Coded
+}
+
+interface Coded {
+  readonly rcode: string
+}
+
+function ask(name: string, type: RecordType = 'A'): DecodedPacket & Coded {
+  return answerTo({ questions: [{ name, type }] }, 'tcp')
+}
+
+/** In an order of their own: it changes from answer to answer. */
+function shown(answers: readonly Answer[] = []): string[] {
+  return answers
+    .map((one) => {
+      const data = 'data' in one ? one.data : ''
+      return `${one.name} ${one.type} ${typeof data === 'string' ? data : JSON.stringify(data)}`
+    })
+    .toSorted()
+}
+
+describe('names', () => {
+  test.each<[string, RecordType, string[]]>([
+    ['plain.test', 'A', ['plain.test A 1.1.1.1', 'plain.test A 1.1.1.2']],
+    ['skydns.local', 'A', ['skydns.local A 10.0.0.80']],
+    ['web.skydns.local', 'A', ['web.skydns.local A 10.0.0.1', 'web.skydns.local A 10.0.0.2']],
+    ['WEB.SkyDNS.local', 'AAAA', ['WEB.SkyDNS.local AAAA fd00::3']],
+    ['1.web.skydns.local', 'A', ['1.web.skydns.local A 10.0.0.1']],
+    ['*.web.skydns.local', 'AAAA', ['*.web.skydns.local AAAA fd00::3']],
+    [
+      'alias.skydns.local',
+      'AAAA',
+      ['alias.skydns.local CNAME web.skydns.local', 'web.skydns.local AAAA fd00::3'],
+    ],
+    ['away.skydns.local', 'A', ['away.skydns.local CNAME www.example.com']],
+    ['away.skydns.local', 'CNAME', ['away.skydns.local CNAME www.example.com']],
+    ['127.0.0.10.in-addr.arpa', 'PTR', ['127.0.0.10.in-addr.arpa PTR reverse.skydns.local']],
+    ['skydns.local', 'NS', ['skydns.local NS a.ns.dns.skydns.local']],
+    ['team.skydns.local', 'A', ['team.skydns.local A 10.0.2.2', 'team.skydns.local A 10.0.2.3']],
+    ['red.team.skydns.local', 'A', ['red.team.skydns.local A 10.0.2.1']],
+    ['broken.skydns.local', 'A', ['broken.skydns.local A 10.0.0.9']],
+  ])('%s %s', (name, type, expected) => {
+    const answer = ask(name, type)
+    expect([answer.rcode, answer.flag_aa, shown(answer.answers)]).toEqual([
+      'NOERROR',
+      true,
+      expected,
+    ])
+  })
+
+  test('SRV tells ports, with weights of a hundred by priority, and addresses', () => {
+    const { answers, additionals } = ask('web.skydns.local', 'SRV')
+    const srv = (priority: number, weight: number, port: number, target: string): string =>
+      `web.skydns.local SRV ${JSON.stringify({ priority, weight, port, target })}`
+    expect(shown(answers)).toEqual(
+      [
+        srv(10, 66, 8080, '1.web.skydns.local'),
+        srv(10, 33, 8081, '2.web.skydns.local'),
+        srv(20, 100, 8080, '3.web.skydns.local'),
+      ].toSorted(),
+    )
+    expect(shown(additionals)).toEqual([
+      '1.web.skydns.local A 10.0.0.1',
+      '2.web.skydns.local A 10.0.0.2',
+      '3.web.skydns.local AAAA fd00::3',
+    ])
+    expect(shown(ask('ext.skydns.local', 'SRV').additionals)).toEqual([
+      'ext.skydns.local A 10.0.1.1',
+    ])
+  })
+
+  test('MX is there for what takes mail', () => {
+    const mail = { preference: 5, exchange: '1.mail.skydns.local' }
+    expect(shown(ask('mail.skydns.local', 'MX').answers)).toEqual([
+      `mail.skydns.local MX ${JSON.stringify(mail)}`,
+    ])
+  })
+
+  test('a long text comes in pieces', () => {
+    const [answer] = ask('note.skydns.local', 'TXT').answers ?? []
+    const data = answer?.type === 'TXT' ? (answer.data as Buffer[]) : []
+    expect(data.map(({ length }) => length)).toEqual([255, 52])
+  })
+
+  test.each(['loop.skydns.local', 'pool.skydns.local', 'note.skydns.local'])(
+    '%s has no address',
+    (name) => {
+      const { rcode, answers, authorities } = ask(name)
+      expect([rcode, answers, authorities?.[0]?.type]).toEqual(['NOERROR', [], 'SOA'])
+    },
+  )
+
+  test('hosts that lead to ever more hosts are not followed to the end', async () => {
+    for (let depth = 0; depth < 8; depth++) {
+      const next = JSON.stringify({ host: `${depth + 1}.deep.skydns.local` })
+      for (let i = 0; i < 4; i++) await put(`local/skydns/deep/${depth}/${i}`, next)
+    }
+    const below = vi.spyOn(ServiceDirectory.prototype, 'below')
+    for (const type of ['A', 'SRV'] as const) {
+      expect(ask('0.deep.skydns.local', type).rcode).toBe('NOERROR')
+      expect(below.mock.calls.length).toBeLessThan(3000)
+      below.mockClear()
+    }
+    below.mockRestore()
+    expect(shown(ask('1.web.skydns.local').answers)).toEqual(['1.web.skydns.local A 10.0.0.1'])
+  })
+
+  test('a name is looked up once until an entry changes, however it is written', async () => {
+    const below = vi.spyOn(ServiceDirectory.prototype, 'below')
+    const lookUps = (name: string): number => {
+      expect(ask(name).answers).toMatchObject([{ name }, { name }])
+      return below.mock.calls.splice(0).length
+    }
+    await put('local/skydns/other', '{"host":"10.0.0.1"}')
+    expect([lookUps('web.skydns.local'), lookUps('wEb.skydns.lOcal')]).toEqual([1, 0])
+    await put('local/skydns/other', '{"host":"10.0.0.2"}')
+    expect(lookUps('WEB.skydns.local')).toBe(1)
+    below.mockRestore()
+  })
+
+  test('what is not there is denied for half a minute', () => {
+    const { rcode, authorities } = ask('none.skydns.local')
+    expect([rcode, authorities]).toMatchObject([
+      'NXDOMAIN',
+      [{ type: 'SOA', name: 'skydns.local', ttl: 30, data: { minimum: 30 } }],
+    ])
+  })
+
+  test('an answer is remembered for no longer than the lease would last', async () => {
+    await call('Lease.LeaseGrant', { ID: 7, TTL: 15 })
+    await put('local/skydns/leased/1', '{"host":"10.0.0.1"}', 7)
+    expect(ask('leased.skydns.local').answers).toMatchObject([{ ttl: 15 }])
+    expect(ask('1.web.skydns.local').answers).toMatchObject([{ ttl: 20 }])
+    expect(ask('2.web.skydns.local').answers).toMatchObject([{ ttl: 300 }])
+    await call('Lease.LeaseRevoke', { ID: 7 })
+    expect(ask('leased.skydns.local').rcode).toBe('NXDOMAIN')
+  })
+
+  test.each(['tcp', 'udp'] as const)('each address is the first by turns, by %s', (transport) => {
+    const query = { questions: [{ name: 'web.skydns.local', type: 'A' as const }] }
+    const first = Array.from({ length: 20 }, () => answerTo(query, transport).answers?.[0])
+    const hosts = shown(first as Answer[])
+    expect(hosts.filter((host) => host === hosts[0])).toHaveLength(10)
+  })
+
+  test('an answer that was kept goes with the first change', async () => {
+    const query = { questions: [{ name: 'kept.skydns.local', type: 'A' as const }] }
+    const counts = (): Set<number | undefined> =>
+      new Set(Array.from({ length: 20 }, () => answerTo(query).answers?.length))
+    expect(counts()).toEqual(new Set([0]))
+    await put('local/skydns/kept/1', '{"host":"10.0.0.1"}')
+    expect(counts()).toEqual(new Set([1]))
+    await put('local/skydns/kept/2', '{"host":"10.0.0.2"}')
+    expect(counts()).toEqual(new Set([2]))
+  })
+})
+
+describe('other data centres', () => {
+  /** The mark of an import, as it is written there. */
+  async function mark(name: string, inStepAt: number, roundTripMs: number): Promise<void> {
+    const sections = [{ from: '/skydns/', to: `quorate/services/${name}/` }]
+    const value = JSON.stringify({ sections, position: { revision: 9 }, inStepAt, roundTripMs })
+    await call('KV.Put', { key: Buffer.from(`quorate/import/${name}`), value: Buffer.from(value) })
+  }
+
+  async function copy(path: string, host: string): Promise<void> {
+    const value = Buffer.from(JSON.stringify({ host, port: 1 }))
+    await call('KV.Put', { key: Buffer.from(`quorate/services/${path}`), value })
+  }
+
+  test('their services have their names, and stand in where there is none of this one', async () => {
+    for (const [name, lagMs, roundTripMs] of [
+      ['far', 0, 80],
+      ['near', 0, 2],
+      ['stale', 60_000, 1],
+    ] as const) {
+      await mark(name, wallMs - lagMs, roundTripMs)
+      await copy(`${name}/local/skydns/job/one`, `10.9.${roundTripMs}.1`)
+    }
+    await copy('far/local/skydns/web/1', '10.9.80.2')
+    await copy('far/local/skydns/front', 'web.skydns.local')
+    wallMs += 1000
+    const hosts = (name: string): string[] => shown(ask(`${name}.skydns.local`).answers)
+    expect(hosts('job')).toEqual(['job.skydns.local A 10.9.2.1'])
+    expect(hosts('job.far')).toEqual(['job.far.skydns.local A 10.9.80.1'])
+    expect(hosts('front')).toEqual([
+      'front.skydns.local CNAME web.far.skydns.local',
+      'web.far.skydns.local A 10.9.80.2',
+    ])
+    expect(hosts('web')).toEqual(['web.skydns.local A 10.0.0.1', 'web.skydns.local A 10.0.0.2'])
+    expect(ask('web.far.skydns.local', 'SRV')).toMatchObject({
+      answers: [{ ttl: 30, data: { port: 1, target: '1.web.far.skydns.local' } }],
+      additionals: [{ name: '1.web.far.skydns.local', data: '10.9.80.2' }],
+    })
+    expect(ask('job.none.skydns.local').rcode).toBe('NXDOMAIN')
+    expect(hosts('1.web.here')).toEqual(['1.web.here.skydns.local A 10.0.0.1'])
+    expect(ask('job.here.skydns.local').rcode).toBe('NXDOMAIN')
+    await call('KV.DeleteRange', { key: Buffer.from('quorate/services/near/local/skydns/job/one') })
+    expect(hosts('job')).toEqual(['job.skydns.local A 10.9.80.1'])
+    await call('KV.DeleteRange', { key: Buffer.from('quorate/services/far/local/skydns/job/one') })
+    expect(hosts('job')).toEqual(['job.skydns.local A 10.9.1.1'])
+    await put('local/skydns/job/own', '{"host":"10.0.0.7"}')
+    expect(hosts('job')).toEqual(['job.skydns.local A 10.0.0.7'])
+  })
+})
+
+describe('the protocol', () => {
+  const question = { name: 'many.skydns.local', type: 'A' } as const
+  const edns = (udpPayloadSize: number, ednsVersion = 0): Packet => ({
+    questions: [question],
+    additionals: [
+      {
+        type: 'OPT',
+        name: '.',
+        udpPayloadSize,
+        ednsVersion,
+        extendedRcode: 0,
+        flags: 0,
+        flag_do: false,
+        options: [],
+      },
+    ],
+  })
+
+  beforeAll(async () => {
+    for (let i = 0; i < 100; i++) await put(`local/skydns/many/${i}`, `{"host":"10.1.0.${i}"}`)
+  })
+
+  test.each([
+    ['without EDNS0', { questions: [question] }, 512],
+    ['with little room', edns(600), 600],
+    ['with more than a network passes', edns(60_000), 1232],
+  ])('%s an answer is cut to what fits', (_name, query: Packet, bytes) => {
+    const answer = responder.respond(encode(query), 'udp') as Buffer
+    expect(answer.length).toBeLessThanOrEqual(bytes)
+    const { flag_tc: isCut, answers } = decode(answer)
+    expect(isCut).toBe(true)
+    expect(answer.length + encode({ answers: answers?.slice(0, 1) }).length - 12).toBeGreaterThan(
+      bytes,
+    )
+  })
+
+  test('over TCP it is whole', () => {
+    const { flag_tc: isCut, answers } = answerTo(edns(512), 'tcp')
+    expect([isCut, answers?.length]).toEqual([false, 100])
+  })
+
+  test('an unknown version of EDNS is told the known one', () => {
+    const { additionals } = answerTo(edns(1232, 1))
+    expect(additionals).toMatchObject([{ type: 'OPT', extendedRcode: 1, ednsVersion: 0 }])
+  })
+
+  test.each<[string, Packet, string]>([
+    ['another zone', { questions: [{ name: 'example.com', type: 'A' }] }, 'REFUSED'],
+    ['another class', { questions: [{ ...question, class: 'CH' }] }, 'REFUSED'],
+    ['no question', {}, 'FORMERR'],
+    ['two questions', { questions: [question, question] }, 'FORMERR'],
+    ['a change', { flags: 5 << 11, questions: [question] }, 'NOTIMP'],
+    ['an unknown type', { questions: [{ ...question, type: 'UNKNOWN_65' as 'A' }] }, 'NOERROR'],
+  ])('%s is answered', (_name, query, rcode) => {
+    expect(answerTo(query)).toMatchObject({ id: 7, type: 'response', rcode })
+  })
+
+  test('an answer is not answered', () => {
+    const bytes = encode({ type: 'response', questions: [question] })
+    expect(responder.respond(bytes, 'udp')).toBeUndefined()
+  })
+
+  test('no bytes disturb it', () => {
+    const header = Buffer.from([0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 1])
+    fc.assert(
+      fc.property(fc.uint8Array({ maxLength: 100 }), fc.boolean(), (bytes, hasHeader) => {
+        const message = hasHeader ? Buffer.concat([header, bytes]) : Buffer.from(bytes)
+        const answer = responder.respond(message, 'udp')
+        if (Buffer.isBuffer(answer)) expect(decode(answer).flag_qr).toBe(true)
+      }),
+      { numRuns: 500 },
+    )
+  })
+})

@@ -1,0 +1,51 @@
+/** A server in memory behind a listener, with all that the client port answers over HTTP. */
+
+import { Listener } from '../../src/rpc/listener.ts'
+import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
+import type { AccessRules } from '../../src/gateway/access-rules.ts'
+import { clientHttp } from '../../src/main/client-http.ts'
+import { JsonGateway } from '../../src/gateway/json-gateway.ts'
+import { ServiceLists } from '../../src/discovery/service-lists.ts'
+import type { Server } from '../../src/server/server.ts'
+import { newMemoryServer } from '../support/memory-server.ts'
+import { recordingLogger } from '../server/support/doubles.ts'
+
+export const MAX_BYTES = 100_000
+
+export class GatewayServer {
+  readonly server: Server
+  readonly #listener: Listener
+
+  private constructor(server: Server, listener: Listener) {
+    this.server = server
+    this.#listener = listener
+  }
+
+  static async start(rules: Partial<AccessRules> = {}): Promise<GatewayServer> {
+    const server = await newMemoryServer()
+    await server.start()
+    const logger = recordingLogger()
+    const options = { logger, observer: server.metrics.calls, maxReceiveBytes: MAX_BYTES }
+    const methods = server.methods()
+    const parts = {
+      api: server.http,
+      gateway: new JsonGateway(methods, options),
+      services: new ServiceLists(methods, { logger, wallMs: () => Date.now(), datacenter: 'dc1' }),
+    }
+    const onHttp = clientHttp(parts, { cors: [], hostWhitelist: ['*'], ...rules })
+    const engine = new NativeEngine(methods, options)
+    const result = await Listener.listen({ host: '127.0.0.1', port: 0 }, { engine, logger, onHttp })
+    if (!result.ok) throw new Error(result.message)
+    return new GatewayServer(server, result.listener)
+  }
+
+  get url(): string {
+    return `http://127.0.0.1:${this.#listener.port}`
+  }
+
+  async stop(): Promise<void> {
+    this.server.endStreams()
+    await this.#listener.close(0)
+    await this.server.stop()
+  }
+}

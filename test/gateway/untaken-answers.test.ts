@@ -1,0 +1,174 @@
+/** What the JSON API keeps for a client that asks and does not take the answers. */
+
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { expect, test } from 'vitest'
+import { KVService, type RangeResponseInput } from '../../src/codec/etcdserverpb.ts'
+import { defineRead } from '../../src/rpc/engine.ts'
+import type {
+  HttpBody,
+  HttpHandler,
+  HttpRequest,
+  HttpResponse,
+} from '../../src/rpc/http-exchange.ts'
+import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
+import { FLAG, FRAME, SETTING } from '../../src/rpc/native/protocol.ts'
+import { withRules } from '../../src/gateway/access-rules.ts'
+import { JsonGateway } from '../../src/gateway/json-gateway.ts'
+import { EngineHarness } from '../rpc/engine-harness.ts'
+import { data, frame, headers, RawClient, settings, uint32 } from '../rpc/native/raw-client.ts'
+import { deferred } from '../support/deferred.ts'
+import { until } from '../support/until.ts'
+import { recordingLogger } from '../server/support/doubles.ts'
+
+const REQUEST: HttpRequest = {
+  method: 'POST',
+  target: '/v3/kv/range',
+  headers: {},
+  peerAddress: '10.0.0.1:1234',
+  isSecure: false,
+}
+const BODY: HttpBody = {
+  onMessage: (listener) => listener(Buffer.from(JSON.stringify({ key: btoa('k') }))),
+  onEnd: (listener) => listener(),
+  pause: () => undefined,
+  resume: () => undefined,
+}
+
+/** A client that takes a piece whenever it is told to. */
+class SlowResponse implements HttpResponse {
+  isGone = false
+  hasStarted = false
+  hasEnded = false
+  #onDrain: () => void = () => undefined
+  readonly #onGone: (() => void)[] = []
+  onGone(listener: () => void): void {
+    this.#onGone.push(listener)
+  }
+  start(): void {
+    this.hasStarted = true
+  }
+  write(): boolean {
+    return false
+  }
+  onDrain(listener: () => void): void {
+    this.#onDrain = listener
+  }
+  end(): void {
+    this.hasEnded = true
+  }
+  cut(): void {}
+  goAway(): void {
+    this.isGone = true
+    for (const listener of this.#onGone) listener()
+  }
+  takeAll(): void {
+    while (!this.hasEnded) this.#onDrain()
+  }
+}
+
+/** An answer that is a large one, and one that is not. */
+const LARGE = { kvs: [Buffer.concat([Buffer.of(0x2a, 0x80, 0x80, 0x40), Buffer.alloc(2 ** 20)])] }
+const SMALL = { kvs: [Buffer.concat([Buffer.of(0x2a, 0x80, 0x80, 0x08), Buffer.alloc(2 ** 17)])] }
+
+/** Each connection has room for eight answers. */
+function gatewayOf(answer: () => RangeResponseInput | Promise<RangeResponseInput>): JsonGateway {
+  const { path, codec } = KVService.range
+  const options = { logger: recordingLogger(), maxReceiveBytes: 1000, maxUntakenBytes: 1 }
+  return new JsonGateway([defineRead(path, codec, answer)], options)
+}
+
+function ask(gateway: JsonGateway, request: Partial<HttpRequest> = {}): SlowResponse {
+  const response = new SlowResponse()
+  gateway.handle('/v3/kv/range', { ...REQUEST, ...request }, BODY, response)
+  return response
+}
+
+test('large answers are made later when there are too many on a connection', async () => {
+  const gateway = gatewayOf(() => LARGE)
+  const responses = Array.from({ length: 20 }, () => ask(gateway))
+  const started = (): number => responses.filter(({ hasStarted }) => hasStarted).length
+  expect(started()).toBe(8)
+  responses[0]?.takeAll()
+  await until('the next one is made', () => started() === 9)
+  const [last] = responses.splice(-1)
+  last?.goAway()
+  expect(last).toMatchObject({ hasStarted: false, hasEnded: true })
+  for (const response of responses) {
+    await until('its turn comes', () => response.hasStarted)
+    response.takeAll()
+  }
+})
+
+test('an answer that comes when the time is over takes no room', async () => {
+  const { promise: late, resolve } = deferred<RangeResponseInput>()
+  let asked = 0
+  const gateway = gatewayOf(() => (++asked === 10 ? late : LARGE))
+  const [first] = Array.from({ length: 8 }, () => ask(gateway))
+  const impatient = ask(gateway, { headers: { 'grpc-timeout': '200m' } })
+  first?.takeAll()
+  await until('the time is over', () => impatient.hasEnded)
+  resolve(LARGE)
+  await nextTurn()
+  expect(ask(gateway).hasStarted).toBe(true)
+})
+
+test('an answer that is small when it is made again takes no room', async () => {
+  let asked = 0
+  const gateway = gatewayOf(() => (++asked === 10 ? { count: 0 } : LARGE))
+  const [first] = Array.from({ length: 8 }, () => ask(gateway))
+  const shrunk = ask(gateway)
+  first?.takeAll()
+  await until('its turn comes', () => shrunk.hasEnded)
+  expect(ask(gateway).hasStarted).toBe(true)
+})
+
+test('clients of a Unix socket, which have no address, do not wait for each other', () => {
+  const gateway = gatewayOf(() => LARGE)
+  const responses = Array.from({ length: 9 }, () => ask(gateway, { peerAddress: 'unknown' }))
+  expect(responses.every(({ hasStarted }) => hasStarted)).toBe(true)
+})
+
+test('small answers are made later when a client of HTTP/2 takes none of very many', async () => {
+  const maxUntakenBytes = 8 * 1024 * 1024
+  let answered = 0
+  const { path, codec } = KVService.range
+  const read = defineRead(path, codec, () => SMALL)
+  const observer = {
+    onStarted: () => undefined,
+    onReceived: () => undefined,
+    onSent: () => void answered++,
+    onFinished: () => undefined,
+  }
+  const options = { logger: recordingLogger(), maxReceiveBytes: 1000, maxUntakenBytes, observer }
+  const gateway = new JsonGateway([read], options)
+  const handler: HttpHandler = (request, body, response) =>
+    void gateway.handle(request.target, request, body, response)
+  const harness = await EngineHarness.start(
+    (methods, given) => new NativeEngine(methods, given),
+    [],
+    {},
+    {},
+    undefined,
+    withRules(handler, { cors: ['*'], hostWhitelist: ['*'] }),
+  )
+  const client = new RawClient(harness.socket()).greet([SETTING.INITIAL_WINDOW_SIZE, 0])
+  const count = 500
+  const json = { 'content-type': 'application/json' }
+  const body = Buffer.from(JSON.stringify({ key: btoa('k') }))
+  for (let id = 1; id < 2 * count; id += 2) {
+    client.write(headers(id, '/v3/kv/range', json), data(id, body, FLAG.END_STREAM))
+  }
+  client.write(frame(FRAME.PING, 0, 0, Buffer.alloc(8)))
+  await client.frame(({ type, flags }) => type === FRAME.PING && flags === FLAG.ACK)
+  expect(answered).toBeGreaterThan(8)
+  expect(answered * 2 ** 17).toBeLessThan(2 * maxUntakenBytes)
+  client.write(
+    frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(2 ** 31 - 1 - 65_535)),
+    settings([SETTING.INITIAL_WINDOW_SIZE, 2 ** 31 - 1]),
+  )
+  for (let id = 1; id < 2 * count; id += 2) {
+    await client.frame(({ streamId, flags }) => streamId === id && flags === FLAG.END_STREAM)
+  }
+  expect(answered).toBe(count)
+  await harness.stop()
+})

@@ -1,0 +1,80 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { loadCompiled } from '../../src/main/compiled-code.ts'
+
+const LARGE = 'x'.repeat(2 ** 21)
+
+let folder: string
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'quorate-code-'))
+  const files = {
+    'package.json': '{ "type": "commonjs" }',
+    'first.js': `exports.name = () => 'first, ' + require('./second.js').name()`,
+    'second.js': `exports.name = () => 'second, ' + require('./third.js').length`,
+    'third.js': `exports.length = '${LARGE}'.length`,
+  }
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
+  vi.useFakeTimers()
+})
+afterEach(() => {
+  vi.useRealTimers()
+  rmSync(folder, { recursive: true })
+})
+
+/** As a process does that has just started, is used, and runs for long. */
+function start(use: (require: NodeJS.Require) => void = () => undefined): unknown {
+  const path = join(folder, 'first.js')
+  const require = createRequire(path)
+  for (const name of ['first', 'second', 'third']) delete require.cache[join(folder, `${name}.js`)]
+  loadCompiled(pathToFileURL(path))
+  const { name } = require(path) as { name: () => string }
+  const said = name()
+  vi.advanceTimersByTime(10_000)
+  use(require)
+  vi.runAllTimers()
+  return said
+}
+
+const kept = (): string[] =>
+  readdirSync(join(folder, '.cache')).map((it) => join(folder, '.cache', it))
+
+test('a program runs the same from its sources and from kept code', () => {
+  const said = `first, second, ${LARGE.length}`
+  expect(start()).toBe(said)
+  expect(kept()).toHaveLength(3)
+  expect(start()).toBe(said)
+})
+
+test('kept code that is damaged is replaced', () => {
+  const said = start()
+  const damaged = kept().map((path) => {
+    const code = readFileSync(path)
+    code.writeUInt8(code.readUInt8(code.length - 1) ^ 0xff, code.length - 1)
+    writeFileSync(path, code)
+    return code
+  })
+  expect(start()).toBe(said)
+  kept().forEach((path, i) => expect(damaged[i]?.equals(readFileSync(path))).toBe(false))
+})
+
+test('what is called after the start is kept once more', () => {
+  const sums = Array.from({ length: 500 }, (_, i) => `(a, b) => a * ${i} + b`)
+  const later = `exports.later = () => [${sums.join()}].map((sum) => sum(1, 2)).length`
+  writeFileSync(join(folder, 'third.js'), `exports.length = 0\n${later}`)
+  const size = (): number => kept().reduce((sum, path) => sum + statSync(path).size, 0)
+  start()
+  const atStart = size()
+  start((require) => {
+    const { later } = require('./third.js') as { later: () => number }
+    expect(later()).toBe(sums.length)
+  })
+  expect(size()).toBeGreaterThan(atStart)
+  const files = (): number[] => kept().map((path) => statSync(path).ino)
+  const before = files()
+  start()
+  expect(files()).toEqual(before)
+})

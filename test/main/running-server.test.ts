@@ -1,0 +1,304 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, readdirSync } from 'node:fs'
+import { readFile, writeFile } from 'node:fs/promises'
+import { get, request } from 'node:http'
+import { createServer, type AddressInfo } from 'node:net'
+import { networkInterfaces } from 'node:os'
+import { join } from 'node:path'
+import { Etcd3 } from 'etcd3'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
+import { parseCommandLine, type Config } from '../../src/config/config.ts'
+import { openLog, type Log } from '../../src/server/monitoring/logger.ts'
+import { RunningServer, type StartedServer } from '../../src/main/running-server.ts'
+import { realSurroundings, type Surroundings } from '../../src/main/surroundings.ts'
+import { newMemoryDisks, openMemoryDisks } from '../../src/storage/memory/memory-disks.ts'
+import { temporaryDirectory } from '../support/storage.ts'
+
+const ANY_PORT = 'http://127.0.0.1:0'
+
+function configOf(dataDirectory: string, flags: Readonly<Record<string, string>> = {}): Config {
+  const given = {
+    'data-dir': dataDirectory,
+    'listen-client-urls': ANY_PORT,
+    'advertise-client-urls': ANY_PORT,
+    'listen-peer-urls': ANY_PORT,
+    'initial-advertise-peer-urls': ANY_PORT,
+    'unsafe-no-fsync': 'true',
+    ...flags,
+  }
+  const words = Object.entries(given).map(([flag, value]) => `--${flag}=${value}`)
+  const parsed = parseCommandLine(words, {}, () => Buffer.alloc(0))
+  if (parsed.type !== 'run') throw new Error('the settings are wrong')
+  return parsed.config
+}
+
+function silentLog(): Log {
+  const opened = openLog({
+    level: 'fatal',
+    format: 'json',
+    outputs: [],
+    isTerminal: () => false,
+    noColor: true,
+  })
+  if (!opened.ok) throw new Error(opened.message)
+  return opened.log
+}
+
+async function start(config: Config): Promise<StartedServer> {
+  const ends = {
+    onFatal: (error: Error) => {
+      throw error
+    },
+    onRemoved: () => undefined,
+  }
+  const started = await RunningServer.start(config, silentLog(), ends)
+  if (started.ok) onTestFinished(() => started.server.stop())
+  return started
+}
+
+async function mustStart(config: Config): Promise<RunningServer> {
+  const started = await start(config)
+  if (!started.ok) throw new Error(started.message)
+  return started.server
+}
+
+/** As SIGKILL does. */
+async function leaveSocket(path: string): Promise<void> {
+  const listen = 'require("net").createServer().listen(process.argv[1], () => console.log())'
+  const child = spawn(process.execPath, ['-e', listen, path], { stdio: 'pipe' })
+  await once(child.stdout, 'data')
+  child.kill('SIGKILL')
+  await once(child, 'exit')
+  expect(existsSync(path)).toBe(true)
+}
+
+/** A port that somebody else listens on until the test ends. */
+async function busyUrl(): Promise<string> {
+  const server = createServer()
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  onTestFinished(() => void server.close())
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+}
+
+test('port 0 is any free port, and the URLs that are told name it', async () => {
+  const { config, server } = await mustStart(configOf(await temporaryDirectory()))
+  const [client] = config.advertiseClientUrls
+  const [peer] = config.initialAdvertisePeerUrls
+  expect(client?.port).toBeGreaterThan(0)
+  expect(client?.href).toBe(`http://127.0.0.1:${config.listenClientUrls[0]?.port}`)
+  const answer = await fetch(`${client?.href}/health`)
+  expect(await answer.json()).toMatchObject({ health: 'true' })
+  const members = server.peers.describeCluster()?.members
+  expect(members).toMatchObject([{ peerUrls: [peer?.href], clientUrls: [client?.href] }])
+})
+
+test('as in Go, 0.0.0.0 is every address of IPv6 too', async ({ skip }) => {
+  const hasIPv6 = Object.values(networkInterfaces())
+    .flat()
+    .some((one) => one?.address === '::1')
+  if (!hasIPv6) return skip('this machine has no IPv6')
+  const everywhere = 'http://0.0.0.0:0'
+  const flags = { 'listen-client-urls': everywhere, 'listen-metrics-urls': everywhere }
+  const { config } = await mustStart(configOf(await temporaryDirectory(), flags))
+  for (const { port } of [...config.listenClientUrls, ...config.listenMetricsUrls]) {
+    for (const host of ['127.0.0.1', '[::1]']) {
+      const answer = await fetch(`http://${host}:${port}/health`)
+      expect(await answer.json()).toMatchObject({ health: 'true' })
+    }
+  }
+})
+
+test('clients come by a Unix socket, also where a killed process has left one', async () => {
+  const folder = await temporaryDirectory()
+  const path = join(folder, 'client.sock')
+  const flags = {
+    'listen-client-urls': `unix://${path}`,
+    'advertise-client-urls': `unix://${path}`,
+  }
+  await leaveSocket(path)
+  const first = await mustStart(configOf(join(folder, 'a'), flags))
+  const status = await new Promise((resolve, reject) => {
+    const asked = get({ socketPath: path, path: '/health' }, (answer) => resolve(answer.statusCode))
+    asked.once('error', reject)
+  })
+  expect(status).toBe(200)
+  expect(await start(configOf(join(folder, 'b'), flags))).toMatchObject({ code: 'EADDRINUSE' })
+  await first.stop()
+  expect(existsSync(path)).toBe(false)
+})
+
+/** Three members of one cluster, which reach each other by sockets in this folder. */
+async function startThree(folder: string): Promise<RunningServer[]> {
+  const names = ['a', 'b', 'c']
+  const cluster = names.map((name) => `${name}=unix://${join(folder, name)}.sock`).join()
+  return await Promise.all(
+    names.map((name) => {
+      const peerUrl = `unix://${join(folder, name)}.sock`
+      const flags = {
+        name,
+        'listen-peer-urls': peerUrl,
+        'initial-advertise-peer-urls': peerUrl,
+        'initial-cluster': cluster,
+        'heartbeat-interval': '20',
+        'election-timeout': '200',
+      }
+      return mustStart(configOf(join(folder, name), flags))
+    }),
+  )
+}
+
+test('members may reach each other by Unix sockets, also at those that were left behind', async () => {
+  const folder = await temporaryDirectory()
+  await leaveSocket(join(folder, 'a.sock'))
+  const servers = await startThree(folder)
+  const [first, , last] = servers.map(({ config }) => {
+    return new Etcd3({ hosts: config.listenClientUrls.map(({ href }) => href) })
+  })
+  await first?.put('k').value('v')
+  expect(await last?.get('k').string()).toBe('v')
+  first?.close()
+  last?.close()
+  await Promise.all(servers.map((server) => server.stop()))
+  expect(readdirSync(folder).filter((name) => name.endsWith('.sock'))).toEqual([])
+})
+
+test('a member that is asked to lead while it waits for a client lets another one lead before it ends', async () => {
+  const servers = await startThree(await temporaryDirectory())
+  const urlOf = ({ config }: RunningServer): string => config.advertiseClientUrls[0]?.href ?? ''
+  const call = async (server: RunningServer, path: string, body: object): Promise<unknown> => {
+    const answer = await fetch(`${urlOf(server)}/v3/${path}`, {
+      method: 'POST',
+      body: JSON.stringify(body),
+    })
+    return answer.ok ? undefined : await answer.json()
+  }
+  const leads = ({ server }: RunningServer): boolean =>
+    server.leadership.leader === server.leadership.memberId
+  const leader = servers.find(leads)
+  const [ending, other] = servers.filter((server) => server !== leader)
+  if (leader === undefined || ending === undefined || other === undefined) throw new Error('?')
+
+  // An answer that is longer than the buffers of a connection, and is not read.
+  const value = Buffer.alloc(1_000_000).toString('base64')
+  for (let i = 0; i < 16; i++) await call(leader, 'kv/put', { key: btoa(`${i}`), value })
+  const asked = request(`${urlOf(ending)}/v3/kv/range`, { method: 'POST' })
+  asked.end(JSON.stringify({ key: btoa('\0'), range_end: btoa('\0') }))
+  asked.on('error', () => undefined)
+  await once(asked, 'response')
+
+  const ended = ending.stop()
+  const targetID = String(BigInt(`0x${ending.server.leadership.memberId}`))
+  expect(await call(leader, 'maintenance/transfer-leadership', { targetID })).toBeUndefined()
+  let isEnded = false
+  void ended.then(() => (isEnded = true))
+  const write = async (server: RunningServer): Promise<unknown> => {
+    let failure: unknown
+    while (!isEnded && failure === undefined) {
+      failure = await call(server, 'kv/put', { key: btoa('k'), value: btoa('v') })
+    }
+    return failure
+  }
+  const writers = Array.from({ length: 10 }, (_, i) => write(i % 2 === 0 ? leader : other))
+  expect(leads(ending)).toBe(true)
+  expect(new Set(await Promise.all(writers))).toEqual(new Set([undefined]))
+})
+
+test('a file where a Unix socket is to be is left alone', async () => {
+  const folder = await temporaryDirectory()
+  const path = join(folder, 'notes.txt')
+  await writeFile(path, 'precious')
+  const flags = {
+    'listen-client-urls': `unix://${path}`,
+    'advertise-client-urls': `unix://${path}`,
+  }
+  expect(await start(configOf(join(folder, 'a'), flags))).toMatchObject({ code: 'EADDRINUSE' })
+  expect(await readFile(path, 'utf8')).toBe('precious')
+})
+
+test.each([
+  ['listen-peer-urls', 'initial-advertise-peer-urls'],
+  ['listen-client-urls', 'advertise-client-urls'],
+  ['listen-metrics-urls', undefined],
+])('a start that finds its --%s in use has not founded a member', async (flag, advertised) => {
+  const directory = join(await temporaryDirectory(), 'data')
+  const url = await busyUrl()
+  const flags = { [flag]: url, ...(advertised === undefined ? {} : { [advertised]: url }) }
+  const refused = await start(configOf(directory, flags))
+  expect(refused).toMatchObject({
+    code: 'EADDRINUSE',
+    message: expect.stringContaining(`choose another with --${flag}`),
+  })
+  expect(existsSync(directory)).toBe(false)
+  const { config, server } = await mustStart(configOf(directory))
+  const peerUrls = config.initialAdvertisePeerUrls.map(({ href }) => href)
+  expect(server.peers.describeCluster()?.members).toMatchObject([{ peerUrls }])
+})
+
+test('a start that fails behind its addresses frees them, and can be repeated', async () => {
+  const directory = await temporaryDirectory()
+  const first = await mustStart(configOf(directory))
+  const other = configOf(directory)
+  expect(await start(other)).toMatchObject({ code: 'ERR_DATA_IN_USE' })
+  expect(await start(other)).toMatchObject({ code: 'ERR_DATA_IN_USE' })
+  await first.stop()
+  await mustStart(first.config)
+})
+
+test('a member that cannot join closes its disk', async () => {
+  const directory = await temporaryDirectory()
+  const peer = 'http://127.0.0.1:9'
+  const joining = configOf(directory, {
+    'initial-advertise-peer-urls': 'http://127.0.0.1:8',
+    'initial-cluster': `default=http://127.0.0.1:8,other=${peer}`,
+    'initial-cluster-state': 'existing',
+  })
+  expect(await start(joining)).toMatchObject({ code: 'ERR_CLUSTER' })
+  expect(await start(joining)).toMatchObject({ code: 'ERR_CLUSTER' })
+  await mustStart(configOf(directory))
+})
+
+describe('a disk that fails', () => {
+  /** Writes to it never end, from the first on when it is `broken`. */
+  function surroundingsOf(config: Config, disk: { isBroken: boolean }): Surroundings {
+    return {
+      ...realSurroundings(config, silentLog()),
+      openStorage: async (onFatal) => {
+        const storage = openMemoryDisks(newMemoryDisks())
+        const { log } = storage
+        const append = log.append.bind(log)
+        log.append = (block) => {
+          if (!disk.isBroken) return append(block)
+          onFatal(new Error('no space is left'))
+          return new Promise(() => undefined)
+        }
+        return { ok: true, storage }
+      },
+    }
+  }
+
+  test('ends the start, and frees what was open', async () => {
+    const config = configOf('unused')
+    const surroundings = surroundingsOf(config, { isBroken: true })
+    const ends = { onFatal: vi.fn(), onRemoved: vi.fn() }
+    const refused = await RunningServer.start(config, silentLog(), ends, surroundings)
+    expect(refused).toEqual({ ok: false, code: 'ERR_FATAL', message: 'no space is left' })
+    expect(ends.onFatal).toHaveBeenCalledOnce()
+  })
+
+  test('is told, and does not hold up the end of the server', async () => {
+    const config = configOf('unused')
+    const disk = { isBroken: false }
+    const ends = { onFatal: vi.fn(), onRemoved: vi.fn() }
+    const surroundings = surroundingsOf(config, disk)
+    const started = await RunningServer.start(config, silentLog(), ends, surroundings)
+    if (!started.ok) throw new Error(started.message)
+    const client = new Etcd3({ hosts: started.server.config.advertiseClientUrls[0]?.href ?? '' })
+    onTestFinished(() => client.close())
+    disk.isBroken = true
+    const put = expect(client.put('key').value('value')).rejects.toThrow()
+    await expect.poll(() => ends.onFatal.mock.calls).toEqual([[new Error('no space is left')]])
+    await started.server.abandon()
+    await put
+  })
+})

@@ -1,0 +1,139 @@
+/** A snapshot becomes data directories again, or nothing at all. */
+
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { founding } from '../../../src/server/bootstrap/origin.ts'
+import { restoreSnapshot, type Restored } from '../../../src/server/etcd-files/etcd-restore.ts'
+import { openDataDirectory } from '../../../src/storage/data-directory.ts'
+import { readExpected, unpack } from '../../fixtures/data.ts'
+import { databaseOf } from '../../bbolt/support.ts'
+import { callerOf } from '../../support/direct-calls.ts'
+import { DiskCluster } from '../../support/disk-cluster.ts'
+import { recordingLogger } from '../support/doubles.ts'
+import { download } from '../support/snapshot-download.ts'
+import { TestServer } from '../support/test-server.ts'
+
+const expected = readExpected().killed
+const MEMBERS = ['a', 'b', 'c'].map((name) => ({ name, peerUrls: [`http://${name}:2380`] }))
+
+describe('a snapshot', () => {
+  let source: DiskCluster
+  let restored: DiskCluster
+  let file: string
+  beforeEach(async () => {
+    source = new DiskCluster()
+    restored = new DiskCluster()
+    file = join(source.folder, 'snapshot.db')
+    await source.start([unpack('killed', source.folder)])
+    const { blobs } = await download(new TestServer(source.servers[0]!))
+    writeFileSync(file, Buffer.concat(blobs))
+  })
+  afterEach(async () => {
+    await source.stop()
+    await restored.stop()
+  })
+
+  const restore = (name = 'a', bumpRevision = 0, skipHashCheck = false): Promise<Restored> =>
+    restoreSnapshot(
+      {
+        file,
+        dataDirectory: join(restored.folder, name),
+        identity: founding(name, MEMBERS, 'token'),
+        skipHashCheck,
+        bumpRevision,
+      },
+      recordingLogger(),
+    )
+
+  it('restored for three members makes a cluster with the same history, keys and leases', async () => {
+    for (const { name } of MEMBERS) expect(await restore(name)).toMatchObject({ ok: true })
+    await restored.start(MEMBERS.map(({ name }) => join(restored.folder, name)))
+    expect(await restored.contents()).toEqual([expected, expected, expected])
+    const ok = callerOf(restored.servers[0]!)
+    const { members } = await ok('Cluster.MemberList', { linearizable: true })
+    expect(members.map((member: { peerURLs: string[] }) => member.peerURLs[0]).toSorted()).toEqual(
+      MEMBERS.flatMap(({ peerUrls }) => peerUrls),
+    )
+  })
+
+  it('restored with its log on another disk is whole', async () => {
+    const disk = join(restored.folder, 'disk')
+    const cluster = { identity: founding('a', MEMBERS.slice(0, 1), 'token'), walDirectory: disk }
+    const options = { file, skipHashCheck: false, bumpRevision: 0, ...cluster }
+    const dataDirectory = join(restored.folder, 'a')
+    expect(await restoreSnapshot({ ...options, dataDirectory }, recordingLogger())).toMatchObject({
+      ok: true,
+    })
+    expect(readdirSync(disk)).toEqual([expect.stringMatching(/^log-/)])
+    await restored.start([dataDirectory])
+    expect(await restored.contents()).toEqual([expected])
+  })
+
+  it('goes on at a higher revision when asked to, with all before it compacted', async () => {
+    const before = Number(expected.revision)
+    expect(await restore('a', 1000)).toMatchObject({ ok: true, revision: before + 1000 })
+    writeFileSync(file, readFileSync(file)) // the members' files do not depend on it any more
+    for (const name of ['b', 'c']) await restore(name, 1000)
+    await restored.start(MEMBERS.map(({ name }) => join(restored.folder, name)))
+    const [contents] = await restored.contents()
+    expect(contents).toMatchObject({
+      revision: String(before + 1000),
+      compactRevision: String(before + 1000),
+      keys: expected.keys,
+      leases: expected.leases,
+    })
+    const ok = callerOf(restored.servers[0]!)
+    const put = await ok('KV.Put', { key: Buffer.from('next') })
+    expect(Number(put['header'].revision)).toBe(before + 1001)
+  })
+
+  it('is refused, and leaves nothing behind, when it is damaged or of another kind', async () => {
+    const whole = readFileSync(file)
+    const isRefused = async (content: Buffer, why: RegExp, skipHashCheck = false) => {
+      writeFileSync(file, content)
+      const result = await restore('a', 0, skipHashCheck)
+      expect(result).toMatchObject({ ok: false, message: expect.stringMatching(why) })
+      expect(
+        readdirSync(restored.folder).flatMap((name) => readdirSync(join(restored.folder, name))),
+      ).toEqual([])
+    }
+    const flipped = Buffer.from(whole)
+    flipped[whole.indexOf('value 1')]! ^= 1
+    const half = whole.subarray(0, whole.length / 2 - ((whole.length / 2) % 4096))
+    await isRefused(flipped, /it is damaged: expected sha256 \w+, got \w+$/)
+    await isRefused(whole.subarray(0, -32), /missing hash but --skip-hash-check=false/)
+    await isRefused(half, /it was cut short/, true)
+    await isRefused(Buffer.from('{"keys": []}'), /it is no bbolt database/, true)
+    await isRefused(databaseOf({ other: [] }), /it is a database of another program/, true)
+    const unread = { key: [['not a revision', '']] } as const
+    await isRefused(databaseOf(unread), /a record that is no revision/, true)
+    const user = { authUsers: [['root', '\x0a']], key: [] } as const
+    await isRefused(databaseOf(user), /authUsers or authRoles has a record that cannot/, true)
+  })
+
+  it('whose restore was killed keeps a server out, until it is restored again', async () => {
+    const directory = join(restored.folder, 'a')
+    mkdirSync(join(directory, 'member.restoring', 'state'), { recursive: true })
+    expect(await openDataDirectory(directory, recordingLogger())).toMatchObject({
+      ok: false,
+      message: expect.stringMatching(/a restore into it was interrupted; repeat it$/),
+    })
+    expect(await restore()).toMatchObject({ ok: true })
+    expect(await openDataDirectory(directory, recordingLogger())).toMatchObject({ ok: true })
+  })
+
+  it('without a hash is taken when the check is skipped', async () => {
+    writeFileSync(file, readFileSync(file).subarray(0, -32))
+    expect(await restore('a', 0, true)).toMatchObject({ ok: true, keys: expected.keys.length })
+  })
+
+  it('does not touch a directory that is in use', async () => {
+    mkdirSync(join(restored.folder, 'a'))
+    writeFileSync(join(restored.folder, 'a', 'precious'), '')
+    expect(await restore()).toMatchObject({
+      ok: false,
+      message: expect.stringMatching(/is not empty: it holds "precious"$/),
+    })
+  })
+})

@@ -1,0 +1,141 @@
+/**
+ * Data directories of real etcd servers, killed while they were written to, are taken over with
+ * every write that etcd itself finds there. Those that cannot be are refused in a sentence.
+ */
+
+import {
+  appendFileSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
+import { dirname, join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { DatabaseReader } from '../../../src/bbolt/database-reader.ts'
+import { encodeMetaPage } from '../../../src/bbolt/meta.ts'
+import { findDataPlace } from '../../../src/server/etcd-files/data-place.ts'
+import { openDataDirectory } from '../../../src/storage/data-directory.ts'
+import { sourceOf } from '../../bbolt/support.ts'
+import { ETCD, readExpected, unpack, type Contents } from '../../fixtures/data.ts'
+import { DiskCluster } from '../../support/disk-cluster.ts'
+import { recordingLogger } from '../support/doubles.ts'
+
+const VERSIONS = readdirSync(ETCD)
+const NEWEST = join(ETCD, VERSIONS.at(-1) ?? '')
+
+let cluster: DiskCluster
+beforeEach(() => void (cluster = new DiskCluster()))
+afterEach(() => cluster.stop())
+
+describe.each(VERSIONS)('etcd %s', (version) => {
+  it('is taken over with its history, keys and leases, and its files stay as they are', async () => {
+    const directory = unpack('killed', cluster.folder, join(ETCD, version))
+    const before = filesOf(directory)
+    await cluster.start([directory])
+    expect(await cluster.contents()).toEqual([readExpected<Contents>(join(ETCD, version))])
+    expect(filesOf(directory)).toEqual(before)
+  })
+})
+
+describe('a directory of etcd', () => {
+  let directory: string
+  let log: string
+  beforeEach(() => {
+    directory = unpack('killed', cluster.folder, NEWEST)
+    log = join(directory, 'member', 'wal', readdirSync(join(directory, 'member', 'wal'))[0] ?? '')
+  })
+  const refusal = async (): Promise<string> => {
+    const place = await findDataPlace(directory, recordingLogger())
+    return place.ok ? 'taken over' : place.message
+  }
+
+  it('is taken over once, and refused when etcd has run on it since', async () => {
+    expect(await refusal()).toBe('taken over')
+    expect(await refusal()).toBe('taken over')
+    commitOnce(join(directory, 'member', 'snap', 'db'))
+    expect(await refusal()).toMatch(/has run again since it was taken over: remove \S+quorate to/)
+    rmSync(join(directory, 'member'), { recursive: true })
+    expect(await refusal()).toBe('taken over')
+  })
+
+  it('is taken over with the log that it kept on another disk, which then has the new one too', async () => {
+    const disk = join(cluster.folder, 'disk')
+    const names = readdirSync(dirname(log))
+    renameSync(dirname(log), disk)
+    expect(await refusal()).toMatch('it has no log in')
+    expect(await findDataPlace(directory, recordingLogger(), disk)).toMatchObject({ ok: true })
+    expect(readdirSync(disk)).toEqual([...names, expect.stringMatching(/^log-/)])
+    await cluster.start([directory])
+    expect(await cluster.contents()).toEqual([readExpected<Contents>(NEWEST)])
+  })
+
+  it('is taken over by the next start when the first one was killed in the middle', async () => {
+    mkdirSync(join(directory, 'quorate', 'member.restoring', 'state'), { recursive: true })
+    expect(await refusal()).toBe('taken over')
+    expect(readdirSync(join(directory, 'quorate'))).toEqual(['member'])
+  })
+
+  it("is not taken over where this server's data are: those stay the ones in use", async () => {
+    writeFileSync(join(directory, 'member', 'format'), 'quorate data 3\n')
+    expect(await findDataPlace(directory, recordingLogger())).toEqual({ ok: true, path: directory })
+    expect(readdirSync(directory)).not.toContain('quorate')
+  })
+
+  it("is not where a folder of the same name has another server's data", async () => {
+    const root = join(cluster.folder, 'data')
+    const other = join(root, 'quorate')
+    expect(await openDataDirectory(other, recordingLogger())).toMatchObject({ ok: true })
+    expect(await findDataPlace(root, recordingLogger())).toEqual({ ok: true, path: root })
+  })
+
+  it('is refused when its log or its database is damaged or missing', async () => {
+    const whole = readFileSync(log)
+    const flipped = Buffer.from(whole)
+    flipped[whole.indexOf('fill/')]! ^= 1
+    writeFileSync(log, flipped)
+    expect(await refusal()).toMatch(/^cannot take over the etcd in \S+: its log is damaged at byte/)
+    rmSync(log)
+    expect(await refusal()).toMatch(`it has no log in ${join(directory, 'member', 'wal')}`)
+    writeFileSync(log, whole)
+    const database = join(directory, 'member', 'snap', 'db')
+    writeFileSync(database, readFileSync(database).subarray(0, 9000))
+    expect(await refusal()).toMatch('it was cut short')
+    expect(readdirSync(directory)).not.toContain('member.tmp')
+  })
+
+  it('loses nothing but the write that was cut at the end of its log', async () => {
+    const whole = readFileSync(log)
+    let end = whole.length
+    while (whole[end - 1] === 0) end--
+    // The start of a record that claims more than was written before the power failed.
+    const torn = Buffer.alloc(1200)
+    torn.writeUInt32LE(1000, 0)
+    torn.write('\x08\x02', 8, 'latin1')
+    const padded = whole.subarray(0, end + (-end & 7))
+    writeFileSync(log, padded)
+    appendFileSync(log, torn)
+    await cluster.start([directory])
+    expect(await cluster.contents()).toEqual([readExpected<Contents>(NEWEST)])
+  })
+})
+
+/** What etcd does to its database when it starts, and changes nothing: a transaction more. */
+function commitOnce(path: string): void {
+  const database = readFileSync(path)
+  const { meta } = new DatabaseReader(sourceOf(database))
+  const transaction = meta.transaction + 1
+  database.set(encodeMetaPage({ ...meta, transaction }), (transaction % 2) * meta.pageBytes)
+  writeFileSync(path, database)
+}
+
+/** Names and contents. */
+function filesOf(directory: string): string[] {
+  const names = readdirSync(join(directory, 'member'), { recursive: true, encoding: 'utf8' })
+  return names.toSorted().map((name) => {
+    const isFile = /\.\w+$|db$/.test(name)
+    return `${name} ${isFile ? readFileSync(join(directory, 'member', name)).toString('hex', 0, 200_000) : ''}`
+  })
+}

@@ -1,0 +1,131 @@
+import { describe, expect, test } from 'vitest'
+
+import { decodeCheckpoint } from '../../../src/server/apply/checkpoint.ts'
+import { readImage } from '../../../src/server/snapshot/index-image.ts'
+import { IndexSaver } from '../../../src/server/upkeep/index-saver.ts'
+import { Snapshotter } from '../../../src/server/upkeep/snapshotter.ts'
+import { requestEntry } from '../support/arbitrary-entries.ts'
+import { recordingLogger } from '../support/doubles.ts'
+import { Member } from '../support/member.ts'
+import { k, putRequest } from '../support/requests.ts'
+import { snapshotterOptions } from '../support/snapshotter.ts'
+
+class Harness {
+  readonly member: Member
+  readonly saver: IndexSaver
+  readonly logger = recordingLogger()
+  nowMs = 0
+
+  constructor(member: Member, savedRecords?: number) {
+    const { applier, state } = member
+    const { logger } = this
+    const compactLog = async (): Promise<void> => undefined
+    const options = snapshotterOptions({ snapshotCount: Infinity })
+    const snapshotter = new Snapshotter(applier, state, compactLog, options, logger)
+    const { store, leases } = applier
+    const clock = { nowMs: () => this.nowMs }
+    const ports = { store, leases, state, snapshotter, clock, logger }
+    this.member = member
+    this.saver = new IndexSaver(ports, savedRecords, 1000)
+  }
+
+  put(count: number): void {
+    const { applier } = this.member
+    for (let i = 0; i < count; i++) {
+      const value = putRequest({ key: k(`k${i}`) })
+      this.member.apply(requestEntry({ case: 'put', value }, applier.appliedIndex + 1))
+    }
+  }
+
+  /** Records in the image that a start would take. */
+  async savedRecords(): Promise<number | undefined> {
+    const { disk, state } = this.member
+    if (disk.checkpoint === undefined) return undefined
+    const image = await readImage(state.readIndex(), decodeCheckpoint(disk.checkpoint)!)
+    return image?.recordsInUse
+  }
+}
+
+describe('the index saver', () => {
+  test('saves while writes come when a quarter has changed, and rests in proportion', async () => {
+    const harness = new Harness(await Member.start())
+    const { saver } = harness
+    const afterPuts = async (count: number, nowMs: number): Promise<number | undefined> => {
+      harness.put(count)
+      harness.nowMs = nowMs
+      saver.tick()
+      harness.nowMs += 10
+      await saver.idle()
+      return harness.savedRecords()
+    }
+    expect(await afterPuts(999, 0)).toBeUndefined()
+    expect(await afterPuts(3001, 0)).toBe(4000)
+    expect(await afterPuts(1000, 509)).toBe(4000)
+    expect(await afterPuts(1, 510)).toBe(5001)
+    expect(await afterPuts(999, 9999)).toBe(5001)
+    expect(await afterPuts(1, 99_999)).toBe(6001)
+  })
+
+  test('saves at once when nothing is written, unless it has nearly all', async () => {
+    const harness = new Harness(await Member.start(), 3000)
+    const { saver } = harness
+    for (const [count, records] of [
+      [3099, undefined],
+      [1, 3100],
+      [99, 3100],
+      [1, 3200],
+    ] as const) {
+      harness.put(count)
+      saver.tick()
+      saver.tick()
+      await saver.idle()
+      expect(await harness.savedRecords()).toBe(records)
+    }
+  })
+
+  test('tries again a minute after the disk had no room', async () => {
+    const harness = new Harness(await Member.start())
+    const { member, saver, logger } = harness
+    const { state } = member
+    const saveIndex = state.saveIndex.bind(state)
+    state.saveIndex = () => Promise.reject(new Error('no space left on device'))
+    harness.put(2000)
+    for (const nowMs of [0, 100, 59_999, 60_000]) {
+      harness.nowMs = nowMs
+      if (nowMs === 60_000) state.saveIndex = saveIndex
+      saver.tick()
+      await saver.idle()
+      expect(await harness.savedRecords()).toBe(nowMs === 60_000 ? 2000 : undefined)
+    }
+    const failure = 'cannot save the key index: the next start takes longer'
+    expect(logger.messages.filter((message) => message === failure)).toHaveLength(1)
+  })
+
+  test('saves anew when another state has taken the place of what it had', async () => {
+    const harness = new Harness(await Member.start())
+    const { saver, member } = harness
+    harness.put(2000)
+    const saveIdly = async (): Promise<number | undefined> => {
+      saver.tick()
+      saver.tick()
+      await saver.idle()
+      return harness.savedRecords()
+    }
+    expect(await saveIdly()).toBe(2000)
+    await saver.pause()
+    // What is installed brings no index along.
+    member.disk.saveIndex([])
+    expect(await saveIdly()).toBeUndefined()
+    saver.resume()
+    expect(await saveIdly()).toBe(2000)
+  })
+
+  test('saves at a stop what there is then, also in the middle of a save', async () => {
+    const harness = new Harness(await Member.start())
+    harness.put(3000)
+    harness.saver.tick()
+    harness.put(10)
+    await harness.saver.finish()
+    expect(await harness.savedRecords()).toBe(3010)
+  })
+})

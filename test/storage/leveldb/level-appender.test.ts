@@ -1,0 +1,157 @@
+/** What is added to a database without LevelDB is what LevelDB finds in it. */
+
+import { readdir, rm, stat, symlink, truncate } from 'node:fs/promises'
+import { join } from 'node:path'
+import { crc32 } from 'node:zlib'
+
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+
+import { openAppender, SYNC } from '../../../src/storage/leveldb/level-appender.ts'
+import { extendLogFile, newestLogFile } from '../../../src/storage/leveldb/level-files.ts'
+import { openLevel, type LevelDatabase } from '../../../src/storage/leveldb/level.ts'
+import { temporaryDirectory } from '../../support/storage.ts'
+import { TEST_FACTOR } from '../../support/test-factor.ts'
+
+const OPTIONS = {
+  writeBufferSize: 1 << 27,
+  cacheSize: 1 << 20,
+  maxFileSize: 1 << 24,
+  maxOpenFiles: 9,
+}
+
+async function open(directory: string): Promise<LevelDatabase> {
+  const opened = await openLevel(directory, OPTIONS)
+  if (!opened.ok) throw new Error(opened.message)
+  return opened.db
+}
+
+async function newDatabase(): Promise<string> {
+  const directory = await temporaryDirectory()
+  await (await open(directory)).close()
+  return directory
+}
+
+/** Long values are compared by their checksums. */
+function entry(key: string, value: Uint8Array): string {
+  return `${key}: ${value.length} bytes, ${crc32(value)}`
+}
+
+async function entriesIn(directory: string): Promise<readonly string[]> {
+  const db = await open(directory)
+  const entries = await db.iterator({ gte: Buffer.alloc(0) }).all()
+  await db.close()
+  return entries.map(([key, value]) => entry(Buffer.from(key).toString(), value))
+}
+
+/** Many end just before, at and behind the end of a block of the file, or fill some of them. */
+const valueBytes = fc.oneof(
+  fc.integer({ min: 0, max: 300 }),
+  fc.integer({ min: 32_650, max: 32_768 }),
+  fc.integer({ min: 0, max: 200_000 }),
+)
+
+describe.each(['with-write', 'after-write', 'never'] as const)(
+  'entries added and synced %s',
+  (sync) => {
+    test('are all there when LevelDB opens the database, twice over', async () => {
+      const sizes = fc.array(valueBytes, { minLength: 1, maxLength: 12 })
+      await fc.assert(
+        fc.asyncProperty(fc.array(sizes, { minLength: 1, maxLength: 2 }), async (lives) => {
+          const directory = await newDatabase()
+          const expected: string[] = []
+          for (const life of lives) {
+            const appender = await openAppender(directory, sync)
+            for (const bytes of life) {
+              const sequence = expected.length + 1
+              const key = String(sequence).padStart(6, '0')
+              const value = Buffer.alloc(bytes, `value ${sequence} `)
+              await appender.put(sequence, Buffer.from(key), value, sequence % 2 === 0)
+              expected.push(entry(key, value))
+            }
+            await appender.close()
+            expect(await entriesIn(directory)).toEqual(expected)
+          }
+        }),
+        { numRuns: 15 * TEST_FACTOR },
+      )
+    })
+  },
+)
+
+test('of two entries with one key the later counts, whatever the numbers are', async () => {
+  const directory = await newDatabase()
+  const appender = await openAppender(directory, SYNC)
+  const key = Buffer.from('key')
+  for (const sequence of [1, 2 ** 32 - 1, 2 ** 32, 2 ** 40 + 5]) {
+    await appender.put(sequence, key, Buffer.from(`value ${sequence}`))
+  }
+  await appender.close()
+  expect(await entriesIn(directory)).toEqual([entry('key', Buffer.from(`value ${2 ** 40 + 5}`))])
+})
+
+test.each([false, true])('a disk without room is told of, blocking %s', async (mayBlock) => {
+  const directory = await newDatabase()
+  const path = join(directory, newestLogFile(await readdir(directory))!)
+  await rm(path)
+  await symlink('/dev/full', path)
+  const appender = await openAppender(directory, 'never')
+  const written = appender.put(1, Buffer.from('key'), Buffer.from('value'), mayBlock)
+  await expect(written).rejects.toThrow('ENOSPC')
+  await appender.close()
+})
+
+test.each([false, true])(
+  'an entry of more pieces than one call takes is whole, blocking %s',
+  async (mayBlock) => {
+    const directory = await newDatabase()
+    const appender = await openAppender(directory, SYNC)
+    const value = Buffer.alloc(40 * 1024 * 1024, 'large ')
+    await appender.put(1, Buffer.from('large'), value, mayBlock)
+    await appender.close()
+    expect(await entriesIn(directory)).toEqual([entry('large', value)])
+  },
+)
+
+test('a log file with entries in it is refused, however long it is', async () => {
+  const directory = await newDatabase()
+  const appender = await openAppender(directory, SYNC)
+  await appender.put(1, Buffer.from('key'), Buffer.from('value'))
+  await appender.close()
+  const name = newestLogFile(await readdir(directory))!
+  await expect(openAppender(directory, SYNC)).rejects.toThrow(
+    `${name} in ${directory} is not empty`,
+  )
+  await (await open(directory)).close()
+  const next = newestLogFile(await readdir(directory))!
+  await truncate(join(directory, next), 100_000)
+  await (await openAppender(directory, SYNC)).close()
+  expect(await entriesIn(directory)).toEqual([entry('key', Buffer.from('value'))])
+})
+
+test('the room that was made for more is given back at the end', async () => {
+  const directory = await newDatabase()
+  await extendLogFile(directory, 1 << 20)
+  const appender = await openAppender(directory, SYNC)
+  await appender.put(1, Buffer.from('key'), Buffer.from('value'))
+  const log = join(directory, newestLogFile(await readdir(directory)) ?? '')
+  expect((await stat(log)).size).toBe(1 << 20)
+  await appender.close()
+  expect((await stat(log)).size).toBeLessThan(100)
+  expect(await entriesIn(directory)).toEqual([entry('key', Buffer.from('value'))])
+})
+
+test('the disk has zeros where the next entries go, so that their syncs record no new blocks', async () => {
+  const directory = await newDatabase()
+  await extendLogFile(directory, 1 << 20)
+  const log = join(directory, newestLogFile(await readdir(directory))!)
+  const appender = await openAppender(directory, SYNC)
+  const blocks: number[] = []
+  for (let sequence = 1; sequence <= 100; sequence++) {
+    await appender.put(sequence, Buffer.from(`${1000 + sequence}`), Buffer.alloc(5000, 'value'))
+    blocks.push((await stat(log)).blocks)
+  }
+  expect(new Set(blocks).size).toBeLessThan(10)
+  await appender.close()
+  expect(await entriesIn(directory)).toHaveLength(100)
+})

@@ -1,0 +1,108 @@
+/** A log on a disk of its own: as safe as one in the member's folder, and found without a setting. */
+
+import {
+  cp,
+  mkdir,
+  readdir,
+  readlink,
+  rename,
+  rm,
+  stat,
+  symlink,
+  writeFile,
+} from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
+import { beforeEach, describe, expect, test } from 'vitest'
+
+import { openDataDirectory } from '../../../src/storage/data-directory.ts'
+import { removeMember } from '../../../src/storage/log/log-place.ts'
+import {
+  mustOpenLog,
+  mustOpenState,
+  recordedLogger,
+  temporaryDirectory,
+} from '../../support/storage.ts'
+
+describe('a log on another disk', () => {
+  let folder: string
+  let data: string
+  let disk: string
+  let logger: ReturnType<typeof recordedLogger>
+  beforeEach(async () => {
+    folder = await temporaryDirectory()
+    data = join(folder, 'n1.etcd')
+    disk = join(folder, 'fast', 'disk')
+    logger = recordedLogger()
+  })
+
+  test('is found with and without the setting', async () => {
+    expect(await openDataDirectory(data, logger, disk)).toMatchObject({ ok: true })
+    const [name = '', ...others] = await readdir(disk)
+    expect(others).toEqual([])
+    expect(await readlink(join(data, 'member', 'log'))).toBe(join(disk, name))
+    expect((await stat(join(disk, name))).mode & 0o777).toBe(0o700)
+    for (const again of [disk, undefined]) {
+      const opened = await openDataDirectory(data, logger, again)
+      if (!opened.ok) throw new Error(opened.message)
+      expect(opened.directory.isNew).toBe(false)
+      await (await mustOpenLog(opened.directory.log)).store.close()
+      await (await mustOpenState(opened.directory.state)).store.close()
+    }
+    expect(await readdir(join(disk, name))).toContain('segment-000001')
+    expect(logger.warnings).toEqual([])
+  })
+
+  test('of a first start that did not finish is removed, and no other one', async () => {
+    const [unfinished, other] = [join(disk, 'log-000000'), join(disk, 'log-000001')]
+    for (const log of [unfinished, other])
+      await mkdir(join(log, 'segment-000001.new'), { recursive: true })
+    await mkdir(join(data, 'member.tmp'), { recursive: true })
+    await symlink(unfinished, join(data, 'member.tmp', 'log'))
+    expect(await openDataDirectory(data, logger, disk)).toMatchObject({ ok: true })
+    const place = basename(await readlink(join(data, 'member', 'log')))
+    expect((await readdir(disk)).toSorted()).toEqual([basename(other), place].toSorted())
+  })
+
+  test('that is not mounted is asked for', async () => {
+    await openDataDirectory(data, logger, disk)
+    const place = await readlink(join(data, 'member', 'log'))
+    await rename(disk, `${disk}.away`)
+    const message = `the log of data directory ${data} is not in ${place}: is that disk mounted?`
+    for (const again of [disk, undefined]) {
+      const opened = await openDataDirectory(data, logger, again)
+      expect(opened).toEqual({ ok: false, error: 'unwritable', message })
+    }
+    await rename(`${disk}.away`, disk)
+    expect(await openDataDirectory(data, logger, disk)).toMatchObject({ ok: true })
+  })
+
+  test('can be moved there by hand; until then the log says that it is not there', async () => {
+    await openDataDirectory(data, logger)
+    expect(await openDataDirectory(data, logger, disk)).toMatchObject({ ok: true })
+    expect(logger.warnings).toEqual([expect.stringContaining('the log is not moved to --wal-dir')])
+    const log = join(data, 'member', 'log')
+    await mkdir(disk, { recursive: true })
+    await cp(log, join(disk, 'n1'), { recursive: true })
+    await rm(log, { recursive: true })
+    await symlink(join(disk, 'n1'), log)
+    const opened = await openDataDirectory(data, logger, disk)
+    if (!opened.ok) throw new Error(opened.message)
+    await (await mustOpenLog(opened.directory.log)).store.close()
+    expect(logger.warnings).toHaveLength(1)
+  })
+
+  test('where none can be made is named, and nothing is left', async () => {
+    await mkdir(dirname(disk), { recursive: true })
+    await writeFile(disk, '')
+    const opened = await openDataDirectory(data, logger, disk)
+    expect(opened).toMatchObject({ ok: false, error: 'unwritable' })
+    expect(opened.ok ? '' : opened.message).toContain(`${disk} is a file, or lies below one`)
+    expect(await readdir(data)).toEqual([])
+  })
+
+  test('goes with its member', async () => {
+    await openDataDirectory(data, logger, disk)
+    await removeMember(join(data, 'member'))
+    expect([await readdir(data), await readdir(disk)]).toEqual([[], []])
+  })
+})
