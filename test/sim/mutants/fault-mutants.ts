@@ -33,6 +33,7 @@ export const FAULT_MUTANTS: readonly Mutant[] = [
     file: 'storage/state/record-flusher.ts',
     was: '        this.#ports.onError(error)\n        return this.#ports.failStop.never()',
     is: '        void error\n        onDone?.()\n        this.#writing = undefined\n        return undefined',
+    uses: ['onDone?.()', 'this.#writing = written\nreturn written'],
     profile: 'bad-disks',
   },
   {
@@ -58,10 +59,11 @@ export const FAULT_MUTANTS: readonly Mutant[] = [
     was: '    if (!this.#votes.has(id)) this.#votes.set(id, granted)\n',
     is: `    if (!this.#votes.has(id)) this.#votes.set(id, granted)
     else {
-      const free = this.#confState.voters.find((other) => !this.#votes.has(other))
-      if (free !== undefined) this.#votes.set(free, granted)
+      const $free = this.#confState.voters.find(($other) => !this.#votes.has($other))
+      if ($free !== undefined) this.#votes.set($free, granted)
     }
 `,
+    uses: ['get confState(): ConfState { return this.#confState }'],
     profile: 'hostile-network',
   },
   {

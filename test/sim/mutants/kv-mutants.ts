@@ -12,13 +12,17 @@ export const KV_MUTANTS: readonly Mutant[] = [
       this.#state,
       request?.case !== 'txn' || proposer === this.#memberId
         ? proposed
-        : { ...proposed, request: { case: 'txn', value: withoutRanges(request.value) } },
+        : { ...proposed, request: { case: 'txn', value: $withoutRanges(request.value) } },
       entry,
     )
-    function withoutRanges(txn) {
-      const keeps = (op) => op.request?.case !== 'requestRange'
-      return { ...txn, success: txn.success.filter(keeps), failure: txn.failure.filter(keeps) }
+    function $withoutRanges($txn) {
+      const $keeps = ($op) => $op.request?.case !== 'requestRange'
+      return { ...$txn, success: $txn.success.filter($keeps), failure: $txn.failure.filter($keeps) }
     }`,
+    uses: [
+      'const { proposer, requestId, request } = proposed',
+      'this.#memberId = checkpoint.memberId',
+    ],
   },
   {
     name: 'half-txn',
@@ -26,21 +30,23 @@ export const KV_MUTANTS: readonly Mutant[] = [
     file: 'server/apply/apply-txn.ts',
     was: `  const error = checkPath(kv, path)
   if (error !== undefined) return { ok: false, error }
-`,
+  return write(`,
     is: `  const error = checkPath(kv, path)
-  const first = path.ops[0]?.request
-  if (error !== undefined && first?.case === 'requestPut' && first.value.lease === 0n) {
-    write(kv, (transaction) => put(kv, transaction, first.value))
+  const $first = path.ops[0]?.request
+  if (error !== undefined && $first?.case === 'requestPut' && $first.value.lease === 0n) {
+    write(kv, ($transaction) => put(kv, $transaction, $first.value))
   }
   if (error !== undefined) return { ok: false, error }
-`,
+  return write(`,
+    uses: ['{ header, ...put(kv, transaction, request.value) }'],
   },
   {
     name: 'deletes-reappear',
     bug: 'a range in a transaction does not see what that has written before (etcd PR 17230)',
     file: 'server/apply/apply-txn.ts',
-    was: 'executeRange(store, request, at)',
-    is: 'executeRange(store, request, transaction.revision - 1)',
+    was: 'if (!isLate) return { header, ...executeRange(store, request, at)',
+    is: 'if (!isLate) return { header, ...executeRange(store, request, transaction.revision - 1)',
+    uses: ['const revision = transaction.readRevision'],
   },
   {
     name: 'revision-from-keys',
@@ -53,6 +59,7 @@ export const KV_MUTANTS: readonly Mutant[] = [
       revision: index.newest ?? 1,
       finishedCompactRevision: compactedRevision,
     })`,
+    uses: ['const store = new Store(backend, index, { ...marks'],
     also: [
       {
         file: 'mvcc/restore.ts',
@@ -60,6 +67,7 @@ export const KV_MUTANTS: readonly Mutant[] = [
         is: `    kv.read(record.value)
     if (!tombstone) this.index.newest = revision.main
 `,
+        uses: ['const { revision, tombstone } = decodeRevision(record.key)'],
       },
     ],
   },
@@ -89,7 +97,9 @@ export const KV_MUTANTS: readonly Mutant[] = [
     bug: 'a cut waits until it has written that puts go, not until that is durable: a crash brings keys back',
     file: 'server/upkeep/compactor.ts',
     was: 'await this.#snapshotter.barrier()',
-    is: 'await delay(2 * BLOCKED_RETRY_MS)', // a flush later
+    // Long enough for a flush.
+    is: 'await delay(2 * BLOCKED_RETRY_MS)',
+    uses: ["step === 'blocked' ? delay(BLOCKED_RETRY_MS)"],
     profile: 'crash-storm',
   },
   {
@@ -106,6 +116,7 @@ export const KV_MUTANTS: readonly Mutant[] = [
     file: 'server/consensus/proposer.ts',
     was: 'for (const proposal of [...this.#held.values()]) {',
     is: 'for (const proposal of [...this.#waiting.values()].slice(0, 20)) {',
+    uses: ['const proposal = this.#waiting.delete(applied.requestId)'],
   },
   {
     name: 'revoke-order',

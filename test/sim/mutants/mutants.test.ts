@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { MUTANTS } from './catalogue.ts'
-import { applyPatch, patchesOf, type Mutant } from './mutant.ts'
+import { patchesOf, type Mutant } from './mutant.ts'
 import { LIST_BEGIN, LIST_END, withLines } from './page-list.ts'
+import { applyPatch } from './patch.ts'
 
 const source = (file: string): string =>
   readFileSync(new URL(`../../../src/${file}`, import.meta.url), 'utf8')
@@ -17,13 +18,6 @@ test.each(MUTANTS)('$name still has its place in the sources', (mutant) => {
 test('no two mutants have the same name', () => {
   const names = MUTANTS.map(({ name }) => name)
   expect(new Set(names).size).toBe(names.length)
-})
-
-test('a place that is gone, or there twice, is an error', () => {
-  const patch = { file: 'x.ts', was: 'a < b', is: 'a <= b' }
-  expect(applyPatch('if (a < b)', patch)).toBe('if (a <= b)')
-  expect(() => applyPatch('if (a > b)', patch)).toThrow('0 times')
-  expect(() => applyPatch('a < b && a < b', patch)).toThrow('2 times')
 })
 
 test('a line is made anew when its mutant was tried, stays otherwise, and goes with its mutant', () => {

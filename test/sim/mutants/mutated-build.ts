@@ -4,7 +4,8 @@ import { spawnSync } from 'node:child_process'
 import { linkSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import { applyPatch, patchesOf, type Mutant, type Patch } from './mutant.ts'
+import { patchesOf, type Mutant } from './mutant.ts'
+import { applyPatch, type Patch } from './patch.ts'
 
 /** `dist-bench/sim`, where this file's build is. */
 const build = fileURLToPath(new URL('../../../', import.meta.url))

@@ -7,8 +7,9 @@ export const OFFICE_MUTANTS: readonly Mutant[] = [
     name: 'campaign-after-expiry',
     bug: 'a campaign is answered though the session ended while it waited',
     file: 'server/services/recipes/election-service.ts',
-    was: '    if (!turn.ok) throw notLeader()',
-    is: '    if (!turn.ok && !this.#stopped) return { header, leader }',
+    was: '    if (!turn.ok) throw notLeader()\nreturn { header, leader }',
+    is: '    if (!turn.ok && !this.#stopped) return { header, leader }\nreturn { header, leader }',
+    uses: ["if (this.#stopped) throw etcdError('stopped')"],
   },
   {
     name: 'missed-reign',
@@ -16,6 +17,7 @@ export const OFFICE_MUTANTS: readonly Mutant[] = [
     file: 'server/services/recipes/leader-observation.ts',
     was: 'leadership = await this.#leadershipAt(end)',
     is: 'leadership = await this.#leadershipNow(end !== undefined)',
+    uses: ['let leadership = await this.#leadershipNow(false)'],
   },
   {
     name: 'leader-of-long-ago',
@@ -29,9 +31,9 @@ export const OFFICE_MUTANTS: readonly Mutant[] = [
     bug: 'a contender that has lost its place proclaims all the same, and its key is back',
     file: 'server/services/recipes/election-service.ts',
     was: `      compare: [createdAt(key, rev)],
-      success: [putOp(key, value, lease)],`,
+      success: [putOp(key, value, lease)]`,
     is: `      compare: [],
-      success: [putOp(key, value, lease)],`,
+      success: [putOp(key, value, lease)]`,
   },
   {
     name: 'quota-at-the-door',

@@ -17,10 +17,11 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     file: 'raft/raw-node.ts',
     was: `    this.#held = raft.messagesAfterAppend
     raft.messagesAfterAppend = []`,
-    is: `    const early = raft.messagesAfterAppend
+    is: `    const $early = raft.messagesAfterAppend
     raft.messagesAfterAppend = []
     this.#held = []
-    this.#release(early)`,
+    this.#release($early)`,
+    uses: ['#release(messages: readonly Message[]): void'],
   },
   {
     name: 'answer-before-sync',
@@ -99,8 +100,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     name: 'learner-refuses',
     bug: 'a voter that does not know yet that it is one refuses its vote (etcd PR 10998)',
     file: 'raft/votes.ts',
-    was: 'const granted = free && ',
-    is: 'const granted = free && raft.promotable && ',
+    was: 'const granted = free && raft.log',
+    is: 'const granted = free && raft.promotable && raft.log',
     profile: 'churn',
   },
   {
@@ -133,6 +134,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     file: 'raft/raft-log.ts',
     was: '    this.#applying += entries.length',
     is: '    this.#applying = to',
+    uses: ['if (this.#applying >= to) return []'],
     profile: 'elections',
   },
   {
@@ -200,6 +202,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     file: 'raft/raft-log.ts',
     was: '      if (this.term(entry.index) !== entry.term) break\n',
     is: '      if (entry.index > this.#committed) break\n',
+    uses: ['const to = Math.min(this.#committed'],
     profile: 'hostile-network',
   },
   {
@@ -222,7 +225,11 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
         was: 'return this.#applying < Math.min(this.#committed, this.#durable, limit)',
         is: 'return this.#applying < Math.min(this.#committed, limit)',
       },
-      { file: 'raft/raft-log.ts', was: '      this.#applying <= this.#durable &&\n', is: '' },
+      {
+        file: 'raft/raft-log.ts',
+        was: 'this.lastIndex && this.#applying <= this.#durable',
+        is: 'this.lastIndex',
+      },
     ],
     profile: 'elections',
   },

@@ -15,8 +15,8 @@ export const READ_MUTANTS: readonly Mutant[] = [
     name: 'reused-read-id',
     bug: 'a read that is asked again keeps its id, and the late answer to the first attempt counts (etcd #20418)',
     file: 'raft/read-only.ts',
-    was: '    this.#count++\n',
-    is: '',
+    was: 'this.#count++\nconst id =',
+    is: 'const id =',
     profile: 'broken-network',
   },
   {

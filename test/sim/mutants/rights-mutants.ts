@@ -32,15 +32,16 @@ export const RIGHTS_MUTANTS: readonly Mutant[] = [
     bug: 'a watch with an open end is checked as one of a single key (CVE-2026-73499)',
     file: 'server/services/watch/watch-call.ts',
     was: '    const value = { key, rangeEnd: request.rangeEnd }',
-    is: '    const value = { key, rangeEnd: request.rangeEnd === ZERO_KEY ? key : request.rangeEnd }\n    if (value.rangeEnd === key) value.rangeEnd = `${key}\\0` as typeof key',
+    is: '    const value = { key, rangeEnd: request.rangeEnd === ZERO_KEY ? key : request.rangeEnd }\n    if (value.rangeEnd === key) value.rangeEnd = (key + "\\0") as typeof key',
+    uses: ['request.key.length === 0 ? ZERO_KEY'],
     profile: 'rights',
   },
   {
     name: 'compaction-unchecked',
     bug: 'every user may compact the history (CVE-2026-33413)',
     file: 'server/services/auth/call-rights.ts',
-    was: "  '/etcdserverpb.KV/Compact': 'administrator',",
-    is: "  '/etcdserverpb.KV/Compact': 'user',",
+    was: "  '/etcdserverpb.KV/Compact': 'administrator'",
+    is: "  '/etcdserverpb.KV/Compact': 'user'",
     also: [
       {
         file: 'server/apply/permission-check.ts',
@@ -61,6 +62,10 @@ export const RIGHTS_MUTANTS: readonly Mutant[] = [
         file: 'server/services/kv/kv-service.ts',
         was: '    const response = new ProposedResponse<Response>(this.#headers, complete)',
         is: "    if (request.case === 'put' || request.case === 'txn' || request.case === 'deleteRange') this.#access.check(request, caller)\n    const response = new ProposedResponse<Response>(this.#headers, complete)",
+        uses: [
+          "this.#proposer.submit(request, caller, 'client', response, known)",
+          "this.#access.check({ case: 'txn'",
+        ],
       },
     ],
     profile: 'rights',
@@ -71,6 +76,7 @@ export const RIGHTS_MUTANTS: readonly Mutant[] = [
     file: 'server/services/kv/kv-service.ts',
     was: '    const pending = new PendingRead((waitedMs) => this.#readRange(request, caller, waitedMs))',
     is: "    this.#access.check({ case: 'range', value: request }, caller)\n    const pending = new PendingRead((waitedMs) => this.#readRange(request, { ...caller, identity: { type: 'server' } }, waitedMs))",
+    uses: ["this.#access.check({ case: 'txn'"],
     profile: 'rights',
   },
   {

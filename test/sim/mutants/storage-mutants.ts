@@ -8,10 +8,15 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     bug: 'the log is cut before the checkpoint behind it is durable (etcd #3591, #2819)',
     file: 'server/upkeep/snapshotter.ts',
     was: 'await this.#measure(() => this.#state.saveCheckpoint(encodeCheckpoint(checkpoint)))',
-    is: `const saved = this.#measure(() => this.#state.saveCheckpoint(encodeCheckpoint(checkpoint)))
-    const early = mark.index - this.#options.catchUpEntries
-    if (early > 0) await this.#compactLog(Math.min(early, this.#options.heldIndex()))
-    await saved`,
+    is: `const $saved = this.#measure(() => this.#state.saveCheckpoint(encodeCheckpoint(checkpoint)))
+    const $early = mark.index - this.#options.catchUpEntries
+    if ($early > 0) await this.#compactLog(Math.min($early, this.#options.heldIndex()))
+    await $saved`,
+    uses: [
+      'this.#durableIndex = mark.index',
+      'const { catchUpEntries, heldIndex } = this.#options',
+      'if (compactIndex > 0) await this.#compactLog(compactIndex)',
+    ],
     profile: 'crash-storm',
   },
   {
@@ -102,6 +107,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     file: 'storage/log/raft-log-store.ts',
     was: "      (error: unknown) => this.#fail('writing to', error),\n    )\n    return this.#appending",
     is: '      () => this.#onDurable(block, checksum),\n    )\n    return this.#appending',
+    uses: ['() => this.#onDurable(block, checksum)'],
     profile: 'bad-disks',
   },
   {
@@ -145,8 +151,8 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
     name: 'saved-index-outlives-cut',
     bug: 'a start takes a saved index though its history was compacted since',
     file: 'server/snapshot/index-image.ts',
-    was: 'heading.compactedRevision === compactedRevision',
-    is: 'heading.compactedRevision <= compactedRevision',
+    was: 'const isOfThisCut = heading.compactedRevision === compactedRevision',
+    is: 'const isOfThisCut = heading.compactedRevision <= compactedRevision',
     profile: 'crash-storm',
   },
 ]

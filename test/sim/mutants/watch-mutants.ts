@@ -8,11 +8,11 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     bug: 'a snapshot sends a watch back to where it began to be up to date (etcd #15271)',
     file: 'mvcc/watch-hub.ts',
     was: `      this.#unfile(watcher)
-      // Nobody`,
-    is: `      const { next } = watcher
+      watcher.state = 'hungry'`,
+    is: `      const { next: $next } = watcher
       this.#unfile(watcher)
-      watcher.next = next
-      // Nobody`,
+      watcher.next = $next
+      watcher.state = 'hungry'`,
   },
   {
     name: 'deaf-after-snapshot',
@@ -24,16 +24,18 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
       watcher.next = Math.max(watcher.next, currentRevision + 1)
       this.#file(watcher)
     }`,
+    uses: ['assert(currentRevision >= this.#revision'],
   },
   {
     name: 'no-future-at-snapshot',
     bug: 'a snapshot meets a watch of the future and ends the process (etcd #9775)',
     file: 'mvcc/watch-hub.ts',
     was: `      this.#unfile(watcher)
-      // Nobody`,
+      watcher.state = 'hungry'`,
     is: `      assert(watcher.next <= this.#revision + 1, 'a watch does not begin in the future')
       this.#unfile(watcher)
-      // Nobody`,
+      watcher.state = 'hungry'`,
+    uses: ['assert(currentRevision >= this.#revision'],
   },
   {
     name: 'early-events',
@@ -41,10 +43,11 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     bug: 'a snapshot lets a watch of the future begin too early (etcd #20221)',
     file: 'mvcc/watch-hub.ts',
     was: `      this.#unfile(watcher)
-      // Nobody`,
+      watcher.state = 'hungry'`,
     is: `      this.#unfile(watcher)
       watcher.next = Math.min(watcher.next, currentRevision + 1)
-      // Nobody`,
+      watcher.state = 'hungry'`,
+    uses: ['assert(currentRevision >= this.#revision'],
   },
   {
     name: 'early-progress',
@@ -73,9 +76,9 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     bug: 'a watch that lags behind a compaction skips what it missed (etcd #17529)',
     file: 'mvcc/watch-hub.ts',
     was: '    if (watcher.next < this.#store.compactedRevision) {',
-    is: `    const { compactedRevision } = this.#store
-    if (watcher.state !== 'ended') watcher.next = Math.max(watcher.next, compactedRevision)
-    if (watcher.next < compactedRevision) {`,
+    is: `    const { compactedRevision: $compactedRevision } = this.#store
+    if (watcher.state !== 'ended') watcher.next = Math.max(watcher.next, $compactedRevision)
+    if (watcher.next < $compactedRevision) {`,
   },
   {
     name: 'shared-events',
