@@ -1,52 +1,76 @@
 /**
- * What a client may do for nothing, in bounds: each kind of it has a bucket of tokens that fills
- * up slowly. A client that empties one is cut off; no honest one comes near.
+ * Rate limits for frames that cost the client nothing and get no work done.
+ *
+ * Honest clients send such frames in proportion to what they receive: a window update or a new
+ * setting after an answer, a late reset after a stream has ended. So every response frame earns the
+ * client more of them, at any speed. Only the excess is taken from a token bucket, and a client that
+ * empties one is disconnected.
  */
 
 interface Budget {
+  readonly perResponseFrame: number
   readonly burst: number
   readonly perSecond: number
 }
 
 const BUDGETS = {
-  /** Calls cancelled before anything was answered (CVE-2023-44487), and those refused. */
-  reset: { burst: 10_000, perSecond: 1000 },
-  /** Streams that had to be reset because of what the client did on them (CVE-2025-8671). */
-  'stream-error': { burst: 100, perSecond: 10 },
-  settings: { burst: 100, perSecond: 10 },
-  ping: { burst: 1000, perSecond: 100 },
-  /** Frames without effect: empty DATA, PRIORITY, unknown types, late frames of closed streams. */
-  noise: { burst: 10_000, perSecond: 1000 },
+  /** Calls cancelled as soon as they were opened (CVE-2023-44487), and calls above the limit. */
+  reset: { perResponseFrame: 1, burst: 10_000, perSecond: 1000 },
+  /** Streams that the server had to reset because the client broke the protocol (CVE-2025-8671). */
+  'stream-error': { perResponseFrame: 1, burst: 100, perSecond: 10 },
+  settings: { perResponseFrame: 1, burst: 100, perSecond: 10 },
+  /** Pings with no request or response data since the previous one. */
+  ping: { perResponseFrame: 1, burst: 1000, perSecond: 100 },
+  /**
+   * Frames without effect: empty DATA, PRIORITY, unknown types, late frames of closed streams. A
+   * client that reads a frame of 16 KiB in pieces of 4 KiB may send a window update for each.
+   */
+  noise: { perResponseFrame: 4, burst: 10_000, perSecond: 1000 },
 } as const satisfies Record<string, Budget>
 
 export type FloodKind = keyof typeof BUDGETS
 
 interface Bucket {
+  /** Frames that were covered by responses. */
+  covered: number
   tokens: number
   filledMs: number
 }
 
 export class FloodGuard {
   readonly #nowMs: () => number
-  /** Only of kinds that were seen. */
   readonly #buckets = new Map<FloodKind, Bucket>()
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs
   }
 
-  /** False when there was too much of it. */
-  allows(kind: FloodKind): boolean {
+  /** Counts one frame. `responseFrames` is the number that the connection has sent in all. */
+  allows(kind: FloodKind, responseFrames: number): boolean {
     const budget = BUDGETS[kind]
-    let bucket = this.#buckets.get(kind)
-    if (bucket === undefined) {
-      bucket = { tokens: budget.burst, filledMs: this.#nowMs() }
-      this.#buckets.set(kind, bucket)
+    const bucket = this.#bucketOf(kind)
+    if (bucket.covered < responseFrames * budget.perResponseFrame) {
+      bucket.covered++
+      return true
     }
     if (bucket.tokens < 1) fill(bucket, budget, this.#nowMs())
     if (bucket.tokens < 1) return false
     bucket.tokens--
     return true
+  }
+
+  /** Allows one extra frame, which the server has caused. */
+  excuse(kind: FloodKind): void {
+    this.#bucketOf(kind).covered--
+  }
+
+  #bucketOf(kind: FloodKind): Bucket {
+    let bucket = this.#buckets.get(kind)
+    if (bucket === undefined) {
+      bucket = { covered: 0, tokens: BUDGETS[kind].burst, filledMs: this.#nowMs() }
+      this.#buckets.set(kind, bucket)
+    }
+    return bucket
   }
 }
 

@@ -38,7 +38,7 @@ export class FrameWriter {
   #chunks: Uint8Array[] = []
   #fullSlabs: Buffer[] = []
   #chunkBytes = 0
-  #hasResponded = false
+  #responseFrames = 0
   #isDirty = false
   #isSocketFull = false
   #isClosed = false
@@ -69,15 +69,13 @@ export class FrameWriter {
     this.#isSocketFull = false
   }
 
-  /** Whether anything of a response was written since this was asked last. */
-  takeResponseMark(): boolean {
-    const hasResponded = this.#hasResponded
-    this.#hasResponded = false
-    return hasResponded
+  /** The number of HEADERS and DATA frames written so far. */
+  get responseFrames(): number {
+    return this.#responseFrames
   }
 
   headers(streamId: number, block: Buffer, isLast: boolean): void {
-    this.#hasResponded = true
+    this.#responseFrames++
     const flags = isLast ? FLAG.END_HEADERS | FLAG.END_STREAM : FLAG.END_HEADERS
     const at = this.#frame(FRAME.HEADERS, flags, streamId, block.length, block.length)
     this.#copy(block, 0, block.length, at)
@@ -94,7 +92,7 @@ export class FrameWriter {
     end: number,
     prefixBytes: number = MESSAGE_PREFIX_BYTES,
   ): void {
-    this.#hasResponded = true
+    this.#responseFrames++
     const payload = end - start
     const prefix = Math.max(0, Math.min(prefixBytes, end) - start)
     const isWhole = bytes instanceof Uint8Array

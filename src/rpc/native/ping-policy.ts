@@ -1,38 +1,31 @@
 /**
- * Which pings a client may send, as Go's gRPC server has it with etcd's settings: at least
- * `minTimeMs` apart, and without a call in flight hardly ever. What the server sends of its own
- * forgives all before.
+ * Enforces `--grpc-keepalive-min-time` on a connection that carries no data: the third early ping
+ * in a row is one too many.
+ *
+ * This is grpc-go's rule, relaxed in two ways. Pings without a call in flight are allowed, since
+ * jetcd and proxies send them. A ping that is on time clears the count, so jitter never adds up.
  */
 
-/** How often a client without calls may ping: never, practically. */
-const IDLE_MIN_TIME_MS = 2 * 60 * 60 * 1000
-const STRIKES_MAX = 2
+const EARLY_PINGS_MAX = 2
 
 export class PingPolicy {
   readonly #minTimeMs: number
   #lastMs = -Infinity
-  #strikes = 0
-  #isForgiven = false
+  #earlyPings = 0
 
   constructor(minTimeMs: number) {
     this.#minTimeMs = minTimeMs
   }
 
-  /** Headers or data of a response went out. */
-  forgive(): void {
-    this.#isForgiven = true
+  /** Forgets the pings so far, because data has moved since. */
+  reset(): void {
+    this.#lastMs = -Infinity
   }
 
-  /** False when the client has pinged too often. */
-  allows(nowMs: number, hasCalls: boolean): boolean {
-    const sinceLastMs = nowMs - this.#lastMs
+  /** Counts one ping. Returns false when the client has pinged too often. */
+  allows(nowMs: number): boolean {
+    this.#earlyPings = nowMs - this.#lastMs < this.#minTimeMs ? this.#earlyPings + 1 : 0
     this.#lastMs = nowMs
-    if (this.#isForgiven) {
-      this.#isForgiven = false
-      this.#strikes = 0
-      return true
-    }
-    if (sinceLastMs < (hasCalls ? this.#minTimeMs : IDLE_MIN_TIME_MS)) this.#strikes++
-    return this.#strikes <= STRIKES_MAX
+    return this.#earlyPings <= EARLY_PINGS_MAX
   }
 }

@@ -45,6 +45,10 @@ const CONNECTION_WINDOW_BYTES = 16 * 1024 * 1024
 const STREAM_WINDOW_BYTES = 1024 * 1024
 /** Messages that are not complete, or wait for a handler, in all. */
 const HELD_BYTES_MAX = 64 * 1024 * 1024
+/** A call that is cancelled later than this has timed out or lost its caller: it is no flood. */
+const RAPID_RESET_MS = 10
+/** Late DATA of this size is an upload in flight, and costs its sender more than it costs us. */
+const UPLOAD_FRAME_BYTES = 1024
 
 /** The connection that the session runs on. */
 export interface SessionHost {
@@ -78,6 +82,9 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
   #blockEndsStream = false
   /** DATA that came since the connection's window was widened last. */
   #usedRoomBytes = 0
+  #requestFrames = 0
+  /** Request and response frames up to the last ping. */
+  #framesAtPing = 0
   #heldBytes = 0
   #orphanCount = 0
   #answerRoom: AnswerRoom | undefined
@@ -215,8 +222,9 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
       if (from > to) throw protocolError('DATA has more padding than payload')
     }
     const stream = this.#streams.get(streamId)
-    if (stream === undefined) this.#onLateData(streamId)
-    else stream.onData(bytes, from, to, flowBytes, (flags & FLAG.END_STREAM) !== 0)
+    if (stream === undefined) return this.#onLateData(streamId, flowBytes)
+    if (to > from) this.#requestFrames++
+    stream.onData(bytes, from, to, flowBytes, (flags & FLAG.END_STREAM) !== 0)
   }
 
   /**
@@ -281,17 +289,22 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     if (this.#host.isLeaving) return
     const contentLength = head.contentBytes
     if (head.isMalformed || !head.isRequest || contentLength === undefined) {
-      this.#refuseStream(streamId, ERROR.PROTOCOL_ERROR, 'stream-error')
-      return
+      this.#check('stream-error')
+      return this.#refuseStream(streamId, ERROR.PROTOCOL_ERROR)
     }
     const { maxConcurrentStreams } = this.#parts.limits
-    if (streams.size >= maxConcurrentStreams || this.#orphanCount >= maxConcurrentStreams) {
-      this.#refuseStream(streamId, ERROR.REFUSED_STREAM, 'reset')
-      return
+    if (streams.size >= maxConcurrentStreams) {
+      this.#check('reset')
+      return this.#refuseStream(streamId, ERROR.REFUSED_STREAM)
+    }
+    if (this.#orphanCount >= maxConcurrentStreams) {
+      // The client cannot know that its cancelled calls still run, so its request is on its way.
+      this.#guard.excuse('noise')
+      return this.#refuseStream(streamId, ERROR.REFUSED_STREAM)
     }
     head.admission ??= this.#parts.admission.admissionOf(head)
     const { admission } = head
-    const stream = new Stream(this, streamId, isLast, contentLength)
+    const stream = new Stream(this, streamId, isLast, contentLength, this.#parts.nowMs())
     streams.add(stream)
     if (!admission.ok && admission.error === 'http' && this.#host.onHttp !== undefined) {
       const call = new HttpCall(this, stream, head)
@@ -310,8 +323,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     if (isLast) stream.onRemoteEndAtOnce()
   }
 
-  #refuseStream(streamId: number, code: ErrorCode, kind: FloodKind): void {
-    this.#check(kind)
+  #refuseStream(streamId: number, code: ErrorCode): void {
     this.#writer.resetStream(streamId, code)
     this.#streams.noteReset(streamId)
   }
@@ -338,7 +350,8 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
       this.onNoise()
       return
     }
-    if (!stream.hasAnswered) this.#check('reset')
+    const isRapid = !stream.hasAnswered && this.#parts.nowMs() - stream.openedMs < RAPID_RESET_MS
+    if (isRapid) this.#check('reset')
     stream.onReset()
   }
 
@@ -361,12 +374,19 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
       this.#host.onPong(bytes, start)
       return
     }
-    this.#check('ping')
-    if (this.#writer.takeResponseMark()) this.#pings.forgive()
-    if (!this.#pings.allows(this.#parts.nowMs(), this.#streams.size > 0)) {
-      throw new ConnectionError(ERROR.ENHANCE_YOUR_CALM, 'too_many_pings')
-    }
+    this.#checkPing()
     this.#writer.ping(bytes, start, true)
+  }
+
+  /** Clients measure the bandwidth with a ping after each answer, so a ping after data is free. */
+  #checkPing(): void {
+    const frames = this.#requestFrames + this.#writer.responseFrames
+    if (frames === this.#framesAtPing) this.#check('ping')
+    else this.#pings.reset()
+    this.#framesAtPing = frames
+    // Over TLS etcd serves gRPC through Go's HTTP server, which has no minimum time between pings.
+    if (this.#host.isSecure || this.#pings.allows(this.#parts.nowMs())) return
+    throw new ConnectionError(ERROR.ENHANCE_YOUR_CALM, 'too_many_pings')
   }
 
   #onPriority(streamId: number, length: number): void {
@@ -384,9 +404,9 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
   }
 
   /** DATA on a stream that has no object. */
-  #onLateData(streamId: number): void {
+  #onLateData(streamId: number, bytes: number): void {
     if (this.#streams.isIdle(streamId)) throw protocolError('DATA on a stream that was not opened')
-    this.onNoise()
+    if (bytes < UPLOAD_FRAME_BYTES) this.onNoise()
     if (this.#host.isLeaving || this.#streams.wasReset(streamId)) return
     this.#writer.resetStream(streamId, ERROR.STREAM_CLOSED)
     this.#streams.noteReset(streamId)
@@ -445,7 +465,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
   }
 
   #check(kind: FloodKind): void {
-    if (this.#guard.allows(kind)) return
+    if (this.#guard.allows(kind, this.#writer.responseFrames)) return
     throw new ConnectionError(ERROR.ENHANCE_YOUR_CALM, `too many frames of one kind: ${kind}`)
   }
 }

@@ -45,6 +45,7 @@ export interface StreamListener {
 
 export class Stream implements QueueOwner {
   readonly id: number
+  readonly openedMs: number
   /** Whose answer takes room on the connection until the stream is closed. */
   largeRead: LargeRead | undefined
   readonly #host: StreamHost
@@ -60,8 +61,15 @@ export class Stream implements QueueOwner {
   /** What content-length promised and has not come yet; -1 when nothing was promised. */
   #expectedBytes: number
 
-  constructor(host: StreamHost, id: number, isRemoteClosed: boolean, contentLength: number) {
+  constructor(
+    host: StreamHost,
+    id: number,
+    isRemoteClosed: boolean,
+    contentLength: number,
+    openedMs: number,
+  ) {
     this.id = id
+    this.openedMs = openedMs
     this.#host = host
     this.sendWindow = host.flow.initialWindow
     this.#isRemoteClosed = isRemoteClosed

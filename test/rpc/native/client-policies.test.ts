@@ -6,31 +6,27 @@ import { Keepalive } from '../../../src/rpc/native/keepalive.ts'
 import { PingPolicy } from '../../../src/rpc/native/ping-policy.ts'
 import { ReceiveWindow } from '../../../src/rpc/native/receive-window.ts'
 
-describe('pings of a client', () => {
-  test('may come every five seconds while there are calls', () => {
+describe('the ping policy', () => {
+  test('allows a ping every five seconds', () => {
     const policy = new PingPolicy(5000)
-    for (let i = 0; i < 100; i++) expect(policy.allows(i * 5000, true)).toBe(true)
+    for (let i = 0; i < 100; i++) expect(policy.allows(i * 5000)).toBe(true)
   })
 
-  test('that come faster are forgiven twice', () => {
+  test('rejects the third early ping in a row', () => {
     const policy = new PingPolicy(5000)
-    expect([0, 1, 2, 3].map((ms) => policy.allows(ms, true))).toEqual([true, true, true, false])
+    expect([0, 1, 2, 3].map((ms) => policy.allows(ms))).toEqual([true, true, true, false])
   })
 
-  test('without calls are too many when they are less than two hours apart', () => {
+  test('allows pings at the minimum interval that arrive with jitter', () => {
     const policy = new PingPolicy(5000)
-    const minute = 60_000
-    const times = [0, minute, 2 * minute, 3 * minute]
-    expect(times.map((ms) => policy.allows(ms, false))).toEqual([true, true, true, false])
+    for (let i = 0; i < 100; i++) expect(policy.allows(i * 5000 + (i % 2))).toBe(true)
   })
 
-  test('are all forgiven by a response', () => {
+  test('starts counting again after it is reset', () => {
     const policy = new PingPolicy(5000)
-    for (let ms = 0; ms < 100; ms++) {
-      if (ms % 3 === 0) policy.forgive()
-      expect(policy.allows(ms, true)).toBe(true)
-    }
-    expect([100, 101, 102].map((ms) => policy.allows(ms, true))).toEqual([true, true, false])
+    for (const ms of [0, 1, 2]) policy.allows(ms)
+    policy.reset()
+    expect([3, 4, 5, 6].map((ms) => policy.allows(ms))).toEqual([true, true, true, false])
   })
 })
 
@@ -59,15 +55,22 @@ describe('the flood guard', () => {
     const guard = new FloodGuard(() => nowMs)
     const count = (): number => {
       let allowed = 0
-      while (allowed < 1000 && guard.allows('settings')) allowed++
+      while (allowed < 1000 && guard.allows('settings', 0)) allowed++
       return allowed
     }
     expect(count()).toBe(100)
-    expect(guard.allows('ping')).toBe(true)
+    expect(guard.allows('ping', 0)).toBe(true)
     nowMs += 1000
     expect(count()).toBe(10)
     nowMs += 3_600_000
     expect(count()).toBe(100)
+  })
+
+  test('allows one more frame for each response frame, however late it comes', () => {
+    const guard = new FloodGuard(() => 0)
+    let allowed = 0
+    while (allowed < 10_000 && guard.allows('settings', 5000)) allowed++
+    expect(allowed).toBe(5100)
   })
 })
 

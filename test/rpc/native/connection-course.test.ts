@@ -14,7 +14,7 @@ import { ERROR, FLAG, FRAME, PREFACE } from '../../../src/rpc/native/protocol.ts
 import { SendTurns } from '../../../src/rpc/native/send-turns.ts'
 import { SlabPool } from '../../../src/rpc/native/slab-pool.ts'
 import { recordingLogger, TEXT_CODEC } from '../engine-harness.ts'
-import { data, frame, headers, message, settings } from './raw-client.ts'
+import { data, frame, headers, message, settings, uint32 } from './raw-client.ts'
 
 class FakeSocket extends Duplex {
   bytes = Buffer.alloc(0)
@@ -49,14 +49,13 @@ class FakeSocket extends Duplex {
 
 const UNARY = '/test.Text/Unary'
 
-function connect(): {
+function connect(nowMs = (): number => 0): {
   socket: FakeSocket
   connection: Connection
   isGone: () => boolean
   deadlines: DeadlineWheel
 } {
   const socket = new FakeSocket({ allowHalfOpen: true })
-  const nowMs = (): number => 0
   const deadlines = new DeadlineWheel({ nowMs, schedule: () => undefined })
   let isGone = false
   const connection = new Connection(
@@ -207,4 +206,41 @@ test('answers given while sockets are read leave when all are read, or when they
     socket.receive(headers(id, '/none'))
   }
   expect(socket.bytes.length - flushed).toBeGreaterThan(200 * 1024)
+})
+
+const PING = frame(FRAME.PING, 0, 0, Buffer.alloc(8))
+
+test('a client may time out on any number of calls that get no answer', () => {
+  let nowMs = 0
+  const { socket, connection } = connect(() => nowMs)
+  socket.receive(PREFACE, settings())
+  for (let round = 0; round < 15; round++) {
+    const ids = Array.from({ length: 1000 }, (_, at) => 2 * (1000 * round + at) + 1)
+    socket.receive(...ids.map((id) => headers(id, UNARY)))
+    nowMs += 20
+    socket.receive(...ids.map((id) => frame(FRAME.RST_STREAM, 0, id, uint32(ERROR.CANCEL))))
+  }
+  connection.flush()
+  expect(goAways(socket)).toEqual([])
+})
+
+test('a client without calls may ping every 30 seconds, as jetcd does', () => {
+  let nowMs = 0
+  const { socket, connection } = connect(() => nowMs)
+  socket.receive(PREFACE, settings())
+  for (; nowMs < 600_000; nowMs += 30_000) socket.receive(PING)
+  connection.flush()
+  expect(goAways(socket)).toEqual([])
+})
+
+test('over TLS a client may ping every second, but may not flood', () => {
+  let nowMs = 0
+  const { socket, connection } = connect(() => nowMs)
+  Object.assign(socket, { encrypted: true })
+  socket.receive(PREFACE, settings())
+  for (; nowMs < 60_000; nowMs += 1000) socket.receive(PING)
+  connection.flush()
+  expect(goAways(socket)).toEqual([])
+  socket.receive(...Array.from({ length: 2500 }, () => PING))
+  expect(goAways(socket)[0]?.readUInt32BE(4)).toBe(ERROR.ENHANCE_YOUR_CALM)
 })

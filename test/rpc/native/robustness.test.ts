@@ -30,6 +30,7 @@ const ECHO = '/test.Text/Echo'
 const WATCH = '/test.Text/Watch'
 const FLOOD = '/test.Text/Flood'
 const READ = '/test.Text/Read'
+const HANG = '/test.Text/Hang'
 
 const SMALL = 'x'.repeat(48 * 1024)
 const UNTAKEN_MAX = 8 * 1024 * 1024
@@ -50,6 +51,7 @@ beforeEach(async () => {
     }),
     defineServerStream(WATCH, TEXT_CODEC, (text, stream) => void stream.send(text)),
     defineRead(READ, TEXT_CODEC, () => SMALL),
+    defineUnary(HANG, TEXT_CODEC, () => new Promise<string>(() => undefined)),
     // Sends as much as it may.
     defineServerStream(FLOOD, TEXT_CODEC, (_text, stream, context) => {
       const chunk = 'x'.repeat(16 * 1024)
@@ -75,15 +77,20 @@ function client(...pairs: (readonly [id: number, value: number])[]): RawClient {
   return new RawClient(harness.socket()).greet(...pairs)
 }
 
+const PING = frame(FRAME.PING, 0, 0, Buffer.alloc(8))
 const CANCEL = (streamId: number): Buffer => frame(FRAME.RST_STREAM, 0, streamId, uint32(8))
 
 describe('floods end in ENHANCE_YOUR_CALM', () => {
-  const PING = frame(FRAME.PING, 0, 0, Buffer.alloc(8))
   const floods: [string, number, (at: number) => Buffer][] = [
     [
       'rapid reset (CVE-2023-44487)',
       20_000,
       (at) => Buffer.concat([headers(2 * at + 1, UNARY), CANCEL(2 * at + 1)]),
+    ],
+    [
+      'rapid reset of calls that have started',
+      30_000,
+      (at) => Buffer.concat([call(2 * at + 1, HANG, ''), CANCEL(2 * at + 1)]),
     ],
     [
       'streams made to be reset by the server (CVE-2025-8671)',
@@ -143,7 +150,53 @@ describe('floods end in ENHANCE_YOUR_CALM', () => {
   })
 })
 
-describe('what looks like a flood and is none', () => {
+describe('honest clients that look like a flood', () => {
+  /** Sends the frames and one more call, and expects the answer to that call. */
+  async function expectServed(count: number, framesAt: (id: number) => Buffer[]): Promise<void> {
+    const one = client([SETTING.INITIAL_WINDOW_SIZE, 2 ** 30])
+    one.write(frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(2 ** 30)), headers(1, ECHO))
+    const frames = Array.from({ length: count }, (_, at) => Buffer.concat(framesAt(2 * at + 3)))
+    one.write(Buffer.concat(frames), data(1, message('still here')))
+    await one.frame(({ type, streamId }) => {
+      return type === FRAME.GOAWAY || (type === FRAME.DATA && streamId === 1)
+    })
+    expect(one.frames.find(({ type }) => type === FRAME.GOAWAY)?.payload.toString()).toBeUndefined()
+  }
+
+  const widen = (id: number): Buffer => frame(FRAME.WINDOW_UPDATE, 0, id, uint32(5000))
+  const followers: [string, number, (id: number) => Buffer[]][] = [
+    ['a ping', 3000, () => [PING]],
+    ['new settings', 300, () => [settings([SETTING.INITIAL_WINDOW_SIZE, 2 ** 30])]],
+    ['late window updates', 4000, (id) => [widen(id), widen(id), widen(id), widen(id)]],
+    ['a late reset and a priority', 7000, (id) => [CANCEL(id), frame(2, 0, id, Buffer.alloc(5))]],
+    ['an empty DATA frame', 13_000, () => [data(1, Buffer.alloc(0))]],
+  ]
+  test.each(followers)('a client may follow every answer with %s', (_name, count, after) =>
+    expectServed(count, (id) => [call(id, UNARY, ''), ...after(id)]),
+  )
+
+  test('a proxy may forward a malformed request for every good one', () =>
+    expectServed(600, (id) => [id % 4 === 1 ? call(id, UNARY, '') : headers(id, UNARY, { A: '' })]))
+
+  test('a client may cancel every other call at once', () =>
+    expectServed(26_000, (id) =>
+      id % 4 === 1 ? [call(id, UNARY, '')] : [headers(id, UNARY), CANCEL(id)],
+    ))
+
+  test('a client may ping while it only uploads', () =>
+    expectServed(50, (id) => [
+      id === 3 ? headers(3, UNARY) : data(3, id === 5 ? message(SMALL).subarray(0, 9) : uint32(0)),
+      PING,
+    ]))
+
+  test('a client may have large requests in flight when they are refused', () => {
+    const rest = Array.from({ length: 60 }, () => Buffer.alloc(1024))
+    return expectServed(250, (id) => [headers(id, '/none'), ...rest.map((part) => data(id, part))])
+  })
+
+  test('a client may keep retrying while its cancelled calls still occupy the server', () =>
+    expectServed(14_000, (id) => [call(id, HANG, ''), ...(id < 2003 ? [CANCEL(id)] : [])]))
+
   test('12,000 watches opened and cancelled on one connection while another goes on', async () => {
     const one = client([SETTING.INITIAL_WINDOW_SIZE, 2 ** 30])
     one.write(frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(2 ** 30)), headers(1, ECHO))
