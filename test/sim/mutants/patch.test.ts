@@ -35,8 +35,8 @@ test.each([
 })
 
 test('a patch keeps the key of a shorthand property whose variable was renamed', () => {
-  expect(patched('f({ error: e })', 'f({ error })', 'g({ error })')).toBe('g({ error: e })')
-  expect(patched('f({ error })', 'f({ error: e })', 'g(e)')).toBe('g(error)')
+  expect(patched('f({ error: e })', 'f({ error })', '[{ error }]')).toBe('[{ error: e }]')
+  expect(patched('f({ error })', 'f({ error: e })', 'f(e)')).toBe('f(error)')
 })
 
 test('a patch ignores comments, layout and the wording of messages', () => {
