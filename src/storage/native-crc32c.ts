@@ -1,27 +1,29 @@
 /**
- * CRC-32C by the processor's own instruction: a fifth of JavaScript's time, which is a fifth of a put of
- * 10 KiB. It comes from a package with a binary for each system; elsewhere JavaScript does it.
+ * CRC-32C with the CPU's own instruction, which is five times as fast as JavaScript. That matters: in
+ * JavaScript the checksums are a fifth of a 10 KiB put. Systems without a prebuilt binary fall back to
+ * JavaScript.
+ *
+ * Storage code imports the checksum from here, so that every thread that reads files installs it.
  */
 
 import { createRequire } from 'node:module'
 
-import { ownCrc32c, setLongChecksum, type Checksum } from '../base/crc32c.ts'
+import { portableCrc32c, setLongChecksum, type Checksum } from '../base/crc32c.ts'
+
+export { rangeCrc32c, viewOf } from '../base/crc32c.ts'
 
 const require = createRequire(import.meta.url)
 
 let checksum: Checksum | undefined
-let isAsked = false
 
-/** Undefined where there is none. The first call loads it, so that an idle server does without. */
-export function nativeCrc32c(): Checksum | undefined {
-  if (isAsked) return checksum
-  isAsked = true
+/** The first call loads the binary, so an idle server never does. */
+export function fastestCrc32c(): Checksum {
   try {
-    checksum = (require('@node-rs/crc32') as { readonly crc32c: Checksum }).crc32c
+    checksum ??= (require('@node-rs/crc32') as { readonly crc32c: Checksum }).crc32c
   } catch {
-    // No binary for this system.
+    checksum = portableCrc32c
   }
   return checksum
 }
 
-setLongChecksum((bytes, previous) => (nativeCrc32c() ?? ownCrc32c)(bytes, previous))
+setLongChecksum((bytes, previous) => fastestCrc32c()(bytes, previous))

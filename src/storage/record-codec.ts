@@ -5,7 +5,7 @@
  */
 
 import type { Key } from '../base/key.ts'
-import { crc32c, viewOf } from './crc32c.ts'
+import { rangeCrc32c, viewOf } from './native-crc32c.ts'
 
 export const RECORD_PREFIX = 2
 export const CHECKSUM_BYTES = 4
@@ -52,7 +52,7 @@ export class RecordCodec {
     bytes[0] = RECORD_PREFIX
     bytes.write(key, 1, 'latin1')
     bytes.set(value, 1 + key.length)
-    view.setUint32(valueEnd, crc32c(view, 0, valueEnd))
+    view.setUint32(valueEnd, rangeCrc32c(view, 0, valueEnd))
     return frame
   }
 
@@ -106,7 +106,8 @@ export function isRecordWhole(
 ): boolean {
   const valueEnd = end - CHECKSUM_BYTES
   if (valueEnd < start) return false
-  return crc32c(values, start, valueEnd, crc32c(keys, 0, keyLength)) === values.getUint32(valueEnd)
+  const keyChecksum = rangeCrc32c(keys, 0, keyLength)
+  return rangeCrc32c(values, start, valueEnd, keyChecksum) === values.getUint32(valueEnd)
 }
 
 /** The stored form of a scan bound. */

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
-import { crc32c } from '../../src/base/crc32c.ts'
+import { crc32c, portableCrc32c, rangeCrc32c, viewOf } from '../../src/base/crc32c.ts'
 
 /** The definition, bit by bit. */
 function slowCrc32c(bytes: Uint8Array): number {
@@ -29,6 +29,20 @@ describe('crc32c', () => {
       fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(100), (bytes, cut) => {
         expect(crc32c(bytes)).toBe(slowCrc32c(bytes))
         expect(crc32c(bytes.subarray(cut), crc32c(bytes.subarray(0, cut)))).toBe(slowCrc32c(bytes))
+      }),
+    )
+  })
+
+  it('gives the same checksum for any range of a view, and at any length in JavaScript', () => {
+    const input = fc.uint8Array({ maxLength: 700, size: 'max' })
+    fc.assert(
+      fc.property(input, fc.nat(700), (bytes, skip) => {
+        const start = Math.min(skip, bytes.length)
+        const view = viewOf(bytes)
+        const whole = slowCrc32c(bytes)
+        expect(rangeCrc32c(view, start, bytes.length)).toBe(slowCrc32c(bytes.subarray(start)))
+        expect(rangeCrc32c(view, start, bytes.length, rangeCrc32c(view, 0, start))).toBe(whole)
+        expect(portableCrc32c(bytes, 0)).toBe(whole)
       }),
     )
   })

@@ -9,7 +9,7 @@
  * Format: LevelDB 1.20, doc/log_format.txt, db/write_batch.cc.
  */
 
-import { crc32c, masked, viewOf } from '../crc32c.ts'
+import { rangeCrc32c, viewOf } from '../native-crc32c.ts'
 import { asBuffer } from '../uint64.ts'
 
 const BLOCK_BYTES = 32 * 1024
@@ -20,6 +20,11 @@ const FIRST = 2
 const MIDDLE = 3
 const LAST = 4
 const PUT = 1
+
+/** LevelDB stores checksums rotated, because a CRC over data that contains CRCs is weak. */
+export function masked(crc: number): number {
+  return (((crc >>> 15) | (crc << 17)) + 0xa282_ead8) >>> 0
+}
 
 /**
  * The records of a file. It ends at the first bad one: a torn tail when that is in the file's last
@@ -38,7 +43,10 @@ export function* logRecords(content: Buffer): Generator<Buffer | 'damaged'> {
     const end = offset + HEADER_BYTES + content.readUInt16LE(offset + 4)
     const type = content[offset + TYPE_AT] ?? 0
     const isWhole = type >= WHOLE && type <= LAST && end <= content.length
-    if (!isWhole || content.readUInt32LE(offset) !== masked(crc32c(view, offset + TYPE_AT, end))) {
+    if (
+      !isWhole ||
+      content.readUInt32LE(offset) !== masked(rangeCrc32c(view, offset + TYPE_AT, end))
+    ) {
       if (offset + left < content.length) yield 'damaged'
       return
     }
@@ -81,7 +89,12 @@ export function recordPieces(offset: number, parts: readonly Buffer[]): Buffer[]
       const isLast = i === parts.length - 1 && end === data.length
       const header = Buffer.allocUnsafe(HEADER_BYTES)
       header[TYPE_AT] = isFirst ? (isLast ? WHOLE : FIRST) : isLast ? LAST : MIDDLE
-      const checksum = crc32c(view, from, end, crc32c(viewOf(header), TYPE_AT, HEADER_BYTES))
+      const checksum = rangeCrc32c(
+        view,
+        from,
+        end,
+        rangeCrc32c(viewOf(header), TYPE_AT, HEADER_BYTES),
+      )
       header.writeUInt32LE(masked(checksum), 0)
       header.writeUInt16LE(end - from, 4)
       pieces.push(header, data.subarray(from, end))

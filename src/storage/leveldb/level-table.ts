@@ -11,7 +11,8 @@
  */
 
 import { ByteReader } from './byte-reader.ts'
-import { crc32c, masked, viewOf } from '../crc32c.ts'
+import { rangeCrc32c, viewOf } from '../native-crc32c.ts'
+import { masked } from './level-log.ts'
 import { KEY_TRAILER_BYTES } from './level-manifest.ts'
 
 export const FOOTER_BYTES = 48
@@ -62,7 +63,7 @@ function blockDamage(table: DataView, { offset, size }: BlockHandle): string | u
   const end = offset + size
   if (end + BLOCK_TRAILER_BYTES > table.byteLength) return `a block at ${offset} passes its end`
   const expected = table.getUint32(end + 1, true)
-  return masked(crc32c(table, offset, end + 1)) === expected
+  return masked(rangeCrc32c(table, offset, end + 1)) === expected
     ? undefined
     : `the checksum of its block at ${offset} does not match`
 }

@@ -8,7 +8,8 @@
  * Format: LevelDB 1.20, doc/table_format.txt, table/block_builder.cc.
  */
 
-import { crc32c, masked, viewOf } from '../crc32c.ts'
+import { rangeCrc32c, viewOf } from '../native-crc32c.ts'
+import { masked } from './level-log.ts'
 import { KEY_TRAILER_BYTES } from './level-manifest.ts'
 import { FOOTER_BYTES, TABLE_MAGIC } from './level-table.ts'
 import { CHECKSUM_BYTES, RECORD_PREFIX } from '../record-codec.ts'
@@ -87,8 +88,8 @@ export class TableBuilder {
     table.set(key, keyStart + 1)
     table.set(TRAILER, trailerStart)
     table.set(value, valueStart)
-    const keyChecksum = crc32c(this.#view, keyStart, trailerStart)
-    this.#view.setUint32(valueEnd, crc32c(this.#view, valueStart, valueEnd, keyChecksum))
+    const keyChecksum = rangeCrc32c(this.#view, keyStart, trailerStart)
+    this.#view.setUint32(valueEnd, rangeCrc32c(this.#view, valueStart, valueEnd, keyChecksum))
     this.#keyStart = keyStart
     this.#keyEnd = valueStart
     this.#at = valueEnd + CHECKSUM_BYTES
@@ -158,7 +159,7 @@ export class TableBuilder {
     const offset = this.#blockStart
     const size = this.#at - offset
     this.#table[this.#at++] = 0 // not compressed
-    this.#view.setUint32(this.#at, masked(crc32c(this.#view, offset, this.#at)), true)
+    this.#view.setUint32(this.#at, masked(rangeCrc32c(this.#view, offset, this.#at)), true)
     this.#at += 4
     this.#blockStart = this.#at
     this.#blockEntries = 0

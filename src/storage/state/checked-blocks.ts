@@ -7,7 +7,7 @@
  * reader that meets a damaged length does not gather the rest of the file.
  */
 
-import { crc32c, viewOf } from '../crc32c.ts'
+import { rangeCrc32c, viewOf } from '../native-crc32c.ts'
 
 const HEAD_BYTES = 8
 const PART_BYTES_MAX = 16 * 1024 * 1024
@@ -41,7 +41,7 @@ function* partsOf(block: Uint8Array): Generator<Uint8Array> {
     const mark = at < block.length ? IS_CONTINUED : 0
     const head = Buffer.allocUnsafe(HEAD_BYTES)
     head.writeUInt32LE(mark + part.length, 0)
-    head.writeUInt32LE(crc32c(viewOf(part), 0, part.length, mark), 4)
+    head.writeUInt32LE(rangeCrc32c(viewOf(part), 0, part.length, mark), 4)
     yield head
     yield part
   } while (at < block.length)
@@ -73,7 +73,7 @@ export async function* fromPieces(
       const end = start + head - mark
       if (end - start > PART_BYTES_MAX) return
       if (end > length) break
-      if (crc32c(viewOf(memory), start, end, mark) !== memory.readUInt32LE(at + 4)) return
+      if (rangeCrc32c(viewOf(memory), start, end, mark) !== memory.readUInt32LE(at + 4)) return
       const part = memory.subarray(start, end)
       if (mark !== 0) parts.push(Buffer.from(part))
       else yield parts.length === 0 ? part : Buffer.concat([...parts.splice(0), part])

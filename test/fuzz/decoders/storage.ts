@@ -20,7 +20,7 @@ import {
   type Checkpoint,
 } from '../../../src/server/apply/checkpoint.ts'
 import * as copies from '../../../src/storage/state/checkpoint-record.ts'
-import { crc32c, viewOf } from '../../../src/storage/crc32c.ts'
+import { rangeCrc32c, viewOf } from '../../../src/storage/native-crc32c.ts'
 import {
   BlockEncoder,
   decodeAnchor,
@@ -151,7 +151,7 @@ function recordDecoder(): Decoder {
     inputs: FULL_INPUTS,
     repair: (bytes) => {
       const end = bytes.length - 4
-      if (end > (bytes[0] ?? 0)) bytes.writeUInt32BE(crc32c(viewOf(bytes), 1, end), end)
+      if (end > (bytes[0] ?? 0)) bytes.writeUInt32BE(rangeCrc32c(viewOf(bytes), 1, end), end)
     },
     run: (bytes) => {
       const keyEnd = 1 + (bytes[0] ?? 0)

@@ -7,8 +7,8 @@ export const FAULT_MUTANTS: readonly Mutant[] = [
     name: 'record-unchecked',
     bug: 'a flipped bit in a stored record is served (etcd #14211, FAST 2017)',
     file: 'storage/record-codec.ts',
-    was: 'crc32c(values, start, valueEnd, crc32c(keys, 0, keyLength)) === values.getUint32(valueEnd)',
-    is: 'crc32c(values, start, valueEnd, crc32c(keys, 0, keyLength)) >= 0',
+    was: 'rangeCrc32c(values, start, valueEnd, keyChecksum) === values.getUint32(valueEnd)',
+    is: 'rangeCrc32c(values, start, valueEnd, keyChecksum) >= 0',
     profile: 'bad-disks',
   },
   {
