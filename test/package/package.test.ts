@@ -1,69 +1,42 @@
-/**
- * The package as its users get it: packed, and unpacked into a project that has no other packages than
- * those it asks for. They are links to ours, so no registry is needed.
- */
+/** The installed package: its files, its entry points, and all that earlier releases offered. */
 
-import { execFileSync } from 'node:child_process'
-import {
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs'
-import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { Installation, ROOT } from './installation.ts'
+import { surfaceOf, type Surface } from './surface.ts'
 
-const ROOT = fileURLToPath(new URL('../..', import.meta.url))
-const { dependencies, version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as {
-  dependencies: Record<string, string>
-  version: string
-}
+const FIXTURES = join(ROOT, 'test/fixtures')
 
-const project = mkdtempSync(join(tmpdir(), 'quorate-package-'))
-const installed = join(project, 'node_modules', 'quorate')
-
-beforeAll(() => {
-  const words = ['pack', '--ignore-scripts', '--silent', '--pack-destination', project]
-  const archive = execFileSync('npm', words, { cwd: ROOT, encoding: 'utf8' }).trim()
-  mkdirSync(installed, { recursive: true })
-  execFileSync('tar', ['-xzf', join(project, archive), '--strip-components=1', '-C', installed])
-  for (const name of Object.keys(dependencies)) link(name)
-})
-afterAll(() => rmSync(project, { recursive: true, force: true }))
-
-function link(name: string): void {
-  const path = join(project, 'node_modules', name)
-  mkdirSync(dirname(path), { recursive: true })
-  symlinkSync(join(ROOT, 'node_modules', name), path)
-}
-
-function run(...words: string[]): string {
-  return execFileSync(process.execPath, words, { cwd: project, encoding: 'utf8' })
-}
+let installed: Installation
+beforeAll(() => void (installed = new Installation()))
+afterAll(() => installed.remove())
 
 describe('the package', () => {
   test('has no tests, maps or stamps, and the licences of what is in it', () => {
-    const files = readdirSync(installed, { recursive: true, encoding: 'utf8' })
+    const files = readdirSync(installed.folder, { recursive: true, encoding: 'utf8' })
     expect(
       files.filter((file) => /\.test\.|\.map$|\.inputs|\.cache|tsbuildinfo/.test(file)),
     ).toEqual([])
-    expect(readFileSync(join(installed, 'dist/licenses.txt'), 'utf8')).toContain('\npino ')
+    expect(readFileSync(join(installed.folder, 'dist/licenses.txt'), 'utf8')).toContain('\npino ')
   })
 
   test('names exact versions, so that users get the LevelDB that our code reads by hand', () => {
-    for (const wanted of Object.values(dependencies)) expect(wanted).toMatch(/^\d+\.\d+\.\d+$/)
+    for (const wanted of Object.values(installed.manifest.dependencies))
+      expect(wanted).toMatch(/^\d+\.\d+\.\d+$/)
+  })
+
+  test("pins LevelDB's JavaScript layer, which classic-level lets float, to the tested version", () => {
+    const tested = readFileSync(join(ROOT, 'node_modules/abstract-level/package.json'), 'utf8')
+    expect(JSON.parse(tested)).toMatchObject({
+      version: installed.manifest.dependencies['abstract-level'],
+    })
   })
 
   test('runs as a program', () => {
-    const { bin } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8')) as {
-      bin: { quorate: string }
-    }
-    expect(run(join(installed, bin.quorate), '--version')).toContain(`quorate Version: ${version}`)
+    expect(installed.node(installed.program, '--version')).toContain(
+      `quorate Version: ${installed.manifest.version}`,
+    )
   })
 
   const USE = `startServer().then(async (server) => {
@@ -74,21 +47,71 @@ describe('the package', () => {
     ['import', 'module', `import { startServer } from 'quorate'\n${USE}`],
     ['require', 'commonjs', `const { startServer } = require('quorate')\n${USE}`],
   ])('starts a server for a program that uses %s', (_, type, code) => {
-    expect(run(`--input-type=${type}`, '-e', code)).toBe('1\n')
+    expect(installed.node(`--input-type=${type}`, '-e', code)).toBe('1\n')
   })
 
   test('has types for both', () => {
-    link('@types/node')
-    link('undici-types')
+    installed.link('@types/node')
+    installed.link('undici-types')
     const code = `import { startServer } from 'quorate'
       export const endpoints: Promise<string[]> = startServer().then((server) => server.endpoints)
       // @ts-expect-error: a port is a number
       void startServer({ port: 'x' })\n`
-    for (const name of ['a.mts', 'b.cts']) writeFileSync(join(project, name), code)
+    for (const name of ['a.mts', 'b.cts']) writeFileSync(join(installed.project, name), code)
     const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
     const words = ['--noEmit', '--strict', '--types', 'node', '--target', 'es2023']
-    run(compiler, ...words, '--skipLibCheck', '--module', 'node16', 'a.mts', 'b.cts')
+    installed.node(compiler, ...words, '--skipLibCheck', '--module', 'node16', 'a.mts', 'b.cts')
     const bundled = ['--module', 'esnext', '--moduleResolution', 'bundler']
-    run(compiler, ...words, '--skipLibCheck', ...bundled, 'a.mts')
+    installed.node(compiler, ...words, '--skipLibCheck', ...bundled, 'a.mts')
+  })
+})
+
+describe('the surface of earlier releases', () => {
+  const releases = readdirSync(FIXTURES)
+    .filter((name) => name.startsWith('release-') && !name.endsWith('.ts'))
+    .map((name) => readFileSync(join(FIXTURES, name, 'surface.json'), 'utf8'))
+    .map((text) => JSON.parse(text) as Surface)
+  const all = (kind: Exclude<keyof Surface, 'commands'>): string[] => [
+    ...new Set(releases.flatMap((release) => release[kind])),
+  ]
+  const optionsOf = ({ commands }: Surface): string[] =>
+    Object.entries(commands).flatMap(([name, options]) => options.map((one) => `${name} ${one}`))
+  const lists = {
+    paths: all('paths'),
+    exports: all('exports'),
+    types: all('types'),
+    scripts: all('scripts'),
+    flags: all('flags'),
+    variables: all('variables'),
+    rpcs: all('rpcs'),
+    routes: all('routes'),
+    metrics: all('metrics'),
+  }
+  let today: Surface
+
+  beforeAll(async () => {
+    const commands = Object.fromEntries(releases.flatMap((one) => Object.entries(one.commands)))
+    today = await surfaceOf(installed, {
+      ...lists,
+      commands,
+      paths: [...lists.paths, 'quorate/made-up'],
+      flags: [...lists.flags, '--made-up'],
+      rpcs: [...lists.rpcs, '/etcdserverpb.KV/made-up'],
+      routes: [...lists.routes, 'GET /made-up', 'POST /v3/kv/made-up'],
+    })
+  })
+
+  test.each(Object.keys(lists) as (keyof typeof lists)[])('keeps all their %s', (kind) => {
+    expect(lists[kind]).not.toEqual([])
+    expect(lists[kind].filter((one) => !today[kind].includes(one))).toEqual([])
+  })
+
+  test('keeps all their commands, with flags and variables', () => {
+    const offered = optionsOf(today)
+    expect(releases.flatMap(optionsOf).filter((one) => !offered.includes(one))).toEqual([])
+  })
+
+  test('is checked by probes that reject made-up names', () => {
+    expect(JSON.stringify(today)).not.toContain('made-up')
   })
 })

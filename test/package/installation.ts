@@ -1,0 +1,57 @@
+/**
+ * The package as its users get it: packed, and unpacked into a project that has only the packages it
+ * depends on. Those are links to the checkout's, so no registry is needed.
+ */
+
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { cleanEnvironment } from '../support/child-process.ts'
+
+export const ROOT = fileURLToPath(new URL('../..', import.meta.url))
+
+interface Manifest {
+  readonly version: string
+  readonly bin: { readonly quorate: string }
+  readonly scripts: Readonly<Record<string, string>>
+  readonly dependencies: Readonly<Record<string, string>>
+}
+
+export class Installation {
+  readonly project = mkdtempSync(join(tmpdir(), 'quorate-package-'))
+  readonly folder = join(this.project, 'node_modules', 'quorate')
+  readonly manifest: Manifest
+  readonly program: string
+  readonly #checkout: string
+
+  /** `checkout` must be built. */
+  constructor(checkout = ROOT) {
+    this.#checkout = checkout
+    const words = ['pack', '--ignore-scripts', '--silent', '--pack-destination', this.project]
+    const name = execFileSync('npm', words, { cwd: checkout, encoding: 'utf8' }).trim()
+    const archive = join(this.project, name)
+    mkdirSync(this.folder, { recursive: true })
+    execFileSync('tar', ['-xzf', archive, '--strip-components=1', '-C', this.folder])
+    this.manifest = JSON.parse(readFileSync(join(this.folder, 'package.json'), 'utf8')) as Manifest
+    this.program = join(this.folder, this.manifest.bin.quorate)
+    for (const dependency of Object.keys(this.manifest.dependencies)) this.link(dependency)
+  }
+
+  link(name: string): void {
+    const path = join(this.project, 'node_modules', name)
+    mkdirSync(dirname(path), { recursive: true })
+    symlinkSync(join(this.#checkout, 'node_modules', name), path)
+  }
+
+  /** Runs Node in the project and returns its output. Throws unless it exits with 0. */
+  node(...words: string[]): string {
+    const options = { cwd: this.project, env: cleanEnvironment(), stdio: 'pipe' } as const
+    return execFileSync(process.execPath, words, options).toString()
+  }
+
+  remove(): void {
+    rmSync(this.project, { recursive: true, force: true })
+  }
+}

@@ -1,0 +1,64 @@
+/** Records the public surface of a release: see test/fixtures/README.md. */
+
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { environmentNameOf } from '../../src/config/flags.ts'
+import { UNSUPPORTED_FLAGS } from '../../src/config/unsupported-flags.ts'
+import { GATEWAY_PATHS } from '../../src/gateway/gateway-paths.ts'
+import { LIVEZ_CHECKS, READYZ_CHECKS } from '../../src/gateway/health.ts'
+import { loadMethods } from '../support/grpc-client.ts'
+import { Installation, ROOT } from './installation.ts'
+import { optionsIn, surfaceOf, type Surface } from './surface.ts'
+
+const release = process.env['QUORATE_TEST_RELEASE'] ?? ''
+const isWriting = process.env['QUORATE_TEST_WRITE_FIXTURES'] === '1'
+
+const ENTRIES = ['', '/vitest', '/package', '/package.json']
+const PROGRAM = ['/dist/server', '/dist/server/index', '/dist/server/index.js']
+const PAGES = [
+  ...['/health', '/version', '/metrics', '/debug/vars', '/livez', '/readyz', '/ui', '/ui/'],
+  ...['/services', '/services/prometheus', '/services/datacenter'],
+  ...LIVEZ_CHECKS.map((check) => `/livez/${check}`),
+  ...READYZ_CHECKS.map((check) => `/readyz/${check}`),
+]
+
+test.skipIf(release === '' || !isWriting)('records the surface of the release', async (context) => {
+  const installed = new Installation(join(release, '../../..'))
+  context.onTestFinished(() => installed.remove())
+  const surface = await surfaceOf(installed, candidatesFor(installed))
+  expect(surface.rpcs).toContain('/etcdserverpb.KV/Put')
+  const folder = join(ROOT, 'test/fixtures', `release-${installed.manifest.version}`)
+  mkdirSync(folder, { recursive: true })
+  writeFileSync(join(folder, 'surface.json'), `${JSON.stringify(surface, undefined, 2)}\n`)
+})
+
+/** Everything that the release may offer, by its own files and help texts and by today's tables. */
+function candidatesFor(installed: Installation): Surface {
+  const help = (...words: string[]): string => installed.node(installed.program, ...words, '--help')
+  const files = readdirSync(installed.folder, { recursive: true, encoding: 'utf8' })
+  // The modules in dist are internal: no release documents them.
+  const shipped = files.filter((file) => /^(proto\/.*|[A-Z]+(\.md)?)$/.test(file))
+  const flags = [
+    ...optionsIn(help()).filter((name) => /^--(?!help$|version$)/.test(name)),
+    ...Object.keys(UNSUPPORTED_FLAGS).map((name) => `--${name}`),
+  ]
+  const examples = help().matchAll(/^ {2}quorate ([a-z]+)\b(?:.*# also: (.*))?/gm)
+  const commands = [...examples].flatMap(([, name = '', others = '']) => {
+    const more = others.split(', ').filter((other) => /^[a-z]+$/.test(other))
+    if (name !== 'service') return [name, ...more]
+    return ['list', ...more].map((verb) => `service ${verb}`)
+  })
+  const posts = ['/v3', '/v3beta'].flatMap((prefix) =>
+    [...GATEWAY_PATHS.keys()].map((path) => `POST ${prefix}/${path}`),
+  )
+  return {
+    paths: [...ENTRIES, ...PROGRAM, ...shipped.map((file) => `/${file}`)].map((p) => `quorate${p}`),
+    flags: [...new Set(flags)],
+    variables: [...new Set(flags.map((flag) => environmentNameOf(flag.slice(2))))],
+    commands: Object.fromEntries(commands.map((name) => [name, []])),
+    rpcs: [...loadMethods().keys()],
+    routes: [...PAGES.map((path) => `GET ${path}`), 'HEAD /metrics', ...posts],
+    ...{ exports: [], types: [], scripts: [], metrics: [] },
+  }
+}
