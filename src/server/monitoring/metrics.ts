@@ -7,6 +7,7 @@ import { Counter, Gauge, Registry } from 'prom-client'
 import { errorText, type ErrorName } from '../errors.ts'
 import { nextTurn } from '../turn.ts'
 import { CallMetrics } from './call-metrics.ts'
+import { ConnectionMetrics } from './connection-metrics.ts'
 import { DiskMetrics } from './disk-metrics.ts'
 import { exponentialBounds, Histogram, HistogramFamily } from './histogram.ts'
 import type { MetricSources } from './metric-sources.ts'
@@ -35,6 +36,7 @@ export type CheckPath = 'livez' | 'readyz'
 export class Metrics {
   readonly registry = new Registry()
   readonly calls = new CallMetrics()
+  readonly closedConnections = new ConnectionMetrics(this.registry)
   readonly disk = new DiskMetrics()
   readonly hash = new Histogram(
     'etcd_mvcc_hash_duration_seconds',
