@@ -236,6 +236,11 @@ export default {
       ],
       rules: { 'typescript/no-non-null-assertion': 'off' },
     },
+    {
+      // Parts are built in dependency order: no closure may capture a later one.
+      files: ['src/server/server-parts.ts'],
+      rules: { 'eslint/no-use-before-define': 'error' },
+    },
     { files: ['src/codec/*.ts'], rules: { 'typescript/switch-exhaustiveness-check': 'off' } },
   ],
 }

@@ -3,6 +3,7 @@
 import type { Clock, Logger, Random } from '../base/ports.ts'
 import type { WatchLimits } from '../mvcc/watch-limits.ts'
 import type { Transport } from '../peer/ports.ts'
+import type { Method } from '../rpc/engine.ts'
 import type { Passwords } from '../auth/passwords.ts'
 import type { AuthSettings } from './auth-settings.ts'
 import type { Config } from './config.ts'
@@ -15,6 +16,7 @@ export const GRPC_OVERHEAD_BYTES = 512 * 1024
 type ServerSettings = Pick<
   Config,
   | 'name'
+  | 'metrics'
   | 'heartbeatIntervalMs'
   | 'electionTimeoutMs'
   | 'snapshotCount'
@@ -54,8 +56,12 @@ export interface ServerOptions extends ServerSettings {
   readonly clock: Clock
   /** What leases and history grow old by; `clock` when absent. */
   readonly ageClock?: Clock
-  /** Asked before each tick, which is left out when it says false; always true when absent. */
-  readonly allowsTick?: () => boolean
+  /** Lets a test freeze an embedded server. */
+  readonly pause?: {
+    /** Called before each tick, which is skipped when it returns false. */
+    readonly allowsTick: () => boolean
+    readonly method: (method: Method) => Method
+  }
   /** Ticks that would find nothing to do may be left out: its clocks are those that timers go by. */
   readonly mayRest?: boolean
   readonly random: Random

@@ -1,23 +1,22 @@
-/** Counts the changes of keys that DNS answers from: while it stays the same, so do the answers. */
+/** Counts changes to the keys behind DNS answers. Cached answers are valid while it stands still. */
 
 import { prefixRange } from '../base/key-range.ts'
 import { keyFromText } from '../base/key.ts'
-import type { Commit } from '../mvcc/store.ts'
+import type { MemberView } from '../server/member-view.ts'
 import { SERVICE_PREFIX } from './dns-name.ts'
 import { COPIES } from './service-keys.ts'
 
 const PREFIXES = [SERVICE_PREFIX, COPIES]
 const RANGES = PREFIXES.map((prefix) => prefixRange(keyFromText(prefix)))
 
-export class ChangeCount {
-  count = 0
-
-  onCommit({ sweeps = [], changes }: Commit): void {
-    if (sweeps.some(({ keys }) => RANGES.some((range) => keys.overlaps(range)))) {
-      this.count++
-    }
+/** Starts counting, and returns a function that reads the count. */
+export function countChanges({ onCommit }: Pick<MemberView, 'onCommit'>): () => number {
+  let count = 0
+  onCommit(({ sweeps = [], changes }) => {
+    if (sweeps.some(({ keys }) => RANGES.some((range) => keys.overlaps(range)))) count++
     for (const { key } of changes) {
-      if (key.startsWith(SERVICE_PREFIX) || key.startsWith(COPIES)) this.count++
+      if (key.startsWith(SERVICE_PREFIX) || key.startsWith(COPIES)) count++
     }
-  }
+  })
+  return () => count
 }

@@ -8,7 +8,9 @@ import { prefixRange, type KeyRange } from '../base/key-range.ts'
 import type { LeaseTable } from '../lease/lease-table.ts'
 import { decodeKeyValue } from '../mvcc/kv.ts'
 import type { Store } from '../mvcc/store.ts'
-import type { Datacenters } from './datacenters.ts'
+import type { MemberView } from '../server/member-view.ts'
+import { countChanges } from './change-count.ts'
+import { Datacenters } from './datacenters.ts'
 import { joinNames, keyOfName, splitName } from './dns-name.ts'
 import { readEntry, type ServiceEntry } from './service-entry.ts'
 import { homeKey, keyIn } from './service-keys.ts'
@@ -19,6 +21,12 @@ export interface DirectoryState {
   /** Grows with each change of a key below /skydns/, here or in a copy. */
   readonly changeCount: () => number
   readonly datacenters: Pick<Datacenters, 'list' | 'version'>
+}
+
+export function directoryState(member: MemberView): DirectoryState {
+  const { store, leases } = member.applier
+  const datacenters = new Datacenters(store, member.wallMs)
+  return { store, leases, changeCount: countChanges(member), datacenters }
 }
 
 /** What one question may cost the thread that all else runs on: below a name, and in all. */

@@ -2,10 +2,8 @@
 
 import { NO_MEMBER } from '../raft/types.ts'
 import { AlarmType } from '../codec/etcdserverpb.ts'
-import type { Applier } from '../server/apply/applier.ts'
 import { errorText } from '../server/errors.ts'
-import type { RaftNode } from '../server/consensus/raft-node.ts'
-import type { ReadIndex } from '../server/consensus/read-index.ts'
+import type { MemberView } from '../server/member-view.ts'
 
 export type CheckName =
   'serializable_read' | 'data_corruption' | 'linearizable_read' | 'non_learner'
@@ -27,11 +25,11 @@ export interface HealthQuery {
 }
 
 export class Health {
-  readonly #applier: Applier
-  readonly #raftNode: RaftNode
-  readonly #readIndex: ReadIndex
+  readonly #applier: MemberView['applier']
+  readonly #raftNode: MemberView['raftNode']
+  readonly #readIndex: MemberView['readIndex']
 
-  constructor(applier: Applier, raftNode: RaftNode, readIndex: ReadIndex) {
+  constructor({ applier, raftNode, readIndex }: MemberView) {
     this.#applier = applier
     this.#raftNode = raftNode
     this.#readIndex = readIndex

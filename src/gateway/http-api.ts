@@ -13,9 +13,9 @@ import {
 } from '../rpc/http-exchange.ts'
 import type { Membership } from '../server/apply/membership.ts'
 import { debugVariables } from './debug-variables.ts'
-import { LIVEZ_CHECKS, READYZ_CHECKS, type CheckName, type Health } from './health.ts'
+import { LIVEZ_CHECKS, READYZ_CHECKS, type CheckName, Health } from './health.ts'
 import type { CheckPath, Metrics } from '../server/monitoring/metrics.ts'
-import type { RaftStatus } from '../raft/status.ts'
+import type { MemberView } from '../server/member-view.ts'
 import { plainTarget, readTarget } from './request-target.ts'
 import { ETCD_VERSION, STORAGE_VERSION } from '../config/version.ts'
 
@@ -31,14 +31,6 @@ type Handler = (query: URLSearchParams) => Promise<Reply> | Reply
 const TEXT = 'text/plain; charset=utf-8'
 const JSON_TYPE = 'application/json'
 
-export interface HttpApiParts {
-  readonly health: Health
-  readonly metrics: Metrics
-  readonly membership: Membership
-  readonly raftStatus: () => RaftStatus
-  readonly logger: Logger
-}
-
 export class HttpApi {
   readonly #health: Health
   readonly #metrics: Metrics
@@ -46,16 +38,16 @@ export class HttpApi {
   readonly #logger: Logger
   readonly #routes: ReadonlyMap<string, Handler>
 
-  constructor({ health, metrics, membership, raftStatus, logger }: HttpApiParts) {
-    this.#health = health
-    this.#metrics = metrics
-    this.#membership = membership
+  constructor(member: MemberView, logger: Logger) {
+    this.#health = new Health(member)
+    this.#metrics = member.metrics
+    this.#membership = member.applier.membership
     this.#logger = logger
     this.#routes = new Map<string, Handler>([
       ['/health', (query) => this.#healthReply(query)],
       ['/version', () => this.#versionReply()],
       ['/metrics', () => this.#metricsReply()],
-      ['/debug/vars', () => jsonReply(debugVariables(raftStatus()))],
+      ['/debug/vars', () => jsonReply(debugVariables(member.raftNode.status()))],
       ...this.#checkRoutes('livez', LIVEZ_CHECKS),
       ...this.#checkRoutes('readyz', READYZ_CHECKS),
     ])

@@ -12,7 +12,9 @@ import { ConsoleFiles } from '../console/server/console-files.ts'
 import { Console } from '../console/server/console.ts'
 import { JsonGateway } from '../gateway/json-gateway.ts'
 import { ServiceLists } from '../discovery/service-lists.ts'
-import { measureCalls } from '../server/monitoring/handling-times.ts'
+import { ConsoleService } from '../console/server/console-service.ts'
+import { Datacenters } from '../discovery/datacenters.ts'
+import { HttpApi } from '../gateway/http-api.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import type { Server } from '../server/server.ts'
 import { METADATA_NAMES } from '../server/services/call-guard.ts'
@@ -31,14 +33,11 @@ export async function openWire(
   surroundings: Surroundings,
   { log, onFatal }: WirePorts,
 ): Promise<Wire> {
-  const { calls, registry } = server.metrics
-  const all = server.methods()
-  const isMeasured = config.metrics === 'extensive'
-  const served = isMeasured ? measureCalls(all, registry, surroundings.clock) : all
-  calls.expect(served)
-  const answered = newHttp(server, served, config, surroundings, log)
+  const { calls } = server.metrics
+  const methods = server.methods()
+  calls.expect(methods)
+  const answered = newHttp(server, methods, config, surroundings, log)
   const { pause } = surroundings
-  const methods = pause === undefined ? served : served.map((one) => pause.method(one))
   const onHttp = pause === undefined ? answered : pause.http(answered)
   const { grpcEngine: engine, rpcThread } = config
   const logger = log.logger('rpc')
@@ -65,10 +64,12 @@ function newHttp(
   const { maxReceiveBytes } = engineSettingsOf(config)
   const observer = server.metrics.calls
   const gateway = new JsonGateway(methods, { logger, observer, maxReceiveBytes })
+  const datacenters = new Datacenters(server.view.applier.store, wallMs)
+  datacenters.register(server.metrics.registry)
   const parts = {
-    api: server.http,
+    api: new HttpApi(server.view, log.logger('server')),
     gateway: config.enableGrpcGateway ? gateway : undefined,
-    console: newConsole(server, config, gateway, log),
+    console: newConsole(server, config, gateway, datacenters, log),
     services: new ServiceLists(methods, { logger, wallMs, datacenter: config.datacenter }),
   }
   return clientHttp(parts, config)
@@ -78,12 +79,15 @@ function newConsole(
   server: Server,
   { console: mode }: Config,
   gateway: JsonGateway,
+  datacenters: Datacenters,
   log: Log,
 ): Console | undefined {
   if (mode === 'off') return undefined
   const logger = log.logger('console')
   const files = new ConsoleFiles(mode, logger)
-  const methods = server.consoleMethods()
+  const methods = new ConsoleService({ ...server.view, datacenters })
+    .methods()
+    .map((method) => server.intercept(method))
   return new Console({ files, gateway, methods, isReadOnly: mode === 'read-only', logger })
 }
 

@@ -1,6 +1,5 @@
 /** DNS as the settings ask for it: a server for each URL, all with the same answers. */
 
-import type { Registry } from 'prom-client'
 import type { Logger } from '../base/ports.ts'
 import { address, bindFailure, bindHost, type Addresses, type BindFailure } from './addresses.ts'
 import { parseResolver } from '../config/resolver.ts'
@@ -9,7 +8,8 @@ import { readName } from '../discovery/dns-name.ts'
 import { DnsResponder } from '../discovery/dns/dns-responder.ts'
 import { DnsServer } from '../discovery/dns/dns-server.ts'
 import { Forwarder } from '../discovery/dns/forwarder.ts'
-import { ServiceDirectory, type DirectoryState } from '../discovery/service-directory.ts'
+import type { MemberView } from '../server/member-view.ts'
+import { directoryState, ServiceDirectory } from '../discovery/service-directory.ts'
 import { ZoneAnswers } from '../discovery/dns/zone-answers.ts'
 
 export type OpenedDns = { readonly ok: true; readonly dns: DnsSockets } | BindFailure
@@ -19,8 +19,7 @@ export class DnsSockets {
 
   static async open(
     addresses: Addresses,
-    state: DirectoryState,
-    registry: Registry,
+    member: MemberView,
     logger: Logger,
     keepsAlive: boolean,
   ): Promise<OpenedDns> {
@@ -29,10 +28,10 @@ export class DnsSockets {
     const resolvers = dnsForwarders.flatMap((one) => parseResolver(one) ?? [])
     const forwarder = resolvers.length > 0 ? new Forwarder(resolvers, logger) : undefined
     const zones = dnsZones.flatMap((zone) => readName(zone) ?? [])
-    const answers = new ZoneAnswers(new ServiceDirectory(state, zones, datacenter))
+    const answers = new ZoneAnswers(new ServiceDirectory(directoryState(member), zones, datacenter))
     const responder = new DnsResponder(answers, zones, forwarder)
     const counts = new DnsCounts()
-    counts.register(registry)
+    counts.register(member.metrics.registry)
     for (const url of listenDnsUrls) {
       const at = { host: bindHost(url), port: url.port, taken: addresses.give(url) }
       const listening = await DnsServer.listen(at, { responder, counts, logger })

@@ -5,6 +5,7 @@
  */
 
 import { randomUUID } from 'node:crypto'
+import { HttpApi } from '../gateway/http-api.ts'
 import type { Lobby } from '../peer/lobby.ts'
 import type { Transport } from '../peer/ports.ts'
 import { Addresses, type BindFailure } from './addresses.ts'
@@ -166,7 +167,7 @@ export class ServerStart {
     const listening = await ClientSockets.open({
       addresses,
       wire,
-      http: server.http,
+      http: new HttpApi(server.view, this.#log.logger('server')),
       logger: this.#log.logger('rpc'),
       keepsAlive,
     })
@@ -256,7 +257,7 @@ export class ServerStart {
     const { clock, ageClock, wallMs, random, pause, ownsProcess } = this.#surroundings
     return {
       ...config,
-      ...(pause && { allowsTick: () => pause.allowsTick() }),
+      ...(pause && { pause }),
       clock,
       ageClock,
       mayRest: ownsProcess,
@@ -299,6 +300,5 @@ async function openDns(
 ): Promise<{ readonly ok: true; readonly dns?: DnsSockets } | BindFailure> {
   if (addresses.config.listenDnsUrls.length === 0) return { ok: true }
   const { DnsSockets: Dns } = await import('./dns-sockets.ts')
-  const { directory, metrics } = server
-  return Dns.open(addresses, directory, metrics.registry, log.logger('dns'), keepsAlive)
+  return Dns.open(addresses, server.view, log.logger('dns'), keepsAlive)
 }

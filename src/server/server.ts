@@ -1,39 +1,59 @@
-/** A member, from start to stop: when its parts (server-parts.ts) begin, work and end. */
+/** One member, from start to stop. It connects the events of its parts, and ticks them. */
 
+import type { ServerOptions } from '../config/server-options.ts'
+import type { Commit } from '../mvcc/store.ts'
 import type { MemberId } from '../raft/types.ts'
 import type { Method } from '../rpc/engine.ts'
 import type { Bootstrapped, OpenedStorage } from './bootstrap/bootstrap.ts'
-import type { DirectoryState } from '../discovery/service-directory.ts'
-import type { HttpApi } from '../gateway/http-api.ts'
+import { SERVER } from './caller.ts'
+import type { Peers } from './cluster/peers.ts'
+import type { MemberView } from './member-view.ts'
+import { HandlingTimes } from './monitoring/handling-times.ts'
 import type { Metrics } from './monitoring/metrics.ts'
 import { Pulse } from './pulse.ts'
-import type { Peers } from './cluster/peers.ts'
-import type { ServerOptions } from '../config/server-options.ts'
-import { SERVER } from './caller.ts'
-import { ServerParts } from './server-parts.ts'
+import { buildParts, type ServerParts } from './server-parts.ts'
+import { intercept, type Interceptors } from './services/interceptors.ts'
+import type { ServiceMethod } from './services/rpc.ts'
 
-/** How long a member that stops waits for another one to lead. */
+/** How long a stopping leader waits for its successor. */
 const HAND_OVER_LIMIT_MS = 500
 
 export class Server {
   readonly metrics: Metrics
-  readonly http: HttpApi
   readonly peers: Peers
+  readonly view: MemberView
   readonly #options: ServerOptions
   readonly #storage: OpenedStorage
   readonly #parts: ServerParts
+  readonly #interceptors: Interceptors
   readonly #pulse: Pulse
   #isCaughtUp = false
+  #isStopped = false
 
   constructor(storage: OpenedStorage, member: Bootstrapped, options: ServerOptions) {
-    const { clock } = options
-    const parts = new ServerParts(storage, member, options)
-    this.metrics = parts.metrics
-    this.http = parts.http
+    const { clock, wallMs, quotaBackendBytes, pause } = options
+    const commitListeners: ((commit: Commit) => void)[] = []
+    const parts = buildParts({
+      storage,
+      member,
+      options,
+      onCommit: (commit) => {
+        for (const listener of commitListeners) listener(commit)
+      },
+      isStopped: () => this.#isStopped,
+    })
+    const { metrics, guard } = parts
+    const { access, authentication } = parts.services
+    this.metrics = metrics
     this.peers = parts.peers
+    const onCommit: MemberView['onCommit'] = (listener) => void commitListeners.push(listener)
+    this.view = { ...parts, access, clock, wallMs, quotaBackendBytes, onCommit }
     this.#options = options
     this.#storage = storage
     this.#parts = parts
+    const isTimed = options.metrics === 'extensive'
+    const times = isTimed ? new HandlingTimes(metrics.registry, clock) : undefined
+    this.#interceptors = { pause, times, guard, authentication }
     this.#pulse = new Pulse({
       clock,
       heartbeatIntervalMs: options.heartbeatIntervalMs,
@@ -47,7 +67,7 @@ export class Server {
     return this.#parts.applier.auth.enabled
   }
 
-  /** Resolves when the member has caught up with its log, leads or follows, and has said so. */
+  /** Resolves when the member has a leader, has replayed its log, and has published its URLs. */
   async start(): Promise<void> {
     const { consensus, startup, figures, stateGuard, upkeep } = this.#parts
     const { logger } = this.#options
@@ -64,30 +84,17 @@ export class Server {
     this.#isCaughtUp = true
   }
 
-  /** What the names of services are read from. */
-  get directory(): DirectoryState {
-    const { store, leases } = this.#parts.applier
-    return {
-      store,
-      leases,
-      changeCount: () => this.#parts.serviceChanges.count,
-      datacenters: this.#parts.datacenters,
-    }
-  }
-
-  /** All that clients may call. */
+  /** Returns etcd's API, behind the interceptors. */
   methods(): Method[] {
-    const { services, guard } = this.#parts
-    return services.methods().map((method) => guard.guard(method))
+    return this.#parts.services.methods().map((method) => intercept(method, this.#interceptors))
   }
 
-  /** What the console's page may call beside them. */
-  consoleMethods(): Method[] {
-    const { services, guard } = this.#parts
-    return services.consoleMethods().map((method) => guard.guard(method))
+  /** Puts a method that is not part of gRPC, such as one of the console's, behind the same checks. */
+  intercept(method: ServiceMethod): Method {
+    return intercept(method, { ...this.#interceptors, times: undefined })
   }
 
-  /** This member, and the one that leads in this term as far as it knows. */
+  /** This member, and the leader of the current term as far as it knows. */
   get leadership(): {
     readonly memberId: MemberId
     readonly leader: MemberId
@@ -97,28 +104,25 @@ export class Server {
     return { memberId, leader, term }
   }
 
-  /** Leases are past their end here, and their revocation is still to be applied. */
+  /** Some leases have expired, and their revocation is not applied yet. */
   get hasExpiredLeases(): boolean {
     return this.#parts.leaseLoop.hasExpired
   }
 
-  /**
-   * Lets another member lead first, so that the cluster goes on without an election timeout. False when
-   * none does.
-   */
+  /** Transfers leadership, which saves the cluster an election timeout. False if nobody took over. */
   handOver(): Promise<boolean> {
     return this.#parts.consensus.leadership.handOver('the member stops', HAND_OVER_LIMIT_MS)
   }
 
-  /** Ends what would never end by itself, so that the calls in flight can run out. */
+  /** Closes open-ended streams, so that the calls in flight can drain. */
   endStreams(): void {
     this.#parts.services.endStreams()
   }
 
-  /** After the listeners are closed: nobody asks any more. A last checkpoint makes restarts short. */
+  /** Call this after closing the listeners. It takes a last checkpoint, which shortens the restart. */
   async stop(): Promise<void> {
     const { services, leaseLoop, consensus, stateGuard, startup, upkeep } = this.#parts
-    this.#parts.isStopped = true
+    this.#isStopped = true
     services.authentication.stop()
     leaseLoop.stop()
     consensus.endRequests()
@@ -162,8 +166,8 @@ export class Server {
   }
 
   #tick(afterMs: number): void {
-    const { clock, ageClock, allowsTick } = this.#options
-    if (allowsTick?.() === false) return
+    const { clock, ageClock, pause } = this.#options
+    if (pause?.allowsTick() === false) return
     const parts = this.#parts
     parts.consensus.tick(afterMs)
     parts.guard.tick()
@@ -180,7 +184,7 @@ export class Server {
     if (this.#isCaughtUp) parts.promotion?.tick()
   }
 
-  /** Whether a tick finds nothing to do within `ms`, if Raft has nothing to tell before. */
+  /** Whether ticks would find nothing to do for the next `ms`, unless Raft advances. */
   #mayRest(ms: number): boolean {
     const { applier, consensus, services, leaseLoop, autoCompactor } = this.#parts
     const { clock, ageClock } = this.#options
@@ -206,14 +210,17 @@ export class Server {
   }
 
   #startPeers(): void {
-    const { applier, leaseLoop, services, stateGuard, readmission } = this.#parts
+    const { applier, leaseLoop, services, stateGuard, readmission, startup } = this.#parts
     applier.membership.onChanged(() => this.peers.updateMembers())
-    this.peers.start({
-      renew: (lease) => leaseLoop.renewForMember(lease),
-      remaining: (lease) => leaseLoop.remainingForMember(lease),
-      promote: (memberId) => services.cluster.promote(memberId, SERVER),
-      compareState: (point) => stateGuard.compare(point),
-      readmit: (request) => readmission.readmit(request),
-    })
+    this.peers.start(
+      {
+        renew: (lease) => leaseLoop.renewForMember(lease),
+        remaining: (lease) => leaseLoop.remainingForMember(lease),
+        promote: (memberId) => services.cluster.promote(memberId, SERVER),
+        compareState: (point) => stateGuard.compare(point),
+        readmit: (request) => readmission.readmit(request),
+      },
+      () => startup.onForeign(),
+    )
   }
 }

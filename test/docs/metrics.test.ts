@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { BackupMetrics } from '../../src/cli/backup/backup-metrics.ts'
 import { ImportMetrics } from '../../src/cli/import/import-metrics.ts'
 import { Lag } from '../../src/cli/import/lag.ts'
-import { measureCalls } from '../../src/server/monitoring/handling-times.ts'
+import { Datacenters } from '../../src/discovery/datacenters.ts'
 import { DnsCounts } from '../../src/discovery/dns/dns-counts.ts'
 import { PeerMetrics } from '../../src/server/monitoring/peer-metrics.ts'
 import { newMemoryServer } from '../support/memory-server.ts'
@@ -14,9 +14,10 @@ const PAGE = 'docs/metrics.md'
 /** What belongs to the process has the names of prom-client, which the page mentions as a group. */
 const OWN = /^(etcd|grpc_server|quorate)_[a-z_]+$/
 
-const { registry } = (await newMemoryServer()).metrics
+const { view } = await newMemoryServer({ metrics: 'extensive' })
+const { registry } = view.metrics
 new PeerMetrics('8e9e05c52164694d').register(registry)
-measureCalls([], registry, { nowMs: () => 0 })
+new Datacenters(view.applier.store, view.wallMs).register(registry)
 new DnsCounts().register(registry)
 const registries = [
   registry,

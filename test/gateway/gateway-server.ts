@@ -4,6 +4,7 @@ import { Listener } from '../../src/rpc/listener.ts'
 import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
 import type { AccessRules } from '../../src/gateway/access-rules.ts'
 import { clientHttp } from '../../src/main/client-http.ts'
+import { HttpApi } from '../../src/gateway/http-api.ts'
 import { JsonGateway } from '../../src/gateway/json-gateway.ts'
 import { ServiceLists } from '../../src/discovery/service-lists.ts'
 import type { Server } from '../../src/server/server.ts'
@@ -28,7 +29,7 @@ export class GatewayServer {
     const options = { logger, observer: server.metrics.calls, maxReceiveBytes: MAX_BYTES }
     const methods = server.methods()
     const parts = {
-      api: server.http,
+      api: new HttpApi(server.view, logger),
       gateway: new JsonGateway(methods, options),
       services: new ServiceLists(methods, { logger, wallMs: () => Date.now(), datacenter: 'dc1' }),
     }

@@ -4,13 +4,11 @@ import { AlarmType } from '../../src/codec/etcdserverpb.ts'
 import type { HttpBody, HttpResponse } from '../../src/rpc/http-exchange.ts'
 import type { ProgressStatus, RaftStatus } from '../../src/raft/status.ts'
 import { Alarms } from '../../src/server/apply/alarms.ts'
-import type { Applier } from '../../src/server/apply/applier.ts'
-import { Health } from '../../src/gateway/health.ts'
+import type { MemberView } from '../../src/server/member-view.ts'
 import { HttpApi } from '../../src/gateway/http-api.ts'
 import { Membership } from '../../src/server/apply/membership.ts'
 import { Metrics } from '../../src/server/monitoring/metrics.ts'
-import type { RaftNode } from '../../src/server/consensus/raft-node.ts'
-import type { ReadIndex, ReadOutcome } from '../../src/server/consensus/read-index.ts'
+import type { ReadOutcome } from '../../src/server/consensus/read-index.ts'
 import { recordingLogger } from '../server/support/doubles.ts'
 
 interface Answer {
@@ -33,22 +31,16 @@ class Situation {
   readonly #api: HttpApi
 
   constructor() {
-    const applier = { alarms: this.alarms }
+    const applier = { alarms: this.alarms, membership: this.membership }
     Object.defineProperty(applier, 'isLearner', { get: () => this.isLearner })
-    const raftNode = {}
+    const raftNode = { status: () => this.raft }
     Object.defineProperty(raftNode, 'leader', { get: () => this.leader })
     const wait = async (): Promise<ReadOutcome> => {
       this.reads++
       return this.read
     }
-    const health = new Health(
-      applier as unknown as Applier,
-      raftNode as unknown as RaftNode,
-      { wait } as unknown as ReadIndex,
-    )
-    const { metrics, membership, logger } = this
-    const raftStatus = (): RaftStatus => this.raft as RaftStatus
-    this.#api = new HttpApi({ health, metrics, membership, raftStatus, logger })
+    const member = { applier, raftNode, readIndex: { wait }, metrics: this.metrics }
+    this.#api = new HttpApi(member as unknown as MemberView, this.logger)
   }
 
   request(url: string, method = 'GET'): Promise<Answer> {

@@ -81,8 +81,8 @@ describe('a server alone', () => {
   beforeEach(async () => {
     clock = new ManualClock()
     ticks = 0
-    const allowsTick = (): boolean => ++ticks > 0
-    server = await TestServer.start(newDisks(), undefined, { clock, allowsTick, mayRest: true })
+    const pause = { allowsTick: () => ++ticks > 0, method: <T>(method: T) => method }
+    server = await TestServer.start(newDisks(), undefined, { clock, pause, mayRest: true })
     await ticksWithin(2 * REST_MS)
   })
   afterEach(() => server.server.stop())

@@ -6,28 +6,25 @@
  */
 
 import { EMPTY_KEY, type Key } from '../../base/key.ts'
-import type { Clock } from '../../base/ports.ts'
 import { NO_MEMBER } from '../../raft/types.ts'
 import type { Lease } from '../../lease/lease-table.ts'
 import type { Codec } from '../../rpc/engine.ts'
 import type { ClientCall } from '../../server/caller.ts'
-import type { RaftNode } from '../../server/consensus/raft-node.ts'
-import type { GiveWay, SlicedReads } from '../../server/consensus/sliced-reads.ts'
+import type { GiveWay } from '../../server/consensus/sliced-reads.ts'
 import type { Datacenters } from '../../discovery/datacenters.ts'
 import { checkKeyOf, homeKey, keyIn } from '../../discovery/service-keys.ts'
-import type { KeyAccess } from '../../server/services/auth/key-access.ts'
 import type { ConsolePath } from '../../server/services/auth/call-rights.ts'
-import type { LeaseLoop } from '../../server/upkeep/lease-loop.ts'
+import type { MemberView } from '../../server/member-view.ts'
 import { unary, type ServiceMethod } from '../../server/services/rpc.ts'
 import { folderPage } from './folder-page.ts'
 import { keyHistory } from './key-history.ts'
 import { searchKeys } from './key-search.ts'
 import { viewLocks } from './lock-view.ts'
-import { viewMember, type MemberViewPorts } from './member-view.ts'
+import { viewMember } from './member-view.ts'
 import { pairOfKey, pairOfPrefix, type KeyPair } from './prefix.ts'
 import { Question, wrong } from './question.ts'
 import { viewServices } from './service-view.ts'
-import { viewSlow, type SlowViewPorts } from './slow-view.ts'
+import { viewSlow } from './slow-view.ts'
 import { viewTraffic } from './traffic-view.ts'
 
 const CODEC: Codec<Question, object> = {
@@ -35,12 +32,7 @@ const CODEC: Codec<Question, object> = {
   encode: (answer) => Buffer.from(JSON.stringify(answer)),
 }
 
-export interface ConsolePorts extends MemberViewPorts, SlowViewPorts {
-  readonly reads: SlicedReads
-  readonly clock: Clock
-  readonly raftNode: RaftNode
-  readonly leaseLoop: LeaseLoop
-  readonly access: KeyAccess
+export interface ConsolePorts extends MemberView {
   readonly datacenters: Datacenters
 }
 

@@ -4,27 +4,11 @@ import type { FollowerProgress, MemberAnswer } from '../answers.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
 import type { RaftStatus } from '../../raft/status.ts'
-import type { StateStore } from '../../storage/ports.ts'
-import type { Applier } from '../../server/apply/applier.ts'
 import type { Member } from '../../server/apply/membership.ts'
-import type { Peers } from '../../server/cluster/peers.ts'
-import type { RaftNode } from '../../server/consensus/raft-node.ts'
-import type { ElectionLog } from '../../server/monitoring/election-log.ts'
-import type { RecentFigures } from '../../server/monitoring/recent-figures.ts'
+import type { MemberView } from '../../server/member-view.ts'
 import { ETCD_VERSION } from '../../config/version.ts'
 
-export interface MemberViewPorts {
-  readonly applier: Applier
-  readonly raftNode: Pick<RaftNode, 'status'>
-  readonly peers: Pick<Peers, 'activeSinceMs' | 'roundTripMs' | 'snapshotProgress'>
-  readonly state: StateStore
-  readonly figures: RecentFigures
-  readonly elections: ElectionLog
-  /** Infinity when there is none. */
-  readonly quotaBackendBytes: number
-}
-
-export async function viewMember(ports: MemberViewPorts): Promise<MemberAnswer> {
+export async function viewMember(ports: MemberView): Promise<MemberAnswer> {
   const { applier, peers, state, figures, quotaBackendBytes } = ports
   const { store, membership, alarms } = applier
   const diskBytes = await state.diskBytes()

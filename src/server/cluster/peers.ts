@@ -49,8 +49,6 @@ export interface PeersPorts {
   readonly sweepUntil: (isReached: () => boolean) => Promise<void>
   /** The others say that this member has been removed, which its own log may never tell it. */
   readonly onRemoved: () => void
-  /** Everybody at the other members' URLs is of another cluster. */
-  readonly onForeign: () => void
 }
 
 /** How long a member that has been removed is still talked to. */
@@ -71,6 +69,7 @@ export class Peers implements TransportEvents {
   readonly #sender: SnapshotSender
   readonly #receiver: SnapshotReceiver
   #answers: PeerAnswers | undefined
+  #onAllForeign: (() => void) | undefined
   #knowsMembers = false
   #hasConnected = false
   #peers: ReadonlyMap<MemberId, Peer> = new Map()
@@ -116,8 +115,9 @@ export class Peers implements TransportEvents {
     })
   }
 
-  /** Before the first message. */
-  start(answers: PeerAnswers): void {
+  /** Starts dialling. `onAllForeign` reports that every other member's URL leads to another cluster. */
+  start(answers: PeerAnswers, onAllForeign: () => void): void {
+    this.#onAllForeign = onAllForeign
     this.#answers = answers
     this.updateMembers()
   }
@@ -288,6 +288,6 @@ export class Peers implements TransportEvents {
     const isForeign = (peer: MemberId): boolean =>
       this.#foreign.has(peer) && this.activeSinceMs(peer) === undefined
     const members = [...this.#peers.keys()].filter((peer) => !this.#strangers.has(peer))
-    if (members.every(isForeign)) this.#ports.onForeign()
+    if (members.every(isForeign)) this.#onAllForeign?.()
   }
 }

@@ -4,6 +4,8 @@ import type { Commit } from '../../mvcc/store.ts'
 import type { OperationCounts } from './metric-sources.ts'
 
 export class OperationCounter implements OperationCounts {
+  /** Calls of any kind. */
+  calls = 0
   range = 0
   put = 0
   delete = 0

@@ -33,6 +33,7 @@ export interface CallGuardPorts {
   readonly refusal: () => ErrorName | undefined
   /** Who the client is: nearly always known at once. Rejects when that cannot be found out. */
   readonly identify: (context: CallContext) => Identity | Promise<Identity>
+  readonly onCall: () => void
 }
 
 /** All request metadata that any service reads, for a wire that must say in advance. */
@@ -45,7 +46,6 @@ export class CallGuard {
   readonly #ports: CallGuardPorts
   readonly #needLeader: NeedLeader
   readonly #clientVersions = new ClientVersions()
-  #callCount = 0
 
   constructor(ports: CallGuardPorts) {
     this.#ports = ports
@@ -55,11 +55,6 @@ export class CallGuard {
   /** Called at every heartbeat: streams that need a leader do not outlive it for long. */
   tick(): void {
     this.#needLeader.tick(this.#ports.hasLeader())
-  }
-
-  /** Calls that have come so far. */
-  get callCount(): number {
-    return this.#callCount
   }
 
   /** The same method behind the checks. */
@@ -115,11 +110,11 @@ export class CallGuard {
   }
 
   #checkFor({ kind, path }: ServiceMethod): CallCheck {
-    const { isLearner, refusal } = this.#ports
+    const { isLearner, refusal, onCall } = this.#ports
     const type = kind === 'unary' ? 'unary' : 'stream'
     const isForData = DATA_SERVICES.test(path)
     return (identity, request, context) => {
-      this.#callCount++
+      onCall()
       if (isLearner() && !isServedByLearner(path, request)) {
         throw etcdError('not-supported-for-learner')
       }

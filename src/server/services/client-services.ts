@@ -13,9 +13,6 @@ import type { LeaseLoop } from '../upkeep/lease-loop.ts'
 import { measureSeconds } from '../monitoring/measure.ts'
 import type { OperationCounts } from '../monitoring/metric-sources.ts'
 import type { Metrics } from '../monitoring/metrics.ts'
-import type { Datacenters } from '../../discovery/datacenters.ts'
-import type { ElectionLog } from '../monitoring/election-log.ts'
-import type { RecentFigures } from '../monitoring/recent-figures.ts'
 import type { SlowRequests } from '../monitoring/slow-requests.ts'
 import type { Peers } from '../cluster/peers.ts'
 import type { Proposer } from '../consensus/proposer.ts'
@@ -30,7 +27,6 @@ import { etcdError } from '../errors.ts'
 import { Authentication } from './auth/authentication.ts'
 import { KeyAccess } from './auth/key-access.ts'
 import { ClusterService } from './cluster-service.ts'
-import { ConsoleService } from '../../console/server/console-service.ts'
 import { healthMethods } from './health-service.ts'
 import { KvService, type OnRange } from './kv/kv-service.ts'
 import { LeaseService } from './lease/lease-service.ts'
@@ -63,9 +59,6 @@ export interface ServiceParts {
   readonly metrics: Metrics
   readonly slowRequests: SlowRequests
   readonly operations: OperationCounts
-  readonly figures: RecentFigures
-  readonly elections: ElectionLog
-  readonly datacenters: Datacenters
   /** The last entry in the log when this process started. */
   readonly replayTo: number
   readonly isStopped: () => boolean
@@ -75,11 +68,11 @@ export class ClientServices {
   readonly cluster: ClusterService
   readonly watch: WatchService
   readonly authentication: Authentication
+  readonly access: KeyAccess
   readonly #kv: KvService
   readonly #lease: LeaseService
   readonly #recipes: Recipes
   readonly #maintenance: MaintenanceService
-  readonly #console: ConsoleService
 
   constructor(parts: ServiceParts, options: ServerOptions, requestTimeoutMs: number) {
     const { auth, leases } = parts.applier
@@ -87,6 +80,7 @@ export class ClientServices {
     const access = new KeyAccess(auth, leases, (call, error) =>
       audit.onFailure(WATCH_PATH, call, etcdError(error)),
     )
+    this.access = access
     this.watch = newWatch(parts, options, access)
     this.authentication = newAuthentication({ ...parts, audit }, options, this.watch)
     this.#kv = newKv(parts, options, access)
@@ -94,7 +88,6 @@ export class ClientServices {
     this.#recipes = newRecipes(parts, this.#kv, this.#lease, access)
     this.cluster = newCluster(parts, options, requestTimeoutMs)
     this.#maintenance = newMaintenance(parts, options)
-    this.#console = newConsole(parts, options, access)
   }
 
   methods(): ServiceMethod[] {
@@ -107,12 +100,7 @@ export class ClientServices {
       ...this.#recipes.methods(),
       ...this.authentication.methods(),
       ...healthMethods(),
-    ].map((method) => this.authentication.guard(method))
-  }
-
-  /** What the console's page may call beside them. */
-  consoleMethods(): ServiceMethod[] {
-    return this.#console.methods().map((method) => this.authentication.guard(method))
+    ]
   }
 
   /** Called at every heartbeat. */
@@ -234,14 +222,6 @@ function newCluster(
     },
   }
   return new ClusterService(ports, { maxLearners, timeoutMs })
-}
-
-function newConsole(
-  parts: ServiceParts,
-  { clock, quotaBackendBytes, wallMs }: ServerOptions,
-  access: KeyAccess,
-): ConsoleService {
-  return new ConsoleService({ ...parts, clock, wallMs, quotaBackendBytes, access })
 }
 
 function newMaintenance(parts: ServiceParts, options: ServerOptions): MaintenanceService {

@@ -11,7 +11,7 @@ import {
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { DnsResponder, type DnsTransport } from '../../../src/discovery/dns/dns-responder.ts'
-import { ServiceDirectory } from '../../../src/discovery/service-directory.ts'
+import { directoryState, ServiceDirectory } from '../../../src/discovery/service-directory.ts'
 import { ZoneAnswers } from '../../../src/discovery/dns/zone-answers.ts'
 import type { Server } from '../../../src/server/server.ts'
 import { callerOf } from '../../support/direct-calls.ts'
@@ -53,7 +53,7 @@ beforeAll(async () => {
   await put('local/skydns/broken/1', 'no JSON')
   await put('local/skydns/broken/2', '{"host":"10.0.0.9"}')
   responder = new DnsResponder(
-    new ZoneAnswers(new ServiceDirectory(server.directory, ZONES, 'here')),
+    new ZoneAnswers(new ServiceDirectory(directoryState(server.view), ZONES, 'here')),
     ZONES,
   )
 })

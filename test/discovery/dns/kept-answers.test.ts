@@ -4,7 +4,7 @@ import { decode, encode, type RecordType } from 'dns-packet'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { DnsResponder } from '../../../src/discovery/dns/dns-responder.ts'
-import { ServiceDirectory } from '../../../src/discovery/service-directory.ts'
+import { directoryState, ServiceDirectory } from '../../../src/discovery/service-directory.ts'
 import { ZoneAnswers } from '../../../src/discovery/dns/zone-answers.ts'
 import { callerOf } from '../../support/direct-calls.ts'
 import { newMemoryServer } from '../../support/memory-server.ts'
@@ -49,7 +49,10 @@ test('a kept answer is what a new one would be', async () => {
       await server.start()
       const call = callerOf(server)
       const newResponder = (): DnsResponder =>
-        new DnsResponder(new ZoneAnswers(new ServiceDirectory(server.directory, ZONES)), ZONES)
+        new DnsResponder(
+          new ZoneAnswers(new ServiceDirectory(directoryState(server.view), ZONES)),
+          ZONES,
+        )
       const kept = newResponder()
       const ask = (responder: DnsResponder, [name, type]: (typeof QUESTIONS)[number]): unknown => {
         const answer = responder.respond(encode({ id: 7, questions: [{ name, type }] }), 'udp')

@@ -35,6 +35,7 @@ beforeEach(() => {
     isLearner: () => isLearner,
     refusal: () => refusal,
     identify: () => ANONYMOUS,
+    onCall: () => undefined,
   })
 })
 

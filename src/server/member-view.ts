@@ -1,0 +1,44 @@
+/** The read-only side of a member, for the products built on top: gateway, discovery and console. */
+
+import type { Clock } from '../base/ports.ts'
+import type { Commit } from '../mvcc/store.ts'
+import type { StateStore } from '../storage/ports.ts'
+import type { Applier } from './apply/applier.ts'
+import type { Peers } from './cluster/peers.ts'
+import type { RaftNode } from './consensus/raft-node.ts'
+import type { ReadIndex } from './consensus/read-index.ts'
+import type { SlicedReads } from './consensus/sliced-reads.ts'
+import type { ElectionLog } from './monitoring/election-log.ts'
+import type { Metrics } from './monitoring/metrics.ts'
+import type { RecentFigures } from './monitoring/recent-figures.ts'
+import type { SlowRequests } from './monitoring/slow-requests.ts'
+import type { KeyAccess } from './services/auth/key-access.ts'
+import type { LeaseLoop } from './upkeep/lease-loop.ts'
+
+/** The replicated state, without the methods that apply entries. */
+export type AppliedState = Pick<
+  Applier,
+  'store' | 'leases' | 'alarms' | 'membership' | 'auth' | 'appliedIndex' | 'isLearner'
+>
+
+export interface MemberView {
+  readonly applier: AppliedState
+  readonly state: Pick<StateStore, 'diskBytes' | 'bytesInUse'>
+  readonly raftNode: Pick<RaftNode, 'status' | 'leader'>
+  readonly readIndex: Pick<ReadIndex, 'wait'>
+  readonly reads: SlicedReads
+  readonly peers: Pick<Peers, 'activeSinceMs' | 'roundTripMs' | 'snapshotProgress'>
+  readonly leaseLoop: LeaseLoop
+  readonly access: KeyAccess
+  readonly metrics: Metrics
+  readonly figures: RecentFigures
+  readonly elections: ElectionLog
+  readonly slowRequests: SlowRequests
+  readonly clock: Clock
+  /** Milliseconds since 1970. */
+  readonly wallMs: () => number
+  /** Infinity without a quota. */
+  readonly quotaBackendBytes: number
+  /** Registers a listener for every new revision. It runs while the entry is applied. */
+  readonly onCommit: (listener: (commit: Commit) => void) => void
+}
