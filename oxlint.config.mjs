@@ -1,16 +1,28 @@
 /**
- * What the linter demands. Beside the usual rules it holds the order of the rooms: which folder may
- * import which, and what a pure folder may not touch. ARCHITECTURE.md draws the same order.
+ * The lint rules. Besides the usual ones they enforce the import order that ARCHITECTURE.md draws, and
+ * keep I/O, timers and randomness out of the pure folders.
  */
 
-/** Without effects and without time of their own: they run unchanged inside the simulator. */
-const PURE_ROOMS = ['raft', 'mvcc', 'lease', 'auth', 'bbolt']
-const LEAF_ROOMS = [...PURE_ROOMS, 'codec', 'tls']
-/** What lies above the leaves; none of them imports another. */
-const MIDDLE_ROOMS = ['storage', 'peer', 'rpc']
+/** Folders without side effects or a clock of their own. They run unchanged in the simulator. */
+export const PURE = ['base', 'raft', 'mvcc', 'lease', 'auth', 'bbolt']
 
-/** The rooms of src/server from the lowest to the highest; those of one step know nothing of each other. */
-const SERVER_STEPS = [
+/** Every folder of src, lowest layer first. A folder may import from lower layers only. */
+export const LAYERS = [
+  ['base'],
+  ['raft', 'mvcc', 'lease', 'auth', 'bbolt', 'codec', 'tls'],
+  ['storage', 'peer', 'rpc'],
+  ['client'],
+  ['config'],
+  ['server'],
+  ['gateway'],
+  ['discovery'],
+  ['console', 'cli'],
+  ['main'],
+  ['embed'],
+]
+
+/** The same for every folder of src/server. */
+export const SERVER_LAYERS = [
   ['apply'],
   ['consensus', 'monitoring'],
   ['snapshot', 'etcd-files'],
@@ -18,20 +30,19 @@ const SERVER_STEPS = [
   ['upkeep'],
   ['services', 'bootstrap'],
 ]
-/** Files at the root of src/server that stand above all of its rooms. */
-const SERVER_TOP = [
-  ...['server', 'server-parts', 'committed-entries', 'pause', 'addresses'],
-  ...['surroundings', 'client-sockets', 'client-wire', 'dns-sockets'],
-  ...['server-start', 'running-server', 'server-process', 'command'],
-]
 
-const ORDER =
-  'Imports run one way: base <- raft | mvcc | lease | auth | bbolt | codec | tls <- storage | peer | rpc <- client <- server.'
-const BROWSER = 'src/console/page runs in a browser: it asks the server, and imports nothing of it.'
-const SERVER_ORDER = `Inside src/server imports run one way: ${SERVER_STEPS.map((step) => step.join(' | ')).join(' <- ')} <- server.`
-const OUTSIDE = ['embed', 'test', 'bench', 'scripts', 'examples']
+/** The files of src/server that assemble its folders, and so stand above them. */
+const SERVER_TOP = ['server', 'server-parts', 'member-view', 'committed-entries']
+/** No folder of src imports from these. */
+const OUTSIDE = ['test', 'bench', 'scripts', 'examples']
+const ENTRY_POINTS = ['**/embed.ts', '**/vitest.ts']
 
-/** Globals that pure code does without, by the reason. */
+const draw = (layers) => layers.map((layer) => layer.join(' | ')).join(' <- ')
+const ORDER = `Imports run one way: ${draw(LAYERS)}.`
+const SERVER_ORDER = `${ORDER} Inside src/server: ${draw(SERVER_LAYERS)}.`
+const BROWSER = 'src/console/page runs in a browser: it calls the server and imports none of it.'
+
+/** Globals that pure code must not use, grouped by reason. */
 const IMPURE_GLOBALS = {
   'Time is the Clock port.': ['Date', 'performance'],
   'Pure code has no timers: the server drives it by ticks.': [
@@ -39,7 +50,7 @@ const IMPURE_GLOBALS = {
     ...['clearImmediate', 'queueMicrotask', 'requestAnimationFrame', 'requestIdleCallback'],
     'Atomics',
   ],
-  'Pure code has no effects: return what is to be done.': [
+  'Pure code has no side effects: return them as data.': [
     ...['process', 'console', 'fetch', 'WebSocket', 'EventSource', 'XMLHttpRequest', 'Worker'],
     ...['MessageChannel', 'BroadcastChannel', 'AbortSignal'],
   ],
@@ -48,7 +59,7 @@ const IMPURE_GLOBALS = {
     ...['WebAssembly', 'globalThis', 'global', 'window', 'self', 'eval', 'Function', 'require'],
     'module',
   ],
-  'What the garbage collector does must not be seen.': ['WeakRef', 'FinalizationRegistry'],
+  'Results must not depend on garbage collection.': ['WeakRef', 'FinalizationRegistry'],
   'The order of text must not depend on the machine: compare with <.': ['Intl'],
 }
 const LOCALE_METHODS = [
@@ -78,31 +89,43 @@ function restrictImports(group, message) {
   return { 'eslint/no-restricted-imports': ['error', { patterns: [{ group, message }] }] }
 }
 
-/** Only these may be imported, given as patterns. */
+/** Allows only the imports that match these patterns. */
 function allowOnly(patterns, message) {
   return restrictImports(['*', ...patterns.map((pattern) => `!${pattern}`)], message)
 }
 
-function forbidFolders(names, message) {
-  return restrictImports(
-    names.map((name) => `**/${name}/**`),
-    message,
-  )
+function patternsOf(folders) {
+  return folders.map((name) => `**/${name}/**`)
 }
 
-/** `src/server/<room>` may import what stands on lower steps. */
-function serverRoom(room, step) {
-  const higher = SERVER_STEPS.slice(step)
+/** Returns the folders in the layer of `folder` and above, except for itself. */
+function notBelow(folder, layers) {
+  const level = layers.findIndex((layer) => layer.includes(folder))
+  return layers
+    .slice(level)
     .flat()
-    .filter((other) => other !== room)
+    .filter((other) => other !== folder)
+}
+
+function forbiddenIn(folder) {
+  return [...patternsOf([...notBelow(folder, LAYERS), ...OUTSIDE]), ...ENTRY_POINTS]
+}
+
+function layerRule(folder) {
+  const allowed = folder === 'base' ? ['./*.ts'] : ['./*.ts', '../base/*.ts']
+  const rules = PURE.includes(folder)
+    ? { ...PURE_RULES, ...allowOnly(allowed, ORDER) }
+    : restrictImports(forbiddenIn(folder), ORDER)
+  return { files: [`src/${folder}/**/*.ts`], rules }
+}
+
+function serverLayerRule(folder) {
   const group = [
-    ...[...higher, ...OUTSIDE].map((name) => `**/${name}/**`),
+    ...forbiddenIn('server'),
+    ...patternsOf(notBelow(folder, SERVER_LAYERS)),
     ...SERVER_TOP.map((name) => `**/${name}.ts`),
   ]
-  return {
-    files: [`src/server/${room}/**/*.ts`],
-    rules: restrictImports(group, SERVER_ORDER),
-  }
+  return { files: [`src/server/${folder}/**/*.ts`], rules: restrictImports(group, SERVER_ORDER) }
 }
 
 const UNTYPED_VALUES = {
@@ -155,50 +178,29 @@ export default {
     'unicorn/no-useless-spread': 'off',
   },
   overrides: [
+    ...LAYERS.flat().map(layerRule),
+    ...SERVER_LAYERS.flat().map(serverLayerRule),
     {
-      files: ['src/base/**/*.ts'],
-      rules: { ...PURE_RULES, ...allowOnly(['./*.ts'], ORDER) },
-    },
-    {
-      files: PURE_ROOMS.map((room) => `src/${room}/**/*.ts`),
-      rules: { ...PURE_RULES, ...allowOnly(['./*.ts', '../base/*.ts'], ORDER) },
-    },
-    {
-      files: ['base', 'raft', 'lease', 'auth', 'bbolt'].map((room) => `src/${room}/**/*.ts`),
+      files: ['base', 'raft', 'lease', 'auth', 'bbolt'].map((folder) => `src/${folder}/**/*.ts`),
       rules: { 'oxc/no-async-await': 'error' },
     },
-    ...['codec', 'tls', ...MIDDLE_ROOMS].map((room) => {
-      const lower = MIDDLE_ROOMS.includes(room) ? LEAF_ROOMS : []
-      const others = [...LEAF_ROOMS, ...MIDDLE_ROOMS, 'client', 'server'].filter(
-        (other) => other !== room && !lower.includes(other),
-      )
-      return {
-        files: [`src/${room}/**/*.ts`],
-        rules: forbidFolders([...others, ...OUTSIDE], ORDER),
-      }
-    }),
     {
       files: ['src/client/**/*.ts'],
-      rules: forbidFolders(['storage', 'peer', 'server', ...OUTSIDE], ORDER),
+      rules: restrictImports([...forbiddenIn('client'), ...patternsOf(['storage', 'peer'])], ORDER),
     },
     {
       files: ['src/console/page/**/*.{ts,tsx}'],
-      rules: forbidFolders(
-        ['base', ...LEAF_ROOMS, ...MIDDLE_ROOMS, 'client', 'server', ...OUTSIDE],
-        BROWSER,
-      ),
+      rules: restrictImports(patternsOf([...LAYERS.flat(), ...OUTSIDE]), BROWSER),
     },
-    { files: ['src/server/*.ts'], rules: forbidFolders(OUTSIDE, ORDER) },
-    ...SERVER_STEPS.flatMap((step, i) => step.map((room) => serverRoom(room, i))),
     {
-      // Every member applies the same entries and has to come to the same state.
+      // Every member applies the same entries and must reach the same state.
       files: ['src/server/apply/**/*.ts'],
       rules: {
         ...PURE_RULES,
         ...allowOnly(
           [
-            ...['./*.ts', '../errors.ts', 'msgpackr', '../../peer/ports.ts', '../../base/*.ts'],
-            ...[...PURE_ROOMS, 'codec'].map((room) => `../../${room}/*.ts`),
+            ...['./*.ts', '../errors.ts', 'msgpackr', '../../peer/ports.ts'],
+            ...[...PURE, 'codec'].map((folder) => `../../${folder}/*.ts`),
           ],
           SERVER_ORDER,
         ),
@@ -228,7 +230,7 @@ export default {
       },
     },
     {
-      // Places in arrays that a loop has just bounded, where a check costs time.
+      // Hot loops index arrays within bounds that they have just checked.
       files: [
         ...['src/base/crc32c.ts', 'src/base/number-map.ts', 'src/base/ordered-map.ts'],
         ...['src/base/packed-keys.ts', 'src/base/tree-*.ts'],

@@ -1,34 +1,26 @@
 /**
- * The import rule of ARCHITECTURE.md is only worth something while the linter enforces it. Each
- * forbidden line becomes a small file in a copy of the tree, linted with the project's own settings.
+ * Checks that the linter enforces the import order. Each sample becomes a small file in an empty tree,
+ * which is linted with the project's own configuration.
  */
 
 import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { isDeepStrictEqual } from 'node:util'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
-const { default: settings } = (await import(join(ROOT, 'oxlint.config.mjs'))) as { default: object }
 const LINTER = join(ROOT, 'node_modules', 'oxlint', 'bin', 'oxlint')
-
-const PURE = ['base', 'raft', 'mvcc', 'lease', 'auth', 'bbolt']
-/** Leaves as well, though a Node module is no harm there. */
-const LEAVES = ['codec', 'tls']
-const MIDDLE = ['storage', 'peer', 'rpc']
-const FOLDERS = [...PURE, ...LEAVES, ...MIDDLE, 'client', 'server']
-
-/** The rooms of src/server, from the lowest step to the highest. */
-const SERVER_STEPS = [
-  ['apply'],
-  ['consensus', 'monitoring'],
-  ['snapshot', 'etcd-files'],
-  ['cluster'],
-  ['upkeep'],
-  ['services', 'bootstrap'],
-]
+const config = (await import(join(ROOT, 'oxlint.config.mjs'))) as {
+  default: object
+  PURE: string[]
+  LAYERS: string[][]
+  SERVER_LAYERS: string[][]
+}
+const { PURE, LAYERS, SERVER_LAYERS } = config
+const PURE_FOLDERS = [...PURE, 'server/apply']
 
 const EFFECTS = [
   'Date.now()',
@@ -61,104 +53,108 @@ const EFFECTS = [
 const MODULES = ['node:fs', 'fs', 'node:crypto', 'pino', '@grpc/grpc-js']
 
 interface Sample {
-  /** Relative to the root of the tree. */
-  readonly file: string
-  readonly line: string
+  /** Relative to src. */
+  readonly folder: string
+  readonly code: string
 }
 
-function folderImports(from: string): { allowed: string[]; forbidden: string[] } {
-  const allowed = (to: string): boolean => {
-    if (to === from || from === 'server') return true
-    if (PURE.includes(from) || LEAVES.includes(from)) return to === 'base' && from !== 'base'
-    return PURE.includes(to) || LEAVES.includes(to) || (from === 'client' && to === 'rpc')
+function importOf(from: string, to: string): Sample {
+  return { folder: from, code: `import { a } from '${relative(from, to)}/a.ts'\na()` }
+}
+
+/** Returns an import for each pair of folders, sorted by whether it points to a lower layer. */
+function pairsOf(layers: string[][], parent = ''): Record<'down' | 'up', Sample[]> {
+  const level = (folder: string): number => layers.findIndex((layer) => layer.includes(folder))
+  const pairs: Record<'down' | 'up', Sample[]> = { down: [], up: [] }
+  for (const from of layers.flat()) {
+    for (const to of layers.flat().filter((other) => other !== from)) {
+      pairs[level(to) < level(from) ? 'down' : 'up'].push(importOf(parent + from, parent + to))
+    }
   }
-  const others = FOLDERS.filter((to) => to !== from)
-  return { allowed: others.filter(allowed), forbidden: others.filter((to) => !allowed(to)) }
+  return pairs
 }
 
-function forbiddenLines(folder: string): string[] {
-  const lines = folderImports(folder).forbidden.flatMap((to) => [
-    `import { a } from '../${to}/a.ts'\na()`,
-    `import type { A } from '../${to}/a.ts'\nexport type B = A`,
-    `export { a } from '../${to}/a.ts'`,
-    `export * from '../${to}/a.ts'`,
-    `import '../../src/${to}/a.ts'`,
-    `import './../${to}/a.ts'`,
-  ])
-  lines.push("import '../../test/support/a.ts'", "import '../../bench/a.ts'")
-  if (!PURE.includes(folder)) return lines
-  const imports = MODULES.flatMap((name) => [
-    `import a from '${name}'\na()`,
-    `import type { A } from '${name}'\nexport type B = A`,
-    `export * from '${name}'`,
-    `void import('${name}')`,
-    `export type B = import('${name}').A`,
-  ])
-  return [...lines, ...imports, 'export const load = (name: string) => import(name)', ...EFFECTS]
+const folders = pairsOf(LAYERS)
+const serverFolders = pairsOf(SERVER_LAYERS, 'server/')
+const aboveServer = LAYERS.flat().slice(LAYERS.flat().indexOf('server') + 1)
+const clientInternals = [importOf('client', 'storage'), importOf('client', 'peer')]
+
+const FORBIDDEN: Record<string, Sample[]> = {
+  'imports from the same or a higher layer': [...folders.up, ...serverFolders.up],
+  'imports of other products by the member': SERVER_LAYERS.flat().flatMap((from) =>
+    aboveServer.map((to) => importOf(`server/${from}`, to)),
+  ),
+  'imports that the architecture rules out by name': [
+    importOf('server/services/kv', 'cli'),
+    importOf('server/consensus', 'cli'),
+    importOf('server/consensus', 'console'),
+    importOf('server/consensus/nested', 'server/services/kv'),
+    importOf('cli', 'embed'),
+    importOf('raft', 'storage'),
+    ...clientInternals,
+    { folder: 'cli', code: "import '../embed.ts'" },
+    { folder: 'server/services', code: "import '../server.ts'" },
+  ],
+  'every form of import': [
+    "import type { A } from '../server/a.ts'\nexport type B = A",
+    "export { a } from '../server/a.ts'",
+    "export * from '../server/a.ts'",
+    "void import('../server/a.ts')",
+    "import '../../src/server/a.ts'",
+    "import './../server/a.ts'",
+  ].flatMap((code) => ['raft', 'storage'].map((folder) => ({ folder, code }))),
+  'imports of tests and benchmarks': LAYERS.flat().flatMap((from) => [
+    importOf(from, '../test/support'),
+    importOf(from, '../bench'),
+  ]),
+  'server code in the browser': [...LAYERS.flat(), 'console/server']
+    .filter((to) => to !== 'console')
+    .map((to) => importOf('console/page/keys', to)),
+  'modules and side effects in pure folders': PURE_FOLDERS.flatMap((folder) =>
+    [
+      ...EFFECTS,
+      'export const load = (name: string) => import(name)',
+      ...MODULES.flatMap((name) => [
+        `import a from '${name}'\na()`,
+        `import type { A } from '${name}'\nexport type B = A`,
+        `void import('${name}')`,
+        `export type B = import('${name}').A`,
+      ]),
+    ].map((code) => ({ folder, code })),
+  ),
 }
 
-function allowedLines(folder: string): string[] {
-  return [
-    ...folderImports(folder).allowed.map((to) => `import { a } from '../${to}/a.ts'\na()`),
-    "import { b } from './b.ts'\nb()",
-    'Math.max(1, 2)',
-    ...(PURE.includes(folder) ? [] : ["import { open } from 'node:fs'\nopen()", 'Date.now()']),
-  ]
+const ALLOWED: Record<string, Sample[]> = {
+  'imports from a lower layer': [...folders.down, ...serverFolders.down].filter(
+    (sample) => !clientInternals.some((other) => isDeepStrictEqual(other, sample)),
+  ),
+  'imports within a folder': [...LAYERS.flat(), 'console/page'].map((folder) => ({
+    folder,
+    code: "import { b } from './b.ts'\nb(Math.max(1, 2))",
+  })),
+  'side effects outside pure folders': [...LAYERS.flat(), '../test', '../bench']
+    .filter((folder) => !PURE.includes(folder))
+    .map((folder) => ({ folder, code: "import { open } from 'node:fs'\nopen(Date.now())" })),
+  'any import in tests': [importOf('../test/raft', 'server')],
 }
 
-function samplesOf(lines: (folder: string) => string[], kind: string): Sample[] {
-  return FOLDERS.flatMap((folder) =>
-    lines(folder).map((line, i) => ({ file: `src/${folder}/${kind}${i}.ts`, line })),
-  )
-}
-
-/** An import of each room of src/server from each other one, by whether it is allowed. */
-function serverSamples(isAllowed: boolean): Sample[] {
-  const stepOf = new Map(SERVER_STEPS.flatMap((step, i) => step.map((room) => [room, i] as const)))
-  const rooms = [...stepOf.keys()]
-  const pairs = rooms.flatMap((from) => rooms.map((to) => [from, to] as const))
-  const samples = pairs
-    .filter(([from, to]) => from !== to)
-    .filter(([from, to]) => stepOf.get(to)! < stepOf.get(from)! === isAllowed)
-    .map(([from, to]) => ({
-      file: `src/server/${from}/${isAllowed ? 'allowed' : 'forbidden'}-${to}.ts`,
-      line: `import { a } from '../${to}/a.ts'\na()`,
-    }))
-  if (isAllowed) return samples
-  const effects = [...EFFECTS, "import 'node:fs'", "import '../../rpc/a.ts'"].map((line, i) => ({
-    file: `src/server/apply/effect${i}.ts`,
-    line,
-  }))
-  const upwards = rooms.map((room) => ({
-    file: `src/server/${room}/upwards.ts`,
-    line: "import { a } from '../running-server.ts'\na()",
-  }))
-  const nested = { file: 'src/server/consensus/a/b.ts', line: "import '../../services/kv/a.ts'" }
-  return [...samples, ...effects, ...upwards, nested]
-}
-
-const forbidden = [...samplesOf(forbiddenLines, 'forbidden'), ...serverSamples(false)]
-const allowed = [...samplesOf(allowedLines, 'allowed'), ...serverSamples(true)]
-const elsewhere: Sample[] = ['test/raft/a.ts', 'bench/a.ts'].map((file) => ({
-  file,
-  line: "import fs from 'node:fs'\nimport { a } from '../../src/server/a.ts'\na(fs, Date.now())",
-}))
-const ofThePage: Sample[] = FOLDERS.map((to) => ({
-  file: `src/console/page/keys/${to}.tsx`,
-  line: `import { a } from '../../${to}/a.ts'\na()`,
-}))
+const SAMPLES = [...Object.values(FORBIDDEN), ...Object.values(ALLOWED)].flat()
+const LATE_CLOSURE = 'src/server/server-parts.ts'
+const fileOf = (sample: Sample): string =>
+  join('src', sample.folder, `sample${SAMPLES.indexOf(sample)}.ts`)
 
 let tree: string
 let refused: ReadonlySet<string>
 
 beforeAll(() => {
   tree = mkdtempSync(join(tmpdir(), 'quorate-lint-'))
-  // Rules on types are another matter: the copy has nothing to resolve types with.
-  writeFileSync(join(tree, '.oxlintrc.json'), JSON.stringify({ ...settings, options: {} }))
-  for (const { file, line } of [...forbidden, ...allowed, ...elsewhere, ...ofThePage]) {
-    mkdirSync(dirname(join(tree, file)), { recursive: true })
-    writeFileSync(join(tree, file), `${line}\n`)
+  // The empty tree cannot resolve types, so type-aware rules are off.
+  writeFileSync(join(tree, '.oxlintrc.json'), JSON.stringify({ ...config.default, options: {} }))
+  for (const sample of SAMPLES) {
+    mkdirSync(dirname(join(tree, fileOf(sample))), { recursive: true })
+    writeFileSync(join(tree, fileOf(sample)), `${sample.code}\n`)
   }
+  writeFileSync(join(tree, LATE_CLOSURE), 'export const a = (): number => b\nconst b = 1\n')
   refused = filesWithErrors()
 })
 
@@ -177,31 +173,32 @@ function filesWithErrors(): ReadonlySet<string> {
   )
 }
 
-describe.each(FOLDERS)('src/%s', (folder) => {
-  const inside = ({ file }: Sample): boolean => file.startsWith(`src/${folder}/`)
-
-  test.each(forbidden.filter(inside))('refuses $line', ({ file }) => {
-    expect(refused.has(file)).toBe(true)
-  })
-
-  test.each(allowed.filter(inside))('takes $line', ({ file }) => {
-    expect(refused.has(file)).toBe(false)
-  })
+test.each([
+  { parent: 'src', layers: LAYERS },
+  { parent: 'src/server', layers: SERVER_LAYERS },
+])('every folder of $parent has a layer', ({ parent, layers }) => {
+  const found = readdirSync(join(ROOT, parent), { withFileTypes: true })
+  const names = found.filter((entry) => entry.isDirectory()).map(({ name }) => name)
+  expect(layers.flat().sort()).toEqual(names.sort())
 })
 
-test('what runs in a browser imports nothing of the server', () => {
-  expect(ofThePage.filter(({ file }) => !refused.has(file))).toEqual([])
+test.each(Object.entries(FORBIDDEN))('the linter rejects %s', (_kind, samples) => {
+  expect(samples.filter((sample) => !refused.has(fileOf(sample)))).toEqual([])
 })
 
-test('tests and benchmarks import what they like', () => {
-  expect(elsewhere.filter(({ file }) => refused.has(file))).toEqual([])
+test.each(Object.entries(ALLOWED))('the linter allows %s', (_kind, samples) => {
+  expect(samples.filter((sample) => refused.has(fileOf(sample)))).toEqual([])
+})
+
+test('the linter rejects a closure over a server part that is built later', () => {
+  expect(refused).toContain(LATE_CLOSURE)
 })
 
 test('no file of a pure folder switches the linter off', () => {
   const directive = /(oxlint|eslint)-disable/
-  const offenders = [...PURE, 'server/apply']
-    .flatMap((folder) => sourcesIn(join('src', folder)))
-    .filter((file) => directive.test(readFileSync(join(ROOT, file), 'utf8')))
+  const offenders = PURE_FOLDERS.flatMap((folder) => sourcesIn(join('src', folder))).filter(
+    (file) => directive.test(readFileSync(join(ROOT, file), 'utf8')),
+  )
   expect(offenders).toEqual([])
 })
 
