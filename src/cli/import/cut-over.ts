@@ -19,6 +19,9 @@ export interface Equal {
 
 const REVISIONS = 'revisions and their history: the new cluster counts its own'
 const USERS_OF_ALL = 'users and roles: they go with whole clusters alone'
+const NO_HASHES =
+  'users and roles: the target cannot store password hashes (etcd before 3.5), so authentication ' +
+  'was not enabled there; add the users yourself and enable it'
 const NOBODY: CarriedUsers = { users: 0, roles: 0, isAuthEnabled: false }
 
 /** Undefined when the source has changed meanwhile after all. */
@@ -60,7 +63,7 @@ export async function carryUsers({
   try {
     const found = await readUsers(source)
     if (found === undefined) return NOBODY
-    await addUsers(to, found)
+    if (!(await addUsers(to, found))) return NO_HASHES
     const { users, roles, enabled } = found
     return { users: users.length, roles: roles.length, isAuthEnabled: enabled }
   } catch (error) {

@@ -57,8 +57,9 @@ async function listLeases(cluster: Cluster): Promise<readonly bigint[]> {
 async function carryLease(source: Cluster, to: Cluster, id: bigint): Promise<boolean> {
   const { leaseTimeToLive, leaseGrant } = LeaseService
   const answer = await source.call(leaseTimeToLive.path, encodeLeaseTimeToLiveRequest({ id }))
-  const { ttl, grantedTtl } = decodeLeaseTimeToLiveResponse(answer)
-  if (ttl < 0) return false
+  const { grantedTtl } = decodeLeaseTimeToLiveResponse(answer)
+  // An overdue lease has a negative TTL too, but keeps its keys until etcd revokes it.
+  if (grantedTtl === 0) return false
   try {
     await to.call(leaseGrant.path, encodeLeaseGrantRequest({ id, ttl: grantedTtl }))
   } catch (error) {

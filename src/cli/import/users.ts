@@ -1,8 +1,12 @@
 /**
- * Takes users, roles and rights over to the target. Passwords come as hashes, which only a snapshot of
- * the source has: it is saved in a temporary folder for a moment.
+ * Copies users, roles and permissions to the target. Passwords travel as hashes, which only a snapshot
+ * of the source contains: it is saved in a temporary folder for a moment.
+ *
+ * etcd ignores the hash in UserAdd and would store the empty password. Each user is therefore added
+ * with a random password, and gets the hash from UserChangePassword.
  */
 
+import { randomUUID } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,9 +17,12 @@ import {
   decodeAuthUserListResponse,
   encodeAuthEnableRequest,
   encodeAuthRoleAddRequest,
+  encodeAuthRoleDeleteRequest,
   encodeAuthRoleGrantPermissionRequest,
   encodeAuthRoleListRequest,
   encodeAuthUserAddRequest,
+  encodeAuthUserChangePasswordRequest,
+  encodeAuthUserDeleteRequest,
   encodeAuthUserGrantRoleRequest,
   encodeAuthUserListRequest,
 } from '../../codec/etcdserverpb.ts'
@@ -26,13 +33,20 @@ import { downloadSnapshot } from '../backup/snapshot-download.ts'
 import { CallError } from '../../client/client-call.ts'
 import type { Cluster } from './cluster.ts'
 
+/** A user without roles that exists only while the target is tested. */
+const PROBE_USER = 'quorate-import-probe'
+/**
+ * An empty role with this prefix marks a user who may still have the random password, so that an
+ * interrupted import does not mistake it for one of the target's own users.
+ */
+const UNFINISHED = 'quorate-import-unfinished:'
+/** The answers of etcd and of this server to a hash that is not base64. */
+const BAD_HASH = /no password user|invalid auth management/
+
 /** Undefined when the source has neither users nor roles. */
 export async function readUsers(source: Cluster): Promise<AuthState | undefined> {
-  const { userList, roleList } = AuthService
-  const userNames = await source.call(userList.path, encodeAuthUserListRequest({}))
-  const roleNames = await source.call(roleList.path, encodeAuthRoleListRequest({}))
-  const { users } = decodeAuthUserListResponse(userNames)
-  if (users.length + decodeAuthRoleListResponse(roleNames).roles.length === 0) return undefined
+  const names = await listNames(source)
+  if (names.users.size + names.roles.size === 0) return undefined
   const folder = await mkdtemp(join(tmpdir(), 'quorate-import-'))
   try {
     const file = join(folder, 'snapshot.db')
@@ -43,10 +57,26 @@ export async function readUsers(source: Cluster): Promise<AuthState | undefined>
   }
 }
 
-/** Users that the target has already keep their passwords. */
-export async function addUsers(to: Cluster, { users, roles }: AuthState): Promise<void> {
+/**
+ * Users that the target already has keep their passwords. Returns false, and adds nothing, when the
+ * target cannot store the hashes of the others.
+ */
+export async function addUsers(to: Cluster, { users, roles }: AuthState): Promise<boolean> {
+  const present = await listNames(to)
+  const missing = users.filter(
+    ({ name }) => !present.users.has(name) || present.roles.has(UNFINISHED + name),
+  )
+  const needsHashes = missing.some(({ noPassword }) => !noPassword)
+  if (present.users.has(PROBE_USER)) await deleteUser(to, PROBE_USER)
+  if (needsHashes && !(await storesHashes(to))) return false
   for (const role of roles) await addRole(to, role)
-  for (const user of users) await addUser(to, user)
+  for (const user of missing) await addUser(to, user)
+  for (const { name: user, roles: granted } of users) {
+    for (const role of granted) {
+      await to.call(AuthService.userGrantRole.path, encodeAuthUserGrantRoleRequest({ user, role }))
+    }
+  }
+  return true
 }
 
 /** From now on the target asks everybody for a login. */
@@ -65,16 +95,56 @@ async function addRole(to: Cluster, { name, permissions }: RoleState): Promise<v
   }
 }
 
-async function addUser(to: Cluster, user: UserState): Promise<void> {
-  const { userAdd, userGrantRole } = AuthService
-  const { name, passwordHash, noPassword, roles } = user
-  const hashedPassword = Buffer.from(passwordHash).toString('base64')
-  const request = { name, hashedPassword, options: { noPassword } }
-  await unlessThere('user-already-exists', () =>
-    to.call(userAdd.path, encodeAuthUserAddRequest(request)),
+async function addUser(to: Cluster, { name, passwordHash, noPassword }: UserState): Promise<void> {
+  if (noPassword) return createUser(to, name, true)
+  const role = UNFINISHED + name
+  await addRole(to, { name: role, permissions: [] })
+  await createUser(to, name, false)
+  await setHash(to, name, Buffer.from(passwordHash).toString('base64'))
+  await to.call(AuthService.roleDelete.path, encodeAuthRoleDeleteRequest({ role }))
+}
+
+/**
+ * A server that reads hashes refuses a malformed one; etcd 3.4 ignores it and stores the empty
+ * password. A login would prove more, but no server checks passwords while authentication is off.
+ */
+async function storesHashes(to: Cluster): Promise<boolean> {
+  await createUser(to, PROBE_USER, false)
+  try {
+    await setHash(to, PROBE_USER, '!')
+    return false
+  } catch (error) {
+    if (error instanceof CallError && BAD_HASH.test(error.message)) return true
+    throw error
+  } finally {
+    await deleteUser(to, PROBE_USER)
+  }
+}
+
+function createUser(to: Cluster, name: string, noPassword: boolean): Promise<void> {
+  const request = { name, password: noPassword ? '' : randomUUID(), options: { noPassword } }
+  return unlessThere('user-already-exists', () =>
+    to.call(AuthService.userAdd.path, encodeAuthUserAddRequest(request)),
   )
-  for (const role of roles) {
-    await to.call(userGrantRole.path, encodeAuthUserGrantRoleRequest({ user: name, role }))
+}
+
+async function setHash(to: Cluster, name: string, hashedPassword: string): Promise<void> {
+  const request = encodeAuthUserChangePasswordRequest({ name, hashedPassword })
+  await to.call(AuthService.userChangePassword.path, request)
+}
+
+async function deleteUser(to: Cluster, name: string): Promise<void> {
+  await to.call(AuthService.userDelete.path, encodeAuthUserDeleteRequest({ name }))
+}
+
+async function listNames(
+  cluster: Cluster,
+): Promise<Record<'users' | 'roles', ReadonlySet<string>>> {
+  const users = await cluster.call(AuthService.userList.path, encodeAuthUserListRequest({}))
+  const roles = await cluster.call(AuthService.roleList.path, encodeAuthRoleListRequest({}))
+  return {
+    users: new Set(decodeAuthUserListResponse(users).users),
+    roles: new Set(decodeAuthRoleListResponse(roles).roles),
   }
 }
 

@@ -7,7 +7,13 @@ import { keyFromText } from '../../../src/base/key.ts'
 import { startCluster, startServer, type Cluster, type Server } from '../../../src/embed.ts'
 import { CallError } from '../../../src/client/client-call.ts'
 import { EtcdClient, type ClientOptions } from '../../../src/client/etcd-client.ts'
-import { AuthService, KVService, LeaseService } from '../../../src/codec/etcdserverpb.ts'
+import {
+  AuthService,
+  decodeLeaseTimeToLiveResponse,
+  encodeLeaseTimeToLiveResponse,
+  KVService,
+  LeaseService,
+} from '../../../src/codec/etcdserverpb.ts'
 import { STATUS } from '../../../src/rpc/status.ts'
 import { ImportMetrics } from '../../../src/cli/import/import-metrics.ts'
 import { runImport } from '../../../src/cli/import/importer.ts'
@@ -83,6 +89,16 @@ function beforeCall({ path }: { readonly path: string }, number: number, act: ()
     return call.call(this, called, request)
   })
   onTestFinished(() => spy.mockRestore())
+}
+
+/** The threads that hash passwords need the built program. */
+function fakePasswords(): void {
+  const hashOf = (password: string): string => `$2a$10$${password.padEnd(53, '.')}`
+  const hash = vi.spyOn(PasswordThreads.prototype, 'hash')
+  hash.mockImplementation(async (password) => hashOf(password.replaceAll('-', '')))
+  const matches = vi.spyOn(PasswordThreads.prototype, 'matches')
+  matches.mockImplementation(async (password, stored) => stored === hashOf(password))
+  onTestFinished(() => [hash, matches].forEach((spy) => spy.mockRestore()))
 }
 
 describe('an import', () => {
@@ -231,6 +247,21 @@ describe('an import', () => {
     expect(await contentsOf(to)).toEqual({ service: '' })
   })
 
+  test('carries a lease that is overdue but not revoked, whose TTL etcd reports as negative', async () => {
+    const [from, to] = [await open(startServer()), await open(startServer())]
+    await from.client.ok('Lease.LeaseGrant', { ID: 7, TTL: 1000 })
+    const call = Object.getOwnPropertyDescriptor(EtcdClient.prototype, 'call')?.value
+    const spy = vi.spyOn(EtcdClient.prototype, 'call')
+    onTestFinished(() => spy.mockRestore())
+    spy.mockImplementation(async function (this: EtcdClient, path, request) {
+      const answer = await call.call(this, path, request)
+      if (path !== LeaseService.leaseTimeToLive.path) return answer
+      const { id, grantedTtl } = decodeLeaseTimeToLiveResponse(answer)
+      return encodeLeaseTimeToLiveResponse({ id, grantedTtl, ttl: -1 })
+    })
+    expect(await start(from, to, { cutsOver: true }).end).toMatchObject({ leases: 1 })
+  })
+
   test('does not begin again while another process cuts over', async () => {
     const [from, to] = [await open(startServer()), await open(startServer())]
     await put(from, 'a', 'old')
@@ -251,11 +282,7 @@ describe('an import', () => {
   })
 
   test('lets the target ask for logins, even if the connection breaks just before', async () => {
-    // The threads need the built program, and passwords are not what this is about.
-    const hash = vi.spyOn(PasswordThreads.prototype, 'hash')
-    hash.mockResolvedValue(`$2a$10$${'a'.repeat(53)}`)
-    const matches = vi.spyOn(PasswordThreads.prototype, 'matches').mockResolvedValue(true)
-    onTestFinished(() => [hash, matches].forEach((spy) => spy.mockRestore()))
+    fakePasswords()
     const [from, to] = [await open(startServer()), await open(startServer())]
     await from.client.ok('Auth.UserAdd', { name: 'root', password: 'x' })
     await from.client.ok('Auth.RoleAdd', { name: 'root' })
@@ -268,6 +295,26 @@ describe('an import', () => {
     const { end } = start(from, to, { cutsOver: true, from: asRoot })
     expect(await end).toMatchObject({ users: 1, isAuthEnabled: true })
     await expect(put(to, 'a', '')).rejects.toThrow('user name is empty')
+  })
+
+  test("finishes a user that an interrupted import added, and keeps the target's own", async () => {
+    fakePasswords()
+    const [from, to] = [await open(startServer()), await open(startServer())]
+    for (const name of ['own', 'root'])
+      await from.client.ok('Auth.UserAdd', { name, password: 'x' })
+    await from.client.ok('Auth.UserGrantRole', { user: 'root', role: 'root' })
+    await to.client.ok('Auth.UserAdd', { name: 'own', password: 'y' })
+    // The first change of a password is the probe.
+    beforeCall(AuthService.userChangePassword, 2, () => {
+      throw new Error('killed')
+    })
+    await expect(start(from, to, { cutsOver: true }).end).rejects.toThrow('killed')
+    expect(await start(from, to, { cutsOver: true }).end).toMatchObject({ users: 2 })
+    expect(await to.client.ok('Auth.UserList', {})).toMatchObject({ users: ['own', 'root'] })
+    expect(await to.client.ok('Auth.RoleList', {})).toMatchObject({ roles: [] })
+    await to.client.ok('Auth.AuthEnable', {})
+    await to.client.ok('Auth.Authenticate', { name: 'root', password: 'x' })
+    await to.client.ok('Auth.Authenticate', { name: 'own', password: 'y' })
   })
 
   test('from a cluster into itself is refused, unless copies are apart', async () => {
