@@ -6,12 +6,34 @@
 
 import { decodeEtcdEnvelope, decodeEtcdRequest, type EtcdRequest } from '../../codec/etcdpb.ts'
 import { WalEntry_Type as EntryType, type WalEntry } from '../../codec/etcdpb.ts'
+import type { TxnRequest } from '../../codec/etcdserverpb.ts'
 import { encodeInternalRequest, type InternalRequestInput } from '../../codec/quoratepb.ts'
-import { CodecError } from '../../codec/wire.ts'
+import { CodecError, Reader } from '../../codec/wire.ts'
 import type { Entry } from '../../raft/types.ts'
 import { EtcdStateError } from './etcd-state.ts'
 
 const NOTHING = new Uint8Array(0)
+/** The fields of etcd 3.7's InternalRaftRequest, as ranges of their numbers. */
+const V3_FIELDS = [
+  [1, 11],
+  [100, 100],
+  [1000, 1000],
+  [1011, 1013],
+  [1100, 1107],
+  [1200, 1204],
+  [1300, 1302],
+  [9900, 9900],
+] as const
+/** The fields of a request of the v2 API, which has no header. */
+const V2_FIELDS = [[1, 17]] as const
+
+/** The refusal of anything in the log that a later etcd may have written. */
+export function unknownKind(what: string): EtcdStateError {
+  return new EtcdStateError(
+    `${what} is of a kind that this server does not know: start that etcd again, save a snapshot ` +
+      'with "etcdctl snapshot save", and give that to "quorate restore"',
+  )
+}
 
 /** Changes of members are not among them: the caller has looked at those. */
 export function convertEntry({ type, index, term, data }: WalEntry): Entry {
@@ -22,6 +44,9 @@ export function convertEntry({ type, index, term, data }: WalEntry): Entry {
 function convertData(data: Uint8Array, index: number): Uint8Array {
   try {
     const { header } = decodeEtcdEnvelope(data)
+    if (!hasOnlyFields(data, header === undefined ? V2_FIELDS : V3_FIELDS)) {
+      throw unknownKind(`entry ${index} of its log`)
+    }
     if (header === undefined) return NOTHING
     const request = requestOf(decodeEtcdRequest(data), index)
     if (request === undefined) return NOTHING
@@ -39,6 +64,7 @@ function requestOf(request: EtcdRequest, index: number): InternalRequestInput['r
   const { put, deleteRange, txn, compaction, leaseGrant, leaseRevoke, alarm } = request
   if (put !== undefined) return { case: 'put', value: put }
   if (deleteRange !== undefined) return { case: 'deleteRange', value: deleteRange }
+  if (txn !== undefined && hasUnknownOperation(txn)) throw unknownKind(`entry ${index} of its log`)
   if (txn !== undefined) return { case: 'txn', value: txn }
   if (compaction !== undefined) return { case: 'compaction', value: compaction }
   if (leaseGrant !== undefined) return { case: 'leaseGrant', value: leaseGrant }
@@ -51,5 +77,24 @@ function requestOf(request: EtcdRequest, index: number): InternalRequestInput['r
   throw new EtcdStateError(
     `entry ${index} of its log changes users or roles, and is not in its database yet: ` +
       'start that etcd once more and stop it',
+  )
+}
+
+function hasOnlyFields(data: Uint8Array, known: readonly (readonly [number, number])[]): boolean {
+  for (const reader = new Reader(data); reader.pos < reader.end;) {
+    const tag = reader.tag()
+    const field = tag >>> 3
+    if (!known.some(([first, last]) => field >= first && field <= last)) return false
+    reader.skip(tag)
+  }
+  return true
+}
+
+/** etcd refuses an empty operation before it reaches the log, so one that looks empty is new. */
+function hasUnknownOperation({ success, failure }: TxnRequest): boolean {
+  return [...success, ...failure].some(
+    ({ request }) =>
+      request === undefined ||
+      (request.case === 'requestTxn' && hasUnknownOperation(request.value)),
   )
 }

@@ -8,17 +8,14 @@
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { DatabaseReader } from '../../bbolt/database-reader.ts'
 import {
-  decodeWalConfChange,
   decodeWalEntry,
   decodeWalHardState,
   decodeWalMetadata,
-  WalConfChange_Type as ChangeType,
   WalEntry_Type as EntryType,
   type WalEntry,
 } from '../../codec/etcdpb.ts'
-import type { Member } from '../apply/membership.ts'
+import { unknownKind } from './etcd-entries.ts'
 import { EtcdStateError } from './etcd-state.ts'
 import { WAL_RECORD, WalReader, walFiles } from './etcd-wal.ts'
 
@@ -48,6 +45,7 @@ export function readEtcdLog(folder: string, consistentIndex: number): EtcdLog {
       if (type === WAL_RECORD.METADATA) log.identity = decodeWalMetadata(data)
       else if (type === WAL_RECORD.STATE) log.term = decodeWalHardState(data).term
       else if (type === WAL_RECORD.ENTRY) log.add(decodeWalEntry(data))
+      else if (type !== WAL_RECORD.SNAPSHOT) throw unknownKind(`a record in ${name}`)
     }
   }
   return log.finish()
@@ -94,52 +92,4 @@ class LogEnd {
     const changes = this.#firstIndex === 1 ? this.#changes : undefined
     return { ...identity, term, appliedTerm: this.#appliedTerm, entries: this.#entries, changes }
   }
-}
-
-/**
- * The members after the last entry. The log is right where it reaches back to the first one: the
- * database has their names, and may have members from before a restore.
- */
-export function membersOf(database: DatabaseReader, { changes }: EtcdLog): Member[] {
-  const stored = new Map<string, Member>()
-  for (const { key, value } of [...database.records('members')].flat()) {
-    const id = textOf(key).padStart(16, '0')
-    stored.set(id, memberOf(id, textOf(value), false))
-  }
-  if (changes === undefined) return [...stored.values()]
-  const members = new Map<string, Member>()
-  for (const entry of changes) {
-    const { type, memberId: id, context } = decodeWalConfChange(entry.data)
-    if (type === ChangeType.REMOVE_NODE) {
-      members.delete(id)
-      continue
-    }
-    const changed = memberOf(id, textOf(context), type === ChangeType.ADD_LEARNER_NODE)
-    const { name, clientUrls } = stored.get(id) ?? members.get(id) ?? changed
-    members.set(id, { ...changed, name, clientUrls })
-  }
-  return [...members.values()]
-}
-
-/** From etcd's JSON. Its `id` is a number that a double cannot hold. */
-function memberOf(id: string, json: string, isLearner: boolean): Member {
-  try {
-    const fields = JSON.parse(json) as Readonly<Record<string, unknown>>
-    const { peerURLs, clientURLs = [], name = '', isLearner: isStoredLearner } = fields
-    if (isTexts(peerURLs) && isTexts(clientURLs) && typeof name === 'string') {
-      const learns = isLearner || isStoredLearner === true
-      return { id, name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner: learns }
-    }
-  } catch {
-    // Said below.
-  }
-  throw new EtcdStateError(`what it has about member ${id} cannot be read`)
-}
-
-function isTexts(value: unknown): value is string[] {
-  return Array.isArray(value) && value.every((text) => typeof text === 'string')
-}
-
-function textOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes).toString()
 }

@@ -10,7 +10,7 @@
  * and has answered its clients before it notes that down.
  */
 
-import { existsSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { AuthStore } from '../../auth/auth-store.ts'
@@ -31,12 +31,20 @@ import {
 import type { Member } from '../apply/membership.ts'
 import { TAKEN_OVER_FILE } from './data-place.ts'
 import { convertEntry } from './etcd-entries.ts'
-import { membersOf, readEtcdLog, type EtcdLog } from './etcd-member.ts'
+import { lockOf } from './etcd-lock.ts'
+import { readEtcdLog, type EtcdLog } from './etcd-member.ts'
+import { membersOf } from './etcd-membership.ts'
 import { consistentIndexOf, EtcdStateError, readEtcdState, type EtcdState } from './etcd-state.ts'
 import { SnapshotFile } from './snapshot-file.ts'
 
 /** Entries that are written to the log at once. */
 const BLOCK_ENTRIES = 1000
+const NO_FLOCK =
+  'cannot check whether etcd still runs in another container: the program flock is missing or ' +
+  'failed; anything that etcd writes from now on is not taken over'
+const STALE_MEMBERS =
+  '. If it really has one member, its database is stale, as etcd 3.5.1 to 3.5.25 may leave it: ' +
+  'start etcd 3.5.26 or newer on it once'
 
 /** Whether the etcd in `root` has run again since `target` was made from it. */
 export function hasRunSince(root: string, target: string): boolean {
@@ -65,7 +73,7 @@ export async function takeOverEtcd(
   const path = databaseIn(root)
   let file: SnapshotFile | undefined
   try {
-    refuseRunning(path)
+    refuseRunning(path, logger)
     file = new SnapshotFile(path)
     const consistentIndex = consistentIndexOf(new DatabaseReader(file))
     const log = readEtcdLog(logFolder(root, logDisk), consistentIndex)
@@ -104,25 +112,21 @@ function markOf({ meta }: DatabaseReader): string {
   return `etcd's transaction ${meta.transaction}\n`
 }
 
-/** etcd holds a lock on its database for as long as it runs. */
-function refuseRunning(path: string): void {
-  const { ino } = statSync(path)
-  let locks = ''
-  try {
-    locks = readFileSync('/proc/locks', 'utf8')
-  } catch {
-    return // Not a system that tells.
+function refuseRunning(path: string, logger: Logger): void {
+  const lock = lockOf(path)
+  if (lock === 'held') {
+    throw new EtcdStateError('it is running; stop it first, or move with a snapshot of it')
   }
-  if (!new RegExp(`:${ino} `).test(locks)) return
-  throw new EtcdStateError('it is running; stop it first, or move with a snapshot of it')
+  if (lock === 'unknown') logger.warn(NO_FLOCK, { path })
 }
 
-function onlyMember(members: readonly Member[], { memberId }: EtcdLog): Member {
+function onlyMember(members: readonly Member[], { memberId, changes }: EtcdLog): Member {
   const [member] = members
   if (members.length > 1) {
     throw new EtcdStateError(
       `its cluster has ${members.length} members, and only they together know what was written; ` +
-        'save a snapshot from the running cluster, and give that to "quorate restore"',
+        'save a snapshot from the running cluster, and give that to "quorate restore"' +
+        (changes === undefined ? STALE_MEMBERS : ''),
     )
   }
   if (member?.id === memberId && !member.isLearner) return member

@@ -13,7 +13,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { DatabaseReader } from '../../../src/bbolt/database-reader.ts'
 import { encodeMetaPage } from '../../../src/bbolt/meta.ts'
 import { findDataPlace } from '../../../src/server/etcd-files/data-place.ts'
@@ -70,6 +70,14 @@ describe('a directory of etcd', () => {
     expect(readdirSync(disk)).toEqual([...names, expect.stringMatching(/^log-/)])
     await cluster.start([directory])
     expect(await cluster.contents()).toEqual([readExpected<Contents>(NEWEST)])
+  })
+
+  it('is taken over with a warning where the program flock is missing', async () => {
+    vi.stubEnv('PATH', cluster.folder)
+    onTestFinished(() => void vi.unstubAllEnvs())
+    const logger = recordingLogger()
+    expect(await findDataPlace(directory, logger)).toMatchObject({ ok: true })
+    expect(logger.messages[0]).toMatch('cannot check whether etcd still runs in another container')
   })
 
   it('is taken over by the next start when the first one was killed in the middle', async () => {

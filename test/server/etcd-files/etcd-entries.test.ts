@@ -1,0 +1,38 @@
+/** Entries of etcd's log: those without state are skipped, those of a later etcd are refused. */
+
+import { expect, test } from 'vitest'
+import { encodeEtcdRequest, type EtcdRequestInput } from '../../../src/codec/etcdpb.ts'
+import { writeLength } from '../../../src/codec/wire.ts'
+import { convertEntry } from '../../../src/server/etcd-files/etcd-entries.ts'
+
+const HEADER = encodeEtcdRequest({ header: {} })
+const txn = (value: EtcdRequestInput['txn']): Uint8Array => encodeEtcdRequest({ txn: value })
+
+function emptyField(field: number): Buffer {
+  const bytes = Buffer.alloc(8)
+  return bytes.subarray(writeLength(bytes, 7, (field << 3) | 2))
+}
+
+function convert(...parts: Uint8Array[]): Uint8Array {
+  return convertEntry({ type: 0, index: 9, term: 2, data: Buffer.concat(parts) }).data
+}
+
+test.each([
+  ['a lease checkpoint', [HEADER, emptyField(11)]],
+  ['a login', [HEADER, emptyField(1012)]],
+  ['a cluster version', [HEADER, emptyField(1300)]],
+  ['a request of the v2 API', [emptyField(2), emptyField(3)]],
+])('skips %s', (_, parts) => {
+  expect(convert(...parts)).toHaveLength(0)
+})
+
+test.each([
+  ['an unknown request', [HEADER, emptyField(12)]],
+  ['an unknown request without a header', [emptyField(1400)]],
+  [
+    'an unknown operation in a nested transaction',
+    [HEADER, txn({ failure: [{ request: { case: 'requestTxn', value: { success: [{}] } } }] })],
+  ],
+])('refuses %s and names the way that works', (_, parts) => {
+  expect(() => convert(...parts)).toThrow(/^entry 9 of its log is of a kind .*"quorate restore"$/)
+})
