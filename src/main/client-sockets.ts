@@ -1,10 +1,9 @@
 /** The sockets that clients and monitors connect to: one listener for each URL in the settings. */
 
 import type { Logger } from '../base/ports.ts'
-import { BAD_TLS_FILES, Listener } from '../rpc/listener.ts'
+import { BAD_TLS_FILES, Listener, type ListenerOptions } from '../rpc/listener.ts'
 import { NativeEngine } from '../rpc/native/native-engine.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
-import type { Wire, WireListener } from '../rpc/wire.ts'
 import { address, bindFailure, bindHost, type Addresses, type BindFailure } from './addresses.ts'
 import type { HttpApi } from '../gateway/http-api.ts'
 import { isSecure, type ServerUrl } from '../config/server-url.ts'
@@ -15,7 +14,7 @@ export type OpenedSockets = { readonly ok: true; readonly sockets: ClientSockets
 export interface ClientSocketsOptions {
   /** Taken, and known by the URLs of the settings in there. */
   readonly addresses: Addresses
-  readonly wire: Wire
+  readonly wire: ListenerOptions
   readonly http: HttpApi
   readonly logger: Logger
   /** Without it, the process may end although it listens. */
@@ -24,7 +23,7 @@ export interface ClientSocketsOptions {
 
 export class ClientSockets {
   readonly #options: ClientSocketsOptions
-  readonly #listeners: WireListener[] = []
+  readonly #listeners: Listener[] = []
   readonly #metricsListeners: Listener[] = []
   readonly #clientAddresses: readonly string[]
 
@@ -80,7 +79,7 @@ export class ClientSockets {
   async close(graceMs: number): Promise<void> {
     await Promise.all(this.#metricsListeners.map((listener) => listener.close(0)))
     await Promise.all(this.#listeners.map((listener) => listener.close(graceMs)))
-    await this.#options.wire.end()
+    this.#options.wire.engine.close()
   }
 
   /** `urls` have the same address: http, https, or one of each. */
@@ -109,7 +108,7 @@ export class ClientSockets {
       isGrpcAlone,
       ...security,
     }
-    const listening = await wire.listen(at, limits)
+    const listening = await Listener.listen(at, { ...wire, limits, isHeld: true })
     if (!listening.ok) {
       const { code, message } = listening
       if (code === BAD_TLS_FILES) return { ok: false, code: 'ERR_TLS', message }
@@ -124,13 +123,15 @@ export class ClientSockets {
     tls: TlsSettings | undefined,
   ): Promise<BindFailure | undefined> {
     const { addresses, http, logger, keepsAlive } = this.#options
+    const { closed } = this.#options.wire
     const security = tls !== undefined && isSecure(url) ? { tls } : {}
     const taken = addresses.give(url)
     const listening = await Listener.listen(
       { host: bindHost(url), port: url.port, taken, isUnref: !keepsAlive, ...security },
       // Monitors call nothing: they get what is answered over HTTP.
       {
-        engine: new NativeEngine([], { logger, maxReceiveBytes: 0 }),
+        engine: new NativeEngine([], { logger, closed, maxReceiveBytes: 0 }),
+        closed,
         onHttp: http.handle.bind(http),
         logger,
       },

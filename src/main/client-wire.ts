@@ -4,7 +4,8 @@ import { SERVICES } from '../codec/etcdserverpb.ts'
 import type { Method } from '../rpc/engine.ts'
 import { newEngine, type EngineSettings } from '../rpc/engines.ts'
 import type { HttpHandler } from '../rpc/http-exchange.ts'
-import { LocalWire, type Wire } from '../rpc/wire.ts'
+import { newClosedClients } from '../rpc/connection-limits.ts'
+import type { ListenerOptions } from '../rpc/listener.ts'
 import type { Config } from '../config/config.ts'
 import { GRPC_OVERHEAD_BYTES } from '../config/server-options.ts'
 import { clientHttp } from './client-http.ts'
@@ -17,40 +18,28 @@ import { Datacenters } from '../discovery/datacenters.ts'
 import { HttpApi } from '../gateway/http-api.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import type { Server } from '../server/server.ts'
-import { METADATA_NAMES } from '../server/services/call-guard.ts'
 import type { Surroundings } from './surroundings.ts'
 
-export interface WirePorts {
-  readonly log: Log
-  /** The thread that serves the connections has failed. */
-  readonly onFatal: (error: Error) => void
-}
-
-/** Serves `server` to the listeners that the wire is asked for. */
+/** Returns the engine and the HTTP handler that all client listeners share. */
 export async function openWire(
   server: Server,
   config: Config,
   surroundings: Surroundings,
-  { log, onFatal }: WirePorts,
-): Promise<Wire> {
+  log: Log,
+): Promise<ListenerOptions> {
   const { calls } = server.metrics
   const methods = server.methods()
   calls.expect(methods)
   const answered = newHttp(server, methods, config, surroundings, log)
   const { pause } = surroundings
   const onHttp = pause === undefined ? answered : pause.http(answered)
-  const { grpcEngine: engine, rpcThread } = config
   const logger = log.logger('rpc')
-  const engineSettings = engineSettingsOf(config)
-  if (!rpcThread) {
-    const options = { ...engineSettings, logger, observer: calls }
-    return new LocalWire({ engine: await newEngine(engine, methods, options), onHttp, logger })
-  }
-  const { WireThread } = await import('../rpc/bridge/wire-thread.ts')
-  const settings = { engine, engineSettings, metadataNames: METADATA_NAMES }
-  const wire = new WireThread({ settings, methods, onHttp, logger, onFatal })
-  calls.readFrom(wire.counts)
-  return wire
+  if (config.rpcThread)
+    logger.warn('--rpc-thread has no effect: clients are served on the main thread')
+  const closed = newClosedClients(logger)
+  server.metrics.closedConnections.add(closed)
+  const options = { ...engineSettingsOf(config), logger, closed, observer: calls }
+  return { engine: await newEngine(config.grpcEngine, methods, options), onHttp, logger, closed }
 }
 
 function newHttp(

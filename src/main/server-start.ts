@@ -160,10 +160,7 @@ export class ServerStart {
     observer.register(registry)
     const { ownsProcess, keepsAlive } = this.#surroundings
     if (ownsProcess) server.metrics.process = new ProcessMetrics(registry)
-    const wire = await openWire(server, config, this.#surroundings, {
-      log: this.#log,
-      onFatal: (error) => this.#onFatal(error),
-    })
+    const wire = await openWire(server, config, this.#surroundings, this.#log)
     const listening = await ClientSockets.open({
       addresses,
       wire,

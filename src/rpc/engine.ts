@@ -7,6 +7,7 @@
 import type { Duplex } from 'node:stream'
 import type { Soon } from '../base/pending.ts'
 import type { Logger } from '../base/ports.ts'
+import type { ClosedClients } from './connection-limits.ts'
 import type { HttpHandler } from './http-exchange.ts'
 import type { MessageParts } from './message-parts.ts'
 import type { StatusError } from './status.ts'
@@ -160,6 +161,8 @@ export interface CallObserver {
 
 export interface EngineOptions {
   readonly logger: Logger
+  /** Counts the connections that are closed over a limit. */
+  readonly closed?: ClosedClients | undefined
   readonly observer?: CallObserver
   /** The largest request message. Responses are not limited. */
   readonly maxReceiveBytes: number

@@ -5,7 +5,7 @@ import { NativeEngine } from './native/native-engine.ts'
 
 export type EngineName = 'native' | 'grpc-js'
 
-export type EngineSettings = Omit<EngineOptions, 'logger' | 'observer'>
+export type EngineSettings = Omit<EngineOptions, 'logger' | 'closed' | 'observer'>
 
 /** grpc-js is loaded when it is asked for: 30 ms of a start, and 4 MiB. */
 export async function newEngine(

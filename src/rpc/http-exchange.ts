@@ -1,12 +1,11 @@
 /**
- * HTTP requests and their answers as a handler sees them, whatever brought them: HTTP/1.1, HTTP/2
- * beside gRPC calls, or the bridge from another thread.
+ * HTTP requests and their answers as a handler sees them, whatever brought them: HTTP/1.1, a
+ * WebSocket, or HTTP/2 beside gRPC calls.
  *
  *     plain requests of HTTP/1.1 ── http1/exchange ───────┐
  *     other HTTP/1.1, HTTP/2 of grpc-js ── http-listener ─┤
  *     WebSockets ── websocket-listener ───────────────────┤
- *     HTTP/2 of the native engine ── native/http-call ────┼─► HttpHandler(request, body, response)
- *     the other thread ── bridge/http-method ─────────────┘
+ *     HTTP/2 of the native engine ── native/http-call ────┴─► HttpHandler(request, body, response)
  */
 
 import type { RequestStream } from './engine.ts'
@@ -48,7 +47,7 @@ export interface HttpResponse {
   readonly isGone: boolean
   /**
    * So many answers wait for the client that further ones need room, however small they are. Undefined
-   * where that is not known, as behind the bridge.
+   * where that is not known.
    */
   readonly isCrowded?: boolean | undefined
   /** Runs once when the client goes away before the end; at once if it has. */

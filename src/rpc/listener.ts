@@ -23,6 +23,7 @@ import { createServer, type AddressInfo, type Server, type Socket } from 'node:n
 import type { Duplex } from 'node:stream'
 import { CountedWarnings } from '../base/counted-warnings.ts'
 import type { Logger } from '../base/ports.ts'
+import type { ClosedClients } from './connection-limits.ts'
 import { sniffProtocol } from './connection-sniffer.ts'
 import type { Engine } from './engine.ts'
 import { sendReply, type HttpHandler } from './http-exchange.ts'
@@ -98,6 +99,8 @@ export interface ListenerOptions {
   /** Answers what is no gRPC call, over HTTP/1.1 and HTTP/2. */
   readonly onHttp: HttpHandler
   readonly logger: Logger
+  /** Counts the connections that are closed over a limit. */
+  readonly closed?: ClosedClients | undefined
   readonly limits?: Partial<ListenerLimits>
   /** Lets connections wait until `open`, so that an address is taken before there is a server. */
   readonly isHeld?: boolean

@@ -47,7 +47,6 @@ describe.skipIf(isMissing(etcdctl))(suiteName('etcdctl over TLS', etcdctl), () =
   it.each([
     ['the native engine', []],
     ['grpc-js', ['--grpc-engine=grpc-js']],
-    ['a thread of its own', ['--rpc-thread']],
   ])('puts, gets and watches, served by %s', async (_name, args) => {
     const url = await startSecure(...args)
     const program = programOf(etcdctl)

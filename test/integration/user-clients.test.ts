@@ -145,7 +145,6 @@ describe.skipIf(isMissing(etcdctl))(suiteName('the name in a certificate', etcdc
   it.each([
     ['the native engine', []],
     ['grpc-js', ['--grpc-engine=grpc-js']],
-    ['a thread of its own', ['--rpc-thread']],
   ])('is a user, and none by HTTP, as served by %s', async (_name, more) => {
     const url = `https://127.0.0.1:${await freePort()}`
     const urls = ['--listen-client-urls', url, '--advertise-client-urls', url]

@@ -1,4 +1,4 @@
-/** What a handler of plain HTTP requests can rely on, whatever engine and threads are below it. */
+/** What a handler of plain HTTP requests can rely on, whatever engine is below it. */
 
 import { once } from 'node:events'
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
@@ -13,8 +13,7 @@ import {
 import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
 import { CertificateFolder } from '../support/certificates.ts'
 import { deferred } from '../support/deferred.ts'
-import { bridgedHttp } from './bridge/bridged-engine.ts'
-import { clientTls, EngineHarness, recordingLogger, TEXT_CODEC } from './engine-harness.ts'
+import { clientTls, EngineHarness, TEXT_CODEC } from './engine-harness.ts'
 import { ask, open, type HttpTarget } from './http-client.ts'
 
 const ENGINES = { native: NativeEngine, 'grpc-js': GrpcJsEngine }
@@ -41,180 +40,176 @@ const WIRES = [
 
 describe.each(WIRES)('$protocol beside the $engine engine', ({ protocol, engine }) => {
   describe.each(['plain', 'TLS'] as const)('%s', (security) => {
-    describe.each(['in one thread', 'over the bridge'] as const)('%s', (place) => {
-      const files = security === 'TLS' ? certificates : undefined
+    const files = security === 'TLS' ? certificates : undefined
 
-      async function serve(handler: HttpHandler): Promise<HttpTarget> {
-        const onHttp =
-          place === 'over the bridge' ? bridgedHttp(handler, recordingLogger([])) : handler
-        const started = await EngineHarness.start(
-          (methods, options) => new ENGINES[engine](methods, options),
-          [UNARY],
-          {},
-          { halfClosedTimeoutMs: 10 },
-          files,
-          onHttp,
-        )
-        harness = started
-        return {
-          port: started.listener.port,
-          tls: files === undefined ? undefined : clientTls(files),
-          session: () => started.session(),
-        }
+    async function serve(handler: HttpHandler): Promise<HttpTarget> {
+      const started = await EngineHarness.start(
+        (methods, options) => new ENGINES[engine](methods, options),
+        [UNARY],
+        {},
+        { halfClosedTimeoutMs: 10 },
+        files,
+        handler,
+      )
+      harness = started
+      return {
+        port: started.listener.port,
+        tls: files === undefined ? undefined : clientTls(files),
+        session: () => started.session(),
       }
+    }
 
-      test('a handler sees the request and answers it as a whole', async () => {
-        let seen: HttpRequest | undefined
-        const target = await serve((request, body, response) => {
-          seen = request
-          readBody(request, body, 1000, (bytes) => {
-            const headers = { 'content-type': 'text/x', 'x-more': 'yes' }
-            sendReply(response, { status: 201, headers, body: `got ${String(bytes)}` })
-          })
+    test('a handler sees the request and answers it as a whole', async () => {
+      let seen: HttpRequest | undefined
+      const target = await serve((request, body, response) => {
+        seen = request
+        readBody(request, body, 1000, (bytes) => {
+          const headers = { 'content-type': 'text/x', 'x-more': 'yes' }
+          sendReply(response, { status: 201, headers, body: `got ${String(bytes)}` })
         })
-        const headers = { authorization: 'secret', 'x-two': 'a, b' }
-        const asked = { path: '/a/b?c=%20d', headers, body: 'ключ' }
-        const answer = await ask(protocol, target, asked)
-        expect(answer).toMatchObject({ status: 201, body: 'got ключ' })
-        expect(answer.headers).toMatchObject({
-          'content-type': 'text/x',
-          'x-more': 'yes',
-          'content-length': '12',
-        })
-        expect(seen).toMatchObject({
-          method: 'POST',
-          target: '/a/b?c=%20d',
-          isSecure: security === 'TLS',
-          ...(security === 'TLS' && { certificateName: 'client' }),
-        })
-        expect(seen?.peerAddress).toMatch(/^127\.0\.0\.1:\d+$/)
-        expect(seen?.headers).toMatchObject(headers)
-        expect(seen?.headers['host']).toMatch(new RegExp(`^(127.0.0.1|localhost):${target.port}$`))
       })
+      const headers = { authorization: 'secret', 'x-two': 'a, b' }
+      const asked = { path: '/a/b?c=%20d', headers, body: 'ключ' }
+      const answer = await ask(protocol, target, asked)
+      expect(answer).toMatchObject({ status: 201, body: 'got ключ' })
+      expect(answer.headers).toMatchObject({
+        'content-type': 'text/x',
+        'x-more': 'yes',
+        'content-length': '12',
+      })
+      expect(seen).toMatchObject({
+        method: 'POST',
+        target: '/a/b?c=%20d',
+        isSecure: security === 'TLS',
+        ...(security === 'TLS' && { certificateName: 'client' }),
+      })
+      expect(seen?.peerAddress).toMatch(/^127\.0\.0\.1:\d+$/)
+      expect(seen?.headers).toMatchObject(headers)
+      expect(seen?.headers['host']).toMatch(new RegExp(`^(127.0.0.1|localhost):${target.port}$`))
+    })
 
-      test('an answer to HEAD has no body, and gRPC calls go on beside it', async () => {
+    test('an answer to HEAD has no body, and gRPC calls go on beside it', async () => {
+      const target = await serve((_request, _body, response) => {
+        sendReply(response, { status: 200, headers: {}, body: 'eight...' })
+      })
+      const answer = await ask(protocol, target, { method: 'HEAD', path: '/' })
+      expect(answer).toMatchObject({ status: 200, body: '' })
+      expect(answer.headers['content-length']).toBe('8')
+      expect(await harness!.client().call('/test.Text/Unary', 'grpc')).toBe('grpc')
+    })
+
+    test('a body above the limit is refused, by its length and by what comes', async () => {
+      const target = await serve((request, body, response) => {
+        readBody(request, body, 5, (bytes) => {
+          const status = bytes === undefined ? 413 : 200
+          sendReply(response, { status, headers: {}, body: '' })
+        })
+      })
+      const status = async (body: string, headers = {}): Promise<number> =>
+        (await ask(protocol, target, { path: '/', body, headers })).status
+      expect(await status('12345')).toBe(200)
+      expect(await status('123456')).toBe(413)
+      expect(await status('123456', { 'content-length': '6' })).toBe(413)
+    })
+
+    test.runIf(security === 'plain')(
+      'a slow client holds the handler up, and gets everything',
+      async () => {
+        let written = 0
+        const isHeldUp = deferred()
         const target = await serve((_request, _body, response) => {
-          sendReply(response, { status: 200, headers: {}, body: 'eight...' })
-        })
-        const answer = await ask(protocol, target, { method: 'HEAD', path: '/' })
-        expect(answer).toMatchObject({ status: 200, body: '' })
-        expect(answer.headers['content-length']).toBe('8')
-        expect(await harness!.client().call('/test.Text/Unary', 'grpc')).toBe('grpc')
-      })
-
-      test('a body above the limit is refused, by its length and by what comes', async () => {
-        const target = await serve((request, body, response) => {
-          readBody(request, body, 5, (bytes) => {
-            const status = bytes === undefined ? 413 : 200
-            sendReply(response, { status, headers: {}, body: '' })
-          })
-        })
-        const status = async (body: string, headers = {}): Promise<number> =>
-          (await ask(protocol, target, { path: '/', body, headers })).status
-        expect(await status('12345')).toBe(200)
-        expect(await status('123456')).toBe(413)
-        expect(await status('123456', { 'content-length': '6' })).toBe(413)
-      })
-
-      test.runIf(security === 'plain')(
-        'a slow client holds the handler up, and gets everything',
-        async () => {
-          let written = 0
-          const isHeldUp = deferred()
-          const target = await serve((_request, _body, response) => {
-            response.start(200, {})
-            const write = (): void => {
-              while (written < LARGE_BYTES) {
-                written += PIECE.length
-                if (!response.write(PIECE)) return isHeldUp.resolve()
-              }
-              response.end()
+          response.start(200, {})
+          const write = (): void => {
+            while (written < LARGE_BYTES) {
+              written += PIECE.length
+              if (!response.write(PIECE)) return isHeldUp.resolve()
             }
-            response.onDrain(write)
-            write()
-          })
-          const request = open(protocol, target, { path: '/' })
-          request.body.end()
-          const { stream } = await request.answer
-          await isHeldUp.promise
-          expect(written).toBeLessThan(LARGE_BYTES)
-          let received = 0
-          for await (const chunk of stream) received += (chunk as Buffer).length
-          expect(received).toBe(written)
-          request.destroy()
-        },
-      )
-
-      test.runIf(security === 'plain')(
-        'a slow handler holds the client up, and gets everything',
-        async () => {
-          let received = 0
-          const resume = deferred()
-          const target = await serve((_request, body, response) => {
-            body.onMessage((bytes) => {
-              if (received === 0) {
-                body.pause()
-                void resume.promise.then(() => body.resume())
-              }
-              received += bytes.length
-            })
-            body.onEnd(() => {
-              sendReply(response, { status: 200, headers: {}, body: String(received) })
-            })
-          })
-          const request = open(protocol, target, { path: '/' })
-          let sent = 0
-          while (request.body.write(PIECE) || sent === 0) sent += PIECE.length
-          await vi.waitUntil(() => received > 0)
-          expect(received).toBeLessThan(LARGE_BYTES / 2)
-          resume.resolve()
-          for (sent += PIECE.length; sent < LARGE_BYTES; sent += PIECE.length) {
-            if (!request.body.write(PIECE)) await once(request.body, 'drain')
-          }
-          request.body.end()
-          const { stream } = await request.answer
-          expect(String(Buffer.concat((await stream.toArray()) as Buffer[]))).toBe(String(sent))
-          request.destroy()
-        },
-      )
-
-      test('a handler hears that its client has gone, once', async () => {
-        const gone: string[] = []
-        const target = await serve((_request, _body, response) => {
-          response.start(200, {})
-          response.write(Buffer.from('first'))
-          response.onGone(() => {
-            gone.push(String(response.isGone))
             response.end()
+          }
+          response.onDrain(write)
+          write()
+        })
+        const request = open(protocol, target, { path: '/' })
+        request.body.end()
+        const { stream } = await request.answer
+        await isHeldUp.promise
+        expect(written).toBeLessThan(LARGE_BYTES)
+        let received = 0
+        for await (const chunk of stream) received += (chunk as Buffer).length
+        expect(received).toBe(written)
+        request.destroy()
+      },
+    )
+
+    test.runIf(security === 'plain')(
+      'a slow handler holds the client up, and gets everything',
+      async () => {
+        let received = 0
+        const resume = deferred()
+        const target = await serve((_request, body, response) => {
+          body.onMessage((bytes) => {
+            if (received === 0) {
+              body.pause()
+              void resume.promise.then(() => body.resume())
+            }
+            received += bytes.length
+          })
+          body.onEnd(() => {
+            sendReply(response, { status: 200, headers: {}, body: String(received) })
           })
         })
         const request = open(protocol, target, { path: '/' })
+        let sent = 0
+        while (request.body.write(PIECE) || sent === 0) sent += PIECE.length
+        await vi.waitUntil(() => received > 0)
+        expect(received).toBeLessThan(LARGE_BYTES / 2)
+        resume.resolve()
+        for (sent += PIECE.length; sent < LARGE_BYTES; sent += PIECE.length) {
+          if (!request.body.write(PIECE)) await once(request.body, 'drain')
+        }
         request.body.end()
         const { stream } = await request.answer
-        expect(String(await once(stream, 'data'))).toBe('first')
+        expect(String(Buffer.concat((await stream.toArray()) as Buffer[]))).toBe(String(sent))
         request.destroy()
-        await vi.waitUntil(() => gone.length > 0)
-        expect(gone).toEqual(['true'])
-      })
+      },
+    )
 
-      test('an answer that is cut short does not look complete', async () => {
-        const target = await serve((_request, _body, response) => {
-          response.start(200, {})
-          response.write(Buffer.from('half'))
-          setImmediate(() => response.cut())
+    test('a handler hears that its client has gone, once', async () => {
+      const gone: string[] = []
+      const target = await serve((_request, _body, response) => {
+        response.start(200, {})
+        response.write(Buffer.from('first'))
+        response.onGone(() => {
+          gone.push(String(response.isGone))
+          response.end()
         })
-        const request = open(protocol, target, { path: '/' })
-        request.body.end()
-        const { stream } = await request.answer
-        const failed = once(stream, 'error').then(() => 'error', String)
-        const ended = once(stream, 'end').then(
-          () => 'end',
-          () => 'error',
-        )
-        stream.resume()
-        expect(await Promise.race([failed, ended])).toBe('error')
-        request.destroy()
       })
+      const request = open(protocol, target, { path: '/' })
+      request.body.end()
+      const { stream } = await request.answer
+      expect(String(await once(stream, 'data'))).toBe('first')
+      request.destroy()
+      await vi.waitUntil(() => gone.length > 0)
+      expect(gone).toEqual(['true'])
+    })
+
+    test('an answer that is cut short does not look complete', async () => {
+      const target = await serve((_request, _body, response) => {
+        response.start(200, {})
+        response.write(Buffer.from('half'))
+        setImmediate(() => response.cut())
+      })
+      const request = open(protocol, target, { path: '/' })
+      request.body.end()
+      const { stream } = await request.answer
+      const failed = once(stream, 'error').then(() => 'error', String)
+      const ended = once(stream, 'end').then(
+        () => 'end',
+        () => 'error',
+      )
+      stream.resume()
+      expect(await Promise.race([failed, ended])).toBe('error')
+      request.destroy()
     })
   })
 })

@@ -1,8 +1,8 @@
-/** WebSockets as a handler of HTTP requests sees them, in one thread and over the bridge. */
+/** WebSockets as a handler of HTTP requests sees them. */
 
 import { on, once } from 'node:events'
 import { WebSocket } from 'ws'
-import { afterEach, describe, expect, test } from 'vitest'
+import { afterEach, expect, test } from 'vitest'
 import {
   sendReply,
   SWITCHING_PROTOCOLS,
@@ -11,8 +11,7 @@ import {
 } from '../../src/rpc/http-exchange.ts'
 import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
 import { deferred } from '../support/deferred.ts'
-import { bridgedHttp } from './bridge/bridged-engine.ts'
-import { EngineHarness, recordingLogger } from './engine-harness.ts'
+import { EngineHarness } from './engine-harness.ts'
 
 let harness: EngineHarness | undefined
 afterEach(async () => {
@@ -20,60 +19,57 @@ afterEach(async () => {
   harness = undefined
 })
 
-describe.each(['in one thread', 'over the bridge'] as const)('%s', (place) => {
-  async function open(handler: HttpHandler, ...more: [string[]?, object?]): Promise<WebSocket> {
-    const onHttp = place === 'over the bridge' ? bridgedHttp(handler, recordingLogger([])) : handler
-    const newEngine = (...[methods, options]: ConstructorParameters<typeof NativeEngine>) =>
-      new NativeEngine(methods, options)
-    harness = await EngineHarness.start(newEngine, [], {}, {}, undefined, onHttp)
-    return new WebSocket(`ws://127.0.0.1:${harness.listener.port}/talk`, ...more)
-  }
+async function open(handler: HttpHandler, ...more: [string[]?, object?]): Promise<WebSocket> {
+  const newEngine = (...[methods, options]: ConstructorParameters<typeof NativeEngine>) =>
+    new NativeEngine(methods, options)
+  harness = await EngineHarness.start(newEngine, [], {}, {}, undefined, handler)
+  return new WebSocket(`ws://127.0.0.1:${harness.listener.port}/talk`, ...more)
+}
 
-  test('it opens before anybody speaks, and messages stay what they are', async () => {
-    const gone = deferred<void>()
-    const socket = await open((_request, body, response) => {
-      response.start(SWITCHING_PROTOCOLS, {})
-      body.onMessage((bytes) => response.write(Buffer.from(`${bytes.length}:${String(bytes)}`)))
-      response.onGone(() => {
-        response.end()
-        gone.resolve()
-      })
+test('it opens before anybody speaks, and messages stay what they are', async () => {
+  const gone = deferred<void>()
+  const socket = await open((_request, body, response) => {
+    response.start(SWITCHING_PROTOCOLS, {})
+    body.onMessage((bytes) => response.write(Buffer.from(`${bytes.length}:${String(bytes)}`)))
+    response.onGone(() => {
+      response.end()
+      gone.resolve()
     })
-    const answers = on(socket, 'message')
-    await once(socket, 'open')
-    for (const text of ['one', 'two', '']) socket.send(text)
-    for (const expected of ['3:one', '3:two', '0:']) {
-      const { value } = (await answers.next()) as { value: [Buffer] }
-      expect(String(value[0])).toBe(expected)
-    }
-    socket.close()
-    await gone.promise
   })
+  const answers = on(socket, 'message')
+  await once(socket, 'open')
+  for (const text of ['one', 'two', '']) socket.send(text)
+  for (const expected of ['3:one', '3:two', '0:']) {
+    const { value } = (await answers.next()) as { value: [Buffer] }
+    expect(String(value[0])).toBe(expected)
+  }
+  socket.close()
+  await gone.promise
+})
 
-  test('it is refused with any other status', async () => {
-    const socket = await open((_request, _body, response) =>
-      sendReply(response, { status: 403, headers: {}, body: 'no' }),
-    )
-    const [error] = (await once(socket, 'error')) as [Error]
-    expect(error.message).toBe('Unexpected server response: 403')
-  })
+test('it is refused with any other status', async () => {
+  const socket = await open((_request, _body, response) =>
+    sendReply(response, { status: 403, headers: {}, body: 'no' }),
+  )
+  const [error] = (await once(socket, 'error')) as [Error]
+  expect(error.message).toBe('Unexpected server response: 403')
+})
 
-  test.each([
-    ['protocols', [['Bearer', 'a-token']]],
-    ['a cookie', [[], { headers: { cookie: 'a=b; token=a-token' } }]],
-    ['a header', [[], { headers: { authorization: 'a-token' } }]],
-  ] as [string, [string[]?, object?]][])('%s can carry the token', async (_name, options) => {
-    const asked = deferred<HttpRequest>()
-    const socket = await open(
-      (request, _body, response) => {
-        asked.resolve(request)
-        response.start(SWITCHING_PROTOCOLS, {})
-        response.end()
-      },
-      ...options,
-    )
-    await once(socket, 'close')
-    const { isWebSocket, target, headers } = await asked.promise
-    expect([isWebSocket, target, headers['authorization']]).toEqual([true, '/talk', 'a-token'])
-  })
+test.each([
+  ['protocols', [['Bearer', 'a-token']]],
+  ['a cookie', [[], { headers: { cookie: 'a=b; token=a-token' } }]],
+  ['a header', [[], { headers: { authorization: 'a-token' } }]],
+] as [string, [string[]?, object?]][])('%s can carry the token', async (_name, options) => {
+  const asked = deferred<HttpRequest>()
+  const socket = await open(
+    (request, _body, response) => {
+      asked.resolve(request)
+      response.start(SWITCHING_PROTOCOLS, {})
+      response.end()
+    },
+    ...options,
+  )
+  await once(socket, 'close')
+  const { isWebSocket, target, headers } = await asked.promise
+  expect([isWebSocket, target, headers['authorization']]).toEqual([true, '/talk', 'a-token'])
 })

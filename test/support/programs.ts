@@ -73,7 +73,7 @@ export function programOf(found: Found): Program {
 /**
  * The command line that starts a node: the built server under the Node that runs the tests, or the
  * program or script named by QUORATE_TEST_SERVER (a real etcd, to check the tests themselves).
- * QUORATE_TEST_FLAGS may add flags, for example `--rpc-thread=true`.
+ * QUORATE_TEST_FLAGS may add flags, for example `--grpc-engine=grpc-js`.
  */
 export function serverCommand(): readonly [program: string, ...args: string[]] {
   const override = process.env['QUORATE_TEST_SERVER']

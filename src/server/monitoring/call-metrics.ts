@@ -1,7 +1,6 @@
 /** Counts of gRPC calls by method and status code, under the names of Go's gRPC middleware. */
 
 import type { Registry } from 'prom-client'
-import type { CallCounts, MethodCounts } from '../../rpc/call-counts.ts'
 import type { CallObserver, Method, MethodName } from '../../rpc/engine.ts'
 import { registerCounter, registerSamples, type Sample } from './plain-metric.ts'
 
@@ -31,17 +30,17 @@ const CODE_NAMES = [
   'Unauthenticated',
 ] as const
 
-interface OwnCounts extends MethodCounts {
+interface MethodCounts extends MethodName {
   started: number
   received: number
   sent: number
+  /** By status code; holes where there were none. */
   readonly handled: number[]
 }
 
 /** Counting is plain additions; labels are put together when somebody scrapes. */
 export class CallMetrics implements CallObserver {
-  readonly #methods = new Map<string, OwnCounts>()
-  #elsewhere: CallCounts | undefined
+  readonly #methods = new Map<string, MethodCounts>()
   #receivedBytes = 0
   #sentBytes = 0
 
@@ -75,11 +74,6 @@ export class CallMetrics implements CallObserver {
     }
   }
 
-  /** Calls are counted there too, by another thread. */
-  readFrom(counts: CallCounts): void {
-    this.#elsewhere = counts
-  }
-
   register(registry: Registry): void {
     const counters = {
       grpc_server_started_total: [
@@ -97,7 +91,7 @@ export class CallMetrics implements CallObserver {
     } satisfies Record<string, [help: string, (counts: MethodCounts) => number]>
     for (const [name, [help, valueOf]] of Object.entries(counters)) {
       registerSamples(registry, 'counter', name, help, () =>
-        Array.from(this.#allCounts(), (counts) => ({
+        Array.from(this.#methods.values(), (counts) => ({
           labels: callLabels(counts),
           value: valueOf(counts),
         })),
@@ -108,39 +102,29 @@ export class CallMetrics implements CallObserver {
       'counter',
       'grpc_server_handled_total',
       'Total number of RPCs completed on the server, regardless of success or failure.',
-      () => Array.from(this.#allCounts(), handledSamples).flat(),
+      () => Array.from(this.#methods.values(), handledSamples).flat(),
     )
     registerCounter(
       registry,
       'etcd_network_client_grpc_received_bytes_total',
       'The total number of bytes received from grpc clients.',
-      () => this.#receivedBytes + (this.#elsewhere?.receivedBytes ?? 0),
+      () => this.#receivedBytes,
     )
     registerCounter(
       registry,
       'etcd_network_client_grpc_sent_bytes_total',
       'The total number of bytes sent to grpc clients.',
-      () => this.#sentBytes + (this.#elsewhere?.sentBytes ?? 0),
+      () => this.#sentBytes,
     )
   }
 
-  #counts(path: string, kind: Method['kind']): OwnCounts {
+  #counts(path: string, kind: Method['kind']): MethodCounts {
     let counts = this.#methods.get(path)
     if (counts === undefined) {
       counts = { path, kind, started: 0, received: 0, sent: 0, handled: [] }
       this.#methods.set(path, counts)
     }
     return counts
-  }
-
-  #allCounts(): Iterable<MethodCounts> {
-    if (this.#elsewhere === undefined) return this.#methods.values()
-    const sums = new Map<string, MethodCounts>(this.#methods)
-    for (const counts of this.#elsewhere.byMethod()) {
-      const own = sums.get(counts.path)
-      sums.set(counts.path, own === undefined ? counts : sumOf(own, counts))
-    }
-    return sums.values()
   }
 }
 
@@ -150,16 +134,6 @@ function handledSamples(counts: MethodCounts): Sample[] {
   return counts.handled.flatMap((value, code) => {
     return [{ labels: { grpc_code: CODE_NAMES[code] ?? 'Unknown', ...labels }, value }]
   })
-}
-
-function sumOf(a: MethodCounts, b: MethodCounts): MethodCounts {
-  const handled: number[] = []
-  for (const counts of [a.handled, b.handled]) {
-    // It may have holes, which are left out here.
-    counts.forEach((count, code) => (handled[code] = (handled[code] ?? 0) + count))
-  }
-  const started = a.started + b.started
-  return { ...a, started, received: a.received + b.received, sent: a.sent + b.sent, handled }
 }
 
 /** In etcd's order, for those who look for a line of the text. */
