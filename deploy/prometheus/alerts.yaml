@@ -1,5 +1,5 @@
 # Alerts for Prometheus (rule_files). They expect the scrape job to be called quorate, and one job for
-# each cluster. docs/operations.md says what to do about each.
+# each cluster. docs/deployment.md says what to do about each.
 
 groups:
   - name: quorate

@@ -79,3 +79,8 @@ describe.skipIf(missing !== undefined)(`Prometheus understands${missing ?? ''}`,
     check('config', /```yaml\n(.*?)```/s.exec(page)?.[1] ?? 'no settings')
   })
 })
+
+test('the alerts name the page that explains them', () => {
+  const [page = ''] = /docs\/\S+\.md/.exec(readDeployed('prometheus/alerts.yaml')) ?? []
+  expect(readDeployed(`../${page}`)).toContain('\n## Alerts\n')
+})

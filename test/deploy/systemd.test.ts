@@ -40,3 +40,7 @@ test('rotated logs are opened again by the same service, and lie where it writes
   expect(snippet).toContain('--signal=HUP quorate.service')
   expect(snippet).toMatch(new RegExp(`^/var/log/${valuesOf('LogsDirectory')[0]}/`, 'm'))
 })
+
+test("the unit says what to set for etcd's data directory", () => {
+  expect(unit).toMatch(/^# +DynamicUser=no\n# +User=etcd\n# +ReadWritePaths=\/var\/lib\/etcd$/m)
+})
