@@ -3,7 +3,6 @@
  * --initial-cluster, and is checked as that is.
  */
 
-import { resolveSrv } from 'node:dns/promises'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
@@ -16,6 +15,7 @@ import { foundCluster, type InitialMember } from '../../config/initial-cluster.t
 import { membersInRecords } from './member-records.ts'
 import { MemberRegistry, type FoundMembers } from './member-registry.ts'
 import type { ResolveHost } from './peer-places.ts'
+import { lookUpSrv } from './search-domains.ts'
 
 export interface SearchPorts {
   readonly resolve: ResolveHost
@@ -44,7 +44,7 @@ export async function findMembers(config: Config, ports: SearchPorts): Promise<S
   }
   const found = isRegistry
     ? await register(discovery, self, ports)
-    : await membersInRecords(discovery, self, { ...ports, lookUpRecords: resolveSrv })
+    : await membersInRecords(discovery, self, { ...ports, lookUpRecords: lookUpSrv })
   if (!found.ok) return found
   const advertisedPeerUrls = config.initialAdvertisePeerUrls
   const cluster = foundCluster(found.members, { name: config.name, state, advertisedPeerUrls })
