@@ -7,11 +7,12 @@ import { Command, CommanderError, InvalidArgumentError, Option } from 'commander
 import { endOfPrefix } from '../base/key-range.ts'
 import { ZERO_KEY, keyFromText, type Key } from '../base/key.ts'
 import { reasonOf } from '../base/reason.ts'
-import { parseDurationMs } from '../config/durations.ts'
+import { MAX_TIMER_MS, parseDurationMs, timerMs } from '../config/durations.ts'
 import { HELP_LAYOUT } from '../config/help-layout.ts'
-import { parseBoolean } from '../config/texts.ts'
+import { invisibleIn, listItems, parseInteger, visible } from '../config/texts.ts'
 import type { DialTls } from '../client/dial.ts'
 import type { ClientOptions } from '../client/etcd-client.ts'
+import { parseFlags } from './flag-forms.ts'
 
 export interface ClientFlags {
   readonly endpoints: readonly string[]
@@ -25,7 +26,7 @@ export interface ClientFlags {
   readonly commandTimeout: number
 }
 
-const INSECURE = 'ETCDCTL_INSECURE_SKIP_TLS_VERIFY'
+const DEFAULT_ENDPOINTS: readonly string[] = ['127.0.0.1:2379']
 
 /** The words and flags do not go together. */
 export class UsageError extends Error {
@@ -50,16 +51,15 @@ export async function runClientCommand(
   words: readonly string[],
   run: Action,
 ): Promise<number> {
-  addConnectionFlags(command)
+  for (const one of connectionOptions()) command.addOption(one)
   // Whoever reads no further, as `| head` does, has seen enough.
   process.stdout.on('error', () => process.exit(0))
-  forgetUnsetVariables()
   try {
-    command.parse(words, { from: 'user' })
+    parseFlags(command, words)
     return await run(await clientOptions(command.opts<ClientFlags>()), command.args)
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2
-    process.stderr.write(`Error: ${withHint(reasonOf(error), command)}\n`)
+    process.stderr.write(`Error: ${visible(withHint(reasonOf(error), command))}\n`)
     return error instanceof UsageError ? 2 : 1
   }
 }
@@ -93,15 +93,6 @@ export function endWhenAsked(): void {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => process.exit(0))
 }
 
-/** As in etcdctl: a variable that is set to nothing is not set. */
-function forgetUnsetVariables(): void {
-  for (const [name, value = ''] of Object.entries(process.env)) {
-    if (name.startsWith('ETCDCTL_') && value === '') delete process.env[name]
-  }
-  // commander takes any value of it for a yes.
-  if (parseBoolean(process.env[INSECURE] ?? '') !== true) delete process.env[INSECURE]
-}
-
 /** A flag that a variable may give too, by etcdctl's rule. */
 export function option(flags: string, description: string): Option {
   const [, name = ''] = /--([a-z-]+)/.exec(flags) ?? []
@@ -109,35 +100,33 @@ export function option(flags: string, description: string): Option {
   return new Option(flags, description).env(variable).helpGroup('Connection:')
 }
 
-function addConnectionFlags(command: Command): void {
-  command
-    .addOption(
-      option('--endpoints <addresses>', 'servers, separated by commas; the first that answers')
-        .argParser(parseEndpoints)
-        .default(['127.0.0.1:2379'], '127.0.0.1:2379'),
-    )
-    .addOption(option('--cacert <file>', "authority that signed the server's certificate"))
-    .addOption(option('--cert <file>', 'certificate to show to the server'))
-    .addOption(option('--key <file>', 'its private key'))
-    .addOption(
-      option('--insecure-skip-tls-verify', "take any certificate of the server's: for tests"),
-    )
-    .addOption(option('--user <name:password>', 'who asks'))
-    .addOption(option('--password <text>', 'the password, when --user has none'))
-    .addOption(
-      option('--dial-timeout <duration>', 'for a connection')
-        .argParser(parseDuration)
-        .default(2000, '2s'),
-    )
-    .addOption(
-      option('--command-timeout <duration>', 'for an answer')
-        .argParser(parseDuration)
-        .default(5000, '5s'),
-    )
+/** Returns new options on each call: an option belongs to one command. */
+export function connectionOptions(): readonly Option[] {
+  return [
+    option('--endpoints <addresses>', 'servers, separated by commas; the first that answers')
+      .argParser(parseEndpoints)
+      .default(DEFAULT_ENDPOINTS, DEFAULT_ENDPOINTS.join()),
+    option('--cacert <file>', "authority that signed the server's certificate"),
+    option('--cert <file>', 'certificate to show to the server'),
+    option('--key <file>', 'its private key'),
+    option('--insecure-skip-tls-verify', "take any certificate of the server's: for tests"),
+    option('--user <name:password>', 'who asks'),
+    option('--password <text>', 'the password, when --user has none'),
+    option('--dial-timeout <duration>', 'for a connection; 0 is no limit')
+      .argParser((text) => (parseDurationMs(text) === 0 ? MAX_TIMER_MS : parseTimeout(text)))
+      .default(2000, '2s'),
+    option('--command-timeout <duration>', 'for an answer')
+      .argParser(parseTimeout)
+      .default(5000, '5s'),
+  ]
 }
 
-export function parseEndpoints(text: string): string[] {
-  return text.split(',').map((part) => part.trim())
+/** As in etcdctl, a repeated flag adds to the list. */
+export function parseEndpoints(text: string, earlier: readonly string[] = []): readonly string[] {
+  const endpoints = listItems(text)
+  const found = endpoints.map(invisibleIn).find((one) => one !== undefined)
+  if (found !== undefined) throw new InvalidArgumentError(`An endpoint has ${found}.`)
+  return earlier === DEFAULT_ENDPOINTS ? endpoints : [...earlier, ...endpoints]
 }
 
 export function parseDuration(text: string): number {
@@ -146,10 +135,25 @@ export function parseDuration(text: string): number {
   throw new InvalidArgumentError('It is not a duration, such as 5s.')
 }
 
+/** A duration that goes to a timer. */
+export function parseTimeout(text: string): number {
+  return timerMs(parseDuration(text))
+}
+
+/** Zero or more. */
 export function parseWholeNumber(text: string): number {
-  const value = Number(text)
-  if (/^\d+$/.test(text) && Number.isSafeInteger(value)) return value
+  const value = parseInteger(text)
+  if (value !== undefined && value >= 0 && Number.isSafeInteger(value)) return value
   throw new InvalidArgumentError('It is not a whole number.')
+}
+
+/** For limits and revisions, which may be negative. None beyond 2^53 differs from 2^53 in effect. */
+export function parseInt64(text: string): number {
+  const value = parseInteger(text)
+  if (value === undefined || Math.abs(value) > 2 ** 63) {
+    throw new InvalidArgumentError('It is not a whole number.')
+  }
+  return Math.sign(value) * Math.min(Math.abs(value), Number.MAX_SAFE_INTEGER)
 }
 
 export async function clientOptions(flags: ClientFlags): Promise<ClientOptions> {

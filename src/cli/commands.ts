@@ -4,6 +4,8 @@
  */
 
 import { Command, CommanderError } from 'commander'
+import { visible } from '../config/texts.ts'
+import { splitCommand } from './command-name.ts'
 
 type Run = (words: readonly string[]) => Promise<number>
 
@@ -22,10 +24,19 @@ const COMMANDS: Readonly<Record<string, () => Promise<Run>>> = {
 
 export const COMMAND_NAMES: readonly string[] = Object.keys(COMMANDS)
 
-/** Flags of clients, which the server has not: as with etcdctl they may stand before the command. */
-const CLIENT_FLAG =
-  /^--(?:endpoints|cacert|cert|key|user|password|dial-timeout|command-timeout|write-out)$|^-w$/
-const WHOLE_CLIENT_FLAG = /^--(?:insecure-skip-tls-verify|[a-z-]+=.*)$/s
+/** Names that other servers have for starting. */
+const START_WORDS = [
+  'agent',
+  'daemon',
+  'dev',
+  'etcd',
+  'listen',
+  'run',
+  'serve',
+  'server',
+  'start',
+  'up',
+]
 
 /** As other programs have them: `quorate help get` is `quorate get --help`. */
 export function inFlags([first, ...others]: readonly string[]): readonly string[] {
@@ -36,28 +47,19 @@ export function inFlags([first, ...others]: readonly string[]): readonly string[
 
 /** The exit code of the command that `words` ask for; undefined when they ask for none. */
 export async function runCommand(words: readonly string[]): Promise<number | undefined> {
-  const at = commandIndex(words)
-  const name = words[at] ?? ''
+  const { name, rest } = splitCommand(words, COMMAND_NAMES)
+  if (name === undefined) return undefined
   if (!Object.hasOwn(COMMANDS, name)) {
-    if (!/^[a-z]/.test(name)) return undefined
-    process.stderr.write(`there is no command ${name}; ${hintFor(name)}\n`)
+    process.stderr.write(`there is no command ${visible(name)}; ${hintFor(name)}\n`)
     return 2
   }
   const run = await COMMANDS[name]?.()
-  return run?.([...words.slice(0, at), ...words.slice(at + 1)])
-}
-
-function commandIndex(words: readonly string[]): number {
-  let at = 0
-  for (let word = words[0]; word !== undefined; word = words[at]) {
-    if (CLIENT_FLAG.test(word)) at += 2
-    else if (WHOLE_CLIENT_FLAG.test(word)) at++
-    else break
-  }
-  return at
+  return run?.(rest)
 }
 
 function hintFor(name: string): string {
+  if (START_WORDS.includes(name.toLowerCase())) return '"quorate" alone starts the server'
+  if (/^\d+$/.test(name)) return `did you mean --port ${name}?`
   const program = new Command().exitOverride().configureOutput({ writeErr: () => undefined })
   for (const known of COMMAND_NAMES) program.command(known)
   try {

@@ -11,7 +11,7 @@ import {
 import { decodeKeyValue } from '../codec/mvccpb.ts'
 import {
   clientCommand,
-  parseWholeNumber,
+  parseInt64,
   rangeOf,
   runClientCommand,
   type RangeFlags,
@@ -46,8 +46,8 @@ export function runGet(words: readonly string[]): Promise<number> {
     .argument('[range_end]', 'the first key behind the range')
     .option('--prefix', 'all keys that begin with this one')
     .option('--from-key', 'this key and all behind it')
-    .option('--limit <count>', 'most keys; 0 is all', parseWholeNumber, 0)
-    .option('--rev <revision>', 'as it was then; 0 is now', parseWholeNumber, 0)
+    .option('--limit <count>', 'most keys; 0 is all', parseInt64, 0)
+    .option('--rev <revision>', 'as it was then; 0 is now', parseInt64, 0)
     .addOption(new Option('--order <order>').choices(Object.keys(ORDERS)))
     .addOption(new Option('--sort-by <what>').choices(Object.keys(TARGETS)))
     .addOption(

@@ -39,9 +39,18 @@ export function runHealth(words: readonly string[]): Promise<number> {
 /** Throws when the server is not well, or gives no answer. */
 async function tookMs(endpoint: string, path: string, options: ClientOptions): Promise<number> {
   const startMs = performance.now()
-  const { status, body } = await readPage(endpoint, path, options)
+  const { status, body } = await readPage(endpoint, path, options).catch(explainHangUp)
   if (status !== 200) throw new Error(reasonIn(body) ?? `HTTP status ${status}`)
   return performance.now() - startMs
+}
+
+/** A TLS port and a peer port both close the connection on a plain HTTP request. */
+function explainHangUp(error: NodeJS.ErrnoException): never {
+  const isHangUp = error.code === 'ECONNRESET' && !error.message.includes('TLS')
+  if (!isHangUp && error.code?.startsWith('HPE_') !== true) throw error
+  throw new Error(
+    'it closed the connection; does it want https:// and --cacert, or is it the port for members?',
+  )
 }
 
 /** What stands behind `reason` in the answer of a server that is not well. */

@@ -40,7 +40,8 @@ export function runPut(words: readonly string[]): Promise<number> {
 }
 
 function parseLease(text: string): bigint {
-  if (/^[0-9a-f]{1,16}$/i.test(text)) return BigInt(`0x${text}`)
+  const [, sign, digits] = /^([+-]?)0*([0-9a-f]{1,16})$/i.exec(text) ?? []
+  if (digits !== undefined) return BigInt(`0x${digits}`) * (sign === '-' ? -1n : 1n)
   throw new InvalidArgumentError('It is not the hexadecimal number that a lease has.')
 }
 

@@ -1,6 +1,6 @@
 /** `quorate restore FILE`: a data directory from a snapshot, with the flags of etcdutl's command. */
 
-import { Command, CommanderError, InvalidArgumentError } from 'commander'
+import { Command, CommanderError } from 'commander'
 import type { Logger } from '../base/ports.ts'
 import { founding } from '../server/bootstrap/origin.ts'
 import { leadToSame, lookUpHost } from '../server/bootstrap/peer-places.ts'
@@ -8,6 +8,10 @@ import { HELP_LAYOUT } from '../config/help-layout.ts'
 import { readInitialCluster } from '../config/initial-cluster.ts'
 import { parseUrls, PEER_SCHEMES } from '../config/server-url.ts'
 import { restoreSnapshot, type RestoreOptions } from '../server/etcd-files/etcd-restore.ts'
+import { visible } from '../config/texts.ts'
+import { parseWholeNumber } from './client-command.ts'
+import { parseFlags } from './flag-forms.ts'
+import { counted } from './output.ts'
 
 interface Flags {
   readonly name: string
@@ -27,7 +31,7 @@ const DEFAULT_PEER_URL = 'http://localhost:2380'
 export async function runRestore(words: readonly string[]): Promise<number> {
   const program = newProgram()
   try {
-    program.parse(words, { from: 'user' })
+    parseFlags(program, words)
   } catch (error) {
     if (!(error instanceof CommanderError)) throw error
     return error.exitCode === 0 ? 0 : 2
@@ -39,7 +43,7 @@ export async function runRestore(words: readonly string[]): Promise<number> {
   if (!restored.ok) return fail(restored.message, 1)
   const { revision, keys, leases } = restored
   process.stdout.write(
-    `restored revision ${revision} with ${keys} keys and ${leases} leases to ${options.dataDirectory}\n`,
+    `restored revision ${revision} with ${counted(keys, 'key')} and ${counted(leases, 'lease')} to ${options.dataDirectory}\n`,
   )
   return 0
 }
@@ -59,18 +63,12 @@ function newProgram(): Command {
     .option('--initial-cluster-token <text>', 'tells clusters apart', 'etcd-cluster')
     .option('--initial-advertise-peer-urls <urls>', "this member's peer URLs", DEFAULT_PEER_URL)
     .option('--skip-hash-check', 'take a file without a hash: a copy of member/snap/db')
-    .option('--bump-revision <count>', 'let revisions go on so much higher', parseCount, 0)
+    .option('--bump-revision <count>', 'let revisions go on so much higher', parseWholeNumber, 0)
     .option(
       '--mark-compacted',
       'compact up to there, so that clients read anew; goes with the above',
     )
     .exitOverride()
-}
-
-function parseCount(text: string): number {
-  const count = Number(text)
-  if (/^\d+$/.test(text) && Number.isSafeInteger(count)) return count
-  throw new InvalidArgumentError('It is not a whole number.')
 }
 
 /** The options, or a sentence about what is wrong with the flags. */
@@ -99,7 +97,7 @@ async function optionsOf(file: string, flags: Flags): Promise<RestoreOptions | s
 }
 
 function fail(message: string, exitCode: number): number {
-  process.stderr.write(`${message}\n`)
+  process.stderr.write(`${visible(message)}\n`)
   return exitCode
 }
 

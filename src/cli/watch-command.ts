@@ -4,7 +4,7 @@ import { decodeWatchResponse, encodeWatchRequest, WatchService } from '../codec/
 import { Event_EventType, type Event } from '../codec/mvccpb.ts'
 import {
   clientCommand,
-  parseWholeNumber,
+  parseInt64,
   rangeOf,
   runClientCommand,
   type RangeFlags,
@@ -28,7 +28,7 @@ export function runWatch(words: readonly string[]): Promise<number> {
     .argument('[range_end]', 'the first key behind the range')
     .option('--prefix', 'all keys that begin with this one')
     .option('--from-key', 'this key and all behind it')
-    .option('--rev <revision>', 'begin with this one; 0 is the next', parseWholeNumber, 0)
+    .option('--rev <revision>', 'begin with this one; 0 is the next', parseInt64, 0)
     .option('--prev-kv', 'print what stood there before')
     .option('--progress-notify', 'tell from time to time how far it is')
     .addOption(outputOption('simple', 'json'))

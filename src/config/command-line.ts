@@ -8,7 +8,8 @@ import { Command, CommanderError, Option } from 'commander'
 import { environmentNameOf, FLAG_GROUPS } from './flags.ts'
 import type { Flag } from './flags/flag.ts'
 import { HELP_LAYOUT } from './help-layout.ts'
-import { currentName, kindOf } from './known-flags.ts'
+import { currentName, kindOf, SHORTHAND_FLAGS } from './known-flags.ts'
+import { splitListProblem } from './texts.ts'
 import { UNSUPPORTED_FLAGS } from './unsupported-flags.ts'
 
 export type CommandLine =
@@ -24,6 +25,7 @@ const FLAG = /^--?([^-=][^=]*)(?:=([^]*))?$/
 export function readCommandLine(words: readonly string[]): CommandLine {
   const given = new Map<string, string>()
   let askedForVersion = false
+  let last = ''
   for (let i = 0; i < words.length; i++) {
     const word = words[i] ?? ''
     const [, flag, value] = FLAG.exec(word) ?? []
@@ -31,10 +33,12 @@ export function readCommandLine(words: readonly string[]): CommandLine {
       // A lone -- ends the flags, as does a word that is none.
       const stray = word === '--' ? words[i + 1] : word
       if (stray === undefined || askedForVersion) break
-      return { type: 'fail', message: `"${stray}" is not a valid flag` }
+      const problem = splitListProblem(`--${last}`, given.get(last) ?? '', stray)
+      return { type: 'fail', message: problem ?? `"${stray}" is not a valid flag` }
     }
     if (flag === 'help' || flag === 'h') return { type: 'help' }
-    const name = currentName(flag)
+    const name = nameOf(flag)
+    last = name ?? ''
     if (flag === 'version') {
       askedForVersion = value === undefined || /^(1|t|true)$/i.test(value)
     } else if (name === undefined) {
@@ -60,11 +64,20 @@ export function readCommandLine(words: readonly string[]): CommandLine {
 
 function isFlag(word: string): boolean {
   const [, name = ''] = FLAG.exec(word) ?? []
-  return currentName(name) !== undefined
+  return nameOf(name) !== undefined
+}
+
+function nameOf(flag: string): string | undefined {
+  return SHORTHAND_FLAGS.includes(flag) ? flag : currentName(flag)
 }
 
 export function helpText(): string {
   return newProgram().helpInformation() + EXAMPLES
+}
+
+const SHORTHAND_HELP = {
+  '--port <number>': 'port for clients, in place of the URL flags; the peer port is any free one',
+  '--host <address>': 'address for clients (default 127.0.0.1)',
 }
 
 function newProgram(): Command {
@@ -77,6 +90,9 @@ function newProgram(): Command {
     .exitOverride()
     .configureOutput({ writeOut: ignore, writeErr: ignore, outputError: ignore })
     .configureHelp(HELP_LAYOUT)
+  for (const [flags, description] of Object.entries(SHORTHAND_HELP)) {
+    program.addOption(new Option(flags, description).helpGroup('A server on its own:'))
+  }
   for (const [group, flags] of Object.entries(FLAG_GROUPS)) {
     for (const [name, flag] of Object.entries(flags)) {
       program.addOption(optionOf(name, flag).helpGroup(`${group}:`))
@@ -116,11 +132,12 @@ export function nearestFlag(name: string): string | undefined {
 function ignore(): void {}
 
 const EXAMPLES = `
-Every flag but --version and --help can be given by its environment variable
-instead, or as a key of the YAML file named by --config-file.
+A flag that shows an environment variable can be given by that instead, or as a
+key of the YAML file named by --config-file.
 
 Examples:
   quorate                               # one node on http://localhost:2379
+  quorate --port 3000 --data-dir b.etcd # a second one beside it
   quorate --name n1 --data-dir /var/lib/quorate
   quorate --listen-client-urls http://0.0.0.0:2379 \\
     --advertise-client-urls http://10.0.0.1:2379

@@ -9,7 +9,7 @@ import { reasonOf } from '../base/reason.ts'
 import { nearestFlag } from './command-line.ts'
 import { isFlagName } from './flags.ts'
 import { SECURITY_FLAGS } from './flags/security-flags.ts'
-import { currentName, kindOf } from './known-flags.ts'
+import { currentName, kindOf, SHORTHAND_FLAGS } from './known-flags.ts'
 import type Yaml from 'yaml'
 
 /** For the reader of YAML, the largest package there is, which only a start with a file needs. */
@@ -182,7 +182,7 @@ function flagInSection(section: string, key: string): string {
 /** For a key that was misspelt: the name that it should have had, in its section. */
 function hint(section: string | undefined, key: string): string {
   const nearest = nearestFlag(section === undefined ? key : flagInSection(section, key))
-  if (nearest === undefined || nearest === 'config-file') return ''
+  if (nearest === undefined || ['config-file', ...SHORTHAND_FLAGS].includes(nearest)) return ''
   const prefix = section === undefined ? '' : (SECTIONS[section]?.prefix ?? '')
   const name = nearest.startsWith(prefix) ? nearest.slice(prefix.length) : nearest
   return name === key ? '' : `; did you mean ${name}?`

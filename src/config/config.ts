@@ -19,11 +19,13 @@ import { authSettingsOf, type AuthSettings } from './auth-settings.ts'
 import { clientTlsOf } from './client-tls.ts'
 import { helpText, readCommandLine } from './command-line.ts'
 import { discoveryOf, type Discovery } from './discovery-settings.ts'
+import { timerMs } from './durations.ts'
 import type { Parsed } from './flag-values.ts'
 import { FLAGS, flagNames, type Settings } from './flags.ts'
 import { loneInitialCluster, readInitialCluster, type InitialCluster } from './initial-cluster.ts'
 import type { LogRotation } from './log-rotation.ts'
 import {
+  checkInvisible,
   checkUnsupported,
   fromFile,
   fromFlagsAndEnvironment,
@@ -35,7 +37,8 @@ import {
 } from './given-settings.ts'
 import { peerTlsOf } from './peer-tls.ts'
 import { parseRetention } from './retention.ts'
-import { quoted } from './texts.ts'
+import { withShortAddress } from './short-address.ts'
+import { quoted, visible } from './texts.ts'
 import type { ServerUrl } from './server-url.ts'
 import { checkClientUrls, checkSettings, doubtsAbout, MAX_REQUEST_BYTES } from './settings-check.ts'
 import { versionText } from './version.ts'
@@ -136,8 +139,6 @@ const UNLIMITED_STREAMS = 4294967295
 const DEFAULT_PROGRESS_NOTIFY_MS = 600_000
 const MIN_PROGRESS_NOTIFY_MS = 100
 const DEFAULT_WARNING_REQUEST_MS = 300
-/** Timers cannot wait longer. */
-const MAX_TIMER_MS = 2 ** 30
 
 /**
  * `argv` are the words behind the program's name. `readFile` gives what is in a file, or throws.
@@ -155,7 +156,7 @@ export function parseCommandLine(
     case 'version':
       return { type: 'print', text: versionText(), exitCode: 0 }
     case 'fail':
-      return { type: 'fail', message: commandLine.message, exitCode: 2 }
+      return { type: 'fail', message: visible(commandLine.message), exitCode: 2 }
     case 'flags':
       break
   }
@@ -185,17 +186,19 @@ function parseGiven(
 ): Exclude<ParsedCommandLine, { type: 'print' }> {
   const warnings: string[] = []
   try {
-    const given = trimmed(find(warnings))
+    const given = withShortAddress(trimmed(find(warnings)))
     const config = toConfig(toSettings(given, warnings), given, readFile, warnings)
-    return { type: 'run', config: deepFreeze(config), warnings }
+    return { type: 'run', config: deepFreeze(config), warnings: warnings.map(visible) }
   } catch (error) {
-    if (error instanceof Refusal) return { type: 'fail', message: error.message, exitCode: 2 }
+    if (error instanceof Refusal)
+      return { type: 'fail', message: visible(error.message), exitCode: 2 }
     throw error
   }
 }
 
 function toSettings(given: Given, warnings: string[]): Settings {
   checkUnsupported(given, warnings)
+  checkInvisible(given, warnings)
   const entries = flagNames().map((name): [string, unknown] => {
     const text = given.texts.get(name)
     const parsed: Parsed<unknown> = FLAGS[name].parse(text?.value ?? FLAGS[name].default)
@@ -299,16 +302,16 @@ function toConfig(
   }
 }
 
-/** As etcd: 0 and below stand for the default. Timers cannot wait longer than about 12 days. */
+/** As etcd: 0 and below stand for the default. */
 function positive(durationMs: number): number | undefined {
-  return durationMs > 0 ? Math.min(durationMs, MAX_TIMER_MS) : undefined
+  return durationMs > 0 ? timerMs(durationMs) : undefined
 }
 
 /** As etcd: 0 and below stand for the default, and what is too short is lengthened. */
 function progressNotifyMs(settings: Settings, warnings: string[]): number {
   const given = settings['watch-progress-notify-interval']
   if (given <= 0) return DEFAULT_PROGRESS_NOTIFY_MS
-  if (given >= MIN_PROGRESS_NOTIFY_MS) return Math.min(given, MAX_TIMER_MS)
+  if (given >= MIN_PROGRESS_NOTIFY_MS) return timerMs(given)
   warnings.push(`watch-progress-notify-interval ${given}ms is lengthened to 100ms, the least`)
   return MIN_PROGRESS_NOTIFY_MS
 }

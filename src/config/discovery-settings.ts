@@ -4,6 +4,7 @@
  */
 
 import type { Keepalive } from '../client/keepalive.ts'
+import { timerMs } from './durations.ts'
 import type { Settings } from './flags.ts'
 
 export type Discovery = RegistryDiscovery | RecordDiscovery
@@ -87,11 +88,11 @@ function registryOf(settings: Settings): DiscoverySettings {
     type: 'registry',
     token: settings['discovery-token'],
     endpoints: settings['discovery-endpoints'],
-    dialTimeoutMs: settings['discovery-dial-timeout'],
-    requestTimeoutMs: settings['discovery-request-timeout'],
+    dialTimeoutMs: timerMs(settings['discovery-dial-timeout']),
+    requestTimeoutMs: timerMs(settings['discovery-request-timeout']),
     keepalive: {
-      intervalMs: Math.max(settings['discovery-keepalive-time'], MIN_PING_INTERVAL_MS),
-      timeoutMs: settings['discovery-keepalive-timeout'],
+      intervalMs: Math.max(timerMs(settings['discovery-keepalive-time']), MIN_PING_INTERVAL_MS),
+      timeoutMs: timerMs(settings['discovery-keepalive-timeout']),
     },
     tls: { isOn, isUnchecked, caFile, certFile, keyFile },
     user: user?.password === '' ? undefined : user,

@@ -3,15 +3,17 @@
 const NANOSECONDS: Readonly<Record<string, number>> = {
   ns: 1,
   us: 1e3,
+  // The micro sign, and the Greek letter.
   µs: 1e3,
+  μs: 1e3,
   ms: 1e6,
   s: 1e9,
   m: 60e9,
   h: 3600e9,
 }
 
-const WHOLE = /^([+-]?)((?:(?:\d+\.?\d*|\.\d+)(?:ns|us|µs|ms|s|m|h))+)$/
-const PART = /(\d+\.?\d*|\.\d+)(ns|us|µs|ms|s|m|h)/g
+const WHOLE = /^([+-]?)((?:(?:\d+\.?\d*|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+)$/
+const PART = /(\d+\.?\d*|\.\d+)(ns|us|µs|μs|ms|s|m|h)/g
 
 /** Milliseconds, with fractions; undefined when `text` is not a duration. */
 export function parseDurationMs(text: string): number | undefined {
@@ -23,4 +25,12 @@ export function parseDurationMs(text: string): number | undefined {
     nanoseconds += Number(count) * (NANOSECONDS[unit ?? ''] ?? 0)
   }
   return (match[1] === '-' ? -nanoseconds : nanoseconds) / 1e6
+}
+
+/** About 12 days. Node fires a timer of more than twice that at once. */
+export const MAX_TIMER_MS = 2 ** 30
+
+/** Shortens a timeout to the longest that a timer takes. */
+export function timerMs(durationMs: number): number {
+  return Math.min(durationMs, MAX_TIMER_MS)
 }

@@ -4,7 +4,7 @@ import { opensslCipher, type TlsVersion } from '../tls/tls-settings.ts'
 import { parseDurationMs } from './durations.ts'
 import { parseResolver } from './resolver.ts'
 import { parseUrls, type Scheme, type ServerUrl } from './server-url.ts'
-import { listItems, parseBoolean } from './texts.ts'
+import { listItems, parseBoolean, parseInteger } from './texts.ts'
 
 export type Parsed<T> =
   | { readonly ok: true; readonly value: T }
@@ -30,8 +30,8 @@ export function wholeNumber(
 ): (text: string) => Parsed<number> {
   const expected = `expected a whole number${unit === undefined ? '' : ` of ${unit}`}`
   return (text) => {
-    if (!/^[+-]?\d+$/.test(text)) return { ok: false, reason: expected }
-    const value = Number(text)
+    const value = parseInteger(text)
+    if (value === undefined) return { ok: false, reason: expected }
     if (value < min) return { ok: false, reason: `expected ${min} or more` }
     if (value > max) return { ok: false, reason: `expected ${max} or less` }
     return { ok: true, value }

@@ -8,6 +8,7 @@ import type { ReadFile } from '../tls/tls-files.ts'
 import { readConfigFile } from './config-file.ts'
 import { environmentNameOf } from './flags.ts'
 import { flagOfVariable } from './known-flags.ts'
+import { invisibleIn } from './texts.ts'
 import { isDefault, UNSUPPORTED_FLAGS } from './unsupported-flags.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>
@@ -112,5 +113,13 @@ export function checkUnsupported({ texts }: Given, warnings: string[]): void {
     const instead = flag.instead === undefined ? '' : `: ${flag.instead}`
     if (flag.isRefused) throw new Refusal(`${label} is not supported${instead}`)
     warnings.push(`${label} has no effect here${instead}`)
+  }
+}
+
+/** Text that was copied from a web page or a chat may have characters that nobody sees. */
+export function checkInvisible({ texts }: Given, warnings: string[]): void {
+  for (const { value, label } of texts.values()) {
+    const found = invisibleIn(value)
+    if (found !== undefined) warnings.push(`${label} has ${found}`)
   }
 }

@@ -4,7 +4,7 @@
  */
 
 import type { Settings } from './flags.ts'
-import { listItems, quoted } from './texts.ts'
+import { listItems, quoted, visible } from './texts.ts'
 import { comparableUrl, hasName, parseUrls, PEER_SCHEMES, type ServerUrl } from './server-url.ts'
 
 export interface InitialMember {
@@ -87,7 +87,7 @@ function checkMembers(
     const message = `couldn't find local name "${settings.name}" in the initial cluster configuration`
     const names = members.map(({ name }) => name).join(', ')
     const hint = names === '' ? '' : `: --name has to be one of ${names}`
-    return { ok: false, message: message + hint }
+    return { ok: false, message: visible(message + hint) }
   }
   const urls = members.flatMap((member) => member.peerUrls)
   if (new Set(urls).size < urls.length) {
@@ -129,7 +129,11 @@ function doubtAbout(
 ): UrlDoubt | undefined {
   const message = state === 'new' ? findMismatch(self, advertisedPeerUrls) : undefined
   if (message === undefined) return undefined
-  return { listed: self.peerUrls, advertised: advertisedPeerUrls.map(({ href }) => href), message }
+  return {
+    listed: self.peerUrls,
+    advertised: advertisedPeerUrls.map(({ href }) => href),
+    message: visible(message),
+  }
 }
 
 /** How the URLs of `self` in the list differ from those it advertises. */

@@ -12,6 +12,9 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
   'snapshot-catch-up-entries': 'snapshot-catchup-entries',
 }
 
+/** Flags of the command line alone: see short-address.ts. */
+export const SHORTHAND_FLAGS: readonly string[] = ['host', 'port']
+
 const FORMER_PREFIX = 'experimental-'
 const VARIABLE_PREFIX = 'ETCD_'
 

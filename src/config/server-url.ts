@@ -4,7 +4,7 @@
  */
 
 import { isIP } from 'node:net'
-import { listItems } from './texts.ts'
+import { listItems, visible } from './texts.ts'
 
 export interface ServerUrl {
   /** A name or an address; an IPv6 address without brackets. Empty when the URL names none. */
@@ -33,8 +33,9 @@ const HOST_PORT = /^(?:\[([^[\]]+)\]|([^[\]:@\s]*)):(\d{1,5})$/
 export function parseUrls(text: string, schemes: readonly Scheme[] = ['http']): ParsedUrls {
   const urls = new Map<string, ServerUrl>()
   for (const part of listItems(text)) {
+    if (part === '') return { ok: false, reason: 'a URL is missing, or a comma is left over' }
     const parsed = parseUrl(part, schemes)
-    if (typeof parsed === 'string') return { ok: false, reason: parsed }
+    if (typeof parsed === 'string') return { ok: false, reason: visible(parsed) }
     urls.set(parsed.href, parsed)
   }
   const sorted = [...urls.values()].toSorted((a, b) => (a.href < b.href ? -1 : 1))

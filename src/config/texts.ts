@@ -7,7 +7,41 @@ export function listItems(text: string): readonly string[] {
 
 /** For a sentence, which has one line. */
 export function quoted(text: string): string {
-  return `"${text.replaceAll(/\s+/g, ' ')}"`
+  return `"${visible(text.replaceAll(/(?:[ \t\n]|\r\n)+/g, ' '))}"`
+}
+
+/** Characters that a terminal hides, or shows as a plain blank. */
+const INVISIBLE = /(?![ \t\n]|\r\n)[\p{Cc}\p{Cf}\p{Z}\p{Default_Ignorable_Code_Point}]/gu
+
+/** Writes invisible characters as `<U+200B>`. */
+export function visible(text: string): string {
+  return text.replaceAll(INVISIBLE, (character) => {
+    const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase()
+    return `<U+${code.padStart(4, '0')}>`
+  })
+}
+
+/** Names the first invisible character without showing the text, which may be a secret. */
+export function invisibleIn(text: string): string | undefined {
+  const [found] = text.matchAll(INVISIBLE)
+  return found && `an invisible character, ${visible(found[0])}, at position ${found.index + 1}`
+}
+
+/** Detects a list of addresses that the shell has split at a blank: `--endpoints a:1, b:2`. */
+export function splitListProblem(flag: string, value: string, next = ''): string | undefined {
+  const isSplit = value.endsWith(',') ? /^[^-].*:(?:\/\/|\d)/.test(next) : /^,(?:$|.*:)/.test(next)
+  if (!isSplit || !value.includes(':')) return undefined
+  return `the list of ${flag} has a blank between ${quoted(value)} and ${quoted(next)}: remove it`
+}
+
+const INTEGER = /^([+-]?)(0x(?:_?[\da-f])+|0b(?:_?[01])+|0o?(?:_?[0-7])+|\d(?:_?\d)*)$/i
+
+/** Reads Go's forms: `0x1f`, `0o17`, `017`, `0b11`, `1_000`, `+1`. `08`, which Go refuses, is 8. */
+export function parseInteger(text: string): number | undefined {
+  const [, sign, digits] = INTEGER.exec(text) ?? []
+  if (digits === undefined) return undefined
+  const size = Number(digits.replaceAll('_', '').replace(/^0(?=[0-7]+$)/, '0o'))
+  return sign === '-' ? 0 - size : size
 }
 
 /** The spellings that Go takes. */

@@ -6,7 +6,7 @@
  */
 
 import { parseDurationMs } from './durations.ts'
-import { parseBoolean } from './texts.ts'
+import { parseBoolean, parseInteger } from './texts.ts'
 
 export interface UnsupportedFlag {
   readonly kind: 'text' | 'boolean' | 'integer' | 'duration'
@@ -95,7 +95,7 @@ function normalise(flag: UnsupportedFlag, value: string): string {
     case 'boolean':
       return String(parseBoolean(value) ?? value)
     case 'integer':
-      return /^\d+$/.test(value) ? String(Number(value)) : value
+      return String(parseInteger(value) ?? value)
     case 'duration':
       return String(parseDurationMs(value) ?? value)
   }

@@ -8,6 +8,7 @@ import { parseTexts, type Config } from '../config/config.ts'
 import { isFlagName, type FLAGS, type FlagName, type Settings } from '../config/flags.ts'
 import type { GivenText } from '../config/given-settings.ts'
 import type { ServerUrl } from '../config/server-url.ts'
+import { clientUrlOf } from '../config/short-address.ts'
 import { StartError } from './start-error.ts'
 
 /** `max-txn-ops` is the option `maxTxnOps`. */
@@ -65,9 +66,7 @@ export function parseOptions(options: ServerOptions, defaults: Defaults): Parsed
     }
     if (value !== undefined) texts.set(flag, { value: textOf(value), label: option })
   }
-  const hasCertificate = (texts.get('cert-file')?.value ?? '') !== ''
-  const isSecure = hasCertificate || texts.get('auto-tls')?.value === 'true'
-  const url = `${isSecure ? 'https' : 'http'}://${host.includes(':') ? `[${host}]` : host}:${port}`
+  const url = clientUrlOf(host, port, texts)
   const listened = texts.get('listen-client-urls')?.value ?? url
   const all = { 'listen-client-urls': url, 'advertise-client-urls': listened, ...defaults }
   for (const [flag, value] of Object.entries(all)) {

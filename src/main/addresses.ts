@@ -11,6 +11,7 @@ import { lstat, rm } from 'node:fs/promises'
 import { connect, createServer, type AddressInfo, type Server } from 'node:net'
 import { BACKLOG } from '../rpc/listener.ts'
 import type { Config } from '../config/config.ts'
+import { FLAGS, isFlagName } from '../config/flags.ts'
 import type { InitialCluster } from '../config/initial-cluster.ts'
 import type { ServerUrl } from '../config/server-url.ts'
 
@@ -108,7 +109,11 @@ export function address({ host, port, path }: ServerUrl): string {
 }
 
 export function bindFailure(url: ServerUrl, code: string, flag: string): BindFailure {
-  return { ok: false, code, message: `cannot listen on ${address(url)}: ${reason(code, flag)}` }
+  const isSecondServer =
+    code === 'EADDRINUSE' && isFlagName(flag) && url.href === FLAGS[flag].default
+  const hint = isSecondServer ? '; for a second server, add --port 3000 --data-dir second.etcd' : ''
+  const message = `cannot listen on ${address(url)}: ${reason(code, flag)}${hint}`
+  return { ok: false, code, message }
 }
 
 function reason(code: string, flag: string): string {

@@ -24,3 +24,13 @@ export function timeoutMsOf(text: string): number | undefined {
   }
   return count * unitMs
 }
+
+/** Writes a timeout in the finest unit that fits in eight digits, rounded up. */
+export function timeoutText(timeoutMs: number): string {
+  const most = 10 ** TIMEOUT_DIGITS_MAX - 1
+  for (const unit of ['m', 'S', 'M', 'H']) {
+    const count = Math.ceil(timeoutMs / (MS_BY_UNIT[unit] ?? 1))
+    if (count <= most) return `${count}${unit}`
+  }
+  return `${most}H`
+}

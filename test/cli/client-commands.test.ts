@@ -4,9 +4,12 @@ import { execFile } from 'node:child_process'
 import { tmpdir } from 'node:os'
 import { Readable } from 'node:stream'
 import { promisify } from 'node:util'
+import { Command } from 'commander'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { startCluster, startServer, type Server } from '../../src/embed.ts'
 import { COMMAND_NAMES, inFlags, runCommand } from '../../src/cli/commands.ts'
+import { parseFlags } from '../../src/cli/flag-forms.ts'
+import { counted } from '../../src/cli/output.ts'
 import { helpText } from '../../src/config/command-line.ts'
 import { CertificateFolder, signedBy } from '../support/certificates.ts'
 import { cleanEnvironment } from '../support/child-process.ts'
@@ -80,6 +83,8 @@ describe('words that ask for help', () => {
   test('a command that is not there is named, with the nearest one or a way out', async () => {
     for (const [word, hint] of [
       ['putt', 'did you mean put?'],
+      ['serve', '"quorate" alone starts the server'],
+      ['3000', 'did you mean --port 3000?'],
       ['member', 'see --help, or use etcdctl, which has more'],
     ] as const) {
       const stderr = `there is no command ${word}; ${hint}\n`
@@ -265,6 +270,8 @@ describe('which server is meant', () => {
       code: 1,
       stderr: expect.stringMatching(/https:\/\/.* port for members/),
     })
+    const probe = await run('health', '--endpoints', url.replace('https://', ''))
+    expect(probe.stdout).toContain('does it want https:// and --cacert')
     const missing = await run('get', 'a', '--cacert', 'nowhere.pem')
     expect(missing).toMatchObject({ code: 1, stderr: expect.stringMatching(/read nowhere\.pem/) })
   })
@@ -289,6 +296,67 @@ describe('which server is meant', () => {
     expect(stderr).toContain(
       '(its certificate is not for 127.0.0.1; call the server db.example or 10.0.0.1)',
     )
+  })
+})
+
+describe('forms of flags', () => {
+  test('a command is found after its own flags, and never in the value of a shared one', async () => {
+    await ask('put', 'put', 'found')
+    const words = [
+      '--user',
+      'del',
+      '--password',
+      'put',
+      '--prefix',
+      '--print-value-only',
+      'get',
+      'put',
+    ]
+    expect(await ask(...words)).toEqual(ok('found\n'))
+    expect(await run('--pre-vote', 'true')).toMatchObject({ code: undefined })
+  })
+
+  test('words after -- and values of flags stay as they are', async () => {
+    await run(
+      'put',
+      '--endpoints',
+      endpoint,
+      '--user',
+      '--prev-kv=x:y',
+      '--',
+      '-w=a',
+      '--prev-kv=1',
+    )
+    const read = await run('get', '--endpoints', endpoint, '-w', 'SIMPLE', '--', '-w=a')
+    expect(read).toEqual(ok('-w=a\n--prev-kv=1\n'))
+  })
+
+  test('short switches may be grouped, and may have a value', () => {
+    const command = new Command()
+      .option('-i, --interactive', '', true)
+      .option('-x, --hex')
+      .option('-w, --write-out <form>')
+    parseFlags(command, ['-xw=json', '-i=false'])
+    expect(command.opts()).toEqual({ interactive: false, hex: true, writeOut: 'json' })
+  })
+
+  test('restore takes them too', async () => {
+    const words = ['--skip-hash-check=true', '--bump-revision=1_000', '--mark-compacted=T']
+    expect((await run(...words, 'restore', tmpdir())).stderr).toContain('it is a folder')
+  })
+
+  test.each([
+    [['get', 'a', '--prefix=yes'], 'invalid value "yes" for --prefix: expected true or false'],
+    [['get', 'a', '--limit=1\r'], "'1<U+000D>' is invalid"],
+    [['get', 'a', '--endpoints=a:1,b\u200b:2'], 'an invisible character, <U+200B>'],
+    [['get', 'a', '--endpoints', 'a:1,', 'b:2'], 'the list of --endpoints has a blank'],
+    [['--endpoints=a:1,', 'b:2', 'get', 'a'], 'the list of --endpoints has a blank'],
+  ])('%j is refused with the wrong part in sight', async (words, part) => {
+    expect(await run(...words)).toMatchObject({ code: 2, stderr: expect.stringContaining(part) })
+  })
+
+  test('one key is counted in the singular', () => {
+    expect([0, 1, 2].map((count) => counted(count, 'key'))).toEqual(['0 keys', '1 key', '2 keys'])
   })
 })
 
@@ -355,6 +423,12 @@ describe.skipIf(isMissing(etcdctl))(suiteName('beside etcdctl', etcdctl), () => 
     ['get', 'k', '--prefix', '--limit=2', '--order=DESCEND', '--sort-by=VALUE'],
     ['get', 'k2', 'k9', '-w', 'json'],
     ['get', 'k2', '--from-key', '--print-value-only'],
+    ['get', 'k', '--prefix=true', '--keys-only=0', '--limit=0b1_0'],
+    ['get', 'k1', '--prefix', '--prefix=F', '--help=false', '-w=json'],
+    ['get', 'k', '--prefix=1', '--order=descend', '--sort-by', 'Value', '--limit', '-1'],
+    ['get', 'k', '--prefix=T', '--order=', '--rev=0x3', '--limit=9223372036854775807'],
+    ['--limit', '1', '-wjson', '--prefix=t', 'get', 'k'],
+    ['get', 'k1', '--dial-timeout=1000h', '--endpoints=127.0.0.1:1'],
     ['put', 'k1', 'again', '--prev-kv'],
     ['del', 'none', '--prev-kv'],
   ])('%s %s %s %s prints the same', async (...words) => {

@@ -8,7 +8,13 @@ test.each([
   [['register', '--name', 'a', '--port', '1', '--check', 'a:1'], 1, /a check is http:/],
   [['register', '--name', 'a', '--port', '1', '--zone', 'b c'], 1, /make no name for DNS/],
   [['register', '--name', 'a', '--port', '1', '--host', 'b c'], 2, /"b c" is no address/],
-  [['run', '--name=a', '--port=1', '--', '/no/such/program'], 1, /^Error: spawn .* ENOENT\n$/],
+  [
+    ['run', '--name=a', '--port=1', '--', '/no/such/program'],
+    1,
+    /^Error: cannot run \S+: no such program/,
+  ],
+  [['run', '--name=a', '--port=0x1', '--', '/'], 1, /cannot run \/: it is not an executable file/],
+  [['--name', 'list', 'run', '--port=1'], 2, /missing required argument 'program'/],
   [['none'], 2, /no "quorate service none"\nquorate service run --name/],
 ])('%j ends with %i', async (words, code, sentence) => {
   const said: string[] = []

@@ -61,71 +61,35 @@ function newMemberFailure(...argv: string[]): string {
 const inFile = (text: string): Config => run(['--config-file', FILE], {}, { [FILE]: text }).config
 
 describe('without any setting', () => {
-  test("the settings are etcd's defaults", () => {
+  // The default of every flag is held to docs/configuration.md, so a new flag needs no line here.
+  test("the settings have etcd's defaults, and cause no warning", () => {
     const client = { host: 'localhost', port: 2379, href: 'http://localhost:2379' }
     const peer = { host: 'localhost', port: 2380, href: 'http://localhost:2380' }
-    expect(run([])).toEqual({
-      type: 'run',
-      warnings: [],
-      config: {
-        name: 'default',
-        dataDirectory: 'default.etcd',
-        listenClientUrls: [client],
-        advertiseClientUrls: [client],
-        clientTls: undefined,
-        auth: DEFAULT_AUTH_SETTINGS,
-        peerTls: undefined,
-        peerDialing: expect.objectContaining({ isUnchecked: false }),
-        selfSigned: [],
-        listenPeerUrls: [peer],
-        initialAdvertisePeerUrls: [peer],
-        initialCluster: {
-          ok: true,
-          members: [{ name: 'default', peerUrls: ['http://localhost:2380'] }],
-          given: false,
-        },
-        initialClusterToken: 'etcd-cluster',
-        initialClusterState: 'new',
-        forceNewCluster: false,
-        heartbeatIntervalMs: 100,
-        electionTimeoutMs: 1000,
-        snapshotCount: 10000,
-        snapshotCatchUpEntries: 5000,
-        preVote: true,
-        unsafeNoFsync: false,
-        initialElectionTickAdvance: true,
-        strictReconfigCheck: true,
-        maxLearners: 1,
-        autoCompaction: undefined,
-        quotaBackendBytes: 2147483648,
-        maxRequestBytes: 1572864,
-        maxTxnOps: 128,
-        maxConcurrentStreams: 4294967295,
-        grpcEngine: 'native',
-        rpcThread: false,
-        rejoinAfterLoss: false,
-        maxConnections: 10_000,
-        warningApplyMs: 100,
-        warningRequestMs: 300,
-        grpcKeepaliveMinTimeMs: 5000,
-        grpcKeepaliveIntervalMs: 7_200_000,
-        grpcKeepaliveTimeoutMs: 20_000,
-        watchProgressNotifyIntervalMs: 600_000,
-        logLevel: 'info',
-        logFormat: 'auto',
-        logOutputs: ['stderr'],
-        metrics: 'basic',
-        listenMetricsUrls: [],
-        listenClientHttpUrls: [],
-        enableGrpcGateway: true,
-        listenDnsUrls: [],
-        dnsZones: ['skydns.local'],
-        dnsForwarders: [],
-        datacenter: '',
-        console: 'on',
-        cors: [],
-        hostWhitelist: ['*'],
-      },
+    expect(run([]).warnings).toEqual([])
+    expect(config()).toMatchObject({
+      name: 'default',
+      dataDirectory: 'default.etcd',
+      listenClientUrls: [client],
+      advertiseClientUrls: [client],
+      listenPeerUrls: [peer],
+      initialAdvertisePeerUrls: [peer],
+      initialCluster: { members: [{ name: 'default', peerUrls: [peer.href] }], given: false },
+      initialClusterToken: 'etcd-cluster',
+      initialClusterState: 'new',
+      clientTls: undefined,
+      peerTls: undefined,
+      peerDialing: { isUnchecked: false },
+      auth: DEFAULT_AUTH_SETTINGS,
+      autoCompaction: undefined,
+      heartbeatIntervalMs: 100,
+      electionTimeoutMs: 1000,
+      quotaBackendBytes: 2147483648,
+      maxRequestBytes: 1572864,
+      maxConcurrentStreams: 4294967295,
+      warningRequestMs: 300,
+      grpcKeepaliveIntervalMs: 7_200_000,
+      watchProgressNotifyIntervalMs: 600_000,
+      logOutputs: ['stderr'],
     })
   })
 
@@ -210,7 +174,7 @@ describe('URLs', () => {
 
   test.each([
     ['foo', 'URL scheme must be http or https or unix: foo'],
-    ['', 'URL scheme must be http or https or unix: '],
+    ['', 'a URL is missing, or a comma is left over'],
     ['ftp://127.0.0.1:1', 'URL scheme must be http or https or unix: ftp://127.0.0.1:1'],
     ['unixs://sock:1', 'URL scheme must be http or https or unix: unixs://sock:1'],
     ['http://127.0.0.1', 'URL address does not have the form "host:port": http://127.0.0.1'],
@@ -852,4 +816,90 @@ test.each([
 ])('--watch-progress-notify-interval=%s is %i ms', (text, ms, warningCount) => {
   const { config, warnings } = run([`--watch-progress-notify-interval=${text}`])
   expect([config.watchProgressNotifyIntervalMs, warnings.length]).toEqual([ms, warningCount])
+})
+
+describe('whole numbers are read as Go reads them', () => {
+  test.each(['0x40', '0X_40', '0o100', '0100', '0_100', '0b100_0000', '6_4', '+64', '+0x40'])(
+    '%s is 64, in a flag and in a variable',
+    (text) => {
+      expect(config('--max-txn-ops', text).maxTxnOps).toBe(64)
+      expect(run([], { ETCD_MAX_TXN_OPS: text }).config.maxTxnOps).toBe(64)
+    },
+  )
+
+  test.each(['_1', '1_', '1__0', '0x', '0b2', '0o8', '1e3', '1.0', '--1', '-0x1'])(
+    '%s is refused',
+    (text) => {
+      expect(failure([`--max-txn-ops=${text}`])).toContain('for --max-txn-ops: expected')
+    },
+  )
+})
+
+describe('--port and --host', () => {
+  test('stand for the client URLs, and leave the peer port to the system', () => {
+    expect(config('--port', '3000')).toMatchObject({
+      listenClientUrls: [{ href: 'http://127.0.0.1:3000' }],
+      advertiseClientUrls: [{ href: 'http://127.0.0.1:3000' }],
+      listenPeerUrls: [{ port: 0 }],
+    })
+    expect(config('--host', '::1', '--auto-tls=1').listenClientUrls[0]?.href).toBe(
+      'https://[::1]:2379',
+    )
+  })
+
+  test('leave the peer address of a cluster member alone', () => {
+    const settings = config('--port=3000', '--initial-cluster=default=http://localhost:2380')
+    expect(settings.listenPeerUrls).toMatchObject([{ port: 2380 }])
+  })
+
+  test('ignore the ETCD_PORT that Kubernetes sets', () => {
+    const { config: settings } = run([], { ETCD_PORT: 'tcp://10.0.0.1:80' })
+    expect(settings.listenClientUrls).toMatchObject([{ port: 2379 }])
+  })
+
+  test('are refused with a port that cannot be, or beside a list of URLs', () => {
+    expect(failure(['--port=70000'])).toBe(
+      'invalid value "70000" for --port: expected 65535 or less',
+    )
+    expect(failure(['--port=1'], { ETCD_LISTEN_CLIENT_URLS: 'http://127.0.0.1:2' })).toMatch(
+      /^--port and ETCD_LISTEN_CLIENT_URLS both say/,
+    )
+  })
+})
+
+describe('blanks and invisible characters', () => {
+  test.each([
+    [
+      ['--listen-peer-urls', 'http://a:1,', 'http://b:2'],
+      'the list of --listen-peer-urls has a blank between "http://a:1," and "http://b:2"',
+    ],
+    [
+      ['--initial-cluster=a=http://a:1', ',b=http://b:2'],
+      'the list of --initial-cluster has a blank',
+    ],
+    [['--listen-peer-urls=http://127.0.0.1:1,'], 'a comma is left over'],
+    [['--listen-peer-urls=\u200bhttp://127.0.0.1:1'], 'or unix: <U+200B>http://127.0.0.1:1'],
+    [['--listen-peer-urls=http://127.0.0.1\u2060:1'], 'binding (http://127.0.0.1<U+2060>:1)'],
+    [['--max-txn-ops=1\u00a0000'], 'invalid value "1<U+00A0>000" for --max-txn-ops'],
+    [['--name\u00a0n1'], 'unknown flag --name<U+00A0>n1'],
+  ])('%j is refused with the wrong part in sight', (words, part) => {
+    expect(failure(words)).toContain(part)
+  })
+
+  test('a value that is accepted all the same gets a warning with its file', () => {
+    const { warnings } = run(['--config-file', FILE], {}, { [FILE]: 'name: n\u200b1' })
+    expect(warnings).toEqual([
+      `name in ${FILE} has an invisible character, <U+200B>, at position 2`,
+    ])
+    expect(run(['--name=节点 1', '--cors=http://a,\r\n\thttp://b']).warnings).toEqual([])
+  })
+})
+
+test('timeouts of discovery are shortened to the longest that a timer takes', () => {
+  const words = [
+    '--discovery-token=t',
+    '--discovery-endpoints=a:1',
+    '--discovery-dial-timeout=999h',
+  ]
+  expect(config(...words).discovery).toMatchObject({ dialTimeoutMs: 2 ** 30 })
 })

@@ -10,6 +10,7 @@ import { DEFAULT_ZONE, keyOfInstance } from '../../discovery/service-instance.ts
 import {
   clientCommand,
   parseDuration,
+  parseTimeout,
   parseWholeNumber,
   runClientCommand,
   UsageError,
@@ -36,6 +37,10 @@ interface ServiceFlags {
 }
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+const SPAWN_REASONS: Readonly<Record<string, string>> = {
+  ENOENT: 'no such program; check its name and PATH',
+  EACCES: 'it is not an executable file',
+}
 
 export function runProgram(words: readonly string[]): Promise<number> {
   const command = withServiceFlags(
@@ -47,8 +52,10 @@ export function runProgram(words: readonly string[]): Promise<number> {
   return runClientCommand(command, words, async (options, [program = '', ...args]) => {
     const service = listedService(options, command.opts<ServiceFlags>())
     const child = spawn(program, args, { stdio: 'inherit' })
-    // Throws when there is no such program: then it is never listed.
-    await once(child, 'spawn')
+    // A program that cannot start is never listed.
+    await once(child, 'spawn').catch((error: NodeJS.ErrnoException) => {
+      throw new Error(`cannot run ${program}: ${SPAWN_REASONS[error.code ?? ''] ?? error.message}`)
+    })
     service.begin()
     // Nobody is to be sent to a program that is about to end.
     const stop = (signal: NodeJS.Signals): void => {
@@ -168,7 +175,7 @@ function withServiceFlags(command: Command): Command {
 }
 
 function duration(flags: string, text: string, value: number, shown: string): Option {
-  return new Option(flags, text).argParser(parseDuration).default(value, shown)
+  return new Option(flags, text).argParser(parseTimeout).default(value, shown)
 }
 
 function parsePort(text: string): number {

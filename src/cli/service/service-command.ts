@@ -1,5 +1,6 @@
 /** `quorate service run | register | list | watch`: programs that are found while they are well. */
 
+import { splitCommand } from '../command-name.ts'
 import { register, runProgram } from './program-commands.ts'
 import { list, watch } from './search-commands.ts'
 
@@ -18,12 +19,10 @@ const RUN: Readonly<Record<string, (words: readonly string[]) => Promise<number>
 }
 
 export async function runService(words: readonly string[]): Promise<number> {
-  // Flags that say which server is meant may stand before it.
-  const at = words.findIndex((word) => Object.hasOwn(RUN, word))
-  const run = RUN[words[at] ?? '']
-  if (run !== undefined) return run([...words.slice(0, at), ...words.slice(at + 1)])
+  const { name: unknown, rest } = splitCommand(words, Object.keys(RUN))
+  const run = Object.entries(RUN).find(([name]) => name === unknown)?.[1]
+  if (run !== undefined) return run(rest)
   const isAsked = words.includes('--help') || words.includes('-h')
-  const [unknown] = words
   if (!isAsked && unknown !== undefined) {
     process.stderr.write(`Error: there is no "quorate service ${unknown}"\n`)
   }

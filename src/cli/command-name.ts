@@ -1,0 +1,43 @@
+/** Finds the name of a command or subcommand among flags, which may stand on either side of it. */
+
+import { currentName, kindOf, SHORTHAND_FLAGS } from '../config/known-flags.ts'
+import { connectionOptions } from './client-command.ts'
+
+export interface NamedCommand {
+  /** The first word that is neither a flag nor a flag's value; it need not be one of `names`. */
+  readonly name: string | undefined
+  /** All other words, in order. */
+  readonly rest: readonly string[]
+}
+
+/**
+ * A command's own flags are unknown until it is found, so the word after such a flag counts as its
+ * value unless it is one of `names`.
+ */
+export function splitCommand(words: readonly string[], names: readonly string[]): NamedCommand {
+  for (let at = 0; at < words.length && words[at] !== '--'; at++) {
+    const word = words[at] ?? ''
+    const before = words[at - 1] ?? ''
+    const isKnown = names.includes(word)
+    // The rest of a list with a blank in it is reported with its flag, later.
+    const isInList = before.endsWith(',') || word.startsWith(',')
+    const mayBeValue = /^-[^=]+$/.test(before) || isInList
+    if (word.startsWith('-')) {
+      if (takesValue(word)) at++
+    } else if (isKnown || !mayBeValue) {
+      return { name: word, rest: words.toSpliced(at, 1) }
+    }
+  }
+  return { name: undefined, rest: words }
+}
+
+/** Knows the flags of the server, and those that all client commands share. */
+function takesValue(flag: string): boolean {
+  const name = flag.replace(/^--?/, '')
+  const ofServer = currentName(name)
+  if (ofServer !== undefined) return kindOf(ofServer) !== 'boolean'
+  if (['w', 'write-out', ...SHORTHAND_FLAGS].includes(name)) return true
+  return connectionOptions().some(
+    ({ long, short, required }) => required && [long, short].includes(flag),
+  )
+}
