@@ -10,16 +10,19 @@
  * With --tls, clients and members need certificates; those it makes lie beside the data, in
  * `certificates`.
  *
+ * Members keep the peer URLs of their first start, so a cluster with another scheme or port than the
+ * one in n1.etcd gets folders of its own, such as n1-https-2379.etcd.
+ *
  * All other flags go to each of the members. Ctrl-C stops all of them; the next start goes on with
  * their data. A member that ends by itself leaves the others running.
  */
 
 import { spawn } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { get as getPlain } from 'node:http'
 import { get as getSecure } from 'node:https'
 import { createServer } from 'node:net'
-import { join, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import { checkNode, ensureBuild, ensurePackages, fail, say, SERVER } from './setup.mjs'
 
@@ -44,6 +47,9 @@ const OWN_FLAGS = [
 let stopping = false
 const { dataDirectory, port, isSecure, words } = readWords(process.argv.slice(2))
 const scheme = isSecure ? 'https' : 'http'
+const address = `${scheme}-${port}`
+const addressFile = join(dataDirectory, 'cluster.etcd', 'address')
+const suffix = folderSuffix()
 const members = PORT_STEPS.map((step, i) => ({
   name: `n${i + 1}`,
   color: COLORS[i],
@@ -51,13 +57,14 @@ const members = PORT_STEPS.map((step, i) => ({
   peerPort: port + step + 1,
   clientUrl: `${scheme}://${HOST}:${port + step}`,
   peerUrl: `${scheme}://${HOST}:${port + step + 1}`,
-  directory: join(dataDirectory, `n${i + 1}.etcd`),
+  directory: join(dataDirectory, `n${i + 1}${suffix}.etcd`),
 }))
 checkNode()
 ensurePackages(isSecure)
 ensureBuild()
 await checkPorts()
 const certificates = isSecure ? await makeCertificates() : undefined
+noteFolders()
 const children = members.map(start)
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop(signal))
 const ends = Promise.all(children.map(ended))
@@ -81,6 +88,31 @@ function readWords(argv) {
     fail(`--port is the first client port, from 1 to ${highest}`)
   }
   return { dataDirectory: found['data-dir'], port, isSecure, words }
+}
+
+function folderSuffix() {
+  const exists = (name) => existsSync(join(dataDirectory, name))
+  if (exists(`n1-${address}.etcd`)) return `-${address}`
+  if (!exists('n1.etcd')) return ''
+  // Folders of 0.2.0 and earlier have no address; a cluster with TLS has left its certificates.
+  const fits = existsSync(addressFile)
+    ? readFileSync(addressFile, 'utf8') === address
+    : !isSecure || exists('certificates')
+  return fits ? '' : `-${address}`
+}
+
+function noteFolders() {
+  const [{ directory }] = members
+  if (suffix !== '') {
+    say(`n1.etcd is of a cluster with other URLs; this one keeps its data in n*${suffix}.etcd`)
+  } else if (!existsSync(directory)) {
+    try {
+      mkdirSync(dirname(addressFile), { recursive: true })
+      writeFileSync(addressFile, address)
+    } catch (error) {
+      fail(`cannot write to the data directory: ${error.message}`)
+    }
+  }
 }
 
 /** Better one sentence now than three members that cannot find each other. */

@@ -18,10 +18,12 @@ import {
 } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { Worker } from 'node:worker_threads'
 
 export const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..')
 export const SERVER = join(ROOT, 'dist', 'server', 'index.js')
 const MAX_SHOWN_LINES = 20
+const PROGRESS_INTERVAL_MS = 5000
 const BUNDLERS = ['scripts/bundle.mjs', 'scripts/console.mjs', 'scripts/types.mjs']
 const STAMP = join(ROOT, 'dist', '.inputs')
 
@@ -34,12 +36,13 @@ export function checkNode() {
 /** Installs what package-lock.json names, unless it is all there: the tools too if `withTools`. */
 export function ensurePackages(withTools) {
   if (packagesAreInstalled(withTools)) return
-  say('installing packages (npm ci)')
   const words = ['ci', '--include=dev', '--loglevel=error', '--no-audit', '--no-fund']
   // Under npm, the same npm again; it is a script for the running Node.
   const npm = process.env.npm_execpath
   const usable = npm !== undefined && /npm-cli\.c?js$/.test(npm)
-  const problem = usable ? run(process.execPath, [npm, ...words]) : run('npm', words)
+  const problem = withProgress('installing packages (npm ci) and building', () =>
+    usable ? run(process.execPath, [npm, ...words]) : run('npm', words),
+  )
   if (problem !== undefined) fail(`the packages cannot be installed:\n${problem}`)
 }
 
@@ -47,8 +50,7 @@ export function ensurePackages(withTools) {
 export function ensureBuild() {
   if (isBuilt()) return
   ensurePackages(true)
-  say('building')
-  build()
+  withProgress('building', build)
 }
 
 /**
@@ -83,6 +85,23 @@ export function build() {
 
 export function isBuilt() {
   return existsSync(SERVER) && existsSync(STAMP) && readFileSync(STAMP, 'utf8') === digestOfBuild()
+}
+
+/** Announces `work` and reports now and then that it goes on: from a thread, because `work` blocks. */
+export function withProgress(text, work, intervalMs = PROGRESS_INTERVAL_MS) {
+  say(text)
+  const isOver = new Int32Array(new SharedArrayBuffer(4))
+  const workerData = { text, intervalMs, isOver }
+  new Worker(new URL('progress.mjs', import.meta.url), { workerData, execArgv: [] })
+    // Progress lines are not worth a failed start.
+    .on('error', () => undefined)
+    .unref()
+  try {
+    return work()
+  } finally {
+    Atomics.store(isOver, 0, 1)
+    Atomics.notify(isOver, 0)
+  }
 }
 
 export function say(text) {

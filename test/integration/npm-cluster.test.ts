@@ -91,6 +91,25 @@ describe('npm run cluster', () => {
     ])
   })
 
+  it('starts with and without --tls in one folder, each time with its own data', async () => {
+    const port = await freeFirstPort()
+    for (const [first, second] of [
+      [[], ['--tls']],
+      [['--tls'], []],
+    ] as const) {
+      const folder = bed.temporaryDirectory()
+      for (const flags of [first, second]) {
+        const child = startCluster(...flags, `--port=${port}`, `--data-dir=${folder}`)
+        try {
+          await child.waitForOutput(/all members are ready/)
+        } finally {
+          await child.stop()
+        }
+        expect(child.output.includes('keeps its data in n*-http')).toBe(flags === second)
+      }
+    }
+  })
+
   it('says in one sentence which port is taken', async () => {
     const port = await freeFirstPort()
     const taken = createServer()
