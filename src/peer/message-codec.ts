@@ -14,8 +14,8 @@
  *     MsgReadIndex      [11, context]
  *     MsgReadIndexResp  [12, term, index, context]
  *     MsgTimeoutNow     [13, term]
- *     MsgSnap           [14, term, index, indexTerm, voters, votersOutgoing, learners,
- *                        learnersNext, autoLeave]     at the head of a snapshot alone
+ *     MsgSnap           [14, term, index, indexTerm, voters, [], learners, [], false]
+ *                       only at the head of a snapshot; the constants are unused fields of joint consensus
  *
  *     entry types: 0 EntryNormal, 1 EntryConfChange
  *
@@ -304,9 +304,8 @@ const TAG_SNAPSHOT = 14
 
 export function packedSnapshotMessage(message: MsgSnap): readonly unknown[] {
   const { index, term, confState } = message.snapshot
-  const { voters, votersOutgoing, learners, learnersNext, autoLeave } = confState
-  const lists = [voters, votersOutgoing, learners, learnersNext]
-  return [TAG_SNAPSHOT, message.term, index, term, ...lists, autoLeave]
+  const { voters, learners } = confState
+  return [TAG_SNAPSHOT, message.term, index, term, voters, [], learners, [], false]
 }
 
 export function snapshotMessageOf(value: unknown, { from, to }: Route): MsgSnap | undefined {
@@ -320,8 +319,7 @@ export function snapshotMessageOf(value: unknown, { from, to }: Route): MsgSnap 
 
 function confStateOf(fields: readonly unknown[]): ConfState | undefined {
   const [voters, votersOutgoing, learners, learnersNext, autoLeave] = fields
-  if (!isIdList(voters, MAX_MEMBERS) || !isIdList(votersOutgoing, MAX_MEMBERS)) return undefined
-  if (!isIdList(learners, MAX_MEMBERS) || !isIdList(learnersNext, MAX_MEMBERS)) return undefined
-  if (!isFlag(autoLeave)) return undefined
-  return { voters, votersOutgoing, learners, learnersNext, autoLeave }
+  if (!isIdList(voters, MAX_MEMBERS) || !isIdList(learners, MAX_MEMBERS)) return undefined
+  const isJoint = !isIdList(votersOutgoing, 0) || !isIdList(learnersNext, 0) || autoLeave !== false
+  return isJoint ? undefined : { voters, learners }
 }

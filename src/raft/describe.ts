@@ -57,10 +57,7 @@ export function describeSoftState(state: SoftState): string {
 /** Parts of a configuration that are empty are not shown. */
 export function describeConfState(state: ConfState): string {
   const parts = [`voters=(${state.voters.join(' ')})`]
-  if (state.votersOutgoing.length > 0) parts.push(`outgoing=(${state.votersOutgoing.join(' ')})`)
   if (state.learners.length > 0) parts.push(`learners=(${state.learners.join(' ')})`)
-  if (state.learnersNext.length > 0) parts.push(`learners-next=(${state.learnersNext.join(' ')})`)
-  if (state.autoLeave) parts.push('auto-leave')
   return parts.join(' ')
 }
 

@@ -22,13 +22,10 @@ export type ProposeError =
   | 'no-leader'
   /** Too much payload waits to be committed. */
   | 'uncommitted-size'
-  /**
-   * A membership change is not applied yet, a joint configuration is about to be left, or this
-   * term has committed nothing yet.
-   */
+  /** A membership change is not applied yet, or this term has committed nothing yet. */
   | 'pending-conf-change'
-  /** There is no joint configuration to leave. */
-  | 'not-joint'
+  /** The change has no data. In etcd's Raft it would leave a joint configuration. */
+  | 'empty-conf-change'
   /** The leadership is being handed over. */
   | 'transferring'
   /** This member still leads, but was removed or is a learner now. */
@@ -49,7 +46,6 @@ export interface OpenProposal {
   bytes: number
 }
 
-const EMPTY = new Uint8Array(0)
 /** So many messages wait for the end of an election. */
 const EARLY_MAX = 64
 
@@ -90,8 +86,7 @@ function reasonToRefuse(
  * is (Ongaro, raft-dev, 2015). */
 function reasonToKeepMembers(raft: Raft, confChange: Uint8Array): ProposeError | undefined {
   if (raft.pendingConfIndex > raft.log.applied) return 'pending-conf-change'
-  if (raft.tracker.confState.autoLeave) return 'pending-conf-change'
-  return confChange.length === 0 && !raft.tracker.isJoint ? 'not-joint' : undefined
+  return confChange.length === 0 ? 'empty-conf-change' : undefined
 }
 
 /** Appends to the leader's log. The followers hear of it with the next Ready. */
@@ -101,24 +96,6 @@ function append(raft: Raft, type: EntryType, data: Uint8Array): number {
   if (type === 'EntryConfChange') raft.pendingConfIndex = index
   raft.appendsDue = true
   return index
-}
-
-/**
- * A joint configuration that leaves itself is to be left: it is applied here, so it is committed,
- * and so is an entry of this term. True until leaveJoint() was called, and never again for it.
- */
-export function mustLeaveJoint(raft: Raft): boolean {
-  return (
-    raft.role === 'leader' &&
-    raft.tracker.confState.autoLeave &&
-    raft.pendingConfIndex <= raft.log.applied &&
-    raft.leadTransferee === NO_MEMBER
-  )
-}
-
-export function leaveJoint(raft: Raft): void {
-  const index = append(raft, 'EntryConfChange', EMPTY)
-  raft.logger.info('leaves the joint configuration', { index })
 }
 
 /** All proposals of one turn travel in one message, as far as its size allows. */

@@ -11,13 +11,7 @@
 import { assert } from '../base/assert.ts'
 import type { Logger, Random } from '../base/ports.ts'
 import { isInOrder } from './message-check.ts'
-import {
-  leaveJoint,
-  mustLeaveJoint,
-  onProposal,
-  refuseEarly,
-  type OpenProposal,
-} from './proposals.ts'
+import { onProposal, refuseEarly, type OpenProposal } from './proposals.ts'
 import { RaftLog } from './raft-log.ts'
 import { ForwardedReads, ReadOnly } from './read-only.ts'
 import type { SnapshotOffer } from './snapshots.ts'
@@ -450,7 +444,6 @@ export class Raft {
   /** Turns what gathered since the last Ready into messages: one MsgApp for many proposals. */
   flush(commitMayWait: boolean): void {
     if (this.role === 'leader') {
-      if (mustLeaveJoint(this)) leaveJoint(this)
       startReads(this)
       broadcastAppend(this, commitMayWait)
     } else {

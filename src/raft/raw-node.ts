@@ -32,7 +32,7 @@
 
 import { assert } from '../base/assert.ts'
 import { forgetLeader } from './lost-leader.ts'
-import { addressee, mustLeaveJoint, propose, type ProposeResult } from './proposals.ts'
+import { addressee, propose, type ProposeResult } from './proposals.ts'
 import { Raft } from './raft.ts'
 import { finishSnapshot, reportSnapshot } from './snapshots.ts'
 import { statusOf, type RaftStatus } from './status.ts'
@@ -138,10 +138,7 @@ export class RawNode {
     return propose(this.#raft, 'EntryNormal', data)
   }
 
-  /**
-   * As propose(); refused while another membership change is not applied. Empty data is for
-   * leaving the joint configuration.
-   */
+  /** Like propose(), but refused while another membership change is not applied. */
   proposeConfChange(data: Uint8Array): ProposeResult {
     return propose(this.#raft, 'EntryConfChange', data)
   }
@@ -234,7 +231,6 @@ export class RawNode {
       this.#mayAppend() ||
       this.#maySendPromises() ||
       this.#mayInstall() ||
-      mustLeaveJoint(raft) ||
       (raft.readOnly.hasWaiting && raft.committedInTerm) ||
       raft.forwardedReads.hasWaiting ||
       this.#softStateChanged()

@@ -13,7 +13,7 @@ export interface ProgressStatus {
   readonly inflight: number
   readonly inflightBytes: number
   readonly recentActive: boolean
-  /** It gets entries but does not vote in either half of the configuration. */
+  /** It gets entries but does not vote. */
   readonly isLearner: boolean
 }
 
@@ -29,8 +29,6 @@ export interface RaftStatus {
   readonly lastIndex: number
   readonly durable: number
   readonly voters: readonly MemberId[]
-  /** Voters too, while the configuration is joint. */
-  readonly votersOutgoing: readonly MemberId[]
   readonly learners: readonly MemberId[]
   /** The member that this leader hands the leadership over to, or NO_MEMBER. */
   readonly leadTransferee: MemberId
@@ -54,7 +52,7 @@ export function statusOf(raft: Raft): RaftStatus {
       if (one !== undefined) progress.set(member, progressStatus(one, !tracker.isVoter(member)))
     }
   }
-  const { voters, votersOutgoing, learners } = tracker.confState
+  const { voters, learners } = tracker.confState
   return {
     id,
     role,
@@ -67,7 +65,6 @@ export function statusOf(raft: Raft): RaftStatus {
     lastIndex: log.lastIndex,
     durable: log.durable,
     voters,
-    votersOutgoing,
     learners,
     leadTransferee,
     progress,

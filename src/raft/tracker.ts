@@ -4,10 +4,10 @@
  */
 
 import { assert } from '../base/assert.ts'
-import { isJoint, isValidConfState, membersOf, nextConfState } from './conf-change.ts'
+import { isValidConfState, membersOf, nextConfState } from './conf-change.ts'
 import type { WindowLimits } from './inflights.ts'
 import { Progress } from './progress.ts'
-import { jointCommittedIndex, jointVoteResult, type VoteResult } from './quorum.ts'
+import { committedIndex, voteResult, type VoteResult } from './quorum.ts'
 import type { ConfChange, ConfState, MemberId } from './types.ts'
 
 function sorted(ids: readonly MemberId[]): MemberId[] {
@@ -37,20 +37,14 @@ export class Tracker {
     return this.#members
   }
 
-  get isJoint(): boolean {
-    return isJoint(this.#confState)
-  }
-
-  /** A voter of either half. */
   isVoter(id: MemberId): boolean {
-    const { voters, votersOutgoing } = this.#confState
-    return voters.includes(id) || votersOutgoing.includes(id)
+    return this.#confState.voters.includes(id)
   }
 
   /** It needs nobody else to decide. */
   isOnlyVoter(id: MemberId): boolean {
-    const { voters, votersOutgoing } = this.#confState
-    return voters.length === 1 && voters[0] === id && votersOutgoing.every((one) => one === id)
+    const { voters } = this.#confState
+    return voters.length === 1 && voters[0] === id
   }
 
   progress(id: MemberId): Progress | undefined {
@@ -76,13 +70,7 @@ export class Tracker {
 
   #adopt(confState: ConfState, nextIndex: number): void {
     assert(isValidConfState(confState), 'a configuration that contradicts itself')
-    this.#confState = {
-      voters: sorted(confState.voters),
-      votersOutgoing: sorted(confState.votersOutgoing),
-      learners: sorted(confState.learners),
-      learnersNext: sorted(confState.learnersNext),
-      autoLeave: confState.autoLeave,
-    }
+    this.#confState = { voters: sorted(confState.voters), learners: sorted(confState.learners) }
     this.#members = membersOf(confState)
     const progress = new Map<MemberId, Progress>()
     for (const id of this.#members) {
@@ -98,20 +86,20 @@ export class Tracker {
     return progress
   }
 
-  /** The highest index that is durable in a majority of logs, of either half. */
+  /** The highest index that is durable in a majority of logs. */
   committedIndex(): number {
-    return jointCommittedIndex(this.#confState, (id) => this.#of(id).match)
+    return committedIndex(this.#confState.voters, (id) => this.#of(id).match)
   }
 
   /** The highest index that a majority has told to be committed. */
   knownCommitIndex(): number {
-    return jointCommittedIndex(this.#confState, (id) => this.#of(id).ackedCommit)
+    return committedIndex(this.#confState.voters, (id) => this.#of(id).ackedCommit)
   }
 
   /** The newest round of reads that a majority answered; `self` always agrees with itself. */
   confirmedRound(self: MemberId, newest: number): number {
     const acked = (id: MemberId): number => (id === self ? newest : this.#of(id).ackedRound)
-    return jointCommittedIndex(this.#confState, acked)
+    return committedIndex(this.#confState.voters, acked)
   }
 
   /** Whether a majority was heard of since the last call, `self` included. Starts a new period. */
@@ -121,7 +109,7 @@ export class Tracker {
       active.set(id, id === self || progress.recentActive)
       progress.recentActive = false
     }
-    return jointVoteResult(this.#confState, active) === 'won'
+    return voteResult(this.#confState.voters, active) === 'won'
   }
 
   resetVotes(): void {
@@ -131,7 +119,7 @@ export class Tracker {
   /** The first answer of a member counts. */
   recordVote(id: MemberId, granted: boolean): VoteResult {
     if (!this.#votes.has(id)) this.#votes.set(id, granted)
-    return jointVoteResult(this.#confState, this.#votes)
+    return voteResult(this.#confState.voters, this.#votes)
   }
 
   /** In the election that is going on, as far as this member knows. */

@@ -29,13 +29,10 @@ export interface HardState {
 
 export const EMPTY_HARD_STATE: HardState = { term: 0, vote: NO_MEMBER, commit: 0 }
 
-/** The configuration the cluster votes with. `votersOutgoing` is non-empty in a joint phase alone. */
+/** The configuration: the members that vote, and those that only receive entries. */
 export interface ConfState {
   readonly voters: readonly MemberId[]
-  readonly votersOutgoing: readonly MemberId[]
   readonly learners: readonly MemberId[]
-  readonly learnersNext: readonly MemberId[]
-  readonly autoLeave: boolean
 }
 
 export interface SnapshotMetadata {
@@ -64,24 +61,13 @@ export interface ProposedEntry {
   readonly data: Uint8Array
 }
 
-/** `add-voter` also promotes a learner; `add-learner` also takes a voter's vote away. */
-export interface ConfChangeStep {
-  readonly type: 'add-voter' | 'add-learner' | 'remove'
-  readonly id: MemberId
-}
-
 /**
- * A membership change. It takes effect when its entry is applied. At most one voter more or less
- * takes effect at once (thesis §4.1); more goes through a joint configuration (thesis §4.3).
+ * A change of one member (thesis §4.1); there is no joint consensus. It takes effect when its entry
+ * is applied. `add-voter` also promotes a learner, and `add-learner` also demotes a voter.
  */
 export interface ConfChange {
-  /** None: leaves the joint configuration. An EntryConfChange without data means that too. */
-  readonly steps: readonly ConfChangeStep[]
-  /**
-   * auto: joint only where it must be, then as joint-implicit. joint-implicit: joint, and the
-   * leader proposes to leave it as soon as it has been applied. joint-explicit: the caller leaves.
-   */
-  readonly transition: 'auto' | 'joint-implicit' | 'joint-explicit'
+  readonly type: 'add-voter' | 'add-learner' | 'remove'
+  readonly id: MemberId
 }
 
 /**

@@ -146,6 +146,9 @@ describe('messages on the wire', () => {
     ['the id zero', (fields) => (fields[4] = ['0000000000000000'])],
     ['too many ids', (fields) => (fields[6] = Array.from({ length: 1001 }, (_, i) => idOf(i + 1)))],
     ['a term beyond the sender’s', (fields) => (fields[3] = 9)],
+    ['a joint configuration', (fields) => (fields[5] = [FROM])],
+    ['a pending demotion', (fields) => (fields[7] = [FROM])],
+    ['a configuration that leaves itself', (fields) => (fields[8] = true)],
     ['another tag', (fields) => (fields[0] = 13)],
     ['a field more', (fields) => fields.push(1)],
   ])('%s is no head of a snapshot', (_name, spoil) => {

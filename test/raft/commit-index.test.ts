@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest'
 import type { Message, MsgApp, Ready } from '../../src/raft/types.ts'
 import { accepted, become, drain, memberWith } from './paper-member.ts'
-import { bytes, encodeConfChange, simpleChange } from './support/member.ts'
+import { bytes, encodeConfChange } from './support/member.ts'
 import type { Member, Options } from './support/member.ts'
 
 const LAST = 3
@@ -86,7 +86,7 @@ describe('the commit index', () => {
     const { raw } = member
     raw.ready()
     raw.applied(LAST)
-    raw.proposeConfChange(encodeConfChange(simpleChange('remove', '3')))
+    raw.proposeConfChange(encodeConfChange('remove', '3'))
     drain(member)
     raw.step(accepted('2', 2, LAST + 1))
     const ready = raw.ready(true)

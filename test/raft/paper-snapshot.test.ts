@@ -247,7 +247,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
   test('forgets a member that was removed before anybody sent it anything', () => {
     const member = compactedLeader()
     member.raw.step(rejectedAt(3))
-    member.raw.applyConfChange({ steps: [{ type: 'remove', id: '3' }], transition: 'auto' })
+    member.raw.applyConfChange({ type: 'remove', id: '3' })
     expect(member.raw.ready().snapshotsDue).toEqual([])
     member.raw.reportSnapshot('3', false)
   })

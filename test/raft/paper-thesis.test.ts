@@ -4,16 +4,12 @@
  */
 
 import { describe, expect, test } from 'vitest'
-import type { ConfChangeStep, MemberId, Message } from '../../src/raft/types.ts'
+import type { MemberId, Message } from '../../src/raft/types.ts'
 import { accepted, append, become, drain, grant } from './paper-member.ts'
 import { memberWith, voteRequest } from './paper-member.ts'
 import { bytes, confStateOf, Disk, encodeConfChange, Member } from './support/member.ts'
-import { simpleChange, text, type Options } from './support/member.ts'
+import { text, type Options } from './support/member.ts'
 import { Network } from './support/network.ts'
-
-function change(type: ConfChangeStep['type'], id: MemberId): Uint8Array {
-  return encodeConfChange(simpleChange(type, id))
-}
 
 /** A member that leads 1..3, its first entry committed, and the configuration 1 2 3 and learner 4. */
 function leader(options: Options = {}, learners: MemberId[] = []): Member {
@@ -29,18 +25,6 @@ function leader(options: Options = {}, learners: MemberId[] = []): Member {
   return member
 }
 
-/** The same in the joint configuration (1 4 5) and (1 2 3). */
-function jointLeader(): Member {
-  const disk = new Disk()
-  disk.confState = { ...confStateOf(['1', '4', '5']), votersOutgoing: ['1', '2', '3'] }
-  const member = new Member('1', disk)
-  member.raw.campaign()
-  drain(member)
-  for (const id of ['2', '4']) member.raw.step(grant(id, 1))
-  drain(member)
-  return member
-}
-
 const preVote = { type: 'MsgPreVote', from: '2', to: '1', transfer: false } as const
 
 describe('leadership transfer (thesis §3.10)', () => {
@@ -51,7 +35,9 @@ describe('leadership transfer (thesis §3.10)', () => {
     raw.propose(bytes('x'))
     expect(raw.transferLeadership('2')).toEqual({ ok: true })
     expect(raw.propose(bytes('y'))).toEqual({ ok: false, error: 'transferring' })
-    expect(raw.proposeConfChange(change('remove', '3'))).toMatchObject({ error: 'transferring' })
+    expect(raw.proposeConfChange(encodeConfChange('remove', '3'))).toMatchObject({
+      error: 'transferring',
+    })
     expect(raw.status().leadTransferee).toBe('2')
   })
 
@@ -238,19 +224,19 @@ describe('membership (thesis §4)', () => {
     const network = Network.of(3)
     network.elect('1')
     const leader = network.member('1')
-    expect(leader.raw.proposeConfChange(change('remove', '3')).ok).toBe(true)
+    expect(leader.raw.proposeConfChange(encodeConfChange('remove', '3')).ok).toBe(true)
     expect(leader.raw.status().voters).toEqual(['1', '2', '3'])
-    const second = leader.raw.proposeConfChange(change('remove', '2'))
+    const second = leader.raw.proposeConfChange(encodeConfChange('remove', '2'))
     expect(second).toEqual({ ok: false, error: 'pending-conf-change' })
     network.run()
     expect(leader.raw.status().voters).toEqual(['1', '2'])
-    expect(leader.raw.proposeConfChange(change('add-voter', '4')).ok).toBe(true)
+    expect(leader.raw.proposeConfChange(encodeConfChange('add-voter', '4')).ok).toBe(true)
   })
 
   test('no membership change before an entry of the leader’s term is committed', () => {
     const member = memberWith([1])
     become('leader', member)
-    const data = change('add-voter', '4')
+    const data = encodeConfChange('add-voter', '4')
     expect(member.raw.proposeConfChange(data)).toEqual({
       ok: false,
       error: 'pending-conf-change',
@@ -264,7 +250,7 @@ describe('membership (thesis §4)', () => {
     const network = Network.of(1)
     network.elect('1')
     network.members.set('2', new Member('2', new Disk()))
-    network.member('1').raw.proposeConfChange(change('add-voter', '2'))
+    network.member('1').raw.proposeConfChange(encodeConfChange('add-voter', '2'))
     network.run()
     network.member('1').raw.propose(bytes('x'))
     network.run()
@@ -326,7 +312,7 @@ describe('membership (thesis §4)', () => {
 
   test('a leader that is removed leads on without counting itself (§4.2.2)', () => {
     const member = leader()
-    member.raw.proposeConfChange(change('remove', '1'))
+    member.raw.proposeConfChange(encodeConfChange('remove', '1'))
     drain(member)
     member.raw.step(accepted('2', 1, 2))
     drain(member)
@@ -340,105 +326,6 @@ describe('membership (thesis §4)', () => {
     expect(member.raw.status().role).toBe('follower')
   })
 
-  test('log entries go to all members of both configurations (§4.3)', () => {
-    const member = jointLeader()
-    const to = drain(member).filter(({ type }) => type === 'MsgApp')
-    expect(to).toEqual([])
-    expect([...member.raw.status().progress.keys()]).toEqual(['1', '2', '3', '4', '5'])
-    for (const id of ['2', '3', '4', '5']) member.raw.step(accepted(id, 1, 1))
-    drain(member)
-    member.raw.propose(bytes('x'))
-    const appends = drain(member).filter(({ type }) => type === 'MsgApp')
-    expect(appends.map((message) => message.to)).toEqual(['2', '3', '4', '5'])
-  })
-
-  test('a member of either configuration may lead (§4.3)', () => {
-    const disk = new Disk()
-    disk.confState = { ...confStateOf(['4', '5', '6']), votersOutgoing: ['1', '2', '3'] }
-    const member = new Member('1', disk)
-    member.raw.campaign()
-    drain(member)
-    for (const id of ['2', '5', '6']) member.raw.step(grant(id, 1))
-    expect(member.raw.status().role).toBe('leader')
-  })
-
-  test.each([
-    [['2', '3'], false],
-    [['4', '5'], false],
-    [['2'], false],
-    [['4'], false],
-    [['2', '4'], true],
-    [['3', '5'], true],
-  ])('agreement needs both majorities: %j and the leader, %s (§4.3)', (ids, agreed) => {
-    const member = jointLeader()
-    for (const id of ids) member.raw.step(accepted(id, 1, 1))
-    expect(member.raw.committed).toBe(agreed ? 1 : 0)
-
-    const disk = new Disk()
-    disk.confState = { ...confStateOf(['1', '4', '5']), votersOutgoing: ['1', '2', '3'] }
-    const candidate = new Member('1', disk)
-    candidate.raw.campaign()
-    drain(candidate)
-    for (const id of ids) candidate.raw.step(grant(id, 1))
-    expect(candidate.raw.status().role).toBe(agreed ? 'leader' : 'candidate')
-  })
-
-  test('a read needs both majorities too (§4.3, §6.4)', () => {
-    const member = jointLeader()
-    for (const id of ['2', '4']) member.raw.step(accepted(id, 1, 1))
-    drain(member)
-    member.raw.readIndex('r')
-    drain(member)
-    const head = { type: 'MsgHeartbeatResp', to: '1', term: 1, round: 1 } as const
-    const answer = { ...head, commit: 0, installing: false }
-    for (const from of ['2', '3']) member.raw.step({ ...answer, from })
-    expect(member.raw.ready().readStates).toEqual([])
-    member.raw.step({ ...answer, from: '5' })
-    expect(member.raw.ready().readStates).toEqual([{ index: 1, context: 'r' }])
-  })
-
-  test('one half that went silent deposes the leader (§4.3, §6.2)', () => {
-    const disk = new Disk()
-    disk.confState = { ...confStateOf(['1', '4', '5']), votersOutgoing: ['1', '2', '3'] }
-    const member = new Member('1', disk, { checkQuorum: true })
-    member.raw.campaign()
-    drain(member)
-    for (const id of ['2', '4']) member.raw.step(grant(id, 1))
-    for (let tick = 0; tick < 20; tick++) {
-      member.raw.tick()
-      for (const from of ['4', '5']) member.raw.step(accepted(from, 1, 1))
-    }
-    expect(member.raw.status().role).not.toBe('leader')
-  })
-
-  test('once the joint configuration is applied the leader proposes to leave it, once (§4.3)', () => {
-    const member = leader()
-    const steps = [
-      { type: 'remove', id: '3' },
-      { type: 'add-voter', id: '4' },
-    ] as const
-    member.raw.proposeConfChange(encodeConfChange({ steps, transition: 'auto' }))
-    drain(member)
-    expect(member.raw.status().lastIndex).toBe(2)
-    member.raw.step(accepted('2', 1, 2))
-    drain(member)
-    expect(member.raw.status()).toMatchObject({
-      voters: ['1', '2', '4'],
-      votersOutgoing: ['1', '2', '3'],
-      lastIndex: 3,
-    })
-    expect(member.raw.entry(3)).toMatchObject({ type: 'EntryConfChange', data: { length: 0 } })
-    for (let tick = 0; tick < 30; tick++) member.raw.tick()
-    drain(member)
-    expect(member.raw.status().lastIndex).toBe(3)
-    const next = member.raw.proposeConfChange(change('add-learner', '5'))
-    expect(next).toEqual({ ok: false, error: 'pending-conf-change' })
-    member.raw.step(accepted('2', 1, 3))
-    drain(member)
-    expect(member.raw.status()).toMatchObject({ voters: ['1', '2', '4'], votersOutgoing: [] })
-    expect(member.raw.proposeConfChange(change('add-learner', '5')).ok).toBe(true)
-  })
-
   test('a change is applied when it is on disk that it is committed, so that it outlives a crash', () => {
     const disk = new Disk()
     disk.confState = confStateOf(['1', '2'])
@@ -449,7 +336,7 @@ describe('membership (thesis §4)', () => {
     drain(member)
     member.raw.step(accepted('2', 1, 1))
     drain(member)
-    member.raw.proposeConfChange(change('remove', '2'))
+    member.raw.proposeConfChange(encodeConfChange('remove', '2'))
     drain(member)
     member.raw.step(accepted('2', 1, 2))
     expect(member.takeReady().committedEntries).toEqual([])
@@ -461,53 +348,6 @@ describe('membership (thesis §4)', () => {
     member.raw.campaign()
     drain(member)
     expect(member.raw.status()).toMatchObject({ role: 'leader', voters: ['1'] })
-  })
-
-  test('nothing comes between entering and leaving a joint configuration by itself', () => {
-    const member = leader()
-    const steps = [{ type: 'add-learner', id: '4' }] as const
-    member.raw.proposeConfChange(encodeConfChange({ steps, transition: 'joint-implicit' }))
-    drain(member)
-    member.raw.step(accepted('2', 1, 2))
-    member.takeReady()
-    member.finishAppend()
-    member.takeReady()
-    expect(member.raw.status()).toMatchObject({ votersOutgoing: ['1', '2', '3'], lastIndex: 2 })
-    const next = member.raw.proposeConfChange(change('remove', '3'))
-    expect(next).toEqual({ ok: false, error: 'pending-conf-change' })
-  })
-
-  test('a new leader leaves a joint configuration only after an entry of its own (camunda 60086)', () => {
-    const disk = new Disk()
-    disk.confState = {
-      ...confStateOf(['1', '2', '4']),
-      votersOutgoing: ['1', '2', '3'],
-      autoLeave: true,
-    }
-    const member = new Member('1', disk)
-    member.raw.campaign()
-    drain(member)
-    member.raw.step(grant('2', 1))
-    drain(member)
-    expect(member.raw.status()).toMatchObject({ role: 'leader', lastIndex: 1 })
-    member.raw.step(accepted('2', 1, 1))
-    drain(member)
-    expect(member.raw.entry(2)).toMatchObject({ type: 'EntryConfChange', data: { length: 0 } })
-    expect(member.raw.status().lastIndex).toBe(2)
-  })
-
-  test('leaving waits while the leadership is being handed over', () => {
-    const member = leader()
-    const steps = [{ type: 'add-learner', id: '3' }] as const
-    member.raw.proposeConfChange(encodeConfChange({ steps, transition: 'joint-implicit' }))
-    drain(member)
-    member.raw.transferLeadership('3')
-    member.raw.step(accepted('2', 1, 2))
-    drain(member)
-    expect(member.raw.status()).toMatchObject({ lastIndex: 2, leadTransferee: '3' })
-    for (let tick = 0; tick < 10; tick++) member.raw.tick()
-    drain(member)
-    expect(member.raw.status()).toMatchObject({ lastIndex: 3, leadTransferee: '' })
   })
 
   test('what a candidate of a transfer asks is answered although the leader is heard (§4.2.3)', () => {
@@ -550,11 +390,6 @@ describe('pre-votes (thesis §9.6)', () => {
     const member = memberWith([1], 1, { preVote: true })
     member.raw.campaign()
     expect(member.raw.status()).toMatchObject({ role: 'candidate', term: 2 })
-    const disk = new Disk()
-    disk.confState = { ...confStateOf(['1']), votersOutgoing: ['1', '2'] }
-    const joint = new Member('1', disk, { preVote: true })
-    joint.raw.campaign()
-    expect(drain(joint)).toMatchObject([{ type: 'MsgPreVote', to: '2' }])
   })
 
   test('a granted pre-vote changes nothing in the one who grants it', () => {
@@ -584,7 +419,7 @@ describe('pre-votes (thesis §9.6)', () => {
   test('learns from a refusal what is committed, and that it alone decides now', () => {
     const disk = new Disk()
     disk.confState = confStateOf(['1', '2'])
-    const remove = encodeConfChange(simpleChange('remove', '2'))
+    const remove = encodeConfChange('remove', '2')
     const left = { index: 1, term: 1, type: 'EntryConfChange', data: remove } as const
     disk.write({ entries: [left], hardState: { term: 1, vote: '', commit: 0 } })
     const member = new Member('1', disk, { preVote: true })

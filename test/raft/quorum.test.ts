@@ -1,7 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { committedIndex, jointCommittedIndex } from '../../src/raft/quorum.ts'
-import { jointVoteResult, majority, voteResult } from '../../src/raft/quorum.ts'
+import { committedIndex, majority, voteResult } from '../../src/raft/quorum.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
 const voters = fc.uniqueArray(fc.stringMatching(/^[a-i]$/), { minLength: 1, maxLength: 9 })
@@ -29,67 +28,7 @@ function slowVoteResult(ids: readonly string[], votes: Record<string, boolean>):
   return outcomes.has(true) ? 'won' : 'lost'
 }
 
-/** Every index that both halves would hold by heads; the highest. */
-function slowJointIndex(
-  incoming: readonly string[],
-  outgoing: readonly string[],
-  acks: Record<string, number>,
-): number {
-  const holds = (ids: readonly string[], index: number): boolean => {
-    const holders = ids.filter((id) => (acks[id] ?? 0) >= index)
-    return ids.length === 0 || holders.length * 2 > ids.length
-  }
-  for (let index = 20; index > 0; index--) {
-    if (holds(incoming, index) && holds(outgoing, index)) return index
-  }
-  return 0
-}
-
-/** Tries every way in which the silent voters of both halves may still vote. */
-function slowJointResult(
-  incoming: readonly string[],
-  outgoing: readonly string[],
-  votes: Record<string, boolean>,
-): string {
-  const silent = [...new Set([...incoming, ...outgoing])].filter((id) => votes[id] === undefined)
-  const outcomes = new Set<boolean>()
-  for (let ways = 0; ways < 2 ** silent.length; ways++) {
-    const grants = (id: string): boolean => votes[id] ?? (ways >> silent.indexOf(id)) % 2 === 1
-    const wins = (ids: readonly string[]): boolean =>
-      ids.length === 0 || ids.filter(grants).length * 2 > ids.length
-    outcomes.add(wins(incoming) && wins(outgoing))
-  }
-  if (outcomes.size === 2) return 'pending'
-  return outcomes.has(true) ? 'won' : 'lost'
-}
-
-const half = fc.uniqueArray(fc.stringMatching(/^[a-g]$/), { maxLength: 5 })
-const halves = fc.record({
-  voters: fc.uniqueArray(fc.stringMatching(/^[a-g]$/), { minLength: 1, maxLength: 5 }),
-  votersOutgoing: half,
-})
-
 describe('quorum', () => {
-  test('a joint configuration commits what both majorities hold', () => {
-    fc.assert(
-      fc.property(halves, acked, (both, acks) => {
-        const fast = jointCommittedIndex(both, (id) => acks[id] ?? 0)
-        expect(fast).toBe(slowJointIndex(both.voters, both.votersOutgoing, acks))
-      }),
-      { numRuns: 400 * TEST_FACTOR },
-    )
-  })
-
-  test('a joint election is decided exactly when the silent voters cannot change it', () => {
-    fc.assert(
-      fc.property(halves, voted, (both, votes) => {
-        const fast = jointVoteResult(both, new Map(Object.entries(votes)))
-        expect(fast).toBe(slowJointResult(both.voters, both.votersOutgoing, votes))
-      }),
-      { numRuns: 400 * TEST_FACTOR },
-    )
-  })
-
   test('two majorities of the same voters share a voter', () => {
     for (let count = 1; count < 20; count++) expect(2 * majority(count)).toBeGreaterThan(count)
   })

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest'
 import { AssertionError } from '../../src/base/assert.ts'
-import type { ConfChange, Message, MsgProp } from '../../src/raft/types.ts'
+import type { Message, MsgProp } from '../../src/raft/types.ts'
 import { accepted, append, become, drain, grant, memberWith } from './paper-member.ts'
 import { bytes, confStateOf, Disk, encodeConfChange, Member } from './support/member.ts'
-import { seededRandom, simpleChange } from './support/member.ts'
+import { seededRandom } from './support/member.ts'
 
-const add: ConfChange = simpleChange('add-learner', '4')
+const add = encodeConfChange('add-learner', '4')
 
 /** Follows 2. */
 function follower(options = {}): Member {
@@ -35,7 +35,7 @@ function forwarded(forwardId: number, ...data: string[]): MsgProp {
 
 const change: MsgProp = {
   ...forwarded(7),
-  entries: [{ type: 'EntryConfChange', data: encodeConfChange(add) }],
+  entries: [{ type: 'EntryConfChange', data: add }],
 }
 
 const refusal: Message = { type: 'MsgPropRefused', from: '1', to: '2', term: 0, forwardId: 7 }
@@ -52,7 +52,7 @@ describe('a follower that passes proposals on', () => {
   test('sends a membership change in a message of its own, in order', () => {
     const { raw } = follower()
     raw.propose(bytes('a'))
-    expect(raw.proposeConfChange(encodeConfChange(add))).toEqual({ ok: true, forwardId: 2 })
+    expect(raw.proposeConfChange(add)).toEqual({ ok: true, forwardId: 2 })
     expect(raw.propose(bytes('b'))).toEqual({ ok: true, forwardId: 3 })
     expect(raw.propose(bytes('c'))).toEqual({ ok: true, forwardId: 3 })
     expect(props(raw.ready().messages).map(({ entries }) => entries.length)).toEqual([1, 1, 2])
@@ -142,17 +142,17 @@ describe('a member that is sent proposals', () => {
     expect(member.raw.status().lastIndex).toBe(3)
   })
 
-  test('refuses to leave a joint configuration that is not', () => {
+  test('refuses an empty membership change, which would leave a joint configuration', () => {
     const member = leader()
     member.raw.step({ ...change, entries: [{ type: 'EntryConfChange', data: new Uint8Array(0) }] })
     expect(drain(member)).toContainEqual(refusal)
     const left = member.raw.proposeConfChange(new Uint8Array(0))
-    expect(left).toEqual({ ok: false, error: 'not-joint' })
+    expect(left).toEqual({ ok: false, error: 'empty-conf-change' })
   })
 
   test('refuses them when it leads but was removed', () => {
     const member = leader()
-    member.raw.proposeConfChange(encodeConfChange(simpleChange('remove', '1')))
+    member.raw.proposeConfChange(encodeConfChange('remove', '1'))
     drain(member)
     member.raw.step(accepted('2', 2, 3))
     drain(member)

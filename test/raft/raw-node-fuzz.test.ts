@@ -6,7 +6,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { ConfState, Entry, Message, SnapshotMetadata } from '../../src/raft/types.ts'
-import { simpleChange } from './support/conf-changes.ts'
 import { Disk, encodeConfChange, Member, seededRandom } from './support/member.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
@@ -22,18 +21,12 @@ const from = fc.oneof(
 
 const changes = fc.constantFrom(
   new Uint8Array(0),
-  encodeConfChange(simpleChange('add-voter', '4')),
-  encodeConfChange(simpleChange('add-learner', '1')),
-  encodeConfChange(simpleChange('add-voter', '1')),
-  encodeConfChange(simpleChange('remove', '2')),
-  encodeConfChange({
-    steps: [
-      { type: 'remove', id: '3' },
-      { type: 'add-voter', id: '5' },
-    ],
-    transition: 'auto',
-  }),
-  encodeConfChange({ steps: [{ type: 'remove', id: '1' }], transition: 'joint-explicit' }),
+  encodeConfChange('add-voter', '4'),
+  encodeConfChange('add-learner', '1'),
+  encodeConfChange('add-voter', '1'),
+  encodeConfChange('remove', '2'),
+  encodeConfChange('remove', '3'),
+  encodeConfChange('remove', '1'),
 )
 
 const proposed = fc.oneof(
@@ -51,17 +44,11 @@ const entries = fc
 const confState: fc.Arbitrary<ConfState> = fc.oneof(
   ids.map((others) => ({
     voters: ['1', ...others.filter((one) => one !== '1')],
-    votersOutgoing: [],
     learners: [],
-    learnersNext: [],
-    autoLeave: false,
   })),
   fc.record({
     voters: ids,
-    votersOutgoing: ids,
     learners: ids,
-    learnersNext: ids,
-    autoLeave: fc.boolean(),
   }),
 )
 

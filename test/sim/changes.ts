@@ -160,7 +160,7 @@ export class Changes {
   mayDamage(member: SimMember): boolean {
     if (this.#broken !== undefined || this.#underWay > 0 || this.#hasUnknown) return false
     const status = this.leader()?.status
-    if (status === undefined || status.votersOutgoing.length > 0) return false
+    if (status === undefined) return false
     const { voters } = status
     const isWell = (id: string): boolean => {
       const one = this.#commons.members.find((other) => other.id === id)

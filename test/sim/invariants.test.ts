@@ -87,7 +87,6 @@ class Puppet {
       lastIndex,
       applied: commit,
       voters,
-      votersOutgoing: [],
     }
   }
 

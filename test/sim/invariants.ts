@@ -166,11 +166,11 @@ export class Invariants {
     const earlier = [...this.#committedIn].filter(([committedIn]) => committedIn < term)
     const index = Math.max(0, ...earlier.map(([, upTo]) => upTo))
     const committed = this.#committed.get(index)
-    const { firstIndex, lastIndex, voters, votersOutgoing } = raw.status()
-    if (!voters.includes(id) && !votersOutgoing.includes(id)) {
+    const { firstIndex, lastIndex, voters } = raw.status()
+    if (!voters.includes(id)) {
       this.#report('leader-without-vote', `${owner.name} leads in term ${term} and is no voter`)
     }
-    for (const half of [voters, votersOutgoing]) this.#electedBy(half, raw, owner)
+    this.#electedBy(voters, raw, owner)
     const isMissing = lastIndex < index
     const found = index >= firstIndex ? raw.entry(index)?.term : committed?.term
     if (committed === undefined || (!isMissing && found === committed.term)) return
@@ -181,12 +181,12 @@ export class Invariants {
   }
 
   /** More than half of them have voted for it, whatever it has counted. */
-  #electedBy(half: readonly MemberId[], { id, term }: RawNode, owner: Owner): void {
-    const votes = half.filter((one) => one === id || this.#votes.get(`${one}/${term}`) === id)
-    if (half.length === 0 || votes.length > half.length / 2) return
+  #electedBy(voters: readonly MemberId[], { id, term }: RawNode, owner: Owner): void {
+    const votes = voters.filter((one) => one === id || this.#votes.get(`${one}/${term}`) === id)
+    if (voters.length === 0 || votes.length > voters.length / 2) return
     this.#report(
       'leader-by-minority',
-      `${owner.name} leads in term ${term} by ${votes.length} votes of ${half.length}`,
+      `${owner.name} leads in term ${term} by ${votes.length} votes of ${voters.length}`,
     )
   }
 

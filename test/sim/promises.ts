@@ -90,16 +90,14 @@ export class Promises {
   #onCommit(raw: RawNode, name: string): void {
     this.#committed = raw.committed
     const entry = raw.entry(raw.committed)
-    const { voters, votersOutgoing } = raw.status()
+    const { voters } = raw.status()
     if (entry === undefined || voters.length === 0) return
-    for (const half of [voters, votersOutgoing]) {
-      const holders = half.filter((id) => this.#holds(id, entry))
-      if (half.length === 0 || holders.length > half.length / 2) continue
-      this.#report(
-        'committed-too-early',
-        `${name} has entry ${entry.index} as committed, and ${holders.length} of ${half.length} voters have it on disk`,
-      )
-    }
+    const holders = voters.filter((id) => this.#holds(id, entry))
+    if (holders.length > voters.length / 2) return
+    this.#report(
+      'committed-too-early',
+      `${name} has entry ${entry.index} as committed, and ${holders.length} of ${voters.length} voters have it on disk`,
+    )
   }
 
   #holds(id: MemberId, entry: Entry): boolean {

@@ -10,7 +10,7 @@ import { assert } from '../../base/assert.ts'
 import { AuthStore } from '../../auth/auth-store.ts'
 import type { LeaseTable } from '../../lease/lease-table.ts'
 import type { Commit, Store } from '../../mvcc/store.ts'
-import type { ConfChange, ConfChangeStep, ConfState, Entry, MemberId } from '../../raft/types.ts'
+import type { ConfChange, ConfState, Entry, MemberId } from '../../raft/types.ts'
 import { Alarms } from './alarms.ts'
 import { applyRequest, type ReplicatedState } from './apply-request.ts'
 import { AUTH_FORMAT, CHECKPOINT_FORMAT, type Checkpoint } from './checkpoint.ts'
@@ -129,18 +129,13 @@ export class Applier {
   /**
    * `applyToRaft` changes the configuration that Raft votes with and returns the new one. It is
    * called only for a change of votes that can be made. Undefined for an entry that nobody proposed
-   * through a request: the members that a cluster starts with, or the end of a joint configuration.
+   * through a request: the members that a cluster starts with.
    */
   applyConfChange(
     entry: Entry,
     applyToRaft: (change: ConfChange) => ConfState,
   ): Applied | undefined {
     this.#advance(entry)
-    if (entry.data.length === 0) {
-      this.#confState = applyToRaft({ steps: [], transition: 'auto' })
-      this.#end(entry)
-      return undefined
-    }
     const encoded = confChangeOf(entry)
     const outcome = this.#applyMembershipChange(membershipChange(encoded, entry), applyToRaft)
     const operation = 'confChange'
@@ -264,9 +259,7 @@ export class Applier {
     const error = this.membership.problemWith(change)
     if (error !== undefined) return { ok: false, error }
     const step = voteStep(change)
-    if (step !== undefined) {
-      this.#confState = applyToRaft({ steps: [step], transition: 'auto' })
-    }
+    if (step !== undefined) this.#confState = applyToRaft(step)
     this.membership.apply(change)
     const { members } = this.membership
     return { ok: true, revision: this.store.currentRevision, response: { members } }
@@ -274,7 +267,7 @@ export class Applier {
 }
 
 /** What a change does to the votes. */
-function voteStep(change: MembershipChange): ConfChangeStep | undefined {
+function voteStep(change: MembershipChange): ConfChange | undefined {
   switch (change.type) {
     case 'add-voter':
       return { type: 'add-voter', id: change.member.id }

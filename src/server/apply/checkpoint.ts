@@ -44,12 +44,13 @@ export const CHECKPOINT_FORMAT = 1
  */
 export const AUTH_FORMAT = 2
 
-export const EMPTY_CONF_STATE: ConfState = {
-  voters: [],
-  votersOutgoing: [],
-  learners: [],
-  learnersNext: [],
-  autoLeave: false,
+export const EMPTY_CONF_STATE: ConfState = { voters: [], learners: [] }
+
+/** The stored form has fields for joint consensus. They are always empty, but 0.2.0 requires them. */
+interface StoredConfState extends ConfState {
+  readonly votersOutgoing: readonly []
+  readonly learnersNext: readonly []
+  readonly autoLeave: false
 }
 
 /** What a member starts from that has applied nothing. */
@@ -76,7 +77,15 @@ export function initialCheckpoint(clusterId: string, memberId: MemberId): Checkp
 /** Asserts what `decodeCheckpoint` asks for: a member must be able to start from what it wrote. */
 export function encodeCheckpoint(checkpoint: Checkpoint): Uint8Array {
   assert(isCheckpoint(checkpoint), 'a checkpoint can be read again')
-  return pack(checkpoint)
+  const { voters, learners } = checkpoint.confState
+  const confState: StoredConfState = {
+    voters,
+    votersOutgoing: [],
+    learners,
+    learnersNext: [],
+    autoLeave: false,
+  }
+  return pack({ ...checkpoint, confState })
 }
 
 /** What version 0.1.0 did not write yet, as it would have written it. */
@@ -88,7 +97,9 @@ const ADDED_FIELDS = { stateHash: 0, installed: false, auth: INITIAL_AUTH_STATE 
  */
 export function decodeCheckpoint(bytes: Uint8Array): Checkpoint | undefined {
   const checkpoint: Checkpoint = { ...ADDED_FIELDS, ...(tryUnpack(bytes) as Checkpoint) }
-  return isCheckpoint(checkpoint) ? checkpoint : undefined
+  if (!isCheckpoint(checkpoint)) return undefined
+  const { voters, learners } = checkpoint.confState
+  return { ...checkpoint, confState: { voters, learners } }
 }
 
 function tryUnpack(bytes: Uint8Array): unknown {
@@ -110,7 +121,7 @@ function isCheckpoint(value: Fields<Checkpoint>): boolean {
     isId(value.memberId) &&
     [value.appliedIndex, value.appliedTerm, value.stateHash].every(isCount) &&
     isHistory(finishedCompactRevision, compactedRevision, revision) &&
-    isObject<ConfState>(confState, isConfState) &&
+    isObject<StoredConfState>(confState, isConfState) &&
     isObject<MembershipState>(membership, isMembership) &&
     isListOf<Alarm>(value.alarms, isAlarm) &&
     isListOf<LeaseState>(value.leases, isLease) &&
@@ -128,12 +139,14 @@ function isHistory(finished: unknown, compacted: unknown, revision: unknown): bo
   return areNumbers && finished <= compacted && compacted <= revision
 }
 
-function isConfState({ autoLeave, ...lists }: Fields<ConfState>): boolean {
-  const { voters, votersOutgoing, learners, learnersNext } = lists
-  const areLists = [voters, votersOutgoing, learners, learnersNext].every(
-    (ids) => Array.isArray(ids) && ids.every(isId),
+/** Refuses a joint configuration: without its second list of voters, majorities would be wrong. */
+function isConfState(fields: Fields<StoredConfState>): boolean {
+  const { voters, learners, votersOutgoing = [], learnersNext = [], autoLeave = false } = fields
+  return (
+    [voters, learners].every((ids) => Array.isArray(ids) && ids.every(isId)) &&
+    [votersOutgoing, learnersNext].every((ids) => Array.isArray(ids) && ids.length === 0) &&
+    autoLeave === false
   )
-  return areLists && isFlag(autoLeave)
 }
 
 function isMembership({ members, removed, clusterVersion }: Fields<MembershipState>): boolean {

@@ -27,6 +27,8 @@ export function identityOf({ isInternal, username, authRevision }: InternalReque
 }
 
 export function confChangeOf(entry: Entry): ConfChange {
+  const { index, data } = entry
+  assert(data.length > 0, 'joint consensus is not supported: empty configuration change', { index })
   return read(entry, decodeConfChange)
 }
 

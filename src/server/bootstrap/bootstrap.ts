@@ -272,7 +272,7 @@ function logStart(
 
 function peersOf(checkpoint: Checkpoint, { entries }: RecoveredLog): Peer[] {
   const { memberId, joinedPeers = [] } = checkpoint
-  const { membership } = membershipAtEnd(checkpoint, entries)
+  const membership = membershipAtEnd(checkpoint, entries)
   const untold = joinedPeers.filter(
     ({ id }) => membership.get(id) === undefined && !membership.isRemoved(id),
   )
@@ -289,7 +289,7 @@ function otherPeers(
 /** Those that vote before any entry is applied. */
 function foundersIn(checkpoint: Checkpoint, log: RecoveredLog): Member[] {
   const founding = log.entries.slice(0, unsettledEnd(checkpoint, log))
-  return membershipAtEnd(checkpoint, founding).membership.members
+  return membershipAtEnd(checkpoint, founding).members
 }
 
 function maxBytesPerMessage({ maxBytesPerMessage: bytes }: BootstrapOptions): number {

@@ -8,8 +8,8 @@ import { ConfChange_Type as ConfChangeType, encodeConfChange } from '../../codec
 import type { RaftLogStore, RecoveredLog } from '../../storage/ports.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
 import { findRunning, type QueryCluster } from './origin.ts'
-import { membershipAtEnd, type LogMembership } from './log-membership.ts'
-import type { Member } from '../apply/membership.ts'
+import { membershipAtEnd } from './log-membership.ts'
+import type { Member, Membership } from '../apply/membership.ts'
 
 export type StoodAlone =
   /** As it is on disk now. */
@@ -32,7 +32,7 @@ export async function standAlone(
   const { hardState, entries } = recovered
   const last = { index: entries.at(-1)?.index ?? appliedIndex, term: hardState.term }
   const atEnd = membershipAtEnd(checkpoint, entries)
-  if (atEnd.membership.isRemoved(memberId)) {
+  if (atEnd.isRemoved(memberId)) {
     return { ok: false, message: removedMessage(checkpoint) }
   }
   const forced = entriesToStandAlone(memberId, atEnd, last)
@@ -40,7 +40,7 @@ export async function standAlone(
     const message = `member ${memberId} has not been in its cluster yet: it has nothing to start a new one from`
     return { ok: false, message }
   }
-  const others = atEnd.membership.members.filter(({ id }) => id !== memberId)
+  const others = atEnd.members.filter(({ id }) => id !== memberId)
   const running = query === undefined ? undefined : await findRunning(others, clusterId, query)
   if (running !== undefined) return { ok: false, message: runningMessage(running) }
   const commit = forced.entries.at(-1)?.index ?? last.index
@@ -82,13 +82,12 @@ type ForcedEntries =
  */
 function entriesToStandAlone(
   self: MemberId,
-  { membership, isJoint }: LogMembership,
+  membership: Membership,
   last: Pick<Entry, 'index' | 'term'>,
 ): ForcedEntries {
   const member = membership.get(self)
   if (member === undefined) return { ok: false, error: 'not-a-member' }
   const changes: Uint8Array[] = []
-  if (isJoint) changes.push(new Uint8Array(0))
   if (member.isLearner) changes.push(changeOf(ConfChangeType.PROMOTE, self))
   for (const { id } of membership.members) {
     if (id !== self) changes.push(changeOf(ConfChangeType.REMOVE, id))

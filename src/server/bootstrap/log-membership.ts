@@ -8,27 +8,16 @@ import type { Checkpoint } from '../apply/checkpoint.ts'
 import { confChangeOf, membershipChange } from '../apply/log-entry.ts'
 import { Membership } from '../apply/membership.ts'
 
-export interface LogMembership {
-  readonly membership: Membership
-  /** The end of the log is inside a joint configuration. */
-  readonly isJoint: boolean
-}
-
 /** `entries` are those of the log; what the checkpoint has is not counted twice. */
 export function membershipAtEnd(
-  checkpoint: Pick<Checkpoint, 'clusterId' | 'membership' | 'appliedIndex' | 'confState'>,
+  checkpoint: Pick<Checkpoint, 'clusterId' | 'membership' | 'appliedIndex'>,
   entries: readonly Entry[],
-): LogMembership {
+): Membership {
   const membership = new Membership(checkpoint.clusterId, checkpoint.membership)
-  let isJoint = checkpoint.confState.votersOutgoing.length > 0
   for (const entry of entries) {
     if (entry.type !== 'EntryConfChange' || entry.index <= checkpoint.appliedIndex) continue
-    if (entry.data.length === 0) {
-      isJoint = false
-      continue
-    }
     const change = membershipChange(confChangeOf(entry), entry)
     if (membership.problemWith(change) === undefined) membership.apply(change)
   }
-  return { membership, isJoint }
+  return membership
 }

@@ -85,10 +85,7 @@ export const snapshotArbitrary: fc.Arbitrary<MsgSnap> = fc
     terms: fc.tuple(fc.nat(), fc.nat()),
     confState: fc.record({
       voters: ids,
-      votersOutgoing: ids,
       learners: ids,
-      learnersNext: ids,
-      autoLeave: fc.boolean(),
     }),
   })
   .map(({ index, terms: [term, beyond], confState }) => ({

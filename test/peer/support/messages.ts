@@ -17,10 +17,7 @@ export function append(from: MemberId, to: MemberId, index: number, bytes = 8): 
 export function snapshotMessage(from: MemberId, to: MemberId, index = 10): MsgSnap {
   const confState = {
     voters: [from, to],
-    votersOutgoing: [],
     learners: [],
-    learnersNext: [],
-    autoLeave: false,
   }
   return { type: 'MsgSnap', from, to, term: 3, snapshot: { index, term: 2, confState } }
 }

@@ -7,8 +7,7 @@
  *   add-node id               one that knows nothing, with the same options
  *   campaign id               tick id count             propose id text
  *   read id context           transfer id to            unreachable id to
- *   propose-conf id change    as in `add-voter 4`, `joint-explicit: remove 2, add-learner 4`, or
- *                             `leave`
+ *   propose-conf id change    as in `add-voter 4`
  *   ready id                  one Ready; its append or install stays in flight
  *   appended id, installed id the append or install in flight is done
  *   process-ready id          one Ready, its append or install done at once
@@ -81,7 +80,7 @@ export class Environment {
       this.#result(this.#network.member(id ?? '').raw.propose(bytes(data ?? '')))
     },
     'propose-conf': ([id, ...words]) => {
-      const change = words[0] === 'leave' ? '' : words.join(' ')
+      const change = words.join(' ')
       this.#result(this.#network.member(id ?? '').raw.proposeConfChange(bytes(change)))
     },
     transfer: ([id, to]) => {

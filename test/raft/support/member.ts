@@ -17,22 +17,9 @@ import type {
   SnapshotMetadata,
 } from '../../../src/raft/types.ts'
 import { EMPTY_HARD_STATE } from '../../../src/raft/types.ts'
-import {
-  changed,
-  decodeConfChange,
-  EMPTY_CONF_STATE,
-  encodeConfChange,
-  membersOf,
-} from './conf-changes.ts'
-import { confStateOf, simpleChange } from './conf-changes.ts'
+import { changed, decodeConfChange, EMPTY_CONF_STATE, encodeConfChange } from './conf-changes.ts'
 
-export {
-  confStateOf,
-  decodeConfChange,
-  EMPTY_CONF_STATE,
-  encodeConfChange,
-} from './conf-changes.ts'
-export { simpleChange } from './conf-changes.ts'
+export { confStateOf, encodeConfChange } from './conf-changes.ts'
 
 export const SILENT: Logger = { debug() {}, info() {}, warn() {}, error() {} }
 
@@ -65,38 +52,27 @@ export type Options = Partial<Omit<RaftConfig, 'id' | 'initial' | 'logger'>>
 /** A whole state machine: where it is, and a hash of everything that was ever applied. */
 export interface StateImage extends SnapshotMetadata {
   readonly hash: number
-  /** Members that are not to come back, when removals are for good. */
-  readonly removed: readonly MemberId[]
 }
 
-export const EMPTY_STATE: StateImage = {
+const EMPTY_STATE: StateImage = {
   index: 0,
   term: 0,
   confState: EMPTY_CONF_STATE,
   hash: 0,
-  removed: [],
 }
 
 /** The state after one entry more. A change that may not take effect leaves no `change`. */
-export function nextState(
+function nextState(
   state: StateImage,
   entry: Entry,
-  removalsAreForGood: boolean,
 ): { readonly state: StateImage; readonly change: ConfChange | undefined } {
   const { index, term } = entry
   const next = { ...state, index, term, hash: nextHash(state.hash, entry) }
   if (entry.type !== 'EntryConfChange') return { state: next, change: undefined }
   const change = decodeConfChange(entry.data)
   const confState = changed(state.confState, change)
-  const comesBack = change.steps.some(
-    ({ type, id }) => type !== 'remove' && state.removed.includes(id),
-  )
-  if (confState === undefined || comesBack) return { state: next, change: undefined }
-  const now = membersOf(confState)
-  const gone = removalsAreForGood
-    ? membersOf(state.confState).filter((id) => !now.includes(id))
-    : []
-  return { state: { ...next, confState, removed: [...state.removed, ...gone] }, change }
+  if (confState === undefined) return { state: next, change: undefined }
+  return { state: { ...next, confState }, change }
 }
 
 function nextHash(hash: number, entry: Entry): number {
@@ -115,8 +91,6 @@ export class Disk {
   checkpoint: StateImage = EMPTY_STATE
   /** The checkpoint came from another member, and the log may not have reached it yet. */
   installed = false
-  /** The log begins with entries that this member has written by itself, and nobody else like it. */
-  #isFounder = false
 
   get lastIndex(): number {
     return this.snapshotIndex + this.entries.length
@@ -188,40 +162,18 @@ export class Disk {
 
   /** As etcd's bootstrap does: one membership entry per member, committed at term 1. */
   bootstrap(voters: readonly MemberId[], learners: readonly MemberId[] = []): void {
-    const entries = foundingEntries(voters, learners)
+    const changes = [
+      ...[...voters].sort().map((id) => encodeConfChange('add-voter', id)),
+      ...[...learners].sort().map((id) => encodeConfChange('add-learner', id)),
+    ]
+    const entries = changes.map((data, at): Entry => ({
+      index: at + 1,
+      term: 1,
+      type: 'EntryConfChange',
+      data,
+    }))
     this.write({ entries, hardState: { term: 1, vote: '', commit: entries.length } })
   }
-
-  /** The same entries, with what `note` says of them, are the cluster's only if this member leads first. */
-  found(voters: readonly MemberId[], learners: readonly MemberId[], note: string): void {
-    const entries = foundingEntries(voters, learners, note)
-    this.write({ entries, hardState: { term: 1, vote: '', commit: 0 } })
-    this.confState = confStateOf(voters, learners)
-    this.#isFounder = true
-  }
-
-  /** As a start finds it: see InitialState. */
-  get foundingEnd(): number {
-    const isSettled = this.snapshotIndex > 0 || this.applied > 0 || this.hardState.commit > 0
-    if (!this.#isFounder || isSettled) return 0
-    return this.entries.filter(({ term }) => term === 1).length
-  }
-}
-
-function foundingEntries(
-  voters: readonly MemberId[],
-  learners: readonly MemberId[],
-  note = '',
-): Entry[] {
-  const changes = [
-    ...[...voters].sort().map((id) => simpleChange('add-voter', id)),
-    ...[...learners].sort().map((id) => simpleChange('add-learner', id)),
-  ]
-  return changes.map((change, at): Entry => {
-    // What follows the member's id changes nothing.
-    const data = Buffer.concat([encodeConfChange(change), bytes(note)])
-    return { index: at + 1, term: 1, type: 'EntryConfChange', data }
-  })
 }
 
 export class Member {
@@ -239,7 +191,6 @@ export class Member {
   applied: Entry[] = []
   /** The state machine. */
   state: StateImage
-  removalsAreForGood = false
 
   constructor(id: MemberId, disk: Disk, options: Options = {}) {
     this.id = id
@@ -256,7 +207,6 @@ export class Member {
   #start(): RawNode {
     this.disk.recover()
     const { hardState, confState, snapshotIndex, snapshotTerm, entries, applied } = this.disk
-    const { foundingEnd } = this.disk
     return new RawNode({
       id: this.id,
       electionTicks: 10,
@@ -276,7 +226,6 @@ export class Member {
         snapshotIndex,
         snapshotTerm,
         applied,
-        foundingEnd,
         entries: [...entries],
       },
     })
@@ -290,8 +239,8 @@ export class Member {
   }
 
   /** The same, but each committed entry is to be given to apply(), now or later. */
-  takeReadyUnapplied(commitMayWait = false): Ready {
-    const ready = this.raw.ready(commitMayWait)
+  takeReadyUnapplied(): Ready {
+    const ready = this.raw.ready()
     if (ready.append !== undefined) this.writing = ready.append
     if (ready.snapshot !== undefined) this.installing = ready.snapshot
     return ready
@@ -300,7 +249,7 @@ export class Member {
   /** A membership change that may not take effect is an entry without effect. */
   apply(entry: Entry): void {
     this.applied.push(entry)
-    const { state, change } = nextState(this.state, entry, this.removalsAreForGood)
+    const { state, change } = nextState(this.state, entry)
     if (change === undefined) this.state = state
     else this.state = { ...state, confState: this.raw.applyConfChange(change) }
     this.raw.applied(entry.index)
@@ -330,11 +279,6 @@ export class Member {
   finishInstall(): void {
     this.switchState()
     this.disk.resetLog()
-    this.finishInstalled()
-  }
-
-  /** The state is in place and the log begins behind it: Raft may go on. */
-  finishInstalled(): void {
     this.installing = undefined
     this.staged.clear()
     this.state = this.disk.checkpoint

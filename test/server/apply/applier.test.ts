@@ -234,10 +234,10 @@ describe('a change of the members', () => {
     expect(confState).toMatchObject({ voters: [two], learners: [] })
     expect(membership).toMatchObject({ members: [{ id: two, isLearner: false }], removed: [one] })
     expect(member.changes).toEqual([
-      { steps: [{ type: 'add-voter', id: one }], transition: 'auto' },
-      { steps: [{ type: 'add-learner', id: two }], transition: 'auto' },
-      { steps: [{ type: 'add-voter', id: two }], transition: 'auto' },
-      { steps: [{ type: 'remove', id: one }], transition: 'auto' },
+      { type: 'add-voter', id: one },
+      { type: 'add-learner', id: two },
+      { type: 'add-voter', id: two },
+      { type: 'remove', id: one },
     ])
   })
 
@@ -320,12 +320,10 @@ describe('a change of the members', () => {
     expect(member.applier.membership.learnerCount).toBe(2)
   })
 
-  test('without data ends the joint configuration', async () => {
+  test('stops the member if it has no data, which would leave a joint configuration', async () => {
     const member = await voterAndLearner()
     const empty: Entry = { index: 3, term: 1, type: 'EntryConfChange', data: new Uint8Array(0) }
-    expect(member.apply(empty)).toBeUndefined()
-    expect(member.changes.at(-1)).toEqual({ steps: [], transition: 'auto' })
-    expect(member.applier.appliedIndex).toBe(3)
+    expect(() => member.apply(empty)).toThrow('joint consensus is not supported')
   })
 
   test('of a type that this version does not know is an assertion, not a guess', async () => {
@@ -418,13 +416,17 @@ describe('the state hash', () => {
       expect(hashes()[0]).toBe(hashes()[1])
       expect(hashes()[0]).not.toBe(before)
     }
-    const noOp = (log: Log, type: Entry['type']): void => {
-      log.member.apply({ index: ++log.index, term: 1, type, data: new Uint8Array(0) })
+    const noOp = (log: Log): void => {
+      log.member.apply({
+        index: ++log.index,
+        term: 1,
+        type: 'EntryNormal',
+        data: new Uint8Array(0),
+      })
     }
     const add = ConfChange_Type.ADD_VOTER
     both((log) => log.put('a'))
-    both((log) => noOp(log, 'EntryNormal'))
-    both((log) => noOp(log, 'EntryConfChange'))
+    both(noOp)
     both((log) => void log.member.apply(confChangeEntry(add, OTHER_MEMBER, ++log.index)))
     both((log) => log.alarm(ACTIVATE, AlarmType.NOSPACE))
     both((log) => log.put('refused'))

@@ -66,3 +66,18 @@ test('what is inside its lists is looked at too', () => {
     expect(decodeCheckpoint(pack({ ...full, ...wrong }))).toBeUndefined()
   }
 })
+
+const { voters, learners } = full.confState
+const storedConfState = { voters, votersOutgoing: [], learners, learnersNext: [], autoLeave: false }
+
+test('a checkpoint stores its configuration with the five fields that 0.2.0 requires', () => {
+  expect(encodeCheckpoint(full)).toEqual(pack({ ...full, confState: storedConfState }))
+})
+
+test.each([{ votersOutgoing: voters }, { learnersNext: voters }, { autoLeave: true }])(
+  'a checkpoint with the joint configuration %j is refused',
+  (joint) => {
+    const confState = { ...storedConfState, ...joint }
+    expect(decodeCheckpoint(pack({ ...full, confState }))).toBeUndefined()
+  },
+)

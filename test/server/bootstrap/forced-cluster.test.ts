@@ -84,10 +84,7 @@ const change = (type: number, n: number, index: number): Entry =>
 
 const alone = {
   voters: [MEMBER_ID],
-  votersOutgoing: [],
   learners: [],
-  learnersNext: [],
-  autoLeave: false,
 }
 
 describe('the survivor of a cluster', () => {
@@ -186,24 +183,6 @@ describe('the survivor of a cluster', () => {
     await booted(disks)
     expect(settle(await booted(disks)).confState).toMatchObject({ learners: [MEMBER_ID] })
     expect(settle(await booted(disks, true)).confState).toEqual(alone)
-  })
-
-  test('leaves a joint configuration first', async () => {
-    // One that it left before is applied, and does not count.
-    const left = { index: 4, term: 1, type: 'EntryConfChange' as const, data: new Uint8Array(0) }
-    const disks = await history([left], 0, 3)
-    const applier = settle(await booted(disks))
-    expect(applier.appliedIndex).toBe(3)
-    const voters = FOUNDERS.map(({ id }) => id)
-    const confState = { ...alone, voters: voters.slice(0, 2), votersOutgoing: voters }
-    await openDisks(disks).state.saveCheckpoint(
-      encodeCheckpoint({ ...applier.checkpoint(), appliedIndex: 4, confState }),
-    )
-    const forced = settle(await booted(disks, true))
-    expect(disks.log.state.entries[4]?.data).toHaveLength(0)
-    expect(forced.confState).toEqual(alone)
-    await booted(disks, true)
-    expect(disks.log.state.entries).toHaveLength(7)
   })
 
   function addVoter(id: string, index: number): Entry {

@@ -391,10 +391,7 @@ describe('a state of another member', () => {
       term: 5,
       confState: {
         voters: [VOTER, ...OTHERS],
-        votersOutgoing: [],
         learners: [],
-        learnersNext: [],
-        autoLeave: false,
       },
     },
   })

@@ -74,13 +74,12 @@ export class Member {
   #changeConf(change: ConfChange): ConfState {
     this.changes.push(change)
     let { voters, learners } = this.#confState
-    for (const { type, id } of change.steps) {
-      voters = voters.filter((voter) => voter !== id)
-      learners = learners.filter((learner) => learner !== id)
-      if (type === 'add-voter') voters = [...voters, id].toSorted()
-      if (type === 'add-learner') learners = [...learners, id].toSorted()
-    }
-    this.#confState = { ...this.#confState, voters, learners }
+    const { type, id } = change
+    voters = voters.filter((voter) => voter !== id)
+    learners = learners.filter((learner) => learner !== id)
+    if (type === 'add-voter') voters = [...voters, id].toSorted()
+    if (type === 'add-learner') learners = [...learners, id].toSorted()
+    this.#confState = { voters, learners }
     return this.#confState
   }
 }

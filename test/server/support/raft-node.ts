@@ -75,10 +75,7 @@ export class NodeHarness implements RaftNodeEvents {
         hardState,
         confState: {
           voters,
-          votersOutgoing: [],
           learners: [],
-          learnersNext: [],
-          autoLeave: false,
         },
         snapshotIndex: compacted,
         snapshotTerm: 0,
