@@ -5,28 +5,29 @@
 
 import type { X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
-import type { TLSSocket } from 'node:tls'
 import { commonNameOf } from './certificate-name.ts'
 import { comparableSerial } from './revocation-list.ts'
 import type { TlsSettings } from './tls-settings.ts'
 
 type Rules = Pick<TlsSettings, 'allowedNames' | 'allowedHosts'>
 
-/** Why the certificate that the other side has shown is refused, in etcd's words. */
+/** Returns why the other side's certificate is refused, in etcd's words. */
 export function refusalOf(
-  secured: TLSSocket,
+  certificate: X509Certificate | undefined,
   { allowedNames = [], allowedHosts = [] }: Rules,
   revoked: ReadonlySet<string>,
 ): string | undefined {
-  const certificate = secured.getPeerX509Certificate()
   if (certificate === undefined) return undefined
   const serial =
     revoked.size === 0 ? undefined : serialsOf(certificate).find((one) => revoked.has(one))
   if (serial !== undefined) return `certificate serial ${serial} revoked`
-  const name = commonNameOf(secured.getPeerCertificate()) ?? ''
-  const isNamed = allowedNames.length === 0 || allowedNames.includes(name)
+  const isNamed = allowedNames.length === 0 || allowedNames.includes(nameIn(certificate))
   const isHost = allowedHosts.length === 0 || allowedHosts.some((host) => isFor(certificate, host))
   return isNamed && isHost ? undefined : 'client certificate authentication failed'
+}
+
+function nameIn(certificate: X509Certificate): string {
+  return commonNameOf(certificate.toLegacyObject()) ?? ''
 }
 
 /** The serials of the certificate and of all above it. */

@@ -127,14 +127,13 @@ export class TlsAcceptor {
 
   #onHandshakeDone(secured: TLSSocket): void {
     const { settings, lookup = SYSTEM_LOOKUP } = this.#options
-    const refusal = refusalOf(secured, settings, this.#files.current().revoked)
+    const certificate = secured.getPeerX509Certificate()
+    const refusal = refusalOf(certificate, settings, this.#files.current().revoked)
     if (refusal !== undefined) {
       this.#reject(secured, refusal)
       return
     }
-    const certificate =
-      settings.checksAddress === true ? secured.getPeerX509Certificate() : undefined
-    if (certificate === undefined) {
+    if (certificate === undefined || settings.checksAddress !== true) {
       this.#finish(secured)
       return
     }

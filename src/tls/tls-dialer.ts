@@ -37,7 +37,8 @@ export class TlsDialer {
       ...(isIP(host) === 0 ? { servername: host } : {}),
       rejectUnauthorized: !isUnchecked,
       checkServerIdentity: (name, certificate) => {
-        const refusal = refusalOf(socket, settings, revoked)
+        // Node hands out the server's certificate only once: a second call finds none.
+        const refusal = refusalOf(socket.getPeerX509Certificate(), settings, revoked)
         return refusal === undefined ? checkServerIdentity(name, certificate) : new Error(refusal)
       },
     })

@@ -106,6 +106,17 @@ test.each<[string, () => Partial<TlsSettings>, Partial<TlsSettings>, string]>([
   },
 )
 
+test.each<Partial<TlsSettings>>([
+  { allowedNames: ['other', 'server'] },
+  { allowedHosts: ['localhost'] },
+])('members that satisfy %j connect in both directions', async (rules) => {
+  const { a, b } = await start(rules)
+  await connected(a, b)
+  expect(b.log.of('failed to connect to a peer').map((line) => line['error'])).not.toContain(
+    'client certificate authentication failed',
+  )
+})
+
 test('the rules hold for who is dialled as well', async () => {
   const { b } = await start({ allowedNames: ['nobody'] })
   const failure = 'failed to connect to a peer'
