@@ -3,27 +3,28 @@
  * `jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=10m`.
  */
 
-import { createPrivateKey, createPublicKey, createSecretKey, type KeyObject } from 'node:crypto'
+import { createPublicKey, createSecretKey, type KeyObject } from 'node:crypto'
 import { reasonOf } from '../base/reason.ts'
+import { privateKeysIn, publicKeyIn } from '../tls/key-file.ts'
 import type { ReadFile } from '../tls/tls-files.ts'
 import { parseDurationMs } from './durations.ts'
 
-/** By the name that JWTs give the method: its keys, and the digest it is made of. */
+/** The type of key that each signing method needs. */
 export const JWT_METHODS = {
-  HS256: { keys: 'secret', digest: 'sha256' },
-  HS384: { keys: 'secret', digest: 'sha384' },
-  HS512: { keys: 'secret', digest: 'sha512' },
-  RS256: { keys: 'rsa', digest: 'sha256' },
-  RS384: { keys: 'rsa', digest: 'sha384' },
-  RS512: { keys: 'rsa', digest: 'sha512' },
-  PS256: { keys: 'rsa', digest: 'sha256' },
-  PS384: { keys: 'rsa', digest: 'sha384' },
-  PS512: { keys: 'rsa', digest: 'sha512' },
-  ES256: { keys: 'ec', digest: 'sha256', curve: 'prime256v1' },
-  ES384: { keys: 'ec', digest: 'sha384', curve: 'secp384r1' },
-  ES512: { keys: 'ec', digest: 'sha512', curve: 'secp521r1' },
-  EdDSA: { keys: 'ed25519', digest: undefined },
-} as const satisfies Record<string, { keys: string; digest: string | undefined; curve?: string }>
+  HS256: { keys: 'secret' },
+  HS384: { keys: 'secret' },
+  HS512: { keys: 'secret' },
+  RS256: { keys: 'rsa' },
+  RS384: { keys: 'rsa' },
+  RS512: { keys: 'rsa' },
+  PS256: { keys: 'rsa' },
+  PS384: { keys: 'rsa' },
+  PS512: { keys: 'rsa' },
+  ES256: { keys: 'ec', curve: 'prime256v1' },
+  ES384: { keys: 'ec', curve: 'secp384r1' },
+  ES512: { keys: 'ec', curve: 'secp521r1' },
+  EdDSA: { keys: 'ed25519' },
+} as const satisfies Record<string, { keys: string; curve?: string }>
 
 export type JwtMethod = keyof typeof JWT_METHODS
 
@@ -47,75 +48,110 @@ const DEFAULT_TTL_MS = 300_000
 const JWT_OPTIONS = ['sign-method', 'priv-key', 'pub-key', 'ttl']
 
 export function parseTokenSettings(text: string, readFile: ReadFile): ParsedTokenSettings {
-  const [type, ...pairs] = text.split(',')
+  const [type = '', ...pairs] = text.split(',')
   const options = new Map<string, string>()
   for (const pair of pairs) {
     const [name = '', value, ...rest] = pair.split('=')
-    if (value === undefined || rest.length > 0) return refused(`expected name=value, not "${pair}"`)
+    if (value === undefined || rest.length > 0)
+      return refused(`expected name=value, not ${visible(pair)}`)
     if (options.has(name)) return refused(`${name} is given twice`)
     options.set(name, value)
   }
   if (type === 'simple') return { ok: true, settings: { type }, warnings: [] }
-  if (type !== 'jwt') return refused('expected simple or jwt')
+  if (type !== 'jwt') return refused(`expected simple or jwt, not ${visible(type)}`)
   const parsed = jwtSettings(options, readFile)
-  if (typeof parsed === 'string') return refused(parsed)
   const unknown = [...options.keys()].filter((name) => !JWT_OPTIONS.includes(name))
-  const warnings = unknown.length === 0 ? [] : [`unknown JWT options: ${unknown.join(', ')}`]
+  const warnings = unknown.length === 0 ? [] : [unknownOptions(unknown)]
+  if (typeof parsed === 'string') return refused([...warnings, parsed].join('; '))
   return { ok: true, settings: parsed, warnings }
 }
 
-/** Or why there are none. */
+function unknownOptions(names: readonly string[]): string {
+  const shown = names.map((name) => (/^[!-~]+$/.test(name) ? name : visible(name)))
+  const hint = names.some((name) => /\s/.test(name)) ? ' (remove the blanks)' : ''
+  return `unknown JWT options: ${shown.join(', ')}${hint}`
+}
+
+/** Quotes a text and escapes the characters that cannot be seen. */
+function visible(text: string): string {
+  const escaped = (character: string): string => `\\u{${character.codePointAt(0)?.toString(16)}}`
+  return `"${text.replaceAll(/(?! )[\p{C}\p{Z}]/gu, escaped)}"`
+}
+
+/** Returns the settings, or why there are none. */
 function jwtSettings(
   options: ReadonlyMap<string, string>,
   readFile: ReadFile,
 ): JwtSettings | string {
   const method = options.get('sign-method') ?? ''
   if (!isMethod(method)) {
-    return `sign-method has to be one of ${Object.keys(JWT_METHODS).join(', ')}`
+    const given = method === '' ? '' : `, not ${visible(method)}`
+    return `sign-method has to be one of ${Object.keys(JWT_METHODS).join(', ')}${given}`
   }
   const ttl = options.get('ttl')
   const ttlMs = ttl === undefined || ttl === '' ? DEFAULT_TTL_MS : parseDurationMs(ttl)
-  if (ttlMs === undefined) return `ttl has to be a duration such as 10m, not "${ttl}"`
+  if (ttlMs === undefined) return `ttl has to be a duration such as 10m, not ${visible(ttl ?? '')}`
   try {
     const keys = readKeys(method, options, readFile)
     return typeof keys === 'string' ? keys : { type: 'jwt', method, ...keys, ttlMs }
   } catch (error) {
-    return `a key cannot be read: ${reasonOf(error)}`
+    return reasonOf(error)
   }
 }
 
 type Keys = Pick<JwtSettings, 'signingKey' | 'checkingKey'>
 
-/** Throws where a file cannot be read or holds no key. */
+/** Throws one sentence if a file cannot be read or holds no key. */
 function readKeys(
   method: JwtMethod,
   options: ReadonlyMap<string, string>,
   readFile: ReadFile,
 ): Keys | string {
-  const privateFile = options.get('priv-key') ?? ''
-  const publicFile = options.get('pub-key') ?? ''
-  const { keys } = JWT_METHODS[method]
-  if (keys === 'secret') {
-    if (privateFile === '') return `${method} needs priv-key`
-    const secret = Buffer.from(readFile(privateFile))
-    if (secret.length === 0) return `${privateFile} is empty`
-    const key = createSecretKey(secret)
-    return { signingKey: key, checkingKey: key }
+  const keyIn = (
+    option: string,
+    parse: (file: Buffer, path: string) => KeyObject,
+  ): KeyObject | undefined => {
+    const path = options.get(option) ?? ''
+    if (path === '') return undefined
+    try {
+      return parse(contentsOf(path, readFile), path)
+    } catch (error) {
+      throw new Error(`${option}: ${reasonOf(error)}`, { cause: error })
+    }
   }
-  const signingKey =
-    privateFile === '' ? undefined : createPrivateKey(Buffer.from(readFile(privateFile)))
-  const given = publicFile === '' ? undefined : createPublicKey(Buffer.from(readFile(publicFile)))
+  if (JWT_METHODS[method].keys === 'secret') {
+    const key = keyIn('priv-key', (file) => createSecretKey(file))
+    return key === undefined ? `${method} needs priv-key` : { signingKey: key, checkingKey: key }
+  }
+  const signingKey = keyIn('priv-key', (file, path) => privateKeysIn(file, path)[0])
+  const given = keyIn('pub-key', publicKeyIn)
   const checkingKey = signingKey === undefined ? given : createPublicKey(signingKey)
   if (checkingKey === undefined) return `${method} needs priv-key, or pub-key to check tokens alone`
-  if (given !== undefined && !given.equals(checkingKey)) return 'pub-key and priv-key do not match'
-  if (!fits(method, checkingKey)) return `the key is of no use for ${method}`
-  return { signingKey, checkingKey }
+  const named = (option: string): string => `${option} ${options.get(option)}`
+  if (given !== undefined && !given.equals(checkingKey)) {
+    return `${named('pub-key')} and ${named('priv-key')} do not match`
+  }
+  const { asymmetricKeyType, asymmetricKeyDetails } = checkingKey
+  const found = kindOf({ keys: asymmetricKeyType, curve: asymmetricKeyDetails?.namedCurve })
+  const needed = kindOf(JWT_METHODS[method])
+  if (found === needed) return { signingKey, checkingKey }
+  const file = named(signingKey === undefined ? 'pub-key' : 'priv-key')
+  return `${method} needs a key of type ${needed}, but ${file} is ${found}`
 }
 
-function fits(method: JwtMethod, { asymmetricKeyType, asymmetricKeyDetails }: KeyObject): boolean {
-  const known = JWT_METHODS[method]
-  if (known.keys !== asymmetricKeyType) return false
-  return !('curve' in known) || known.curve === asymmetricKeyDetails?.namedCurve
+function contentsOf(path: string, readFile: ReadFile): Buffer {
+  let file: Buffer
+  try {
+    file = Buffer.from(readFile(path))
+  } catch (error) {
+    throw new Error(`cannot read ${visible(path)}: ${reasonOf(error)}`, { cause: error })
+  }
+  if (file.length === 0) throw new Error(`${path} is empty`)
+  return file
+}
+
+function kindOf({ keys, curve }: { keys: string | undefined; curve?: string | undefined }): string {
+  return `${keys}${curve === undefined ? '' : ` (${curve})`}`
 }
 
 function isMethod(name: string): name is JwtMethod {

@@ -3,15 +3,10 @@
  * any time, and by halves, so they are checked whenever they are read.
  */
 
-import {
-  constants,
-  createHash,
-  createPrivateKey,
-  X509Certificate,
-  type KeyObject,
-} from 'node:crypto'
+import { constants, createHash, X509Certificate, type KeyObject } from 'node:crypto'
 import type { SecureContext } from 'node:tls'
 import { reasonOf } from '../base/reason.ts'
+import { privateKeysIn } from './key-file.ts'
 import { nodeTls } from './node-tls.ts'
 import { pemBlocks } from './pem.ts'
 import { revokedSerials } from './revocation-list.ts'
@@ -103,10 +98,11 @@ function readIdentity(
 ): { readonly cert: string; readonly key: string } {
   const certificates = certificatesIn('certFile', certFile, readFile)
   const keys = keysIn(keyFile, readFile)
-  for (const { key, text } of keys) {
+  for (const key of keys) {
     const own = certificates.find((certificate) => certificate.checkPrivateKey(key))
     if (own === undefined) continue
-    return { cert: chainFrom(own, certificates).map(String).join(''), key: text }
+    const cert = chainFrom(own, certificates).map(String).join('')
+    return { cert, key: key.export({ type: 'pkcs8', format: 'pem' }).toString() }
   }
   throw new Unusable(
     'keyFile',
@@ -131,10 +127,11 @@ function certificatesIn(
   path: string,
   readFile: ReadFile,
 ): readonly X509Certificate[] {
-  const blocks = pemBlocks(read(setting, path, readFile)).filter(({ label }) =>
-    label.endsWith('CERTIFICATE'),
-  )
-  if (blocks.length === 0) throw new Unusable(setting, `${path} is not a certificate in PEM form`)
+  const file = read(setting, path, readFile)
+  const blocks = pemBlocks(file).filter(({ label }) => label.endsWith('CERTIFICATE'))
+  if (blocks.length === 0) {
+    throw new Unusable(setting, `${path} is not a certificate in PEM form`)
+  }
   return blocks.map(({ text }, i) => {
     try {
       return new X509Certificate(text)
@@ -145,31 +142,13 @@ function certificatesIn(
   })
 }
 
-interface PrivateKey {
-  readonly key: KeyObject
-  readonly text: string
-}
-
-/** An EC key may stand beside its parameters, and a key beside its certificate. */
-function keysIn(path: string, readFile: ReadFile): readonly PrivateKey[] {
-  const blocks = pemBlocks(read('keyFile', path, readFile)).filter(({ label }) =>
-    label.endsWith('PRIVATE KEY'),
-  )
-  if (blocks.length === 0) throw new Unusable('keyFile', `${path} is not a private key in PEM form`)
-  return blocks.map(({ text, isEncrypted }) => {
-    if (isEncrypted) {
-      throw new Unusable(
-        'keyFile',
-        `the private key ${path} needs a passphrase, which nobody can enter at a start; ` +
-          `write one without: openssl pkey -in ${path} -out plain-key.pem`,
-      )
-    }
-    try {
-      return { key: createPrivateKey(text), text }
-    } catch {
-      throw new Unusable('keyFile', `the private key in ${path} is damaged`)
-    }
-  })
+function keysIn(path: string, readFile: ReadFile): readonly KeyObject[] {
+  const file = read('keyFile', path, readFile)
+  try {
+    return privateKeysIn(file, path)
+  } catch (error) {
+    throw new Unusable('keyFile', reasonOf(error))
+  }
 }
 
 function readAuthorities(path: string, readFile: ReadFile): string[] {

@@ -1,0 +1,69 @@
+/** Keys in PEM files, and what to tell the user about a file that holds something else. */
+
+import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto'
+import { pemBlocks, type PemBlock } from './pem.ts'
+
+const DER_SEQUENCE = 0x30
+const PRIVATE = /^(?:RSA |EC |DSA |ENCRYPTED )?PRIVATE KEY$/
+const PUBLIC = /^(?:RSA )?PUBLIC KEY$|CERTIFICATE$/
+
+/**
+ * Returns the private keys in a file, which may also hold certificates and curve parameters. Throws
+ * one sentence that names `path` if there is none.
+ */
+export function privateKeysIn(file: Buffer, path: string): [KeyObject, ...KeyObject[]] {
+  const [first, ...others] = pemBlocks(file)
+    .filter(({ label }) => PRIVATE.test(label))
+    .map((block) => keyOf(block, path, 'private'))
+  if (first !== undefined) return [first, ...others]
+  throw new Error(`${path} is not a private key in PEM form${formOf(file, path)}`)
+}
+
+/** Returns the public key in a file, or that of its certificate or private key. Throws likewise. */
+export function publicKeyIn(file: Buffer, path: string): KeyObject {
+  const blocks = pemBlocks(file)
+  const block =
+    blocks.find(({ label }) => PUBLIC.test(label)) ??
+    blocks.find(({ label }) => PRIVATE.test(label))
+  if (block !== undefined) return keyOf(block, path, 'public')
+  throw new Error(`${path} is not a public key in PEM form${formOf(file, path)}`)
+}
+
+function keyOf(
+  { text, isEncrypted }: PemBlock,
+  path: string,
+  kind: 'private' | 'public',
+): KeyObject {
+  if (isEncrypted) {
+    throw new Error(
+      `the private key ${path} needs a passphrase, which nobody can enter at a start; ` +
+        `write one without: openssl pkey -in ${path} -out plain-key.pem`,
+    )
+  }
+  try {
+    return kind === 'private' ? createPrivateKey(text) : createPublicKey(text)
+  } catch {
+    throw new Error(`the ${kind} key in ${path} is damaged`)
+  }
+}
+
+/** Describes a file that lacks the expected PEM block, as the end of a sentence. It shows no secret. */
+function formOf(file: Buffer, path: string): string {
+  const labels = [...new Set(pemBlocks(file).map(({ label }) => label))]
+  const text = file.toString().trim()
+  if (labels.includes('OPENSSH PRIVATE KEY')) {
+    return `: it is an OpenSSH key; convert a copy with ssh-keygen -p -m PKCS8 -f, or use openssl genpkey`
+  }
+  if (labels.length > 0) return `: it holds ${labels.map((one) => `"BEGIN ${one}"`).join(', ')}`
+  if (text === '') return ': it is empty'
+  if (/^(?:ssh-|ecdsa-sha2-)/.test(text)) {
+    return `: it is an OpenSSH public key; convert it with ssh-keygen -e -m PKCS8 -f ${path}`
+  }
+  if (text.startsWith('{')) return ': it is JSON, perhaps a JWK'
+  if (text.startsWith('LS0tLS1CRUdJTi')) return `: it is encoded; decode it with base64 -d ${path}`
+  if (text.includes('-----BEGIN ')) return ': its END line is missing'
+  if (file[0] === DER_SEQUENCE && text.includes('\ufffd')) {
+    return ': it is binary, DER or PKCS#12; convert it with openssl'
+  }
+  return ''
+}
