@@ -49,21 +49,23 @@ export class Authenticator {
     if (token !== undefined) {
       const identity = this.#identityBy(token)
       const isKnown = identity !== IMPOSTOR && identity !== ANONYMOUS
-      return !isKnown && this.#mayBeNew(token) ? this.#identifyLater(token) : identity
+      return !isKnown && this.#isTooEarlyFor(token) ? this.#identifyLater(token) : identity
     }
     if (!this.#auth.enabled) return ANONYMOUS
     const name = this.#usesCertificates ? context.certificateName : undefined
     return name === undefined ? ANONYMOUS : this.#userNow(name)
   }
 
-  #mayBeNew(token: string): boolean {
+  #isTooEarlyFor(token: string): boolean {
     const { tokens, appliedIndex } = this.#parts
-    const index = tokens.type === 'simple' ? indexOf(token) : undefined
+    if (tokens.type === 'jwt') return !tokens.tokens.isLoaded
+    const index = indexOf(token)
     return index !== undefined && index > appliedIndex()
   }
 
   async #identifyLater(token: string): Promise<Identity> {
-    await this.#parts.awaitRead()
+    const { tokens } = this.#parts
+    await (tokens.type === 'jwt' ? tokens.tokens.loaded : this.#parts.awaitRead())
     return this.#identityBy(token)
   }
 

@@ -57,7 +57,7 @@ async function newToken(
 ): Promise<string | undefined> {
   if (tokens.type === 'jwt') {
     if (auth.user(name)?.credentialRevision !== credentialRevision) return undefined
-    const token = tokens.tokens.issue({ user: name, authRevision: auth.revision })
+    const token = await tokens.tokens.issue({ user: name, authRevision: auth.revision })
     if (token !== undefined) return token
     throw new StatusError(STATUS.UNKNOWN, 'auth: token signing attempted with verify-only key')
   }
