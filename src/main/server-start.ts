@@ -222,7 +222,11 @@ export class ServerStart {
     if (!found.ok) return found
     const { config } = found
     const { query, resolve, newcomers } = this.#surroundings
-    const ports = { query, resolve, logger: this.#log.logger('server') }
+    const pause = async (): Promise<boolean> => {
+      await delay(REJOIN_PAUSE_MS)
+      return !this.#isOver
+    }
+    const ports = { query, resolve, pause, logger: this.#log.logger('server') }
     if (!config.rejoinAfterLoss || newcomers === undefined) return resolveOrigin(config, ports)
     const witness = this.#witness
     const opened = await newcomers.openLobby(addresses, async (question) =>
@@ -232,11 +236,7 @@ export class ServerStart {
     const { lobby } = opened
     this.#lobby = lobby
     this.#closers.push(() => lobby.close())
-    const pause = async (): Promise<boolean> => {
-      await delay(REJOIN_PAUSE_MS)
-      return !this.#isOver
-    }
-    return new Rejoin(config, { ...ports, ask: newcomers.ask, witness, pause }).resolve()
+    return new Rejoin(config, { ...ports, ask: newcomers.ask, witness }).resolve()
   }
 
   /** The settings with the first members in them, however they are found. */

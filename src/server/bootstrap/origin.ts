@@ -3,8 +3,8 @@
  * others say. Asked once: from then on its data directory knows.
  *
  *   --initial-cluster-state new       ids from the URLs and the token; refused when the others
- *                                     know this member as one that was running before, or when
- *                                     most are in another cluster
+ *                                     know this member as one that was running before; waits
+ *                                     while most are in another cluster
  *   --initial-cluster-state existing  ids from the others, found by comparing peer URLs
  */
 
@@ -66,11 +66,16 @@ export type OriginConfig = Pick<
 const FOUNDING_TIMEOUT_MS = 1000
 const JOINING_TIMEOUT_MS = 10_000
 const RUNNING_TIMEOUT_MS = 1000
+/** Rounds of questions between two log lines about the wait. */
+const LOG_ROUNDS = 120
+const START_EXISTING = 'start with --initial-cluster-state existing'
 
 export interface OriginPorts {
   readonly query: QueryCluster
   readonly resolve: ResolveHost
   readonly logger: Logger
+  /** Resolves a little later, with whether the start goes on. */
+  readonly pause: () => Promise<boolean>
 }
 
 export async function resolveOrigin(config: OriginConfig, ports: OriginPorts): Promise<Origin> {
@@ -85,50 +90,71 @@ export async function resolveOrigin(config: OriginConfig, ports: OriginPorts): P
  */
 async function resolveFounding(
   { name, initialCluster, initialClusterToken }: OriginConfig,
-  { query, resolve, logger }: OriginPorts,
+  ports: OriginPorts,
 ): Promise<Origin> {
   if (!initialCluster.ok) return initialCluster
-  const problem = await advertisingProblem(initialCluster, resolve)
+  const problem = await advertisingProblem(initialCluster, ports.resolve)
   if (problem !== undefined) return { ok: false, message: problem }
   const { members } = initialCluster
   const founded = founding(name, members, initialClusterToken)
-  const urls = otherPeerUrls(name, members)
-  const answers = await Promise.all(urls.map((url) => query(url, FOUNDING_TIMEOUT_MS)))
-  const taken = new Map<string, RemoteCluster>()
-  for (const [i, answer] of answers.entries()) {
-    if (!answer.ok) {
-      logger.debug('no answer about the cluster yet', { url: urls[i], reason: answer.reason })
-      continue
-    }
-    const known = answer.cluster.members.find(({ id }) => id === founded.memberId)
-    if (known !== undefined && known.clientUrls.length > 0) {
+  const own = members.find((member) => member.name === name)?.peerUrls ?? []
+  for (let round = 0; ; round++) {
+    const clusters = await askAll(otherPeerUrls(name, members), ports)
+    const known = [...clusters.values()].flatMap((cluster) => cluster.members)
+    if (known.some(({ id, clientUrls }) => id === founded.memberId && clientUrls.length > 0)) {
       return { ok: false, message: bootstrappedMessage(founded.memberId) }
     }
-    if (answer.cluster.clusterId !== founded.clusterId) taken.set(urls[i] ?? '', answer.cluster)
+    // Members of another cluster never help to found this one. Nothing is written while they are
+    // too many, so the operator can still choose to join them.
+    const urls = [...clusters.keys()].filter(
+      (url) => clusters.get(url)?.clusterId !== founded.clusterId,
+    )
+    const elsewhere = members.filter(({ peerUrls }) => peerUrls.some((url) => urls.includes(url)))
+    if (elsewhere.length * 2 < members.length) return founded
+    const namesakes = known.filter(
+      ({ id, peerUrls }) => id !== founded.memberId && own.some((url) => peerUrls.includes(url)),
+    )
+    const isAwaited =
+      namesakes.length > 0 && namesakes.every(({ clientUrls }) => clientUrls.length === 0)
+    if (isAwaited) {
+      return {
+        ok: false,
+        message: `a cluster runs at ${urls[0]} already: to join it, ${START_EXISTING}`,
+      }
+    }
+    if (round % LOG_ROUNDS === 0) {
+      const message = waitingMessage(name, members, namesakes[0]?.id)
+      ports.logger.warn(message, { members: elsewhere.map((member) => member.name), urls })
+    }
+    if (!(await ports.pause())) return { ok: false, message: 'the start was given up' }
   }
-  const message = runningMessage(name, members, taken)
-  return message === undefined ? founded : { ok: false, message }
 }
 
-/**
- * A majority of the listed members has to found the cluster, and those in another one never will. Said
- * before anything is written: the data directory would belong to a cluster that cannot be.
- */
-function runningMessage(
+/** The clusters of the members that answer, by URL. */
+async function askAll(
+  urls: readonly string[],
+  { query, logger }: OriginPorts,
+): Promise<ReadonlyMap<string, RemoteCluster>> {
+  const asked = urls.map(async (url): Promise<[string, RemoteCluster][]> => {
+    const answer = await query(url, FOUNDING_TIMEOUT_MS)
+    if (answer.ok) return [[url, answer.cluster]]
+    logger.debug('no answer about the cluster yet', { url, reason: answer.reason })
+    return []
+  })
+  return new Map((await Promise.all(asked)).flat())
+}
+
+/** `formerId` is the member that the other cluster has at this member's URL. */
+function waitingMessage(
   name: string,
   listed: readonly InitialMember[],
-  taken: ReadonlyMap<string, RemoteCluster>,
-): string | undefined {
-  const elsewhere = listed.filter(({ peerUrls }) => peerUrls.some((url) => taken.has(url)))
-  const [first] = taken
-  if (first === undefined || (listed.length - elsewhere.length) * 2 > listed.length)
-    return undefined
-  const [url, { members }] = first
-  const own = listed.find((member) => member.name === name)?.peerUrls ?? []
-  const isAdded = members.some(({ peerUrls }) => own.some((one) => peerUrls.includes(one)))
+  formerId: MemberId | undefined,
+): string {
+  const removal = formerId === undefined ? '' : `remove member ${formerId}, `
   return (
-    `a cluster runs at ${url} already: to join it, ` +
-    `${isAdded ? '' : `${addHint(name, listed)}, and `}start with --initial-cluster-state existing`
+    'waiting for members that still run in another cluster: restart them with empty data directories ' +
+    'and the same --initial-cluster-token; to join their cluster instead, ' +
+    `${removal}${addHint(name, listed)}, and ${START_EXISTING}`
   )
 }
 

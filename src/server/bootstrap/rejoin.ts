@@ -41,8 +41,6 @@ export type AskAsNewcomer = (
 export interface RejoinPorts extends OriginPorts {
   readonly ask: AskAsNewcomer
   readonly witness: FoundingWitness
-  /** Resolves a little later, with whether the start goes on. */
-  readonly pause: () => Promise<boolean>
 }
 
 type Founding = ReturnType<typeof founding>

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 
 import { parseCommandLine } from '../../../src/config/config.ts'
 import {
@@ -78,7 +78,12 @@ function peers(answers: Record<string, RemoteCluster | Promise<ClusterAnswer>>):
 /** n1 and n3 are known to the name service. */
 function ports(query: QueryCluster): OriginPorts {
   const hosts: Record<string, string[]> = { n1: ['10.0.0.1', 'fd00::1'], n3: ['10.0.0.3'] }
-  return { query, resolve: async (host) => hosts[host] ?? [], logger: recordingLogger() }
+  return {
+    query,
+    resolve: async (host) => hosts[host] ?? [],
+    logger: recordingLogger(),
+    pause: async () => false,
+  }
 }
 
 async function failure(
@@ -238,18 +243,38 @@ describe('founding', () => {
     )
   })
 
-  test('is refused where a majority of the listed members is in another cluster', async () => {
-    const others = { ...REMOTE, members: [member('a'), member('b')] }
-    const start = 'start with --initial-cluster-state existing'
-    expect(await failure(founding(), { [URLS.a]: others, [URLS.b]: others })).toBe(
-      `a cluster runs at ${URLS.a} already: to join it, add this member with ` +
-        `etcdctl member add c --learner --peer-urls=${URLS.c}, and ${start}`,
+  test.each([
+    ['ran in it', [member('c', { clientUrls: ['http://c:1'] })], `remove member ${ID.c}, add`],
+    ['is unknown to it', [], 'add'],
+  ])('waits while a majority is in another cluster, if this member %s', async (_, self, advice) => {
+    const old = { ...REMOTE, members: [member('a'), member('b'), ...self] }
+    const answers: Record<string, RemoteCluster> = { [URLS.a]: old, [URLS.b]: old }
+    const logger = recordingLogger()
+    const warn = vi.spyOn(logger, 'warn')
+    let pauses = 0
+    const pause = async (): Promise<boolean> => {
+      if (++pauses === 3) delete answers[URLS.a]
+      return true
+    }
+    const origin = await resolveOrigin(founding(), {
+      ...ports(peers(answers).query),
+      logger,
+      pause,
+    })
+    expect({ origin, pauses }).toMatchObject({ origin: { ok: true, memberId: own }, pauses: 3 })
+    expect(warn).toHaveBeenCalledExactlyOnceWith(
+      expect.stringMatching(
+        `^waiting for members that still run .* instead, ${advice} this member`,
+      ),
+      { members: ['a', 'b'], urls: [URLS.a, URLS.b] },
     )
+    expect(await failure(founding(), { [URLS.a]: old, [URLS.b]: old })).toMatch(/given up/)
+  })
+
+  test('is refused to a member that a running cluster has added and waits for', async () => {
     expect(await failure(founding(), { [URLS.a]: REMOTE, [URLS.b]: REMOTE })).toBe(
-      `a cluster runs at ${URLS.a} already: to join it, ${start}`,
+      `a cluster runs at ${URLS.a} already: to join it, start with --initial-cluster-state existing`,
     )
-    const { query } = peers({ [URLS.b]: others })
-    expect(await resolveOrigin(founding(), ports(query))).toMatchObject({ ok: true })
   })
 
   test('goes on where the others are founding the same cluster', async () => {
