@@ -3,6 +3,9 @@
 import type { MemberId } from '../../raft/types.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
 
+/** The member of an alarm whose request named none. The codec reads that id as '', which cannot be saved. */
+export const MEMBER_ZERO: MemberId = '0000000000000000'
+
 export interface Alarm {
   readonly memberId: MemberId
   /** An AlarmType; numbers unknown to this version are kept as they are. */

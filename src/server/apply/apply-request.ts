@@ -21,7 +21,7 @@ import {
 } from '../../codec/etcdserverpb.ts'
 import type { InternalRequest, LeaseCheckpoints, LeaseRevocation } from '../../codec/quoratepb.ts'
 import type { Outcome } from '../errors.ts'
-import type { Alarm, Alarms } from './alarms.ts'
+import { MEMBER_ZERO, type Alarm, type Alarms } from './alarms.ts'
 import { applyAuthRequest, type AuthRequest } from './apply-auth.ts'
 import { applyDeleteRange, applyPut, applyRevoke, applyTxn, type KvState } from './apply-txn.ts'
 import { identityOf } from './log-entry.ts'
@@ -141,7 +141,7 @@ function compact(
 }
 
 function changeAlarms(state: ReplicatedState, request: AlarmRequest): Outcome<AlarmResponseInput> {
-  const alarm = { memberId: request.memberId, type: request.alarm }
+  const alarm = { memberId: request.memberId || MEMBER_ZERO, type: request.alarm }
   switch (request.action) {
     case AlarmAction.GET:
       return alarmsDone(state, state.alarms.list(request.alarm))

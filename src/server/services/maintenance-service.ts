@@ -22,7 +22,7 @@ import {
 } from '../../codec/etcdserverpb.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import { ViewEndedError } from '../../storage/transfer-errors.ts'
-import type { Alarm } from '../apply/alarms.ts'
+import { MEMBER_ZERO, type Alarm } from '../apply/alarms.ts'
 import type { Applier } from '../apply/applier.ts'
 import { errorText, etcdError } from '../errors.ts'
 import type { Measure } from '../monitoring/measure.ts'
@@ -201,7 +201,8 @@ const ALARM_NAMES = new Map<number, string>(
 /** As etcd prints an alarm, the trailing space included. */
 function describeAlarm(alarm: Alarm): string {
   const type = ALARM_NAMES.get(alarm.type) ?? String(alarm.type)
-  return `memberID:${BigInt(`0x${alarm.memberId}`)} alarm:${type} `
+  const member = alarm.memberId === MEMBER_ZERO ? '' : `memberID:${BigInt(`0x${alarm.memberId}`)} `
+  return `${member}alarm:${type} `
 }
 
 /** What the caller is told; what nobody expected is for the log. */
