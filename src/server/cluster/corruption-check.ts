@@ -15,6 +15,7 @@
 import type { Logger } from '../../base/ports.ts'
 import type { MemberId } from '../../raft/types.ts'
 import type { StateHash, StatePoint } from '../apply/state-hash.ts'
+import { inBackground } from '../job.ts'
 
 /** What a member says to another one's point. */
 export type HashAnswer =
@@ -93,7 +94,7 @@ export class CorruptionCheck {
     this.#nextRoundMs ??= nowMs + this.#options.intervalMs
     if (nowMs < this.#nextRoundMs) return
     this.#nextRoundMs = nowMs + this.#options.intervalMs
-    void this.#round()
+    inBackground('the corruption check', this.#round())
   }
 
   /** After entries were applied, or a state was installed. */
@@ -167,7 +168,7 @@ export class CorruptionCheck {
         'corrupt-hash': hash,
         hash: hashElsewhere,
       })
-      void this.#raise(id)
+      inBackground('the corruption check', this.#raise(id))
     }
   }
 

@@ -4,6 +4,7 @@
  */
 
 import type { Clock } from '../../base/ports.ts'
+import { inBackground } from '../job.ts'
 
 export interface OwnPromotionPorts {
   readonly clock: Clock
@@ -29,9 +30,10 @@ export class OwnPromotion {
     const { clock, isLearner, askForVote } = this.#ports
     if (this.#isAsking || !isLearner() || clock.nowMs() < this.#nextMs) return
     this.#isAsking = true
-    void askForVote().then(() => {
+    const asked = askForVote().then(() => {
       this.#isAsking = false
       this.#nextMs = clock.nowMs() + PAUSE_MS
     })
+    inBackground('the promotion of this learner', asked)
   }
 }

@@ -19,6 +19,7 @@ import { ViewEndedError } from '../../storage/transfer-errors.ts'
 import { encodeRevisionParts } from '../../mvcc/revision.ts'
 import type { Applier, BegunCheckpoint } from '../apply/applier.ts'
 import { encodeCheckpoint, type Checkpoint } from '../apply/checkpoint.ts'
+import { inBackground } from '../job.ts'
 import type { Measure } from '../monitoring/measure.ts'
 
 export interface SnapshotSenderPorts {
@@ -88,7 +89,7 @@ export class SnapshotSender {
   }
 
   send(ids: readonly MemberId[]): void {
-    for (const id of ids) void this.#send(id)
+    for (const id of ids) inBackground('the sending of a snapshot', this.#send(id))
   }
 
   /** Called at every heartbeat: lets go of the log where a receiver has gone on, tells of failures. */

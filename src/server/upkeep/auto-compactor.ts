@@ -10,6 +10,7 @@
 
 import type { LogFields, Logger } from '../../base/ports.ts'
 import type { AutoCompaction } from '../../config/retention.ts'
+import { inBackground } from '../job.ts'
 
 /** What a compaction came to. 'compacted': someone else was faster, which is as good. */
 export type CompactionOutcome =
@@ -49,7 +50,7 @@ export class AutoCompactor {
     this.#nowMs = nowMs
     if (this.#stopped || this.#isCompacting) return
     if (this.#nextLookMs === undefined) this.#beginWait()
-    else if (nowMs >= this.#nextLookMs) void this.#look()
+    else if (nowMs >= this.#nextLookMs) inBackground('the auto compaction', this.#look())
   }
 
   /** When `tick` has something to do, in the time that it is told. */

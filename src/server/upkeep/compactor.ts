@@ -15,6 +15,7 @@ import type { Clock, Logger } from '../../base/ports.ts'
 import type { Store } from '../../mvcc/store.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import type { Snapshotter } from './snapshotter.ts'
+import { Job } from '../job.ts'
 import { delay, nextTurnWithRoom } from '../turn.ts'
 
 /** Keys looked at and records deleted in one slice: about half a millisecond of work. */
@@ -31,9 +32,11 @@ export class Compactor {
   readonly #clock: Clock
   readonly #logger: Logger
   readonly #onFinished: (tookMs: number, records: number) => void
-  #running: Promise<void> | undefined
-  #stopped = false
-  #paused = false
+  readonly #job = new Job(
+    'the compaction',
+    () => this.#run(),
+    () => this.#isDue(),
+  )
 
   constructor(
     store: Store,
@@ -53,40 +56,28 @@ export class Compactor {
 
   /** Starts cutting what is due, at start-up or after a compaction was applied. */
   schedule(): void {
-    if (this.#isHalted || !this.#isDue()) return
-    this.#running ??= this.#run().finally(() => {
-      this.#running = undefined
-      this.schedule()
-    })
+    this.#job.schedule()
   }
 
   /** Resolves when everything compacted so far is gone from the store. */
   async finished(): Promise<void> {
     const revision = this.#store.compactedRevision
-    while (this.#store.finishedCompactRevision < revision && !this.#stopped) {
-      this.schedule()
-      await (this.#running ?? delay(BLOCKED_RETRY_MS))
+    while (this.#store.finishedCompactRevision < revision && !this.#job.isStopped) {
+      await (this.#job.isHalted ? delay(BLOCKED_RETRY_MS) : this.#job.run())
     }
   }
 
   /** Resolves when nothing is being cut, and nothing will be until `resume`. */
-  async pause(): Promise<void> {
-    this.#paused = true
-    await this.#running
+  pause(): Promise<void> {
+    return this.#job.pause()
   }
 
   resume(): void {
-    this.#paused = false
-    this.schedule()
+    this.#job.resume()
   }
 
-  async stop(): Promise<void> {
-    this.#stopped = true
-    await this.#running
-  }
-
-  get #isHalted(): boolean {
-    return this.#stopped || this.#paused
+  stop(): Promise<void> {
+    return this.#job.stop()
   }
 
   #isDue(): boolean {
@@ -100,7 +91,7 @@ export class Compactor {
     const compaction = this.#store.compaction(revision)
     if (compaction === undefined) return
     for (;;) {
-      if (this.#isHalted) return
+      if (this.#job.isHalted) return
       if (this.#state.isRead) {
         await this.#state.readsEnded(READ_RETRY_MS)
         continue

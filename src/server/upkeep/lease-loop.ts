@@ -19,6 +19,7 @@ import type { ErrorName, Outcome } from '../errors.ts'
 import type { ProposedRequest } from '../consensus/proposer.ts'
 import type { ReadOutcome } from '../consensus/read-index.ts'
 import type { RemainderOutcome, RenewOutcome } from '../cluster/peer-calls.ts'
+import { inBackground } from '../job.ts'
 import { LeaseWaits } from './lease-waits.ts'
 
 export interface LeaseLoopPorts {
@@ -309,7 +310,9 @@ export class LeaseLoop {
     if (this.#stopped || this.#lessor.epoch === undefined) return
     const room = REVOKES_IN_FLIGHT_MAX - this.#revokesInFlight
     const limit = Math.min(room, Math.floor(this.#revokeCredit))
-    for (const lease of this.#lessor.takeExpired(limit)) void this.#revoke(lease)
+    for (const lease of this.#lessor.takeExpired(limit)) {
+      inBackground('the expiry of a lease', this.#revoke(lease))
+    }
   }
 
   async #revoke({ id: lease, grantIndex }: Lease): Promise<void> {
@@ -337,7 +340,8 @@ export class LeaseLoop {
     const due = this.#lessor.takeCheckpoints(CHECKPOINTS_PER_ENTRY)
     if (due.length === 0) return
     this.#checkpointInFlight = true
-    void this.#proposeRemaining(due).then(() => (this.#checkpointInFlight = false))
+    const saved = this.#proposeRemaining(due).then(() => (this.#checkpointInFlight = false))
+    inBackground('the checkpoint of leases', saved)
   }
 
   #proposeRemaining(

@@ -9,6 +9,7 @@ import type { Logger } from '../../base/ports.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
 import { encodeCheckpoint } from '../apply/checkpoint.ts'
+import { Job } from '../job.ts'
 import { unmeasured, type Measure } from '../monitoring/measure.ts'
 import { Sweeper } from './sweeper.ts'
 
@@ -48,8 +49,11 @@ export class Snapshotter {
   #durableBytes = 0
   /** Checkpoints, MARK_BYTES apart or more, up to which the log may be cut; oldest first. */
   #marks: Mark[] = []
-  #running: Promise<void> | undefined
-  #paused = false
+  readonly #job = new Job(
+    'the checkpoint',
+    () => this.#save(),
+    () => this.#isDue(),
+  )
 
   constructor(
     applier: Applier,
@@ -86,10 +90,7 @@ export class Snapshotter {
   }
 
   onApplied(): void {
-    if (this.#running !== undefined || this.#paused) return
-    const entries = this.#applier.appliedIndex - this.#durableIndex
-    const bytes = this.#appliedBytes - this.#durableBytes
-    if (entries >= this.#options.snapshotCount || bytes >= CHECKPOINT_BYTES) void this.#start()
+    this.#job.schedule()
   }
 
   /** Another member's state was put in place of this one's, with its checkpoint. */
@@ -102,29 +103,28 @@ export class Snapshotter {
   /** Resolves when a checkpoint at the current applied index or later is on disk. */
   async take(): Promise<void> {
     const index = this.#applier.appliedIndex
-    while (this.#durableIndex < index) await (this.#running ?? this.#start())
+    while (this.#durableIndex < index) await this.#job.run()
   }
 
   /** Resolves when everything written to the state store so far is on disk. */
   async barrier(): Promise<void> {
-    while (this.#running !== undefined) await this.#running
-    await this.#start()
+    await this.#job.idle()
+    await this.#job.run()
   }
 
   /** Resolves when no checkpoint is being taken, and none will be by itself until `resume`. */
-  async pause(): Promise<void> {
-    this.#paused = true
-    while (this.#running !== undefined) await this.#running
+  pause(): Promise<void> {
+    return this.#job.pause()
   }
 
   resume(): void {
-    this.#paused = false
+    this.#job.resume()
   }
 
-  #start(): Promise<void> {
-    const running = this.#save().finally(() => (this.#running = undefined))
-    this.#running = running
-    return running
+  #isDue(): boolean {
+    const entries = this.#applier.appliedIndex - this.#durableIndex
+    const bytes = this.#appliedBytes - this.#durableBytes
+    return entries >= this.#options.snapshotCount || bytes >= CHECKPOINT_BYTES
   }
 
   async #save(): Promise<void> {

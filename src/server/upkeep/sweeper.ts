@@ -6,6 +6,7 @@
 import type { WatchHub } from '../../mvcc/watch-hub.ts'
 import type { Applier } from '../apply/applier.ts'
 import type { StateStore } from '../../storage/ports.ts'
+import { Job } from '../job.ts'
 import { nextTurnWithRoom } from '../turn.ts'
 
 /** Keys in one slice: about half a millisecond of work. */
@@ -19,8 +20,11 @@ export class Sweeper {
   readonly #applier: Applier
   readonly #state: Pick<StateStore, 'pendingBytes' | 'flushBatch'>
   readonly #hub: Pick<WatchHub, 'hasLate' | 'tellLate'> | undefined
-  #running: Promise<void> | undefined
-  #isPaused = false
+  readonly #job = new Job(
+    'the cleanup after a large deletion',
+    () => this.#run(),
+    () => this.#applier.isSweeping || this.#hub?.hasLate === true,
+  )
 
   constructor(
     applier: Applier,
@@ -34,36 +38,33 @@ export class Sweeper {
 
   /** Called when entries have been applied. */
   schedule(): void {
-    if (this.#applier.isSweeping || this.#hub?.hasLate === true) void this.finished()
+    this.#job.schedule()
   }
 
   /** Resolves when there is nothing left to do, or when it is paused. */
   finished(): Promise<void> {
-    this.#running ??= this.#run().finally(() => (this.#running = undefined))
-    return this.#running
+    return this.#job.run()
   }
 
   /** Resolves when that is so, whatever else is left to do by then, or when it is paused. */
   async until(isReached: () => boolean): Promise<void> {
-    while (!isReached() && !this.#isPaused) {
-      void this.finished()
-      await nextTurnWithRoom(this.#state)
+    while (!isReached() && !this.#job.isHalted) {
+      const run = this.#job.run()
+      await (this.#job.hasFailed ? run : nextTurnWithRoom(this.#state))
     }
   }
 
   /** Resolves when nothing is being done, and nothing will be until `resume`. */
-  async pause(): Promise<void> {
-    this.#isPaused = true
-    await this.#running
+  pause(): Promise<void> {
+    return this.#job.pause()
   }
 
   resume(): void {
-    this.#isPaused = false
-    this.schedule()
+    this.#job.resume()
   }
 
   async #run(): Promise<void> {
-    while (!this.#isPaused && this.#step()) await nextTurnWithRoom(this.#state)
+    while (!this.#job.isHalted && this.#step()) await nextTurnWithRoom(this.#state)
   }
 
   #step(): boolean {

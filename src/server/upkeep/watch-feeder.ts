@@ -2,55 +2,43 @@
 
 import type { CatchUpRound } from '../../mvcc/catch-up-round.ts'
 import type { WatchHub } from '../../mvcc/watch-hub.ts'
+import { Job } from '../job.ts'
 import { nextTurn } from '../turn.ts'
 
 export class WatchFeeder {
   readonly #hub: WatchHub
   /** Resolves when history has its records. */
   readonly #recorded: () => Promise<void>
-  #running: Promise<void> | undefined
-  #stopped = false
-  #paused = false
+  readonly #job = new Job(
+    'the catch-up of watchers',
+    () => this.#run(),
+    () => this.#hub.hasHungry,
+  )
 
   constructor(hub: WatchHub, recorded: () => Promise<void> = () => Promise.resolve()) {
     this.#hub = hub
     this.#recorded = recorded
-    hub.onHungry(() => this.#start())
+    hub.onHungry(() => this.#job.schedule())
   }
 
   /** Resolves when no history is being read, and none will be until `resume`. */
-  async pause(): Promise<void> {
-    this.#paused = true
-    await this.#running
+  pause(): Promise<void> {
+    return this.#job.pause()
   }
 
   resume(): void {
-    this.#paused = false
-    if (this.#hub.hasHungry) this.#start()
+    this.#job.resume()
   }
 
-  /** Resolves when no history is being read any more. */
-  async stop(): Promise<void> {
-    this.#stopped = true
-    await this.#running
-  }
-
-  get #isHalted(): boolean {
-    return this.#stopped || this.#paused
-  }
-
-  #start(): void {
-    if (this.#isHalted) return
-    this.#running ??= this.#run().finally(() => {
-      this.#running = undefined
-      if (this.#hub.hasHungry) this.#start()
-    })
+  /** Resolves when history is no longer being read. */
+  stop(): Promise<void> {
+    return this.#job.stop()
   }
 
   async #run(): Promise<void> {
     // Why first: a watcher turns hungry in the middle of other work.
     await nextTurn()
-    while (!this.#isHalted) {
+    while (!this.#job.isHalted) {
       const round = this.#hub.beginRound()
       if (round === undefined) return
       await this.#feed(round)
@@ -62,11 +50,11 @@ export class WatchFeeder {
   async #feed(round: CatchUpRound): Promise<void> {
     if (round.needsHistory) {
       await this.#recorded()
-      if (round.isEmpty || this.#isHalted) return
+      if (round.isEmpty || this.#job.isHalted) return
       for await (const batch of round.history()) {
         round.push(batch)
         await this.#step(round)
-        if (round.isEmpty || this.#isHalted) return
+        if (round.isEmpty || this.#job.isHalted) return
       }
       round.endHistory()
     }
@@ -74,6 +62,6 @@ export class WatchFeeder {
   }
 
   async #step(round: CatchUpRound): Promise<void> {
-    while (round.step() && !this.#isHalted) await nextTurn()
+    while (round.step() && !this.#job.isHalted) await nextTurn()
   }
 }
