@@ -24,6 +24,7 @@ import { versionAt, type KeyVersion } from './key-index.ts'
 import type { EncodedKeyValue } from './kv.ts'
 import { newestChanges, type PastChange } from './newest-changes.ts'
 import { RangeCursor } from './range-cursor.ts'
+import { RecentHashes, type HistoryHash } from './recent-hashes.ts'
 import { RecordCache } from './record-cache.ts'
 import { restoreIndex, type LeaseObserver, type SavedIndex, type StoreMarks } from './restore.ts'
 import { encodeRevision, type Revision } from './revision.ts'
@@ -44,13 +45,7 @@ export type MarkCompactedResult =
   { readonly ok: true } | { readonly ok: false; readonly error: 'compacted' | 'future' }
 
 export type HashResult =
-  | {
-      readonly ok: true
-      readonly hash: number
-      /** -1 when never compacted. */
-      readonly compactRevision: number
-      readonly hashRevision: number
-    }
+  | ({ readonly ok: true } & HistoryHash)
   | { readonly ok: false; readonly error: 'compacted' | 'future' }
 
 /** Keeps history at and above a revision readable until released. */
@@ -76,6 +71,7 @@ export class Store {
   #index: TreeIndex
   readonly #records: RecordCache
   readonly #pins: Set<Pin>
+  readonly #hashes = new RecentHashes()
   readonly #onWriteEnd: (revision: number, sweeps: readonly Sweep[]) => void
   /** Their records are still to be written, oldest first. */
   readonly #sweeps: Sweep[]
@@ -165,6 +161,7 @@ export class Store {
     this.#backend = restored.#backend
     this.#index = restored.#index
     this.#records.clear()
+    this.#hashes.clear()
     this.#sweeps.length = 0
     this.#currentRevision = currentRevision
     this.#compactedRevision = compactedRevision
@@ -326,6 +323,7 @@ export class Store {
     if (revision <= this.#compactedRevision) return { ok: false, error: 'compacted' }
     if (revision > this.#currentRevision) return { ok: false, error: 'future' }
     this.#compactedRevision = revision
+    this.#hashes.onCompacted(revision)
     return { ok: true }
   }
 
@@ -371,6 +369,8 @@ export class Store {
     if (revision < 0) {
       return { ok: true, hash: hashOfNothing(), compactRevision, hashRevision: revision }
     }
+    const kept = this.#hashes.atCompaction
+    if (kept?.hashRevision === revision) return { ok: true, ...kept }
     const checked = this.checkRevision(revision)
     if (!checked.ok) return checked
     const bounds = { revision: checked.revision, compactedRevision: compactRevision }
@@ -378,7 +378,9 @@ export class Store {
     try {
       await this.#allSwept(onSlice)
       const hash = await hashHistory(this.#backend, this.#index, bounds, this.#guarded(onSlice))
-      return { ok: true, hash, compactRevision, hashRevision: checked.revision }
+      const result = { hash, compactRevision, hashRevision: checked.revision }
+      if (compactRevision === this.#compactedRevision) this.#hashes.add(result)
+      return { ok: true, ...result }
     } finally {
       pin.release()
     }
