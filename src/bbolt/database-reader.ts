@@ -14,7 +14,6 @@ import {
   BUCKET_FLAG,
   compareBytes,
   ELEMENT_BYTES,
-  KEY_BYTES_MAX,
   LEAF_PAGE,
   PAGE_HEADER_BYTES,
   readPageHeader,
@@ -42,7 +41,10 @@ export class DamagedDatabaseError extends Error {
 /** A leaf's records are read in pieces of about so many bytes, or of one record. */
 const PIECE_BYTES = 256 * 1024
 const PIECE_RECORDS = 1024
-/** Far above what etcd takes as one request, and far below what a process can hold. */
+/**
+ * Far above what etcd takes as one request, and far below what a process can hold. It limits keys too: a
+ * backup of ours can have the name of a user or role that is longer than the 32 KiB that bbolt writes.
+ */
 const RECORD_BYTES_MAX = 512 * 1024 * 1024
 
 /** A leaf page, or one that lies inline in the value of its bucket. */
@@ -165,7 +167,7 @@ export class DatabaseReader {
       const at = i * ELEMENT_BYTES
       const keyStart = start + PAGE_HEADER_BYTES + at + table.getUint32(at, true)
       const keyBytes = table.getUint32(at + 4, true)
-      if (keyStart < free || keyBytes > KEY_BYTES_MAX || keyStart + keyBytes > end) {
+      if (keyStart < free || keyBytes > RECORD_BYTES_MAX || keyStart + keyBytes > end) {
         fail(`key ${i} of branch ${id} is not in it`)
       }
       free = keyStart + keyBytes
@@ -213,7 +215,7 @@ export class DatabaseReader {
       const valueStart = keyStart + keyBytes
       const end = valueStart + valueBytes
       const isWhole = keyStart >= free && keyBytes > 0 && end <= leaf.end
-      if (!isWhole || keyBytes > KEY_BYTES_MAX || valueBytes > RECORD_BYTES_MAX) {
+      if (!isWhole || Math.max(keyBytes, valueBytes) > RECORD_BYTES_MAX) {
         fail(`record ${first + i} of the leaf at byte ${leaf.start} is not in it`)
       }
       free = end

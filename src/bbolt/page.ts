@@ -21,7 +21,6 @@ export const META_PAGE = 4
 export const BUCKET_FLAG = 1
 /** A bucket's value: the id of its root page, and a sequence that etcd does not use. */
 export const BUCKET_BYTES = 16
-export const KEY_BYTES_MAX = 32_768
 
 const TWO_32 = 2 ** 32
 
