@@ -1,10 +1,11 @@
-/** `npm run fuzz`: all decoders or some, or one input once more. */
+/** `npm run fuzz`: all decoders or some, one input once more, and odd requests to a whole member. */
 
 import { parseArgs } from 'node:util'
 import type { Decoder } from './decoder.ts'
 import { allDecoders } from './decoders.ts'
 import type { Found } from './fuzzer.ts'
 import { keepRegression } from './regressions.ts'
+import { checkRequests } from './requests/property.ts'
 import { trial } from './trial.ts'
 import { fuzzInWorker } from './watchdog.ts'
 
@@ -15,7 +16,11 @@ const HELP = `npm run fuzz -- [options]
   --workers N      decoders at a time (default 1)
   --guided         keep inputs that reach new code; several times slower
   --input HEX      try this input once; needs --decoder
-  --list           the names of the decoders`
+  --list           the names of the decoders
+  --requests N     only the requests to a whole member, N of them (default: 1000000, after all decoders)`
+
+const BATCH_SIZE = 500
+const REQUESTS = 1_000_000
 
 const { values } = parseArgs({
   options: {
@@ -25,6 +30,7 @@ const { values } = parseArgs({
     workers: { type: 'string', default: '1' },
     guided: { type: 'boolean', default: false },
     input: { type: 'string' },
+    requests: { type: 'string' },
     list: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
   },
@@ -34,9 +40,33 @@ const exact = allDecoders().filter(({ name }) => name === values.decoder)
 const chosen = exact.length > 0 ? exact : startingWith(values.decoder)
 if (values.help) console.log(HELP)
 else if (values.list) for (const { name, inputs } of allDecoders()) console.log(name, inputs)
+else if (values.requests !== undefined) await fuzzRequests(Number(values.requests))
 else if (chosen.length === 0) fail(`there is no decoder ${values.decoder}; see --list`)
 else if (values.input !== undefined) await tryOne(chosen[0]!, Buffer.from(values.input, 'hex'))
-else await fuzzAll(chosen)
+else {
+  await fuzzAll(chosen)
+  if (values.decoder === '') await fuzzRequests(Number(values.inputs ?? REQUESTS))
+}
+
+async function fuzzRequests(count: number): Promise<void> {
+  if (!(count >= 1)) return fail('the number of requests must be 1 or more')
+  const batches = Math.ceil(count / BATCH_SIZE)
+  const startMs = performance.now()
+  try {
+    const census = await checkRequests({
+      seed: Number(values.seed),
+      batches,
+      batchSize: BATCH_SIZE,
+    })
+    const succeeded = [...census.values()].reduce((sum, calls) => sum + calls, 0)
+    const rate = Math.round((batches * BATCH_SIZE * 1000) / (performance.now() - startMs))
+    console.log(
+      `requests: ${batches * BATCH_SIZE} calls, ${succeeded} succeeded, ${rate} a second, found 0`,
+    )
+  } catch (error) {
+    fail(`requests: ${(error as Error).message}`)
+  }
+}
 
 function startingWith(prefix: string): Decoder[] {
   return allDecoders().filter(({ name }) => name.startsWith(prefix))
