@@ -1,6 +1,6 @@
 /** `quorate watch KEY [RANGE_END]`: prints changes until it is ended. */
 
-import { decodeWatchResponse, encodeWatchRequest, WatchService } from '../codec/etcdserverpb.ts'
+import { WatchService } from '../codec/etcdserverpb.ts'
 import { Event_EventType, type Event } from '../codec/mvccpb.ts'
 import {
   clientCommand,
@@ -10,6 +10,8 @@ import {
   type RangeFlags,
 } from './client-command.ts'
 import { EtcdClient } from '../client/etcd-client.ts'
+import { watchAndResume } from '../client/watch.ts'
+import { reportBreak } from './watch-break.ts'
 import { jsonAnswer, outputOption, pairLines, print, type Line } from './output.ts'
 
 interface Flags extends RangeFlags {
@@ -36,14 +38,13 @@ export function runWatch(words: readonly string[]): Promise<number> {
     const flags = command.opts<Flags>()
     const { prevKv, progressNotify, rev: startRevision } = flags
     const create = { ...rangeOf(args, flags), startRevision, prevKv, progressNotify }
-    const request = encodeWatchRequest({ requestUnion: { case: 'createRequest', value: create } })
     const { path } = WatchService.watch
-    for await (const answer of new EtcdClient(options).stream(path, request)) {
-      const response = decodeWatchResponse(answer)
+    const answers = watchAndResume(new EtcdClient(options), [create], reportBreak)
+    for await (const { response, encoded } of answers) {
       const { created, canceled, events, header } = response
       if (canceled) throw new Error(`the watch was cancelled: ${reasonOf(response)}`)
       if (created) continue
-      if (flags.writeOut === 'json') print([jsonAnswer(path, answer)])
+      if (flags.writeOut === 'json') print([jsonAnswer(path, encoded)])
       else if (events.length === 0) print([`progress notify: ${header?.revision ?? 0}`])
       else print(events.flatMap(eventLines))
     }

@@ -11,7 +11,6 @@ import { reasonOf } from '../base/reason.ts'
 import { PartialMessage } from '../rpc/native/partial-message.ts'
 import { MESSAGE_PREFIX_BYTES } from '../rpc/native/protocol.ts'
 import { STATUS } from '../rpc/status.ts'
-import { keepAlive, type Keepalive } from './keepalive.ts'
 
 /** A call ended with another status than OK. The message is the server's. */
 export class CallError extends Error {
@@ -24,45 +23,54 @@ export class CallError extends Error {
   }
 }
 
-export interface StreamOptions {
-  /** Its caller asks so often that it notices by itself when nobody answers. */
-  readonly isTalkative?: boolean
+export interface CallOptions {
+  /** Asks a member without a leader to fail the call with "no leader". */
+  readonly needsLeader: boolean
+  readonly timeoutMs?: number
 }
 
-interface CallOptions extends StreamOptions {
-  /** The token that a login has answered. */
+interface CallParts extends CallOptions {
+  /** From the login. */
   readonly token: string | undefined
-  readonly timeoutMs?: number
-  readonly keepalive?: Keepalive | undefined
+  /** Runs before the caller gets the error. */
+  readonly onFailure: (error: CallError) => void
+  readonly onClose: () => void
 }
 
 export class ClientCall {
   readonly #stream: ClientHttp2Stream
   readonly #deadline: NodeJS.Timeout | undefined
+  readonly #onFailure: (error: CallError) => void
   #isLate = false
   #status: CallError | undefined
 
-  constructor(session: ClientHttp2Session, path: string, options: CallOptions) {
-    const { token, timeoutMs, isTalkative, keepalive } = options
+  constructor(session: ClientHttp2Session, path: string, parts: CallParts) {
+    const { token, timeoutMs, needsLeader } = parts
+    this.#onFailure = parts.onFailure
     this.#stream = openStream(session, {
       [constants.HTTP2_HEADER_METHOD]: 'POST',
       [constants.HTTP2_HEADER_PATH]: path,
       [constants.HTTP2_HEADER_CONTENT_TYPE]: 'application/grpc',
       [constants.HTTP2_HEADER_TE]: 'trailers',
       ...(token === undefined ? {} : { token }),
+      ...(needsLeader && { hasleader: 'true' }),
       ...(timeoutMs === undefined ? {} : { 'grpc-timeout': `${timeoutMs}m` }),
     })
     // A call that fails at once has its status in the headers.
     this.#stream.on('response', (headers) => this.#readStatus(headers))
     this.#stream.on('trailers', (headers: IncomingHttpHeaders) => this.#readStatus(headers))
-    if (timeoutMs === undefined) {
-      if (isTalkative !== true) keepAlive(session, this.#stream, keepalive)
-      return
-    }
-    this.#deadline = setTimeout(() => {
-      this.#isLate = true
-      this.#stream.close(constants.NGHTTP2_CANCEL)
-    }, timeoutMs)
+    this.#stream.once('close', parts.onClose)
+    // `answers` reports the error, even if it is called later.
+    this.#stream.on('error', () => undefined)
+    if (timeoutMs !== undefined) this.#deadline = setTimeout(() => this.expire(), timeoutMs)
+  }
+
+  /** Fails the call as one that has timed out. */
+  expire(): void {
+    this.#isLate = true
+    this.#stream.close(constants.NGHTTP2_CANCEL)
+    // The reset cannot be written while a frozen member leaves the socket full.
+    this.#stream.destroy()
   }
 
   send(message: Uint8Array): void {
@@ -86,13 +94,16 @@ export class ClientCall {
       clearTimeout(this.#deadline)
       this.#stream.destroy()
     }
-    if (this.#status !== undefined) {
-      if (this.#status.code === STATUS.OK) return
-      throw this.#status
-    }
-    if (this.#isLate) throw new CallError(STATUS.DEADLINE_EXCEEDED, 'context deadline exceeded')
+    if (this.#status?.code === STATUS.OK) return
+    const error = this.#status ?? this.#errorWithoutStatus(failure)
+    this.#onFailure(error)
+    throw error
+  }
+
+  #errorWithoutStatus(failure: unknown): CallError {
+    if (this.#isLate) return new CallError(STATUS.DEADLINE_EXCEEDED, 'context deadline exceeded')
     const reason = failure instanceof Error ? `: ${failure.message}` : ''
-    throw new CallError(STATUS.UNAVAILABLE, `the connection was lost${reason}`)
+    return new CallError(STATUS.UNAVAILABLE, `the connection was lost${reason}`)
   }
 
   #readStatus(headers: IncomingHttpHeaders): void {

@@ -35,11 +35,17 @@ export class DialError extends Error {
   }
 }
 
-export async function dialFirst(options: DialOptions): Promise<ClientHttp2Session> {
+export interface Dialled {
+  readonly session: ClientHttp2Session
+  /** The position of its endpoint in the list. */
+  readonly index: number
+}
+
+export async function dialFirst(options: DialOptions): Promise<Dialled> {
   const reasons: string[] = []
-  for (const endpoint of options.endpoints) {
+  for (const [index, endpoint] of options.endpoints.entries()) {
     try {
-      return await dial(endpoint, options)
+      return { session: await dial(endpoint, options), index }
     } catch (error) {
       reasons.push(connectionReason(error))
     }

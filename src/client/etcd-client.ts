@@ -1,25 +1,35 @@
 /**
- * The client of the commands: gRPC calls over Node's HTTP/2, to the first endpoint that answers.
- * Requests and answers are encoded messages; the generated codecs make and read them.
+ * The client of the commands: gRPC calls over Node's HTTP/2, to one member at a time. When that
+ * member fails, the next call goes to the next endpoint. Requests and answers are encoded messages;
+ * the generated codecs make and read them.
  */
 
-import type { ClientHttp2Session } from 'node:http2'
-import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setTimeout as elapse } from 'node:timers/promises'
 import {
   AuthService,
   decodeAuthenticateResponse,
   encodeAuthenticateRequest,
+  MaintenanceService,
 } from '../codec/etcdserverpb.ts'
 import { STATUS } from '../rpc/status.ts'
-import { CallError, ClientCall, type StreamOptions } from './client-call.ts'
+import { CallError, type CallOptions, type ClientCall } from './client-call.ts'
+import { Connection } from './connection.ts'
 import { dialFirst, type DialOptions } from './dial.ts'
 import type { Keepalive } from './keepalive.ts'
+import {
+  isLearnerRefusal,
+  isMemberFailure,
+  isRepeatable,
+  isStaleLogin,
+  isUnavailable,
+  retryPauseMs,
+} from './retry-policy.ts'
 
 export interface ClientOptions extends DialOptions {
   readonly user: Login | undefined
-  /** For an answer; streams take their time. */
+  /** For an answer, retries included. Streams have no time limit. */
   readonly callTimeoutMs: number
-  /** For streams that only listen; a ping every 10 seconds when absent. */
+  /** A ping every 10 seconds when absent. */
   readonly keepalive?: Keepalive
 }
 
@@ -28,101 +38,171 @@ interface Login {
   readonly password: string
 }
 
-interface Connection {
-  readonly session: ClientHttp2Session
-  /** Undefined for nobody in particular. */
-  readonly token: string | undefined
-}
-
-/** What the server answers when a name and a password are not needed: the call goes on without. */
+/** The server's answer when it needs no login: the call goes on without one. */
 const AUTH_IS_OFF = 'etcdserver: authentication is not enabled'
 
 export class EtcdClient {
   readonly #options: ClientOptions
-  #connection: Promise<Connection> | undefined
+  /** The next connection tries them in this order. */
+  #endpoints: readonly string[]
+  /** New calls use this one. */
+  #current: Promise<Connection> | undefined
+  /** Includes retired connections that still have calls. */
+  readonly #connections = new Set<Connection>()
+  /** Counts the calls of `close`, which also stop retries. */
+  #closings = 0
 
   constructor(options: ClientOptions) {
     this.#options = options
+    this.#endpoints = options.endpoints
   }
 
-  /** The answer to a call that has one. Throws a DialError or a CallError. */
+  get endpointCount(): number {
+    return this.#endpoints.length
+  }
+
+  /**
+   * Makes a unary call, and retries it where that is safe. Throws a DialError or a CallError; a
+   * write that fails may still have taken effect.
+   */
   async call(path: string, request: Uint8Array): Promise<Uint8Array> {
-    return this.#single(await this.#connect(), path, request)
+    const { callTimeoutMs, user } = this.#options
+    const closings = this.#closings
+    const mayRepeat = isRepeatable(path)
+    let mayLogIn = user !== undefined
+    let deadlineMs: number | undefined
+    for (let failures = 0; ;) {
+      const connection = await this.#connect()
+      deadlineMs ??= performance.now() + callTimeoutMs
+      const timeoutMs = Math.max(1, Math.ceil(deadlineMs - performance.now()))
+      const hasChoice = this.#hasChoice(failures)
+      try {
+        const needsLeader = mayRepeat && hasChoice
+        return await unaryCall(connection, path, request, { timeoutMs, needsLeader })
+      } catch (error) {
+        if (isStaleLogin(error) && mayLogIn) mayLogIn = false
+        else if (!(isLearnerRefusal(error) ? hasChoice : mayRepeat && isUnavailable(error))) {
+          throw error
+        }
+        const pauseMs = retryPauseMs(++failures, this.endpointCount)
+        if (performance.now() + pauseMs >= deadlineMs) throw error
+        await elapse(pauseMs)
+        if (this.#closings !== closings) throw error
+      }
+    }
   }
 
-  /** The answers to a call that goes on, until the server ends it. */
+  /** The answers of a streaming call, until the server ends it. */
   async *stream(path: string, request: Uint8Array): AsyncGenerator<Uint8Array, void> {
     const call = await this.open(path)
     call.send(request)
     yield* call.answers()
   }
 
-  /** A call without a time limit, for its caller to send what it wants. */
-  async open(path: string, options: StreamOptions = {}): Promise<ClientCall> {
-    const { session, token } = await this.#connect()
-    const { keepalive } = this.#options
-    return new ClientCall(session, path, { token, keepalive, ...options })
+  /**
+   * Opens a stream. It fails with "no leader" on a member that is cut off, where it would fall
+   * silent. Snapshots are exempt: they are needed most when the cluster has lost its majority.
+   */
+  async open(path: string): Promise<ClientCall> {
+    const needsLeader = path !== MaintenanceService.snapshot.path
+    return (await this.#connect()).start(path, { needsLeader })
+  }
+
+  /** Fails the open calls. A later call opens a new connection. */
+  async close(): Promise<void> {
+    this.#closings++
+    const [current, open] = [this.#current, [...this.#connections]]
+    this.#current = undefined
+    await Promise.all(open.map((connection) => connection.close()))
+    await (await current?.catch(() => undefined))?.close()
   }
 
   /**
-   * Why in a turn of its own: when a session ends inside the turn that reads an answer, and a stream of
-   * its is open, Node's HTTP/2 writes over memory that is no more its own, and the process dies.
+   * Whether an endpoint is left that has not failed. Until then a call that may be repeated asks
+   * for a leader, so that a member without one refuses at once. Later it waits for an election.
    */
-  async close(): Promise<void> {
-    const opened = this.#connection
-    // The next call opens another one.
-    this.#connection = undefined
-    const connection = await opened?.catch(() => undefined)
-    if (connection === undefined) return
-    await nextTurn()
-    connection.session.destroy()
+  #hasChoice(failures: number): boolean {
+    return this.endpointCount > 1 && failures < this.endpointCount
   }
 
-  /** The one that is there; a new one when it has ended. */
   #connect(): Promise<Connection> {
-    if (this.#connection !== undefined) return this.#connection
-    const opened = this.#open(() => {
-      if (this.#connection === opened) this.#connection = undefined
-    })
-    this.#connection = opened
+    if (this.#current !== undefined) return this.#current
+    const forget = (): void => {
+      if (this.#current === opened) this.#current = undefined
+    }
+    const opened = this.#open(forget)
+    opened.catch(forget)
+    this.#current = opened
     return opened
   }
 
-  async #open(onClose: () => void): Promise<Connection> {
-    try {
-      const session = await dialFirst(this.#options)
-      session.once('close', onClose)
-      const { user } = this.#options
-      return { session, token: user && (await this.#login(session, user)) }
-    } catch (error) {
-      onClose()
-      throw error
+  /** Dials and logs in. `onLeft` runs when the connection is to get no more calls. */
+  async #open(onLeft: () => void): Promise<Connection> {
+    const { user, keepalive } = this.#options
+    const closings = this.#closings
+    for (let failures = 0; ; failures++) {
+      const endpoints = this.#endpoints
+      const { session, index } = await dialFirst({ ...this.#options, endpoints })
+      let state: 'login' | 'current' | 'left' = 'login'
+      const leave = (hasFailed: boolean): void => {
+        if (state === 'left') return
+        if (state === 'current') onLeft()
+        state = 'left'
+        connection.retire()
+        if (hasFailed && this.#closings === closings)
+          this.#endpoints = rotated(endpoints, index + 1)
+      }
+      const connection = new Connection(session, keepalive, (error) => {
+        if (isMemberFailure(error)) leave(true)
+        else if (isStaleLogin(error) && user !== undefined) leave(false)
+      })
+      this.#endpoints = rotated(endpoints, index)
+      this.#connections.add(connection)
+      session.once('goaway', () => leave(true))
+      session.once('close', () => {
+        this.#connections.delete(connection)
+        leave(true)
+      })
+      try {
+        if (user !== undefined) await this.#logIn(connection, user, this.#hasChoice(failures))
+        if (state === 'login') state = 'current'
+        else onLeft()
+        return connection
+      } catch (error) {
+        leave(isMemberFailure(error))
+        const mayRetry = this.#hasChoice(failures) && this.#closings === closings
+        if (!mayRetry || !isMemberFailure(error)) throw error
+      }
     }
   }
 
-  async #login(session: ClientHttp2Session, user: Login): Promise<string | undefined> {
+  async #logIn(connection: Connection, user: Login, needsLeader: boolean): Promise<void> {
     try {
       const request = encodeAuthenticateRequest(user)
-      const { path } = AuthService.authenticate
-      const answer = await this.#single({ session, token: undefined }, path, request)
-      return decodeAuthenticateResponse(answer).token
+      const options = { timeoutMs: this.#options.callTimeoutMs, needsLeader }
+      const answer = await unaryCall(connection, AuthService.authenticate.path, request, options)
+      connection.token = decodeAuthenticateResponse(answer).token
     } catch (error) {
-      if (error instanceof CallError && error.message === AUTH_IS_OFF) return undefined
-      throw error
+      if (!(error instanceof CallError) || error.message !== AUTH_IS_OFF) throw error
     }
   }
+}
 
-  async #single(
-    { session, token }: Connection,
-    path: string,
-    request: Uint8Array,
-  ): Promise<Uint8Array> {
-    const call = new ClientCall(session, path, { token, timeoutMs: this.#options.callTimeoutMs })
-    call.send(request)
-    call.end()
-    let answer: Uint8Array | undefined
-    for await (const message of call.answers()) answer ??= message
-    if (answer === undefined) throw new CallError(STATUS.INTERNAL, 'the server sent no answer')
-    return answer
-  }
+async function unaryCall(
+  connection: Connection,
+  path: string,
+  request: Uint8Array,
+  options: CallOptions,
+): Promise<Uint8Array> {
+  const call = connection.start(path, options)
+  call.send(request)
+  call.end()
+  let answer: Uint8Array | undefined
+  for await (const message of call.answers()) answer ??= message
+  if (answer === undefined) throw new CallError(STATUS.INTERNAL, 'the server sent no answer')
+  return answer
+}
+
+function rotated(endpoints: readonly string[], first: number): readonly string[] {
+  return [...endpoints.slice(first), ...endpoints.slice(0, first)]
 }

@@ -1,41 +1,52 @@
 /**
- * Finds out that the other side of a connection has gone silent, as when its machine lost its power:
- * a stream that only listens would wait for ever.
- *
- * Pings go out only while a stream is open: etcd ends a connection that is pinged without one.
+ * Detects that the other side of a connection has gone silent, as when its process is frozen or its
+ * machine has lost power: a stream that only listens would wait for ever.
  */
 
-import type { ClientHttp2Session, ClientHttp2Stream } from 'node:http2'
+import type { ClientHttp2Session } from 'node:http2'
 
 export interface Keepalive {
   /** Between two pings. */
   readonly intervalMs: number
-  /** How long one may stay unanswered. */
+  /** How long the connection may stay silent after a ping. */
   readonly timeoutMs: number
 }
 
-/** A server takes a ping every 5 seconds, unless it was told otherwise. */
-const DEFAULT: Keepalive = { intervalMs: 10_000, timeoutMs: 10_000 }
+/** As in etcdctl. By default a server accepts a ping every 5 seconds. */
+const DEFAULT: Keepalive = { intervalMs: 10_000, timeoutMs: 6000 }
 
-/** Ends the session when a ping is not answered. */
+/**
+ * Destroys the session when nothing arrives after a ping. Pings go out only while `isInUse`: etcd
+ * closes a connection that is pinged without a stream.
+ */
 export function keepAlive(
   session: ClientHttp2Session,
-  stream: ClientHttp2Stream,
+  isInUse: () => boolean,
   { intervalMs, timeoutMs }: Keepalive = DEFAULT,
 ): void {
   let silence: NodeJS.Timeout | undefined
+  // Any byte counts: on a slow link the ping's answer queues behind megabytes of a download.
+  const expectBytes = (): void => {
+    const { bytesRead } = session.socket
+    const check = (): void => {
+      if (session.destroyed || silence === undefined) return
+      if (session.socket.bytesRead > bytesRead) expectBytes()
+      else session.destroy(new Error(`no answer for ${timeoutMs / 1000} s`))
+    }
+    // If this process was held up, it reads its sockets before the check.
+    silence = setTimeout(() => setImmediate(check), timeoutMs).unref()
+  }
   const timer = setInterval(() => {
-    // The stream's end is told a moment later.
-    if (session.destroyed || silence !== undefined) return
-    const isSent = session.ping(() => {
+    if (session.destroyed || silence !== undefined || !isInUse()) return
+    expectBytes()
+    session.ping((error) => {
+      // A session that is draining after GOAWAY cancels pings, and may be frozen all the same.
+      if (error !== null) return
       clearTimeout(silence)
       silence = undefined
     })
-    if (!isSent) return
-    const reason = `no answer for ${timeoutMs / 1000} s`
-    silence = setTimeout(() => session.destroy(new Error(reason)), timeoutMs)
-  }, intervalMs)
-  stream.once('close', () => {
+  }, intervalMs).unref()
+  session.once('close', () => {
     clearInterval(timer)
     clearTimeout(silence)
   })

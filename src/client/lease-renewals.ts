@@ -23,7 +23,7 @@ export class LeaseRenewals {
   #call: Promise<ClientCall> | undefined
   #waiting: Renewal[] = []
 
-  /** `timeoutMs` is for an answer. Whoever gets none closes the client, and so the stream. */
+  /** `timeoutMs` is for an answer. Without one the stream fails, and the next uses another member. */
   constructor(client: EtcdClient, timeoutMs: number) {
     this.#client = client
     this.#timeoutMs = timeoutMs
@@ -33,11 +33,9 @@ export class LeaseRenewals {
   async renew(id: bigint): Promise<number> {
     this.#call ??= this.#open()
     const call = await this.#call
-    let timer: NodeJS.Timeout | undefined
+    const timer = setTimeout(() => call.expire(), this.#timeoutMs)
     try {
       return await new Promise<number>((resolve, reject) => {
-        const late = new CallError(STATUS.DEADLINE_EXCEEDED, 'context deadline exceeded')
-        timer = setTimeout(() => reject(late), this.#timeoutMs)
         this.#waiting.push({ resolve, reject })
         call.send(encodeLeaseKeepAliveRequest({ id }))
       })
@@ -48,7 +46,7 @@ export class LeaseRenewals {
 
   async #open(): Promise<ClientCall> {
     try {
-      const call = await this.#client.open(LeaseService.leaseKeepAlive.path, { isTalkative: true })
+      const call = await this.#client.open(LeaseService.leaseKeepAlive.path)
       void this.#listen(call)
       return call
     } catch (error) {

@@ -1,6 +1,7 @@
 /** The commands for clients, run in this process against a server in memory. */
 
 import { execFile } from 'node:child_process'
+import { createServer } from 'node:http2'
 import { tmpdir } from 'node:os'
 import { Readable } from 'node:stream'
 import { promisify } from 'node:util'
@@ -126,7 +127,7 @@ describe('the commands for keys', () => {
     expect((await ask('get', 'dash')).stdout).toBe('dash\n-1\n')
   })
 
-  test('a watch prints what has been and what comes, until the server ends', async () => {
+  test('a watch prints what has been and what comes, until an error that lasts', async () => {
     const own = await startServer()
     const [address = ''] = own.endpoints
     await run('put', 'watched', 'old', '--endpoints', address)
@@ -139,12 +140,15 @@ describe('the commands for keys', () => {
     await runCommand(['del', 'watched', '--endpoints', address])
     await until('the deletion', () => textOf(stdout).includes('DELETE') || undefined)
     await own.stop()
+    const stranger = createServer((_request, response) => response.writeHead(404).end())
+    onTestFinished(() => void stranger.close())
+    stranger.listen(Number(new URL(address).port), '127.0.0.1')
     expect(await watching).toBe(1)
     const lines = textOf(stdout).replaceAll(/^(OK|1)\n/gm, '')
     expect(lines).toBe(
       'PUT\nwatched\nold\nPUT\nwatched\nold\nwatched\nnew\nDELETE\nwatched\nnew\nwatched\n\n',
     )
-    expect(textOf(stderr)).toMatch(/^Error: .+\n$/)
+    expect(textOf(stderr)).toMatch(/^quorate: .+; reconnecting\nError: .+ no etcd server\n$/)
   })
 
   test('a watch from compacted history says so', async () => {

@@ -1,5 +1,3 @@
-import { once } from 'node:events'
-import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
 import { LeaseRenewals } from '../../src/client/lease-renewals.ts'
@@ -14,6 +12,7 @@ import {
 import { keyFromText } from '../../src/base/key.ts'
 import { startServer } from '../../src/embed.ts'
 import { PATIENCE_MS } from '../support/patience.ts'
+import { TcpRelay } from '../support/tcp-relay.ts'
 
 async function newClient(): Promise<EtcdClient> {
   const server = await startServer()
@@ -58,16 +57,9 @@ test('leases are renewed over one stream, and again over another one when it is 
 
 test('a stream that only listens notices that the other side has gone silent', async () => {
   const server = await startServer({ grpcKeepaliveMinTime: '1ms' })
-  const target = Number(new URL(server.endpoints[0] ?? '').port)
-  const sockets: Socket[] = []
-  const relay = createServer((client) => {
-    const away = connect(target, '127.0.0.1')
-    sockets.push(client, away)
-    client.pipe(away).pipe(client)
-  })
-  await once(relay.listen(0, '127.0.0.1'), 'listening')
+  using relay = await TcpRelay.start(server.endpoints[0] ?? '')
   const client = new EtcdClient({
-    endpoints: [`127.0.0.1:${(relay.address() as AddressInfo).port}`],
+    endpoints: [relay.address],
     tls: undefined,
     user: undefined,
     dialTimeoutMs: PATIENCE_MS,
@@ -76,14 +68,12 @@ test('a stream that only listens notices that the other side has gone silent', a
   })
   onTestFinished(async () => {
     await client.close()
-    for (const socket of sockets) socket.destroy()
-    relay.close()
     await server.stop()
   })
   const value = { key: keyFromText('key') }
   const request = encodeWatchRequest({ requestUnion: { case: 'createRequest', value } })
   const answers = client.stream(WatchService.watch.path, request)
   await answers.next()
-  for (const socket of sockets) socket.unpipe()
+  relay.freeze()
   await expect(answers.next()).rejects.toThrow('no answer for 0.5 s')
 })

@@ -36,9 +36,10 @@ export async function runImport(
   const past = { owner: randomUUID(), hasBegun: false, isForgotten: false }
   let ending: Proof | undefined
   const onEnding = (proof: Proof): void => void (ending = proof)
+  // The clients outlive a session: they remember which member has failed.
+  const clusters = { source: new Cluster(options.from), to: new Cluster(options.to) }
   for (let pauseMs = FIRST_PAUSE_MS; ;) {
     const startMs = parts.nowMs()
-    const clusters = { source: new Cluster(options.from), to: new Cluster(options.to) }
     const sessionParts = { ...parts, ...options, ...clusters, onEnding }
     try {
       if (ending !== undefined && (await finishEnding(sessionParts, past, ending))) return ending

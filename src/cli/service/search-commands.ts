@@ -1,6 +1,7 @@
 /** `quorate service list` and `watch`: which instances there are, and who comes and goes. */
 
 import type { Command } from 'commander'
+import { reportBreak } from '../watch-break.ts'
 import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
 import { isBehind } from '../../discovery/datacenters.ts'
 import { joinNames } from '../../discovery/dns-name.ts'
@@ -64,7 +65,7 @@ export function watch(words: readonly string[]): Promise<number> {
     const { instances, revision } = await listServices(read, found)
     tellLag(found)
     for (const instance of instances) show('added', instance)
-    for await (const change of serviceChanges(client, found.scopes, revision)) {
+    for await (const change of serviceChanges(client, found.scopes, revision, reportBreak)) {
       show(change.type, change.instance)
     }
     throw new Error('the server has ended the watch')

@@ -44,7 +44,8 @@ export interface RegistrationEvents {
 const RENEWALS = 3
 const RETRY_MS = 500
 const CLOSE_LIMIT_MS = 1000
-const RENEWAL_LIMIT_MS = 5000
+/** Bounds for the wait for a renewal, which leaves a third of the lease to try another member. */
+const RENEWAL_WAIT_MS = { min: 1000, max: 5000 }
 
 export class Registration {
   readonly #client: EtcdClient
@@ -73,7 +74,9 @@ export class Registration {
     events: RegistrationEvents,
   ) {
     this.#client = client
-    this.#renewals = new LeaseRenewals(client, RENEWAL_LIMIT_MS)
+    const { min, max } = RENEWAL_WAIT_MS
+    const waitMs = Math.min(Math.max((ttl * 1000) / RENEWALS, min), max)
+    this.#renewals = new LeaseRenewals(client, waitMs)
     this.#instance = instance
     this.#ttl = ttl
     this.#events = events
@@ -136,11 +139,11 @@ export class Registration {
       await this.#write()
       this.#problem = ''
     } catch (error) {
+      // After a first failure the client's next member is tried at once.
+      pauseMs = this.#problem === '' ? 0 : Math.min(pauseMs, RETRY_MS)
       this.#tell(reasonOf(error))
-      // The next one may be to another server.
-      await this.#client.close()
-      pauseMs = Math.min(pauseMs, RETRY_MS)
     }
+    clearTimeout(this.#timer)
     if (!this.#isClosed) this.#timer = setTimeout(() => void this.#plan(), pauseMs)
   }
 

@@ -1,15 +1,9 @@
 /** The instances of services as they come and go. */
 
-import {
-  decodeRangeResponse,
-  decodeWatchResponse,
-  encodeRangeRequest,
-  encodeWatchRequest,
-  KVService,
-  WatchService,
-} from '../../codec/etcdserverpb.ts'
+import { decodeRangeResponse, encodeRangeRequest, KVService } from '../../codec/etcdserverpb.ts'
 import { Event_EventType, type Event } from '../../codec/mvccpb.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
+import { watchAndResume, watchOnce } from '../../client/watch.ts'
 import {
   instanceOf,
   rangeOfScope,
@@ -29,20 +23,22 @@ export function readerOf(client: EtcdClient): ReadRange {
     decodeRangeResponse(await client.call(KVService.range.path, encodeRangeRequest(request)))
 }
 
-/** What changes behind `revision`, until the server ends it. Throws when the watch is cancelled. */
+/**
+ * The changes after `revision`. Throws when the watch is cancelled. When the member fails, it
+ * resumes on another if `onBreak` is given, and throws otherwise.
+ */
 export async function* serviceChanges(
   client: EtcdClient,
   scopes: readonly ServiceScope[],
   revision: number,
+  onBreak?: (error: unknown) => void,
 ): AsyncGenerator<ServiceChange, void> {
-  const call = await client.open(WatchService.watch.path)
-  for (const scope of scopes) {
-    const value = { ...rangeOfScope(scope), startRevision: revision + 1, prevKv: true }
-    call.send(encodeWatchRequest({ requestUnion: { case: 'createRequest', value } }))
-  }
+  const from = { startRevision: revision + 1, prevKv: true }
+  const watches = scopes.map((scope) => ({ ...rangeOfScope(scope), ...from }))
+  const answers = onBreak ? watchAndResume(client, watches, onBreak) : watchOnce(client, watches)
   const zone = scopes[0]?.zone ?? ''
-  for await (const answer of call.answers()) {
-    const { events, canceled, cancelReason } = decodeWatchResponse(answer)
+  for await (const { response } of answers) {
+    const { events, canceled, cancelReason } = response
     if (canceled) throw new Error(`the watch was cancelled: ${cancelReason}`)
     for (const event of events) yield* changesIn(event, zone)
   }

@@ -20,7 +20,7 @@ export type { ServiceInstance } from '../service-instance.ts'
 
 /** Which cluster is meant, and who asks. */
 export interface ServiceConnection {
-  /** `host:port` or URLs; the first that answers. 127.0.0.1:2379 when absent. */
+  /** `host:port` or URLs; the next is used when one fails. 127.0.0.1:2379 when absent. */
   readonly endpoints?: string | readonly string[] | undefined
   readonly user?: { readonly name: string; readonly password: string } | undefined
   readonly tls?: SecureContextOptions | undefined
