@@ -7,11 +7,16 @@
  * A name is in lower case and has no dot at its end. That of the root is empty.
  */
 
-import { isIP } from 'node:net'
+import { isIPv4, isIPv6, SocketAddress } from 'node:net'
+import { domainToASCII } from 'node:url'
 
 export const SERVICE_PREFIX = '/skydns/'
 const NAME_MAX = 253
 const LABEL = /^[^\0./]{1,63}$/
+const HOST_NAME = /^[\w-]+(\.[\w-]+)*$/
+const NON_ASCII = /[^\0-\x7f]/g
+/** The instance names of DNS-SD are free text, as in "Office Printer._ipp._tcp.example.com". */
+const DNS_SD_INSTANCE = /\._(tcp|udp)\./i
 
 /** `text` as a question or a record has it. Undefined when no answer can carry it. */
 export function readName(text: string): string | undefined {
@@ -24,9 +29,33 @@ export function readName(text: string): string | undefined {
   return isValid ? name : undefined
 }
 
-/** Whether others can reach something there: an address, or a name as hosts have them. */
+/**
+ * The name as resolvers ask for it: in lower case, with Punycode for other letters than ASCII.
+ * Undefined when resolvers would refuse it.
+ */
+export function readHostName(text: string): string | undefined {
+  const masked = text.replace(NON_ASCII, 'x')
+  if (!HOST_NAME.test(masked.replace(/\.$/, ''))) return undefined
+  const name = readName(masked === text ? text : domainToASCII(text))
+  return name !== undefined && HOST_NAME.test(name) ? name : undefined
+}
+
+/** An address or a host name in the form that DNS answers with; undefined when it is neither. */
+export function readHost(text: string): string | undefined {
+  if (isIPv4(text)) return text
+  if (isIPv6(text)) {
+    // An address with a zone, such as fe80::1%eth0, means nothing on another machine.
+    if (text.includes('%')) return undefined
+    const { address } = new SocketAddress({ address: text, family: 'ipv6' })
+    return /^::ffff:([\d.]{7,})$/.exec(address)?.[1] ?? address
+  }
+  const name = DNS_SD_INSTANCE.test(text) ? readName(text) : readHostName(text)
+  // 10.0.0.256 is a mistyped address, not a name.
+  return name === undefined || /^[\d.]+$/.test(name) ? undefined : name
+}
+
 export function isHost(text: string): boolean {
-  return isIP(text) !== 0 || (text !== '' && !/\s/.test(text) && readName(text) !== undefined)
+  return readHost(text) !== undefined
 }
 
 export function keyOfName(name: string): string {

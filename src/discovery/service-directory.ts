@@ -5,6 +5,7 @@
 
 import { keyFromText, keyToBytes } from '../base/key.ts'
 import { prefixRange, type KeyRange } from '../base/key-range.ts'
+import type { Logger } from '../base/ports.ts'
 import type { LeaseTable } from '../lease/lease-table.ts'
 import { decodeKeyValue } from '../mvcc/kv.ts'
 import type { Store } from '../mvcc/store.ts'
@@ -37,6 +38,11 @@ const ENTRY_BYTES = 1024
 const WILDCARDS: ReadonlySet<string> = new Set(['*', 'any'])
 /** Copies have no leases that would tell how long an entry may be remembered. */
 const COPY_TTL = 30
+/** Limits the log lines about unreadable records, and the memory for those already reported. */
+const REPORTS_MAX = 1000
+const UNREADABLE =
+  'ignoring a DNS record: its value must be a JSON object with a "text", or with a "host" that is ' +
+  'an address or a host name'
 
 /** A name, and where its entries are. */
 interface Place {
@@ -49,12 +55,15 @@ export class ServiceDirectory {
   readonly #state: DirectoryState
   readonly #zones: readonly string[]
   readonly #ownName: string
+  readonly #logger: Logger | undefined
+  readonly #reported = new Set<string>()
   #readsLeft = READS_MAX
   #seen = { generation: -1, changes: -1, order: -1 }
   #version = 0
 
   /** `ownName` is that of this data centre, if it has one. */
-  constructor(state: DirectoryState, zones: readonly string[], ownName = '') {
+  constructor(state: DirectoryState, zones: readonly string[], ownName = '', logger?: Logger) {
+    this.#logger = logger
     this.#state = state
     this.#zones = zones
     this.#ownName = ownName
@@ -161,10 +170,18 @@ export class ServiceDirectory {
       if (!isWanted(key)) continue
       hasKeys = true
       const entry = readEntry(key, value, this.#ttlOf(lease, datacenter))
-      if (entry !== undefined) entries.push(this.#named(entry, datacenter))
+      if (entry === undefined) this.#report(keyIn(datacenter, key))
+      else entries.push(this.#named(entry, datacenter))
       if (this.#readsLeft <= 0) break
     }
     return hasKeys ? sameGroup(entries) : undefined
+  }
+
+  #report(storedKey: string): void {
+    const key = Buffer.from(storedKey).toString('utf8', 0, ENTRY_BYTES)
+    if (this.#reported.has(key) || this.#reported.size >= REPORTS_MAX) return
+    this.#reported.add(key)
+    this.#logger?.warn(UNREADABLE, { key })
   }
 
   #ttlOf(lease: bigint, datacenter: string | undefined): number | undefined {

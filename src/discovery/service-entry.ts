@@ -1,7 +1,7 @@
 /** What the value of a key below /skydns tells: the fields of SkyDNS, as JSON. */
 
 import { isIPv4, isIPv6 } from 'node:net'
-import { nameOfKey, readName } from './dns-name.ts'
+import { nameOfKey, readHost } from './dns-name.ts'
 
 /** What it stands for: an address, another host, or a text, which may have a host beside it. */
 export type EntryKind = 'A' | 'AAAA' | 'name' | 'text'
@@ -10,7 +10,7 @@ export interface ServiceEntry {
   readonly key: string
   /** What the key stands for. */
   readonly name: string
-  /** An address, or a name as `readName` gives it; empty when there is none. */
+  /** An address, or a name as `readHost` gives it; empty when there is none. */
   readonly host: string
   readonly kind: EntryKind
   readonly port: number
@@ -29,6 +29,9 @@ const DEFAULT_PRIORITY = 10
 const DEFAULT_TTL = 300
 const UINT16_MAX = 65535
 const TTL_MAX = 2 ** 31 - 1
+/** A JSON string, with the colon after it when it is the name of a field. */
+const JSON_STRING = /"[^"\\]*(?:\\.[^"\\]*)*(?:"(\s*:)?)?/gs
+const UTF8 = new TextDecoder()
 
 /**
  * `leaseTtl` is that of the key's lease: nobody is to remember a host for longer than it may have
@@ -42,31 +45,46 @@ export function readEntry(
   const fields = parseObject(value)
   const name = nameOfKey(key)
   if (fields === undefined || name === undefined) return undefined
-  const [text, given] = [stringOf(fields['text']), stringOf(fields['host'])]
-  const kind = kindOf(given, text)
-  const host = kind === 'A' || kind === 'AAAA' ? given : readName(given)
-  if (host === undefined || (host === '' && text === '')) return undefined
-  const ttl = Math.min(numberOf(fields['ttl'], TTL_MAX) || DEFAULT_TTL, leaseTtl ?? TTL_MAX)
+  const text = stringOf(fields.get('text'))
+  const host = readHost(stringOf(fields.get('host'))) ?? ''
+  if (host === '' && text === '') return undefined
+  const ttl = Math.min(numberOf(fields.get('ttl'), TTL_MAX) || DEFAULT_TTL, leaseTtl ?? TTL_MAX)
   return {
     key,
     name,
     host,
-    kind,
-    port: numberOf(fields['port'], UINT16_MAX),
-    priority: numberOf(fields['priority'], UINT16_MAX) || DEFAULT_PRIORITY,
-    weight: numberOf(fields['weight'], UINT16_MAX),
+    kind: kindOf(host, text),
+    port: numberOf(fields.get('port'), UINT16_MAX),
+    priority: numberOf(fields.get('priority'), UINT16_MAX) || DEFAULT_PRIORITY,
+    weight: numberOf(fields.get('weight'), UINT16_MAX),
     text,
-    isMail: fields['mail'] === true,
+    isMail: fields.get('mail') === true,
     ttl,
-    targetStrip: numberOf(fields['targetstrip'], UINT16_MAX),
-    group: stringOf(fields['group']),
+    targetStrip: numberOf(fields.get('targetstrip'), UINT16_MAX),
+    group: stringOf(fields.get('group')),
   }
 }
 
-function parseObject(value: Uint8Array): Readonly<Record<string, unknown>> | undefined {
+/**
+ * Reads the fields as Go's encoding/json does for CoreDNS: names match in any case, the last of
+ * several wins, and null changes nothing. JSON.parse would merge duplicates, so each name is numbered.
+ */
+function parseObject(value: Uint8Array): ReadonlyMap<string, unknown> | undefined {
+  let count = 0
   try {
-    const parsed: unknown = JSON.parse(Buffer.from(value).toString())
-    return typeof parsed === 'object' && parsed !== null ? { ...parsed } : undefined
+    const json = UTF8.decode(value).replace(JSON_STRING, (text, colon?: string) =>
+      colon === undefined ? text : `"${count++}:${text.slice(1)}`,
+    )
+    if (!json.trimStart().startsWith('{')) return undefined
+    const fields = new Map<string, unknown>()
+    for (const [name, field] of Object.entries(JSON.parse(json) as object)) {
+      const folded = name
+        .slice(name.indexOf(':') + 1)
+        .toLowerCase()
+        .replaceAll('ſ', 's')
+      if (field !== null) fields.set(folded, field)
+    }
+    return fields
   } catch {
     return undefined
   }

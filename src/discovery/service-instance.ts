@@ -1,8 +1,9 @@
 /** One instance of a service, as the key and the value that DNS answers from. */
 
+import { createHash } from 'node:crypto'
 import { decodeKeyValue } from '../codec/mvccpb.ts'
 import { keyFromText, keyToBytes, type Key } from '../base/key.ts'
-import { isBelow, joinNames, keyOfName, nameOfKey, readName } from './dns-name.ts'
+import { isBelow, joinNames, keyOfName, readHost, readHostName } from './dns-name.ts'
 import { readEntry } from './service-entry.ts'
 import { checkKeyOf, datacenterOfKey, homeKey, keyIn } from './service-keys.ts'
 
@@ -46,7 +47,8 @@ export function rangeOfChecks(scope: ServiceScope): { key: Key; rangeEnd: Key } 
 }
 
 function keyOfScope({ service, zone, datacenter }: ServiceScope): string {
-  return keyIn(datacenter, keyOfName(joinNames(service, zone)))
+  const name = joinNames(service, zone)
+  return keyIn(datacenter, keyOfName(readHostName(name) ?? name))
 }
 
 function rangeBelow(key: string): { key: Key; rangeEnd: Key } {
@@ -56,17 +58,27 @@ function rangeBelow(key: string): { key: Key; rangeEnd: Key } {
 
 /** Throws a sentence when no name can be made of it. */
 export function keyOfInstance(service: string, id: string, zone: string): string {
-  // A host's name has dots, and this is to be one label.
-  const name = readName(`${id.replaceAll('.', '-')}.${service}.${zone}`)
-  if (name === undefined || /\s/.test(name)) {
-    throw new Error(`"${service}", "${id}" and "${zone}" make no name for DNS`)
+  const name = readHostName(joinNames(labelOf(id), service, zone))
+  if (name === undefined || id === '' || service === '') {
+    throw new Error(
+      `"${service}", "${id}" and "${zone}" make no name for DNS: use letters, digits, - and _, ` +
+        'at most 63 between two dots',
+    )
   }
   return keyOfName(name)
 }
 
+/** Any id becomes one label. A hash keeps ids apart that lose more than their dots. */
+function labelOf(id: string): string {
+  const label = readHostName(id.replaceAll('.', '-'))
+  if (label !== undefined && !label.includes('.')) return label
+  const hash = createHash('sha256').update(id).digest('hex').slice(0, 8)
+  return `${id.replace(/\W/g, '-').slice(0, 54)}-${hash}`
+}
+
 /** What is undefined is left out. */
 export function valueOfInstance(fields: Pick<ServiceInstance, 'host' | 'port' | 'weight'>): Buffer {
-  return Buffer.from(JSON.stringify(fields))
+  return Buffer.from(JSON.stringify({ ...fields, host: readHost(fields.host) ?? fields.host }))
 }
 
 /** `10.0.0.1:80`, or the host alone when the port is not known. */
@@ -76,22 +88,28 @@ export function addressOf({ host, port }: Pick<ServiceInstance, 'host' | 'port'>
 }
 
 /** Undefined for a record that is no instance of a service in the zone. */
-export function instanceOf(record: Uint8Array, zone: string): ServiceInstance | undefined {
+export function instanceOf(record: Uint8Array, givenZone: string): ServiceInstance | undefined {
   const { key, value } = decodeKeyValue(record)
   const storedKey = Buffer.from(keyToBytes(key)).toString()
   const datacenter = datacenterOfKey(storedKey)
   const text = homeKey(storedKey)
-  const name = nameOfKey(text)
   const entry = readEntry(text, value, undefined)
-  if (name === undefined || entry === undefined || !isBelow(name, zone)) return undefined
-  const inZone = zone === '' ? name : name.slice(0, -zone.length - 1)
-  const [id = '', ...service] = inZone.split('.')
-  if (service.length === 0 || entry.host === '') return undefined
+  const zone = readHostName(givenZone) ?? givenZone
+  const [id = '', ...labels] = text
+    .split('/')
+    .filter((part) => part !== '')
+    .slice(1)
+    .toReversed()
+  const name = readHostName(labels.join('.'))
+  // DNS never finds a key whose name has capitals, blanks or dots between two slashes.
+  if (name === undefined || !text.startsWith(`${keyOfName(name)}/`)) return undefined
+  if (entry === undefined || entry.host === '' || name === zone || !isBelow(name, zone))
+    return undefined
   const { host, port, priority } = entry
-  const serviceName = service.join('.')
+  const serviceName = zone === '' ? name : name.slice(0, -zone.length - 1)
   if (NO_SERVICE.test(serviceName)) return undefined
   return {
-    ...{ service: serviceName, id, host, port, priority },
+    ...{ service: serviceName, id: id.toLowerCase(), host, port, priority },
     ...(entry.weight !== 0 && { weight: entry.weight }),
     ...(entry.text !== '' && { text: entry.text }),
     ...(datacenter !== undefined && { datacenter }),
