@@ -41,16 +41,17 @@ const PROMETHEUS_PATH = '/services/prometheus'
 const DATACENTER_PATH = '/services/datacenter'
 const PATHS: ReadonlySet<string> = new Set([PATH, PROMETHEUS_PATH, DATACENTER_PATH])
 const HEADERS = { 'content-type': 'application/json', 'cache-control': 'no-store' }
-const WAIT_MS = 60_000
+/** Below the 60 s after which nginx gives up on an answer, and the 50 s usual with HAProxy. */
+const WAIT_MS = 45_000
 const WAIT_MAX_MS = 600_000
 
 type Listing = Omit<ServiceListing, 'failing'> & Partial<ServiceListing>
 
 /** Questions that wait for a change; each has a watcher. */
-const WAITING_MAX = 5000
+const WAITING_MAX = 20_000
 const TOO_MANY = new StatusError(
   STATUS.RESOURCE_EXHAUSTED,
-  'too many wait for changes of services: ask again later, or another member',
+  'too many requests are waiting for service changes; retry later or use another member',
 )
 
 export interface ServiceListOptions {

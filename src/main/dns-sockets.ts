@@ -1,10 +1,12 @@
 /** DNS as the settings ask for it: a server for each URL, all with the same answers. */
 
+import { ClosedConnections } from '../base/closed-connections.ts'
 import type { Logger } from '../base/ports.ts'
 import { address, bindFailure, bindHost, type Addresses, type BindFailure } from './addresses.ts'
 import { parseResolver } from '../config/resolver.ts'
+import { DNS_LIMITS } from '../discovery/dns/dns-connections.ts'
 import { DnsCounts } from '../discovery/dns/dns-counts.ts'
-import { readName } from '../discovery/dns-name.ts'
+import { readHostName, readName } from '../discovery/dns-name.ts'
 import { DnsResponder } from '../discovery/dns/dns-responder.ts'
 import { DnsServer } from '../discovery/dns/dns-server.ts'
 import { Forwarder } from '../discovery/dns/forwarder.ts'
@@ -27,14 +29,17 @@ export class DnsSockets {
     const dns = new DnsSockets()
     const resolvers = dnsForwarders.flatMap((one) => parseResolver(one) ?? [])
     const forwarder = resolvers.length > 0 ? new Forwarder(resolvers, logger) : undefined
-    const zones = dnsZones.flatMap((zone) => readName(zone) ?? [])
-    const answers = new ZoneAnswers(new ServiceDirectory(directoryState(member), zones, datacenter))
-    const responder = new DnsResponder(answers, zones, forwarder)
+    const zones = dnsZones.flatMap((zone) => readHostName(zone) ?? readName(zone) ?? [])
+    const directory = new ServiceDirectory(directoryState(member), zones, datacenter, logger)
+    const responder = new DnsResponder(new ZoneAnswers(directory), zones, forwarder)
     const counts = new DnsCounts()
     counts.register(member.metrics.registry)
+    const { clock } = member
+    const closed = new ClosedConnections(DNS_LIMITS, logger, clock)
+    member.metrics.closedConnections.add(closed)
     for (const url of listenDnsUrls) {
       const at = { host: bindHost(url), port: url.port, taken: addresses.give(url) }
-      const listening = await DnsServer.listen(at, { responder, counts, logger })
+      const listening = await DnsServer.listen(at, { responder, counts, closed, logger, clock })
       if (!listening.ok) {
         await dns.close()
         return bindFailure(url, listening.code, 'listen-dns-urls')

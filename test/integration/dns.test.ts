@@ -1,12 +1,14 @@
 /** DNS of real servers, asked by Node's resolver over UDP and TCP, and by a resolver that forwards. */
 
+import { createSocket } from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
-import { afterAll, expect, test } from 'vitest'
+import { once } from 'node:events'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { ProcessCluster } from '../support/cluster.ts'
 import { programUnderTest } from '../support/cluster-program.ts'
 import { freePort } from '../support/free-port.ts'
 import { GrpcClient } from '../support/grpc-client.ts'
-import { TestBed } from '../support/test-bed.ts'
+import { serverArguments, TestBed } from '../support/test-bed.ts'
 
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
@@ -41,6 +43,7 @@ test('answers follow a put, and others are asked for the rest', async () => {
   const metrics = await (await fetch(`${first.clientUrl}/metrics`)).text()
   expect(metrics).toMatch(/^quorate_dns_answers_total{code="NXDOMAIN"} [1-9]/m)
   expect(metrics).toMatch(/^quorate_dns_answers_total{code="REFUSED"} [1-9]/m)
+  expect(metrics).toContain('quorate_connections_closed_total{limit="dns-idle"} 0')
   for (let i = 0; i < 100; i++) {
     await putEntry(own, `local/skydns/web/${i}`, { host: `10.0.1.${i}`, port: i })
     // From 30 on they have no room in a datagram, and the resolver comes back by TCP.
@@ -70,6 +73,16 @@ test('a forwarder that leads back is found out, and not asked', async () => {
   await expect(resolverAt(second).resolve4('a.example.com')).rejects.toMatchObject({
     code: 'ENOTFOUND',
   })
+})
+
+test('a wildcard listener does not share its UDP port with another server', async () => {
+  const port = await freePort()
+  const other = createSocket({ type: 'udp4', reuseAddr: true }).bind(port, '127.0.0.1')
+  onTestFinished(() => void other.close())
+  await once(other, 'listening')
+  const { args } = await serverArguments(bed.temporaryDirectory())
+  const { child } = await bed.runQuorate([...args, `--listen-dns-urls=dns://0.0.0.0:${port}`])
+  expect(child.output).toContain(`cannot listen on 0.0.0.0:${port}: address already in use`)
 })
 
 test('a member answers alone, without a leader', async (test) => {

@@ -12,7 +12,7 @@ const ORDERS = 8
 const QUESTIONS_MAX = 4096
 /** A name, and what clients add to it. Anybody can send more, and no two alike. */
 const QUESTION_BYTES_MAX = 512
-/** What one by UDP may have. Those by TCP are larger at times. */
+/** The size that most resolvers accept by UDP. Larger answers are rare, and are not cached. */
 const ANSWER_BYTES_MAX = 1232
 const ID_BYTES = 2
 

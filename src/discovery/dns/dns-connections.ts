@@ -4,37 +4,54 @@
  */
 
 import type { Socket } from 'node:net'
+import type { ClosedConnections } from '../../base/closed-connections.ts'
+import { remoteAddressOf } from '../../base/remote-address.ts'
 import { DnsFrames, framed } from './dns-frames.ts'
 import { QuestionTurns } from './question-turns.ts'
 
-const IDLE_MS = 10_000
-/** Answers that a client does not read. */
-const UNREAD_BYTES_MAX = 1024 * 1024
+/** Longer than resolvers keep an idle connection: Unbound's 60 s is the longest. */
+const IDLE_MS = 120_000
+/** A caching resolver on every host of a large cluster may keep one open. */
+const CONNECTIONS_MAX = 2000
 /** Answers that wait for the end of the turn. */
 const WAITING_BYTES_MAX = 64 * 1024
+
+export const DNS_LIMITS = {
+  'dns-connections': `more than ${CONNECTIONS_MAX} DNS connections are open, and this one was idle longest`,
+  'dns-idle': `a DNS client neither asked nor read an answer for ${IDLE_MS / 1000} s`,
+}
+
+export type ClosedDnsConnections = Pick<ClosedConnections<keyof typeof DNS_LIMITS>, 'record'>
 
 /** `send` may be called later. */
 export type AnswerQuestion = (question: Buffer, send: (answer: Buffer) => void) => void
 
 export class DnsConnections {
+  /** The one that asked last comes last. */
   readonly #sockets = new Set<Socket>()
+  readonly #closed: ClosedDnsConnections
   readonly #turns: QuestionTurns
   readonly #waiting = new Map<Socket, Waiting>()
 
-  constructor(answer: AnswerQuestion) {
+  constructor(answer: AnswerQuestion, closed: ClosedDnsConnections) {
+    this.#closed = closed
     this.#turns = new QuestionTurns((question, socket) => {
       answer(question, (message) => this.#send(socket, message))
     })
   }
 
   accept(socket: Socket): void {
+    const [idlest] = this.#sockets
+    if (idlest !== undefined && this.#sockets.size >= CONNECTIONS_MAX)
+      this.#drop(idlest, 'dns-connections')
     this.#sockets.add(socket)
     socket.on('error', () => undefined)
     socket.on('close', () => this.#sockets.delete(socket))
-    socket.setTimeout(IDLE_MS, () => socket.destroy())
+    socket.setTimeout(IDLE_MS, () => this.#drop(socket, 'dns-idle'))
     let questions: Buffer[] = []
     const frames = new DnsFrames((message) => questions.push(message))
     socket.on('data', (chunk: Buffer) => {
+      if (this.#sockets.delete(socket)) this.#sockets.add(socket)
       questions = []
       frames.push(chunk)
       this.#turns.add(socket, questions)
@@ -43,6 +60,12 @@ export class DnsConnections {
 
   close(): void {
     for (const socket of this.#sockets) socket.destroy()
+  }
+
+  #drop(socket: Socket, limit: keyof typeof DNS_LIMITS): void {
+    this.#closed.record(limit, { 'remote-addr': remoteAddressOf(socket) })
+    this.#sockets.delete(socket)
+    socket.destroy()
   }
 
   #send(socket: Socket, answer: Buffer): void {
@@ -63,7 +86,6 @@ export class DnsConnections {
     if (waiting.answers.length > 0) socket.write(framed(waiting.answers))
     waiting.answers = []
     waiting.bytes = 0
-    if (socket.writableLength > UNREAD_BYTES_MAX) socket.destroy()
   }
 }
 

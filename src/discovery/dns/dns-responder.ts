@@ -30,7 +30,9 @@ const IS_RESPONSE = 0x80
 const OPCODE = 0x78
 /** What fits without EDNS0, and what passes every network with it. */
 const PLAIN_BYTES = 512
-const UDP_BYTES_MAX = 1232
+const ADVERTISED_BYTES = 1232
+/** For clients that ask for more: HAProxy does not retry by TCP, and its manual advises up to this. */
+const UDP_BYTES_MAX = 8192
 const TCP_BYTES_MAX = 65_535
 const RCODE = { formatError: 1, failure: 2, noName: 3, notImplemented: 4, refused: 5 } as const
 /** The upper half of BADVERS, which stands in the OPT record. */
@@ -194,7 +196,7 @@ function optRecord(extendedRcode: number): OptAnswer {
   return {
     type: 'OPT',
     name: '.',
-    udpPayloadSize: UDP_BYTES_MAX,
+    udpPayloadSize: ADVERTISED_BYTES,
     extendedRcode,
     ednsVersion: 0,
     flags: 0,

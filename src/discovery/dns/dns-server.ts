@@ -1,11 +1,11 @@
 /** The sockets of the DNS server: UDP and TCP at one address. */
 
-import { createSocket, type Socket as UdpSocket } from 'node:dgram'
 import { createServer, type AddressInfo, type Server } from 'node:net'
-import type { Logger } from '../../base/ports.ts'
-import { DnsConnections } from './dns-connections.ts'
+import type { Clock, Logger } from '../../base/ports.ts'
+import { DnsConnections, type ClosedDnsConnections } from './dns-connections.ts'
 import type { DnsCounts } from './dns-counts.ts'
 import type { DnsResponder } from './dns-responder.ts'
+import { UdpListener } from './udp-listener.ts'
 
 export interface DnsAddress {
   /** Empty for every interface. */
@@ -21,7 +21,7 @@ export type DnsListening =
   /** The system's, for example EADDRINUSE. */
   | { readonly ok: false; readonly code: string }
 
-const CONNECTIONS_MAX = 200
+const BACKLOG = 4096
 /** A free port for TCP may be taken for UDP. */
 const PORT_ATTEMPTS = 10
 
@@ -30,23 +30,26 @@ type Write = (answer: Buffer) => void
 export interface DnsServerParts {
   readonly responder: DnsResponder
   readonly counts: DnsCounts
+  readonly closed: ClosedDnsConnections
   readonly logger: Logger
+  readonly clock: Clock
 }
 
 export class DnsServer {
   readonly #parts: DnsServerParts
   readonly #tcp: Server
-  /** Opened behind the other, whose port and family it has. */
-  #udp: UdpSocket | undefined
+  /** Opened after the TCP listener, whose address and port it uses. */
+  #udp: UdpListener | undefined
   #isClosed = false
-  readonly #connections = new DnsConnections((question, write) => {
-    this.#answer(question, 'tcp', write)
-  })
+  readonly #connections: DnsConnections
 
   private constructor(parts: DnsServerParts) {
     this.#parts = parts
+    this.#connections = new DnsConnections(
+      (question, write) => this.#answer(question, 'tcp', write),
+      parts.closed,
+    )
     this.#tcp = createServer({ noDelay: true }, (socket) => this.#connections.accept(socket))
-    this.#tcp.maxConnections = CONNECTIONS_MAX
   }
 
   static async listen(address: DnsAddress, parts: DnsServerParts): Promise<DnsListening> {
@@ -67,40 +70,27 @@ export class DnsServer {
 
   /** The process may end although this is open. */
   unref(): void {
-    this.#udp?.unref()
     this.#tcp.unref()
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
     this.#connections.close()
-    await Promise.all([closed(this.#tcp), this.#udp && closed(this.#udp)])
+    await Promise.all([new Promise((resolve) => this.#tcp.close(resolve)), this.#udp?.close()])
   }
 
   async #listen({ host, port, taken }: DnsAddress): Promise<string | undefined> {
     const at = host === '' ? {} : { host }
-    const failure = await bound(this.#tcp, (onBound) =>
-      this.#tcp.listen(taken ?? { ...at, port }, onBound),
-    )
+    const failure = await new Promise<string | undefined>((resolve) => {
+      this.#tcp.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message))
+      this.#tcp.listen(taken ?? { ...at, port }, BACKLOG, () => resolve(undefined))
+    })
     if (failure !== undefined) return failure
-    const { family } = this.#tcp.address() as AddressInfo
-    const udp = this.#openUdp(family === 'IPv6' ? 'udp6' : 'udp4')
-    this.#udp = udp
-    const address = host === '' ? {} : { address: host }
-    return bound(udp, (onBound) => udp.bind({ ...address, port: this.port }, onBound))
-  }
-
-  #openUdp(type: 'udp4' | 'udp6'): UdpSocket {
-    const family = type === 'udp6' ? 6 : 4
-    const udp = createSocket({
-      type,
-      // Everybody here has an address: a look-up for each answer would take as long as the answer.
-      lookup: (host, _options, callback) => callback(null, host, family),
+    this.#udp = new UdpListener(this.port, {
+      ...this.#parts,
+      answer: (question, write) => this.#answer(question, 'udp', write),
     })
-    udp.on('message', (message, { address: host, port }) => {
-      this.#answer(message, 'udp', (answer) => udp.send(answer, port, host))
-    })
-    return udp
+    return this.#udp.listen((this.#tcp.address() as AddressInfo).address)
   }
 
   #answer(message: Buffer, transport: 'udp' | 'tcp', write: Write): void {
@@ -131,25 +121,4 @@ export class DnsServer {
   #fail(error: unknown): void {
     this.#parts.logger.error('a DNS question failed unexpectedly', { error })
   }
-}
-
-/** The system's code when it did not work. */
-function bound(
-  socket: UdpSocket | Server,
-  bind: (onBound: () => void) => void,
-): Promise<string | undefined> {
-  return new Promise((resolve) => {
-    socket.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message))
-    bind(() => resolve(undefined))
-  })
-}
-
-function closed(socket: UdpSocket | Server): Promise<void> {
-  return new Promise((resolve) => {
-    try {
-      socket.close(() => resolve())
-    } catch {
-      resolve() // it was never open
-    }
-  })
 }

@@ -1,7 +1,8 @@
 /**
  * Questions that came by TCP, one after the other. A client can send thousands in one piece, and each
  * may take milliseconds of the thread that all else runs on: so clients have turns, of one question
- * each, and none is read before what it has sent is answered.
+ * each, and none is read before what it has sent is answered. A client that does not read its
+ * answers gets no turn until it does.
  */
 
 import type { Socket } from 'node:net'
@@ -41,6 +42,13 @@ export class QuestionTurns {
     const endMs = performance.now() + SLICE_MS
     for (const [socket, questions] of this.#waiting) {
       this.#waiting.delete(socket)
+      if (socket.writableNeedDrain) {
+        socket.once('drain', () => {
+          this.#waiting.set(socket, questions)
+          this.#plan()
+        })
+        continue
+      }
       const question = socket.destroyed ? undefined : questions.shift()
       if (question === undefined) socket.resume()
       else {

@@ -14,6 +14,7 @@ import { DnsResponder, type DnsTransport } from '../../../src/discovery/dns/dns-
 import { directoryState, ServiceDirectory } from '../../../src/discovery/service-directory.ts'
 import { ZoneAnswers } from '../../../src/discovery/dns/zone-answers.ts'
 import type { Server } from '../../../src/server/server.ts'
+import { recordingLogger } from '../../server/support/doubles.ts'
 import { callerOf } from '../../support/direct-calls.ts'
 import { newMemoryServer } from '../../support/memory-server.ts'
 
@@ -41,6 +42,7 @@ const ENTRIES: Readonly<Record<string, object>> = {
   'local/skydns/team/blue/1': { host: '10.0.2.3', group: 'blue' },
 }
 
+const logger = recordingLogger()
 let wallMs = 1_000_000
 let server: Server
 let call: ReturnType<typeof callerOf>
@@ -53,7 +55,7 @@ beforeAll(async () => {
   await put('local/skydns/broken/1', 'no JSON')
   await put('local/skydns/broken/2', '{"host":"10.0.0.9"}')
   responder = new DnsResponder(
-    new ZoneAnswers(new ServiceDirectory(directoryState(server.view), ZONES, 'here')),
+    new ZoneAnswers(new ServiceDirectory(directoryState(server.view), ZONES, 'here', logger)),
     ZONES,
   )
 })
@@ -223,6 +225,49 @@ describe('names', () => {
   })
 })
 
+describe('records', () => {
+  test.each([
+    ['{"Host":"10.0.0.5","Port":8080}', 'A 10.0.0.5'],
+    ['{"\\u0048OſT" : "10.0.0.5"}', 'A 10.0.0.5'],
+    ['{"host":"10.0.0.1","HOST":"10.0.0.2","host":"10.0.0.5"}', 'A 10.0.0.5'],
+    ['{"host":"10.0.0.5","host":null,"Host":null}', 'A 10.0.0.5'],
+    ['{"host":"10.0.0.5","meta":{"host":"10.0.0.1"},"note":"\\"host\\":"}', 'A 10.0.0.5'],
+    ['\ufeff{"host":"10.0.0.5"}\r\n', 'A 10.0.0.5'],
+    ['{"host":"::ffff:10.0.0.5"}', 'A 10.0.0.5'],
+    ['{"host":"0:0:0:0:0:FFFF:a00:5"}', 'A 10.0.0.5'],
+    ['{"host":"64:ff9b::10.0.0.5"}', 'AAAA 64:ff9b::a00:5'],
+    ['{"host":"Bücher.example."}', 'CNAME xn--bcher-kva.example'],
+    ['{"host":"My Printer._ipp._tcp.example"}', 'CNAME my printer._ipp._tcp.example'],
+  ])('%s is answered with %s', async (value, record) => {
+    await put('local/skydns/record', value)
+    const answers = (['A', 'AAAA'] as const).flatMap((type) =>
+      shown(ask('record.skydns.local', type).answers),
+    )
+    expect([...new Set(answers)]).toEqual([`record.skydns.local ${record}`])
+  })
+
+  test.each(
+    [
+      '10.0.0.5',
+      'null',
+      '{"host":"10.0.0.5"',
+      '{"host":5}',
+      '{"host":"10.0.0.5:80"}',
+      '{"host":"10.0.0.256"}',
+      '{"host":"fe80::1%eth0"}',
+      '{"host":"a b.example"}',
+      '{"host":"ü/a.example"}',
+    ].map((value, i) => [value, `bad${i}`]),
+  )('%s is ignored and reported once', async (value, name) => {
+    logger.messages.length = 0
+    await put(`local/skydns/${name}`, value)
+    for (const type of ['A', 'AAAA', 'SRV'] as const) {
+      expect(ask(`${name}.skydns.local`, type).answers).toEqual([])
+    }
+    expect(logger.messages).toEqual([expect.stringMatching(/^ignoring a DNS record/)])
+  })
+})
+
 describe('other data centres', () => {
   /** The mark of an import, as it is written there. */
   async function mark(name: string, inStepAt: number, roundTripMs: number): Promise<void> {
@@ -291,13 +336,13 @@ describe('the protocol', () => {
   })
 
   beforeAll(async () => {
-    for (let i = 0; i < 100; i++) await put(`local/skydns/many/${i}`, `{"host":"10.1.0.${i}"}`)
+    for (let i = 0; i < 250; i++) await put(`local/skydns/many/${i}`, `{"host":"10.1.0.${i}"}`)
   })
 
   test.each([
     ['without EDNS0', { questions: [question] }, 512],
     ['with little room', edns(600), 600],
-    ['with more than a network passes', edns(60_000), 1232],
+    ['with more room than HAProxy advises', edns(60_000), 8192],
   ])('%s an answer is cut to what fits', (_name, query: Packet, bytes) => {
     const answer = responder.respond(encode(query), 'udp') as Buffer
     expect(answer.length).toBeLessThanOrEqual(bytes)
@@ -310,7 +355,7 @@ describe('the protocol', () => {
 
   test('over TCP it is whole', () => {
     const { flag_tc: isCut, answers } = answerTo(edns(512), 'tcp')
-    expect([isCut, answers?.length]).toEqual([false, 100])
+    expect([isCut, answers?.length]).toEqual([false, 250])
   })
 
   test('an unknown version of EDNS is told the known one', () => {

@@ -1,15 +1,19 @@
 /** Questions by TCP, from clients that send many at once, and from some that read no answers. */
 
 import { once } from 'node:events'
-import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
+import { connect, createServer, type AddressInfo, type Server, Socket } from 'node:net'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { DnsConnections, type AnswerQuestion } from '../../../src/discovery/dns/dns-connections.ts'
 import { DnsFrames, framed } from '../../../src/discovery/dns/dns-frames.ts'
+import { until } from '../../support/until.ts'
 
 let server: Server
 let client: Socket
+const closed = { record: vi.fn<(limit: string) => void>() }
 
 beforeEach(async () => {
+  closed.record.mockClear()
+  client = new Socket()
   server = createServer()
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -24,7 +28,7 @@ async function connected(answer: AnswerQuestion): Promise<Socket> {
   const accepted = once(server, 'connection') as Promise<[Socket]>
   client = connect((server.address() as AddressInfo).port, '127.0.0.1')
   const [socket] = await accepted
-  new DnsConnections(answer).accept(socket)
+  new DnsConnections(answer, closed).accept(socket)
   return socket
 }
 
@@ -48,16 +52,42 @@ test('what is asked at once is answered in order, and not with a write for each'
   expect(write.mock.calls.length).toBeLessThan(asked.length / 2)
 })
 
-test('a client that reads no answers loses its connection', async () => {
+test('a client that reads slowly gets every answer, and few are buffered for it', async () => {
   const large = Buffer.alloc(60_000)
-  let answered = 0
+  let bufferedMax = 0
   const socket = await connected((_question, send) => {
-    answered++
     send(large)
+    bufferedMax = Math.max(bufferedMax, socket.writableLength)
   })
-  client.pause()
-  client.on('error', () => undefined)
   client.write(framed(questions(1000)))
-  await once(socket, 'close')
-  expect(answered).toBeLessThan(1000)
+  await until('full buffers', () => socket.writableLength > 0)
+  let bytes = 0
+  for await (const chunk of client) {
+    bytes += (chunk as Buffer).length
+    if (bytes === 1000 * (large.length + 2)) break
+  }
+  expect(bytes).toBe(1000 * (large.length + 2))
+  expect(bufferedMax).toBeLessThan(256 * 1024)
+  expect(closed.record).not.toHaveBeenCalled()
+})
+
+test('a silent client is disconnected after two minutes, and that is recorded', async () => {
+  const socket = await connected(() => undefined)
+  expect(socket.timeout).toBe(120_000)
+  await once(socket.setTimeout(1), 'close')
+  expect(closed.record.mock.calls).toEqual([['dns-idle', expect.anything()]])
+})
+
+test('a connection over the limit replaces the one that was idle longest', () => {
+  const connections = new DnsConnections(() => undefined, closed)
+  const sockets = Array.from({ length: 2001 }, () => new Socket())
+  for (const socket of sockets.slice(0, -1)) connections.accept(socket)
+  expect(closed.record).not.toHaveBeenCalled()
+  sockets[0]!.emit('data', Buffer.of(0))
+  connections.accept(sockets.at(-1)!)
+  expect(sockets.filter((socket) => socket.destroyed).map((one) => sockets.indexOf(one))).toEqual([
+    1,
+  ])
+  expect(closed.record.mock.calls).toEqual([['dns-connections', expect.anything()]])
+  connections.close()
 })

@@ -48,11 +48,9 @@ test('a kept answer is what a new one would be', async () => {
       const server = await newMemoryServer({ wallMs: () => wallMs, manyKeys: 1 })
       await server.start()
       const call = callerOf(server)
+      const state = directoryState(server.view)
       const newResponder = (): DnsResponder =>
-        new DnsResponder(
-          new ZoneAnswers(new ServiceDirectory(directoryState(server.view), ZONES)),
-          ZONES,
-        )
+        new DnsResponder(new ZoneAnswers(new ServiceDirectory(state, ZONES)), ZONES)
       const kept = newResponder()
       const ask = (responder: DnsResponder, [name, type]: (typeof QUESTIONS)[number]): unknown => {
         const answer = responder.respond(encode({ id: 7, questions: [{ name, type }] }), 'udp')
