@@ -8,6 +8,7 @@ import {
   type OutgoingHttpHeaders,
 } from 'node:http2'
 import { reasonOf } from '../base/reason.ts'
+import { timeoutText } from '../rpc/grpc-timeout.ts'
 import { PartialMessage } from '../rpc/native/partial-message.ts'
 import { MESSAGE_PREFIX_BYTES } from '../rpc/native/protocol.ts'
 import { STATUS } from '../rpc/status.ts'
@@ -54,7 +55,7 @@ export class ClientCall {
       [constants.HTTP2_HEADER_TE]: 'trailers',
       ...(token === undefined ? {} : { token }),
       ...(needsLeader && { hasleader: 'true' }),
-      ...(timeoutMs === undefined ? {} : { 'grpc-timeout': `${timeoutMs}m` }),
+      ...(timeoutMs === undefined ? {} : { 'grpc-timeout': timeoutText(timeoutMs) }),
     })
     // A call that fails at once has its status in the headers.
     this.#stream.on('response', (headers) => this.#readStatus(headers))

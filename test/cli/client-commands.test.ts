@@ -344,6 +344,12 @@ describe('forms of flags', () => {
     expect(command.opts()).toEqual({ interactive: false, hex: true, writeOut: 'json' })
   })
 
+  test.each(['28h', '1000h', '2562047h'])('a timeout of %s waits for the answer', async (time) => {
+    const timeouts = ['--command-timeout', time, '--dial-timeout', time]
+    expect(await ask('put', 'a', 'b', ...timeouts)).toEqual(ok('OK\n'))
+    expect(await ask('health', ...timeouts)).toMatchObject({ code: 0 })
+  })
+
   test('restore takes them too', async () => {
     const words = ['--skip-hash-check=true', '--bump-revision=1_000', '--mark-compacted=T']
     expect((await run(...words, 'restore', tmpdir())).stderr).toContain('it is a folder')
