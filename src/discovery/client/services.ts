@@ -12,7 +12,7 @@ import { localAddress } from './local-address.ts'
 import { isOwnDatacenter } from './own-datacenter.ts'
 import { Registration } from './registration.ts'
 import { DEFAULT_ZONE, keyOfInstance, type ServiceInstance } from '../service-instance.ts'
-import { joinNames } from '../dns-name.ts'
+import { isHost, joinNames } from '../dns-name.ts'
 import { findScopes, listServices, UnknownDatacenterError } from '../service-listing.ts'
 import { readerOf, serviceChanges } from './service-changes.ts'
 
@@ -71,6 +71,8 @@ export async function registerService(options: ServiceRegistration): Promise<Reg
   const client = clientOptions(options)
   const id = options.id ?? `${hostname()}-${port}`
   let { host } = options
+  if (host !== undefined && !isHost(host))
+    throw new Error(`"${host}" is not an address or a host name`)
   const instance = {
     key: keyOfInstance(service, id, zone),
     fields: async () => {

@@ -43,6 +43,14 @@ test('instances come and go, and their watcher hears of each', async () => {
   await ports.return(undefined)
 })
 
+test('refuses a host that DNS cannot answer with', async () => {
+  const options = { endpoints: server.endpoints, name: 'hosts', port: 1 }
+  await expect(registerService({ ...options, host: '10.0.0.5:80' })).rejects.toThrow(
+    '"10.0.0.5:80" is not an address or a host name',
+  )
+  await (await registerService({ ...options, host: '10.0.0.5' })).close()
+})
+
 test('an instance is listed while its check passes', async () => {
   const ports = portsOf('checked')
   await ports.next()
