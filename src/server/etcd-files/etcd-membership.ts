@@ -18,7 +18,10 @@ import { unknownKind } from './etcd-entries.ts'
 import type { EtcdLog } from './etcd-member.ts'
 import { EtcdStateError } from './etcd-state.ts'
 
-export function membersOf(database: DatabaseReader, { changes, entries }: EtcdLog): Member[] {
+export function membersOf(
+  database: Pick<DatabaseReader, 'records'>,
+  { changes, entries }: EtcdLog,
+): Member[] {
   const stored = new Map<string, Member>()
   for (const { key, value } of [...database.records('members')].flat()) {
     const id = Buffer.from(key).toString().padStart(16, '0')
