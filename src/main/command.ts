@@ -1,15 +1,20 @@
 /**
- * The command line: `quorate --name n1 …`. Reads the settings, starts the server, and ends with the
- * exit code that tells how it went:
+ * The program behind `quorate`: runs a client command, or reads the settings and runs a server. A
+ * server's exit code is
  *
- *   0  stopped as asked (SIGTERM, SIGINT), or removed from its cluster; --version, --help
- *   1  the server could not start or had to end: port in use, data directory, disk
- *   2  the settings are wrong
+ *   0  stopped by a signal, or removed from its cluster; also after --version and --help
+ *   1  could not start or had to stop: port in use, data directory, disk
+ *   2  invalid settings
  */
 
 import { readFileSync } from 'node:fs'
 import { inFlags, runCommand } from '../cli/commands.ts'
-import { parseCommandLine } from '../config/config.ts'
+import { parseCommandLine, type Config } from '../config/config.ts'
+import { EXPOSED, exposedUrls } from '../config/exposure.ts'
+import type { Log } from '../server/monitoring/logger.ts'
+import { tellSystemd } from '../server/monitoring/readiness.ts'
+import { firstSteps } from './first-steps.ts'
+import { Shutdown } from './shutdown.ts'
 
 export async function main(): Promise<void> {
   const words = inFlags(process.argv.slice(2))
@@ -21,13 +26,69 @@ export async function main(): Promise<void> {
       process.stdout.write(parsed.text)
       return
     case 'fail':
-      process.stderr.write(`${parsed.message}\n`)
-      process.exitCode = parsed.exitCode
+      fail(parsed.message, parsed.exitCode)
       return
     case 'run': {
-      // Loaded here, so that neither --help nor a wrong flag waits for a server.
-      const { runServer } = await import('./server-process.ts')
-      await runServer(parsed.config, parsed.warnings)
+      const log = await openServerLog(parsed.config)
+      if (log === undefined) return
+      for (const warning of parsed.warnings) log.logger('server').warn(warning)
+      await runServer(parsed.config, log)
     }
   }
+}
+
+function fail(message: string, exitCode: number): void {
+  process.stderr.write(`${message}\n`)
+  process.exitCode = exitCode
+}
+
+async function openServerLog(config: Config): Promise<Log | undefined> {
+  // The server's modules load on demand, so client commands and --help do not wait for them.
+  const { openLog } = await import('../server/monitoring/logger.ts')
+  const opened = openLog({
+    level: config.logLevel,
+    format: config.logFormat,
+    outputs: config.logOutputs,
+    auditOutputs: config.auth.auditOutputs,
+    rotation: config.logRotation,
+    isTerminal: (stream) => process[stream].isTTY,
+    noColor: (process.env['NO_COLOR'] ?? '') !== '',
+  })
+  if (opened.ok) return opened.log
+  fail(opened.message, 1)
+  return undefined
+}
+
+/** Resolves when the server is serving. Exits the process if it cannot start. */
+async function runServer(config: Config, log: Log): Promise<void> {
+  // Only this user may read the files that are created from here on, including LevelDB's.
+  process.umask(0o077)
+  const logger = log.logger('server')
+  const exit = (message: string, error?: unknown): never => {
+    logger.error(message, error instanceof Error ? { error } : {})
+    if (!logsErrorsToStderr(config)) process.stderr.write(`${message}\n`)
+    log.close()
+    process.exit(1)
+  }
+  // An unexpected error is a bug or a broken invariant. Carrying on could corrupt data.
+  process.on('uncaughtException', (error) => exit('server stopped: unexpected error', error))
+  process.on('unhandledRejection', (error) => exit('server stopped: unexpected error', error))
+  const shutdown = new Shutdown(log, [...config.logOutputs, ...config.auth.auditOutputs])
+  const { RunningServer } = await import('./running-server.ts')
+  const started = await RunningServer.start(config, log, {
+    onFatal: (error) => exit(error.message),
+    onRemoved: () => shutdown.begin(),
+  })
+  if (!started.ok) return exit(started.message)
+  shutdown.server = started.server
+  tellSystemd(process.env, logger)
+  const { config: bound, server } = started.server
+  const urls = exposedUrls(bound, server.isAuthEnabled)
+  if (urls.length > 0) logger.warn(EXPOSED, { urls })
+  if (process.stderr.isTTY && config.logFormat !== 'json') process.stderr.write(firstSteps(bound))
+}
+
+/** People look at stderr to learn why a server exited. */
+function logsErrorsToStderr({ logOutputs, logLevel }: Config): boolean {
+  return logOutputs.includes('stderr') && logLevel !== 'panic' && logLevel !== 'fatal'
 }

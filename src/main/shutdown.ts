@@ -1,0 +1,84 @@
+/** The signals of a server process, and its orderly exit. */
+
+import { fstatSync, readSync } from 'node:fs'
+import { isatty } from 'node:tty'
+import type { Logger } from '../base/ports.ts'
+import type { Log } from '../server/monitoring/logger.ts'
+
+/**
+ * A second signal exits at once, but only after this time. One Ctrl-C can arrive twice: from the
+ * terminal, and again from the parent process.
+ */
+const SECOND_SIGNAL_MS = 300
+/** A longer shutdown is cut short. The Raft log already holds every acknowledged write. */
+const STOP_LIMIT_MS = 1900
+const STDIN = 0
+
+export class Shutdown {
+  /** Set once the server has started. Until then it has acknowledged nothing, and can just exit. */
+  server: { stop(): Promise<void> } | undefined
+  readonly #log: Log
+  readonly #logger: Logger
+  #sinceMs: number | undefined
+
+  /** Installs the signal handlers. `outputs` are those of the log and the audit log. */
+  constructor(log: Log, outputs: readonly string[]) {
+    this.#log = log
+    this.#logger = log.logger('server')
+    const stop = (signal: NodeJS.Signals): void => this.#stop(signal)
+    const reopen = (signal: NodeJS.Signals): void => this.#reopen(signal)
+    process.on('SIGTERM', stop)
+    process.on('SIGINT', stop)
+    process.on('SIGHUP', stopsOnHangUp(outputs) ? stop : reopen)
+    // Without a listener, Node starts its debugger on this signal.
+    process.on('SIGUSR1', reopen)
+  }
+
+  begin(): void {
+    if (this.#sinceMs !== undefined) return
+    this.#sinceMs = performance.now()
+    setTimeout(() => this.#exit(), STOP_LIMIT_MS)
+    if (this.server === undefined) this.#exit()
+    else void this.server.stop().then(() => this.#exit())
+  }
+
+  #reopen(signal: NodeJS.Signals): void {
+    this.#log.reopen()
+    this.#logger.info('received signal; opened the log files again', { signal })
+  }
+
+  #stop(signal: NodeJS.Signals): void {
+    if (this.#sinceMs !== undefined) {
+      if (performance.now() - this.#sinceMs > SECOND_SIGNAL_MS) process.exit(1)
+      return
+    }
+    this.#logger.info('received signal; shutting down', { signal })
+    this.begin()
+  }
+
+  #exit(): void {
+    this.#logger.info('server stopped')
+    this.#log.close()
+    process.exit(0)
+  }
+}
+
+/**
+ * SIGHUP means that the terminal was closed, that log files were rotated, or that systemd reloads the
+ * unit. This decides at startup, because a closed terminal no longer looks like a terminal.
+ */
+function stopsOnHangUp(outputs: readonly string[]): boolean {
+  if (isatty(STDIN)) return true
+  const hasLogFile = outputs.some((output) => output !== 'stdout' && output !== 'stderr')
+  return !hasLogFile && process.env['NOTIFY_SOCKET'] === undefined && !runsUnderNohup()
+}
+
+/** Node resets the ignored SIGHUP that nohup passes on. But nohup also leaves stdin write-only. */
+function runsUnderNohup(): boolean {
+  try {
+    if (fstatSync(STDIN).isCharacterDevice()) readSync(STDIN, Buffer.alloc(1))
+    return false
+  } catch {
+    return true
+  }
+}
