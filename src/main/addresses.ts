@@ -1,14 +1,12 @@
 /**
- * The addresses of a server, taken before anything else happens: a start that fails for a port that
- * is in use has not founded a member whose address is then wrong for ever.
+ * Binds all of a server's addresses before anything is written. A start that fails on a port in use then
+ * leaves no member behind whose recorded address is wrong forever.
  *
- *   take ─► data directory, bootstrap ─► give each to the listener that takes its place
- *
- * Clients that connect meanwhile are turned away, as before the start.
+ *   take ─► data directory, bootstrap ─► hand each socket to its listener
  */
 
 import { lstat, rm } from 'node:fs/promises'
-import { connect, createServer, type AddressInfo, type Server } from 'node:net'
+import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { BACKLOG } from '../rpc/listener.ts'
 import type { Config } from '../config/config.ts'
 import { FLAGS, isFlagName } from '../config/flags.ts'
@@ -35,6 +33,10 @@ const LISTEN_FLAGS = {
 
 const LISTEN_SETTINGS = Object.keys(LISTEN_FLAGS) as (keyof typeof LISTEN_FLAGS)[]
 
+type OnConnection = (socket: Socket, url: ServerUrl) => void
+
+const refuse: OnConnection = (socket) => void socket.destroy()
+
 export class Addresses {
   /** The settings, with the port that was bound wherever they ask for any free one. */
   readonly config: Config
@@ -46,7 +48,8 @@ export class Addresses {
     this.#servers = servers
   }
 
-  static async take(config: Config): Promise<TakenAddresses> {
+  /** `onProbe` gets early connections to client and metrics URLs. All others are closed. */
+  static async take(config: Config, onProbe: OnConnection = refuse): Promise<TakenAddresses> {
     const servers = new Map<string, Server>()
     let bound = config
     for (const name of LISTEN_SETTINGS) {
@@ -57,7 +60,8 @@ export class Addresses {
           urls.push(url)
           continue
         }
-        const server = createServer((socket) => socket.destroy()).unref()
+        const accept = name === 'listenPeerUrls' || name === 'listenDnsUrls' ? refuse : onProbe
+        const server = createServer((socket) => accept(socket, url)).unref()
         const code = await listen(server, url)
         if (code !== undefined) {
           await closeAll(servers)

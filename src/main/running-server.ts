@@ -1,83 +1,135 @@
-/** A running server: its disk below, the other members beside it, its sockets above. */
+/**
+ * A member with its disk, its peers and its sockets: how they are opened, and how they are closed.
+ *
+ *   take addresses ─► open data directory ─► bootstrap ─► connect peers ─► listen ─► catch up ─► serve
+ */
 
-import type { OpenedStorage } from '../server/bootstrap/bootstrap.ts'
-import type { ClientSockets } from './client-sockets.ts'
 import type { Config } from '../config/config.ts'
-import type { DnsSockets } from './dns-sockets.ts'
-import type { Log } from '../server/monitoring/logger.ts'
+import type { ServerOptions } from '../config/server-options.ts'
+import { HttpApi } from '../gateway/http-api.ts'
+import type { Transport } from '../peer/ports.ts'
 import {
-  abandon,
-  ServerStart,
-  type ServerEnds,
-  type StartedParts,
-  type StartFailure,
-} from './server-start.ts'
-import type { Server } from '../server/server.ts'
+  bootstrap,
+  type BootstrapResult,
+  type OpenedStorage,
+} from '../server/bootstrap/bootstrap.ts'
+import { isStillNew } from '../server/bootstrap/founding-witness.ts'
+import { identityBySettings } from '../server/bootstrap/origin.ts'
+import { PeerGateway } from '../server/cluster/peer-gateway.ts'
+import type { Log } from '../server/monitoring/logger.ts'
+import { PeerMetrics } from '../server/monitoring/peer-metrics.ts'
+import { ProcessMetrics } from '../server/monitoring/process-metrics.ts'
+import { Server } from '../server/server.ts'
+import { delay } from '../server/turn.ts'
+import { Addresses } from './addresses.ts'
+import { clientApi } from './client-api.ts'
+import { ClientSockets } from './client-sockets.ts'
+import type { DnsSockets } from './dns-sockets.ts'
+import { OriginSearch } from './origin-search.ts'
+import { StartupProbes } from './startup-probes.ts'
 import { realSurroundings, type Surroundings } from './surroundings.ts'
+
+export interface StartFailure {
+  readonly ok: false
+  /** The system's code for an address, such as EADDRINUSE. Other codes begin with ERR_. */
+  readonly code: string
+  /** One sentence for the operator. */
+  readonly message: string
+}
 
 export type StartedServer = { readonly ok: true; readonly server: RunningServer } | StartFailure
 
-/** How long calls in flight may take to end when the server stops. */
+export interface ServerEvents {
+  /** A disk write failed. The server must not acknowledge anything else. */
+  readonly onFatal: (error: Error) => void
+  /** The cluster removed this member. The caller stops it. */
+  readonly onRemoved: () => void
+  /** Cancels a start that is still in progress. */
+  readonly signal?: AbortSignal
+}
+
+interface OpenParts {
+  readonly config: Config
+  readonly server: Server
+  readonly storage: OpenedStorage
+  readonly sockets: ClientSockets
+  readonly dns: DnsSockets | undefined
+}
+
+/** How long calls in flight may take to finish when the server stops. */
 const DRAIN_LIMIT_MS = 700
+/** How long a server may take to stop after its disk has failed. */
+const ABANDON_LIMIT_MS = 200
+
+const DATA_CODES = {
+  'in-use': 'ERR_DATA_IN_USE',
+  corrupt: 'ERR_DATA_CORRUPT',
+  unwritable: 'ERR_DATA_UNWRITABLE',
+  foreign: 'ERR_DATA_FOREIGN',
+} as const
+
+const STOPPED = 'the server was stopped as it started'
+const REMOVED = 'a member that was removed from its cluster cannot start'
+const FOREIGN =
+  'the data directory belongs to another cluster than the members that answer for its peers'
+const FOREIGN_FOUNDERS =
+  'the other members have founded another cluster: --initial-cluster-token and the URLs in ' +
+  '--initial-cluster have to be the same for all, letter by letter; when they are, remove the new data ' +
+  'directory of this member, and start it again'
 
 export class RunningServer {
   /** The settings, with the ports that were bound. */
   readonly config: Config
   readonly server: Server
-  readonly #sockets: ClientSockets
-  readonly #storage: OpenedStorage
-  readonly #dns: DnsSockets | undefined
-  #ending: Promise<void> | undefined
+  readonly #parts: OpenParts
+  #stopped: Promise<void> | undefined
 
-  constructor({ config, server, sockets, storage, dns }: StartedParts) {
-    this.config = config
-    this.server = server
-    this.#sockets = sockets
-    this.#storage = storage
-    this.#dns = dns
+  constructor(parts: OpenParts) {
+    this.config = parts.config
+    this.server = parts.server
+    this.#parts = parts
   }
 
   /**
-   * Resolves when clients are served. A start that fails closes what it has opened, and can be
-   * repeated. Nothing here ends the process.
+   * Resolves when clients are served. A failed start closes what it opened, and can be retried. Nothing
+   * here exits the process.
    */
-  static async start(
+  static start(
     config: Config,
     log: Log,
-    ends: ServerEnds,
+    events: ServerEvents,
     surroundings: Surroundings = realSurroundings(config, log),
   ): Promise<StartedServer> {
-    const started = await new ServerStart(log, ends, surroundings).run(config)
-    return started.ok ? { ok: true, server: new RunningServer(started.parts) } : started
+    return new StartAttempt(log, events, surroundings).run(config)
   }
 
   /**
-   * Lets another member lead, takes no new calls, lets those in flight end, stops the server.
-   * Without `handsOver` nobody is asked to lead: when all members stop at once.
+   * Transfers leadership, drains the calls in flight, and stops the member. Pass `false` to skip the
+   * transfer when all members stop at once.
    */
   stop(handsOver = true): Promise<void> {
-    return (this.#ending ??= this.#stop(handsOver))
+    return (this.#stopped ??= this.#stop(handsOver))
   }
 
   /**
-   * Ends as a killed process does: connections break, and nobody takes over before. The disk is not
-   * closed, and has to be cut off first: what the server still writes would else get there.
+   * Imitates SIGKILL: connections break, and leadership is not transferred. Cut the disk off first, or
+   * the member's last writes still reach it.
    */
   kill(): Promise<void> {
-    return (this.#ending ??= this.#kill())
+    return (this.#stopped ??= this.#kill())
   }
 
-  /** The end of a server whose disk has failed: waits for nothing that may never be written. */
+  /** Stops a server whose disk has failed, without waiting for writes that may never finish. */
   abandon(): Promise<void> {
-    return (this.#ending ??= this.#abandon())
+    return (this.#stopped ??= this.#closeSockets(0).then(() => abandon(this.#parts)))
   }
 
   async #stop(handsOver: boolean): Promise<void> {
-    const hasHeir = handsOver && (await this.server.handOver())
+    const hasSuccessor = handsOver && (await this.server.handOver())
     this.server.endStreams()
     await this.#closeSockets(DRAIN_LIMIT_MS)
-    // Another leader that stops may have chosen this member meanwhile.
-    if (hasHeir) await this.server.handOver()
+    // Another stopping leader may have chosen this member in the meantime.
+    if (hasSuccessor) await this.server.handOver()
     await this.server.stop()
   }
 
@@ -87,12 +139,183 @@ export class RunningServer {
     await this.#closeSockets(0)
   }
 
-  async #abandon(): Promise<void> {
-    await this.#closeSockets(0)
-    await abandon(this.server, this.#storage)
+  async #closeSockets(graceMs: number): Promise<void> {
+    await Promise.all([this.#parts.sockets.close(graceMs), this.#parts.dns?.close()])
+  }
+}
+
+class StartAttempt {
+  readonly #log: Log
+  readonly #events: ServerEvents
+  readonly #surroundings: Surroundings
+  readonly #search: OriginSearch
+  /** One for each open resource, in the order of opening. */
+  #closers: (() => Promise<void>)[] = []
+  /** Resolves when an event, not a failed step, ends the start. */
+  readonly #interrupted: Promise<StartFailure>
+  #interrupt: (code: string, message: string) => void = () => undefined
+  #isOver = false
+  #hasFailedDisk = false
+
+  constructor(log: Log, events: ServerEvents, surroundings: Surroundings) {
+    this.#log = log
+    this.#events = events
+    this.#surroundings = surroundings
+    this.#search = new OriginSearch(surroundings, log.logger('server'))
+    this.#interrupted = new Promise((resolve) => {
+      this.#interrupt = (code, message) => resolve({ ok: false, code, message })
+    })
+    events.signal?.addEventListener('abort', () => this.#interrupt('ERR_STOPPED', STOPPED))
   }
 
-  async #closeSockets(graceMs: number): Promise<void> {
-    await Promise.all([this.#sockets.close(graceMs), this.#dns?.close()])
+  async run(config: Config): Promise<StartedServer> {
+    let started: StartedServer | undefined
+    try {
+      started = await Promise.race([this.#open(config), this.#interrupted])
+      return started
+    } finally {
+      this.#isOver = true
+      if (started?.ok !== true) for (const close of this.#closers.reverse()) await close()
+    }
   }
+
+  async #open(asked: Config): Promise<StartedServer> {
+    const probes = new StartupProbes(asked.clientTls, this.#log.logger('rpc'))
+    const taken = await Addresses.take(asked, (socket, url) => probes.accept(socket, url))
+    if (!taken.ok) return taken
+    const { addresses } = taken
+    const { config } = addresses
+    const release = (): Promise<void> => {
+      probes.close()
+      return addresses.release()
+    }
+    this.#closers = [release]
+    const opened = await this.#surroundings.openStorage((error) => this.#onFatal(error))
+    if (!opened.ok) return { ...opened, code: DATA_CODES[opened.error] }
+    const { storage } = opened
+    this.#closers.push(
+      () => closeStorage(storage),
+      () => this.#search.close(),
+    )
+    const booted = await this.#bootstrap(addresses, storage)
+    if (!booted.ok) return { ...booted, code: 'ERR_CLUSTER' }
+    const { checkpoint, raw } = booted.member
+    const { clusterId } = checkpoint
+    const { witness } = this.#search
+    witness.watch(() => ({ clusterId, isNew: isStillNew(checkpoint, raw.status()) }))
+    await this.#search.close()
+    const gateway = new PeerGateway()
+    const observer = new PeerMetrics(checkpoint.memberId)
+    const local = { identity: checkpoint, config, addresses, gateway, witness, observer }
+    const peers = await this.#surroundings.openTransport(local)
+    if (!peers.ok) return { ...peers, code: 'EADDRINUSE' }
+    const server = new Server(storage, booted.member, this.#serverOptions(config, peers.transport))
+    // From here on the member closes its transport and its disk.
+    const stop = (): Promise<void> =>
+      this.#hasFailedDisk ? abandon({ server, storage }) : server.stop()
+    this.#closers = [release, stop]
+    gateway.open(server.peers)
+    const { registry } = server.metrics
+    observer.register(registry)
+    if (this.#surroundings.ownsProcess) server.metrics.process = new ProcessMetrics(registry)
+    probes.close()
+    return this.#serve(addresses, server, storage)
+  }
+
+  async #serve(
+    addresses: Addresses,
+    server: Server,
+    storage: OpenedStorage,
+  ): Promise<StartedServer> {
+    const { config } = addresses
+    const { keepsAlive } = this.#surroundings
+    const log = this.#log
+    const listening = await ClientSockets.open({
+      addresses,
+      wire: await clientApi(server, config, this.#surroundings, log),
+      http: new HttpApi(server.view, log.logger('server')),
+      logger: log.logger('rpc'),
+      keepsAlive,
+    })
+    if (!listening.ok) return listening
+    const { sockets } = listening
+    this.#closers.push(() => sockets.close(0))
+    let dns: DnsSockets | undefined
+    if (config.listenDnsUrls.length > 0) {
+      const { DnsSockets: Dns } = await import('./dns-sockets.ts')
+      const opened = await Dns.open(addresses, server.view, log.logger('dns'), keepsAlive)
+      if (!opened.ok) return opened
+      dns = opened.dns
+      this.#closers.push(() => opened.dns.close())
+    }
+    await server.start()
+    sockets.serve()
+    logConsoleUrl(config, log)
+    return { ok: true, server: new RunningServer({ config, server, sockets, storage, dns }) }
+  }
+
+  #onFatal(error: Error): void {
+    this.#hasFailedDisk = true
+    this.#interrupt('ERR_FATAL', error.message)
+    this.#events.onFatal(error)
+  }
+
+  #bootstrap(addresses: Addresses, storage: OpenedStorage): Promise<BootstrapResult> {
+    const { query, clock, random } = this.#surroundings
+    const { config } = addresses
+    return bootstrap(storage, {
+      origin: () => this.#search.find(addresses),
+      expected: identityBySettings(config),
+      discovers: config.discovery !== undefined,
+      forceNewCluster: config.forceNewCluster,
+      query,
+      electionTicks: Math.ceil(config.electionTimeoutMs / config.heartbeatIntervalMs),
+      heartbeatTicks: 1,
+      preVote: config.preVote,
+      random,
+      clock,
+      logger: this.#log.logger('raft'),
+    })
+  }
+
+  #serverOptions(config: Config, transport: Transport): ServerOptions {
+    const { clock, ageClock, wallMs, random, pause, ownsProcess } = this.#surroundings
+    return {
+      ...config,
+      ...(pause && { pause }),
+      clock,
+      ageClock,
+      mayRest: ownsProcess,
+      random,
+      logger: this.#log.logger('server'),
+      ...(this.#log.audit && { auditLogger: this.#log.audit }),
+      startWallMs: wallMs(),
+      wallMs,
+      transport,
+      onRemoved: () => {
+        if (this.#isOver) this.#events.onRemoved()
+        else this.#interrupt('ERR_CLUSTER', REMOVED)
+      },
+      onForeign: () => {
+        this.#interrupt('ERR_CLUSTER', this.#search.witness.isNew ? FOREIGN_FOUNDERS : FOREIGN)
+      },
+    }
+  }
+}
+
+function logConsoleUrl(config: Config, log: Log): void {
+  const [url] = [...config.listenClientHttpUrls, ...config.advertiseClientUrls]
+  if (config.console === 'off' || url?.href.startsWith('http') !== true) return
+  log.logger('console').info(`open ${url.href}/ui/ in a browser to look inside`)
+}
+
+async function abandon({ server, storage }: Pick<OpenParts, 'server' | 'storage'>): Promise<void> {
+  server.endStreams()
+  await Promise.race([server.stop(), delay(ABANDON_LIMIT_MS)])
+  await closeStorage(storage)
+}
+
+async function closeStorage({ log, state }: OpenedStorage): Promise<void> {
+  await log.close()
+  await state.close()
 }

@@ -1,4 +1,4 @@
-/** What clients reach of a server: its calls by gRPC and as JSON, and pages for a browser. */
+/** Puts a member behind the client port: gRPC, the JSON gateway, service lists and the console. */
 
 import { SERVICES } from '../codec/etcdserverpb.ts'
 import type { Method } from '../rpc/engine.ts'
@@ -21,7 +21,7 @@ import type { Server } from '../server/server.ts'
 import type { Surroundings } from './surroundings.ts'
 
 /** Returns the engine and the HTTP handler that all client listeners share. */
-export async function openWire(
+export async function clientApi(
   server: Server,
   config: Config,
   surroundings: Surroundings,

@@ -1,0 +1,67 @@
+/** Finds out which cluster a member with an empty data directory founds or joins. */
+
+import { randomUUID } from 'node:crypto'
+import type { Logger } from '../base/ports.ts'
+import type { Config } from '../config/config.ts'
+import type { Lobby } from '../peer/lobby.ts'
+import { FoundingWitness } from '../server/bootstrap/founding-witness.ts'
+import type { SearchResult } from '../server/bootstrap/member-search.ts'
+import { resolveOrigin, type Origin } from '../server/bootstrap/origin.ts'
+import { Rejoin } from '../server/bootstrap/rejoin.ts'
+import { NOT_READY } from '../server/cluster/peers.ts'
+import { delay } from '../server/turn.ts'
+import type { Addresses } from './addresses.ts'
+import type { Surroundings } from './surroundings.ts'
+
+/** The pause between two rounds of questions to the other members. */
+const REJOIN_PAUSE_MS = 250
+
+export class OriginSearch {
+  /** Answers other members that ask whether this one has data. */
+  readonly witness = new FoundingWitness(randomUUID())
+  readonly #surroundings: Surroundings
+  readonly #logger: Logger
+  readonly #abort = new AbortController()
+  #lobby: Lobby | undefined
+
+  constructor(surroundings: Surroundings, logger: Logger) {
+    this.#surroundings = surroundings
+    this.#logger = logger
+  }
+
+  async find(addresses: Addresses): Promise<Origin> {
+    const found = await this.#discoverMembers(addresses.config)
+    if (!found.ok) return found
+    const { config } = found
+    const { query, resolve, newcomers } = this.#surroundings
+    const pause = async (): Promise<boolean> => {
+      await delay(REJOIN_PAUSE_MS)
+      return !this.#abort.signal.aborted
+    }
+    const ports = { query, resolve, pause, logger: this.#logger }
+    if (!config.rejoinAfterLoss || newcomers === undefined) return resolveOrigin(config, ports)
+    const { witness } = this
+    const opened = await newcomers.openLobby(addresses, async (question) =>
+      question.type === 'founding' ? witness.answer(question) : NOT_READY,
+    )
+    if (!opened.ok) return opened
+    this.#lobby = opened.lobby
+    return new Rejoin(config, { ...ports, ask: newcomers.ask, witness }).resolve()
+  }
+
+  /** Stops searching, and frees the peer ports for the transport. */
+  async close(): Promise<void> {
+    const lobby = this.#lobby
+    this.#lobby = undefined
+    this.#abort.abort()
+    await lobby?.close()
+  }
+
+  /** Returns the settings with the initial members filled in by discovery, if that is configured. */
+  async #discoverMembers(config: Config): Promise<SearchResult> {
+    if (config.discovery === undefined) return { ok: true, config }
+    const { findMembers } = await import('../server/bootstrap/member-search.ts')
+    const { resolve } = this.#surroundings
+    return findMembers(config, { resolve, signal: this.#abort.signal, logger: this.#logger })
+  }
+}
