@@ -135,13 +135,15 @@ class MessageWriter {
     if (typeof value !== 'string' || value.startsWith(SAVED)) {
       throw new CodecError(`${path} has to be a string in base64`)
     }
-    let { length } = value
-    while (length > 0 && value.length - length < 2 && value[length - 1] === '=') length--
+    // Perl, Ruby and the base64 command break lines; Go skips the breaks.
+    const text = value.includes('\n') || value.includes('\r') ? value.replace(/[\r\n]/g, '') : value
+    let { length } = text
+    while (length > 0 && text.length - length < 2 && text[length - 1] === '=') length--
     const size = Math.floor((length * 3) / 4)
     this.#reserve(size + SMALL_BYTES)
     const start = this.#pos - size
     // It passes over what is no base64, so that fewer bytes come out.
-    const written = size === 0 ? 0 : this.#buffer.write(value, start, size, 'base64')
+    const written = size === 0 ? 0 : this.#buffer.write(text, start, size, 'base64')
     if (written !== size || length % 4 === 1) throw new CodecError(`${path} is not valid base64`)
     this.#pos = writeLength(this.#buffer, start, size)
   }

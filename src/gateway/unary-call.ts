@@ -2,8 +2,8 @@
 
 import { listenTo, type PendingListener } from '../base/pending.ts'
 import { jsonOf, jsonPieces } from '../codec/json-writer.ts'
-import { LARGE_ANSWER_BYTES, type AnswerRooms, type LargeRead } from '../rpc/answer-room.ts'
-import { isRead, type Method } from '../rpc/engine.ts'
+import { LARGE_ANSWER_BYTES, type AnswerRooms, type WaitingCall } from '../rpc/answer-room.ts'
+import { isLargeWrite, isRead, type Method } from '../rpc/engine.ts'
 import { sendReply, type HttpRequest, type HttpResponse } from '../rpc/http-exchange.ts'
 import { STATUS } from '../rpc/status.ts'
 import { encodeRequest, GatewayContext, type GatewayOptions, type Route } from './gateway-call.ts'
@@ -15,13 +15,14 @@ const HEADERS = { 'content-type': 'application/json', 'x-content-type-options': 
 
 type UnaryMethod = Extract<Method, { kind: 'unary' }>
 
-export class UnaryCall implements PendingListener<unknown>, LargeRead {
+export class UnaryCall implements PendingListener<unknown>, WaitingCall {
   readonly #route: Route
   readonly #response: HttpResponse
   readonly #options: GatewayOptions
   readonly #context: GatewayContext
   readonly #rooms: AnswerRooms
-  /** Does a read again; undefined for what is none. */
+  #isLargeWrite = false
+  /** Runs the handler of a call that may have to wait for room. */
   #again: (() => void) | undefined
 
   constructor(
@@ -47,14 +48,17 @@ export class UnaryCall implements PendingListener<unknown>, LargeRead {
       const text = body.toString()
       const bytes = encodeRequest(this.#route, text, this.#options.maxReceiveBytes)
       const request = state.decode(bytes)
-      if (isRead(method, request)) this.#again = () => this.#handle(method, request)
-      this.#handle(method, request)
+      this.#isLargeWrite = isLargeWrite(method, request)
+      if (this.#isLargeWrite || isRead(method, request)) {
+        this.#again = () => this.#handle(method, request)
+      }
+      if (!this.#isLargeWrite || this.#enter()) this.#handle(method, request)
     } catch (thrown) {
       this.onFailure(thrown)
     }
   }
 
-  readAgain(): void {
+  onAdmitted(): void {
     if (this.#context.state.isFinished) this.#leave()
     else this.#again?.()
   }
@@ -82,7 +86,8 @@ export class UnaryCall implements PendingListener<unknown>, LargeRead {
       return
     }
     const isCounted = this.#isCounted(bytes)
-    if (isCounted && !this.#hasRoomFor(bytes)) return
+    if (this.#isLargeWrite) this.#rooms.settle(this.#context.peerAddress, this, bytes.length)
+    else if (isCounted && !this.#enter(bytes.length)) return
     state.onSent(bytes)
     this.#context.finish()
     state.finish(STATUS.OK)
@@ -104,8 +109,8 @@ export class UnaryCall implements PendingListener<unknown>, LargeRead {
     return length >= LARGE_BYTES || (this.#response.isCrowded ?? length >= LARGE_ANSWER_BYTES)
   }
 
-  /** The answer of a read that finds no room on its connection is forgotten. */
-  #hasRoomFor({ length }: Buffer): boolean {
+  /** Without room on the connection, a read drops its answer and a write does not start yet. */
+  #enter(length?: number): boolean {
     if (this.#again === undefined) return true
     this.#response.onGone(() => {
       this.#leave()

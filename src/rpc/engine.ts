@@ -74,6 +74,8 @@ export type Method<Context = CallContext> =
        * be handled anew.
        */
       readonly isRead?: boolean | ((request: unknown) => boolean)
+      /** Tells the writes whose answers may be large: they wait while a client does not take its answers. */
+      readonly returnsRecords?: (request: unknown) => boolean
       /**
        * The response, or a Promise or Pending of it. Throws or fails with a StatusError for expected
        * failures; anything else is a bug.
@@ -104,6 +106,20 @@ export function isRead(method: Method, request: unknown): boolean {
   if (method.kind !== 'unary') return false
   const { isRead = false } = method
   return typeof isRead === 'function' ? isRead(request) : isRead
+}
+
+export function isLargeWrite(method: Method, request: unknown): boolean {
+  if (method.kind !== 'unary' || method.returnsRecords === undefined) return false
+  return method.returnsRecords(request) && !isRead(method, request)
+}
+
+/** Marks the requests of a unary method that return stored records, such as puts with `prev_kv`. */
+export function returningRecords<Context>(
+  returnsRecords: (request: never) => boolean,
+  method: Method<Context>,
+): Method<Context> {
+  if (method.kind !== 'unary') return method
+  return { ...method, returnsRecords: returnsRecords as (request: unknown) => boolean }
 }
 
 /** `path` is exact, for example "/etcdserverpb.KV/Put". */
@@ -173,6 +189,8 @@ export interface EngineOptions {
   readonly maxHeaderPairs?: number
   /** Large answers of reads that the client of one connection has not taken; more are made later. */
   readonly maxUntakenBytes?: number
+  /** Requests of one connection that are incomplete or wait for a handler. Native engine only. */
+  readonly maxHeldBytes?: number
   /** A connection on which nothing moved for this long is pinged. */
   readonly keepaliveMs?: number
   /** A connection that leaves a ping unanswered for this long is closed. */
@@ -190,6 +208,8 @@ export const ENGINE_DEFAULTS = {
   maxHeaderPairs: 512,
   /** Enough to keep every line full; beyond it reads are done twice. */
   maxUntakenBytes: 64 * 1024 * 1024,
+  /** grpc-go interleaves the requests of all its callers: this is 170 of the largest. */
+  maxHeldBytes: 256 * 1024 * 1024,
   keepaliveMs: 2 * 60 * 60 * 1000,
   keepaliveTimeoutMs: 20_000,
   keepaliveMinTimeMs: 5000,

@@ -22,14 +22,20 @@ import {
 import type { Duplex } from 'node:stream'
 import { unreachable } from '../base/assert.ts'
 import { listenTo } from '../base/pending.ts'
-import { AnswerRooms, LARGE_ANSWER_BYTES, type LargeRead } from './answer-room.ts'
-import { ENGINE_DEFAULTS, isRead, type Engine, type EngineOptions, type Method } from './engine.ts'
+import { AnswerRooms, LARGE_ANSWER_BYTES } from './answer-room.ts'
+import {
+  ENGINE_DEFAULTS,
+  isLargeWrite,
+  isRead,
+  type Engine,
+  type EngineOptions,
+  type Method,
+} from './engine.ts'
 import {
   GrpcJsContext,
   GrpcJsRequestStream,
   GrpcJsResponseStream,
   type DuplexCall,
-  type UnaryCall,
 } from './grpc-js-call.ts'
 import type { HttpHandler } from './http-exchange.ts'
 import { httpListener, type NodeListener } from './http-listener.ts'
@@ -140,7 +146,9 @@ export class GrpcJsEngine implements Engine {
         if (state.isFinished) return
         try {
           const bytes = state.draft(response)
-          if (mayBeAgain && !this.#hasRoomFor(bytes, read, call)) return
+          if (isWaitingWrite) this.#answerRooms.settle(peer, read, bytes.length)
+          const isLargeRead = mayBeAgain && bytes.length >= LARGE_ANSWER_BYTES
+          if (isLargeRead && !enter(bytes.length)) return
           state.onSent(bytes)
           if (state.finish(STATUS.OK)) callback(null, bytes)
         } catch (thrown) {
@@ -155,25 +163,25 @@ export class GrpcJsEngine implements Engine {
           fail(thrown)
         }
       }
-      const read = { readAgain: () => handle(method.codec.decode(call.request)) }
+      const read = { onAdmitted: () => handle(method.codec.decode(call.request)) }
+      let peer = ''
+      const enter = (bytes?: number): boolean => {
+        peer = call.getPeer()
+        // Emitted after every end, too, when the client has taken all.
+        call.once('cancelled', () => this.#answerRooms.leave(peer, read))
+        return this.#answerRooms.enter(peer, read, bytes)
+      }
       let mayBeAgain = false
+      let isWaitingWrite = false
       try {
         const request = state.decode(call.request)
         mayBeAgain = isRead(method, request)
-        handle(request)
+        isWaitingWrite = isLargeWrite(method, request)
+        if (!isWaitingWrite || enter()) handle(request)
       } catch (thrown) {
         fail(thrown)
       }
     }
-  }
-
-  /** The answer of a read that finds no room on its connection is forgotten. */
-  #hasRoomFor({ length }: Buffer, read: LargeRead, call: UnaryCall): boolean {
-    if (length < LARGE_ANSWER_BYTES) return true
-    const peer = call.getPeer()
-    // Emitted after every end, too, when the client has taken all.
-    call.once('cancelled', () => this.#answerRooms.leave(peer, read))
-    return this.#answerRooms.enter(peer, read, length)
   }
 
   #serverStream(method: MethodOf<'server-stream'>): handleServerStreamingCall<Buffer, Buffer> {

@@ -67,6 +67,8 @@ describe('a request', () => {
       '{"a":"\\"-1234567890123456","b":"\\\\","limit":1234567890123456789}',
       { limit: '1234567890123456789' },
     ],
+    ['base64 that ends with a line break', '{"key":"YQ==\\n"}', { key: 'YQ==' }],
+    ['base64 in lines with CRLF', '{"key":"YWJj\\r\\nYQ=\\r\\n=\\r\\n"}', { key: 'YWJjYQ==' }],
     ['base64 for URLs, unpadded', '{"key":"_-8"}', { key: '/+8=' }],
   ])('may have %s', (_name, text, expected) => {
     expect(asRange(text)).toEqual(expected)
@@ -84,6 +86,7 @@ describe('a request', () => {
     ['{"key":1}', /key has to be a string in base64/],
     ['{"key":12345678901234567890}', /key has to be a string in base64/],
     ['{"key":"a?=="}', /key is not valid base64/],
+    ['{"key":"YW Jj"}', /key is not valid base64/],
     ['{"key":"abcde"}', /key is not valid base64/],
     ['{"range_end":"AA==","rangeEnd":"AA=="}', /more than one range_end/],
   ])('%s is refused', (text, message) => {

@@ -5,6 +5,7 @@ import { connect as connectHttp2, type ClientHttp2Session } from 'node:http2'
 import { connect, type Socket } from 'node:net'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 import type { Logger } from '../../src/base/ports.ts'
+import { newClosedClients, type ClosedClients } from '../../src/rpc/connection-limits.ts'
 import { CodecError } from '../../src/codec/wire.ts'
 import type { Codec, Engine, EngineOptions, Method } from '../../src/rpc/engine.ts'
 import { sendReply, type HttpHandler } from '../../src/rpc/http-exchange.ts'
@@ -67,6 +68,7 @@ export function tlsSettings(certificates: CertificateFolder): TlsSettings {
 export class EngineHarness {
   readonly engine: Engine
   readonly listener: Listener
+  readonly closed: ClosedClients
   readonly log: LogLine[]
   readonly started: string[]
   readonly finished: Finished[]
@@ -78,11 +80,13 @@ export class EngineHarness {
   private constructor(
     engine: Engine,
     listener: Listener,
+    closed: ClosedClients,
     records: Records,
     certificates: CertificateFolder | undefined,
   ) {
     this.engine = engine
     this.listener = listener
+    this.closed = closed
     this.#certificates = certificates
     this.log = records.log
     this.started = records.started
@@ -117,7 +121,9 @@ export class EngineHarness {
         sentBytes = 0
       },
     }
+    const closed = newClosedClients(logger)
     const engine = factory(methods, {
+      closed,
       logger,
       observer,
       maxReceiveBytes: 2 * 1024 * 1024,
@@ -129,12 +135,13 @@ export class EngineHarness {
       {
         engine,
         logger,
+        closed,
         limits,
         onHttp,
       },
     )
     if (!result.ok) throw new Error(result.message)
-    return new EngineHarness(engine, result.listener, records, certificates)
+    return new EngineHarness(engine, result.listener, closed, records, certificates)
   }
 
   /** A client with a connection of its own. */

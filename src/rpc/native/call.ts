@@ -4,9 +4,10 @@
  */
 
 import { Pending, type PendingListener } from '../../base/pending.ts'
-import { LARGE_ANSWER_BYTES, type AnswerRoom, type LargeRead } from '../answer-room.ts'
+import { LARGE_ANSWER_BYTES, type AnswerRoom, type WaitingCall } from '../answer-room.ts'
 import { CallState } from '../call-state.ts'
 import {
+  isLargeWrite,
   isRead,
   type CallContext,
   type EngineOptions,
@@ -45,7 +46,7 @@ export class Call
     StreamListener,
     MessageSink,
     BidiHost,
-    LargeRead,
+    WaitingCall,
     Timed,
     PendingListener<unknown>
 {
@@ -61,6 +62,7 @@ export class Call
   /** The handler has promised an answer. */
   #isAwaited = false
   #isOrphan = false
+  #isLargeWrite = false
   #drainListener: (() => void) | undefined
 
   deadlineMs = 0
@@ -236,6 +238,7 @@ export class Call
     const method = this.#method
     try {
       const request = isAgain ? method.codec.decode(bytes) : this.#state.decode(bytes)
+      if (!isAgain && isLargeWrite(method, request) && !this.#mayWrite()) return
       // It is kept for a read, which may have to be done again.
       if (!isRead(method, request)) this.#dropRequest()
       if (method.kind === 'unary') this.#answer(method.handle(request, this))
@@ -280,7 +283,8 @@ export class Call
       return
     }
     const isCounted = message.length >= LARGE_ANSWER_BYTES || this.#host.hasManySmallAnswers
-    if (isCounted && !this.#hasRoomFor(message)) return
+    if (this.#isLargeWrite) this.#host.answerRoom.settle(this, message.length)
+    else if (isCounted && !this.#hasRoomFor(message)) return
     this.#state.onSent(message)
     if (!this.#state.finish(STATUS.OK)) return
     this.#release()
@@ -290,11 +294,17 @@ export class Call
   /** The answer of a read that finds no room is forgotten. */
   #hasRoomFor({ length }: Message): boolean {
     if (this.#request === undefined) return true
-    this.#stream.largeRead = this
+    this.#stream.roomHolder = this
     return this.#host.answerRoom.enter(this, length)
   }
 
-  readAgain(): void {
+  #mayWrite(): boolean {
+    this.#isLargeWrite = true
+    this.#stream.roomHolder = this
+    return this.#host.answerRoom.enter(this)
+  }
+
+  onAdmitted(): void {
     if (this.#request !== undefined) this.#handleOne(this.#request, true)
   }
 

@@ -14,6 +14,7 @@ import type { TLSSocket } from 'node:tls'
 import { AssertionError } from '../../base/assert.ts'
 import { NO_ADDRESS, remoteAddressOf } from '../../base/remote-address.ts'
 import { certificateNameOf } from '../../tls/certificate-name.ts'
+import type { ConnectionLimit } from '../connection-limits.ts'
 import type { HttpHandler } from '../http-exchange.ts'
 import type { EngineParts } from './engine-parts.ts'
 import { FrameReader } from './frame-reader.ts'
@@ -31,7 +32,7 @@ import { Session, type SessionHost } from './session.ts'
 /** From here on even acknowledgements are too much for the socket: nothing more is read. */
 const BACKLOG_BYTES_MAX = 1024 * 1024
 /** How long a client may take for its preface and settings; to take note of a GOAWAY; to close. */
-const HANDSHAKE_MS = 10_000
+const HANDSHAKE_MS = 20_000
 const GOAWAY_MS = 1000
 const LINGER_MS = 1000
 
@@ -118,13 +119,16 @@ export class Connection implements SessionHost {
       return
     }
     if (!this.#session.hasSettings && stageMs >= HANDSHAKE_MS) {
+      this.#record('handshake-timeout')
       this.#fail(ERROR.SETTINGS_TIMEOUT, 'no settings came')
       return
     }
     if (this.#stage === 'draining' && stageMs >= GOAWAY_MS) this.#leave()
     const health = this.#keepalive.check(nowMs)
-    if (health === 'dead') this.#socket.destroy()
-    else if (health === 'ping') this.#writer.ping(KEEPALIVE_PING, 0, false)
+    if (health === 'dead') {
+      this.#record('keepalive-timeout')
+      this.#socket.destroy()
+    } else if (health === 'ping') this.#writer.ping(KEEPALIVE_PING, 0, false)
     else if (this.#session.streamCount === 0) this.#writer.trim()
   }
 
@@ -175,6 +179,7 @@ export class Connection implements SessionHost {
 
   #onError(error: unknown): void {
     if (error instanceof ConnectionError) {
+      if (error.limit !== undefined) this.#record(error.limit)
       this.#fail(error.code, error.message)
       return
     }
@@ -182,6 +187,10 @@ export class Connection implements SessionHost {
     this.#parts.options.logger.error('serving a client connection failed', { error })
     this.#fail(ERROR.INTERNAL_ERROR, '')
     if (error instanceof AssertionError) throw error
+  }
+
+  #record(limit: ConnectionLimit): void {
+    this.#parts.options.closed?.record(limit, { 'remote-addr': this.peerAddress })
   }
 
   #onDirty(): void {

@@ -49,7 +49,7 @@ export class HeaderBlocks {
     this.#fragments.push(Buffer.from(bytes.subarray(start, end)))
     const isTooLong = this.#fragmentBytes > BLOCK_BYTES_MAX
     if (!isTooLong && this.#fragments.length < FRAGMENT_COUNT_MAX) return
-    throw new ConnectionError(ERROR.ENHANCE_YOUR_CALM, 'a header block is too long')
+    throw new ConnectionError(ERROR.ENHANCE_YOUR_CALM, 'a header block is too long', 'header-size')
   }
 
   /** The block's last or only part. Throws a ConnectionError. */

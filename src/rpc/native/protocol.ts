@@ -1,5 +1,7 @@
 /** The numbers of HTTP/2 (RFC 9113) that the native engine uses. */
 
+import type { ConnectionLimit } from '../connection-limits.ts'
+
 export const FRAME = {
   DATA: 0,
   HEADERS: 1,
@@ -72,12 +74,15 @@ export const MESSAGE_PREFIX_BYTES = 5
 export class ConnectionError extends Error {
   override readonly name = 'ConnectionError'
   readonly code: ErrorCode
+  /** Set when the client exceeded a limit of ours and broke no rule of the protocol. */
+  readonly limit: ConnectionLimit | undefined
 
-  constructor(code: ErrorCode, text: string) {
-    const limit = Error.stackTraceLimit
+  constructor(code: ErrorCode, text: string, limit?: ConnectionLimit) {
+    const { stackTraceLimit } = Error
     Error.stackTraceLimit = 0
     super(text)
-    Error.stackTraceLimit = limit
+    Error.stackTraceLimit = stackTraceLimit
     this.code = code
+    this.limit = limit
   }
 }

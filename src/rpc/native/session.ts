@@ -43,8 +43,6 @@ import { Stream, type StreamHost } from './stream.ts'
 /** What a client may have sent that is not looked at yet, in all and on one stream. */
 const CONNECTION_WINDOW_BYTES = 16 * 1024 * 1024
 const STREAM_WINDOW_BYTES = 1024 * 1024
-/** Messages that are not complete, or wait for a handler, in all. */
-const HELD_BYTES_MAX = 64 * 1024 * 1024
 /** A call that is cancelled later than this has timed out or lost its caller: it is no flood. */
 const RAPID_RESET_MS = 10
 /** Late DATA of this size is an upload in flight, and costs its sender more than it costs us. */
@@ -386,7 +384,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     this.#framesAtPing = frames
     // Over TLS etcd serves gRPC through Go's HTTP server, which has no minimum time between pings.
     if (this.#host.isSecure || this.#pings.allows(this.#parts.nowMs())) return
-    throw new ConnectionError(ERROR.ENHANCE_YOUR_CALM, 'too_many_pings')
+    throw new ConnectionError(ERROR.ENHANCE_YOUR_CALM, 'too_many_pings', 'keepalive-min-time')
   }
 
   #onPriority(streamId: number, length: number): void {
@@ -440,7 +438,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
 
   onStreamClosed(stream: Stream, isReset: boolean): void {
     this.#streams.remove(stream, isReset)
-    if (stream.largeRead !== undefined) this.answerRoom.leave(stream.largeRead)
+    if (stream.roomHolder !== undefined) this.answerRoom.leave(stream.roomHolder)
     if (this.#streams.size === 0) this.#host.onIdle()
   }
 
@@ -457,7 +455,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
 
   hold(bytes: number): boolean {
     this.#heldBytes += bytes
-    return this.#heldBytes <= HELD_BYTES_MAX
+    return this.#heldBytes <= this.#parts.limits.maxHeldBytes
   }
 
   countOrphans(change: number): void {
@@ -466,7 +464,11 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
 
   #check(kind: FloodKind): void {
     if (this.#guard.allows(kind, this.#writer.responseFrames)) return
-    throw new ConnectionError(ERROR.ENHANCE_YOUR_CALM, `too many frames of one kind: ${kind}`)
+    throw new ConnectionError(
+      ERROR.ENHANCE_YOUR_CALM,
+      `too many frames of one kind: ${kind}`,
+      `${kind}-flood`,
+    )
   }
 }
 

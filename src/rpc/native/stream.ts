@@ -8,7 +8,7 @@
  * told nothing any more.
  */
 
-import type { LargeRead } from '../answer-room.ts'
+import type { WaitingCall } from '../answer-room.ts'
 import type { Message } from '../message-parts.ts'
 import type { StatusError } from '../status.ts'
 import { ERROR, MAX_WINDOW_BYTES, MESSAGE_PREFIX_BYTES, type ErrorCode } from './protocol.ts'
@@ -47,7 +47,7 @@ export class Stream implements QueueOwner {
   readonly id: number
   readonly openedMs: number
   /** Whose answer takes room on the connection until the stream is closed. */
-  largeRead: LargeRead | undefined
+  roomHolder: WaitingCall | undefined
   readonly #host: StreamHost
   #listener: StreamListener | undefined
   sendWindow: number

@@ -83,12 +83,12 @@ function connect(nowMs = (): number => 0): {
 const goAways = (socket: FakeSocket): Buffer[] =>
   socket.frames().flatMap(({ type, payload }) => (type === FRAME.GOAWAY ? [payload] : []))
 
-test('a client whose settings do not come in ten seconds is sent away', () => {
+test('a client whose settings do not come in 20 seconds is sent away', () => {
   const { socket, connection } = connect()
   socket.receive(PREFACE)
-  connection.tick(9999)
+  connection.tick(19_999)
   expect(goAways(socket)).toEqual([])
-  connection.tick(10_000)
+  connection.tick(20_000)
   expect(goAways(socket)[0]?.readUInt32BE(4)).toBe(ERROR.SETTINGS_TIMEOUT)
 })
 

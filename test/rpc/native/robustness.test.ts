@@ -69,6 +69,7 @@ beforeEach(async () => {
   harness = await EngineHarness.start((all, given) => new NativeEngine(all, given), methods, {
     keepaliveTimeoutMs: 10_000,
     maxUntakenBytes: UNTAKEN_MAX,
+    maxHeldBytes: 64 * 1024 * 1024,
   })
 })
 afterEach(() => harness.stop())
@@ -138,8 +139,17 @@ describe('floods end in ENHANCE_YOUR_CALM', () => {
     for (let at = 0; at < count; at++) frames.push(frameAt(at))
     attacker.write(...frames)
     expect((await attacker.goAway()).code).toBe('ENHANCE_YOUR_CALM')
+    expect([...harness.closed.counts.values()].filter(Boolean)).toEqual([1])
     expect(await healthy.call(UNARY, 'after')).toBe('after!')
     await attacker.closed()
+  })
+
+  test('a flood is logged as a warning', async () => {
+    await client()
+      .write(...Array.from({ length: 1000 }, () => settings()))
+      .goAway()
+    const message = 'connection closed: the client sent too many SETTINGS frames'
+    expect(harness.log).toContainEqual({ level: 'warn', message })
   })
 
   test('too many pings are told in the words that clients know', async () => {
@@ -220,6 +230,21 @@ describe('honest clients that look like a flood', () => {
     one.write(data(1, message('still here')))
     await one.frame(() => one.bytesOf(1) > 0)
     expect(one.frames.some(({ type }) => type === FRAME.GOAWAY)).toBe(false)
+  })
+
+  test('100 callers may interleave requests of 1 MB, as grpc-go does', async () => {
+    await harness.stop()
+    const length = defineUnary(LENGTH, TEXT_CODEC, (text) => String(text.length))
+    harness = await EngineHarness.start((all, given) => new NativeEngine(all, given), [length])
+    const one = client()
+    const ids = Array.from({ length: 100 }, (_, at) => 2 * at + 1)
+    const body = message('x'.repeat(1_000_000))
+    one.write(...ids.map((id) => headers(id, LENGTH)))
+    for (let at = 0; at < body.length; at += 16_384) {
+      const flags = at + 16_384 >= body.length ? FLAG.END_STREAM : 0
+      one.write(...ids.map((id) => data(id, body.subarray(at, at + 16_384), flags)))
+    }
+    for (const id of ids) expect(await one.trailers(id)).toMatchObject({ 'grpc-status': '0' })
   })
 
   test('node:http2 as a client, with many streams at once', async () => {
@@ -384,6 +409,7 @@ describe('connections that say nothing', () => {
     const ping = await silent.ofType(FRAME.PING)
     expect(ping.flags).toBe(0)
     await silent.closed()
+    expect(harness.closed.counts.get('keepalive-timeout')).toBe(1)
   })
 
   test('a client that answers its pings stays', async () => {

@@ -57,6 +57,8 @@ import {
   type Steppable,
 } from './read-txn.ts'
 import type { Caller, ClientCall } from '../../caller.ts'
+import { returningRecords } from '../../../rpc/engine.ts'
+import { txnReturnsRecords, wantsPrevKv } from './record-writes.ts'
 import { read, type Rpc as RpcMethod, serverStream, type ServiceMethod, unary } from '../rpc.ts'
 
 /** Keys read between two turns of the event loop: 0.2 ms of work from memory, 0.7 from LevelDB. */
@@ -136,9 +138,18 @@ export class KvService {
       serverStream(rangeStream, (request, stream, call) => {
         void this.rangeStream(request, stream, call)
       }),
-      unary(put, (request, call) => this.put(request, call)),
-      unary(inParts(deleteRange), (request, call) => this.deleteRange(request, call)),
-      read(inParts(txn), (request, call) => this.txn(request, call), isReadOnly),
+      returningRecords(
+        wantsPrevKv,
+        unary(put, (request, call) => this.put(request, call)),
+      ),
+      returningRecords(
+        wantsPrevKv,
+        unary(inParts(deleteRange), (request, call) => this.deleteRange(request, call)),
+      ),
+      returningRecords(
+        txnReturnsRecords,
+        read(inParts(txn), (request, call) => this.txn(request, call), isReadOnly),
+      ),
       unary(compact, (request, call) => this.compact(request, call)),
     ]
   }

@@ -1,0 +1,18 @@
+/** Tells which writes return stored records, so that their answers may be large. */
+
+import type { TxnRequest } from '../../../codec/etcdserverpb.ts'
+
+export function wantsPrevKv({ prevKv }: { readonly prevKv: boolean }): boolean {
+  return prevKv
+}
+
+export function txnReturnsRecords({ success, failure }: TxnRequest): boolean {
+  return success.some(returnsRecords) || failure.some(returnsRecords)
+}
+
+function returnsRecords({ request }: TxnRequest['success'][number]): boolean {
+  if (request === undefined) return false
+  if (request.case === 'requestRange') return !request.value.countOnly
+  if (request.case === 'requestTxn') return txnReturnsRecords(request.value)
+  return request.value.prevKv
+}

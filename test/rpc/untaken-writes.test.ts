@@ -1,0 +1,95 @@
+/** Writes that return records wait while their client does not read its answers. */
+
+import type { ClientHttp2Stream } from 'node:http2'
+import { afterEach, expect, test } from 'vitest'
+import { KVService, type PutRequest } from '../../src/codec/etcdserverpb.ts'
+import { encodeJson } from '../../src/codec/json-reader.ts'
+import { methodTypes } from '../../src/codec/json-types.ts'
+import { JsonGateway } from '../../src/gateway/json-gateway.ts'
+import { defineUnary, isLargeWrite, returningRecords, type Method } from '../../src/rpc/engine.ts'
+import { GrpcJsEngine } from '../../src/rpc/grpc-js-engine.ts'
+import { NativeEngine } from '../../src/rpc/native/native-engine.ts'
+import { newMemoryServer } from '../support/memory-server.ts'
+import { until } from '../support/until.ts'
+import { EngineHarness, recordingLogger } from './engine-harness.ts'
+import { uint32 } from './native/raw-client.ts'
+
+const VALUE = Buffer.alloc(1024 * 1024)
+const COUNT = 30
+/** Calls that have room on a connection whatever their size. */
+const ROOM = 8
+
+let harness: EngineHarness | undefined
+afterEach(async () => {
+  await harness?.stop()
+  harness = undefined
+})
+
+const encode = (path: string, request: object): Uint8Array =>
+  encodeJson(methodTypes(path).request, JSON.stringify(request))
+
+test.each([
+  ['the native engine', NativeEngine, false],
+  ['grpc-js', GrpcJsEngine, false],
+  ['the JSON gateway', NativeEngine, true],
+])('%s holds back puts with prev_kv, and runs each of them once', async (_name, Engine, isJson) => {
+  const { path, codec } = KVService.put
+  let ran = 0
+  const put = returningRecords(
+    ({ prevKv }: PutRequest) => prevKv,
+    defineUnary(path, codec, async ({ prevKv }) => {
+      if (!prevKv) return {}
+      ran++
+      const numbers = { createRevision: 1, modRevision: 1, version: 1 }
+      return { prevKv: { key: VALUE.subarray(0, 1), value: VALUE, ...numbers } }
+    }),
+  )
+  const options = { logger: recordingLogger([]), maxReceiveBytes: 1000, maxUntakenBytes: 1 }
+  const gateway = new JsonGateway([put], options)
+  harness = await EngineHarness.start(
+    (methods, given) => new Engine(methods, given),
+    [put],
+    options,
+    {},
+    undefined,
+    (request, body, response) => void gateway.handle(request.target, request, body, response),
+  )
+  const session = harness.session()
+  const ask = (request: object): ClientHttp2Stream => {
+    const bytes = encode(path, request)
+    const grpc = { ':path': path, 'content-type': 'application/grpc', te: 'trailers' }
+    const stream = session.request({ ':method': 'POST', ...grpc, ...(isJson && JSON_PUT) })
+    const framed = Buffer.concat([Buffer.of(0), uint32(bytes.length), bytes])
+    return stream.pause().end(isJson ? JSON.stringify(request) : framed)
+  }
+  const streams = Array.from({ length: COUNT }, () => ask({ key: 'aw==', prev_kv: true }))
+  await until('the first puts have run', () => ran >= ROOM)
+  await ask({ key: 'aw==' }).toArray() // a plain put does not wait
+  expect(ran).toBe(ROOM)
+  const answers = await Promise.all(streams.map((stream) => stream.toArray()))
+  for (const chunks of answers) {
+    expect(Buffer.concat(chunks as Buffer[]).length).toBeGreaterThan(VALUE.length)
+  }
+  expect(ran).toBe(COUNT)
+  session.destroy()
+})
+
+const JSON_PUT = { ':path': '/v3/kv/put', 'content-type': 'application/json' }
+
+test('the KV service marks exactly the writes that return records', async () => {
+  const server = await newMemoryServer()
+  const waits = (name: 'put' | 'deleteRange' | 'txn', request: object): boolean => {
+    const method: Method = server.methods().find(({ path }) => path === KVService[name].path)!
+    return isLargeWrite(method, method.codec.decode(encode(method.path, request)))
+  }
+  const put = { request_put: {} }
+  const get = { request_range: {} }
+  expect(waits('put', { prev_kv: true })).toBe(true)
+  expect(waits('deleteRange', { prev_kv: true })).toBe(true)
+  expect(waits('txn', { success: [put], failure: [get] })).toBe(true)
+  expect(waits('txn', { success: [{ request_delete_range: { prev_kv: true } }] })).toBe(true)
+  expect(waits('txn', { success: [{ request_txn: { success: [get] } }] })).toBe(true)
+  expect(waits('put', {})).toBe(false)
+  expect(waits('txn', { success: [put, {}] })).toBe(false)
+  expect(waits('txn', { success: [get] })).toBe(false)
+})
