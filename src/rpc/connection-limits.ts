@@ -4,11 +4,13 @@ import { ClosedConnections } from '../base/closed-connections.ts'
 import type { Logger } from '../base/ports.ts'
 
 const REASONS = {
-  'max-connections': 'too many are open; see --max-connections and ulimit -n',
+  'max-connections':
+    'too many are open; raise --max-connections, or ulimit -n if that is what caps it',
   'handshake-timeout': 'the client did not finish its handshake in time',
   'header-timeout': 'the request headers did not arrive in time',
   'header-size': 'the request headers are too large',
   'body-timeout': 'the request body stalled',
+  'idle-timeout': 'the client sent no further request',
   'websocket-message-size': 'a WebSocket message is too large',
   'keepalive-timeout': 'the client did not answer a ping within --grpc-keepalive-timeout',
   'keepalive-min-time': 'the client pings more often than --grpc-keepalive-min-time allows',

@@ -19,9 +19,13 @@ export function sniffProtocol(
   socket: Socket,
   timeoutMs: number,
   onKnown: (protocol: Protocol) => void,
+  onTimeout: () => void,
 ): void {
   let seen: Buffer = Buffer.alloc(0)
-  const timer = setTimeout(() => socket.destroy(), timeoutMs)
+  const timer = setTimeout(() => {
+    onTimeout()
+    socket.destroy()
+  }, timeoutMs)
   const stop = (): void => {
     clearTimeout(timer)
     socket.off('data', onData)

@@ -13,24 +13,18 @@
  * reaches another.
  */
 
-import {
-  createServer as createHttpServer,
-  type IncomingMessage,
-  type Server as HttpServer,
-  type ServerResponse,
-} from 'node:http'
+import type { Server as HttpServer } from 'node:http'
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
 import { CountedWarnings } from '../base/counted-warnings.ts'
 import type { Logger } from '../base/ports.ts'
-import type { ClosedClients } from './connection-limits.ts'
-import { sniffProtocol } from './connection-sniffer.ts'
+import { newClosedClients, type ClosedClients } from './connection-limits.ts'
+import { remoteAddressOf } from '../base/remote-address.ts'
+import { sniffProtocol, type Protocol } from './connection-sniffer.ts'
 import type { Engine } from './engine.ts'
 import { sendReply, type HttpHandler } from './http-exchange.ts'
 import { Http1Connections } from './http1/connections.ts'
-import { continuingListener, httpListener, type NodeListener } from './http-listener.ts'
-import { isForWebSocket, putBack } from './upgrade-offer.ts'
-import { webSocketListener } from './websocket-listener.ts'
+import { createNodeHttpServer, serveOn } from './node-http-server.ts'
 import { TlsAcceptor } from '../tls/tls-acceptor.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
 
@@ -58,9 +52,10 @@ export interface ListenerLimits {
   /** How long a new connection may take to tell its protocol, and for its TLS handshake before. */
   readonly sniffTimeoutMs: number
   readonly maxHeaderBytes: number
-  /** How long an HTTP/1 request's headers, and all of it, may take to arrive. */
+  /** How long an HTTP/1 request's headers may take to arrive. */
   readonly headersTimeoutMs: number
-  readonly requestTimeoutMs: number
+  /** How long its body may stall before the answer has begun. Its duration has no limit. */
+  readonly bodyTimeoutMs: number
   /** How long an HTTP/1 connection may be idle between requests. */
   readonly keepAliveTimeoutMs: number
   /**
@@ -72,11 +67,12 @@ export interface ListenerLimits {
 
 export const LISTENER_DEFAULTS: ListenerLimits = {
   maxConnections: 10_000,
-  sniffTimeoutMs: 10_000,
+  sniffTimeoutMs: 20_000,
   maxHeaderBytes: 64 * 1024,
-  headersTimeoutMs: 10_000,
-  requestTimeoutMs: 60_000,
-  keepAliveTimeoutMs: 60_000,
+  headersTimeoutMs: 60_000,
+  bodyTimeoutMs: 60_000,
+  // Longer than clients and proxies keep an idle connection, or a request could race the close.
+  keepAliveTimeoutMs: 65 * 60_000,
   halfClosedTimeoutMs: 1000,
 }
 
@@ -115,6 +111,7 @@ export class Listener {
   readonly #engine: Engine
   readonly #logger: Logger
   readonly #warnings: CountedWarnings
+  readonly #closed: ClosedClients
   readonly #limits: ListenerLimits
   readonly #server: Server
   readonly #httpServer: HttpServer
@@ -138,20 +135,24 @@ export class Listener {
     )
     this.#limits = { ...LISTENER_DEFAULTS, ...options.limits }
     this.#held = options.isHeld === true ? [] : undefined
-    this.#httpServer = this.#createHttpServer(options.onHttp)
-    this.#http1 = new Http1Connections({
+    this.#closed = options.closed ?? newClosedClients(options.logger)
+    const http = {
+      ...this.#limits,
       handler: options.onHttp,
       logger: options.logger,
-      maxHeaderBytes: this.#limits.maxHeaderBytes,
-      keepAliveTimeoutMs: this.#limits.keepAliveTimeoutMs,
-      onOther: (socket) => this.#leaveToNode(socket),
+      closed: this.#closed,
+    }
+    this.#httpServer = createNodeHttpServer(http, () => this.#isClosing)
+    this.#http1 = new Http1Connections({
+      ...http,
+      onOther: (socket) => serveOn(this.#httpServer, socket),
     })
     this.#server = createServer({ noDelay: true, keepAlive: true }, (socket) => {
       this.#accept(socket)
     })
     this.#server.maxConnections = this.#limits.maxConnections
     this.#server.on('drop', () => {
-      this.#warnings.warn('dropped', 'connection refused: too many are open')
+      this.#closed.record('max-connections', { open: this.#limits.maxConnections })
     })
   }
 
@@ -272,7 +273,7 @@ export class Listener {
 
   /** `accepted` is the socket itself, or the one below its TLS. */
   #sniff(socket: Socket, accepted: Socket): void {
-    sniffProtocol(socket, this.#limits.sniffTimeoutMs, (protocol) => {
+    const onKnown = (protocol: Protocol): void => {
       if (protocol === 'tls') {
         if (this.#tls === undefined || socket !== accepted) socket.destroy()
         else this.#tls.accept(socket)
@@ -281,6 +282,9 @@ export class Listener {
       this.#undecided.delete(accepted)
       if (protocol === 'http2') this.#engine.handleConnection(socket, this.#onHttp)
       else this.#handleHttp1(socket)
+    }
+    sniffProtocol(socket, this.#limits.sniffTimeoutMs, onKnown, () => {
+      this.#closed.record('handshake-timeout', { 'remote-addr': remoteAddressOf(accepted) })
     })
   }
 
@@ -301,49 +305,10 @@ export class Listener {
     socket.once('close', () => clearInterval(timer))
   }
 
-  #leaveToNode(socket: Duplex): void {
-    this.#httpServer.emit('connection', socket)
-    socket.resume()
-  }
-
   #forget(socket: Duplex): void {
     this.#sockets.delete(socket)
     this.#undecided.delete(socket)
     if (this.#sockets.size === 0) this.#onLastSocketClosed?.()
-  }
-
-  #createHttpServer(onHttp: HttpHandler): HttpServer {
-    const { maxHeaderBytes, headersTimeoutMs, requestTimeoutMs, keepAliveTimeoutMs } = this.#limits
-    const options = {
-      maxHeaderSize: maxHeaderBytes,
-      headersTimeout: headersTimeoutMs,
-      requestTimeout: requestTimeoutMs,
-      keepAliveTimeout: keepAliveTimeoutMs,
-      connectionsCheckingInterval: Math.min(headersTimeoutMs, 5000),
-      shouldUpgradeCallback: isForWebSocket,
-    }
-    const server = Object.assign(createHttpServer(options), { httpAllowHalfOpen: true })
-    const serveBy =
-      (listener: NodeListener) =>
-      (request: IncomingMessage, response: ServerResponse): void => {
-        if (this.#isClosing) response.shouldKeepAlive = false
-        response.once('close', () => {
-          if (this.#isClosing) server.closeIdleConnections()
-        })
-        listener(request, response)
-      }
-    server.on('request', serveBy(httpListener(onHttp)))
-    server.on('checkContinue', serveBy(continuingListener(onHttp)))
-    const onWebSocket = webSocketListener(onHttp, this.#logger)
-    server.on('upgrade', (request, socket, head) => {
-      if (isForWebSocket(request)) return onWebSocket(request, socket, head)
-      putBack(request, socket, head)
-      this.#leaveToNode(socket)
-    })
-    server.on('clientError', (_error, socket) => endBadRequest(socket))
-    // It never listens itself, but this is what starts its watch over slow requests.
-    server.emit('listening')
-    return server
   }
 }
 
@@ -351,12 +316,4 @@ const refuseHttp: HttpHandler = (_request, _body, response) => {
   const headers = { 'content-type': 'text/plain; charset=utf-8' }
   const body = 'gRPC alone is served here: see --listen-client-http-urls\n'
   sendReply(response, { status: 404, headers, body })
-}
-
-function endBadRequest(socket: Duplex): void {
-  if (!socket.writable) {
-    socket.destroy()
-    return
-  }
-  socket.end('HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n', () => socket.destroy())
 }

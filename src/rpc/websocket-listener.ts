@@ -8,6 +8,7 @@ import { STATUS_CODES, type IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { WebSocket, WebSocketServer } from 'ws'
 import type { Logger } from '../base/ports.ts'
+import type { ClosedClients } from './connection-limits.ts'
 import {
   SWITCHING_PROTOCOLS,
   type HttpBody,
@@ -28,17 +29,27 @@ const TOKEN_COOKIE = /(?:^|; *)token=([^;]+)/
 type UpgradeListener = (request: IncomingMessage, socket: Duplex, head: Buffer) => void
 
 /** For the `upgrade` event. The library is loaded for the first WebSocket. */
-export function webSocketListener(handler: HttpHandler, logger: Logger): UpgradeListener {
+export function webSocketListener(
+  handler: HttpHandler,
+  logger: Logger,
+  closed: ClosedClients,
+): UpgradeListener {
   let server: Promise<WebSocketServer> | undefined
   return (request, socket, head) => {
     socket.on('error', () => undefined)
     server ??= newServer()
     server
       .then((webSockets) => {
-        const exchange = new WebSocketExchange(socket, (onOpen) => {
-          webSockets.handleUpgrade(request, socket, head, onOpen)
-        })
         const asked = requestOf(request)
+        const exchange = new WebSocketExchange(socket, (onOpen) => {
+          webSockets.handleUpgrade(request, socket, head, (webSocket) => {
+            webSocket.on('error', ({ code }: NodeJS.ErrnoException) => {
+              if (code !== 'WS_ERR_UNSUPPORTED_MESSAGE_LENGTH') return
+              closed.record('websocket-message-size', { 'remote-addr': asked.peerAddress })
+            })
+            onOpen(webSocket)
+          })
+        })
         const headers = { ...asked.headers, authorization: tokenOf(asked.headers) }
         handler({ ...asked, headers, isWebSocket: true }, exchange, exchange)
       })
@@ -113,7 +124,6 @@ class WebSocketExchange implements HttpBody, HttpResponse {
     }
     this.#accept((webSocket) => {
       this.#webSocket = webSocket
-      webSocket.on('error', () => undefined)
       webSocket.on('message', (data) => this.#messageListener?.(data as Buffer))
     })
   }

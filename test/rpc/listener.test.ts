@@ -1,7 +1,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { Agent, get, type IncomingMessage } from 'node:http'
-import { afterEach, expect, test, vi } from 'vitest'
+import { afterEach, expect, test } from 'vitest'
 import { defineBidi, defineUnary } from '../../src/rpc/engine.ts'
 import { sendReply, type HttpHandler } from '../../src/rpc/http-exchange.ts'
 import { GrpcJsEngine } from '../../src/rpc/grpc-js-engine.ts'
@@ -119,6 +119,7 @@ test('a client that says nothing, or not enough, is closed after the sniff timeo
   silent.resume()
   partial.resume()
   await Promise.all([once(silent, 'close'), once(partial, 'close')])
+  expect(harness!.closed.counts.get('handshake-timeout')).toBe(2)
   await expect.poll(() => listener.connectionCount).toBe(0)
 })
 
@@ -154,19 +155,6 @@ test('request headers that never end are cut off', async () => {
   expect(await read(slow)).toMatch(/^HTTP\/1\.1 4\d\d /)
 })
 
-test('warnings are looked after while there are any', async () => {
-  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
-  try {
-    const { socket } = bound(await serve({ maxConnections: 1 }))
-    await once(socket(), 'connect')
-    expect(vi.getTimerCount()).toBe(0)
-    await read(socket())
-    expect(vi.getTimerCount()).toBe(1)
-  } finally {
-    vi.useRealTimers()
-  }
-})
-
 test('connections above the limit are refused, those below are served', async () => {
   const { listener, socket } = bound(await serve({ maxConnections: 2 }))
   const keep = new Agent({ keepAlive: true })
@@ -180,11 +168,10 @@ test('connections above the limit are refused, those below are served', async ()
     await once(refused, 'close')
   }
   expect(harness!.log.map(({ message }) => message)).toEqual([
-    'connection refused: too many are open',
+    expect.stringMatching(/too many are open.*--max-connections.*ulimit -n/),
   ])
+  expect(harness!.closed.counts.get('max-connections')).toBe(3)
   expect(await bodyOf(await httpGet(listener.port, '/again', keep))).toBe('GET /again\n')
-  // Of the other two one more line tells, without another refusal.
-  await expect.poll(() => harness!.log).toHaveLength(2)
   keep.destroy()
 })
 

@@ -18,6 +18,7 @@ import type { Flushable, FlushQueue } from '../native/flush-queue.ts'
 import { dateLine } from './date-line.ts'
 import { EndedSocket } from './ended-socket.ts'
 import { Exchange, type ExchangeHost } from './exchange.ts'
+import { withCrlf } from './line-ends.ts'
 import { readPlainRequest } from './plain-request.ts'
 
 /** What a client may send before it has its answer. */
@@ -25,11 +26,17 @@ const UNREAD_BYTES_MAX = 64 * 1024
 /** Answers of one turn leave together, up to this. */
 const TEXT_LENGTH_MAX = 64 * 1024
 
-export interface ConnectionParts {
+/** How long a connection may wait for each thing that only the client can send. */
+export interface Timeouts {
+  readonly headersTimeoutMs: number
+  readonly bodyTimeoutMs: number
+  readonly keepAliveTimeoutMs: number
+}
+
+export interface ConnectionParts extends Timeouts {
   readonly handler: HttpHandler
   readonly logger: Logger
   readonly maxHeaderBytes: number
-  readonly keepAliveTimeoutMs: number
   /** Shared by many connections, whose answers leave together. */
   readonly flushes: FlushQueue
   /** Takes over: the bytes are put back, and the socket is paused. */
@@ -58,7 +65,9 @@ export class Http1Connection implements ExchangeHost, Flushable {
   #hasEnded = false
   /** The socket is being closed, or somebody else's. */
   #isOver = false
-  #idleTicks = 0
+  /** The beginning of a head is in `#unread`. Further pieces do not extend its time. */
+  #awaitsHead = false
+  #waitedMs = 0
   readonly #onData = (chunk: Buffer): void => this.#read(chunk)
   readonly #onDrain = (): void => {
     if (this.#exchange === undefined) this.#goOn()
@@ -89,11 +98,16 @@ export class Http1Connection implements ExchangeHost, Flushable {
     if (this.#exchange === undefined && this.#unread.size === 0) this.#finish()
   }
 
-  /** To be called every now and then. True when nothing has happened for so many times. */
-  isIdleFor(ticks: number): boolean {
+  /** Call every `intervalMs`. Returns the limit that the client has exceeded, if any. */
+  tick(intervalMs: number): 'idle-timeout' | 'header-timeout' | 'body-timeout' | undefined {
     // A client may look at the beginning of an answer for long before it takes the rest.
-    if (this.#exchange !== undefined || this.#socket.writableLength > 0) this.#idleTicks = 0
-    return this.#idleTicks++ >= ticks
+    if (this.#exchange !== undefined || this.#socket.writableLength > 0) this.#waitedMs = 0
+    const waitedMs = this.#waitedMs
+    this.#waitedMs += intervalMs
+    const { headersTimeoutMs, bodyTimeoutMs, keepAliveTimeoutMs } = this.#parts
+    if (this.#unread.size === 0) return waitedMs >= keepAliveTimeoutMs ? 'idle-timeout' : undefined
+    if (this.#awaitsHead) return waitedMs >= headersTimeoutMs ? 'header-timeout' : undefined
+    return waitedMs >= bodyTimeoutMs ? 'body-timeout' : undefined
   }
 
   destroy(): void {
@@ -131,7 +145,7 @@ export class Http1Connection implements ExchangeHost, Flushable {
 
   onExchangeEnd(): void {
     this.#exchange = undefined
-    this.#idleTicks = 0
+    this.#waitedMs = 0
     if (this.#isLeaving) this.#finish()
     else if (!this.#isServing) this.#goOn()
   }
@@ -167,7 +181,7 @@ export class Http1Connection implements ExchangeHost, Flushable {
 
   #read(chunk: Buffer): void {
     if (this.#isOver) return
-    this.#idleTicks = 0
+    if (!this.#awaitsHead) this.#waitedMs = 0
     if (this.#unread.size === 0 && !this.#isBusy) {
       this.#serve(chunk)
       return
@@ -196,10 +210,15 @@ export class Http1Connection implements ExchangeHost, Flushable {
     do {
       const request = readPlainRequest(left, this.#parts.maxHeaderBytes)
       if (typeof request !== 'object') {
-        this.#waitOrHandOver(request, left, left !== bytes)
+        const repaired = request === 'begun' ? undefined : withCrlf(left)
+        if (repaired instanceof Buffer) {
+          left = repaired
+          continue
+        }
+        this.#waitOrHandOver(repaired === 'incomplete' ? repaired : request, left, left !== bytes)
         break
       }
-      this.#hasBegun = false
+      this.#hasBegun = this.#awaitsHead = false
       if (request.end < left.length) this.#unread.add(left.subarray(request.end))
       this.#exchange = new Exchange(this)
       this.#exchange.run(request, this.#parts.handler)
@@ -211,10 +230,18 @@ export class Http1Connection implements ExchangeHost, Flushable {
   }
 
   /** Clients that send many requests at once cut them anywhere. */
-  #waitOrHandOver(what: 'begun' | 'cut' | undefined, bytes: Buffer, isBehindOthers: boolean): void {
-    const isWorthIt = what === 'begun' ? !this.#hasBegun : what === 'cut' && isBehindOthers
+  #waitOrHandOver(
+    what: 'begun' | 'cut' | 'incomplete' | undefined,
+    bytes: Buffer,
+    isBehindOthers: boolean,
+  ): void {
+    const isWorthIt =
+      what === 'begun'
+        ? !this.#hasBegun
+        : what === 'incomplete' || (what === 'cut' && isBehindOthers)
     if (isWorthIt && !this.#hasEnded) {
       this.#hasBegun = true
+      this.#awaitsHead = what !== 'begun'
       this.#unread.add(bytes)
     } else this.#handOver(bytes)
   }

@@ -2,19 +2,20 @@
 
 import type { Socket } from 'node:net'
 import type { Logger } from '../../base/ports.ts'
+import type { ClosedClients } from '../connection-limits.ts'
 import type { HttpHandler } from '../http-exchange.ts'
 import { FlushQueue } from '../native/flush-queue.ts'
-import { Http1Connection } from './connection.ts'
+import { Http1Connection, type Timeouts } from './connection.ts'
 import type { EndedSocket } from './ended-socket.ts'
 
-/** In the time after which an idle connection is closed. A timer for each would cost as much as a read. */
+/** Checks within the shortest timeout. A timer for each connection would cost as much as a read. */
 const TICKS = 4
 
-export interface Http1Options {
+export interface Http1Options extends Timeouts {
   readonly handler: HttpHandler
   readonly logger: Logger
   readonly maxHeaderBytes: number
-  readonly keepAliveTimeoutMs: number
+  readonly closed: ClosedClients
   /** Goes on with a connection on which something else than plain requests comes. */
   readonly onOther: (socket: Socket | EndedSocket) => void
 }
@@ -23,10 +24,13 @@ export class Http1Connections {
   readonly #options: Http1Options
   readonly #flushes = new FlushQueue()
   readonly #connections = new Set<Http1Connection>()
+  readonly #tickMs: number
   #ticker: NodeJS.Timeout | undefined
 
   constructor(options: Http1Options) {
     this.#options = options
+    const { headersTimeoutMs, bodyTimeoutMs, keepAliveTimeoutMs } = options
+    this.#tickMs = Math.min(headersTimeoutMs, bodyTimeoutMs, keepAliveTimeoutMs) / TICKS
   }
 
   add(socket: Socket): void {
@@ -40,7 +44,7 @@ export class Http1Connections {
     })
     this.#connections.add(connection)
     socket.once('close', () => this.#forget(connection))
-    this.#ticker ??= setInterval(() => this.#tick(), this.#options.keepAliveTimeoutMs / TICKS)
+    this.#ticker ??= setInterval(() => this.#tick(), this.#tickMs)
     this.#ticker.unref()
   }
 
@@ -51,7 +55,10 @@ export class Http1Connections {
 
   #tick(): void {
     for (const connection of this.#connections) {
-      if (connection.isIdleFor(TICKS)) connection.destroy()
+      const limit = connection.tick(this.#tickMs)
+      if (limit === undefined) continue
+      this.#options.closed.record(limit, { 'remote-addr': connection.peerAddress })
+      connection.destroy()
     }
   }
 

@@ -15,8 +15,13 @@ export interface PlainHead {
 /** Method, a path and perhaps a query, and lines of a name and a value each. */
 const HEAD = /^(GET|POST) (\/[!"$-~]*) HTTP\/1\.1\r\n((?:[\w!#$%&'*+.^`|~-]+:[ -~]*\r\n)+)$/
 const LENGTH = /^\d{1,9}$/
-/** These change how the connection goes on, or where the body ends. */
-const SPECIAL: ReadonlySet<string> = new Set(['expect', 'proxy-connection', 'transfer-encoding'])
+/** These change how the connection goes on, or where the body ends. Node makes a list of `set-cookie`. */
+const SPECIAL: ReadonlySet<string> = new Set([
+  'expect',
+  'proxy-connection',
+  'set-cookie',
+  'transfer-encoding',
+])
 /** Java's client and curl offer HTTP/2 with every first request, and are content with HTTP/1.1. */
 const LASTING = /^(?:(?:keep-alive|upgrade|http2-settings)(?: *, *|$))+$/i
 

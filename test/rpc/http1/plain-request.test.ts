@@ -5,6 +5,7 @@ import { Duplex } from 'node:stream'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { readPlainRequest } from '../../../src/rpc/http1/plain-request.ts'
+import { TEST_FACTOR } from '../../support/test-factor.ts'
 
 const MAX = 64 * 1024
 
@@ -129,4 +130,42 @@ test('each of several requests has its own bytes, and the last may be cut anywhe
     expect(read(bytes.slice(first, end))).toBe('cut')
   }
   expect(read(bytes.slice(first))).toMatchObject({ head: { target: '/b' }, end: second })
+})
+
+const SEEDS = [
+  'POST /v3/kv/put HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\nAccept: */*\r\n\r\nabc',
+  'GET /health?a=b HTTP/1.1\r\nHost: x\r\nConnection: keep-alive\r\nCookie: a=b\r\n\r\n',
+  'POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n',
+  'POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\nab',
+]
+/** Replaces `removed` bytes at a position with a byte, or with text that matters to a parser. */
+const mutation = fc.record({
+  at: fc.nat(),
+  removed: fc.nat(2),
+  text: fc.oneof(
+    fc.nat(255).map((byte) => String.fromCharCode(byte)),
+    fc.constantFrom('', ' ', '\t', '\r', '\n', '\r\n', ':', ',', '0', '-', '\r\nSet-Cookie: a'),
+  ),
+})
+
+test('a mutated request is either left to node:http or read as node:http reads it', async () => {
+  let plain = 0
+  const mutations = fc.array(mutation, { minLength: 1, maxLength: 3 })
+  await fc.assert(
+    fc.asyncProperty(fc.constantFrom(...SEEDS), mutations, async (seed, changes) => {
+      let text = seed
+      for (const { at, removed, text: added } of changes) {
+        const start = at % text.length
+        text = text.slice(0, start) + added + text.slice(start + removed)
+      }
+      const own = read(text)
+      if (typeof own !== 'object') return
+      plain++
+      const { method, target, headers } = own.head
+      const seen = { method, target, headers, body: own.body.toString('latin1') }
+      expect(seen).toEqual(await readByNode(text.slice(0, own.end)))
+    }),
+    { numRuns: 5000 * TEST_FACTOR, seed: 1 },
+  )
+  expect(plain).toBeGreaterThan(200)
 })

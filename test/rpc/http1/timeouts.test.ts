@@ -1,0 +1,107 @@
+/** HTTP/1 requests have limits for their head and for silence, and none for their duration. */
+
+import { once } from 'node:events'
+import type { Socket } from 'node:net'
+import { afterEach, expect, test } from 'vitest'
+import type { ConnectionLimit } from '../../../src/rpc/connection-limits.ts'
+import { readBody, sendReply, type HttpHandler } from '../../../src/rpc/http-exchange.ts'
+import { LISTENER_DEFAULTS, type ListenerLimits } from '../../../src/rpc/listener.ts'
+import { NativeEngine } from '../../../src/rpc/native/native-engine.ts'
+import { createNodeHttpServer } from '../../../src/rpc/node-http-server.ts'
+import { EngineHarness, recordingLogger } from '../engine-harness.ts'
+
+let harness: EngineHarness
+afterEach(() => harness.stop())
+
+/** `/stream` echoes each piece of the body at once; other paths echo all of it at its end. */
+const handler: HttpHandler = (request, body, response) => {
+  if (request.target === '/stream') {
+    response.start(200, {})
+    body.onMessage((bytes) => void response.write(bytes))
+    body.onEnd(() => response.end())
+    return
+  }
+  readBody(request, body, 1e6, (bytes) => {
+    const text = `[${request.target} ${bytes?.toString()}]`
+    sendReply(response, { status: 200, headers: {}, body: text })
+  })
+}
+
+async function serve(limits: Partial<ListenerLimits> = {}): Promise<void> {
+  const newEngine = (...args: ConstructorParameters<typeof NativeEngine>) =>
+    new NativeEngine(...args)
+  harness = await EngineHarness.start(newEngine, [], {}, limits, undefined, handler)
+}
+
+function send(text: string): Socket {
+  const socket = harness.socket()
+  socket.write(text)
+  return socket
+}
+
+async function readAll(socket: Socket): Promise<string> {
+  return Buffer.concat((await socket.toArray()) as Buffer[]).toString()
+}
+
+const chunked = (path: string): string =>
+  `POST ${path} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n`
+
+test('a stream whose request stays open outlives every timeout', async () => {
+  await serve({ headersTimeoutMs: 100, bodyTimeoutMs: 100, keepAliveTimeoutMs: 100 })
+  const stream = send(`${chunked('/stream')}1\r\na\r\n`)
+  await once(stream, 'readable')
+  for (let times = 0; times < 3; times++) await readAll(send(chunked('/stalled')))
+  stream.write('4\r\nlate\r\n0\r\n\r\n')
+  expect(await readAll(stream)).toMatch(/4\r\nlate\r\n0\r\n\r\n$/)
+})
+
+test('node:http does not limit how long a request takes', async () => {
+  await serve()
+  const parts = { handler, logger: recordingLogger([]), closed: harness.closed }
+  const server = createNodeHttpServer({ ...LISTENER_DEFAULTS, ...parts }, () => false)
+  expect(server.requestTimeout).toBe(0)
+  server.close()
+})
+
+test('a malformed chunk does not put a second answer inside the first', async () => {
+  await serve()
+  const stream = send(`${chunked('/stream')}1\r\na\r\n`)
+  await once(stream, 'readable')
+  stream.write('nonsense\r\n')
+  expect((await readAll(stream)).match(/HTTP\/1\.1 \d+/g)).toEqual(['HTTP/1.1 200'])
+})
+
+const HEAD = 'POST / HTTP/1.1\r\nHost: x\r\n'
+const LIMITS: [ConnectionLimit, string, Partial<ListenerLimits>, string][] = [
+  ['header-timeout', 'an unfinished head', { headersTimeoutMs: 40 }, HEAD],
+  ['header-timeout', 'an unfinished head with LF', { headersTimeoutMs: 40 }, 'GET / HTTP/1.1\n'],
+  ['header-size', 'a large head', { maxHeaderBytes: 1000 }, `${HEAD}X: ${'x'.repeat(2000)}`],
+  ['body-timeout', 'a short body', { bodyTimeoutMs: 40 }, `${HEAD}Content-Length: 9\r\n\r\na`],
+  ['body-timeout', 'a chunked body', { bodyTimeoutMs: 40 }, `${chunked('/')}1\r\na\r\n`],
+  ['idle-timeout', 'a GET', { keepAliveTimeoutMs: 40 }, 'GET / HTTP/1.1\r\nHost: x\r\n\r\n'],
+  ['idle-timeout', 'a PUT', { keepAliveTimeoutMs: 40 }, 'PUT / HTTP/1.1\r\nHost: x\r\n\r\n'],
+]
+test.each(LIMITS)('%s closes and counts a connection after %s', async (limit, _, limits, text) => {
+  await serve(limits)
+  await readAll(send(text))
+  expect([...harness.closed.counts].filter(([, count]) => count > 0)).toEqual([[limit, 1]])
+})
+
+test.each([
+  ['a request of HTTP/1.0', ['GET /a HTTP/1.0\n\n'], ['[/a ]']],
+  ['only the empty line', ['GET /a HTTP/1.0\r\n\n'], ['[/a ]']],
+  ['lines that come one by one', ['GET /a HTTP/1.0\n', 'X: y\n', '\n'], ['[/a ]']],
+  [
+    'heads, and the bodies stay as they are',
+    ['POST /a HTTP/1.1\nHost: x\nContent-Length: 4\n\n\n\nb\nGET /b HTTP/1.0\nX: y\r\n\r\n'],
+    ['[/a \n\nb\n]', '[/b ]'],
+  ],
+])('a lone LF may end %s', async (_what, pieces, answers) => {
+  await serve()
+  const socket = harness.socket()
+  for (const piece of pieces) {
+    socket.write(piece)
+    await readAll(send('GET / HTTP/1.0\r\n\r\n')) // by now the server has read the piece
+  }
+  expect((await readAll(socket)).match(/\[[^\]]*\]/g)).toEqual(answers)
+})
