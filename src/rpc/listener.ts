@@ -233,6 +233,7 @@ export class Listener {
       settings,
       endpoint: 'client',
       protocols: PROTOCOLS,
+      onTimeout: (socket) => this.#onTimeout(socket),
       handshakeTimeoutMs: this.#limits.sniffTimeoutMs,
       logger: this.#logger,
       warnings: this.#warnings,
@@ -283,9 +284,11 @@ export class Listener {
       if (protocol === 'http2') this.#engine.handleConnection(socket, this.#onHttp)
       else this.#handleHttp1(socket)
     }
-    sniffProtocol(socket, this.#limits.sniffTimeoutMs, onKnown, () => {
-      this.#closed.record('handshake-timeout', { 'remote-addr': remoteAddressOf(accepted) })
-    })
+    sniffProtocol(socket, this.#limits.sniffTimeoutMs, onKnown, () => this.#onTimeout(accepted))
+  }
+
+  #onTimeout(socket: Socket): void {
+    this.#closed.record('handshake-timeout', { 'remote-addr': remoteAddressOf(socket) })
   }
 
   #handleHttp1(socket: Socket): void {

@@ -34,6 +34,8 @@ export interface TlsAcceptorOptions {
   /** For ALPN, the first that the other side knows too is spoken. */
   readonly protocols?: readonly string[]
   readonly handshakeTimeoutMs: number
+  /** Runs just before a socket is closed over that timeout. */
+  readonly onTimeout?: (socket: Socket) => void
   readonly handshakesMax?: number
   readonly lookup?: NameLookup
   readonly logger: Logger
@@ -91,6 +93,7 @@ export class TlsAcceptor {
   accept(socket: Socket): void {
     // Why: the time-out of Node's own begins anew with every byte.
     const deadline = setTimeout(() => {
+      this.#options.onTimeout?.(socket)
       socket.destroy(new Error('the TLS handshake takes too long'))
     }, this.#options.handshakeTimeoutMs)
     const { remoteAddress = 'unknown', remotePort: port = 0 } = socket

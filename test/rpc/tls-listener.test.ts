@@ -185,7 +185,7 @@ test('a handshake takes no longer than the sniff timeout, however busy it is', a
   await Promise.all([closed(silent), closed(busy)])
   clearInterval(trickle)
   await expect.poll(() => listener!.connectionCount).toBe(0)
-  expect(log).toEqual([{ level: 'warn', message: REJECTED }])
+  expect(log.map(({ message }) => message)).toEqual([expect.stringMatching(/in time$/), REJECTED])
   expect(reasons).toEqual(['the TLS handshake takes too long'])
 })
 

@@ -15,6 +15,7 @@ import { EngineHarness, recordingLogger } from './engine-harness.ts'
 import { uint32 } from './native/raw-client.ts'
 
 const VALUE = Buffer.alloc(1024 * 1024)
+const RECORD = Buffer.concat([Buffer.from('2a808040', 'hex'), VALUE]) // a KeyValue with that value
 const COUNT = 30
 /** Calls that have room on a connection whatever their size. */
 const ROOM = 8
@@ -40,8 +41,7 @@ test.each([
     defineUnary(path, codec, async ({ prevKv }) => {
       if (!prevKv) return {}
       ran++
-      const numbers = { createRevision: 1, modRevision: 1, version: 1 }
-      return { prevKv: { key: VALUE.subarray(0, 1), value: VALUE, ...numbers } }
+      return { prevKv: RECORD }
     }),
   )
   const options = { logger: recordingLogger([]), maxReceiveBytes: 1000, maxUntakenBytes: 1 }
