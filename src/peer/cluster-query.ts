@@ -110,12 +110,15 @@ function memberOf(value: unknown): DescribedMember | undefined {
   if (!Array.isArray(value) || value.length !== 5) return undefined
   const [id, name, peerUrls, clientUrls, isLearner] = value as readonly unknown[]
   if (!isId(id) || !isText(name, MAX_NAME_LENGTH) || !isFlag(isLearner)) return undefined
-  if (!isUrlList(peerUrls) || !isUrlList(clientUrls)) return undefined
-  // These are going to be dialed; client URLs are only passed on.
-  if (peerUrls.length === 0 || peerUrls.some((url) => peerAddressOf(url) === undefined)) {
-    return undefined
-  }
+  if (!isPeerUrlList(peerUrls) || !isUrlList(clientUrls)) return undefined
   return { id, name, peerUrls, clientUrls, isLearner }
+}
+
+/** Peer URLs are dialed, so they must lead somewhere; client URLs are only passed on. */
+export function isPeerUrlList(value: unknown): value is readonly string[] {
+  return (
+    isUrlList(value) && value.length > 0 && value.every((url) => peerAddressOf(url) !== undefined)
+  )
 }
 
 function isUrlList(value: unknown): value is readonly string[] {

@@ -109,10 +109,10 @@ export function exchange(
 
 /** A socket that connects, or why there can be none. */
 function open(address: PeerAddress, tls: TlsDialer | undefined): Socket | string {
-  if (!address.isSecure) return connect(address)
-  if (tls === undefined) return 'it has an https URL, and this member has no TLS settings'
+  // Node throws at once for some hosts and paths, and any client with the right can set a member's URL.
   try {
-    return tls.connect(address)
+    if (!address.isSecure) return connect(address)
+    return tls?.connect(address) ?? 'it has an https URL, and this member has no TLS settings'
   } catch (error) {
     return reasonOf(error)
   }

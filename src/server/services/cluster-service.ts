@@ -1,6 +1,7 @@
 /** etcdserverpb.Cluster: the members of the cluster, and their changes. */
 
 import type { Clock, Logger } from '../../base/ports.ts'
+import { isPeerUrlList } from '../../peer/cluster-query.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
 import {
   ClusterService as Rpc,
@@ -208,7 +209,10 @@ export class ClusterService {
   }
 }
 
-/** Sorted, each once. */
+/** For all URLs of one member: the description of the cluster, which new members read, holds 1 MiB. */
+const PEER_URLS_BYTES_MAX = 16 * 1024
+
+/** Sorted, each once. Refuses URLs that would keep new members from reading the member list. */
 function parsePeerUrls(texts: readonly string[]): string[] {
   const urls = new Set<string>()
   for (const text of texts) {
@@ -216,6 +220,9 @@ function parsePeerUrls(texts: readonly string[]): string[] {
     if (!parsed.ok || parsed.urls.length !== 1) throw etcdError('member-bad-urls')
     for (const { href } of parsed.urls) urls.add(href)
   }
-  if (urls.size === 0) throw etcdError('member-bad-urls')
-  return [...urls].toSorted()
+  const sorted = [...urls].toSorted()
+  if (!isPeerUrlList(sorted) || Buffer.byteLength(sorted.join('')) > PEER_URLS_BYTES_MAX) {
+    throw etcdError('member-bad-urls')
+  }
+  return sorted
 }

@@ -96,7 +96,7 @@ class Subject {
     const subject = new Subject(await Member.start())
     subject.clock.advance(10_000)
     for (const [i, id] of [MEMBER_ID, OTHER_ID].entries()) {
-      const member = { id, name: `m${i}`, peerUrls: [`http://p:${i}`] }
+      const member = { id, name: `m${i}`, peerUrls: [`http://p${i}:1`] }
       subject.member.apply(changeEntry({ type: ConfChangeType.ADD_VOTER, member }, i + 1))
     }
     return subject
@@ -173,7 +173,7 @@ describe('MemberAdd', () => {
     expect(await subject.add(['http://n:2'], true)).toBe(
       'etcdserver: too many learner members in cluster',
     )
-    expect(await subject.add(['http://p:0'], true)).toBe('etcdserver: Peer URLs already exists')
+    expect(await subject.add(['http://p0:1'], true)).toBe('etcdserver: Peer URLs already exists')
   })
 
   test('sorts the URLs, and takes each of them once', async () => {
@@ -194,6 +194,11 @@ describe('MemberAdd', () => {
     [['http://h:1,http://h:2']],
     [['http://h:99999']],
     [['http://user@h:1']],
+    [['http://h:0']],
+    [['http://:1']],
+    [[`http://${'h'.repeat(2048)}:1`]],
+    [Array.from({ length: 101 }, (_, i) => `http://h:${i + 1}`)],
+    [Array.from({ length: 9 }, (_, i) => `http://${'h'.repeat(2000)}:${i + 1}`)],
   ])('of %o is refused for its URLs', async (urls) => {
     expect(await subject.add(urls)).toBe('etcdserver: given member URLs are invalid')
     expect(await subject.call('MemberUpdate', { id: OTHER_ID, peerUrls: urls })).toBe(
@@ -203,7 +208,7 @@ describe('MemberAdd', () => {
   })
 
   test('of a URL in use is refused', async () => {
-    expect(await subject.add(['http://p:1'])).toBe('etcdserver: Peer URLs already exists')
+    expect(await subject.add(['http://p1:1'])).toBe('etcdserver: Peer URLs already exists')
   })
 
   test('of the same URL twice in a second is refused for its id', async () => {
@@ -255,8 +260,8 @@ describe('MemberUpdate', () => {
     const update = (id: string, url: string): Promise<unknown> =>
       subject.call('MemberUpdate', { id, peerUrls: [url] })
     expect(await update(STRANGER_ID, 'http://n:1')).toBe('etcdserver: member not found')
-    expect(await update(OTHER_ID, 'http://p:0')).toBe('etcdserver: Peer URLs already exists')
-    expect(await update(OTHER_ID, 'http://p:1')).toMatchObject({ header: HEADER })
+    expect(await update(OTHER_ID, 'http://p0:1')).toBe('etcdserver: Peer URLs already exists')
+    expect(await update(OTHER_ID, 'http://p1:1')).toMatchObject({ header: HEADER })
   })
 })
 
