@@ -28,6 +28,7 @@ import {
   type SnapshotMetadata,
 } from '../../raft/types.ts'
 import type { RaftLogStore } from '../../storage/ports.ts'
+import { inBackground } from '../job.ts'
 import { COMMIT_DELAY_MS, CommitDelay } from './commit-delay.ts'
 import { LoneWriter } from './lone-writer.ts'
 import type { Stages } from '../stages.ts'
@@ -370,6 +371,7 @@ export class RaftNode {
       this.#events?.onAdvanced()
       this.schedule()
     })
+    inBackground('the installation of a snapshot', this.#installing)
   }
 
   /**
