@@ -41,7 +41,14 @@ const ODD_TEXTS = [
   ...['\xff\xff', '\xc3', '\xed\xa0\x80'],
 ]
 const URLS = ['http://p:1', 'http://p:2', 'https://p:3', 'http://[::1]:4', 'HTTP://P:5/']
-const ODD_URLS = ['http://p', 'http://p:0', 'http://p:65536', 'unix://p:1', 'http://u:w@p:6']
+const ODD_URLS = [
+  'http://p',
+  'http://p:0',
+  'http://:7',
+  'http://p:65536',
+  'unix://p:1',
+  'http://u:w@p:6',
+]
 const BCRYPT = Buffer.from(`$2b$04$${'a'.repeat(53)}`).toString('base64')
 const NESTING_MAX = 3
 

@@ -1,7 +1,10 @@
 /** One batch of calls to a new member. */
 
+import { ok } from 'node:assert/strict'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Logger } from '../../../src/base/ports.ts'
+import { descriptionFrame, queryResultOf } from '../../../src/peer/cluster-query.ts'
+import { FRAME_HEAD_BYTES } from '../../../src/peer/frame.ts'
 import type { Member } from '../../../src/server/apply/membership.ts'
 import { CLUSTER_ID, MEMBER_ID } from '../../server/support/member.ts'
 import { newDisks, openDisks, type Disks } from '../../server/support/test-server.ts'
@@ -69,7 +72,7 @@ export class Batch {
     }
     if ((await exchange.ended) !== undefined) return
     this.#count(path)
-    if (/Member(Add|Remove|Promote)$/.test(path)) await this.#followMembers()
+    if (/Member(Add|Remove|Update|Promote)$/.test(path)) await this.#followMembers()
     if (path.endsWith('AuthEnable')) await this.#logIn()
   }
 
@@ -124,6 +127,11 @@ export class Batch {
    */
   async #followMembers(): Promise<void> {
     const members: Answer[] = (await this.client.ok('Cluster.MemberList'))['members']
+    const description = descriptionFrame({ clusterId: CLUSTER_ID, members: members.map(memberOf) })
+    ok(
+      queryResultOf(description.subarray(FRAME_HEAD_BYTES)).ok,
+      'a new member cannot read the member list',
+    )
     this.#ids = members.map(({ ID }) => BigInt(ID))
     for (const [id, { stop }] of this.#others) {
       if (this.#ids.includes(BigInt(id))) continue

@@ -51,13 +51,7 @@ async function restart(batch: Batch, crashes: boolean): Promise<void> {
   const { alarms } = await client.ok('Maintenance.Alarm', { alarm: AlarmType.CORRUPT })
   for (const alarm of alarms)
     await client.ok('Maintenance.Alarm', { ...alarm, action: 'DEACTIVATE' })
-  // Cancelled locks delete their keys in the background.
-  let before = await summaryOf(client)
-  await batch.members.until(async () => {
-    const { hash } = before
-    before = await summaryOf(client)
-    return before['hash'] === hash
-  })
+  const before = await summaryOf(client)
   if (crashes) {
     disks.log.crash()
     disks.state.crash()
@@ -65,7 +59,9 @@ async function restart(batch: Batch, crashes: boolean): Promise<void> {
     void batch.founder.stop()
   } else await batch.founder.stop()
   batch.founder = await batch.members.start(openDisks(disks))
-  deepStrictEqual(await summaryOf(batch.client), before, 'the restart changed the state')
+  // Cancelled locks delete their keys in the background, so there may be later revisions.
+  const after = await summaryOf(batch.client, before['hash_revision'])
+  deepStrictEqual(after, before, 'the restart changed the state')
 }
 
 /** A physical compaction waits for a checkpoint. */
@@ -125,10 +121,12 @@ async function addMember(batch: Batch, expected: Answer): Promise<Checkpoint> {
   return own!
 }
 
-async function summaryOf(client: Client): Promise<Answer> {
+async function summaryOf(client: Client, revision = '0'): Promise<Answer> {
   // The alarms come first: they go through the log, after everything that was proposed before.
   const { alarms } = await client.ok('Maintenance.Alarm')
-  const { hash, hash_revision, compact_revision } = await client.ok('Maintenance.HashKV')
+  const { hash, hash_revision, compact_revision } = await client.ok('Maintenance.HashKV', {
+    revision,
+  })
   const { users } = await client.ok('Auth.UserList')
   const { roles } = await client.ok('Auth.RoleList')
   return { hash, hash_revision, compact_revision, alarms, users, roles }

@@ -35,12 +35,11 @@ export async function checkRequests({ seed, batches, batchSize }: Run): Promise<
   const result = await fc.check(property, { seed, numRuns: batches, endOnFailure: true })
   if (!result.failed) return census
   const [smallest, cause] = await shrink(result.counterexample![0], result.errorInstance)
-  const text = inspect(smallest, {
-    depth: null,
-    breakLength: 200,
-    compact: 9,
-    maxArrayLength: null,
-  })
+  const { calls: left, ...rest } = smallest
+  const text = [rest, ...left]
+    .map((part) => inspect(part, { depth: null, breakLength: Infinity, compact: true }))
+    .join('\n')
+    .replaceAll('[Object: null prototype] ', '')
   throw new Error(`batch ${result.numRuns} of seed ${seed}: ${String(cause)}\n${text}`, { cause })
 }
 

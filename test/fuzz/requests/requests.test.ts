@@ -1,0 +1,51 @@
+/** The short, seeded part of the request fuzzing, and the batches that it once found to fail. */
+
+import { expect, it } from 'vitest'
+import { newMemoryServer } from '../../support/memory-server.ts'
+import { TEST_FACTOR } from '../../support/test-factor.ts'
+import { TEST_SEED } from '../../support/test-seed.ts'
+import { RPCS, type Call, type Fields } from './arbitrary-calls.ts'
+import { JSON_PATHS } from './client.ts'
+import { checkRequests, runBatch } from './property.ts'
+
+it('draws from all 49 RPCs, and each has a JSON path except RangeStream', async () => {
+  const server = await newMemoryServer()
+  await server.start()
+  const served = server.methods().map(({ path }) => path)
+  await server.stop()
+  const paths = [...RPCS.keys()]
+  expect(paths).toHaveLength(49)
+  expect(served.filter((path) => !path.startsWith('/grpc.health')).toSorted()).toEqual(
+    paths.toSorted(),
+  )
+  expect(paths.filter((path) => !JSON_PATHS.has(path))).toEqual(['/etcdserverpb.KV/RangeStream'])
+})
+
+it('leaves a member healthy after any requests', async () => {
+  const census = await checkRequests({ seed: TEST_SEED, batches: 20 * TEST_FACTOR, batchSize: 250 })
+  // These succeed only after a rare run of earlier calls.
+  const rare = /Proclaim|RevokePermission|Promote/
+  const neverSucceeded = [...RPCS.keys()].filter((path) => !census.has(path) && !rare.test(path))
+  expect(neverSucceeded).toEqual([])
+})
+
+function call(method: string, fields: Fields): Call {
+  return { path: `/etcdserverpb.${method}`, by: 'json', caller: 'root', requests: [fields] }
+}
+
+const FOUND: Readonly<Record<string, readonly Call[]>> = {
+  'an alarm without a member id': [
+    call('Maintenance/Alarm', [
+      ['action', 1n],
+      ['alarm', 1n],
+    ]),
+  ],
+  'a member whose URL nobody can dial': [call('Cluster/MemberAdd', [['peerURLs', 'http://p:0']])],
+  'names that are longer than the keys of bbolt': ['UserAdd', 'RoleAdd'].flatMap((method) =>
+    ['a', 'b', 'c'].map((start) => call(`Auth/${method}`, [['name', { start, length: 500_000 }]])),
+  ),
+}
+
+it.each(Object.entries(FOUND))('leaves a member healthy after %s', async (_name, calls) => {
+  await expect(runBatch({ hasUsersOn: false, crashes: true, calls })).resolves.toBeUndefined()
+})
