@@ -1,11 +1,17 @@
-/** fsync of files and directories: a file's name is durable when its directory is. */
+/** Syncs files and directories. A file's name is durable only once its directory is synced. */
 
-import { open, readdir } from 'node:fs/promises'
+import { open, readdir, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 
-import { reasonOf } from '../base/reason.ts'
+/** The operating system; tests pass another one. */
+export interface SyncSystem {
+  readonly platform: NodeJS.Platform
+  readonly open: (path: string, flags: string) => Promise<Pick<FileHandle, 'sync' | 'close'>>
+}
 
-/** Everything below `path`, and the names. */
+const THIS_SYSTEM: SyncSystem = { platform: process.platform, open }
+
+/** Syncs `path` and every file and directory below it. */
 export async function syncTree(path: string): Promise<void> {
   for (const entry of await readdir(path, { withFileTypes: true })) {
     const child = join(path, entry.name)
@@ -15,10 +21,13 @@ export async function syncTree(path: string): Promise<void> {
   await syncPath(path)
 }
 
-/** fsync of a file or directory; a parent that may not be opened is not ours to sync. */
-export async function syncPath(path: string): Promise<void> {
-  const handle = await open(path, 'r').catch((error: unknown) => {
-    if (/EACCES|EPERM/.test(reasonOf(error))) return undefined
+/** Syncs a file or directory. Skips one that we may not open, such as a parent owned by another user. */
+export async function syncPath(path: string, system = THIS_SYSTEM): Promise<void> {
+  // Windows syncs only handles with write access, and grants that for directories too. POSIX systems
+  // sync any handle, but refuse to open a directory for writing.
+  const flags = system.platform === 'win32' ? 'r+' : 'r'
+  const handle = await system.open(path, flags).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'EACCES' || error.code === 'EPERM') return undefined
     throw error
   })
   if (handle === undefined) return
