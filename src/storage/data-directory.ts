@@ -34,7 +34,7 @@ import { openRaftLogStore } from './log/raft-log-store.ts'
 import { hasState } from './state/state-directory.ts'
 import { openStateStore, type OpenedStateStore } from './state/state-store.ts'
 import { TableLoader } from './leveldb/table-loader.ts'
-import { corrupt, type StorageFailure, unwritable } from './failure.ts'
+import { corrupt, isNotFound, type StorageFailure, unwritable } from './failure.ts'
 
 const FORMAT = 'quorate data 3\n'
 const FORMATS = /^quorate data \d+\n$/
@@ -168,7 +168,10 @@ async function checkMember(
   const names = await readdir(member)
   const ofEtcd = ETCD_NAMES.filter((name) => names.includes(name))
   if (ofEtcd.length > 0) return sharedWithEtcd(root, names, ofEtcd)
-  const format = await readFile(join(member, 'format'), 'utf8').catch(() => undefined)
+  const format = await readFile(join(member, 'format'), 'utf8').catch((error: unknown) => {
+    if (isNotFound(error)) return undefined
+    throw error
+  })
   if (format === undefined && !names.includes(LOG)) {
     return foreign(root, 'its member directory has no format file')
   }

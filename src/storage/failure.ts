@@ -1,5 +1,6 @@
 /** Why a store cannot be opened, as one sentence for the operator. */
 
+import { withDamageAdvice } from '../base/damage.ts'
 import { reasonOf } from '../base/reason.ts'
 
 /**
@@ -19,8 +20,14 @@ export function inUse(directory: string): StorageFailure {
   return { ok: false, error: 'in-use', message }
 }
 
+/** The system refused to read a file, which may well be intact. */
+const READ_REFUSED = /\b(EACCES|EPERM|EMFILE|ENFILE|ENOMEM): /
+
+/** Reports damage and the way out. A refused read is not damage: nobody should drop data over it. */
 export function corrupt(directory: string, where: string): StorageFailure {
-  return { ok: false, error: 'corrupt', message: `data in ${directory} is corrupt: ${where}` }
+  if (READ_REFUSED.test(where)) return unwritable(directory, where)
+  const message = withDamageAdvice(`data in ${directory} is corrupt: ${where}`)
+  return { ok: false, error: 'corrupt', message }
 }
 
 /** What the system's errors mean for a data directory, as Node and as LevelDB spell them. */
@@ -48,10 +55,25 @@ const NO_LOCKS = /No locks available|Input\/output error|not supported|not imple
 /** What an error that came while a store was opened says of it. */
 export function explainOpenFailure(directory: string, error: unknown): StorageFailure {
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error
-  const code = cause instanceof Error && 'code' in cause ? String(cause.code) : ''
+  const code = codeOf(cause)
   const reason = reasonOf(cause)
   if (code === 'LEVEL_LOCKED' && !NO_LOCKS.test(reason)) return inUse(directory)
   return isSystemError(code, reason) ? unwritable(directory, cause) : corrupt(directory, reason)
+}
+
+/** Describes a failure of an open store. `action` is a phrase such as 'writing to the state store'. */
+export function explainFailure(action: string, directory: string, error: unknown): string {
+  const reason = reasonOf(error)
+  const message = `${action} in ${directory} failed: ${reason}`
+  // LevelDB reports damage that a background compaction has found at the next write.
+  const isDamage = action.startsWith('reading')
+    ? !isSystemError(codeOf(error), reason) && !READ_REFUSED.test(reason)
+    : codeOf(error) === 'LEVEL_CORRUPTION'
+  return isDamage ? withDamageAdvice(message) : message
+}
+
+function codeOf(error: unknown): string {
+  return error instanceof Error && 'code' in error ? String(error.code) : ''
 }
 
 /** The system's refusal is no damage. But a file that is missing is. */
@@ -64,5 +86,5 @@ function isSystemError(code: string, reason: string): boolean {
 
 /** Whether a file or directory does not exist. */
 export function isNotFound(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'ENOENT'
+  return codeOf(error) === 'ENOENT'
 }

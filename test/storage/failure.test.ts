@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { explainOpenFailure } from '../../src/storage/failure.ts'
+import { corrupt, explainFailure, explainOpenFailure } from '../../src/storage/failure.ts'
+import { DAMAGE_ADVICE } from '../support/storage.ts'
 
 function failed(code: string, message: string): Error {
   return Object.assign(new Error(message), { code })
@@ -29,4 +30,28 @@ test.each([
   ['ENOENT', 'ENOENT: no such file or directory, open', 'corrupt'],
 ])('%s %s is %s', (code, message, error) => {
   expect(explainOpenFailure('/d', failed(code, message))).toMatchObject({ ok: false, error })
+})
+
+test.each([
+  ['reading', 'LEVEL_CORRUPTION', 'Corruption: bad entry in block', true],
+  ['reading', 'LEVEL_IO_ERROR', 'IO error: /d/000007.ldb: No such file or directory', true],
+  ['reading', '', 'table 000007.ldb has 3 bytes instead of 4096', true],
+  ['writing to', 'LEVEL_CORRUPTION', 'Corruption: bad block contents', true],
+  ['reading', 'LEVEL_IO_ERROR', 'IO error: /d/000007.ldb: Too many open files', false],
+  ['reading', '', 'table 000007.ldb cannot be read: EMFILE: too many open files', false],
+  ['writing to', 'ENOSPC', 'ENOSPC: no space left on device, write', false],
+])('advises on damage only: %s fails with %s "%s"', (doing, code, reason, isDamage) => {
+  const message = explainFailure(`${doing} the store`, '/d', failed(code, reason))
+  expect(message).toContain(`${doing} the store in /d failed: ${reason}`)
+  expect(DAMAGE_ADVICE.test(message)).toBe(isDamage)
+})
+
+test('a missing table is damage, but a table that the system refuses to open is not', () => {
+  const missing = corrupt('/d', 'table 000007.ldb cannot be read: ENOENT: no such file')
+  expect(missing).toMatchObject({ error: 'corrupt', message: expect.stringMatching(DAMAGE_ADVICE) })
+  for (const code of ['EACCES', 'EMFILE']) {
+    const refused = corrupt('/d', `table 000007.ldb cannot be read: ${code}: refused`)
+    expect(refused.error).toBe('unwritable')
+    expect(refused.message).not.toMatch(DAMAGE_ADVICE)
+  }
 })

@@ -87,6 +87,9 @@ export function bytes(text: string): Buffer {
   return Buffer.from(text, 'latin1')
 }
 
+/** Matches the end of every message about damaged data. */
+export const DAMAGE_ADVICE = /; replace this member, or run "quorate restore" .+#damaged-data\)$/
+
 export function flipped(content: Buffer, bit: number): Buffer {
   const copy = Buffer.from(content)
   const byte = bit >> 3

@@ -17,7 +17,6 @@ import { join } from 'node:path'
 
 import { assert } from '../../base/assert.ts'
 import type { Logger } from '../../base/ports.ts'
-import { reasonOf } from '../../base/reason.ts'
 import type { Entry } from '../../raft/types.ts'
 import { DurableMarker, readMarker } from './durable-marker.ts'
 import { FailStop } from '../fail-stop.ts'
@@ -30,7 +29,7 @@ import { EntryReplay, LogReplay } from './log-replay.ts'
 import { blockKey, type StoredBlockEntry } from './log-segment.ts'
 import { LogSegments, type LogFailure } from './log-segments.ts'
 import type { LogBlock, RaftLogStore, RecoveredLog, StoreOptions } from '../ports.ts'
-import { corrupt, explainOpenFailure, type StorageFailure } from '../failure.ts'
+import { corrupt, explainFailure, explainOpenFailure, type StorageFailure } from '../failure.ts'
 
 export type OpenedRaftLog =
   | { readonly ok: true; readonly store: RaftLogStore; readonly recovered: RecoveredLog }
@@ -62,7 +61,7 @@ export async function openRaftLogStore(
   const { db } = opened
   const failStop = new FailStop(options.onFatal)
   const onFailure: LogFailure = (doing, error) => {
-    failStop.fail(`${doing} the raft log in ${directory} failed: ${reasonOf(error)}`, error)
+    failStop.fail(explainFailure(`${doing} the raft log`, directory, error), error)
   }
   // LevelDB locks the database of the anchor, so this process has the directory to itself.
   const segments = new LogSegments(

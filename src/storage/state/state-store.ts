@@ -28,7 +28,7 @@ import { COPIES, INDEX_FILE, openStateDatabase, RECORDS, stateBytes } from './st
 import type { OpenedStateDatabase, StateDatabase } from './state-database.ts'
 import { StateDirectory } from './state-directory.ts'
 import { StateReads } from './state-reads.ts'
-import { corrupt, type StorageFailure, unwritable } from '../failure.ts'
+import { corrupt, explainFailure, type StorageFailure, unwritable } from '../failure.ts'
 
 export type OpenedStateStore =
   | {
@@ -71,7 +71,7 @@ async function openRecovered(
   const { live } = directory
   try {
     if (!(await directory.recover())) {
-      return corrupt(live, 'it is missing beside what is left of an installed state')
+      return corrupt(live, 'the state is missing, and only parts of a snapshot are left')
     }
   } catch (error) {
     return unwritable(live, error)
@@ -386,14 +386,12 @@ class LevelStateStore implements StateStore {
     const value = decodeRecord(storedKey, stored)
     if (value !== undefined) return value
     const name = Buffer.from(storedKey.subarray(1)).toString('hex')
-    throw this.#failStop.fail(`state record ${name} in ${this.#directory.live} is corrupt`)
+    const damage = `the checksum of record ${name} does not match`
+    throw this.#failStop.fail(corrupt(this.#directory.live, damage).message)
   }
 
   #fail(doing: string, error: unknown): Error {
-    const reason = reasonOf(error)
-    return this.#failStop.fail(
-      `${doing} the state store in ${this.#directory.live} failed: ${reason}`,
-      error,
-    )
+    const message = explainFailure(`${doing} the state store`, this.#directory.live, error)
+    return this.#failStop.fail(message, error)
   }
 }

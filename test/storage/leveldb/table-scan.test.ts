@@ -19,6 +19,7 @@ import type {
   TableThreads,
 } from '../../../src/storage/leveldb/table-reader.ts'
 import { TableScan } from '../../../src/storage/leveldb/table-scan.ts'
+import { corrupt } from '../../../src/storage/failure.ts'
 import { bytes, temporaryDirectory, mustOpenState, quietOptions } from '../../support/storage.ts'
 
 const RECORDS = 10_000
@@ -213,7 +214,7 @@ describe.each([
     const opened = await openStateStore(directory, options)
     if (!opened.ok) throw new Error(opened.message)
     const key = keyOf(RECORDS - 5).toString('hex')
-    const sentence = `state record ${key} in ${directory} is corrupt`
+    const sentence = corrupt(directory, `the checksum of record ${key} does not match`).message
     await expect(expectRecords(opened.store.readAll(), () => 0)).rejects.toThrow(sentence)
     expect(fatal).toEqual([sentence])
     await opened.store.close()

@@ -11,6 +11,7 @@ import { describe, expect, test } from 'vitest'
 import { openRaftLogStore } from '../../../src/storage/log/raft-log-store.ts'
 import type { OpenedRaftLog } from '../../../src/storage/log/raft-log-store.ts'
 import {
+  DAMAGE_ADVICE,
   entriesFrom,
   temporaryDirectory,
   flipped,
@@ -95,6 +96,7 @@ function expectWholeOrRefused(opened: OpenedRaftLog, where: string): 'whole' | '
   }
   expect(opened.error, where).toBe('corrupt')
   expect(opened.message, where).toMatch(/^data in \S+ is corrupt: \S.+/)
+  expect(opened.message, where).toMatch(DAMAGE_ADVICE)
   return 'refused'
 }
 
@@ -118,7 +120,7 @@ describe.each([0, ZEROS_BEHIND])('a log cut anywhere, %i zeros behind it', (zero
         expect(plain(opened.recovered.entries)).toEqual(ALL.slice(0, count * ENTRIES_PER_BLOCK))
         counts.add(count)
       } else {
-        expect(opened.message).toMatch(/had been acknowledged$/)
+        expect(opened.message).toMatch(/had been acknowledged;/)
         counts.add(-1)
       }
     }
@@ -300,7 +302,7 @@ describe('a log with lost files', () => {
     await store.close()
     await restoreImage(directory, other, { [MARKER]: markers.at(-1) ?? Buffer.alloc(0) })
     const opened = await openAndClose(directory)
-    expect(opened.ok ? '' : opened.message).toMatch(/is not the one that was written$/)
+    expect(opened.ok ? '' : opened.message).toMatch(/is not the one that was written;/)
     expect(image.size).toBeGreaterThan(0)
   })
 })

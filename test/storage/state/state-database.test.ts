@@ -80,7 +80,7 @@ describe('the databases of a state', () => {
     ]) {
       await lose()
       const opened = await openStateStore(directory, quietOptions())
-      const message = `data in ${directory} is corrupt: its checkpoint is missing`
+      const message = expect.stringContaining(`${directory} is corrupt: its checkpoint is missing;`)
       expect(opened).toEqual({ ok: false, error: 'corrupt', message })
     }
   })

@@ -135,7 +135,7 @@ describe('a start', () => {
       expect(await openStateStore(directory, quietOptions())).toEqual({
         ok: false,
         error: 'corrupt',
-        message: `data in ${directory} is corrupt: it is missing beside what is left of an installed state`,
+        message: expect.stringContaining(`${directory} is corrupt: the state is missing, and only`),
       })
       expect(await readdir(member)).toEqual([place])
     },

@@ -13,6 +13,7 @@ import type { StateStore } from '../../../src/storage/ports.ts'
 import { openStateStore } from '../../../src/storage/state/state-store.ts'
 import {
   bytes,
+  DAMAGE_ADVICE,
   temporaryDirectory,
   flipped,
   imageOf,
@@ -57,6 +58,7 @@ async function openAndCheck(directory: string, where: string): Promise<string> {
   const opened = await openStateStore(directory, quietOptions())
   if (!opened.ok) {
     expect(opened.message, where).toMatch(/^data in \S+ is corrupt: \S.+/)
+    expect(opened.message, where).toMatch(DAMAGE_ADVICE)
     return 'refused'
   }
   const found = new Set<string>()
@@ -151,7 +153,8 @@ describe('a damaged state store', () => {
       const { store } = opened
       if (read === 'get') expect(() => store.get(bytes('key 3'))).toThrow('is corrupt')
       else await expect(drain(store)).rejects.toThrow('is corrupt')
-      expect(fatal).toEqual([`state record 6b65792033 in ${directory} is corrupt`])
+      expect(fatal).toEqual([expect.stringMatching(DAMAGE_ADVICE)])
+      expect(fatal[0]).toContain(`${directory} is corrupt: the checksum of record 6b65792033`)
       await store.close()
     }
   })
