@@ -3,6 +3,7 @@
  * lead. It ends with the process alone; disarming the alarm does not make the state right again.
  */
 
+import { withDamageAdvice } from '../../base/damage.ts'
 import type { Logger } from '../../base/ports.ts'
 import type { MemberId } from '../../raft/types.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
@@ -40,7 +41,7 @@ export class Quarantine {
       type === AlarmType.CORRUPT && id === memberId
     if (!alarms.some(isNamed)) return
     this.#isCorrupt = true
-    logger.error('this member is corrupt: it serves no more requests until it is replaced', {
+    logger.error(withDamageAdvice('this member is corrupt and serves no more requests'), {
       'local-member-id': memberId,
     })
   }

@@ -55,6 +55,7 @@ export type Restored =
   | { readonly ok: false; readonly message: string }
 
 const FIRST_TERM = 1
+const USE_ANOTHER = '; use another snapshot'
 
 export async function restoreSnapshot(options: RestoreOptions, logger: Logger): Promise<Restored> {
   const { file, dataDirectory, walDirectory, identity, skipHashCheck, bumpRevision } = options
@@ -62,7 +63,7 @@ export async function restoreSnapshot(options: RestoreOptions, logger: Logger): 
   try {
     source = new SnapshotFile(file)
     const problem = skipHashCheck ? undefined : source.findHashProblem()
-    if (problem !== undefined) return refused(file, problem)
+    if (problem !== undefined) return refused(file, problem + USE_ANOTHER)
     const database = new DatabaseReader(source)
     const history = new HistoryCheck(bumpRevision > 0)
     const place = { logger, logDisk: walDirectory }
@@ -91,8 +92,10 @@ function refused(file: string, phrase: string): Restored {
 }
 
 function phraseOf(error: unknown): string {
-  if (error instanceof DamagedDatabaseError || error instanceof EtcdStateError) return error.message
-  if (error instanceof AssertionError) return `its history does not hold together: ${error.message}`
+  if (error instanceof DamagedDatabaseError) return error.message + USE_ANOTHER
+  if (error instanceof EtcdStateError) return error.message
+  if (error instanceof AssertionError)
+    return `its history does not hold together: ${error.message}${USE_ANOTHER}`
   return reasonOf(error)
 }
 

@@ -101,7 +101,7 @@ describe('a snapshot', () => {
     const flipped = Buffer.from(whole)
     flipped[whole.indexOf('value 1')]! ^= 1
     const half = whole.subarray(0, whole.length / 2 - ((whole.length / 2) % 4096))
-    await isRefused(flipped, /it is damaged: expected sha256 \w+, got \w+$/)
+    await isRefused(flipped, /it is damaged: expected sha256 \w+, got \w+; use another snapshot$/)
     await isRefused(whole.subarray(0, -32), /missing hash but --skip-hash-check=false/)
     await isRefused(half, /it was cut short/, true)
     await isRefused(Buffer.from('{"keys": []}'), /it is no bbolt database/, true)
