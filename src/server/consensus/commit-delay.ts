@@ -1,23 +1,23 @@
 /**
- * Whether followers may wait for the news of what is committed. The entries of the next write bring
- * it along: for one client that writes without a pause, half of the messages between members. But
- * where the next write waits for a follower to hear of this one (two programs that answer each other
- * by watches), the delay is useless, each time.
+ * Decides whether to delay telling followers a new commit index. The next write's entries carry it
+ * anyway, which halves the peer messages for one client that writes back to back. But if the next
+ * write depends on a follower seeing this one (two programs that answer each other through
+ * watches), every delay is wasted, so delays back off exponentially:
  *
- *     useless        └ wait ┘ now  └ wait ┘ now now  └ wait ┘ now now now now   …
+ *     wasted         └ wait ┘ now  └ wait ┘ now now  └ wait ┘ now now now now   …
  */
 
-/** In milliseconds: the longest wait, and the longest time between two writes that makes one likely. */
+/** The longest delay, and the longest gap between two writes after which another is expected. */
 export const COMMIT_DELAY_MS = 2
 const PAUSE_WRITES_MAX = 256
 
 export class CommitDelay {
   #writtenMs = -Infinity
-  /** Between the last two writes. */
+  /** The time between the last two writes. */
   #gapMs = Infinity
-  /** Writes that are told at once before the next wait is tried. */
+  /** The number of commits to send at once before a delay is tried again. */
   #pause = 0
-  /** Length of the pause after the last useless wait; 0 after a useful one. */
+  /** The pause after the last wasted delay, or 0 after a useful one. */
   #lastPause = 0
 
   get isLikely(): boolean {
@@ -30,14 +30,14 @@ export class CommitDelay {
     if (this.#pause > 0) this.#pause--
   }
 
-  /** Entries came in time. */
-  onSaved(): void {
+  /** The next entries came in time to carry the commit index. */
+  onUseful(): void {
     this.#lastPause = 0
   }
 
-  onVain(): void {
+  onWasted(): void {
     this.#lastPause = Math.min(Math.max(1, this.#lastPause * 2), PAUSE_WRITES_MAX)
-    // The next write counts when it comes, before it is committed.
+    // Add one, because onWrite counts the next write before it is committed.
     this.#pause = this.#lastPause + 1
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Consensus as the rest of the server sees it: what is proposed, what may be read, and who leads.
+ * The server's interface to consensus: proposals, linearizable reads and leadership.
  *
- *   proposer ─► raft node ─► log, other members       read index ─► raft node: is this the present?
+ *   proposer ─► raft node ─► log, other members       read index ─► raft node: are we up to date?
  *                   │
  *                   └─► committed entries (`raftNode.listen`)
  */
@@ -25,11 +25,11 @@ export interface ConsensusPorts {
   readonly applier: Applier
   /** Bytes applied that the state store has not written yet. */
   readonly unwrittenBytes: () => number
-  /** Clock time since when the member has been connected, or undefined. */
+  /** Returns the time at which the member connected, or undefined if it is not connected. */
   readonly activeSinceMs: (id: MemberId) => number | undefined
-  /** Told how long each synced write of the log took, in seconds, and what its entries weigh. */
+  /** Receives the duration and the entry bytes of each synced log write. */
   readonly onSynced: (seconds: number, bytes: number) => void
-  /** Calls that clients have made so far. */
+  /** Returns the number of client calls so far. */
   readonly callCount: () => number
 }
 
@@ -91,33 +91,33 @@ export class Consensus {
   }
 
   /**
-   * The term in which this member leads and has applied an entry: it knows all that the leaders
-   * before it have decided then, and may decide on leases. Undefined otherwise.
+   * The current term, if this member leads and has applied an entry of that term. It then knows
+   * every decision of earlier leaders and may expire leases. Otherwise undefined.
    */
   get leadingTerm(): number | undefined {
     const { isLeader, term } = this.raftNode
     return isLeader && this.#ports.applier.appliedTerm === term ? term : undefined
   }
 
-  /** The other member that leads, as far as is known; undefined for none, and for this one. */
+  /** The known leader, or undefined if there is none or it is this member. */
   get remoteLeader(): MemberId | undefined {
     const { leader, memberId } = this.raftNode
     return leader === NO_MEMBER || leader === memberId ? undefined : leader
   }
 
-  /** This member decides alone, nobody waits for it, and nobody who comes has to wait for a tick. */
+  /** Whether ticks can pause: this member is the only voter and has no pending work. */
   get isIdle(): boolean {
     const isAwaited = this.proposer.pendingCount > 0 || !this.readIndex.isIdle
     return this.raftNode.decidesAlone && !isAwaited && this.#ports.unwrittenBytes() === 0
   }
 
-  /** Called at every heartbeat, `afterMs` after the last time. */
+  /** Runs at every heartbeat. `afterMs` is the planned time since the previous tick. */
   tick(afterMs: number): void {
     this.proposer.expire()
     this.proposer.offerHeld()
     this.readIndex.expire()
     this.leadership.tick()
-    // Last, since it carries out what the others have asked of Raft.
+    // Tick Raft last, so that it carries out what the calls above requested.
     this.raftNode.tick(afterMs)
   }
 
@@ -129,7 +129,7 @@ export class Consensus {
     this.readIndex.onLeader()
   }
 
-  /** Ends what waits for an outcome, and refuses what comes; the raft node goes on. */
+  /** Fails pending requests and rejects new ones. The Raft node keeps running. */
   endRequests(): void {
     this.leadership.stop()
     this.proposer.stop()
@@ -141,7 +141,7 @@ export class Consensus {
     const { applier, activeSinceMs, unwrittenBytes } = this.#ports
     return {
       propose: (type, data) => {
-        // What is sent to a member that cannot be reached may be lost; held, it certainly is not.
+        // A proposal sent to an unreachable member may be lost. A held one can safely be retried.
         const { addressee, memberId } = raftNode
         const isReachable = addressee === memberId || activeSinceMs(addressee) !== undefined
         return isReachable ? raftNode.propose(type, data) : { ok: false, error: 'no-leader' }

@@ -1,19 +1,20 @@
 /**
- * Whether one client writes and nobody else asks for anything. Then its entries are written on this
- * thread, which saves two ways between threads. Others would have to wait for the disk.
+ * Detects that one client is writing and no other calls arrive. Its entries are then written on the
+ * main thread, which saves two thread switches. If the disk hangs during such a write, the member
+ * answers nothing (docs/guarantees.md#a-disk-that-hangs).
  */
 
-/** So many writes have to go well before the next one holds up this thread. */
+/** The number of fast writes in a row after which a write may block this thread. */
 const STREAK = 16
-/** In milliseconds; a usual one takes a tenth. */
+/** A typical write takes a tenth of this. */
 const QUICK_MS = 1
 
 export class LoneWriter {
-  /** Writes in a row that were quick, with no call between them but their own. */
+  /** Counts consecutive fast writes with no other call between them. */
   #streak = 0
   #callCount = 0
 
-  /** To be asked before each write. `callCount`: the calls that have come so far, by anybody. */
+  /** Call before each write, with the number of calls from all clients so far. */
   isAlone(callCount: number): boolean {
     if (callCount > this.#callCount + 1) this.#streak = 0
     this.#callCount = callCount

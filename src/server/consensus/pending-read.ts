@@ -8,8 +8,8 @@ export class PendingRead<Response> extends Pending<Response> implements ReadWait
   readonly #read: (waitedMs: number) => Response | Promise<Response>
 
   /**
-   * What `read` throws, or rejects with, is what the answer fails with. It is told how long the read
-   * index took.
+   * The answer fails if `read` throws or rejects. `read` receives the time spent waiting for the
+   * read index.
    */
   constructor(read: (waitedMs: number) => Response | Promise<Response>) {
     super()

@@ -1,4 +1,4 @@
-/** The response to a request that was proposed: what applying it came to, with a header. */
+/** The response to a proposed request: the result of applying it, plus a header. */
 
 import { assert } from '../../base/assert.ts'
 import { Pending } from '../../base/pending.ts'
@@ -7,12 +7,14 @@ import { etcdError, type LateValues, type Outcome } from '../errors.ts'
 import type { OutcomeListener } from './proposer.ts'
 import type { ResponseHeaders } from './response-header.ts'
 
-/** Every response of etcd's API. */
+/** Any response of etcd's API. */
 export interface Headed {
   header?: ResponseHeaderInput | undefined
 }
 
-/** Reads what is missing; called in the turn in which the entry is applied. */
+/**
+ * Reads the missing parts of a response. It is called in the turn in which the entry is applied.
+ */
 export type Completion<Response> = (
   response: Response,
   late: readonly LateValues[],
@@ -25,7 +27,7 @@ export class ProposedResponse<Response extends Headed>
   readonly #headers: ResponseHeaders
   readonly #complete: Completion<Response> | undefined
 
-  /** `complete` is needed for what may delete very many keys and answer with them. */
+  /** `complete` is needed for requests that may delete and return very many keys. */
   constructor(headers: ResponseHeaders, complete?: Completion<Response>) {
     super()
     this.#headers = headers
@@ -37,7 +39,7 @@ export class ProposedResponse<Response extends Headed>
       this.fail(etcdError(outcome.error))
       return
     }
-    // Nobody else has it: the applier made it for the member that proposed.
+    // The response is safe to change: the applier built it only for this proposer.
     const response = outcome.response as Response
     response.header = this.#headers.at(outcome.revision)
     if (outcome.late === undefined) {

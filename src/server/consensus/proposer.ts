@@ -1,12 +1,12 @@
 /**
- * The proposer: hands a request to Raft and waits for what applying it comes to.
+ * The proposer hands a request to Raft and waits for the result of applying it.
  *
- *   propose ─► no leader, refused by it, or the disk is behind ─► held ─┐ not any more
+ *   propose ─► no leader, refused by it, or the disk is behind ─► held ─┐ retried
  *           └► in the leader's log, or on its way ◄─────────────────────┘ ─► applied ─► outcome
  *
- * Every proposal gets an id of its own, so that its outcome finds its way back. What may be in a
- * log is never proposed again: after a timeout its outcome is unknown, and only the client may
- * retry. What certainly is in none is held until somebody takes it.
+ * Every proposal gets a unique ID, which routes its outcome back. A proposal that may be in a log
+ * is never proposed again: after a timeout its outcome is unknown, and only the client may retry.
+ * One that is certainly in no log is held until a leader accepts it.
  */
 
 import { NumberMap } from '../../base/number-map.ts'
@@ -27,15 +27,15 @@ import type { Identity } from '../../auth/identity.ts'
 import type { Caller } from '../caller.ts'
 import type { ReadOutcome, ReadWaiter } from './read-index.ts'
 
-/** More committed entries than this waiting to be applied, and new proposals are refused. */
+/** New proposals are rejected while more committed entries than this wait to be applied. */
 const APPLY_BACKLOG_MAX = 5000
-/** More bytes than this waiting for a state disk slower than the log's, and new proposals are held. */
+/** New proposals are held while more bytes than this wait for a slow state disk. */
 const UNWRITTEN_BYTES_MAX = 64 * 1024 * 1024
-/** More bytes than this held, and new proposals are refused. */
+/** New proposals are rejected while more bytes than this are held. */
 const HELD_BYTES_MAX = 64 * 1024 * 1024
 /**
- * What our envelope around a request weighs beyond etcd's, whose limit it is: the proposer's id. What is
- * known of compares comes on top.
+ * Our envelope is larger than etcd's by the proposer's ID. The size limit is etcd's, so these bytes
+ * do not count, and neither do precomputed compares.
  */
 const ENVELOPE_SURPLUS_BYTES = 11
 
@@ -44,17 +44,18 @@ const TWO_32 = 2 ** 32
 const FIRST_ID_HIGH_MAX = 2 ** 20
 
 /**
- * The first request id of a process. An entry of an earlier life of this member may be applied late,
- * and must not answer who waits in this one. A clock does not tell lives apart: it may be set back.
+ * Picks a process's first request ID at random. An entry from an earlier run may be applied late,
+ * and must not answer a request of this run. A timestamp would not do, because clocks can be set
+ * back.
  */
 export function firstRequestId(random: Random): number {
   return 1 + random.below(FIRST_ID_HIGH_MAX) * TWO_32 + random.below(TWO_32)
 }
 
-/** What the proposer needs of the Raft node. */
+/** The part of the Raft node that the proposer uses. */
 export interface ProposalSink {
   propose(type: EntryType, data: Uint8Array): ProposeResult
-  /** The member that leads, as far as is known. */
+  /** The known leader. */
   readonly leader: MemberId
   /** Entries committed and not yet applied. */
   readonly applyBacklog: number
@@ -67,13 +68,13 @@ export interface ProposerOptions {
   readonly clock: Clock
   readonly timeoutMs: number
   readonly maxRequestBytes: number
-  /** Larger than any id of this member's earlier runs, whose entries may still be applied. */
+  /** Must not collide with the IDs of earlier runs, whose entries may still be applied. */
   readonly firstRequestId: number
-  /** What to tell a client whose request began to wait at that time and got no outcome. */
+  /** Returns the error for a request that started at `startMs` and timed out. */
   readonly timeoutError: (startMs: number) => ErrorName
-  /** Whether a client has to be a user, by what is applied here. */
+  /** Whether authentication is enabled in this member's applied state. */
   readonly needsUser: () => boolean
-  /** Tells the waiter when all that is committed now is applied here. */
+  /** Notifies the waiter once this member has applied everything that is committed now. */
   readonly awaitPresent: (waiter: ReadWaiter) => void
 }
 
@@ -81,7 +82,7 @@ export type ProposedRequest = NonNullable<InternalRequest['request']>
 
 type Lane = 'client' | 'upkeep'
 
-/** Travelled to a leader in one message. */
+/** Proposals that were forwarded to a leader in one message. */
 interface Forwarded {
   readonly leader: MemberId
   readonly proposals: Proposal[]
@@ -91,22 +92,24 @@ const STOPPED = { ok: false, error: 'stopped' } as const
 const OVERLOADED = { ok: false, error: 'too-many-requests' } as const
 const TOO_LARGE = { ok: false, error: 'request-too-large' } as const
 
-const IMPOSTOR = { ok: false, error: 'invalid-auth-token' } as const
-const NOBODY = { ok: false, error: 'user-empty' } as const
+const INVALID_TOKEN = { ok: false, error: 'invalid-auth-token' } as const
+const NO_USER = { ok: false, error: 'user-empty' } as const
 
-/** The client as its entry names it: the members that apply it look at the rights. */
-function askerOf(
+/**
+ * Returns the identity fields of an entry. Each member checks permissions when it applies the
+ * entry.
+ */
+function credentialsOf(
   identity: Exclude<Identity, { readonly type: 'impostor' }>,
 ): Pick<InternalRequestInput, 'isInternal' | 'username' | 'authRevision'> {
   if (identity.type === 'server') return { isInternal: true }
   return { username: identity.user, authRevision: identity.authRevision }
 }
 
-/** What waits for the outcome of a proposal. */
 export interface OutcomeListener {
   /**
-   * Once, perhaps before `submit` returns, else in the middle of applying, with later entries still
-   * to come: the place to answer, not to propose or to read.
+   * Called once: either before `submit` returns, or in the middle of applying a batch of entries.
+   * It may send the response, but must not propose or read.
    */
   onOutcome(outcome: Outcome<object>): void
 }
@@ -118,7 +121,7 @@ class Proposal {
   readonly type: EntryType
   readonly data: Uint8Array
   readonly askedMs: number
-  /** When Raft took it. */
+  /** The time at which Raft accepted it. */
   takenMs: number
   readonly listener: OutcomeListener
 
@@ -145,12 +148,12 @@ class Proposal {
 export class Proposer {
   readonly #options: ProposerOptions
   readonly #sink: ProposalSink
-  /** All that wait, by request id. */
+  /** All pending proposals, by request ID. */
   readonly #waiting = new NumberMap<Proposal>()
-  /** Waiting proposals that are in no log, by request id, in the order in which they came. */
+  /** Pending proposals that are in no log, by request ID and in arrival order. */
   readonly #held = new Map<number, Proposal>()
   #heldBytes = 0
-  /** On their way to the leader, by the number of the message that carries them. */
+  /** Proposals in flight to the leader, by the ID of the message that carries them. */
   readonly #forwarded = new Map<number, Forwarded>()
   #nextRequestId: number
   #stopped = false
@@ -171,7 +174,7 @@ export class Proposer {
     return this.#failedCount
   }
 
-  /** As `submit`, for those who wait with `await`. Never rejects. */
+  /** Like `submit`, but returns a promise. Never rejects. */
   propose<Response extends object>(
     request: ProposedRequest,
     caller: Caller,
@@ -181,9 +184,8 @@ export class Proposer {
   }
 
   /**
-   * Tells the listener what applying came to. The server's own upkeep, which bounds itself, is not
-   * held up by a flood of clients' requests. What waits for a leader is given up when its caller
-   * has gone.
+   * Proposes the request and passes its outcome to the listener. The upkeep lane limits itself, so
+   * a flood of client requests does not delay it. A held proposal is dropped if its caller cancels.
    */
   submit(
     request: ProposedRequest,
@@ -195,14 +197,20 @@ export class Proposer {
     if (this.#stopped) return listener.onOutcome(STOPPED)
     if (lane === 'client' && this.#isOverloaded()) return listener.onOutcome(OVERLOADED)
     const { identity } = caller
-    if (identity.type === 'impostor') return listener.onOutcome(IMPOSTOR)
+    if (identity.type === 'impostor') return listener.onOutcome(INVALID_TOKEN)
     if (identity.type === 'client' && identity.user === '' && this.#options.needsUser()) {
-      return this.#refuseNobody(request, caller, lane, listener)
+      return this.#rejectAnonymous(request, caller, lane, listener)
     }
     const requestId = this.#nextRequestId++
     const { memberId: proposer } = this.#options
-    const asker = askerOf(identity)
-    const data = encodeInternalRequest({ proposer, requestId, request, knownCompares, ...asker })
+    const credentials = credentialsOf(identity)
+    const data = encodeInternalRequest({
+      proposer,
+      requestId,
+      request,
+      knownCompares,
+      ...credentials,
+    })
     const knownBytes = knownCompares ? encodeInternalRequest({ knownCompares }).length : 0
     const bytes = data.length - knownBytes - ENVELOPE_SURPLUS_BYTES
     if (lane === 'client' && bytes > this.#options.maxRequestBytes) {
@@ -212,10 +220,10 @@ export class Proposer {
   }
 
   /**
-   * Refuses a client without a user here, and not where its entry is applied: strangers could fill the
-   * log. Users may not be needed any more, which this member knows once it has caught up.
+   * Rejects an anonymous client before its request is proposed, or anyone could fill the log. It
+   * catches up first, because authentication may have been disabled in the meantime.
    */
-  #refuseNobody(
+  #rejectAnonymous(
     request: ProposedRequest,
     caller: Caller,
     lane: Lane,
@@ -223,13 +231,13 @@ export class Proposer {
   ): void {
     const onRead = (outcome: ReadOutcome): void => {
       if (outcome !== 'ready') listener.onOutcome({ ok: false, error: outcome })
-      else if (this.#options.needsUser()) listener.onOutcome(NOBODY)
+      else if (this.#options.needsUser()) listener.onOutcome(NO_USER)
       else this.submit(request, caller, lane, listener)
     }
     this.#options.awaitPresent({ onRead })
   }
 
-  /** The same for a change of the membership; it waits until the one before it is applied. */
+  /** Like `propose`, for a membership change. It is held until the previous change is applied. */
   proposeConfChange<Response extends object>(
     change: Omit<ConfChangeInput, 'proposer' | 'requestId'>,
     caller: Caller,
@@ -261,7 +269,7 @@ export class Proposer {
   }
 
   #offer(proposal: Proposal): void {
-    // Whoever writes much waits for the disk, as with etcd, and is not told to try again.
+    // As in etcd, a heavy writer waits for the disk instead of getting an error.
     if (proposal.lane === 'client' && this.#sink.unwrittenBytes > UNWRITTEN_BYTES_MAX) {
       return this.#hold(proposal)
     }
@@ -286,24 +294,24 @@ export class Proposer {
     this.#heldBytes += proposal.data.length
   }
 
-  #letGo(proposal: Proposal): void {
+  #release(proposal: Proposal): void {
     if (this.#held.delete(proposal.requestId)) this.#heldBytes -= proposal.data.length
   }
 
-  /** Called when a leader is there and now and then: offers what is in no log once more. */
+  /** Retries the held proposals. Runs on every tick, and when a leader appears. */
   offerHeld(): void {
     for (const proposal of [...this.#held.values()]) {
       if (proposal.caller.cancelled) {
         this.#fail(proposal, 'timeout')
         continue
       }
-      this.#letGo(proposal)
+      this.#release(proposal)
       proposal.takenMs = this.#options.clock.nowMs()
       this.#offer(proposal)
     }
   }
 
-  /** The leader has not taken these messages: what they carried is in no log. */
+  /** The leader rejected these messages, so their proposals are in no log. */
   onRefused(forwardIds: readonly number[]): void {
     let hasNewLeader = false
     for (const forwardId of forwardIds) {
@@ -311,17 +319,17 @@ export class Proposer {
       if (forwarded === undefined) continue
       this.#forwarded.delete(forwardId)
       for (const proposal of forwarded.proposals) {
-        if (this.#waits(proposal)) this.#hold(proposal)
+        if (this.#isPending(proposal)) this.#hold(proposal)
       }
       hasNewLeader ||= forwarded.leader !== this.#sink.leader
     }
-    // Why not always: the same leader would refuse them again, as fast as they travel.
+    // Retry at once only with a new leader: the same one would reject them again in a tight loop.
     if (hasNewLeader) this.offerHeld()
   }
 
   /**
-   * Hands the outcome to whoever waits for it; outcomes of others' proposals are not for us. Returns
-   * since when it was waited for, if so.
+   * Passes the outcome to its listener if this member proposed the entry, and returns the
+   * proposal's times.
    */
   onApplied(applied: Applied): Pick<Proposal, 'askedMs' | 'takenMs'> | undefined {
     if (applied.proposer !== this.#options.memberId) return undefined
@@ -331,9 +339,9 @@ export class Proposer {
   }
 
   /**
-   * A state took the place of this member's that may have what waits in it, and does not say so.
-   * The server's own upkeep looks at once whether it has to be tried again; a client can do no
-   * better than to wait: its entry may be one of those that come now.
+   * The installed snapshot may already contain pending proposals; we cannot tell which. Upkeep
+   * proposals fail at once, so that their jobs can check and retry. Clients keep waiting, since
+   * their entries may still arrive.
    */
   onInstalled(): void {
     for (const proposal of inOrder(this.#waiting.values())) {
@@ -342,47 +350,50 @@ export class Proposer {
     }
   }
 
-  /** Called now and then: ends the waits that have lasted too long. */
+  /** Runs on every tick: fails proposals that have timed out. */
   expire(): void {
     const { clock, timeoutMs, timeoutError } = this.#options
     const startedBeforeMs = clock.nowMs() - timeoutMs
     const overdue = this.#waiting.values().filter(({ askedMs }) => askedMs <= startedBeforeMs)
     for (const proposal of inOrder(overdue)) {
       const error = timeoutError(proposal.askedMs)
-      // No leader has taken it: etcd says no more than that the time is over.
+      // No leader accepted it. In that case etcd reports only that the deadline passed.
       const isHeld = error === 'timeout' && this.#held.has(proposal.requestId)
       this.#fail(proposal, isHeld ? 'deadline-exceeded' : error)
     }
     this.#forgetAnswered()
   }
 
-  /** Refuses what comes and ends what waits. */
+  /** Fails pending proposals and rejects new ones. */
   stop(): void {
     this.#stopped = true
     for (const proposal of inOrder(this.#waiting.values())) this.#fail(proposal, 'stopped')
   }
 
-  #waits({ requestId }: Proposal): boolean {
+  #isPending({ requestId }: Proposal): boolean {
     return this.#waiting.get(requestId) !== undefined
   }
 
   #fail(proposal: Proposal, error: ErrorName): void {
-    this.#letGo(proposal)
+    this.#release(proposal)
     this.#waiting.delete(proposal.requestId)
     this.#failedCount++
     proposal.listener.onOutcome({ ok: false, error })
   }
 
-  /** Messages of which nothing waits any more, oldest first; nobody tells when one was taken. */
+  /**
+   * Drops forwarded messages that have no pending proposals, oldest first. A leader sends no
+   * acknowledgment.
+   */
   #forgetAnswered(): void {
     for (const [forwardId, { proposals }] of this.#forwarded) {
-      if (proposals.some((proposal) => this.#waits(proposal))) return
+      if (proposals.some((proposal) => this.#isPending(proposal))) return
       this.#forwarded.delete(forwardId)
     }
   }
 }
 
-/** As they came, which is the order of their deadlines too: all wait equally long. */
+/** Sorts by arrival, which is also deadline order because all have the same timeout. */
 function inOrder(proposals: readonly Proposal[]): Proposal[] {
   return [...proposals].sort((a, b) => a.requestId - b.requestId)
 }

@@ -1,14 +1,14 @@
 /**
- * The Ready loop: drives the pure Raft core and carries its effects out, once a turn.
+ * The Ready loop drives the pure Raft core and carries out its effects, once per event-loop turn.
  *
  *   proposals, reads, messages, ticks          (gathered during the turn)
  *        └─► run(): take a Ready ─► send messages
  *                              ├► write the append part, synced
  *                              └► apply committed entries ─► answer reads
  *
- * One write is in flight at most; what arrives meanwhile is the next block. Raft itself holds
- * back every message that depends on the write until `appended` says that it is done, so a leader's
- * followers write at the same time as it does.
+ * At most one write is in flight; entries that arrive during it form the next block. Raft holds
+ * back the messages that depend on the write until `appended` is called, and sends the rest at
+ * once. So followers write in parallel with their leader.
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
@@ -34,40 +34,42 @@ import { LoneWriter } from './lone-writer.ts'
 import type { Stages } from '../stages.ts'
 import { BlockWrites, type WriteTimes } from './write-stages.ts'
 
-/** What the loop hands its effects to. Everything but the snapshot is done when a call returns. */
+/**
+ * Receives the loop's effects. Every method except onSnapshot finishes its work before it returns.
+ */
 export interface RaftNodeEvents {
-  /** To be sent now, in this order. */
+  /** Messages to send now, in this order. */
   onMessages(messages: readonly Message[]): void
   /** Committed entries in index order, each exactly once. */
   onCommitted(entries: readonly Entry[]): void
   onReadStates(states: readonly ReadState[]): void
-  /** Forwarded proposals that the leader has not taken. */
+  /** Forwarded proposals that the leader rejected. */
   onRefused(forwardIds: readonly number[]): void
-  /** Members that need the whole state; how it went is for `reportSnapshot`. */
+  /** Members that need a snapshot. Pass the result of sending it to `reportSnapshot`. */
   onSnapshotsDue(ids: readonly MemberId[]): void
-  /** The state that came takes the place of this member's. Resolves when it has. */
+  /** Replaces this member's state with the received snapshot. */
   onSnapshot(snapshot: SnapshotMetadata): Promise<void>
-  /** The log goes on behind it. */
+  /** The snapshot is installed, and the log continues after it. */
   onInstalled(): void
   onLeader(leader: MemberId): void
-  /** Another member takes proposals: the leader, or who was asked to lead next. */
+  /** Proposals now go to a different member: the leader, or the target of a leadership transfer. */
   onAddressee(): void
-  /** After the entries and read states of one Ready. */
+  /** Runs after the entries and read states of each Ready. */
   onAdvanced(): void
-  /** Asks Raft what the turn has gathered, before the Ready is taken. */
+  /** Runs before a Ready is taken, to submit the requests collected during this turn. */
   onBeforeReady(): void
 }
 
 export interface RaftNodePorts {
   readonly clock: Clock
   readonly logger: Logger
-  /** Told how long each synced write took, in seconds, and what its entries weigh. */
+  /** Receives the duration and the entry bytes of each synced write. */
   readonly onSynced: (seconds: number, bytes: number) => void
-  /** Calls that clients have made so far. */
+  /** Returns the number of client calls so far. */
   readonly callCount: () => number
-  /** Between two ticks. */
+  /** The time between two ticks. */
   readonly heartbeatIntervalMs: number
-  /** A write that takes this long is a stall; the election timeout. */
+  /** A write that takes this long counts as a stall. */
   readonly electionTimeoutMs: number
 }
 
@@ -83,7 +85,7 @@ export class RaftNode {
   readonly #blockWrites = new BlockWrites()
   readonly #commitDelay = new CommitDelay()
   readonly #loneWriter = new LoneWriter()
-  /** Runs while followers wait to be told what is committed. */
+  /** Runs while a new commit index is being held back from followers. */
   #commitTimer: NodeJS.Timeout | undefined
   #installing: Promise<void> | undefined
   #leader: MemberId = NO_MEMBER
@@ -99,7 +101,7 @@ export class RaftNode {
     this.#ports = ports
   }
 
-  /** Before the first `schedule`. */
+  /** Call before the first `schedule`. */
   listen(events: RaftNodeEvents): void {
     this.#events = events
   }
@@ -112,7 +114,7 @@ export class RaftNode {
     return this.#leader
   }
 
-  /** The member that takes proposals. */
+  /** The member that proposals are sent to. */
   get addressee(): MemberId {
     return this.#raw.addressee
   }
@@ -121,12 +123,12 @@ export class RaftNode {
     return this.#role === 'leader'
   }
 
-  /** It leads, or has asked for votes and may. */
+  /** Whether this member is the leader or a candidate. */
   get mayLead(): boolean {
     return this.#raw.role === 'leader' || this.#raw.role === 'candidate'
   }
 
-  /** It leads, and no other member has a vote. */
+  /** Whether this member is the leader and the only voter. */
   get decidesAlone(): boolean {
     return this.isLeader && this.#raw.isOnlyVoter
   }
@@ -149,7 +151,7 @@ export class RaftNode {
     return this.#ports.clock.nowMs() - this.#writingSinceMs > this.#ports.electionTimeoutMs
   }
 
-  /** Where the time of a write went; for an entry that is being applied. */
+  /** Breaks down the latency of the entry that is being applied. */
   stagesOf(index: number, times: WriteTimes): Stages {
     return this.#blockWrites.stagesOf(index, this.isLeader, times)
   }
@@ -158,7 +160,7 @@ export class RaftNode {
     return this.#raw.status()
   }
 
-  /** `afterMs`: how long after the last one it was to come. */
+  /** `afterMs` is the planned time since the previous tick. */
   tick(afterMs = this.#ports.heartbeatIntervalMs): void {
     this.#noteLateTick(afterMs)
     this.#raw.tick()
@@ -167,17 +169,17 @@ export class RaftNode {
     if (this.#raw.hasReady() || this.addressee !== this.#addressee) this.schedule()
   }
 
-  /** Ticks of a leader that came so late that its heartbeats did too. */
+  /** The number of ticks that came so late that this leader's heartbeats were late too. */
   get lateHeartbeats(): number {
     return this.#lateHeartbeats
   }
 
-  /** A state that came from another member is being put in place of this one's. */
+  /** Whether a snapshot from another member is being installed. */
   get isInstalling(): boolean {
     return this.#installing !== undefined
   }
 
-  /** Lets ticks count as passed for a member that has just started. */
+  /** Fast-forwards the election timer of a member that has just started. */
   advanceTicks(count: number): void {
     this.#raw.advanceTicks(count)
   }
@@ -194,39 +196,39 @@ export class RaftNode {
     return outcome
   }
 
-  /** `orAnyVoter`: another one leads if it has the whole log first. */
+  /** With `orAnyVoter`, any voter that catches up first becomes the leader instead. */
   transferLeadership(to: MemberId, orAnyVoter = false): TransferResult {
     const outcome = this.#raw.transferLeadership(to, orAnyVoter)
     this.schedule()
     return outcome
   }
 
-  /** The leader, this member, has asked another one to take over. */
+  /** Whether this leader has started a leadership transfer. */
   get isHandingOver(): boolean {
     return this.#raw.status().leadTransferee !== NO_MEMBER
   }
 
   /**
-   * As the leader, asks the voter that is the first to have the whole log to take over: a slow disk
-   * of one of them holds up nobody. 'not-yet': one has been asked already, or none can be reached; ask
-   * again a tick later. 'alone': there is no other voter.
+   * Transfers leadership to the first voter that has the whole log, so one slow disk does not delay
+   * it. Returns 'not-yet' if a transfer is running or no voter is reachable (retry a tick later),
+   * and 'alone' if there is no other voter.
    */
   handOver(reason: string): 'started' | 'not-yet' | 'alone' {
     const { progress } = this.#raw.status()
     if (this.isHandingOver) return 'not-yet'
     const others = [...progress].filter(([id, { isLearner }]) => id !== this.#raw.id && !isLearner)
     if (others.length === 0) return 'alone'
-    const heard = others.filter(([, { recentActive }]) => recentActive)
-    // One that has just stopped was heard of, too, but gets no entries any more.
-    const fed = others.filter(([, { state }]) => state === 'StateReplicate')
-    const both = heard.filter((one) => fed.includes(one))
-    // The look at the quorum forgets who was heard of.
-    const best = [both, heard, fed].find(({ length }) => length > 0) ?? []
+    const active = others.filter(([, { recentActive }]) => recentActive)
+    // A member that has just stopped still counts as active, but is no longer being replicated to.
+    const replicating = others.filter(([, { state }]) => state === 'StateReplicate')
+    const both = active.filter((one) => replicating.includes(one))
+    // The quorum check resets `recentActive`, so fall back to either signal alone.
+    const best = [both, active, replicating].find(({ length }) => length > 0) ?? []
     const [first] = best.toSorted(([, a], [, b]) => b.match - a.match)
     if (first === undefined) return 'not-yet'
-    const [heir] = first
-    const isStarted = this.transferLeadership(heir, true).ok
-    const fields = { 'transferee-member-id': heir, reason }
+    const [successor] = first
+    const isStarted = this.transferLeadership(successor, true).ok
+    const fields = { 'transferee-member-id': successor, reason }
     this.#ports.logger.info('leadership transfer starting', fields)
     return isStarted ? 'started' : 'not-yet'
   }
@@ -246,7 +248,7 @@ export class RaftNode {
     this.schedule()
   }
 
-  /** Offers a state that has come in whole. False when it is of no use here. */
+  /** Offers a fully received snapshot to Raft. Returns false if Raft does not need it. */
   offerSnapshot(message: Extract<Message, { type: 'MsgSnap' }>): boolean {
     this.step(message)
     const pending = this.#raw.pendingSnapshot
@@ -266,13 +268,13 @@ export class RaftNode {
     return this.#raw.applyConfChange(change)
   }
 
-  /** Forgets entries <= index, in memory and on disk. Only behind a durable checkpoint. */
+  /** Drops entries <= index, in memory and on disk. Call only after a durable checkpoint. */
   async compactLog(index: number): Promise<void> {
     this.#raw.compactLog(index)
     await this.#log.compact(index)
   }
 
-  /** Runs the loop later in this turn, once, however often it is asked for. */
+  /** Runs the loop once later in this turn, however often it is called. */
   schedule(): void {
     if (this.#scheduled || this.#stopped) return
     this.#scheduled = true
@@ -290,7 +292,7 @@ export class RaftNode {
   #run(): void {
     this.#scheduled = false
     if (this.#stopped) return
-    // Why so early: what has waited for a leader goes into the first block of its term.
+    // Do this first, so that proposals waiting for a leader go into the first block of its term.
     this.#onSoftState(this.#raw.leader, this.#raw.role)
     this.#noteAddressee()
     this.#events?.onBeforeReady()
@@ -315,19 +317,19 @@ export class RaftNode {
     if (this.#raw.hasReady()) this.schedule()
   }
 
-  /** Followers that were not told what is committed hear it with the next entries, or soon. */
+  /** Sends a delayed commit index after a short timeout, unless new entries carry it first. */
   #timeCommit(): void {
     if (this.#raw.owesCommit) {
       this.#commitTimer ??= setTimeout(() => {
         this.#commitTimer = undefined
-        this.#commitDelay.onVain()
+        this.#commitDelay.onWasted()
         this.#raw.tellCommit()
         this.schedule()
       }, COMMIT_DELAY_MS)
     } else if (this.#commitTimer !== undefined) {
       clearTimeout(this.#commitTimer)
       this.#commitTimer = undefined
-      this.#commitDelay.onSaved()
+      this.#commitDelay.onUseful()
     }
   }
 
@@ -346,7 +348,7 @@ export class RaftNode {
       const last = block.entries.at(-1)
       if (last !== undefined) this.#blockWrites.onWritten(last.index, startMs, endMs)
       this.#raw.appended()
-      // Why: what the write has just committed is applied and answered in this turn already.
+      // Run now, so that entries committed by this write are applied and answered in this turn.
       if (!this.#stopped) this.#run()
     })
   }
@@ -364,7 +366,7 @@ export class RaftNode {
   }
 
   #install(snapshot: SnapshotMetadata): void {
-    this.#installing = this.#putInPlace(snapshot).then(() => {
+    this.#installing = this.#installSnapshot(snapshot).then(() => {
       this.#installing = undefined
       this.#raw.snapshotInstalled()
       this.#events?.onInstalled()
@@ -375,10 +377,10 @@ export class RaftNode {
   }
 
   /**
-   * First the state, then the log. After a crash between the two the state says that it was
-   * installed, and the next start restarts the log behind it. Raft writes nothing meanwhile.
+   * Replaces the state first, then resets the log. After a crash between the two, the checkpoint is
+   * marked as installed and the next start resets the log. Raft writes nothing in the meantime.
    */
-  async #putInPlace(snapshot: SnapshotMetadata): Promise<void> {
+  async #installSnapshot(snapshot: SnapshotMetadata): Promise<void> {
     await this.#events?.onSnapshot(snapshot)
     await this.#log.reset(snapshot.index)
   }

@@ -1,29 +1,29 @@
 /**
- * Linearizable reads (thesis §6.4): ask Raft for an index that is committed now and confirmed by a
- * quorum, wait until it is applied, then read locally. All reads that ask within one turn share a
- * round, and every round has an id of its own, so that no answer to an old one counts.
+ * Linearizable reads (Raft thesis §6.4): ask Raft for the current commit index, confirmed by a
+ * quorum, wait until it is applied, then read locally. All reads of one event-loop turn share a
+ * round. Every attempt has its own ID, so late answers to earlier ones are ignored.
  */
 
 import type { Clock } from '../../base/ports.ts'
 import type { ReadState } from '../../raft/types.ts'
 
-/** What the read index needs of the Raft node. */
+/** The part of the Raft node that the read index uses. */
 export interface ReadIndexSource {
-  /** The first read of a round has come: `flush` is to be called later in this turn. */
+  /** Signals the first read of a round. The source must call `flush` later in this turn. */
   onGathering(): void
   /** Starts a round; its answer comes back through `onReadStates` with the same context. */
   readIndex(context: string): void
   readonly appliedIndex: number
-  /** Nothing may be read now: the disk stalls, or another state is being put in. */
+  /** Whether reads must wait, because the disk stalls or a snapshot is being installed. */
   readonly isHeldUp: boolean
 }
 
-/** A lost round is asked again, with a fresh id, after this long. */
+/** An unanswered round is retried with a new ID after this long. */
 const RETRY_MS = 500
 
 export type ReadOutcome = 'ready' | 'timeout' | 'stopped'
 
-/** Told once, in the very moment, and how long its round has waited. It throws nothing. */
+/** Called once, synchronously, with the time that its round waited. Must not throw. */
 export interface ReadWaiter {
   onRead(outcome: ReadOutcome, waitedMs: number): void
 }
@@ -40,7 +40,7 @@ export class ReadIndex {
   readonly #source: ReadIndexSource
   readonly #clock: Clock
   readonly #timeoutMs: number
-  /** Rounds under way by the id of their latest attempt, oldest first. */
+  /** Rounds in flight, by the ID of their latest attempt, oldest first. */
   readonly #rounds = new Map<string, Round>()
   #gathering: Round | undefined
   #nextId = 0
@@ -54,12 +54,12 @@ export class ReadIndex {
     this.#timeoutMs = timeoutMs
   }
 
-  /** Nobody waits. */
+  /** Whether no read is pending. */
   get isIdle(): boolean {
     return this.#rounds.size === 0 && this.#gathering === undefined
   }
 
-  /** Rounds that had to be asked again. */
+  /** The number of retries of unanswered rounds. */
   get slowCount(): number {
     return this.#slowCount
   }
@@ -73,7 +73,7 @@ export class ReadIndex {
     return new Promise((resolve) => this.join({ onRead: resolve }))
   }
 
-  /** The same without a promise. */
+  /** Like `wait`, but without a promise. */
   join(waiter: ReadWaiter): void {
     if (this.#stopped) {
       waiter.onRead('stopped', 0)
@@ -86,7 +86,7 @@ export class ReadIndex {
     this.#gathering.waiters.push(waiter)
   }
 
-  /** Called once a turn, after its reads have gathered: starts their round. */
+  /** Starts the round for this turn's reads. Runs once per turn. */
   flush(): void {
     const round = this.#gathering
     if (round === undefined) return
@@ -101,7 +101,10 @@ export class ReadIndex {
     }
   }
 
-  /** Called after entries were applied or answers came: ends the rounds that have caught up. */
+  /**
+   * Completes the rounds whose index is applied. Runs after entries are applied or read states
+   * arrive.
+   */
   onApplied(): void {
     const { appliedIndex, isHeldUp } = this.#source
     if (isHeldUp) return
@@ -112,7 +115,7 @@ export class ReadIndex {
     }
   }
 
-  /** Called when there is a leader: what was asked of another one gets no answer any more. */
+  /** Retries unanswered rounds with the new leader, since the old one will not answer. */
   onLeader(): void {
     for (const [id, round] of [...this.#rounds]) {
       if (round.index !== undefined) continue
@@ -121,7 +124,7 @@ export class ReadIndex {
     }
   }
 
-  /** Called at every heartbeat: asks again where no answer came, and gives up after the timeout. */
+  /** Runs at every heartbeat: retries unanswered rounds, and fails those that have timed out. */
   expire(): void {
     this.onApplied()
     const nowMs = this.#clock.nowMs()

@@ -1,4 +1,4 @@
-/** Response headers: the member that answered, in which term, and at which revision of the store. */
+/** Builds response headers: the answering member, its term and the store's revision. */
 
 import type { MemberId } from '../../raft/types.ts'
 import type { ResponseHeaderInput } from '../../codec/etcdserverpb.ts'
@@ -19,7 +19,7 @@ export class ResponseHeaders {
     return { clusterId, memberId, revision, raftTerm: this.#term() }
   }
 
-  /** Calls on the cluster's membership show no revision. */
+  /** Responses to membership calls have no revision. */
   withoutRevision(): ResponseHeaderInput {
     const { clusterId, memberId } = this
     return { clusterId, memberId, raftTerm: this.#term() }

@@ -1,11 +1,10 @@
 /**
- * Admission to the store for reads. Reads that take many turns give way between slices, and end
- * early when nobody waits for them any more or when the server stops: the disk is closed only after
- * the last one has ended.
+ * Controls reads' access to the store. Long reads yield between slices, and end early if the caller
+ * cancels or the server stops. The disk is closed only after the last one has ended.
  *
- * While another member's state takes the place of this one's, the records on disk and the index in
- * memory are not of one piece. Then no read gets in: a read within a turn passes `admission` first,
- * and a read over many turns has ended before the change begins.
+ * While a snapshot is being installed, the records on disk and the index in memory do not match, so
+ * no read may run. Synchronous reads wait for `admission` first, and the installation waits for
+ * long reads to end.
  */
 
 import { STATUS, StatusError } from '../../rpc/status.ts'
@@ -13,12 +12,12 @@ import { etcdError } from '../errors.ts'
 import { nextTurn } from '../turn.ts'
 import type { Caller } from '../caller.ts'
 
-/** Lets others have a turn; throws the error to end with when the read is of no use any more. */
+/** Yields to the event loop. Throws if the caller has canceled or the server is stopping. */
 export type GiveWay = () => Promise<void>
 
 /**
- * Waits for somebody else, such as a client that reads slowly, without holding up a change of the
- * state. Throws the error to end with when the state has changed meanwhile.
+ * Waits for something external, such as a slow client, without blocking a snapshot installation.
+ * Throws if the state was replaced in the meantime.
  */
 export type StepOut = (wait: Promise<void>) => Promise<void>
 
@@ -26,22 +25,22 @@ export class SlicedReads {
   #insideCount = 0
   #isStopped = false
   #onIdle: (() => void)[] = []
-  /** Grows when the state under the reads is replaced. */
+  /** Increases whenever the state is replaced. */
   #generation = 0
   #paused: Promise<void> | undefined
   #endPause: () => void = () => undefined
 
-  /** Reads over many turns that are under way. */
+  /** The number of long reads in progress. */
   get runningCount(): number {
     return this.#insideCount
   }
 
-  /** Whether a read within this turn may begin. */
+  /** Whether a synchronous read may start now. */
   get isOpen(): boolean {
     return this.#paused === undefined
   }
 
-  /** Resolves, in a turn of its own if it has to wait, when a read may begin. */
+  /** Resolves when a read may start. */
   async admission(): Promise<void> {
     while (this.#paused !== undefined) await this.#paused
   }
@@ -77,15 +76,15 @@ export class SlicedReads {
     }
   }
 
-  /** Lets no read begin; resolves when none runs. */
+  /** Blocks new reads, and resolves when none is running. */
   async pause(): Promise<void> {
     this.#paused ??= new Promise((resolve) => (this.#endPause = resolve))
-    // A call that was admitted in this turn may still be on the way to its read.
+    // A call that was admitted in this turn may not have started its read yet.
     await nextTurn()
     await this.#idle()
   }
 
-  /** The state has been replaced, and may be read again. */
+  /** Allows reads again after the state has been replaced. */
   resume(): void {
     this.#generation++
     this.#paused = undefined

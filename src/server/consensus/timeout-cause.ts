@@ -1,6 +1,6 @@
 /**
- * Why a request may have timed out, told as etcd tells it: an election went on while it waited,
- * or the members that it needed were not connected all the time.
+ * Picks etcd's error for a request that timed out: an election happened while it waited, or the
+ * members that it needed were not connected the whole time.
  */
 
 import type { Clock } from '../../base/ports.ts'
@@ -14,7 +14,7 @@ export interface TimeoutCausePorts {
   readonly electionTimeoutMs: number
   readonly leader: () => MemberId
   readonly voters: () => readonly MemberId[]
-  /** Clock time since when the member has been connected, or undefined. */
+  /** Returns the time at which the member connected, or undefined if it is not connected. */
   readonly activeSinceMs: (id: MemberId) => number | undefined
 }
 
@@ -31,35 +31,40 @@ export class TimeoutCause {
     this.#ports = ports
   }
 
-  /** Called whenever the leader that is known changes. */
+  /** Runs whenever the known leader changes. */
   onLeader(leader: MemberId): void {
     if (leader !== NO_MEMBER) this.#electedMs = this.#ports.clock.nowMs()
   }
 
-  /** For a request that began to wait at `startMs` and has been given up now. */
+  /** Returns the error for a request that started at `startMs` and has just timed out. */
   of(startMs: number): TimeoutError {
     if (this.#waitedForElection(startMs)) return 'timeout-leader-fail'
     const leader = this.#ports.leader()
     if (leader === NO_MEMBER) return 'timeout'
     const connected =
-      leader === this.#ports.memberId ? this.#quorumSince(startMs) : this.#since(leader, startMs)
+      leader === this.#ports.memberId
+        ? this.#hasQuorumSince(startMs)
+        : this.#isConnectedSince(leader, startMs)
     return connected ? 'timeout' : 'timeout-connection-lost'
   }
 
-  /** The leader before was lost about two election timeouts before this one was elected. */
+  /**
+   * Assumes that the previous leader was lost about two election timeouts before this one was
+   * elected.
+   */
   #waitedForElection(startMs: number): boolean {
     const electedMs = this.#electedMs
     if (electedMs === undefined) return false
     return startMs > electedMs - 2 * this.#ports.electionTimeoutMs && startMs < electedMs
   }
 
-  #quorumSince(startMs: number): boolean {
+  #hasQuorumSince(startMs: number): boolean {
     const voters = this.#ports.voters()
-    const connected = voters.filter((id) => this.#since(id, startMs)).length
+    const connected = voters.filter((id) => this.#isConnectedSince(id, startMs)).length
     return connected >= majority(voters.length)
   }
 
-  #since(id: MemberId, startMs: number): boolean {
+  #isConnectedSince(id: MemberId, startMs: number): boolean {
     if (id === this.#ports.memberId) return true
     const activeMs = this.#ports.activeSinceMs(id)
     return activeMs !== undefined && activeMs <= startMs

@@ -1,4 +1,4 @@
-/** Where the time of a write went, from its call to its outcome. Kept for what is not applied yet. */
+/** Breaks down a write's latency into stages, from the call to its outcome. */
 
 import type { Stages } from '../stages.ts'
 
@@ -8,12 +8,12 @@ interface BlockWrite {
   readonly endMs: number
 }
 
-/** Times on the clock. */
+/** Timestamps from the server's clock. */
 export interface WriteTimes {
   readonly askedMs: number
-  /** Raft took it: later than asked when there was no leader. */
+  /** The time at which Raft accepted it. It is later than `askedMs` if there was no leader. */
   readonly takenMs: number
-  /** It was known to be committed, with others of its turn. */
+  /** The time at which its batch was known to be committed. */
   readonly committedMs: number
   readonly appliedMs: number
 }
@@ -31,8 +31,8 @@ export class BlockWrites {
   }
 
   /**
-   * Of the write in entry `index`. Another member that leads has the entry first: what comes before
-   * the own disk is then time of the leader's. A majority may be there before the own disk.
+   * Returns the stages of entry `index`. On a follower, the time before the local write counts as
+   * the leader's. A majority may have the entry before the local disk does.
    */
   stagesOf(index: number, isLeader: boolean, times: WriteTimes): Stages {
     const { askedMs, takenMs, committedMs, appliedMs } = times

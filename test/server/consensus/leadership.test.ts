@@ -11,7 +11,7 @@ class Office {
   readonly memberId = SELF
   leader = SELF
   term = 4
-  /** Of the last entry that is applied. */
+  /** The term of the last applied entry. */
   appliedTerm = 4
   heir: 'started' | 'not-yet' | 'alone' = 'started'
   handOvers = 0
@@ -52,7 +52,7 @@ function setUp(): { office: Office; clock: ManualClock; leadership: Leadership }
 }
 
 describe('a transfer', () => {
-  test('is done when the other member leads, and not when another one does', async () => {
+  test('succeeds when the target leads, and not when another member does', async () => {
     const { office, leadership } = setUp()
     const transfer = leadership.transferTo(OTHER)
     for (const leader of ['', '00000000000000c3']) {
@@ -65,13 +65,13 @@ describe('a transfer', () => {
     expect(await transfer).toEqual({ ok: true })
   })
 
-  test('to the member that leads already is done at once', async () => {
+  test('succeeds at once if the target already leads', async () => {
     const { office, leadership } = setUp()
     expect(await leadership.transferTo(SELF)).toEqual({ ok: true })
     expect(office.asked).toEqual([])
   })
 
-  test('that comes to nothing within an election timeout fails', async () => {
+  test('fails if it does not finish within an election timeout', async () => {
     const { clock, leadership } = setUp()
     const transfer = leadership.transferTo(OTHER)
     clock.advance(999)
@@ -82,14 +82,14 @@ describe('a transfer', () => {
     expect(await transfer).toEqual({ ok: false, error: 'transfer-timeout' })
   })
 
-  test('ends when the server stops', async () => {
+  test('fails when the server stops', async () => {
     const { leadership } = setUp()
     const transfer = leadership.transferTo(OTHER)
     leadership.stop()
     expect(await transfer).toEqual({ ok: false, error: 'stopped' })
   })
 
-  test('is refused where this member does not lead, and to whom has no vote', async () => {
+  test('is rejected on a non-leader, and for a target without a vote', async () => {
     const { office, leadership } = setUp()
     const badTarget = { ok: false, error: 'bad-leader-transferee' }
     expect(await leadership.transferTo('00000000000000c3')).toEqual(badTarget)
@@ -109,7 +109,7 @@ function whenAnotherLeads(
 }
 
 describe('handing over', () => {
-  test('waits until another member leads, however long none does', async () => {
+  test('waits until another member leads, however long the election takes', async () => {
     const { office, leadership } = setUp()
     const done = leadership.handOver('the test wants it', 500)
     office.leader = ''
@@ -130,7 +130,7 @@ describe('handing over', () => {
     expect(await done).toBe(true)
   })
 
-  test('waits for an election that this member stands for, and hands over if it wins', async () => {
+  test('waits for an election in which this member is a candidate, and hands over if it wins', async () => {
     const { office, leadership } = setUp()
     office.leader = ''
     office.isCandidate = true
@@ -144,7 +144,7 @@ describe('handing over', () => {
     expect(await whenAnotherLeads(office, leadership, done)).toBe(true)
   })
 
-  test('waits for a transfer that is under way already', async () => {
+  test('waits for a transfer that is already running', async () => {
     const { office, leadership } = setUp()
     office.heir = 'not-yet'
     office.isHandingOver = true
@@ -153,7 +153,7 @@ describe('handing over', () => {
     expect(await whenAnotherLeads(office, leadership, done)).toBe(true)
   })
 
-  test('asks another member when the one that was asked has ended', async () => {
+  test('picks another successor if the first one has exited', async () => {
     const { office, clock, leadership } = setUp()
     const done = leadership.handOver('the test wants it', 500)
     office.isHandingOver = true
@@ -169,7 +169,7 @@ describe('handing over', () => {
     expect(await whenAnotherLeads(office, leadership, done)).toBe(true)
   })
 
-  test('gives up when its time is over', async () => {
+  test('gives up at its deadline', async () => {
     const { clock, leadership } = setUp()
     const done = leadership.handOver('the test wants it', 500)
     clock.advance(500)
@@ -177,7 +177,7 @@ describe('handing over', () => {
     expect(await done).toBe(false)
   })
 
-  test('has nothing to wait for without an heir, nor where another member leads', async () => {
+  test('returns at once without a successor, or when another member leads', async () => {
     const { office, leadership } = setUp()
     office.heir = 'alone'
     expect(await leadership.handOver('the test wants it', 500)).toBe(false)
@@ -186,7 +186,7 @@ describe('handing over', () => {
     expect(await leadership.handOver('the test wants it', 500)).toBe(true)
   })
 
-  test('asks again with every tick while nobody was heard of', async () => {
+  test('retries on every tick while no voter is active', async () => {
     const { office, clock, leadership } = setUp()
     office.heir = 'not-yet'
     const done = leadership.handOver('the test wants it', 500)
@@ -199,7 +199,7 @@ describe('handing over', () => {
     expect(await whenAnotherLeads(office, leadership, done)).toBe(true)
   })
 
-  test('gives up in the end when nobody is heard of', async () => {
+  test('eventually gives up if no voter becomes active', async () => {
     const { office, clock, leadership } = setUp()
     office.heir = 'not-yet'
     const done = leadership.handOver('the test wants it', 500)

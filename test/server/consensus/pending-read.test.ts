@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 
 import { PendingRead } from '../../../src/server/consensus/pending-read.ts'
 
-/** What the listener of an answer is told, in order. */
+/** Records the calls to an answer's listener, in order. */
 function told(pending: PendingRead<string>): string[] {
   const log: string[] = []
   pending.listen({
@@ -13,7 +13,7 @@ function told(pending: PendingRead<string>): string[] {
 }
 
 describe('a pending read', () => {
-  test('reads and answers in the moment in which it may', () => {
+  test('reads and answers synchronously once its index is applied', () => {
     let state = 'before'
     const pending = new PendingRead(() => state)
     const log = told(pending)
@@ -22,7 +22,7 @@ describe('a pending read', () => {
     expect(log).toEqual(['now'])
   })
 
-  test('that takes many turns answers at their end', async () => {
+  test('answers an asynchronous read when that finishes', async () => {
     const pending = new PendingRead(() => Promise.resolve('later'))
     const log = told(pending)
     pending.onRead('ready', 0)
@@ -31,7 +31,7 @@ describe('a pending read', () => {
     expect(log).toEqual(['later'])
   })
 
-  test('fails with what its read throws, at once or later', async () => {
+  test('fails if its read throws or rejects', async () => {
     const thrown = new PendingRead<string>(() => {
       throw new Error('compacted')
     })

@@ -26,7 +26,7 @@ class Sink implements ProposalSink {
   readonly proposed: Uint8Array[] = []
   applyBacklog = 0
   error: ProposeError | undefined
-  /** Set while another member leads: what the next proposals travel in. */
+  /** Set while another member leads: the ID of the message that forwards the next proposals. */
   forwardId: number | undefined
 
   propose(_type: EntryType, data: Uint8Array): ProposeResult {
@@ -44,7 +44,7 @@ interface SetUp {
   readonly sink: Sink
   readonly clock: ManualClock
   readonly proposer: Proposer
-  /** Who waits for the present. */
+  /** The waiters for a read index. */
   readonly waiters: ReadWaiter[]
   users: boolean
 }
@@ -75,7 +75,7 @@ function put(proposer: Proposer, value = 'v'): Promise<Outcome<object>> {
 const outcome = (revision: number): Outcome<object> => ({ ok: true, revision, response: {} })
 const failed = (error: string): object => ({ ok: false, error })
 
-test('the request ids of two lives are apart, and safe integers, whatever the clock says', () => {
+test('request IDs of two runs are disjoint safe integers, whatever the clock says', () => {
   const most = (bound: number): number => bound - 1
   expect(firstRequestId({ below: most })).toBe(2 ** 52)
   expect(firstRequestId({ below: () => 0 })).toBe(1)
@@ -86,13 +86,13 @@ test('the request ids of two lives are apart, and safe integers, whatever the cl
   }
 })
 
-describe('a client without a user', () => {
+describe('an anonymous client', () => {
   const put = (proposer: Proposer): Promise<Outcome<object>> => {
     const caller = { identity: ANONYMOUS, cancelled: false }
     return proposer.propose({ case: 'put', value: putRequest({ key: k('a') }) }, caller)
   }
 
-  test('is refused before its request is in the log, once users are needed', async () => {
+  test('is rejected before its request reaches the log, if authentication is enabled', async () => {
     const setting = setUp()
     const { sink, proposer, waiters } = setting
     void put(proposer)
@@ -104,7 +104,7 @@ describe('a client without a user', () => {
     expect(sink.proposed).toHaveLength(1)
   })
 
-  test('is not refused by a member that has not heard that users are needed no more', () => {
+  test('is accepted by a lagging member after authentication was disabled', () => {
     const setting = setUp()
     const { sink, proposer, waiters } = setting
     setting.users = true
@@ -114,7 +114,7 @@ describe('a client without a user', () => {
     expect(sink.proposed).toHaveLength(1)
   })
 
-  test('hears that a member cannot find out', async () => {
+  test('gets an error if the member cannot catch up', async () => {
     const setting = setUp()
     setting.users = true
     const outcome = put(setting.proposer)
@@ -174,8 +174,8 @@ describe('a proposal', () => {
   })
 })
 
-describe('what is refused at once', () => {
-  test('a request whose entry is larger than allowed; the limit itself is not', async () => {
+describe('admission', () => {
+  test('rejects a request above the size limit, and accepts one at the limit', async () => {
     const { sink, proposer } = setUp()
     // The proposer's id is not in etcd's envelope, and so does not count.
     const limit = MAX_BYTES + 11
@@ -193,7 +193,7 @@ describe('what is refused at once', () => {
     expect(sink.proposed).toHaveLength(3)
   })
 
-  test('but not for what this member has found out about it', () => {
+  test('does not count precomputed compares toward the size limit', () => {
     const { sink, proposer } = setUp()
     const value = putRequest({ key: k('a'), value: bytes('v'.repeat(MAX_BYTES - 50)) })
     const known = [{ position: 0, revision: 7, key: k('b'.repeat(100)) }]
@@ -202,7 +202,7 @@ describe('what is refused at once', () => {
     expect(sink.proposed).toHaveLength(1)
   })
 
-  test('but nothing that the server itself has to say, however small the limit', () => {
+  test('does not apply the size limit to upkeep requests', () => {
     const { sink, proposer } = setUp()
     const clientUrls = ['u'.repeat(MAX_BYTES)]
     const value = { memberId: '0000000000000001', name: 'n', clientUrls }
@@ -210,7 +210,7 @@ describe('what is refused at once', () => {
     expect(sink.proposed).toHaveLength(1)
   })
 
-  test('any request while more than 5000 entries wait to be applied', async () => {
+  test('rejects requests while more than 5000 entries wait to be applied', async () => {
     const { sink, proposer } = setUp()
     sink.applyBacklog = 5000
     const accepted = put(proposer)
@@ -220,7 +220,7 @@ describe('what is refused at once', () => {
     expect(sink.proposed).toHaveLength(1)
   })
 
-  test('a request for which the log of the leader has no room', async () => {
+  test("rejects a request that exceeds the leader's limit of uncommitted bytes", async () => {
     const { sink, proposer } = setUp()
     sink.error = 'uncommitted-size'
     expect(await put(proposer)).toEqual(failed('too-many-requests'))
@@ -228,7 +228,7 @@ describe('what is refused at once', () => {
     expect(proposer.failedCount).toBe(1)
   })
 
-  test('any request while more than 64 MiB wait for a leader', async () => {
+  test('rejects requests while more than 64 MiB wait for a leader', async () => {
     const { sink, clock, proposer } = setUp()
     sink.error = 'no-leader'
     const value = { memberId: MEMBER, name: 'n', clientUrls: ['u'.repeat(64 * 1024 * 1024)] }
@@ -242,8 +242,8 @@ describe('what is refused at once', () => {
   })
 })
 
-describe('what is in no log', () => {
-  test('is held while more than 64 MiB wait for the state disk, and goes on when fewer do', async () => {
+describe('a proposal that is in no log', () => {
+  test('is held while more than 64 MiB wait for the state disk, and resumes afterwards', async () => {
     const { sink, proposer } = setUp()
     sink.unwrittenBytes = 64 * 1024 * 1024
     void put(proposer)
@@ -260,7 +260,7 @@ describe('what is in no log', () => {
   })
 
   test.each(['no-leader', 'transferring', 'pending-conf-change', 'removed'] as const)(
-    'is held when it is refused with %s, and proposed once when it is taken',
+    'is held when rejected with %s, and proposed once when accepted',
     async (error) => {
       const { sink, proposer } = setUp()
       sink.error = error
@@ -277,7 +277,7 @@ describe('what is in no log', () => {
     },
   )
 
-  test('keeps its order', () => {
+  test('keeps its place in the order of proposals', () => {
     const { sink, proposer } = setUp()
     sink.error = 'no-leader'
     for (let i = 0; i < 3; i++) void put(proposer)
@@ -286,7 +286,7 @@ describe('what is in no log', () => {
     expect([0, 1, 2].map((i) => sink.id(i))).toEqual([500, 501, 502])
   })
 
-  test('is offered again when the leader has refused the message that carried it', async () => {
+  test('is retried if the leader rejects the message that carried it', async () => {
     const { sink, proposer } = setUp()
     sink.forwardId = 7
     const refused = [put(proposer), put(proposer)]
@@ -302,7 +302,7 @@ describe('what is in no log', () => {
     expect(await Promise.all([...refused, taken])).toEqual(Array(3).fill(outcome(2)))
   })
 
-  test('that a former leader refuses late goes to the next one at once', () => {
+  test('goes to the new leader at once if the former one rejects it late', () => {
     const { sink, proposer } = setUp()
     sink.forwardId = 7
     void put(proposer)
@@ -316,7 +316,7 @@ describe('what is in no log', () => {
     expect(sink.proposed).toHaveLength(2)
   })
 
-  test('is given up when its caller has gone', async () => {
+  test('is dropped when its caller cancels', async () => {
     const { sink, proposer } = setUp()
     sink.error = 'no-leader'
     const caller = { ...SERVER, cancelled: false }
@@ -332,7 +332,7 @@ describe('what is in no log', () => {
     expect(proposer.pendingCount).toBe(0)
   })
 
-  test('is forgotten when its time is over, whatever is refused later', async () => {
+  test('is dropped at its timeout, even if a rejection arrives later', async () => {
     const { sink, clock, proposer } = setUp()
     sink.forwardId = 7
     const waiting = put(proposer)
@@ -345,7 +345,7 @@ describe('what is in no log', () => {
   })
 })
 
-test('an installed state ends the upkeep that may be in it, and nothing else', async () => {
+test('installing a snapshot fails only the upkeep proposals that it may contain', async () => {
   const { sink, proposer } = setUp()
   const upkeep = (): Promise<Outcome<object>> =>
     proposer.propose({ case: 'clusterVersion', value: { version: '3.6.0' } }, SERVER, 'upkeep')
@@ -358,7 +358,7 @@ test('an installed state ends the upkeep that may be in it, and nothing else', a
   expect(await isSettled(held)).toBe(false)
 })
 
-test('a change of the members carries its proposer and an id, and waits like a request', async () => {
+test('a membership change carries its proposer and an ID, and waits like a request', async () => {
   const { sink, proposer } = setUp()
   sink.error = 'pending-conf-change'
   const member = { id: '00000000000000c3' }
@@ -373,7 +373,7 @@ test('a change of the members carries its proposer and an id, and waits like a r
 })
 
 describe('the timeout', () => {
-  test('ends a proposal that was not applied in time, and not a moment before', async () => {
+  test('fails a proposal exactly when its time is up', async () => {
     const { clock, proposer } = setUp()
     const waiting = put(proposer)
     clock.advance(TIMEOUT_MS - 1)
@@ -385,7 +385,7 @@ describe('the timeout', () => {
     expect(proposer.failedCount).toBe(1)
   })
 
-  test('tells its cause by the time at which the wait began', async () => {
+  test('picks its error by the time at which the request started', async () => {
     const { clock, proposer } = setUp()
     clock.advance(3000)
     const waiting = put(proposer)
@@ -394,7 +394,7 @@ describe('the timeout', () => {
     expect(await waiting).toEqual(failed('timeout-leader-fail'))
   })
 
-  test('ends the old ones and leaves the new ones', async () => {
+  test('fails old proposals and keeps newer ones', async () => {
     const { clock, proposer, sink } = setUp()
     const old = put(proposer)
     clock.advance(4000)
@@ -412,7 +412,7 @@ describe('the timeout', () => {
     expect(await young).toEqual(outcome(3))
   })
 
-  test('an entry that is applied later answers nobody, and is not proposed again', async () => {
+  test('ignores the outcome of a timed-out proposal, and does not propose it again', async () => {
     const { clock, proposer, sink } = setUp()
     const waiting = put(proposer)
     clock.advance(TIMEOUT_MS)
@@ -428,7 +428,7 @@ describe('the timeout', () => {
   })
 })
 
-test('stopping ends all waits and refuses what comes', async () => {
+test('stopping fails pending proposals and rejects new ones', async () => {
   const { proposer, sink } = setUp()
   const waiting = [put(proposer), put(proposer)]
   proposer.stop()

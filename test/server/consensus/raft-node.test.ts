@@ -23,7 +23,7 @@ describe('group commit', () => {
     expect(harness.committedTexts).toEqual(['a', 'b'])
   })
 
-  test('one write is in flight at most, and what comes meanwhile is the next block', async () => {
+  test('at most one write is in flight, and later entries form the next block', async () => {
     const harness = await NodeHarness.leading()
     harness.propose('a')
     await turns(2)
@@ -40,7 +40,7 @@ describe('group commit', () => {
     expect(harness.committedTexts).toEqual(['a', 'b', 'c'])
   })
 
-  test('what a write has committed is applied in the turn in which it ends', async () => {
+  test('entries are applied in the turn in which their write completes', async () => {
     const harness = await NodeHarness.leading()
     harness.propose('a')
     await turns(2)
@@ -49,7 +49,7 @@ describe('group commit', () => {
     expect(harness.committedTexts).toEqual(['a'])
   })
 
-  test('every entry is applied once and in order, however proposals and writes meet', async () => {
+  test('every entry is applied once and in order, however proposals and writes interleave', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.constantFrom('propose', 'turn', 'write', 'tick', 'read'), { maxLength: 60 }),
@@ -78,7 +78,7 @@ describe('group commit', () => {
 })
 
 describe('a turn', () => {
-  test('asks what was gathered just before it takes the Ready', async () => {
+  test('submits collected requests just before it takes the Ready', async () => {
     const harness = await NodeHarness.leading()
     harness.beforeReady = () => harness.node.readIndex('gathered')
     harness.node.schedule()
@@ -86,7 +86,7 @@ describe('a turn', () => {
     expect(harness.events).toEqual(['read gathered at 1', 'advanced'])
   })
 
-  test('hands out entries, then answers to reads, then says that it is done', async () => {
+  test('reports entries, then read states, then that it has advanced', async () => {
     const harness = await NodeHarness.leading()
     harness.propose('a')
     await turns(2)
@@ -96,7 +96,7 @@ describe('a turn', () => {
     expect(harness.events).toEqual(['committed 2', 'read r at 2', 'advanced'])
   })
 
-  test('takes no more entries than fit it, and another turn takes the rest', async () => {
+  test('applies a bounded batch of entries, and leaves the rest to the next turn', async () => {
     const harness = new NodeHarness(undefined, 0, 100)
     harness.node.campaign()
     await harness.settle()
@@ -110,7 +110,7 @@ describe('a turn', () => {
     ])
   })
 
-  test('without anything to do ends silently', async () => {
+  test('reports nothing if there is nothing to do', async () => {
     const harness = await NodeHarness.leading()
     harness.node.schedule()
     harness.node.schedule()
@@ -120,7 +120,7 @@ describe('a turn', () => {
 })
 
 describe('leadership', () => {
-  test('of a single voter comes with its vote on disk, and is told once', async () => {
+  test('is won by a single voter once its vote is on disk, and reported once', async () => {
     const harness = new NodeHarness()
     expect(harness.node).toMatchObject({ isLeader: false, leader: '', leaderChanges: 0 })
     harness.node.campaign()
@@ -133,7 +133,7 @@ describe('leadership', () => {
     expect(harness.logger.messages.filter((message) => message === elected)).toHaveLength(1)
   })
 
-  test('is told in time for what waits to go into the first block of the term', async () => {
+  test('is reported early enough for held proposals to join the first block of the term', async () => {
     const harness = new NodeHarness()
     harness.whenLed = () => harness.propose('waited')
     harness.node.campaign()
@@ -142,7 +142,7 @@ describe('leadership', () => {
     expect(blocks).toEqual([[], ['', 'waited']])
   })
 
-  test('comes by ticks alone', async () => {
+  test('is won through ticks alone', async () => {
     const harness = new NodeHarness()
     for (let i = 0; i < 20; i++) harness.node.tick()
     await harness.settle()
@@ -156,7 +156,7 @@ describe('leadership', () => {
 })
 
 describe('the disk', () => {
-  test('the time of each synced write is told in seconds', async () => {
+  test('reports the duration of each synced write in seconds', async () => {
     const harness = await NodeHarness.leading()
     harness.synced.length = 0
     harness.propose('a')
@@ -166,7 +166,7 @@ describe('the disk', () => {
     expect(harness.synced).toEqual([0.25])
   })
 
-  test('may hold up the thread for one client alone, and for a single voter', async () => {
+  test('may block the thread only for a lone client on a single voter', async () => {
     const alone = await NodeHarness.leading()
     const amongOthers = await NodeHarness.leadingOthers()
     for (const harness of [alone, amongOthers]) {
@@ -184,7 +184,7 @@ describe('the disk', () => {
     expect(amongOthers.log.mayBlock).toEqual(Array.from({ length: 20 }, () => false))
   })
 
-  test('after a restart what was not applied is handed out again, once', async () => {
+  test('delivers unapplied entries exactly once after a restart', async () => {
     const before = await NodeHarness.leading()
     before.propose('a', 'b', 'c')
     await before.settle()
@@ -195,7 +195,7 @@ describe('the disk', () => {
     expect(after.committedTexts).toEqual(['b', 'c', ''])
   })
 
-  test('the log is forgotten in memory and on disk', async () => {
+  test('compacts the log in memory and on disk', async () => {
     const harness = await NodeHarness.leading()
     harness.propose('a', 'b', 'c')
     await harness.settle()
@@ -223,7 +223,7 @@ describe('stopping', () => {
     expect(harness.committed).toEqual([])
   })
 
-  test('without a write ends at once, and the loop takes no more turns', async () => {
+  test('resolves at once without a write in flight, and ends the loop', async () => {
     const harness = await NodeHarness.leading()
     harness.propose('a')
     await harness.node.stop()
@@ -238,7 +238,7 @@ describe('stopping', () => {
 const [SECOND, THIRD] = OTHERS
 
 describe('a disk that stalls', () => {
-  test('is one that has not completed a write for an election timeout', async () => {
+  test('is detected after an election timeout without a completed write', async () => {
     const harness = await NodeHarness.leading()
     harness.propose('a')
     await turns(2)
@@ -250,7 +250,7 @@ describe('a disk that stalls', () => {
     expect(harness.node.isStalled).toBe(false)
   })
 
-  test('has the leader ask the voter with the longest log to take over, once', async () => {
+  test('makes the leader hand over, once, to the voter with the longest log', async () => {
     const harness = await NodeHarness.leadingOthers()
     harness.acknowledge(THIRD, 1)
     harness.propose('a')
@@ -272,11 +272,11 @@ describe('a disk that stalls', () => {
   })
 })
 
-describe('what is committed', () => {
+describe('a new commit index', () => {
   beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }))
   afterEach(() => void vi.useRealTimers())
 
-  /** Two writes at this distance, the second of them on disk here and at the second member. */
+  /** Makes two writes at this interval. The second is durable here and on the second member. */
   async function written(gapMs: number): Promise<NodeHarness> {
     const harness = await NodeHarness.leadingOthers()
     harness.clock.advance(1000)
@@ -295,11 +295,11 @@ describe('what is committed', () => {
   const appends = ({ events }: NodeHarness): number =>
     events.filter((event) => event === `sent MsgApp to ${SECOND}`).length
 
-  test('is told at once when writes are rare', async () => {
+  test('is sent at once when writes are rare', async () => {
     expect(appends(await written(2))).toBe(2)
   })
 
-  test('waits for the next entries when writes are frequent, but not for long', async () => {
+  test('waits briefly for the next entries when writes are frequent', async () => {
     const harness = await written(1)
     expect(appends(harness)).toBe(1)
     vi.advanceTimersByTime(1)
@@ -313,7 +313,7 @@ describe('what is committed', () => {
     expect(appends(harness)).toBe(2)
   })
 
-  test('is not told again when entries have told it', async () => {
+  test('is not sent again after entries have carried it', async () => {
     const harness = await written(1)
     harness.propose('c')
     await turns(3)
@@ -328,7 +328,7 @@ describe('what is committed', () => {
 })
 
 describe('handing over', () => {
-  test('is not possible without another voter that is heard of', async () => {
+  test('is not possible without another active voter', async () => {
     const alone = await NodeHarness.leading()
     expect(alone.node.handOver('test')).toBe('alone')
     const silent = await NodeHarness.leadingOthers()
@@ -336,7 +336,7 @@ describe('handing over', () => {
     expect(silent.node.handOver('again')).toBe('not-yet')
   })
 
-  test('passes over a voter that has just stopped, and goes on when the next one stops too', async () => {
+  test('skips a voter that has just stopped, and continues if the next one stops too', async () => {
     const harness = await NodeHarness.leadingOthers()
     for (const id of OTHERS) harness.acknowledge(id, 1)
     harness.node.reportUnreachable(SECOND)
@@ -347,7 +347,7 @@ describe('handing over', () => {
     expect(harness.node.handOver('test')).toBe('started')
   })
 
-  test('needs not wait until others are heard of again after a look at the quorum', async () => {
+  test('does not wait for voters to be active again after a quorum check', async () => {
     const harness = await NodeHarness.leadingOthers()
     harness.acknowledge(SECOND, 1)
     while (harness.raw.status().progress.get(SECOND)?.recentActive === true) harness.node.tick()
@@ -358,7 +358,7 @@ describe('handing over', () => {
 })
 
 describe('a late tick', () => {
-  test('is counted and told by a leader, from two heartbeats on', async () => {
+  test('is counted and logged on a leader, from two heartbeat intervals on', async () => {
     const harness = await NodeHarness.leading()
     harness.node.tick()
     harness.clock.advance(200)
@@ -371,7 +371,7 @@ describe('a late tick', () => {
     expect(harness.logger.messages).toContain(late)
   })
 
-  test("of a follower is nobody's business", () => {
+  test('is ignored on a follower', () => {
     const harness = new NodeHarness()
     harness.node.tick()
     harness.clock.advance(5000)
@@ -380,7 +380,7 @@ describe('a late tick', () => {
   })
 })
 
-describe('a state of another member', () => {
+describe('a received snapshot', () => {
   const snapshot = (index: number): Parameters<NodeHarness['node']['offerSnapshot']>[0] => ({
     type: 'MsgSnap',
     from: SECOND,
@@ -397,7 +397,7 @@ describe('a state of another member', () => {
   })
   const follower = (): NodeHarness => new NodeHarness(undefined, 0, undefined, [VOTER, ...OTHERS])
 
-  test('waits for the write in flight, and the log restarts only when it is in place', async () => {
+  test('waits for the write in flight, and resets the log only after it is installed', async () => {
     const harness = follower()
     const { disk, node } = harness
     const entries = [{ index: 1, term: 4, type: 'EntryNormal', data: Buffer.from('a') } as const]
@@ -423,7 +423,7 @@ describe('a state of another member', () => {
     expect(node).toMatchObject({ isInstalling: false, committedIndex: 10 })
   })
 
-  test('that is not newer is not taken', async () => {
+  test('is ignored unless it is newer', async () => {
     const harness = follower()
     expect(harness.node.offerSnapshot(snapshot(10))).toBe(true)
     expect(harness.node.offerSnapshot(snapshot(20))).toBe(false)
@@ -434,7 +434,7 @@ describe('a state of another member', () => {
     expect(harness.node.offerSnapshot(snapshot(20))).toBe(true)
   })
 
-  test('is put in place before the loop has stopped', async () => {
+  test('finishes installing before the loop stops', async () => {
     const harness = follower()
     harness.node.offerSnapshot(snapshot(10))
     await harness.settle()

@@ -38,7 +38,7 @@ function answer(reads: ReadIndex, context: string, index: number): void {
 }
 
 describe('rounds', () => {
-  test('all reads of one turn share one, and its gathering is announced once', async () => {
+  test('all reads of one turn share a round, which is announced once', async () => {
     const { source, reads } = setUp()
     const waits = [reads.wait(), reads.wait(), reads.wait()]
     expect(source.gatherings).toBe(1)
@@ -49,7 +49,7 @@ describe('rounds', () => {
     expect(await Promise.all(waits)).toEqual(['ready', 'ready', 'ready'])
   })
 
-  test('a read that comes after the question went out waits for the next one', async () => {
+  test('a read that arrives after a round has started waits for the next round', async () => {
     const { source, reads } = setUp()
     const first = reads.wait()
     reads.flush()
@@ -64,13 +64,13 @@ describe('rounds', () => {
     expect(await second).toBe('ready')
   })
 
-  test('nothing is asked when nobody reads', () => {
+  test('starts no round without a read', () => {
     const { source, reads } = setUp()
     reads.flush()
     expect(source.asked).toEqual([])
   })
 
-  test('under way at the same time end each by its own answer', async () => {
+  test('concurrent rounds each complete with their own answer', async () => {
     const { source, reads } = setUp()
     const first = reads.wait()
     reads.flush()
@@ -83,7 +83,7 @@ describe('rounds', () => {
 })
 
 describe('the answer', () => {
-  test('is waited for until its index is applied', async () => {
+  test('completes a read only once its index is applied', async () => {
     const { source, reads } = setUp()
     const waiting = reads.wait()
     reads.flush()
@@ -96,7 +96,7 @@ describe('the answer', () => {
     expect(await waiting).toBe('ready')
   })
 
-  test('of another question does not count', async () => {
+  test('is ignored if it belongs to another round', async () => {
     const { reads } = setUp()
     const waiting = reads.wait()
     reads.flush()
@@ -106,7 +106,7 @@ describe('the answer', () => {
 })
 
 describe('a round without an answer', () => {
-  test('is asked again after 500 ms, with a fresh id each time', async () => {
+  test('is retried after 500 ms, with a new ID each time', async () => {
     const { source, clock, reads } = setUp()
     const waiting = reads.wait()
     reads.flush()
@@ -124,7 +124,7 @@ describe('a round without an answer', () => {
     expect(await waiting).toBe('ready')
   })
 
-  test('does not take the late answer to an earlier attempt', async () => {
+  test('ignores a late answer to an earlier attempt', async () => {
     const { source, clock, reads } = setUp()
     const waiting = reads.wait()
     reads.flush()
@@ -152,7 +152,7 @@ describe('a round without an answer', () => {
   })
 })
 
-test('a round whose answer has come but is not applied is not asked again, and times out', async () => {
+test('an answered round that is not applied times out without a retry', async () => {
   const { source, clock, reads } = setUp()
   const waiting = reads.wait()
   reads.flush()
@@ -165,7 +165,7 @@ test('a round whose answer has come but is not applied is not asked again, and t
   expect(await waiting).toBe('timeout')
 })
 
-test('stopping ends all waits, gathered or asked, and those to come', async () => {
+test('stopping fails queued, running and future reads', async () => {
   const { source, reads } = setUp()
   const asked = reads.wait()
   reads.flush()
@@ -180,8 +180,8 @@ test('stopping ends all waits, gathered or asked, and those to come', async () =
   expect(source.asked).toHaveLength(1)
 })
 
-describe('what holds reads up', () => {
-  test('keeps the answer back until it is over, even when nothing is applied then', async () => {
+describe('a stall or a snapshot installation', () => {
+  test('delays reads until it ends, even if nothing is applied afterwards', async () => {
     const { source, reads } = setUp()
     const waiting = reads.wait()
     reads.flush()
@@ -194,8 +194,8 @@ describe('what holds reads up', () => {
   })
 })
 
-describe('another leader', () => {
-  test('is asked what the one before has not answered, under a new id', async () => {
+describe('a new leader', () => {
+  test('gets the unanswered rounds again, under new IDs', async () => {
     const { source, reads } = setUp()
     const waiting = reads.wait()
     reads.flush()
@@ -207,7 +207,7 @@ describe('another leader', () => {
     expect(await waiting).toBe('ready')
   })
 
-  test('is not asked what has been confirmed and only waits to be applied', async () => {
+  test('does not get rounds that are confirmed and only wait to be applied', async () => {
     const { source, reads } = setUp()
     const waiting = reads.wait()
     reads.flush()

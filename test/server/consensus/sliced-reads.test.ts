@@ -8,7 +8,7 @@ async function endless(giveWay: GiveWay): Promise<never> {
   for (;;) await giveWay()
 }
 
-test('a read goes on while somebody waits for it', async () => {
+test('a read continues while its caller waits', async () => {
   const reads = new SlicedReads()
   const result = reads.run(SERVER, async (giveWay) => {
     for (let i = 0; i < 3; i++) await giveWay()
@@ -17,7 +17,7 @@ test('a read goes on while somebody waits for it', async () => {
   expect(await result).toBe('done')
 })
 
-test('a read ends at its next slice when its reader has gone away', async () => {
+test('a read ends at its next slice after its caller cancels', async () => {
   const reader = { ...SERVER, cancelled: false }
   const read = new SlicedReads().run(reader, endless)
   expect(await isSettled(read)).toBe(false)
@@ -25,7 +25,7 @@ test('a read ends at its next slice when its reader has gone away', async () => 
   await expect(read).rejects.toThrow('context canceled')
 })
 
-test('a stop ends reads under way, waits for the last of them, and refuses new ones', async () => {
+test('stop ends running reads, waits for the last one, and rejects new ones', async () => {
   const reads = new SlicedReads()
   let hasEnded = false
   const slow = reads.run(SERVER, async (giveWay) => {
@@ -44,12 +44,12 @@ test('a stop ends reads under way, waits for the last of them, and refuses new o
   await expect(late).rejects.toThrow('etcdserver: server stopped')
 })
 
-test('a stop has nothing to wait for when nothing is read', async () => {
+test('stop resolves at once if no read is running', async () => {
   await new SlicedReads().stop()
 })
 
 describe('a pause', () => {
-  test('waits for the reads under way, and holds back those that come', async () => {
+  test('waits for running reads, and blocks new ones', async () => {
     const reads = new SlicedReads()
     let finish: () => void = () => undefined
     const first = reads.run(SERVER, () => new Promise<void>((resolve) => (finish = resolve)))
@@ -67,7 +67,7 @@ describe('a pause', () => {
     expect(reads.isOpen).toBe(true)
   })
 
-  test('does not wait for a read that waits for somebody else, but ends it', async () => {
+  test('fails a read that is waiting for its client, without waiting for it', async () => {
     const reads = new SlicedReads()
     let arrive: () => void = () => undefined
     const outside = new Promise<void>((resolve) => (arrive = resolve))
@@ -80,7 +80,7 @@ describe('a pause', () => {
     await reads.pause()
   })
 
-  test('leaves alone a read that waited for somebody else and came back before it', async () => {
+  test('does not fail a read that resumed before the pause', async () => {
     const reads = new SlicedReads()
     let finish: () => void = () => undefined
     const read = reads.run(SERVER, async (_giveWay, stepOut) => {

@@ -27,7 +27,7 @@ function setUp(): {
 }
 
 describe('a request that timed out', () => {
-  test('has no cause to tell when all was well', () => {
+  test('gets a plain timeout if the cluster was healthy', () => {
     const { cause } = setUp()
     expect(cause.of(95_000)).toBe('timeout')
   })
@@ -37,26 +37,26 @@ describe('a request that timed out', () => {
     [98_001, 'timeout-leader-fail'],
     [99_999, 'timeout-leader-fail'],
     [100_000, 'timeout'],
-  ])('at %i ms, near an election that ended at 100 s, tells %s', (startMs, expected) => {
+  ])('started at %i ms, near an election that ended at 100 s, gets %s', (startMs, expected) => {
     const { cause } = setUp()
     cause.onLeader(OTHER)
     expect(cause.of(startMs)).toBe(expected)
   })
 
-  test('the loss of a leader is no election', () => {
+  test('does not count the loss of a leader as an election', () => {
     const { cause } = setUp()
     cause.onLeader('')
     expect(cause.of(99_999)).toBe('timeout')
   })
 
-  test('while this member leads, tells whether a quorum was connected all the time', () => {
+  test('on the leader, reports whether a quorum was connected the whole time', () => {
     const { cause, state } = setUp()
     state.active = { [OTHER]: 96_000 }
     expect(cause.of(97_000)).toBe('timeout')
     expect(cause.of(95_000)).toBe('timeout-connection-lost')
   })
 
-  test('while another leads, tells whether that one was', () => {
+  test('on a follower, reports whether the leader was connected the whole time', () => {
     const { cause, state } = setUp()
     state.leader = OTHER
     state.active = { [OTHER]: 96_000 }
@@ -66,7 +66,7 @@ describe('a request that timed out', () => {
     expect(cause.of(97_000)).toBe('timeout-connection-lost')
   })
 
-  test('is not told anything while nobody leads', () => {
+  test('gets a plain timeout while there is no leader', () => {
     const { cause, state } = setUp()
     state.leader = ''
     state.active = {}
