@@ -1,4 +1,4 @@
-/** Where an embedded server keeps its data: in memory, or in the folder that its settings name. */
+/** The storage of an embedded server: memory, or the folder that its settings name. */
 
 import { join } from 'node:path'
 import type { Config } from '../config/config.ts'
@@ -9,9 +9,12 @@ import { newMemoryDisks, openMemoryDisks } from '../storage/memory/memory-disks.
 
 export interface Disk {
   open(onFatal: (error: Error) => void): Promise<StorageResult>
-  /** Cuts off what is open: it keeps what was acknowledged. False where that cannot be done. */
+  /**
+   * Simulates a crash that keeps every acknowledged write. Returns false if this disk cannot do
+   * that.
+   */
   crash(): boolean
-  /** Forgets everything. Nothing may be open. */
+  /** Deletes all data. The disk must not be open. */
   wipe(): Promise<void>
 }
 

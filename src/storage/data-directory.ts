@@ -1,18 +1,18 @@
 /**
- * The data directory: where a member keeps what it must not lose.
+ * The data directory holds everything that a member must not lose.
  *
  *   <data-dir>/            0700
  *     member/
  *       format             'quorate data 3'
  *       log/               the Raft log (raft-log-store.ts), or a link to it (log-place.ts)
  *       state/             records and checkpoint (state-database.ts)
- *       state.*            while a state from another member is taken over (state-directory.ts)
+ *       state.*            while a snapshot from another member is installed (state-directory.ts)
  *     member.tmp/          a first start that did not finish
  *     member.restoring/    a restore that did not finish
  *
- * Invariant: `member` exists only with all databases complete in it. A first start builds it
- * under another name, makes it durable and renames it, so a directory that a crash left half
- * built has acknowledged nothing and is removed.
+ * Invariant: `member` exists only when all its databases are complete. A first start builds it
+ * under another name, syncs it and renames it. A half-built directory left by a crash has therefore
+ * acknowledged nothing and is removed.
  */
 
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
@@ -40,12 +40,12 @@ const FORMAT = 'quorate data 3\n'
 const FORMATS = /^quorate data \d+\n$/
 const MEMBER = 'member'
 const UNFINISHED = 'member.tmp'
-/** Instead of that, what is being restored: a start must not take its place with nothing. */
+/** A restore uses its own name, so that a start does not replace it with an empty member. */
 const RESTORING = 'member.restoring'
-/** What a volume's root has before anybody uses it. */
+/** Names that a freshly formatted volume already has. */
 const IGNORED_NAMES: ReadonlySet<string> = new Set(['lost+found'])
 
-/** What etcd keeps below `member`. */
+/** The folders that etcd keeps in `member`. */
 const ETCD_NAMES = ['snap', 'wal']
 
 export interface DataDirectory {
@@ -59,23 +59,23 @@ export interface DataDirectory {
 
 export interface NewMember {
   readonly logger: Logger
-  /** The folder in which the log gets one of its own; without it, it is in the member's. */
+  /** The parent of the log's folder (`--wal-dir`). By default the log is in the member's folder. */
   readonly logDisk?: string | undefined
 }
 
-/** The databases of a directory that is being made. */
+/** The databases of a data directory under construction. */
 export interface NewStorage {
-  /** The member's folder as long as it is being made: other files may be put there. */
+  /** The member's temporary folder. The caller may add files to it. */
   readonly folder: string
   readonly log: RaftLogStore
   readonly state: StateStore
 }
 
 /**
- * What the member of a new directory is to begin with: adds all records of its state, in the order of
- * their keys, and gives what puts the rest there. Whatever either throws, nothing is left.
+ * Supplies the initial contents of a new directory: adds all records in key order, then returns the
+ * function that writes the rest. If either throws, nothing is left on disk.
  */
-export type Beginning = (add: AddRecords) => Promise<FillStorage>
+export type InitialContents = (add: AddRecords) => Promise<FillStorage>
 
 /** Resolves when there is room for more. */
 export type AddRecords = (records: readonly BackendRecord[]) => Promise<void>
@@ -86,8 +86,8 @@ export type OpenedDataDirectory =
   { readonly ok: true; readonly directory: DataDirectory } | StorageFailure
 
 /**
- * Checks the directory at `path`, or makes it, with the log on `logDisk` if that is given. It takes no
- * lock: opening the Raft log, which comes next, is refused while another process holds it.
+ * Checks the directory at `path` or creates it, with the log on `logDisk` if given. It takes no
+ * lock: the caller opens the Raft log next, which fails while another process holds it.
  */
 export async function openDataDirectory(
   path: string,
@@ -104,7 +104,7 @@ export async function openDataDirectory(
       return foreign(root, 'a restore into it was interrupted; repeat it')
     }
     if (others.includes('format')) return inside(root)
-    // As etcd: who mounts a volume may find files of the system or of its owner there.
+    // Like etcd, allow other files: a mounted volume often has some.
     if (others.length > 0) logger.warn('data directory holds other files', { path: root, others })
     const failure = await createMember(root, UNFINISHED, { logger, logDisk })
     return failure ?? opened(root, true)
@@ -114,14 +114,14 @@ export async function openDataDirectory(
 }
 
 /**
- * Makes a data directory that begins with something. `path` has to be absent or empty.
- * Until all of it is durable, `path` holds nothing but a folder that no server starts from. When it
- * rejects because a write failed, databases are still open: the process is to end.
+ * Creates a data directory with initial contents. `path` must be absent or empty. No server can
+ * start from it until everything is durable. If it rejects because a write failed, databases are
+ * still open and the process must exit.
  */
 export async function buildDataDirectory(
   path: string,
   { logger, logDisk }: NewMember,
-  beginning: Beginning,
+  contents: InitialContents,
 ): Promise<StorageFailure | undefined> {
   const root = resolve(path)
   try {
@@ -136,7 +136,7 @@ export async function buildDataDirectory(
     return unwritable(root, error)
   }
   try {
-    return await createMember(root, RESTORING, { logger, logDisk }, beginning)
+    return await createMember(root, RESTORING, { logger, logDisk }, contents)
   } catch (error) {
     await removeMember(join(root, RESTORING))
     throw error
@@ -153,9 +153,9 @@ function foreign(root: string, why: string): StorageFailure {
   return { ok: false, error: 'foreign', message }
 }
 
-/** A server that is given `n1.etcd/member` would begin with nothing, inside of the data it has. */
+/** A server pointed at `n1.etcd/member` would start empty, inside its own data directory. */
 function inside(root: string): StorageFailure {
-  const message = `data directory ${root} is the inside of one: name the folder above it`
+  const message = `data directory ${root} is inside another data directory: use its parent folder`
   return { ok: false, error: 'foreign', message }
 }
 
@@ -166,8 +166,8 @@ async function checkMember(
 ): Promise<OpenedDataDirectory> {
   const member = join(root, MEMBER)
   const names = await readdir(member)
-  const ofEtcd = ETCD_NAMES.filter((name) => names.includes(name))
-  if (ofEtcd.length > 0) return sharedWithEtcd(root, names, ofEtcd)
+  const etcdNames = ETCD_NAMES.filter((name) => names.includes(name))
+  if (etcdNames.length > 0) return sharedWithEtcd(root, names, etcdNames)
   const format = await readFile(join(member, 'format'), 'utf8').catch((error: unknown) => {
     if (isNotFound(error)) return undefined
     throw error
@@ -176,7 +176,7 @@ async function checkMember(
     return foreign(root, 'its member directory has no format file')
   }
   if (format !== undefined && format !== FORMAT && FORMATS.test(format)) {
-    const message = `data directory ${root} is another version's: its format is "${format.trim()}"`
+    const message = `data directory ${root} belongs to another version: its format is "${format.trim()}"`
     return { ok: false, error: 'foreign', message }
   }
   if (format !== FORMAT) return corrupt(root, 'member/format is missing or unknown')
@@ -198,21 +198,21 @@ async function checkMember(
   return opened(root, false)
 }
 
-/** A server of either kind starts in `default.etcd`, unless it is told another folder. */
+/** Both Quorate and etcd use `default.etcd` by default, so one folder can end up with both. */
 function sharedWithEtcd(
   root: string,
   names: readonly string[],
-  ofEtcd: readonly string[],
+  etcdNames: readonly string[],
 ): StorageFailure {
   if (!names.includes('format')) return foreign(root, 'it is the data directory of an etcd server')
-  const theirs = ofEtcd.map((name) => join(MEMBER, name)).join(' and ')
+  const theirs = etcdNames.map((name) => join(MEMBER, name)).join(' and ')
   const message =
-    `data directory ${root} holds the data of this server and of an etcd server, both whole: ` +
+    `data directory ${root} holds the data of this server and of an etcd server, both intact: ` +
     `move ${theirs}, which are etcd's, to another folder`
   return { ok: false, error: 'foreign', message }
 }
 
-/** A read-only directory is told apart here, before a database trips over it. */
+/** Detects a read-only directory before a database fails on it with a less clear error. */
 async function probeWrite(member: string): Promise<StorageFailure | undefined> {
   const probe = join(member, 'write-probe')
   try {
@@ -228,7 +228,7 @@ async function createMember(
   root: string,
   temporaryName: string,
   { logger, logDisk }: NewMember,
-  beginning?: Beginning,
+  contents?: InitialContents,
 ): Promise<StorageFailure | undefined> {
   const unfinished = join(root, temporaryName)
   const holder = await removeUnfinished(unfinished, logger)
@@ -240,7 +240,7 @@ async function createMember(
     await rm(unfinished, { recursive: true })
     return unwritable(logDisk ?? unfinished, error)
   }
-  const built = await buildDatabases(unfinished, logger, beginning)
+  const built = await buildDatabases(unfinished, logger, contents)
   if (built !== undefined) return built
   await writeFile(join(unfinished, 'format'), FORMAT, { mode: 0o600 })
   await syncMember(unfinished)
@@ -250,7 +250,7 @@ async function createMember(
   return undefined
 }
 
-/** Removes what a first start left that was interrupted; refuses while one is under way. */
+/** Removes the remains of an interrupted first start. Fails if that start is still running. */
 async function removeUnfinished(
   unfinished: string,
   logger: Logger,
@@ -270,11 +270,11 @@ async function removeUnfinished(
 async function buildDatabases(
   unfinished: string,
   logger: Logger,
-  beginning?: Beginning,
+  contents?: InitialContents,
 ): Promise<StorageFailure | undefined> {
   let failure: Error | undefined
   let onFatal: (error: Error) => void = ignore
-  // A store that has failed answers nobody any more: this ends the wait for it.
+  // A failed store never resolves its promises, so race them against this one.
   const failed = new Promise<never>((_resolve, reject) => {
     onFatal = (error) => reject((failure = error))
   })
@@ -285,7 +285,7 @@ async function buildDatabases(
   let state: OpenedStateStore | undefined
   try {
     const path = join(unfinished, 'state')
-    const fill = beginning && (await load(path, options, beginning))
+    const fill = contents && (await load(path, options, contents))
     state = await openStateStore(path, { ...options, hasNewTables: fill !== undefined })
     if (!state.ok) return state
     await Promise.race([fill?.({ folder: unfinished, log: log.store, state: state.store }), failed])
@@ -296,18 +296,18 @@ async function buildDatabases(
   return undefined
 }
 
-/** Undefined when there can be no state: whoever opens it next is told. */
+/** Returns undefined if the state store cannot be opened. The caller's own open reports why. */
 async function load(
   path: string,
   options: StoreOptions,
-  beginning: Beginning,
+  contents: InitialContents,
 ): Promise<FillStorage | undefined> {
   const empty = await openStateStore(path, options)
   if (!empty.ok) return undefined
   await empty.store.close()
   const loader = await TableLoader.open(path)
   try {
-    const fill = await beginning((records) => loader.add(records))
+    const fill = await contents((records) => loader.add(records))
     await loader.finish()
     return fill
   } finally {

@@ -1,17 +1,17 @@
 /**
- * Room on the disk for files that a server can do without: they leave some, for a server ends when it
- * cannot write its log.
+ * Checks for free space before optional files are written. They must leave a reserve, because a
+ * server exits when it cannot write its log.
  */
 
 import { statfs } from 'node:fs/promises'
 
-/** What stays free: so much, or this share of a small disk. */
+/** The reserve: this many bytes, or this share of a small disk. */
 const FREE_BYTES_MIN = 1024 ** 3
 const FREE_SHARE_MIN = 0.1
-/** Written between two looks at the disk, which others fill too. */
-const LOOK_BYTES = 16 * 1024 * 1024
+/** Bytes written between two checks. Other programs fill the disk too. */
+const CHECK_BYTES = 16 * 1024 * 1024
 
-/** Rejects with a sentence when `folder` has no room for so much. */
+/** Rejects if writing `neededBytes` to `folder` would use up the reserve. */
 export async function checkRoom(folder: string, neededBytes: number): Promise<void> {
   const { bavail, blocks, bsize } = await statfs(folder)
   const freeBytes = bavail * bsize
@@ -23,24 +23,24 @@ export async function checkRoom(folder: string, neededBytes: number): Promise<vo
   )
 }
 
-/** Looks for room now and then while something is written. */
+/** Rechecks the free space periodically during a long write. */
 export class RoomWatch {
   readonly #folder: string
   readonly #check: typeof checkRoom
-  #sinceLook = LOOK_BYTES
+  #sinceCheck = CHECK_BYTES
 
   constructor(folder: string, check = checkRoom) {
     this.#folder = folder
     this.#check = check
   }
 
-  /** So many bytes are written next; `laterBytes` more are known to follow. */
+  /** Call before writing `bytes`. `laterBytes` more are known to follow. */
   async onWrite(bytes: number, laterBytes = 0): Promise<void> {
-    if (this.#sinceLook >= LOOK_BYTES) {
+    if (this.#sinceCheck >= CHECK_BYTES) {
       await this.#check(this.#folder, bytes + laterBytes)
-      this.#sinceLook = 0
+      this.#sinceCheck = 0
     }
-    this.#sinceLook += bytes
+    this.#sinceCheck += bytes
   }
 }
 

@@ -1,10 +1,10 @@
 /**
- * Fail-stop: the first failure of a store is the last thing it does. LevelDB accepts and loses
- * writes after a failed one, and the kernel may drop dirty pages after a failed fsync, so trying
- * again on the same handle is never right.
+ * Fail-stop: a store does nothing after its first failure. LevelDB accepts and then loses writes
+ * after a failed one, and the kernel may drop dirty pages after a failed fsync, so retrying on the
+ * same handle is never safe.
  */
 
-/** A store that can no longer keep its promises; the message is one sentence for the operator. */
+/** The store can no longer guarantee durability. The message is meant for the operator. */
 export class StorageFatalError extends Error {
   override readonly name = 'StorageFatalError'
 }
@@ -22,15 +22,15 @@ export class FailStop {
     return this.#error !== undefined
   }
 
-  /** Reports the first failure and returns it; later ones are consequences and stay unreported. */
-  fail(sentence: string, cause?: unknown): StorageFatalError {
+  /** Reports and returns the first failure. Later ones follow from it and are not reported. */
+  fail(message: string, cause?: unknown): StorageFatalError {
     if (this.#error !== undefined) return this.#error
-    this.#error = new StorageFatalError(sentence, { cause })
+    this.#error = new StorageFatalError(message, { cause })
     this.#onFatal(this.#error)
     return this.#error
   }
 
-  /** What a caller waits for after a failure: no answer is safer than a wrong one. */
+  /** Callers wait for this after a failure: no answer is safer than a wrong one. */
   never(): Promise<never> {
     return new Promise<never>(() => undefined)
   }

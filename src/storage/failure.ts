@@ -1,13 +1,12 @@
-/** Why a store cannot be opened, as one sentence for the operator. */
+/** Classifies storage failures and describes them for the operator. */
 
 import { withDamageAdvice } from '../base/damage.ts'
 import { reasonOf } from '../base/reason.ts'
 
 /**
- * Why a store did not open. `message` is one sentence for the operator.
- * in-use: another process holds it. corrupt: acknowledged bytes are missing or changed.
- * unwritable: the system refuses what is asked of the disk: permissions, no space, a disk that fails.
- * foreign: it belongs to another program.
+ * The reason why a store did not open. `in-use`: another process holds it. `corrupt`: acknowledged
+ * bytes are missing or changed. `unwritable`: a system call failed, because of permissions, a full
+ * disk or a failing disk. `foreign`: it belongs to another program.
  */
 export interface StorageFailure {
   readonly ok: false
@@ -30,9 +29,9 @@ export function corrupt(directory: string, where: string): StorageFailure {
   return { ok: false, error: 'corrupt', message }
 }
 
-/** What the system's errors mean for a data directory, as Node and as LevelDB spell them. */
+/** Explanations of system errors, matched in both Node's and LevelDB's spelling. */
 const SYSTEM_ERRORS: readonly (readonly [RegExp, string])[] = [
-  [/EEXIST|ENOTDIR|Not a directory/, 'is a file, or lies below one'],
+  [/EEXIST|ENOTDIR|Not a directory/, 'is a file, or has a file in its path'],
   [/ENOLCK|No locks available/, 'is on a file system that gives no locks'],
   [/EXDEV|cross-device link/, 'is on a file system that does not rename directories'],
   [/EIO|EUCLEAN|Input\/output error|needs cleaning/, 'is on a disk that fails'],
@@ -49,10 +48,10 @@ export function unwritable(directory: string, error: unknown): StorageFailure {
   }
 }
 
-/** A lock that was refused, though nobody holds it. */
+/** Lock errors that do not mean that another process holds the lock. */
 const NO_LOCKS = /No locks available|Input\/output error|not supported|not implemented/
 
-/** What an error that came while a store was opened says of it. */
+/** Classifies an error that was thrown while a store was being opened. */
 export function explainOpenFailure(directory: string, error: unknown): StorageFailure {
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error
   const code = codeOf(cause)
@@ -76,7 +75,7 @@ function codeOf(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : ''
 }
 
-/** The system's refusal is no damage. But a file that is missing is. */
+/** A failed system call is not damage, unless it failed because a file is missing. */
 function isSystemError(code: string, reason: string): boolean {
   if (code === 'LEVEL_IO_ERROR' || code === 'LEVEL_LOCKED') {
     return !reason.endsWith('No such file or directory')

@@ -1,6 +1,6 @@
 /**
- * What the stores ask of the file system and of LevelDB. The real one is used unless a store is
- * given another: the simulator has one that crashes, fails and forgets as real disks do.
+ * The stores' interface to the file system and LevelDB. The simulator replaces it with one that
+ * crashes, fails and loses writes like a real disk.
  */
 
 import { close, open as openCallback, write } from 'node:fs'
@@ -20,9 +20,9 @@ import { isNotFound } from './failure.ts'
 import { readPieces, writeWhole } from './whole-file.ts'
 import type { ViewHost } from './open-reads.ts'
 
-/** A small file that is written again and again from its start, without a sync. */
+/** A small file that is repeatedly overwritten in place, without a sync. */
 export interface RewrittenFile {
-  /** Calls back when the file system has it. `bytes` are left alone until then. */
+  /** Calls back when the write returns. Do not change `bytes` until then. */
   rewrite(bytes: Uint8Array, done: (error: Error | null) => void): void
   close(): Promise<void>
 }
@@ -30,36 +30,36 @@ export interface RewrittenFile {
 export interface Files {
   /** See level.ts. */
   openLevel(directory: string, options: LevelOptions, checkedFrom?: Buffer): Promise<OpenedLevel>
-  /** See level-appender.ts. Writes may be left to the system when not `isSynced`. */
+  /** See level-appender.ts. Unless `isSynced`, writes may stay in the page cache. */
   openAppender(directory: string, isSynced: boolean): Promise<LevelAppender>
   /** See level-files.ts. */
   findDamage(directory: string, checkedFrom?: Buffer): Promise<string | undefined>
-  /** See table-audit.ts; undefined where databases have no tables to be read. */
+  /** See table-audit.ts. Absent if the databases have no table files. */
   readonly audit?: TableAudit
-  /** See level-files.ts. Only speed depends on it. */
+  /** See level-files.ts. This is only an optimization. */
   extendLogFile(directory: string, bytes: number): Promise<void>
-  /** What a segment of the Raft log takes before the next one is begun. */
+  /** The size at which the Raft log starts a new segment. */
   readonly logSegmentBytes: number
-  /** Bytes of all files directly in it; 0 when it does not exist. */
+  /** Returns the total size of the files directly in the directory, or 0 if it does not exist. */
   directoryBytes(directory: string): Promise<number>
-  /** What it holds; nothing when it does not exist. */
+  /** Lists the directory. The list is empty if it does not exist. */
   names(directory: string): Promise<readonly string[]>
   /** Renames a directory. Resolves when that is durable. */
   move(from: string, to: string): Promise<void>
-  /** See movable-directories.ts; undefined where every directory can be renamed. */
+  /** See movable-directories.ts. Absent if every directory can be renamed. */
   readonly makeMovable?: (parent: string, prefix: string) => Promise<void>
-  /** With everything in it; nothing happens when it does not exist. */
+  /** Removes a path recursively. Does nothing if it does not exist. */
   remove(path: string): Promise<void>
-  /** Everything below it is durable, and the names. */
+  /** Syncs every file and directory below the path. */
   syncTree(path: string): Promise<void>
-  /** Undefined when it cannot be read. */
+  /** Returns undefined if the file cannot be read. */
   read(path: string): Promise<Buffer | undefined>
   openRewritten(path: string): Promise<RewrittenFile>
   /** See whole-file.ts. */
   writeWhole(path: string, pieces: AsyncIterable<Uint8Array>): Promise<void>
   /** See whole-file.ts. */
   readPieces(path: string): AsyncIterable<Uint8Array>
-  /** See table-scan.ts; undefined where databases have no tables to be read. */
+  /** See table-scan.ts. Absent if the databases have no table files. */
   readonly scanTables?: (directory: string, host: ViewHost, start?: Buffer) => TableScan
 }
 

@@ -1,6 +1,6 @@
 /**
- * Makes a folder, for its owner alone, with those above it. Node does that as well, but where none can
- * be made in a folder that is there, as in /proc, it tries for ever.
+ * Creates a folder and its parents, accessible only to the owner. Node's recursive mkdir loops
+ * forever when a parent exists but allows no children, as in /proc.
  */
 
 import { mkdir, stat } from 'node:fs/promises'
@@ -13,7 +13,7 @@ export async function makeFolder(path: string): Promise<void> {
     await make(path)
   } catch (error) {
     const parent = dirname(path)
-    if (!isNotFound(error) || (await isThere(parent))) throw error
+    if (!isNotFound(error) || (await exists(parent))) throw error
     await makeFolder(parent)
     await make(path)
   }
@@ -34,7 +34,7 @@ function isFolder(path: string): Promise<boolean> {
   )
 }
 
-function isThere(path: string): Promise<boolean> {
+function exists(path: string): Promise<boolean> {
   return stat(path).then(
     () => true,
     () => false,

@@ -1,7 +1,7 @@
 /**
- * Directories that can be renamed. On overlayfs, one that came with a container image cannot: the
- * system answers EXDEV, and only a copy of it in the upper layer can be moved. So a start replaces
- * such a directory by its copy, before the store counts on renaming it:
+ * Makes directories renamable. On overlayfs, renaming a directory that came with the container
+ * image fails with EXDEV; only a copy in the upper layer can be moved. So a start replaces such a
+ * directory with a copy before the store needs to rename it:
  *
  *     copy       state  state.copying
  *     complete   state  state.copied      ◄─ from here on, a start finishes the replacement
@@ -16,17 +16,17 @@ import { syncPath, syncTree } from './fsync.ts'
 
 const COPYING = '.copying'
 const COPIED = '.copied'
-/** Nothing can be renamed to it, because it is not empty: EXDEV comes before that is looked at. */
+/** A non-empty directory, so a rename onto it always fails. EXDEV is reported before ENOTEMPTY. */
 const PROBE = 'rename-probe'
 
-/** Whether what is listed holds the directory, or the copy that is to replace it. */
+/** Whether `names` includes the directory, or the copy that will replace it. */
 export function hasMovable(names: readonly string[], name: string): boolean {
   return names.includes(name) || names.includes(name + COPIED)
 }
 
 /**
- * Sees to it that the directories in `parent` whose names begin with `prefix` can be renamed. Nobody
- * may have them open. `renameDirectory` is the system's, unless a test gives another.
+ * Ensures that the directories in `parent` whose names start with `prefix` can be renamed. They
+ * must not be in use. Tests replace `renameDirectory`.
  */
 export async function makeMovable(
   parent: string,
@@ -36,7 +36,7 @@ export async function makeMovable(
   for (const name of await directoriesIn(parent, prefix)) {
     const path = join(parent, name)
     if (name.endsWith(COPYING)) await rm(path, { recursive: true })
-    if (name.endsWith(COPIED)) await replaceBy(path, path.slice(0, -COPIED.length))
+    if (name.endsWith(COPIED)) await replaceWithCopy(path, path.slice(0, -COPIED.length))
   }
   const names = await directoriesIn(parent, prefix)
   if (names.length === 0) return
@@ -50,7 +50,7 @@ export async function makeMovable(
     await syncTree(path + COPYING)
     await rename(path + COPYING, path + COPIED)
     await syncPath(parent)
-    await replaceBy(path + COPIED, path)
+    await replaceWithCopy(path + COPIED, path)
   }
   await rm(probe, { recursive: true })
 }
@@ -77,10 +77,10 @@ async function canRename(
   } catch (error) {
     return !(error instanceof Error && 'code' in error && error.code === 'EXDEV')
   }
-  throw new Error(`${path} has taken the place of ${probe}, which was not empty`)
+  throw new Error(`${path} replaced ${probe}, which was not empty`)
 }
 
-async function replaceBy(copy: string, path: string): Promise<void> {
+async function replaceWithCopy(copy: string, path: string): Promise<void> {
   await rm(path, { recursive: true, force: true })
   await rename(copy, path)
   await syncPath(join(path, '..'))

@@ -1,58 +1,58 @@
 /**
- * The reads of a state store that are open or about to be, and the compactor's wait until there are
- * none: nothing should be deleted meanwhile (server/compaction/compactor.ts).
+ * Tracks the open and starting reads of a state store, and lets the compactor wait until there are
+ * none. Records must not be deleted during a read (server/upkeep/compactor.ts).
  *
  *     scan ──────────┐ delete ┌─ scan ───────────
  *         scan ──────┤ delete │
  *              scan waits ────┴─ scan ─────
  *
- * Reads that follow on each other or overlap would leave no time. So while a deletion waits,
- * new ones wait too, and a little longer; but not while an export is open, which may last as long
- * as a slow network makes it.
+ * Back-to-back or overlapping reads would starve the compactor. So new reads wait while a deletion
+ * is waiting, and briefly afterwards. They do not wait while an export is open, because a slow
+ * network can keep that open indefinitely.
  */
 
-/** A read that is under way, as the store sees it. */
+/** A read in progress, as the store sees it. */
 export interface OpenRead {
-  /** The store closes it: an unfinished reader must not take this for the end of the records. */
+  /** Aborts the read. An unfinished reader gets an error, not the end of the records. */
   end(): Promise<void>
 }
 
-/** The store that is read. */
+/** The store being read. */
 export interface ViewHost {
-  /** The record's value; throws when it is damaged. */
+  /** Returns the record's value. Throws if it is damaged. */
   decode(storedKey: Uint8Array, stored: Uint8Array): Uint8Array
-  /** What to throw when reading has failed. */
+  /** Returns the error to throw after a failed read. */
   onReadError(error: unknown): Error
   onEnded(read: OpenRead): void
 }
 
-/** A scan is over before the state is replaced; an export ends with the state that it reads. */
+/** A scan must finish before the state is replaced. An export is aborted by the replacement. */
 export type ReadKind = 'scan' | 'export'
 
 /** The time that a waiting deletion gets before the next read begins. */
 const GAP_MS = 50
-/** The longest that a read waits before it begins. */
+/** The longest that a read is delayed. */
 const READ_WAIT_MS = 500
 
 export class OpenReads<R> {
   readonly #open: Map<R, ReadKind>
-  /** Not open yet: what was written before is still on its way to the database. */
-  #beginning: number
+  /** Reads that are waiting for earlier writes to reach the database. */
+  #startingCount: number
   readonly #deleters: Waiters
   readonly #readers: Waiters
-  /** Runs while there is time to delete. */
+  /** Runs during the gap in which deletions have priority. */
   #gap: NodeJS.Timeout | undefined
 
   constructor() {
     this.#open = new Map()
-    this.#beginning = 0
+    this.#startingCount = 0
     this.#deleters = new Waiters()
     this.#readers = new Waiters()
     this.#gap = undefined
   }
 
   get isEmpty(): boolean {
-    return this.#open.size === 0 && this.#beginning === 0
+    return this.#open.size === 0 && this.#startingCount === 0
   }
 
   has(kind: ReadKind): boolean {
@@ -63,17 +63,19 @@ export class OpenReads<R> {
     return [...this.#open.keys()]
   }
 
-  /** Nothing is deleted from when `ready` is called on. When it is through, `open` adds the read. */
+  /**
+   * Blocks deletions from the moment `ready` is called. Once that resolves, `open` adds the read.
+   */
   async begin<T>(ready: () => Promise<void>, open: () => T): Promise<T> {
-    const isWanted = this.#deleters.any && !this.has('export')
-    if (isWanted || this.#gap !== undefined) await this.#readers.wait(READ_WAIT_MS)
-    this.#beginning++
+    const yieldsToDeleter = this.#deleters.any && !this.has('export')
+    if (yieldsToDeleter || this.#gap !== undefined) await this.#readers.wait(READ_WAIT_MS)
+    this.#startingCount++
     try {
       await ready()
       return open()
     } finally {
-      this.#beginning--
-      this.#tell()
+      this.#startingCount--
+      this.#wakeWaiters()
     }
   }
 
@@ -83,15 +85,15 @@ export class OpenReads<R> {
 
   delete(read: R): void {
     this.#open.delete(read)
-    this.#tell()
+    this.#wakeWaiters()
   }
 
-  /** Resolves when there are none, in that very turn, or after `withinMs`. */
+  /** Resolves in the event-loop turn in which the last read ends, or after `withinMs`. */
   ended(withinMs: number): Promise<void> {
     return this.isEmpty ? Promise.resolve() : this.#deleters.wait(withinMs)
   }
 
-  #tell(): void {
+  #wakeWaiters(): void {
     if (!this.isEmpty) return
     if (this.#deleters.any) {
       this.#deleters.wake()
@@ -116,7 +118,7 @@ class Waiters {
     return this.#all.size > 0
   }
 
-  /** Until `wake`, but not longer than `ms`. */
+  /** Resolves on `wake`, or after `ms` at the latest. */
   wait(ms: number): Promise<void> {
     return new Promise((resolve) => {
       const done = (): void => {
@@ -129,7 +131,7 @@ class Waiters {
     })
   }
 
-  /** In the order in which they came. */
+  /** Wakes the waiters in arrival order. */
   wake(): void {
     for (const done of this.#all) done()
   }

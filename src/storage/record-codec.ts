@@ -1,7 +1,7 @@
 /**
- * A record of the state store as LevelDB sees it: the key under a one-byte prefix, the value
- * with a CRC-32C over prefixed key and value behind it. LevelDB does not check its own checksums
- * when it reads a table, so this is what finds a flipped bit.
+ * Encodes state records for LevelDB. The key gets a one-byte prefix, and the value is followed by a
+ * CRC-32C of the prefixed key and the value. LevelDB does not verify its own checksums when it
+ * reads a table, so this one is what detects a flipped bit.
  */
 
 import type { Key } from '../base/key.ts'
@@ -11,26 +11,29 @@ export const RECORD_PREFIX = 2
 export const CHECKSUM_BYTES = 4
 const KEPT_SCRATCH_BYTES = 4 * 1024 * 1024
 
-/** Values up to this length have their frame kept: at most so many frames are. */
+/** Frames are cached for values up to this length, which also bounds the size of the cache. */
 const FRAMED_VALUE_BYTES = 1024
 
-/** A key and a value in one piece of scratch memory, good until the next call. */
+/** A key and a value in scratch memory, valid until the next call. */
 export interface EncodedRecord {
   readonly key: Buffer
   readonly value: Buffer
 }
 
-/** Scratch memory for the records of one form; making these views costs as much as filling them. */
+/**
+ * Views for records of one size. They are cached because creating them costs as much as filling
+ * them.
+ */
 interface Frame extends EncodedRecord {
   readonly bytes: Buffer
   readonly view: DataView
-  /** Where the checksum of what is before it stands. */
+  /** The offset of the checksum. */
   readonly valueEnd: number
 }
 
 export class RecordCodec {
   #scratch: Buffer
-  /** By the length of the value. */
+  /** Keyed by value length. */
   readonly #frames: Map<number, Frame>
 
   constructor() {
@@ -56,7 +59,7 @@ export class RecordCodec {
     return frame
   }
 
-  /** Keys nearly all have one length. */
+  /** Nearly all keys have the same length. */
   #frame(keyLength: number, valueLength: number): Frame {
     const kept = this.#frames.get(valueLength)
     if (kept?.key.length === 1 + keyLength) return kept
@@ -84,7 +87,7 @@ export class RecordCodec {
   }
 }
 
-/** The value of a stored record, as a view, or undefined when it is damaged. */
+/** Returns a view of a stored record's value, or undefined if it is damaged. */
 export function decodeRecord(storedKey: Uint8Array, stored: Uint8Array): Uint8Array | undefined {
   const isWhole = isRecordWhole(
     viewOf(storedKey),
@@ -96,7 +99,10 @@ export function decodeRecord(storedKey: Uint8Array, stored: Uint8Array): Uint8Ar
   return isWhole ? stored.subarray(0, stored.length - CHECKSUM_BYTES) : undefined
 }
 
-/** Whether a record is as it was written: its key begins `keys`, its value is [start, end) of `values`. */
+/**
+ * Verifies a record's checksum. The key is at the start of `keys`, the value at [start, end) of
+ * `values`.
+ */
 export function isRecordWhole(
   keys: DataView,
   keyLength: number,

@@ -1,11 +1,11 @@
-/** What goes wrong when a state is copied without harm to the store: the copy is worth nothing. */
+/** Errors that spoil a copy of the state but leave the store intact. */
 
-/** A state could not be gathered; the one in use is as good as before. */
+/** A state could not be staged. The live state is unaffected. */
 export class StagingError extends Error {
   override readonly name = 'StagingError'
 }
 
-/** The records were not read to their end. */
+/** A view was aborted before its last record. */
 export class ViewEndedError extends Error {
   override readonly name = 'ViewEndedError'
 

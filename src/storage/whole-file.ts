@@ -1,4 +1,4 @@
-/** Files that are written once, from beginning to end, and are there whole or not at all. */
+/** Writes files atomically, and reads them in pieces. */
 
 import { open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
@@ -11,8 +11,8 @@ const PIECE_BYTES = 512 * 1024
 const UNFINISHED = '.tmp'
 
 /**
- * Durable when it resolves, in place of a file that was there before. When it rejects, because of the
- * disk or of `pieces`, that one stays. It leaves room for others on the disk.
+ * Replaces the file, and resolves when the new one is durable. If the disk or `pieces` fails, the
+ * old file is kept. It leaves a reserve of free disk space.
  */
 export async function writeWhole(
   path: string,
@@ -40,14 +40,14 @@ export async function writeWhole(
   }
 }
 
-/** Among the names in a folder, the file that was being written when the process ended. */
+/** Whether `name` is a temporary file left by an interrupted write. */
 export function isUnfinished(name: string): boolean {
   return name.endsWith(UNFINISHED)
 }
 
 /**
- * Nothing when there is no such file. Rejects when it cannot be read. A piece is good until the next
- * one is asked for.
+ * Yields nothing if the file does not exist, and rejects if it cannot be read. A piece is valid
+ * until the next one is requested.
  */
 export async function* readPieces(path: string): AsyncGenerator<Uint8Array> {
   const file = await open(path).catch((error: unknown) => {

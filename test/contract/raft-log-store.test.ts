@@ -16,7 +16,7 @@ interface Opened {
   readonly recovered: RecoveredLog
 }
 
-/** A place for a log that can be opened again after its store was closed. */
+/** A log location that can be reopened after its store is closed. */
 type Place = () => Promise<Opened>
 
 const places: Readonly<Record<string, () => Promise<Place>>> = {
@@ -137,29 +137,32 @@ describe.each(Object.entries(places))('the raft log store on %s', (_name, newPla
     await again.store.close()
   })
 
-  test.each([3, 10, 1000])('a reset to %i forgets every entry and goes on after it', async (at) => {
-    const open = await newPlace()
-    const { store } = await open()
-    await store.append({ entries: entriesFrom(1, 5), hardState: voted })
-    await store.append({ entries: entriesFrom(6, 5) })
-    await store.reset(at)
-    await store.close()
-    const empty = await open()
-    expect(empty.recovered).toMatchObject({ compacted: at, hardState: voted, entries: [] })
-    await empty.store.append({ entries: entriesFrom(at + 1, 2, 4) })
-    await empty.store.close()
-    const again = await open()
-    expect(again.recovered).toMatchObject({ compacted: at, hardState: voted })
-    expect(plain(again.recovered.entries)).toEqual(plain(entriesFrom(at + 1, 2, 4)))
-    await again.store.close()
-  })
+  test.each([3, 10, 1000])(
+    'a reset to %i drops every entry and continues after that index',
+    async (at) => {
+      const open = await newPlace()
+      const { store } = await open()
+      await store.append({ entries: entriesFrom(1, 5), hardState: voted })
+      await store.append({ entries: entriesFrom(6, 5) })
+      await store.reset(at)
+      await store.close()
+      const empty = await open()
+      expect(empty.recovered).toMatchObject({ compacted: at, hardState: voted, entries: [] })
+      await empty.store.append({ entries: entriesFrom(at + 1, 2, 4) })
+      await empty.store.close()
+      const again = await open()
+      expect(again.recovered).toMatchObject({ compacted: at, hardState: voted })
+      expect(plain(again.recovered.entries)).toEqual(plain(entriesFrom(at + 1, 2, 4)))
+      await again.store.close()
+    },
+  )
 
-  test.each([4, 8, 500])('a reset to %i voids a tail that conflicted, for good', async (at) => {
+  test.each([4, 8, 500])('a reset to %i permanently discards a conflicting tail', async (at) => {
     const open = await newPlace()
     const { store } = await open()
     await store.append({ entries: entriesFrom(1, 6, 1), hardState: voted })
     await store.append({ entries: entriesFrom(5, 4, 2) })
-    // As an installation does it: the term of the one who sent the state, the state, the log.
+    // Same order as a snapshot installation: the sender's term, the state, then the log.
     const later: HardState = { term: 9, vote: '', commit: 2 }
     await store.append({ entries: [], hardState: later })
     await store.reset(at)
@@ -179,7 +182,7 @@ describe.each(Object.entries(places))('the raft log store on %s', (_name, newPla
     await third.store.close()
   })
 
-  test('a reset below the compacted index, or beside an append, fails', async () => {
+  test('a reset fails below the compacted index, or during an append', async () => {
     const open = await newPlace()
     const { store } = await open()
     await store.append({ entries: entriesFrom(1, 6) })
@@ -210,7 +213,7 @@ describe.each(Object.entries(places))('the raft log store on %s', (_name, newPla
     await again.store.close()
   })
 
-  test('a gap, a second append at once and a rewrite below the compacted index fail', async () => {
+  test('rejects a gap, a concurrent append and a rewrite below the compacted index', async () => {
     const open = await newPlace()
     const { store } = await open()
     await store.append({ entries: entriesFrom(1, 5) })

@@ -94,7 +94,7 @@ function text(value: Uint8Array): string {
 }
 
 describe.each(Object.entries(places))('the state store on %s', (_name, newPlace) => {
-  test('a write is read at once, after a flush and after a restart', async () => {
+  test('a write is readable at once, after a flush and after a restart', async () => {
     const open = await newPlace()
     const { store, checkpoint } = await open()
     expect(checkpoint).toBeUndefined()
@@ -128,7 +128,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await store.close()
   })
 
-  test('a scan gives its range in byte order, with writes made just before', async () => {
+  test('a scan returns its range in byte order, including buffered writes', async () => {
     const open = await newPlace()
     const { store } = await open()
     for (const key of ['b', '\x80', 'a', 'a\0', 'c', '\xff']) store.put(bytes(key), bytes(key))
@@ -143,7 +143,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await store.close()
   })
 
-  test('a scan does not see what is written after its first batch', async () => {
+  test('a scan does not see writes made after its first batch', async () => {
     const open = await newPlace()
     const { store } = await open()
     for (let i = 0; i < 5000; i++) store.put(bytes(String(i).padStart(6, '0')), bytes('old'))
@@ -160,7 +160,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await store.close()
   })
 
-  test('all records are read in byte order, with writes made just before', async () => {
+  test('readAll returns records in byte order, including buffered writes', async () => {
     const open = await newPlace()
     const { store } = await open()
     expect(await readAll(store)).toEqual([])
@@ -176,7 +176,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await again.store.close()
   })
 
-  test('records are read from a key on', async () => {
+  test('readAll can start at a given key', async () => {
     const { store } = await (await newPlace())()
     for (const key of ['a', 'ab', 'b', 'c']) store.put(bytes(key), bytes('1'))
     const keys: string[] = []
@@ -187,7 +187,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await store.close()
   })
 
-  test('records that were given are deleted while others are read', async () => {
+  test('records already read can be deleted while readAll continues', async () => {
     const open = await newPlace()
     const first = await open()
     const keys = Array.from({ length: 5000 }, (_, i) => String(i).padStart(6, '0'))
@@ -206,7 +206,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await store.close()
   })
 
-  test('reading all is left early, or ends with the store', async () => {
+  test('readAll can be left early, and is aborted when the store closes', async () => {
     const open = await newPlace()
     const first = await open()
     for (let i = 0; i < 5000; i++) first.store.put(bytes(`key ${i}`), bytes('value'))
@@ -222,7 +222,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await again.store.close()
   })
 
-  test('whoever uses a closed store meets an assertion, also while it closes', async () => {
+  test('using a closed or closing store fails an assertion', async () => {
     const open = await newPlace()
     const first = await open()
     first.store.put(bytes('a'), bytes('1'))
@@ -280,7 +280,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await store.close()
   })
 
-  test('defragment and the size on disk work beside writes', async () => {
+  test('defragment and diskBytes work during writes', async () => {
     const open = await newPlace()
     const { store } = await open()
     for (let i = 0; i < 3000; i++) store.put(bytes(`key ${i}`), Buffer.alloc(100, i))
@@ -292,7 +292,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await store.close()
   })
 
-  test('an export gives all records in order, with what was written just before', async () => {
+  test('an export returns all records in order, including buffered writes', async () => {
     const open = await newPlace()
     const { store } = await open()
     for (const key of ['b', '\xff\xff', 'a', '', '\0']) store.put(bytes(key), bytes(`<${key}>`))
@@ -323,7 +323,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await store.close()
   })
 
-  test('an export has exactly the writes from before a moment, however they come', async () => {
+  test('an export has exactly the writes made before it, whatever their timing', async () => {
     const open = await newPlace()
     const { store } = await open()
     const model = new Map<string, string>()
@@ -339,7 +339,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     }
     const writing = (async () => {
       while (!isOver) {
-        // As the proposer does: without a limit, what a slow disk leaves behind fills the memory.
+        // Throttle like the proposer: otherwise a slow disk's backlog fills the memory.
         if (store.pendingBytes < MAX_PENDING_BYTES) for (let i = 0; i < 40; i++) write()
         await new Promise((resolve) => setImmediate(resolve))
       }
@@ -361,7 +361,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await store.close()
   })
 
-  test('whoever waits for a batch does not wait for all that others write', async () => {
+  test('flushBatch waits for one batch, not for all buffered writes', async () => {
     const open = await newPlace()
     const { store } = await open()
     for (let i = 0; i < 64; i++) store.put(bytes(`key ${i}`), new Uint8Array(64 * 1024))
@@ -372,7 +372,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await store.close()
   })
 
-  test('a view ends unread, half read, and with its store', async () => {
+  test('a view can be closed unread or half read, and closes with its store', async () => {
     const open = await newPlace()
     const { store } = await open()
     for (let i = 0; i < 3000; i++) store.put(bytes(`key ${i}`), bytes('value'))
@@ -427,7 +427,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await third.store.close()
   })
 
-  test('states are installed one after the other, an empty one too', async () => {
+  test('installs several states in a row, including an empty one', async () => {
     const open = await newPlace()
     const { store } = await open()
     for (const round of ['1', '2', '3']) {
@@ -446,7 +446,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await again.store.close()
   })
 
-  test('the store lives on while a state is gathered, and when it is given up', async () => {
+  test('the live store keeps working while a state is staged, and after it is aborted', async () => {
     const open = await newPlace()
     const { store } = await open()
     store.put(bytes('a'), bytes('1'))
@@ -478,7 +478,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await again.store.close()
   })
 
-  test('a finished state that nobody installed is gone at the next one, and at a restart', async () => {
+  test('an uninstalled staged state is removed by the next staging and by a restart', async () => {
     const open = await newPlace()
     const { store } = await open()
     store.put(bytes('a'), bytes('1'))
@@ -493,7 +493,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await again.store.close()
   })
 
-  test('a saved index comes back until another state is installed', async () => {
+  test('a saved index is readable until another state is installed', async () => {
     async function* blocks(...texts: string[]): AsyncGenerator<Uint8Array> {
       for (const block of texts) {
         if (block === 'failure') throw new Error(block)
@@ -520,7 +520,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await again.store.close()
   })
 
-  test('a state is given up when the store is closed under it', async () => {
+  test('closing the store aborts a staged state', async () => {
     const open = await newPlace()
     const { store } = await open()
     const staged = await store.stage()
@@ -530,7 +530,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await (await open()).store.close()
   })
 
-  test('views end when a state is installed under them', async () => {
+  test('installing a state aborts open views', async () => {
     const open = await newPlace()
     const { store } = await open()
     for (let i = 0; i < 3000; i++) store.put(bytes(`key ${i}`), bytes('value'))
@@ -544,7 +544,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await store.close()
   })
 
-  test('an export that an installation overtakes ends too', async () => {
+  test('installing a state also aborts an export that is still starting', async () => {
     const open = await newPlace()
     const { store } = await open()
     const staged = await ready(store, 'new', ['a', '1'])
@@ -557,7 +557,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await store.close()
   })
 
-  test('who wants to delete can wait until nothing is read', async () => {
+  test('readsEnded lets a deleter wait until no read is open', async () => {
     const open = await newPlace()
     const { store } = await open()
     await store.readsEnded(60_000)
@@ -578,7 +578,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await store.close()
   })
 
-  test('an export that waits for deletions ends when the store is closed meanwhile', async () => {
+  test('closing the store aborts an export that is waiting for deletions', async () => {
     const open = await newPlace()
     const { store } = await open()
     store.put(bytes('a'), bytes('1'))
@@ -592,7 +592,7 @@ describe.each(Object.entries(places))('the state store on %s', (_name, newPlace)
     await exporting
   })
 
-  test('what an installation must not meet is an assertion', async () => {
+  test('install fails an assertion when its preconditions do not hold', async () => {
     const open = await newPlace()
     const { store } = await open()
     store.put(bytes('a'), bytes('1'))

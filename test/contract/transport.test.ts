@@ -1,4 +1,4 @@
-/** What every Transport promises, whatever is between the members. */
+/** The contract of Transport, run against every implementation. */
 
 import { afterAll, afterEach, describe, expect, test } from 'vitest'
 import type { BackendRecord } from '../../src/base/ports.ts'
@@ -52,7 +52,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     await Promise.all(opened.splice(0).map((world) => world.close()))
   })
 
-  test('messages of a kind arrive once each, in the order in which they were sent', async () => {
+  test('messages of one kind arrive exactly once and in order', async () => {
     const [a, b] = await pair(open())
     for (let i = 0; i < 500; i++) {
       a.transport.send([heartbeat(A, B, i), append(A, B, i)])
@@ -86,13 +86,13 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     expect(b.events.messages.map((m) => (m.type === 'MsgApp' ? m.index : 0))).toEqual([7, 8])
   })
 
-  test('no handler is called from within a method', async () => {
+  test('never calls a handler synchronously from one of its methods', async () => {
     const world = open()
     const a = await world.join(A)
     world.setPeers(a, [A, B])
     a.transport.send([heartbeat(A, B, 1), heartbeat(A, C, 1)])
     expect(a.events.callbacks).toBe(0)
-    // Nor between the steps of an async one.
+    // Handlers do not run between the steps of an async method either.
     await Promise.resolve()
     expect(a.events.callbacks).toBe(0)
     await eventually(() => a.events.unreachable.length >= 2)
@@ -100,7 +100,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     expect(a.transport.activeSinceMs(B)).toBeUndefined()
   })
 
-  test('who is not known makes itself known, and can be answered then', async () => {
+  test('an unknown member introduces itself and can then be answered', async () => {
     const world = open()
     const a = await world.join(A)
     const b = await world.join(B)
@@ -121,7 +121,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     expect(a.events.strangers).toEqual([])
   })
 
-  test('the end of a process is told of, a link that is cut is no end', async () => {
+  test('reports a peer that has exited, but not one whose link is cut', async () => {
     const world = open()
     const [a, b, c] = [await world.join(A), await world.join(B), await world.join(C)]
     world.joinDirectly(A, B)
@@ -142,7 +142,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     expect([a.events.absent, c.events.absent]).toEqual([[B], []])
   })
 
-  test('a broken link loses messages, tells the sender, and works again after it heals', async () => {
+  test('a broken link loses messages, reports that to the sender, and works again after it heals', async () => {
     const world = open()
     const [a, b] = await pair(world)
     world.cut(A, B)
@@ -173,7 +173,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     await eventually(() => a.events.messages.length === 1)
   })
 
-  test('activeSinceMs is the time since when both ways are connected', async () => {
+  test('activeSinceMs is the time at which both directions became connected', async () => {
     const world = open()
     const a = await world.join(A)
     const b = await world.join(B)
@@ -190,7 +190,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     expect(a.transport.activeSinceMs(B)).toBe(since)
   })
 
-  test('a peer that restarts is connected again', async () => {
+  test('reconnects to a peer that has restarted', async () => {
     const world = open()
     const [a, b] = await pair(world)
     await b.transport.stop()
@@ -202,7 +202,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     await eventually(() => again.events.messages.length === 1)
   })
 
-  test('a peer that is none any more gets nothing', async () => {
+  test('sends nothing to a former peer', async () => {
     const world = open()
     const [a, b] = await pair(world)
     world.setPeers(a, [])
@@ -216,7 +216,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     await connected(a, b)
   })
 
-  test('a removed member hears so from the others, and is not heard any more', async () => {
+  test('a removed member is notified by the others, and its messages are dropped', async () => {
     const world = open()
     const [a, b] = await pair(world)
     b.transport.setRemoved([A])
@@ -229,7 +229,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     expect(b.events.removedCount).toBe(0)
   })
 
-  test('a stranger who says that this member has been removed is not believed', async () => {
+  test('ignores a removal notice from a non-member', async () => {
     const world = open()
     const a = await world.join(A)
     const b = await world.join(B)
@@ -242,13 +242,13 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     })
     await turns(20)
     expect(a.events.removedCount).toBe(0)
-    // Once it is known to be a member, it is.
+    // The notice counts once the sender is a known member.
     world.setPeers(a, [B])
     await eventually(() => a.events.removedCount > 0)
   })
 
   describe('calls', () => {
-    test('each gets its own answer', async () => {
+    test('each call gets its own answer', async () => {
       const [a, b] = await pair(open())
       const waiting: (() => void)[] = []
       b.events.answer = async (from, request) => {
@@ -264,7 +264,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
       expect(texts).toEqual([`${A} 1`, `${A} 2`, `${A} 3`])
     })
 
-    test('a handler that throws refuses', async () => {
+    test('a call is refused if its handler throws', async () => {
       const [a, b] = await pair(open())
       b.events.answer = () => Promise.reject(new Error('no'))
       expect(await a.transport.call(B, BYTES, 10_000)).toEqual({ ok: false, error: 'refused' })
@@ -274,9 +274,9 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
       expect(await a.transport.call(B, BYTES, 10_000)).toEqual({ ok: false, error: 'refused' })
     })
 
-    test('a handler that does not answer in time: timeout, and a late answer is for nobody', async () => {
+    test('a call times out if its handler is slow, and the late answer is dropped', async () => {
       const [a, b] = await pair(open())
-      // The connection stands then, and the time is the handler's alone.
+      // The connection is established by now, so only the handler takes time.
       expect(await a.transport.call(B, BYTES, PATIENCE_MS)).toMatchObject({ ok: true })
       let answer: () => void = () => undefined
       b.events.answer = () =>
@@ -288,7 +288,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
       expect(await second).toEqual({ ok: true, response: new TextEncoder().encode('second') })
     })
 
-    test('a member that cannot be reached: unreachable', async () => {
+    test('a call to an unreachable member fails as unreachable', async () => {
       const world = open()
       const a = await world.join(A)
       world.setPeers(a, [A, B])
@@ -296,7 +296,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
       expect(await a.transport.call(C, BYTES, 10_000)).toEqual({ ok: false, error: 'unreachable' })
     })
 
-    test('a link that breaks under a call: it may or may not have been handled', async () => {
+    test('a call has an unknown outcome if its link breaks', async () => {
       const world = open()
       const [a, b] = await pair(world)
       b.events.answer = () => new Promise(() => undefined)
@@ -306,7 +306,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
       expect(await call).toEqual({ ok: false, error: 'timeout' })
     })
 
-    test('an answer does not survive a break of its link', async () => {
+    test('an answer is lost if its link breaks', async () => {
       const world = open()
       const [a, b] = await pair(world)
       let answer: () => void = () => undefined
@@ -320,7 +320,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
       expect(await call).toEqual({ ok: false, error: 'timeout' })
     })
 
-    test('stopping ends those under way', async () => {
+    test('stopping fails the calls in flight', async () => {
       const [a, b] = await pair(open())
       b.events.answer = () => new Promise(() => undefined)
       const call = a.transport.call(B, BYTES, 10_000)
@@ -333,7 +333,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
   })
 
   describe('snapshots', () => {
-    test('the receiver gets all of it, in order, and then the sender knows', async () => {
+    test('the receiver gets the whole snapshot in order before the sender sees success', async () => {
       const [a, b] = await pair(open())
       const batches = recordBatches(30, 4000)
       const checkpoint = Buffer.alloc(700_000, 'c')
@@ -350,7 +350,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
       expect(b.events.messages).toEqual([])
     })
 
-    test('an empty state and an empty checkpoint are a snapshot too', async () => {
+    test('transfers a snapshot with an empty state and an empty checkpoint', async () => {
       const [a, b] = await pair(open())
       const empty = outgoing(A, B, eachOf([]), new Uint8Array(0))
       expect(await a.transport.sendSnapshot(B, empty)).toBe(true)
@@ -358,7 +358,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
       expect(b.events.snapshots[0]?.checkpoint).toHaveLength(0)
     })
 
-    test('it goes at the pace of the receiver', async () => {
+    test('a slow receiver applies backpressure to the sender', async () => {
       const [a, b] = await pair(open())
       let read = 0
       async function* records(): AsyncGenerator<readonly BackendRecord[]> {
@@ -372,7 +372,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
       const sent = a.transport.sendSnapshot(B, outgoing(A, B, records()))
       await eventually(() => resume.length === 1)
       await turns(200)
-      // 40 MB in all: far more than what sockets hold back.
+      // 40 MB in total, far more than the socket buffers hold.
       expect(read).toBeLessThan(300)
       expect(resume).toHaveLength(1)
       b.events.onWrite = async () => undefined
@@ -381,7 +381,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
       expect(b.events.snapshots[0]?.records).toHaveLength(4000)
     })
 
-    test('a receiver that refuses', async () => {
+    test('the sender learns that the receiver has refused a snapshot', async () => {
       const [a, b] = await pair(open())
       b.events.isSnapshotRefused = true
       let isClosed = false
@@ -400,7 +400,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
       expect(isClosed).toBe(true)
     })
 
-    test('the view of the records is closed, whatever comes of it', async () => {
+    test('closes the record view whatever the outcome', async () => {
       const world = open()
       const [a, b] = await pair(world)
       let closed = 0
@@ -424,7 +424,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
       expect(closed).toBe(5)
     })
 
-    test('one at a time to a receiver', async () => {
+    test('a receiver takes one snapshot at a time', async () => {
       const [a, b] = await pair(open())
       let resume: (() => void) | undefined
       b.events.onWrite = () => new Promise((resolve) => (resume = resolve))
@@ -435,7 +435,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
       expect(await first).toBe(true)
     })
 
-    test('a link that breaks midway: aborted, and the next one works', async () => {
+    test('a broken link aborts the transfer, and the next transfer works', async () => {
       const world = open()
       const [a, b] = await pair(world)
       let isCut = false
@@ -458,7 +458,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
       expect(b.events.snapshots.map(({ state }) => state)).toEqual(['aborted', 'finished'])
     })
 
-    test('a link that breaks while the receiver is busy: the sender does not wait for it', async () => {
+    test('the sender does not wait for a busy receiver after the link breaks', async () => {
       const world = open()
       const [a, b] = await pair(world)
       let resume: (() => void) | undefined
@@ -473,7 +473,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
       await eventually(() => b.events.snapshots[0]?.state !== 'coming')
     })
 
-    test('records that cannot be read: aborted', async () => {
+    test('unreadable records abort the transfer', async () => {
       const [a, b] = await pair(open())
       async function* records(): AsyncGenerator<readonly BackendRecord[]> {
         yield recordBatches(1, 10)[0] as BackendRecord[]
@@ -485,7 +485,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     })
 
     test.each(['onWrite', 'onFinish'] as const)(
-      'a sink that fails in %s: aborted',
+      'a sink that fails in %s aborts the transfer',
       async (step) => {
         const [a, b] = await pair(open())
         b.events[step] = () => Promise.reject(new Error('full'))
@@ -495,7 +495,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
       },
     )
 
-    test('a receiver that stops has aborted when it has stopped', async () => {
+    test('a receiver aborts the transfer before its stop resolves', async () => {
       const [a, b] = await pair(open())
       let resume: (() => void) | undefined
       b.events.onWrite = () => new Promise((resolve) => (resume = resolve))
@@ -510,7 +510,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
       expect(await sent).toBe(false)
     })
 
-    test('a sender that stops has not sent it', async () => {
+    test('a sender that stops reports the snapshot as not sent', async () => {
       const [a, b] = await pair(open())
       b.events.onWrite = () => turns(3)
       const sent = a.transport.sendSnapshot(B, outgoing(A, B, eachOf(recordBatches(50, 100_000))))
@@ -521,7 +521,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     })
   })
 
-  test('nothing is called after stop', async () => {
+  test('calls no handler after stop', async () => {
     const world = open()
     const [a, b] = await pair(world)
     b.transport.send([heartbeat(B, A, 1)])
@@ -538,7 +538,7 @@ describe.each(Object.keys(worlds))('a transport (%s)', (name) => {
     expect(a.transport.activeSinceMs(B)).toBeUndefined()
   })
 
-  test('a third member is nobody’s business', async () => {
+  test('a third member does not affect the link between two others', async () => {
     const world = open()
     const [a, b] = await pair(world)
     const c = await world.join(C)

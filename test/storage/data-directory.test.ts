@@ -29,7 +29,7 @@ async function created(): Promise<string> {
 }
 
 describe('the data directory', () => {
-  test('is created for its owner alone, and opens again with both stores', async () => {
+  test('is created with owner-only access, and reopens with both stores', async () => {
     const path = await created()
     expect((await stat(path)).mode & 0o777).toBe(0o700)
     expect((await stat(join(path, 'member'))).mode & 0o777).toBe(0o700)
@@ -41,7 +41,7 @@ describe('the data directory', () => {
     await (await mustOpenState(again.directory.state)).store.close()
   })
 
-  test('left unfinished by a crash is built anew', async () => {
+  test('is rebuilt if a crash left it unfinished', async () => {
     const path = await temporaryDirectory()
     await mkdir(join(path, 'member.tmp', 'log'), { recursive: true })
     await writeFile(join(path, 'member.tmp', 'log', 'CURRENT'), 'MANIFEST-000001\n')
@@ -49,7 +49,7 @@ describe('the data directory', () => {
     expect(await readdir(path)).toEqual(['member'])
   })
 
-  test('that another process is creating is in use', async () => {
+  test('is reported as in use while another process creates it', async () => {
     const path = await temporaryDirectory()
     const log = join(path, 'member.tmp', 'log')
     await (await mustOpenLog(log)).store.close()
@@ -57,7 +57,7 @@ describe('the data directory', () => {
     expect(await open(path)).toMatchObject({ ok: false, error: 'in-use' })
   })
 
-  test('of an etcd server is refused', async () => {
+  test('is rejected if it belongs to etcd', async () => {
     const path = await temporaryDirectory()
     await mkdir(join(path, 'member', 'wal'), { recursive: true })
     await mkdir(join(path, 'member', 'snap'))
@@ -68,7 +68,7 @@ describe('the data directory', () => {
     })
   })
 
-  test('in which an etcd server was started as well names what to move away', async () => {
+  test('names the folders to move if etcd was also started in it', async () => {
     const path = await created()
     await mkdir(join(path, 'member', 'wal'))
     await mkdir(join(path, 'member', 'snap'))
@@ -82,7 +82,7 @@ describe('the data directory', () => {
     expect(await open(path)).toMatchObject({ ok: true, directory: { isNew: false } })
   })
 
-  test('may hold files of others, which are left alone', async () => {
+  test('may hold other files, which are left alone', async () => {
     const path = await temporaryDirectory()
     await mkdir(join(path, 'lost+found'))
     await writeFile(join(path, '.gitkeep'), '')
@@ -92,34 +92,34 @@ describe('the data directory', () => {
     expect(await readdir(path)).toEqual(['.gitkeep', 'lost+found', 'member'])
   })
 
-  test('whose member directory is not from here is refused', async () => {
+  test('is rejected if another program owns its member folder', async () => {
     const path = await temporaryDirectory()
     await mkdir(join(path, 'member'))
     expect(await open(path)).toMatchObject({ ok: false, error: 'foreign' })
   })
 
-  test('is not begun anew inside of one', async () => {
+  test('is not created inside another data directory', async () => {
     const path = await created()
     const inside = join(path, 'member')
     expect(await open(inside)).toEqual({
       ok: false,
       error: 'foreign',
-      message: `data directory ${inside} is the inside of one: name the folder above it`,
+      message: `data directory ${inside} is inside another data directory: use its parent folder`,
     })
   })
 
-  test('of another version is told apart from a damaged one', async () => {
+  test('is not reported as damaged if it belongs to another version', async () => {
     const path = join(await temporaryDirectory(), 'data')
     await open(path)
     await writeFile(join(path, 'member', 'format'), 'quorate data 1\n')
     expect(await open(path)).toEqual({
       ok: false,
       error: 'foreign',
-      message: `data directory ${path} is another version's: its format is "quorate data 1"`,
+      message: `data directory ${path} belongs to another version: its format is "quorate data 1"`,
     })
   })
 
-  test.each(['log', 'state', 'format'])('without member/%s is corrupt', async (name) => {
+  test.each(['log', 'state', 'format'])('is corrupt without member/%s', async (name) => {
     const path = await created()
     await rm(join(path, 'member', name), { recursive: true })
     const opened = await open(path)
@@ -127,19 +127,19 @@ describe('the data directory', () => {
     expect(opened.ok ? '' : opened.message).toContain(`member/${name} is missing`)
   })
 
-  test('that is a file, or below one, is called so', async () => {
+  test('gets a clear error if it is a file or has a file in its path', async () => {
     const path = join(await temporaryDirectory(), 'file')
     await writeFile(path, '')
     for (const place of [path, join(path, 'data')]) {
       const opened = await open(place)
       expect(opened).toMatchObject({ ok: false, error: 'unwritable' })
       expect(opened.ok ? '' : opened.message).toContain(
-        `data directory ${place} is a file, or lies below one`,
+        `data directory ${place} is a file, or has a file in its path`,
       )
     }
   })
 
-  test('on a read-only disk is not writable, new or not', async ({ skip }) => {
+  test('is reported as not writable on a read-only disk, new or not', async ({ skip }) => {
     const mount = await mountTmpfs('8m')
     if (typeof mount === 'string') return skip(mount)
     await open(join(mount.path, 'old'))
@@ -150,7 +150,7 @@ describe('the data directory', () => {
     }
   })
 
-  test('that others may read is opened with a warning', async () => {
+  test('opens with a warning if other users may read it', async () => {
     const path = await created()
     await chmod(path, 0o755)
     const logger = recordedLogger()
@@ -173,7 +173,7 @@ async function holdInAnotherProcess(directory: string): Promise<ChildProcess> {
   return holder
 }
 
-test('a log that another process holds is in use, and free again when that is killed', async () => {
+test('a log is in use while another process holds it, and free after that process is killed', async () => {
   const directory = join(await temporaryDirectory(), 'log')
   await (await mustOpenLog(directory)).store.close()
   const holder = await holdInAnotherProcess(directory)

@@ -1,4 +1,4 @@
-/** A full disk ends a store at its first failed write; after space is freed nothing is missing. */
+/** A full disk stops a store at its first failed write. Once space is freed, nothing is missing. */
 
 import { readdir, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -82,9 +82,7 @@ test('a state store on a full disk fails once and keeps its last checkpoint', as
   await again.store.close()
 })
 
-test('a state gathered on a full disk is given up, and the store in use goes on', async ({
-  skip,
-}) => {
+test('staging fails on a full disk, and the live store continues', async ({ skip }) => {
   const mount = await mountTmpfs('6m')
   if (typeof mount === 'string') return skip(mount)
   const directory = join(mount.path, 'state')
@@ -101,7 +99,7 @@ test('a state gathered on a full disk is given up, and the store in use goes on'
     }
     await staged.finish(bytes('other'))
   })()
-  await expect(gathered).rejects.toThrow(/^gathering a state in \S+ failed: .*No space left/)
+  await expect(gathered).rejects.toThrow(/^staging a snapshot in \S+ failed: .*No space left/)
   await staged.abort()
   expect(await readdir(mount.path)).toEqual(['state'])
   store.put(bytes('later'), Buffer.alloc(1024 * 1024))
@@ -114,7 +112,7 @@ test('a state gathered on a full disk is given up, and the store in use goes on'
   await again.store.close()
 })
 
-test('a saved index leaves room on the disk, and goes when it was not finished', async ({
+test('a saved index leaves a reserve on the disk, and is removed if it is incomplete', async ({
   skip,
 }) => {
   const mount = await mountTmpfs('6m')
@@ -137,13 +135,13 @@ test('a saved index leaves room on the disk, and goes when it was not finished',
   await again.store.close()
 })
 
-/** What LevelDB's log files hold. (The mark beside them is written later than the log.) */
+/** The contents of LevelDB's log files. The marker is left out, because it is written later. */
 async function recordsIn(directory: string): Promise<Buffer> {
   const files = [...(await imageOf(directory))].filter(([name]) => name.endsWith('.log'))
   return Buffer.concat(files.map(([, records]) => records))
 }
 
-/** Long enough for a write to have happened, were there one: a turn of I/O on another file. */
+/** Waits for I/O on another file, which is long enough for any pending write to happen. */
 async function settled(): Promise<'nothing'> {
   for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve))
   return 'nothing'

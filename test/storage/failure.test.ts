@@ -6,7 +6,7 @@ function failed(code: string, message: string): Error {
   return Object.assign(new Error(message), { code })
 }
 
-describe('what the system refuses is called what it is, and never damage', () => {
+describe('a system error is named, and never reported as damage', () => {
   test.each([
     ['EIO', 'EIO: i/o error, read', 'is on a disk that fails: '],
     ['LEVEL_IO_ERROR', 'IO error: /d/000005.log: Input/output error', 'is on a disk that fails: '],
@@ -15,7 +15,7 @@ describe('what the system refuses is called what it is, and never damage', () =>
     ['ENOSPC', 'ENOSPC: no space left on device, write', 'is not writable: '],
     ['LEVEL_IO_ERROR', 'IO error: /d/LOCK: Permission denied', 'is not writable: '],
     ['ESTALE', 'ESTALE: stale file handle, open', 'is not writable: '],
-  ])('%s %s', (code, message, expected) => {
+  ])('explains %s "%s"', (code, message, expected) => {
     const failure = explainOpenFailure('/d', failed(code, message))
     expect(failure.error).toBe('unwritable')
     expect(failure.message).toContain(expected + message)
@@ -28,7 +28,7 @@ test.each([
   ['LEVEL_CORRUPTION', 'Corruption: bad block', 'corrupt'],
   ['LEVEL_IO_ERROR', 'IO error: /d/000007.ldb: No such file or directory', 'corrupt'],
   ['ENOENT', 'ENOENT: no such file or directory, open', 'corrupt'],
-])('%s %s is %s', (code, message, error) => {
+])('classifies %s "%s" as %s', (code, message, error) => {
   expect(explainOpenFailure('/d', failed(code, message))).toMatchObject({ ok: false, error })
 })
 

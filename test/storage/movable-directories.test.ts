@@ -14,7 +14,7 @@ import {
   temporaryDirectory,
 } from '../support/storage.ts'
 
-/** Refuses to rename what is there now, as overlayfs does, but not a copy of it. */
+/** Like overlayfs, refuses to rename the existing directories but allows renaming their copies. */
 async function renameOf(...lower: readonly string[]): Promise<typeof rename> {
   const inodes = await Promise.all(lower.map(async (path) => (await stat(path)).ino))
   return async (from, to) => {
@@ -45,7 +45,7 @@ describe('directories that the system does not rename', () => {
     await expect(renameDirectory(join(parent, 'log'), join(parent, 'x'))).rejects.toThrow('EXDEV')
   })
 
-  test('whose replacement a crash interrupted are whole after the next start', async () => {
+  test('are complete after the next start if a crash interrupted their replacement', async () => {
     const parent = await folderWith('a', 'a.copying', 'b.copied', 'c', 'c.copied')
     await makeMovable(parent, '')
     expect(await readdir(parent)).toEqual(['a', 'b', 'c'])
@@ -55,7 +55,7 @@ describe('directories that the system does not rename', () => {
     expect(await Promise.all(texts)).toEqual(['a', 'b.copied', 'c.copied'])
   })
 
-  test('may not be there at all', async () => {
+  test('need not exist', async () => {
     const parent = await temporaryDirectory()
     await makeMovable(join(parent, 'none'), '')
     await makeMovable(parent, '')
@@ -63,9 +63,7 @@ describe('directories that the system does not rename', () => {
   })
 })
 
-test('data from a lower layer of overlayfs is taken over with all its directories', async ({
-  skip,
-}) => {
+test('data in a lower overlayfs layer opens with all its directories', async ({ skip }) => {
   const base = await temporaryDirectory()
   const [lower, upper, work, merged] = ['lower', 'upper', 'work', 'merged'].map((name) =>
     join(base, name),

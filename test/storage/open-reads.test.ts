@@ -1,4 +1,4 @@
-/** Who waits for whom when records are read and others are to be deleted. */
+/** Tests how reads and deletions take turns. */
 
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 
@@ -24,20 +24,20 @@ class Bench {
     this.seen.push(this.reads.isEmpty ? 'delete' : 'given up')
   }
 
-  /** What has happened after so long. */
+  /** Advances the clock and returns the events so far. */
   async after(ms: number): Promise<string> {
     await vi.advanceTimersByTimeAsync(ms)
     return this.seen.join(' ')
   }
 }
 
-test('reads wait for nobody as long as nobody waits to delete', async () => {
+test('reads start at once unless a deletion is waiting', async () => {
   const bench = new Bench()
   for (const name of ['a', 'b', 'c']) void bench.read(name)
   expect(await bench.after(0)).toBe('a b c')
 })
 
-test('who waits to delete has its time between two reads', async () => {
+test('a waiting deletion gets a gap between two reads', async () => {
   const bench = new Bench()
   await bench.read('a')
   void bench.delete()
@@ -50,7 +50,7 @@ test('who waits to delete has its time between two reads', async () => {
   expect(await bench.after(1)).toBe('a delete b c')
 })
 
-test('a read waits no longer than half a second for those that are open', async () => {
+test('a read waits at most half a second for open reads', async () => {
   const bench = new Bench()
   await bench.read('a')
   void bench.delete()
@@ -59,7 +59,7 @@ test('a read waits no longer than half a second for those that are open', async 
   expect(await bench.after(1)).toBe('a b')
 })
 
-test('nobody waits for the end of an export but who wants to delete', async () => {
+test('only deletions wait for an export to end', async () => {
   const bench = new Bench()
   await bench.read('export', 'export')
   void bench.delete()
@@ -70,7 +70,7 @@ test('nobody waits for the end of an export but who wants to delete', async () =
   expect(await bench.after(0)).toBe('export b delete')
 })
 
-test('reads that waited for somebody who has given up begin when the last one ends', async () => {
+test('if a deletion gives up, delayed reads start when the last open read ends', async () => {
   const bench = new Bench()
   await bench.read('a')
   void bench.reads.ended(10)

@@ -5,7 +5,7 @@ import { keyFromBytes } from '../../src/base/key.ts'
 import { decodeRecord, RECORD_PREFIX, RecordCodec } from '../../src/storage/record-codec.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
-/** Lengths on both sides of what the codec keeps, and again and again the same ones. */
+/** Lengths below and above the codec's cache limit, with many repeats. */
 const bytes = (lengths: readonly number[]): fc.Arbitrary<Uint8Array> =>
   fc
     .constantFrom(...lengths)
@@ -16,7 +16,7 @@ const record = fc.record({
   value: bytes([0, 1, 20, 1024, 1025, 70_000]),
 })
 
-test('a stored record gives back its value, whatever records the codec stored before', () => {
+test('a record decodes to its value, whatever the codec encoded before', () => {
   fc.assert(
     fc.property(fc.array(record, { maxLength: 20 }), (records) => {
       const codec = new RecordCodec()

@@ -1,4 +1,4 @@
-/** A Backend in memory: sorted when scanned, and a scan reads a snapshot of its first moment. */
+/** An in-memory Backend. A scan reads a sorted snapshot that is taken when it starts. */
 
 import type { Backend, BackendRecord } from '../../src/base/ports.ts'
 
@@ -59,7 +59,7 @@ export class MemoryBackend implements Backend {
     }))
   }
 
-  /** As it would be found after a crash now, if nothing were lost. */
+  /** Returns the backend as it would be after a crash that loses nothing. */
   copy(): MemoryBackend {
     return new MemoryBackend(this.#records)
   }

@@ -1,4 +1,4 @@
-/** What storage tests share: a folder that is removed, a silent log, entries from small numbers. */
+/** Helpers for storage tests: temporary folders, a recording logger and generated entries. */
 
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -16,7 +16,7 @@ import type { OpenedStateStore } from '../../src/storage/state/state-store.ts'
 
 export { imageOf, restoreImage, type Image } from './image.ts'
 
-/** A store also takes names beside its folder, so that each has a parent of its own. */
+/** A store also creates names next to its folder, so each store gets its own parent. */
 export async function temporaryDirectory(): Promise<string> {
   const parent = await mkdtemp(join(tmpdir(), 'quorate-storage-'))
   onTestFinished(() => rm(parent, { recursive: true, force: true }))
@@ -68,7 +68,7 @@ export async function mustOpenState(directory: string, files?: Files): Promise<S
   return opened
 }
 
-/** `count` entries from `index` on whose data tell index and term. */
+/** Returns `count` entries from `index` on, whose data spell out their index and term. */
 export function entriesFrom(index: number, count: number, term = 1, dataBytes = 0): Entry[] {
   return Array.from({ length: count }, (_, i) => ({
     index: index + i,
@@ -78,7 +78,7 @@ export function entriesFrom(index: number, count: number, term = 1, dataBytes = 
   }))
 }
 
-/** Entries with data as text, for comparing what views and copies hold. */
+/** Converts entry data to text, so that views and copies compare equal. */
 export function plain(entries: readonly Entry[]): unknown[] {
   return entries.map(({ data, ...rest }) => ({ ...rest, data: Buffer.from(data).toString() }))
 }

@@ -1,4 +1,4 @@
-/** The program of a thread that audits tables (table-audit.ts). */
+/** The entry point of the worker thread that audits tables (table-audit.ts). */
 
 import { parentPort, workerData } from 'node:worker_threads'
 

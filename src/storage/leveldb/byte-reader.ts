@@ -1,4 +1,4 @@
-/** Reads little-endian numbers and LevelDB's varints; `failed` when the bytes ran out. */
+/** Reads LevelDB's varints and byte strings. Sets `failed` if the input runs out. */
 
 export class ByteReader {
   readonly #bytes: Buffer

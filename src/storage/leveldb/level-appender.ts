@@ -1,9 +1,9 @@
 /**
- * Adds entries to a LevelDB database while LevelDB is not there: to its log file, as LevelDB would
- * itself. It finds them when it opens the database next.
+ * Appends entries to the log file of a closed LevelDB database, in LevelDB's own format. LevelDB
+ * finds them the next time it opens the database.
  *
- * Why: a synced put through the package takes 150 µs, 80 of them processor time; this takes 110 and
- * 55. And LevelDB keeps in memory what nobody reads.
+ * A synced put through the package takes 150 µs, 80 of them CPU time; this takes 110 and 55.
+ * LevelDB would also keep the entries in memory, although nothing reads them.
  */
 
 import { constants, fdatasync, writev, writevSync } from 'node:fs'
@@ -15,22 +15,22 @@ import { putRecord } from './level-log.ts'
 
 export interface LevelAppender {
   /**
-   * Resolves when it is written and synced; `value` is left alone until then. One at a time.
-   * `sequence` is above that of every entry before it. `mayBlock`: see RaftLogStore.append.
+   * Resolves when the entry is written and synced. Do not change `value` until then. One call at a
+   * time, with increasing `sequence`. For `mayBlock`, see RaftLogStore.append.
    */
   put(sequence: number, key: Uint8Array, value: Uint8Array, mayBlock?: boolean): Promise<void>
   close(): Promise<void>
 }
 
-/** When what is written is synced: as it is written, behind that, or when the system likes. */
+/** The moment of the sync: as part of the write (O_DSYNC), after it (fdatasync), or never. */
 export type Sync = 'with-write' | 'after-write' | 'never'
 
-/** The first saves a way to another thread; on other systems the disk's cache may still have it. */
+/** O_DSYNC saves a trip to the thread pool, but outside Linux it may not flush the disk's cache. */
 export const SYNC: Sync = process.platform === 'linux' ? 'with-write' : 'after-write'
 
 /**
- * The directory is a database that LevelDB has opened and closed, so its log file is empty. Nobody
- * opens it until the appender is closed.
+ * LevelDB must have opened and closed the database, so that its log file is empty. Do not open it
+ * again until the appender is closed.
  */
 export async function openAppender(directory: string, sync: Sync): Promise<LevelAppender> {
   const name = newestLogFile(await readdir(directory))
@@ -43,22 +43,22 @@ export async function openAppender(directory: string, sync: Sync): Promise<Level
   throw new Error(`${name} in ${directory} is not empty`)
 }
 
-/** What a log file begins with, however long it was made, when nothing was written to it. */
+/** The first bytes of an unused log file, even a preallocated one. */
 const EMPTY = Buffer.alloc(7)
 
 /**
- * Written behind an entry that ends where nothing was written yet. Where the disk has zeros, the sync of
- * an entry of 5 KB takes half as long: the file system has no new block to record.
+ * Padding after an entry that reaches into unwritten space. Overwriting zeros halves the sync time
+ * of a 5 KB entry, because the file system has no new block to record.
  */
 const ZEROS = Buffer.alloc(256 * 1024)
-/** Behind longer entries zeros cost as much as they save. */
+/** After longer entries, the zeros cost as much as they save. */
 const LONG_BYTES = 64 * 1024
 
 class FileAppender implements LevelAppender {
   readonly #file: FileHandle
   readonly #sync: Sync
   #offset: number
-  /** The end of what was written, zeros included. */
+  /** The end of the written part of the file, including zeros. */
   #written: number
   #writing: Promise<void>
 
@@ -85,14 +85,16 @@ class FileAppender implements LevelAppender {
         if (error !== null || this.#sync !== 'after-write') onSynced(error)
         else fdatasync(this.#file.fd, onSynced)
       }
-      // What this throws rejects the promise.
+      // An exception here rejects the promise.
       const written = mayBlock ? writevSync(this.#file.fd, pieces, offset) : 0
       this.#write(pieces, bytes, offset, written, onWritten)
     })
     return this.#writing
   }
 
-  /** What is left of the first `bytes` of the pieces once `written` are in the file. */
+  /**
+   * Writes the rest of the first `bytes` of `pieces`, of which `written` are already in the file.
+   */
   #write(
     pieces: readonly Buffer[],
     bytes: number,
@@ -101,7 +103,7 @@ class FileAppender implements LevelAppender {
     done: (error: Error | null) => void,
   ): void {
     if (written >= bytes) return done(null)
-    // There was room for a part alone: writing the rest tells why.
+    // After a short write, writing the rest produces the actual error.
     const rest = written === 0 ? pieces : [Buffer.concat(pieces).subarray(written, bytes)]
     writev(this.#file.fd, rest, offset + written, (error, count) => {
       if (error !== null) done(error)
@@ -109,10 +111,10 @@ class FileAppender implements LevelAppender {
     })
   }
 
-  /** Not while a write is under way: another file may have its descriptor then. */
+  /** Waits for the write in flight, which could otherwise hit a reused file descriptor. */
   async close(): Promise<void> {
     await this.#writing.catch(() => undefined)
-    // The next start reads the file to its end, twice: 20 MiB of zeros take 30 ms of processor time.
+    // The next start reads the whole file twice, and 20 MiB of zeros cost 30 ms of CPU time.
     await this.#file.truncate(this.#offset).catch(() => undefined)
     await this.#file.close()
   }

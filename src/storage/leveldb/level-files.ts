@@ -1,14 +1,14 @@
 /**
- * What LevelDB does not do with its files itself: make its log as long as it will become
- * (extendLogFile), and check that the files it is about to use are what it once wrote (findDamage).
+ * Two things that LevelDB does not do with its files: preallocating the log file (extendLogFile),
+ * and verifying files before they are used (findDamage).
  *
- * It reads blocks without verifying their checksums, so one flipped bit makes records vanish,
- * come back from the dead, or trip an assertion that ends the process without a word. So before
- * a database is opened, its manifest is read for the list of live tables, and every block of
- * these is checked.
+ * LevelDB reads table blocks without verifying their checksums, so one flipped bit can lose
+ * records, resurrect deleted ones, or trip an assertion that kills the process silently. So before
+ * a database is opened, we check every block of the live tables that its manifest lists.
  *
- * In log files it does verify, and drops what is damaged. But one that it cannot read, for want of
- * a right or of descriptors, it takes for an empty one, and deletes it: so it is read here first.
+ * LevelDB does verify log files, and drops damaged records. But if it cannot read one (no
+ * permission, no free descriptors), it treats the file as empty and deletes it. So we read log
+ * files first.
  */
 
 import { open, readdir, stat, truncate } from 'node:fs/promises'
@@ -21,14 +21,13 @@ import { tableDamage } from './level-table.ts'
 const LOG_PIECE_BYTES = 1024 * 1024
 
 /**
- * A phrase about the first damage found in the database's files, or undefined. Rejects when a log
- * file cannot be read.
+ * Describes the first damage in the database's files, if any. Rejects if a log file cannot be read.
  *
- * The log file that the manifest names is looked for as well: it is deleted only when a later
- * edit of the manifest is durable. So if it is gone, that later edit was lost, and with it a
- * table, although the manifest reads like one whose end was torn in a crash.
+ * The log file that the manifest names must exist, because it is deleted only after a later
+ * manifest edit is durable. If it is gone, that edit and its table were lost, even though the
+ * manifest looks as if a crash had merely torn its end.
  *
- * Tables without a key from `checkedFrom` on are not read: their size alone is looked at.
+ * Tables whose keys all come before `checkedFrom` get only a size check.
  */
 export async function findDamage(
   directory: string,
@@ -61,7 +60,9 @@ export async function findDamage(
   return undefined
 }
 
-/** Reads the log files that LevelDB will read. A stream's small pieces take twice the processor time. */
+/**
+ * Reads the log files that LevelDB will read. A stream's small chunks would double the CPU time.
+ */
 async function readLogs(directory: string, firstNumber: number): Promise<void> {
   const numbers = logNumbers(await readdir(directory)).filter((number) => number >= firstNumber)
   if (numbers.length === 0) return
@@ -78,11 +79,11 @@ async function readLogs(directory: string, firstNumber: number): Promise<void> {
 
 export interface ReadTable {
   readonly name: string
-  /** Or a phrase about why there is none. */
+  /** The bytes, or the reason why they could not be read. */
   readonly content: Buffer | string
 }
 
-/** One after the other; the next is read while one is used, so the memory of two does for all. */
+/** Reads the tables in order, one ahead, alternating between two buffers. */
 async function* readTables(
   directory: string,
   tables: readonly LiveTable[],
@@ -99,7 +100,7 @@ async function* readTables(
   if (ahead !== undefined) yield await ahead
 }
 
-/** A phrase about the damage in a file that is a table. It gives back memory, to be used for the next. */
+/** Checks one table file. Returns its damage, if any, and the buffer for reuse. */
 export async function damageOf(
   directory: string,
   name: string,
@@ -128,7 +129,7 @@ function largestSize(tables: readonly LiveTable[]): number {
   return tables.reduce((largest, { size }) => Math.max(largest, size), 0)
 }
 
-/** Into `memory`, which has room for it. */
+/** Reads a table into `memory`, which must be large enough. */
 export async function readTable(
   directory: string,
   { number, size }: Pick<LiveTable, 'number' | 'size'>,
@@ -145,7 +146,7 @@ export async function readTable(
   }
 }
 
-/** The size of the file, which was read when that is the size of `content`. */
+/** Returns the file's size. Reads the file only if that equals the length of `content`. */
 async function readWhole(path: string, content: Buffer): Promise<number> {
   const file = await open(path)
   try {
@@ -163,8 +164,8 @@ async function readWhole(path: string, content: Buffer): Promise<number> {
 }
 
 /**
- * Makes the newest log file of a database at least `bytes` long, zeros behind what is in it. A reader
- * skips zeros as it skips the end of a file. One that is at least half as long is left alone.
+ * Extends a database's newest log file with zeros to `bytes`. Readers treat zeros like the end of
+ * the file. A file that is already half that long is left alone.
  */
 export async function extendLogFile(directory: string, bytes: number): Promise<void> {
   const name = newestLogFile(await readdir(directory))
@@ -174,7 +175,7 @@ export async function extendLogFile(directory: string, bytes: number): Promise<v
   if (size < bytes / 2) await truncate(path, bytes)
 }
 
-/** The log file that takes new writes, among the names in a database's directory. */
+/** Picks the log file that receives new writes from a directory listing. */
 export function newestLogFile(names: readonly string[]): string | undefined {
   const numbers = logNumbers(names)
   return numbers.length === 0 ? undefined : fileName(Math.max(...numbers), 'log')

@@ -1,6 +1,6 @@
 /**
- * LevelDB's log files: records, cut into fragments, none of which reaches across a multiple of
- * 32 KiB in the file.
+ * LevelDB's log file format: records are split into fragments, and no fragment crosses a 32 KiB
+ * boundary.
  *
  *     fragment   checksum of the rest, 4 bytes | length of the data, 2 | type, 1 | data
  *     type       1 whole record, 2 its first fragment, 3 one in the middle, 4 its last
@@ -27,8 +27,8 @@ export function masked(crc: number): number {
 }
 
 /**
- * The records of a file. It ends at the first bad one: a torn tail when that is in the file's last
- * block, damage when it is before.
+ * Yields the records of a file up to the first bad one. That is a torn tail if it is in the last
+ * block, and damage otherwise.
  */
 export function* logRecords(content: Buffer): Generator<Buffer | 'damaged'> {
   const view = viewOf(content)
@@ -57,7 +57,9 @@ export function* logRecords(content: Buffer): Generator<Buffer | 'damaged'> {
   }
 }
 
-/** A record that puts one entry. LevelDB takes the entry with the highest `sequence` of a key. */
+/**
+ * Encodes a record with one put. For each key, LevelDB uses the entry with the highest `sequence`.
+ */
 export function putRecord(
   offset: number,
   sequence: number,
@@ -68,8 +70,8 @@ export function putRecord(
 }
 
 /**
- * The pieces of the record that `parts` are together, to be written one behind the other from `offset` of
- * the file on. Fragments may end anywhere: each part has its own, so that nothing is copied.
+ * Frames the concatenation of `parts` as one record, to be written at `offset`. Fragments may end
+ * anywhere, so each part gets its own and nothing is copied.
  */
 export function recordPieces(offset: number, parts: readonly Buffer[]): Buffer[] {
   const pieces: Buffer[] = []

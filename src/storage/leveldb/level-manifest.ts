@@ -1,6 +1,6 @@
 /**
- * LevelDB's manifest: which files hold the data of a database. It is a log of edits, which LevelDB
- * goes on with while the database is open; what is read of it then is the state of some moment.
+ * Reads LevelDB's manifest, which lists the files of a database. It is a log of edits that grows
+ * while the database is open, so a read then returns some recent version.
  *
  * Format: LevelDB 1.20, db/version_edit.cc.
  */
@@ -15,23 +15,23 @@ export interface LiveTable {
   readonly number: number
   /** In bytes. */
   readonly size: number
-  /** Keys as stored, of its first and its last entry. */
+  /** The stored keys of the first and the last entry. */
   readonly smallest: Buffer
   readonly largest: Buffer
 }
 
 export interface Version {
-  /** By number. */
+  /** Keyed by file number. */
   readonly tables: Map<number, LiveTable>
   /** The number of the log file that goes with them; 0 in an empty database. */
   logNumber: number
-  /** Files that are made get numbers from this one on. */
+  /** The next unused file number. */
   nextNumber: number
-  /** Of the last entry that was written when the manifest was. */
+  /** The sequence of the last entry at the time the manifest was written. */
   lastSequence: number
 }
 
-/** undefined when the manifest is for LevelDB to complain about. */
+/** Returns undefined for problems that LevelDB reports itself. */
 export async function readVersion(directory: string): Promise<Version | 'damaged' | undefined> {
   try {
     const manifest = await readFile(await manifestPath(directory))
@@ -46,18 +46,18 @@ export async function readVersion(directory: string): Promise<Version | 'damaged
   }
 }
 
-/** Rejects when none is named. */
+/** Rejects if there is no CURRENT file. */
 export async function manifestPath(directory: string): Promise<string> {
   const current = await readFile(join(directory, 'CURRENT'), 'latin1')
   return join(directory, current.trimEnd())
 }
 
-/** As LevelDB names it. */
+/** Returns LevelDB's name for a file. */
 export function fileName(number: number, ending: 'ldb' | 'log'): string {
   return `${String(number).padStart(6, '0')}.${ending}`
 }
 
-/** What LevelDB puts behind a key: when it was written, and whether that was a deletion. */
+/** LevelDB appends a sequence number and a deletion flag to each key. */
 export const KEY_TRAILER_BYTES = 8
 
 /** Applies one version edit (the tags of version_edit.cc); false when it is not understood. */

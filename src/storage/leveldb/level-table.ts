@@ -1,13 +1,13 @@
 /**
- * A table: one of the files in which LevelDB keeps entries in the order of their keys.
+ * Reads LevelDB's tables, the files that hold entries in key order.
  *
- *     block of entries | … | index block: where each of them is | footer: where that is
+ *     block of entries | … | index block: their offsets | footer: the index's offset
  *
- *     entry   bytes shared with the key before, others, length of the value | those others | value
- *     key     as it was given | type, 1 byte | sequence: the higher, the newer, 7 bytes
+ *     entry   shared key length, unshared key length, value length | unshared key bytes | value
+ *     key     user key | type, 1 byte | sequence (higher is newer), 7 bytes
  *
- * Format: LevelDB 1.20, doc/table_format.txt, table/block_builder.cc, db/dbformat.h. Blocks are not
- * compressed: so they are written here (level.ts).
+ * Format: LevelDB 1.20, doc/table_format.txt, table/block_builder.cc, db/dbformat.h. Blocks are
+ * uncompressed, because level.ts turns compression off.
  */
 
 import { ByteReader } from './byte-reader.ts'
@@ -28,7 +28,7 @@ interface BlockHandle {
   readonly size: number
 }
 
-/** A phrase about the first damage in a table's bytes: index, filter, data. */
+/** Describes the first damage in a table's index, filter or data blocks, if any. */
 export function tableDamage(table: Buffer): string | undefined {
   const roots = rootsOf(table)
   if (typeof roots === 'string') return roots
@@ -44,7 +44,9 @@ export function tableDamage(table: Buffer): string | undefined {
   return undefined
 }
 
-/** The block that tells of filters, and the index; or what is wrong with the footer. */
+/**
+ * Returns the handles of the metaindex and index blocks, or a description of the footer's damage.
+ */
 function rootsOf(table: Buffer): readonly [BlockHandle, BlockHandle] | string {
   const footer = table.subarray(table.length - FOOTER_BYTES)
   if (table.length < FOOTER_BYTES || !footer.subarray(40).equals(TABLE_MAGIC)) {
@@ -83,7 +85,9 @@ function handlesIn(table: Buffer, { offset, size }: BlockHandle): readonly Block
   return handles
 }
 
-/** Where its entries are, by an index that is checked once more: a damaged one would hide them. */
+/**
+ * Returns the data blocks. The index is verified again, because a damaged one would hide entries.
+ */
 function blocksOf(table: Buffer, view: DataView): readonly BlockHandle[] {
   const roots = rootsOf(table)
   if (typeof roots === 'string') throw new Error(roots)
@@ -94,7 +98,7 @@ function blocksOf(table: Buffer, view: DataView): readonly BlockHandle[] {
   return handlesIn(table, index)
 }
 
-/** Behind the entries stand the places at which a key is spelt out, and how many these are. */
+/** The entries are followed by the offsets of the restart points and their count. */
 function entriesEnd(table: Buffer, offset: number, size: number): number {
   const restarts = table.readUInt32LE(offset + size - RESTART_BYTES)
   return offset + size - RESTART_BYTES * (restarts + 1)
@@ -104,8 +108,8 @@ function entriesEnd(table: Buffer, offset: number, size: number): number {
 /* oxlint-disable typescript/no-non-null-assertion */
 
 /**
- * Goes through the entries of a table that was checked before LevelDB opened it, or that LevelDB has
- * written since; on none of them before the first `next`. Throws when it meets damage all the same.
+ * Iterates over a table that was verified before LevelDB opened it, or that LevelDB has written
+ * since. It starts before the first entry, and throws if it still finds damage.
  */
 export class TableCursor {
   readonly table: Buffer
@@ -114,7 +118,7 @@ export class TableCursor {
   #nextBlock: number
   #at: number
   #blockEnd: number
-  /** The key with its trailer, in memory that the next entry takes over. */
+  /** The key with its trailer, in a buffer that the next entry overwrites. */
   #key: Buffer
   #keyView: DataView
   /** Without its trailer. */
@@ -140,15 +144,15 @@ export class TableCursor {
   next(): boolean {
     while (this.#at >= this.#blockEnd) if (!this.#enterBlock()) return false
     const shared = this.#varint()
-    const others = this.#varint()
+    const unshared = this.#varint()
     const valueLength = this.#varint()
-    const length = shared + others
+    const length = shared + unshared
     if (length > this.#key.length) this.#growKey(length)
     const { table } = this
     const key = this.#key
     for (let i = shared, at = this.#at; i < length; i++, at++) key[i] = table[at]!
     this.#keyLength = length - KEY_TRAILER_BYTES
-    this.#valueStart = this.#at + others
+    this.#valueStart = this.#at + unshared
     this.#valueEnd = this.#valueStart + valueLength
     this.#at = this.#valueEnd
     return true
@@ -156,12 +160,12 @@ export class TableCursor {
 
   // The current entry.
 
-  /** Good until the next entry. */
+  /** Valid until the next entry. */
   get key(): Buffer {
     return this.#key.subarray(0, this.#keyLength)
   }
 
-  /** Good until the next entry, and longer than the key. */
+  /** Valid until the next entry, and longer than the key. */
   get keyView(): DataView {
     return this.#keyView
   }
@@ -175,16 +179,16 @@ export class TableCursor {
     for (let i = 0; i < this.#keyLength; i++) to[at + i] = key[i]!
   }
 
-  /** Whether the key is what stands in [start, end) there. */
+  /** Whether the key equals [start, end) of `bytes`. */
   hasKey(bytes: Buffer, start: number, end: number): boolean {
     if (end - start !== this.#keyLength) return false
     const key = this.#key
-    // From the end, for neighbours begin alike.
+    // Compare from the end, because neighboring keys share a prefix.
     for (let i = this.#keyLength - 1; i >= 0; i--) if (key[i] !== bytes[start + i]) return false
     return true
   }
 
-  /** Below 0 when the key comes before `other`. */
+  /** Negative if the key sorts before `other`. */
   compareKey(other: Buffer): number {
     return this.#key.compare(other, 0, other.length, 0, this.#keyLength)
   }

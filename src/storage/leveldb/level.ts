@@ -1,6 +1,5 @@
 /**
- * The one place that names the database package. It opens a LevelDB directory and turns the
- * ways in which that fails into a tag and a sentence.
+ * Opens LevelDB databases and classifies the failures. Only this file imports the database package.
  */
 
 import { mkdir, readdir, readFile, stat } from 'node:fs/promises'
@@ -23,7 +22,7 @@ export interface LevelOptions {
   readonly writeBufferSize: number
   readonly cacheSize: number
   readonly maxFileSize: number
-  /** Tables kept open; connections of clients need files too. */
+  /** The number of tables kept open. Client connections need descriptors too. */
   readonly maxOpenFiles: number
 }
 
@@ -32,15 +31,14 @@ export type OpenedLevel = UsableLevel | StorageFailure
 export interface UsableLevel {
   readonly ok: true
   readonly db: LevelDatabase
-  /** To be told of writes, where its files have second names. */
+  /** The hard links to the database's files, if any. Notify them of every write. */
   readonly links?: TableLinks
 }
 
 /**
- * Opens the database in `directory`, or creates it when the directory is absent or empty. A
- * directory that has files but no CURRENT is damaged: LevelDB would start an empty database in
- * it and delete what is left, so it is refused before LevelDB sees it. For `checkedFrom` see
- * findDamage.
+ * Opens the database in `directory`, or creates it if the directory is absent or empty. A directory
+ * with files but no CURRENT is rejected as damaged, because LevelDB would start an empty database
+ * there and delete the rest. For `checkedFrom`, see findDamage.
  */
 export async function openLevel(
   directory: string,
@@ -54,15 +52,15 @@ export async function openLevel(
       return corrupt(directory, 'its CURRENT file is missing')
     }
     const damage = await findDamage(directory, checkedFrom)
-    // Files that their owner is writing look damaged.
+    // Files look damaged while another process is writing them.
     if (damage !== undefined && (await isLocked(directory))) return inUse(directory)
     if (damage !== undefined) return corrupt(directory, damage)
     const db = newLevel(directory, options)
     await removeLinks(directory)
     await db.open({ createIfMissing: names.length === 0 })
     try {
-      // LevelDB has renamed CURRENT without a sync. The one before leads to log files whose end may
-      // never have been synced: a power cut would take back what was read from them now.
+      // LevelDB has renamed CURRENT without a sync. The old CURRENT points to log files whose tails
+      // may be unsynced, so a power loss could undo what was just recovered.
       await syncPath(directory)
     } catch (error) {
       await db.close() // or nobody could open it again
@@ -80,13 +78,13 @@ function newLevel(directory: string, options: LevelOptions): LevelDatabase {
   return new ClassicLevel<Uint8Array, Uint8Array>(directory, {
     keyEncoding: 'buffer',
     valueEncoding: 'buffer',
-    // Blocks in clear are what lets level-table.ts read them.
+    // level-table.ts can read only uncompressed blocks.
     compression: false,
     ...options,
   })
 }
 
-/** Whether a process holds LevelDB's lock, as far as the kernel tells (Linux alone). */
+/** Whether a process holds LevelDB's lock, according to the kernel. Works only on Linux. */
 async function isLocked(directory: string): Promise<boolean> {
   try {
     const { ino } = await stat(join(directory, 'LOCK'))
@@ -97,7 +95,7 @@ async function isLocked(directory: string): Promise<boolean> {
   }
 }
 
-/** Bytes of all files directly in `directory`; what vanishes meanwhile counts nothing. */
+/** Returns the total size of the files directly in `directory`, ignoring any that vanish. */
 export async function directoryBytes(directory: string): Promise<number> {
   const names = await readdir(directory).catch((error: unknown) => {
     if (isNotFound(error)) return []

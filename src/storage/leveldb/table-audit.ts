@@ -1,10 +1,13 @@
-/** Has a thread check the tables of a database that was opened without reading them (unchecked-tables.ts). */
+/**
+ * Starts a thread that verifies the tables of a database that was opened unchecked
+ * (unchecked-tables.ts).
+ */
 
 import { Worker } from 'node:worker_threads'
 
 import { auditTables, findReplacedDamage, keepUnchecked } from './unchecked-tables.ts'
 
-/** What `Files` have where databases have tables that can be checked later. */
+/** The part of `Files` that verifies tables after a start. */
 export interface TableAudit {
   /** See unchecked-tables.ts. */
   findReplacedDamage(directory: string): Promise<string | undefined>
@@ -15,7 +18,7 @@ export interface TableAudit {
 
 export const TABLE_AUDIT: TableAudit = { findReplacedDamage, keepUnchecked, start: startAudit }
 
-/** `onDamage` is told a phrase about the first damage. Returns what ends the audit. */
+/** Reports the first damage to `onDamage`. Returns a function that stops the audit. */
 function startAudit(directory: string, onDamage: (damage: string) => void): () => void {
   let isOver = false
   const onFound = (damage: string | undefined): void => {
@@ -23,7 +26,7 @@ function startAudit(directory: string, onDamage: (damage: string) => void): () =
   }
   const auditHere = (): void => void auditTables(directory, () => isOver).then(onFound)
   try {
-    // The name of the file as it is compiled.
+    // This is the file's name after the build.
     const thread = new Worker(new URL('./audit-worker.js', import.meta.url), {
       workerData: directory,
     })

@@ -1,9 +1,9 @@
 /**
- * The bytes of a table (level-table.ts), made of records that come in the order of their keys. LevelDB
- * itself would take each record through its log and its memory first.
+ * Builds a table (level-table.ts) from records in key order. LevelDB itself would first pass each
+ * record through its log and its memtable.
  *
- * Keys are spelt out, which is a part of what the format allows, and there is no filter, which would
- * help those alone who look for what is not there.
+ * Keys are written in full, which the format allows. There is no filter, since that only speeds up
+ * lookups of absent keys.
  *
  * Format: LevelDB 1.20, doc/table_format.txt, table/block_builder.cc.
  */
@@ -14,15 +14,15 @@ import { KEY_TRAILER_BYTES } from './level-manifest.ts'
 import { FOOTER_BYTES, TABLE_MAGIC } from './level-table.ts'
 import { CHECKSUM_BYTES, RECORD_PREFIX } from '../record-codec.ts'
 
-/** A table ends behind the record with which it gets so long, a block likewise. */
+/** A table or block is closed after the record that takes it to this size. */
 const TABLE_BYTES = 8 * 1024 * 1024
 const BLOCK_BYTES = 4096
-/** Every so many entries of a block the place of one is noted, for a search. */
+/** The number of entries between restart points, which a lookup uses for its binary search. */
 const RESTART_ENTRIES = 16
-/** What an entry has beside its key and value, at most: four numbers, trailer, checksum, a place. */
+/** The maximum overhead of an entry: varints, trailer, checksum and a restart offset. */
 const ENTRY_BYTES_MAX = 40
 const SLACK_BYTES = 1024 * 1024
-/** The sequence of all entries, and that they put: what a table is made of was written at once. */
+/** All entries are puts with this sequence, as if written in one step. */
 export const SEQUENCE = 1
 const TRAILER = Buffer.from([1, SEQUENCE, 0, 0, 0, 0, 0, 0])
 
@@ -39,7 +39,7 @@ export class TableBuilder {
   #blockStart: number
   #restarts: number[]
   #blockEntries: number
-  /** Where the key of the last entry is, with its trailer. */
+  /** The position of the last entry's key, including its trailer. */
   #keyStart: number
   #keyEnd: number
   #firstKey: Buffer
@@ -66,7 +66,7 @@ export class TableBuilder {
     return this.#at >= TABLE_BYTES
   }
 
-  /** The keys of the first and the last entry, as LevelDB has them. */
+  /** The keys of the first and the last entry, with their trailers. */
   get bounds(): { readonly smallest: Buffer; readonly largest: Buffer } {
     return { smallest: this.#firstKey, largest: this.#blocks.at(-1)?.lastKey ?? this.#firstKey }
   }
@@ -97,11 +97,11 @@ export class TableBuilder {
     if (this.#at - this.#blockStart >= BLOCK_BYTES) this.#endBlock()
   }
 
-  /** The whole table, in memory that the next one takes over after `clear`. */
+  /** Returns the table's bytes, which are valid until `clear`. */
   finish(): Buffer {
     if (this.#blockEntries > 0) this.#endBlock()
-    const filters = this.#endBlockOf([])
-    const index = this.#endBlockOf(this.#blocks)
+    const filters = this.#writeIndexBlock([])
+    const index = this.#writeIndexBlock(this.#blocks)
     this.#makeRoom(FOOTER_BYTES)
     const footer = this.#at
     this.#table.fill(0, footer, footer + FOOTER_BYTES)
@@ -130,8 +130,8 @@ export class TableBuilder {
     this.#blocks.push({ lastKey, ...this.#closeBlock() })
   }
 
-  /** A block that tells where others are. */
-  #endBlockOf(blocks: readonly Block[]): Omit<Block, 'lastKey'> {
+  /** Writes an index block for `blocks`. */
+  #writeIndexBlock(blocks: readonly Block[]): Omit<Block, 'lastKey'> {
     for (const { lastKey, offset, size } of blocks) {
       this.#makeRoom(lastKey.length + ENTRY_BYTES_MAX)
       this.#restarts.push(this.#at - this.#blockStart)
@@ -145,7 +145,7 @@ export class TableBuilder {
       this.#varint(size)
       this.#table[lengthAt] = this.#at - handleStart
     }
-    // LevelDB has one even in a block without entries.
+    // Even an empty block needs one restart point.
     if (blocks.length === 0) this.#restarts.push(0)
     return this.#closeBlock()
   }

@@ -1,15 +1,15 @@
 /**
- * Second names for the files of an open LevelDB. LevelDB deletes the files that a compaction has
- * replaced in one go, and nobody reads or writes meanwhile: 3 ms for each 8 MiB (ext4), tens of
- * them in a row. A file that has a second name is not freed by that. This class takes the second
- * name away afterwards, on a thread of the pool.
+ * Keeps hard links to the files of an open LevelDB. After a compaction LevelDB deletes dozens of
+ * files in a row and blocks all reads and writes while it does, for 3 ms per 8 MiB on ext4.
+ * Deleting a file that has another link frees nothing and is fast. This class removes the link
+ * later, on the thread pool.
  *
  *     state/000012.ldb ────────┐
  *     state/links/000012.ldb ──┴── the file
  *
- * A file without a second name is deleted as before, so the first failure (a file system without
- * links) ends it. The space of a deleted file comes back with its second name: after one look, or
- * when the database is opened or closed.
+ * The links are only an optimization, so the first failure (such as a file system without hard
+ * links) turns them off. A deleted file's space is freed at the next poll, or when the database is
+ * opened or closed.
  */
 
 import { link, mkdir, readdir, rm, rmdir, unlink } from 'node:fs/promises'
@@ -18,16 +18,16 @@ import { join } from 'node:path'
 import { reasonOf } from '../../base/reason.ts'
 
 const LINKS_NAME = 'links'
-/** A folder among the second names, with others that are not removed with them (unchecked-tables.ts). */
+/** A subfolder of links that removeLinks keeps (unchecked-tables.ts). */
 const UNCHECKED_NAME = 'unchecked'
-/** Between two looks at the directory. Files live longer than that, but for few. */
-const LOOK_MS = 100
-/** When nothing has changed for long. Then nobody looks before the database is written to. */
-const QUIET_LOOK_MS = 1600
+/** The interval between polls of the directory. Nearly all files live longer than this. */
+const POLL_MS = 100
+/** The longest interval. If nothing changes during it, polling stops until the next write. */
+const QUIET_POLL_MS = 1600
 
 /**
- * Before a database is opened: what a killed process left may hold the very space that this needs,
- * and what it names may be another file by now.
+ * Call before opening a database. Links left by a killed process may hold space that it needs, and
+ * their names may now belong to other files.
  */
 export async function removeLinks(directory: string): Promise<void> {
   const links = join(directory, LINKS_NAME)
@@ -45,89 +45,89 @@ export function uncheckedFolder(directory: string): string {
 export class TableLinks {
   readonly #directory: string
   readonly #links: string
-  /** Files with a second name. */
+  /** The files that have a link. */
   readonly #linked: Set<string>
-  #looking: Promise<void>
-  #lookMs: number
+  #polling: Promise<void>
+  #pollMs: number
   #timer: NodeJS.Timeout | undefined
-  /** Since the last look began. */
+  /** Whether there was a write since the last poll started. */
   #isWritten: boolean
-  /** No look is to come. */
-  #isAtRest: boolean
+  /** Whether polling has stopped until the next write. */
+  #isPaused: boolean
   #isClosed: boolean
 
   private constructor(directory: string) {
     this.#directory = directory
     this.#links = join(directory, LINKS_NAME)
     this.#linked = new Set()
-    this.#looking = Promise.resolve()
-    this.#lookMs = LOOK_MS
+    this.#polling = Promise.resolve()
+    this.#pollMs = POLL_MS
     this.#timer = undefined
     this.#isWritten = false
-    this.#isAtRest = false
+    this.#isPaused = false
     this.#isClosed = false
   }
 
-  /** For a database that is open, and had no links before. Never fails. */
+  /** The database must be open and have no links yet. Never rejects. */
   static async open(directory: string): Promise<TableLinks> {
     const links = new TableLinks(directory)
     try {
       await mkdir(links.#links, { recursive: true, mode: 0o700 })
-      links.#lookSoon()
+      links.#schedulePoll()
     } catch {
       links.#isClosed = true
     }
     return links
   }
 
-  /** The database is written to: sooner or later its files change. */
+  /** Resumes polling, since a write eventually changes the files. */
   onWrite(): void {
     this.#isWritten = true
-    if (this.#isAtRest) this.#lookSoon()
+    if (this.#isPaused) this.#schedulePoll()
   }
 
-  /** Before the database is closed: from now on every file has one name. */
+  /** Removes all links. Runs before the database is closed. */
   async close(): Promise<void> {
     this.#isClosed = true
     clearTimeout(this.#timer)
-    await this.#looking
+    await this.#polling
     await removeLinks(this.#directory)
   }
 
-  /** As a resource of the database. */
+  /** Lets the database close this as an attached resource. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close()
   }
 
-  #lookSoon(): void {
+  #schedulePoll(): void {
     if (this.#isClosed) return
-    this.#isAtRest = false
+    this.#isPaused = false
     this.#timer = setTimeout(() => {
-      this.#looking = this.#look()
+      this.#polling = this.#poll()
         .then((isQuiet) => {
-          if (isQuiet && !this.#isWritten) this.#isAtRest = true
-          else this.#lookSoon()
+          if (isQuiet && !this.#isWritten) this.#isPaused = true
+          else this.#schedulePoll()
         })
         .catch(() => this.#giveUp())
-    }, this.#lookMs).unref()
+    }, this.#pollMs).unref()
   }
 
-  /** What is linked would keep its space when LevelDB deletes it. */
+  /** Removes the links, which would otherwise keep deleted files' space forever. */
   #giveUp(): Promise<void> {
     this.#isClosed = true
     return removeLinks(this.#directory)
   }
 
-  /** Resolves to whether nothing has changed for long. */
-  async #look(): Promise<boolean> {
+  /** Updates the links. Returns true if nothing has changed for a long time. */
+  async #poll(): Promise<boolean> {
     this.#isWritten = false
     const names = await readdir(this.#directory)
     const files = new Set(names.filter((name) => /^\d+\.(ldb|log)$/.test(name)))
     const added = [...files].filter((name) => !this.#linked.has(name))
     const gone = [...this.#linked].filter((name) => !files.has(name))
     const isSame = added.length + gone.length === 0
-    const isQuiet = isSame && this.#lookMs === QUIET_LOOK_MS
-    this.#lookMs = isSame ? Math.min(this.#lookMs * 2, QUIET_LOOK_MS) : LOOK_MS
+    const isQuiet = isSame && this.#pollMs === QUIET_POLL_MS
+    this.#pollMs = isSame ? Math.min(this.#pollMs * 2, QUIET_POLL_MS) : POLL_MS
     for (const name of added) await this.#link(name)
     for (const name of gone) await this.#unlink(name)
     return isQuiet
@@ -146,7 +146,7 @@ export class TableLinks {
   }
 }
 
-/** The file, or its second name, has gone by itself. */
+/** Ignores a file or link that is already gone. */
 function unlessGone(error: unknown): void {
   if (!/ENOENT/.test(reasonOf(error))) throw error
 }

@@ -1,12 +1,11 @@
 /**
- * Puts all that a new state begins with into its database while nobody has that open: as whole tables,
- * named in LevelDB's manifest. It takes a quarter of the processor time that writing through LevelDB
- * takes.
+ * Bulk-loads the initial records into a closed database, by writing whole tables and adding them to
+ * LevelDB's manifest. This takes a quarter of the CPU time of writing through LevelDB.
  *
  *     records ─► table ─► file      (the next table is made while one is written)
  *                    └──► manifest, at the end
  *
- * Nothing is atomic here: it is for a directory that counts only when it is complete.
+ * Nothing here is atomic, so use it only in a directory that is discarded unless it is complete.
  *
  * Format: LevelDB 1.20, db/version_edit.cc.
  */
@@ -19,7 +18,7 @@ import { recordPieces, varint } from './level-log.ts'
 import { fileName, manifestPath, readVersion, type LiveTable } from './level-manifest.ts'
 import { SEQUENCE, TableBuilder } from './table-builder.ts'
 
-/** What LevelDB keeps in level 1, and ten times as much in each after it. */
+/** The capacity of LevelDB's level 1. Each further level holds ten times as much. */
 const LEVEL_BYTES = 10 * 1024 * 1024
 const LAST_LEVEL = 6
 
@@ -28,7 +27,7 @@ export class TableLoader {
   readonly #tables: LiveTable[]
   #nextNumber: number
   #builder: TableBuilder
-  /** The one whose table is being written. */
+  /** The builder whose table is being written to disk. */
   #other: TableBuilder
   #writing: Promise<void>
 
@@ -41,14 +40,14 @@ export class TableLoader {
     this.#writing = Promise.resolve()
   }
 
-  /** For a database that LevelDB has created, and that has no entry. */
+  /** The database must have been created by LevelDB, and be empty. */
   static async open(directory: string): Promise<TableLoader> {
     const version = await readVersion(directory)
     if (typeof version !== 'object') throw new Error(`the manifest in ${directory} cannot be read`)
     return new TableLoader(directory, version.nextNumber)
   }
 
-  /** In the order of their keys, each of them once. Resolves when there is room for more. */
+  /** Records must come in key order, without duplicates. Resolves when there is room for more. */
   async add(records: readonly BackendRecord[]): Promise<void> {
     for (const { key, value } of records) {
       this.#builder.add(key, value)
@@ -56,7 +55,10 @@ export class TableLoader {
     }
   }
 
-  /** LevelDB finds all of it when it opens the database next. */
+  /**
+   * Writes the last table and the manifest. LevelDB finds the records when it next opens the
+   * database.
+   */
   async finish(): Promise<void> {
     if (!this.#builder.isEmpty) await this.#endTable()
     await this.#writing
@@ -65,7 +67,7 @@ export class TableLoader {
     await appendFile(path, Buffer.concat(recordPieces(size, [this.#edit()])))
   }
 
-  /** Nothing is written any more when it resolves, whatever has come of it. */
+  /** Waits for the write in flight, and ignores its result. */
   async settle(): Promise<void> {
     await this.#writing.catch(() => undefined)
   }
@@ -78,14 +80,16 @@ export class TableLoader {
     await this.#writing
     const path = join(this.#directory, fileName(number, 'ldb'))
     this.#writing = writeFile(path, content, { flush: true })
-    // Whoever waits for it next is told.
+    // The next await of this promise gets the error.
     this.#writing.catch(() => undefined)
     this.#builder = this.#other
     this.#builder.clear()
     this.#other = builder
   }
 
-  /** The tables lie side by side, so any level but the first takes them: here one that has room. */
+  /**
+   * The tables do not overlap, so they can go to any level but 0. This picks the first with room.
+   */
   #edit(): Buffer {
     const bytes = this.#tables.reduce((sum, { size }) => sum + size, 0)
     let level = 1

@@ -1,11 +1,11 @@
 /**
- * Reads the tables of a database for a scan, one at a time. Those of a large one are read in a thread
- * that checks their records too: checksums are a fifth of what a restore takes.
+ * Reads a database's tables for a scan, one at a time. For a large database, a worker thread reads
+ * them and verifies their records, because checksums are a fifth of a restore's time.
  *
  *     scan     ── table 2 ──►  thread: file → shared memory, checksums of its records
- *     table 1  ◄─ it is whole ─┘
+ *     table 1  ◄── verified ───┘
  *
- * Without a thread (a small database, one processor, no thread to be had) the scan checks them itself.
+ * Without a thread (a small database, one CPU, or none available), the scan verifies them itself.
  */
 
 import { availableParallelism } from 'node:os'
@@ -14,7 +14,7 @@ import { Worker } from 'node:worker_threads'
 import { readTable, type ReadTable } from './level-files.ts'
 import { fileName, type LiveTable } from './level-manifest.ts'
 
-/** What the thread is asked for (table-worker.ts). */
+/** A request to the worker thread (table-worker.ts). */
 export interface TableRequest {
   readonly directory: string
   readonly number: number
@@ -22,25 +22,25 @@ export interface TableRequest {
   readonly memory: SharedArrayBuffer
 }
 
-/** What is used of a Worker. */
+/** The part of Worker that the reader uses. */
 export interface TableThread {
   postMessage(request: TableRequest): void
-  /** Whether the table is in the memory, and every record in it whole. */
+  /** The message says whether the table was read and all its records are intact. */
   on(event: 'message', listener: (isWhole: boolean) => void): unknown
   on(event: 'error' | 'exit', listener: () => void): unknown
   terminate(): unknown
 }
 
 export interface TableThreads {
-  /** A smaller database is read before a thread has started. */
+  /** A smaller database is read faster than a thread starts. */
   readonly fromBytes: number
-  /** May throw where the system has none left. */
+  /** May throw if the system cannot start another thread. */
   start(): TableThread
 }
 
 export const TABLE_THREADS: TableThreads = {
   fromBytes: availableParallelism() > 1 ? 64 * 1024 * 1024 : Infinity,
-  // The name of the file as it is compiled.
+  // This is the file's name after the build.
   start: () => new Worker(new URL('./table-worker.js', import.meta.url)),
 }
 
@@ -52,7 +52,7 @@ export const NO_THREADS: TableThreads = {
 }
 
 export type CheckedTable = ReadTable & {
-  /** Each record in it is known to be as it was written. */
+  /** Whether all its records have been verified. */
   readonly isChecked: boolean
 }
 
@@ -67,21 +67,21 @@ export class TableReader {
   #thread: TableThread | undefined
   #reading: Reading | undefined
 
-  /** `bytes` of all tables that are to be read. */
+  /** `bytes` is the total size of the tables to be read. */
   constructor(directory: string, bytes: number, threads: TableThreads) {
     this.#directory = directory
     this.#thread = bytes < threads.fromBytes ? undefined : this.#start(threads)
     this.#reading = undefined
   }
 
-  /** For tables up to this size. */
+  /** Allocates a buffer for tables up to this size. */
   memory(bytes: number): Buffer {
     return this.#thread === undefined
       ? Buffer.allocUnsafeSlow(bytes)
       : Buffer.from(new SharedArrayBuffer(bytes))
   }
 
-  /** Into `memory`, which this reader has given. One at a time. */
+  /** Reads a table into a buffer from `memory()`. One call at a time. */
   read(table: LiveTable, memory: Buffer): Promise<CheckedTable> {
     const { buffer } = memory
     const thread = this.#thread
@@ -95,7 +95,7 @@ export class TableReader {
     })
   }
 
-  /** What is being read still comes. */
+  /** A read in flight still resolves. */
   close(): void {
     this.#thread?.terminate()
   }
@@ -112,7 +112,10 @@ export class TableReader {
     }
   }
 
-  /** What is wrong with a table is found out here, in the same way as without a thread. */
+  /**
+   * A table that failed in the thread is read again here, so errors are the same as without a
+   * thread.
+   */
   #onAnswer(isWhole: boolean): void {
     const reading = this.#reading
     this.#reading = undefined

@@ -1,16 +1,15 @@
 /**
- * All records of a state database of which every entry is in a table, or all from a key on, read
- * from LevelDB's tables themselves. Its iterator makes two Buffers for each record on the way from
- * C++, which costs more than all that a restore or a backup does with them, and maps the tables into
- * memory, where they stay.
+ * Reads the records of a state database directly from its tables; every entry must already be in
+ * one. LevelDB's iterator allocates two Buffers per record, which costs more than everything a
+ * restore or backup does with them. It also maps the tables into memory, where they stay.
  *
  *     tables, by their first key     ├─────1─────┤
  *                                                 ├────2────┤
- *     a key in two tables counts                     ├─3─┤            (the newer entry of it)
- *     as the newer one has it                                ├────4────┤
+ *     if two tables have a key,                      ├─3─┤
+ *     the newer entry is used                                ├────4────┤
  *
- * LevelDB may replace tables at the same time. One that is gone has its entries in others: the
- * manifest is read again, and the scan goes on behind the last key.
+ * LevelDB may compact during the scan. If a table is gone, its entries are in others, so the scan
+ * rereads the manifest and continues after the last key.
  */
 
 import type { BackendRecord } from '../../base/ports.ts'
@@ -43,7 +42,7 @@ interface OpenTable {
   readonly cursor: TableCursor
   readonly largest: Buffer
   readonly isChecked: boolean
-  /** What its bytes stand in. */
+  /** The buffer that holds the table. */
   readonly memory: Buffer
 }
 
@@ -53,26 +52,29 @@ export class TableScan implements OpenRead {
   readonly #host: ViewHost
   #threads: TableThreads
   #reader: TableReader | undefined
-  /** Neither open nor ahead, by their smallest keys. */
+  /** The tables not yet read, ordered by smallest key. */
   #waiting: LiveTable[]
-  /** By the entries that they are on: the smallest key first, of equal ones the newest. */
+  /** Ordered by current entry: smallest key first, and newest first among equal keys. */
   #open: OpenTable[]
-  /** The stored keys of records one behind the other, up to the last that was passed. */
+  /** The stored keys of recent records, back to back. */
   #keys: Buffer
   #lastStart: number
   #lastEnd: number
-  /** The next of those that wait, read while the open ones are used. */
+  /** The next table, prefetched while the open ones are in use. */
   #ahead: ReadAhead | undefined
-  /** Memory of finished tables. Used again between two batches: the last records stand in it. */
+  /**
+   * Buffers of finished tables. They are reused only between batches, because records point into
+   * them.
+   */
   #memories: Buffer[]
-  /** Of the tables that waited at the last look. */
+  /** The size of the largest waiting table when the manifest was last read. */
   #largestBytes: number
   /** Entries that were written later are left out. */
   #lastSequence: number
-  /** The store has ended the scan while its records are being read. */
+  /** The store aborted the scan while it was being read. */
   #isEnded: boolean
 
-  /** `start` is a key as stored. */
+  /** `start` is a stored key. */
   constructor(
     directory: string,
     host: ViewHost,
@@ -97,21 +99,23 @@ export class TableScan implements OpenRead {
   }
 
   /**
-   * Leaves out what is written from now on. Call it while nothing is being written; and so that LevelDB
-   * keeps what later writes replace, take a snapshot before their first compaction.
+   * Pins the scan to the current contents. Call it while no write is in flight, and take a LevelDB
+   * snapshot before the next compaction, so that overwritten entries are kept.
    *
-   * Such a scan runs beside other work, and checks records by itself: memory that was shared with a
-   * thread comes back late.
+   * A pinned scan runs alongside other work, so it uses no thread: shared memory is freed late.
    */
   async fix(): Promise<void> {
     this.#threads = NO_THREADS
     this.#lastSequence = (await this.#version()).lastSequence
   }
 
-  /** In key order, to be called once. A batch is good until the next one is asked for. */
+  /**
+   * Yields the records in key order. Call it once. A batch is valid until the next one is
+   * requested.
+   */
   async *batches(): AsyncGenerator<readonly BackendRecord[]> {
     try {
-      await this.#look()
+      await this.#findTables()
       while (await this.#openTables()) {
         const batch = this.#nextBatch()
         if (batch.length > 0) yield batch
@@ -130,12 +134,12 @@ export class TableScan implements OpenRead {
     this.#reader?.close()
   }
 
-  #checkWanted(): void {
+  #checkNotAborted(): void {
     if (this.#isEnded) throw new ViewEndedError()
   }
 
-  /** Finds the tables that have keys behind the last one. */
-  async #look(): Promise<void> {
+  /** Finds the tables that have keys after the last one read. */
+  async #findTables(): Promise<void> {
     const version = await this.#version()
     const last = this.#lastKey
     this.#waiting = [...version.tables.values()]
@@ -160,10 +164,10 @@ export class TableScan implements OpenRead {
     return this.#keys.subarray(this.#lastStart, this.#lastEnd)
   }
 
-  /** Opens those that may have the next key; false when there is none. */
+  /** Opens every table that may hold the next key. Returns false if there is none. */
   async #openTables(): Promise<boolean> {
     for (;;) {
-      this.#checkWanted()
+      this.#checkNotAborted()
       const [first] = this.#open
       const next = this.#ahead
       if (next === undefined) return first !== undefined
@@ -178,7 +182,7 @@ export class TableScan implements OpenRead {
       const version = await readVersion(this.#directory)
       const isReplaced = typeof version === 'object' && !version.tables.has(table.number)
       if (!isReplaced) throw new Error(`table ${name} ${content}`)
-      await this.#look()
+      await this.#findTables()
       return
     }
     const cursor = new TableCursor(content)
@@ -201,15 +205,15 @@ export class TableScan implements OpenRead {
     this.#ahead = { table, memory, reading: reader.read(table, memory) }
   }
 
-  /** Room for any table: each that was made for one would have to make way for the next larger one. */
+  /** New buffers fit the largest table, so that they need not be replaced as larger tables come. */
   #memoryFor(bytes: number, reader: TableReader): Buffer {
     const at = this.#memories.findIndex(({ length }) => length >= bytes)
-    // When all are too small, one makes way: else they would pile up.
+    // If all are too small, drop one so that they do not pile up.
     const [memory] = this.#memories.splice(at, 1)
     return at < 0 || memory === undefined ? reader.memory(this.#largestBytes) : memory
   }
 
-  /** What can be had of the open tables before another one is needed. */
+  /** Takes records from the open tables until another table must be opened. */
   #nextBatch(): readonly BackendRecord[] {
     const batch = new Batch()
     while (!batch.isFull) {
@@ -222,11 +226,11 @@ export class TableScan implements OpenRead {
     return batch.records
   }
 
-  /** The records of the first table up to the next key of another. */
+  /** Takes records from the first table, up to the next key in any other table. */
   #takeRun(table: OpenTable, batch: Batch): void {
     const { cursor, largest, isChecked, memory } = table
     const bound = this.#nextElsewhere()
-    // Nearly always: tables of records lie side by side.
+    // This is the usual case, since record tables rarely overlap.
     const isAlone = bound === undefined || largest.compare(bound) < 0
     let hasMore = true
     do {
@@ -251,7 +255,7 @@ export class TableScan implements OpenRead {
     this.#open.splice(at < 0 ? this.#open.length : at, 0, table)
   }
 
-  /** Undefined for a deletion, for what an entry before this one has replaced, and for what is too new. */
+  /** Returns undefined for a deletion, an overwritten entry, or an entry newer than the scan. */
   #take(cursor: TableCursor, isChecked: boolean): BackendRecord | undefined {
     if (cursor.sequence > this.#lastSequence) return undefined
     if (cursor.hasKey(this.#keys, this.#lastStart, this.#lastEnd)) return undefined
@@ -265,7 +269,7 @@ export class TableScan implements OpenRead {
     return { key: this.#keys.subarray(this.#lastStart + PREFIX_BYTES, this.#lastEnd), value }
   }
 
-  /** Records keep what they stand in: memory that is full is not used again. */
+  /** Records point into the key buffer, so a full one is replaced and never reused. */
   #keepKey(cursor: TableCursor): void {
     const { keyLength } = cursor
     if (this.#lastEnd + keyLength > this.#keys.length) {

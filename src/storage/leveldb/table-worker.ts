@@ -1,4 +1,4 @@
-/** The program of a thread that reads tables and checks the records in them. */
+/** The entry point of the worker thread that reads tables and verifies their records. */
 
 import { parentPort } from 'node:worker_threads'
 
@@ -8,7 +8,7 @@ import { TableCursor } from './level-table.ts'
 import { isRecordWhole } from '../record-codec.ts'
 import type { TableRequest } from './table-reader.ts'
 
-assert(parentPort !== null, 'this is the program of a worker thread')
+assert(parentPort !== null, 'this file runs in a worker thread')
 const port = parentPort
 port.on('message', (request: TableRequest) => {
   void isTableWhole(request).then((isWhole) => port.postMessage(isWhole))

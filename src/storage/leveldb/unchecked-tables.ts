@@ -1,12 +1,12 @@
 /**
- * The tables of a database that was opened without reading them. LevelDB does not look at the checksums of
- * what it merges: of a damaged table it makes whole ones, in which records are changed or missing. So each
- * table has one more name until it is checked, and stays when LevelDB replaces it:
+ * Tracks the tables of a database that was opened without verifying them. LevelDB ignores checksums
+ * when it compacts, so it turns a damaged table into valid ones with changed or missing records.
+ * Each table therefore keeps a hard link until it is verified, even if LevelDB replaces it:
  *
  *     state/000012.ldb ──────────────────┐
  *     state/links/unchecked/000012.ldb ──┴── the file
  *
- * A damaged one keeps that name. The next start finds it there, and is refused.
+ * A damaged table keeps its link. The next start finds it and refuses to run.
  */
 
 import { link, mkdir, readdir, rm, unlink } from 'node:fs/promises'
@@ -18,12 +18,18 @@ import { damageOf } from './level-files.ts'
 import { fileName, readVersion } from './level-manifest.ts'
 import { uncheckedFolder } from './table-links.ts'
 
-/** After a table comes a rest of so many times as long as it took: clients have the processor. */
-const REST = 50
-/** A server does not wait for a rest to stop; a thread of its own would end in the first one. */
+/**
+ * After each table the audit sleeps this many times as long as the check took, to leave the CPU to
+ * clients.
+ */
+const SLEEP_FACTOR = 50
+/**
+ * The sleep must not keep a server alive, but a worker thread would exit during it unless it is
+ * ref'd.
+ */
 const KEEPS_ALIVE = { ref: !isMainThread }
 
-/** Before the database is opened unchecked. Rejects where files cannot have a second name. */
+/** Call before opening the database unchecked. Rejects if the file system has no hard links. */
 export async function keepUnchecked(directory: string): Promise<void> {
   const folder = uncheckedFolder(directory)
   const version = await readVersion(directory)
@@ -34,8 +40,8 @@ export async function keepUnchecked(directory: string): Promise<void> {
 }
 
 /**
- * Before the database is opened: a phrase about a damaged table that LevelDB has replaced since an earlier
- * start. Without one, no table is left in the folder.
+ * Call before opening the database. Describes a damaged table that LevelDB has replaced since an
+ * earlier start. If there is none, it removes all links.
  */
 export async function findReplacedDamage(directory: string): Promise<string | undefined> {
   const folder = uncheckedFolder(directory)
@@ -52,8 +58,8 @@ export async function findReplacedDamage(directory: string): Promise<string | un
 }
 
 /**
- * Checks the tables while the database is in use, until `isOver`: a phrase about the first damage. Those
- * that were replaced come first, since their space is wanted back.
+ * Verifies the tables while the database is in use, until `isOver`, and describes the first damage.
+ * Replaced tables go first, so that their space is freed.
  */
 export async function auditTables(
   directory: string,
@@ -73,6 +79,6 @@ export async function auditTables(
     memory = read.memory
     await unlink(join(folder, name))
     const tookMs = performance.now() - startMs
-    if (replaced === undefined) await setTimeout(REST * tookMs, undefined, KEEPS_ALIVE)
+    if (replaced === undefined) await setTimeout(SLEEP_FACTOR * tookMs, undefined, KEEPS_ALIVE)
   }
 }

@@ -1,13 +1,13 @@
 /**
- * A small file beside the log that says how far the log was durable. LevelDB takes a log file
- * whose tail is cut or damaged for the trace of a crash and goes on without the tail; only a
- * witness outside of it can tell a write that nobody was promised from one that was.
+ * A small file next to the log that records how far the log was durable. LevelDB treats a cut or
+ * damaged tail as the trace of a crash and silently drops it. Only an outside record can show that
+ * the dropped writes had been acknowledged.
  *
  *   0 magic 'QDM1'   4 CRC-32 of the rest   8 sequence (u64)   16 last index (u64)
  *   24 checksum of that block
  *
- * It is written some milliseconds behind the synced blocks, without a sync of its own and without
- * anybody waiting. Invariant: it may lag behind the log (a kill, a power cut), it never runs ahead of it.
+ * It is written a few milliseconds after the blocks are synced, without a sync, and nothing waits
+ * for it. Invariant: it may lag the log (after a kill or power loss) but is never ahead of it.
  */
 
 import { crc32 } from 'node:zlib'
@@ -19,7 +19,7 @@ const MAGIC = 0x5144_4d31
 const BYTES = 28
 const CHECKED_FROM = 8
 
-/** Why a delay: at each block, it took a tenth of the time in which one client's put is answered. */
+/** Writing the mark after every block added a tenth to a single client's put latency. */
 const DELAY_MS = 10
 
 export interface DurableMark {
@@ -68,13 +68,16 @@ export class DurableMarker {
     return new DurableMarker(await files.openRewritten(path), onError)
   }
 
-  /** Says that everything up to `mark` is durable. Returns at once; what is written is the newest mark. */
+  /**
+   * Records that everything up to `mark` is durable. Returns at once; only the newest mark is
+   * written.
+   */
   record(mark: DurableMark): void {
     this.#next = mark
     this.#schedule()
   }
 
-  /** Writes what was recorded last. */
+  /** Writes the last recorded mark, then closes the file. */
   async close(): Promise<void> {
     await this.#writing
     clearTimeout(this.#timer)

@@ -1,5 +1,5 @@
 /**
- * The bytes of the Raft log on disk. One group commit is one block, one LevelDB value:
+ * The on-disk format of the Raft log. Each group commit is one block, stored as one LevelDB value:
  *
  *   0  magic 'QLB1'                  28 compacted index (u64)     60 vote length (u8)
  *   4  checksum (u32)                36 first index (u64)         61 flags (u8): 1 = reset
@@ -8,11 +8,11 @@
  *   20 entry count (u32)             then per entry: term (u64), type (u8), length (u32), data
  *   24 total length (u32)
  *
- * The checksum is CRC-32 over everything after it, seeded with the previous block's checksum, and
- * blocks are numbered by sequence without gaps. So a missing block, a swapped one and a flipped
- * bit all break the chain; LevelDB alone skips over a damaged record in silence.
+ * The checksum is a CRC-32 of everything after it, seeded with the previous block's checksum, and
+ * sequence numbers have no gaps. So a missing block, a swapped block and a flipped bit all break
+ * the chain. LevelDB by itself silently skips a damaged record.
  *
- * Every block repeats the hard state, so the newest block alone tells it.
+ * Every block repeats the hard state, so recovery needs only the newest block for it.
  */
 
 import { crc32 } from 'node:zlib'
@@ -27,7 +27,7 @@ const ENTRY_HEADER_BYTES = 13
 const CHECKED_FROM = 8
 const FLAG_RESET = 1
 const MAX_BLOCK_BYTES = 0x7fff_ffff
-/** A buffer that one huge block made is not kept for the small ones that follow. */
+/** Larger buffers are not kept for reuse. */
 const KEPT_BUFFER_BYTES = 4 * 1024 * 1024
 
 const TYPE_CODES: Record<EntryType, number> = { EntryNormal: 0, EntryConfChange: 1 }
@@ -36,9 +36,9 @@ const TYPES: readonly (EntryType | undefined)[] = ['EntryNormal', 'EntryConfChan
 export interface StoredBlock {
   readonly sequence: number
   readonly previousChecksum: number
-  /** Entries up to here were forgotten when the block was written. */
+  /** The last compacted index when the block was written. */
   readonly compacted: number
-  /** Every earlier entry is void, whatever its index. */
+  /** Discards every earlier entry, whatever its index. */
   readonly reset: boolean
   readonly hardState: HardState
   readonly entries: readonly Entry[]
@@ -48,17 +48,17 @@ export interface DecodedBlock extends StoredBlock {
   readonly checksum: number
 }
 
-/** Blocks before `sequence` are void; the chain goes on from `previousChecksum`. */
+/** Blocks before `sequence` are obsolete. The chain continues from `previousChecksum`. */
 export interface LogAnchor {
   readonly sequence: number
   readonly previousChecksum: number
   readonly compacted: number
 }
 
-/** Where a new log starts. */
+/** The anchor of a new log. */
 export const FIRST_ANCHOR: LogAnchor = { sequence: 1, previousChecksum: 0, compacted: 0 }
 
-/** Encodes blocks into one buffer that it reuses: the bytes are good until the next call. */
+/** Encodes blocks into a reused buffer. The bytes are valid until the next call. */
 export class BlockEncoder {
   #buffer: Buffer
 
@@ -115,9 +115,8 @@ function writeEntry(bytes: Buffer, entry: Entry, offset: number): number {
 }
 
 /**
- * The block, or a phrase that says what is wrong with it. Entry data are views into `value`. The
- * checksum is verified against the previous checksum that the block itself names; whether that is
- * the right one is for the replay to judge.
+ * Returns the block, or a phrase that describes the damage. Entry data are views into `value`. The
+ * checksum is verified with the seed that the block itself names; the replay checks that seed.
  */
 export function decodeBlock(value: Uint8Array): DecodedBlock | string {
   const bytes = asBuffer(value)

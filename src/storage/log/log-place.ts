@@ -1,10 +1,11 @@
 /**
- * Where a member's log is: in the member's folder, or on a disk of its own. Then the folder has a link:
+ * A member's log is either in its folder or on a separate disk. In the second case the folder has a
+ * link:
  *
  *   <data-dir>/member/log ─► <wal-dir>/log-<random>
  *
- * Why a link: whoever starts the member without the setting finds the log all the same. And a name that
- * nobody else takes lets members share the disk.
+ * With a link, a start without `--wal-dir` still finds the log. The random name lets several
+ * members share the disk.
  */
 
 import { lstat, mkdtemp, readlink, realpath, rm, symlink } from 'node:fs/promises'
@@ -18,14 +19,14 @@ import { makeFolder } from '../make-folder.ts'
 export const LOG = 'log'
 const PREFIX = 'log-'
 
-/** Before anything is in the log. Without `disk` it is to be in the member's folder. */
+/** Call before the log is created. Without `disk`, the log stays in the member's folder. */
 export async function placeLog(member: string, disk: string | undefined): Promise<void> {
   if (disk === undefined) return
   await makeFolder(resolve(disk))
   await symlink(await mkdtemp(join(resolve(disk), PREFIX)), join(member, LOG), 'dir')
 }
 
-/** The member's folder with all that is in it, and its log, wherever that is. */
+/** Syncs the member's folder and its log, wherever that is. */
 export async function syncMember(member: string): Promise<void> {
   await syncTree(member)
   const place = await linkedPlace(member)
@@ -34,14 +35,14 @@ export async function syncMember(member: string): Promise<void> {
   await syncPath(dirname(place))
 }
 
-/** The log goes first: as long as there is the link, an interrupted removal can be repeated. */
+/** Removes the log first: while the link exists, an interrupted removal can be repeated. */
 export async function removeMember(member: string): Promise<void> {
   const place = await linkedPlace(member)
   if (place !== undefined) await rm(place, { recursive: true, force: true })
   await rm(member, { recursive: true, force: true })
 }
 
-/** The folder that a link leads to which is not there: a disk that is not mounted, as a rule. */
+/** Returns the target of a dangling log link, which usually means an unmounted disk. */
 export async function missingPlace(member: string): Promise<string | undefined> {
   const place = await linkedPlace(member)
   if (place === undefined) return undefined
@@ -51,7 +52,7 @@ export async function missingPlace(member: string): Promise<string | undefined> 
   )
 }
 
-/** A log that exists stays where it is. */
+/** Warns if an existing log is not in `disk`. It is never moved automatically. */
 export async function warnOfOtherPlace(
   member: string,
   disk: string | undefined,

@@ -1,8 +1,8 @@
 /**
- * Rebuilds a Raft log from its blocks in sequence order, and knows while it runs which block
- * holds which live entries. The store keeps one for its whole life: what it would rebuild after
- * a crash and what it drops at compaction are decided by the same code. A block is added once it
- * is durable, so compaction never drops what a block in flight is about to replace.
+ * Rebuilds a Raft log from its blocks, and tracks which block holds which live entries. The store
+ * keeps one instance for its lifetime, so the same code decides what recovery rebuilds and what
+ * compaction drops. A block is added only once it is durable, so compaction never drops entries
+ * that a block in flight is about to replace.
  *
  *   blocks   #1 [1..4]   #2 [5..9]   #3 [7..8]      #3 overwrote 7..9 (Raft §5.3)
  *   log       1  2  3  4  5  6  7' 8'
@@ -15,8 +15,8 @@ import type { Entry, HardState } from '../../raft/types.ts'
 import type { DecodedBlock, LogAnchor, StoredBlock } from './log-block.ts'
 
 /**
- * A block on disk: its place in the chain and the last index it holds, 0 for none. A later block
- * may have overwritten that index: then this one is dropped later than it could be, no more.
+ * A block's place in the chain and its last index, or 0 if it has no entries. If a later block
+ * overwrote that index, this block is only dropped later than necessary.
  */
 interface BlockMark {
   readonly sequence: number
@@ -67,7 +67,7 @@ export class LogReplay {
     return this.#hardState
   }
 
-  /** Where recovery starts once what was dropped is deleted. */
+  /** The point where recovery starts after the dropped blocks are deleted. */
   get anchor(): LogAnchor {
     return this.#anchor
   }
@@ -79,7 +79,7 @@ export class LogReplay {
     return this.#blocks[this.#head + sequence - first.sequence]?.checksum
   }
 
-  /** Why `block` cannot follow what came before, or undefined: then it may be added. */
+  /** Returns the reason why `block` cannot be added next, or undefined if it can. */
   problemWith(block: DecodedBlock): string | undefined {
     if (block.sequence !== this.#nextSequence) {
       const missing = `group commits ${this.#nextSequence} to ${block.sequence - 1} are missing`
@@ -115,8 +115,8 @@ export class LogReplay {
   }
 
   /**
-   * Drops the oldest blocks that hold nothing live: they may be deleted once the result is durable.
-   * The newest block always stays: it carries the hard state and the chain.
+   * Drops the oldest blocks that have no live entries. They may be deleted once the returned anchor
+   * is durable. The newest block always stays, because it carries the hard state and the chain.
    */
   drop(): LogAnchor {
     let count = 0
@@ -147,7 +147,7 @@ export class LogReplay {
   }
 }
 
-/** The entries that the blocks leave alive. */
+/** Collects the entries that are still live after all blocks. */
 export class EntryReplay {
   #entries: Entry[]
 

@@ -1,10 +1,11 @@
 /**
- * A part of the Raft log: a LevelDB of its own, which holds some of the blocks.
+ * One segment of the Raft log: a separate LevelDB database that holds a run of blocks.
  *
  *   01 <sequence>   a block (log-block.ts), so that key order is the order of writing
  *
- * LevelDB makes it and reads it, and is closed while blocks are added (level-appender.ts). So they
- * are written a second time, as tables, only when LevelDB recovers them at a start.
+ * LevelDB creates and reads the segment, but is closed while blocks are appended
+ * (level-appender.ts). So blocks are rewritten as tables only when LevelDB recovers them at a
+ * start.
  */
 
 import { assert } from '../../base/assert.ts'
@@ -19,7 +20,7 @@ const BLOCK_KEY_BYTES = 9
 const READ_BLOCKS = 1000
 const READ_BATCH_BYTES = 4 * 1024 * 1024
 
-/** Room for all that a segment holds, so that LevelDB makes one table of it. */
+/** The write buffer fits a whole segment, so LevelDB makes a single table of it. */
 const LEVEL_OPTIONS = {
   writeBufferSize: 128 * 1024 * 1024,
   cacheSize: 1024 * 1024,
@@ -33,9 +34,9 @@ export class LogSegment {
   readonly number: number
   readonly directory: string
   readonly #files: Files
-  /** While it is read. */
+  /** Set while the segment is being read. */
   #db: LevelDatabase | undefined
-  /** While blocks are added. */
+  /** Set while blocks are being appended. */
   #appender: LevelAppender | undefined
   #closing: Promise<void>
   #bytes: number
@@ -52,7 +53,7 @@ export class LogSegment {
     this.#lastSequence = 0
   }
 
-  /** To be read; made when the directory is absent or empty. Undefined when that went well. */
+  /** Opens the segment for reading, and creates it if necessary. Returns undefined on success. */
   async open(): Promise<StorageFailure | undefined> {
     const opened = await this.#files.openLevel(this.directory, LEVEL_OPTIONS)
     if (!opened.ok) return opened
@@ -70,7 +71,7 @@ export class LogSegment {
     return this.#lastSequence
   }
 
-  /** The blocks from `sequence` on, in order. Once, while it is open. */
+  /** Yields the blocks from `sequence` on, in order. Call it once, while the segment is open. */
   async *read(sequence: number): AsyncGenerator<readonly StoredBlockEntry[]> {
     assert(this.#db !== undefined, 'a segment is open while it is read')
     const iterator = this.#db.iterator({
@@ -91,12 +92,12 @@ export class LogSegment {
     }
   }
 
-  /** From now on blocks can be added. Once, after it was opened and closed. */
+  /** Allows appends. Call it once, after the segment has been opened and closed. */
   async startAppending(isSynced: boolean): Promise<void> {
     this.#appender = await this.#files.openAppender(this.directory, isSynced)
   }
 
-  /** Resolves when it is on disk. */
+  /** Resolves when the block is on disk. */
   append(sequence: number, bytes: Buffer, mayBlock: boolean): Promise<void> {
     assert(this.#appender !== undefined, 'a segment takes blocks after startAppending')
     this.#bytes += bytes.length
@@ -104,7 +105,7 @@ export class LogSegment {
     return this.#appender.put(sequence, blockKey(sequence), bytes, mayBlock)
   }
 
-  /** May be called more than once: it resolves when all is closed that was open. */
+  /** May be called more than once. Resolves when everything is closed. */
   close(): Promise<void> {
     const before = this.#closing.catch(() => undefined)
     this.#closing = before.then(() => this.#close())

@@ -1,19 +1,19 @@
 /**
- * The blocks of the Raft log, in segments below its directory:
+ * Stores the blocks of the Raft log in segments:
  *
- *     segment-000007        full: no block is added to it any more
+ *     segment-000007        full, closed for appends
  *     segment-000008        the newest blocks
  *     segment-000009        prepared: the next one, still empty
  *
- *     segment-000009.new    while it is made; a start removes it
- *     segment-000006.old    while it is removed; a start goes on with that
+ *     segment-000009.new    being created; a start removes it
+ *     segment-000006.old    being removed; a start finishes that
  *
- * Why segments: in one LevelDB each block is written twice, to its log file and to a table, whose
- * sync holds up that of the log; then it is deleted, and the tables are merged. A full segment goes
- * as it is, once nothing in it is needed.
+ * A single LevelDB would write each block twice, to its log file and to a table, and the table's
+ * sync would delay the log's. Deleting blocks would then cause table merges. A full segment is
+ * simply removed once none of its blocks is needed.
  *
- * Invariant: what has a segment's name is a whole database. Blocks go to the newest segment alone,
- * so that the order of their numbers is the order of the blocks.
+ * Invariant: a directory with a segment's name is a complete database. Blocks go only to the newest
+ * segment, so segment order is block order.
  */
 
 import { join } from 'node:path'
@@ -30,19 +30,19 @@ const LEFTOVER_NAME = /^segment-\d{6,}\.(new|old)$/
 const UNFINISHED = '.new'
 const REMOVED = '.old'
 
-/** LevelDB's log file has room for the blocks of a segment and what it puts around them. */
+/** Sizes LevelDB's log file for a segment's blocks plus LevelDB's framing. */
 const LOG_FILE_FACTOR = 1.25
 
 export type OpenedLogSegment = { readonly ok: true; readonly segment: LogSegment } | StorageFailure
 
-/** Told what failed, such as 'closing a segment of': the log can keep its promises no longer. */
+/** Reports a fatal failure. `doing` is a phrase such as 'closing a segment of'. */
 export type LogFailure = (doing: string, error: unknown) => void
 
 export interface LogSegmentsOptions {
   readonly files: Files
   readonly logger: Logger
   readonly onFailure: LogFailure
-  /** Whether what is appended is on disk when its append resolves. */
+  /** Whether an append is synced before it resolves. */
   readonly isSynced: boolean
 }
 
@@ -52,11 +52,11 @@ export class LogSegments {
   readonly #directory: string
   /** Oldest first. The last one takes the blocks; the others are closed. */
   #segments: readonly LogSegment[]
-  /** The one after them, once it is ready. */
+  /** The next segment, once it is ready. */
   #next: LogSegment | undefined
   #preparing: Promise<void> | undefined
 
-  /** The caller sees to it that nobody else uses `directory`. */
+  /** The caller must have exclusive use of `directory`. */
   constructor(options: LogSegmentsOptions, directory: string) {
     this.#options = options
     this.#files = options.files
@@ -67,9 +67,8 @@ export class LogSegments {
   }
 
   /**
-   * What is there, to be read: each segment until the next one is asked for. Makes the first one when
-   * there is none. To be called once, before anything else, and until it ends: then blocks can be
-   * added.
+   * Yields the existing segments for reading; each stays open until the next is requested. Creates
+   * the first segment if there is none. Iterate it once, to the end, before appending.
    */
   async *open(): AsyncGenerator<OpenedLogSegment> {
     const numbers = await this.#find()
@@ -89,10 +88,10 @@ export class LogSegments {
     await this.#newest.startAppending(this.#options.isSynced)
   }
 
-  /** Resolves when it is on disk. One at a time, in order. */
+  /** Resolves when the block is on disk. One call at a time, in order. */
   append(sequence: number, bytes: Buffer, mayBlock = false): Promise<void> {
     const { logSegmentBytes } = this.#files
-    if (this.#newest.bytes >= logSegmentBytes) this.#turnToNext()
+    if (this.#newest.bytes >= logSegmentBytes) this.#rotate()
     const appended = this.#newest.append(sequence, bytes, mayBlock)
     if (this.#newest.bytes >= logSegmentBytes / 2) this.#prepareNext()
     return appended
@@ -103,7 +102,7 @@ export class LogSegments {
     return this.#segments.some((segment) => this.#isBefore(segment, sequence))
   }
 
-  /** Removes them. */
+  /** Removes the segments whose blocks all come before `sequence`. */
   async removeBefore(sequence: number): Promise<void> {
     const removed = this.#segments.filter((segment) => this.#isBefore(segment, sequence))
     this.#segments = this.#segments.filter((segment) => !removed.includes(segment))
@@ -130,8 +129,8 @@ export class LogSegments {
     return segment !== this.#newest && segment.lastSequence < sequence
   }
 
-  /** While the next one is not ready, blocks go on into the one in use. */
-  #turnToNext(): void {
+  /** Until the next segment is ready, blocks keep going into the current one. */
+  #rotate(): void {
     const next = this.#next
     if (next === undefined) return
     const full = this.#newest
@@ -141,7 +140,7 @@ export class LogSegments {
     full.close().catch((error: unknown) => this.#options.onFailure('closing a segment of', error))
   }
 
-  /** Beside the appends. */
+  /** Runs in the background, concurrently with appends. */
   #prepareNext(): void {
     this.#preparing ??= this.#prepare(this.#newest.number + 1).catch((error: unknown) =>
       this.#options.onFailure('preparing a segment of', error),
@@ -154,7 +153,10 @@ export class LogSegments {
     this.#next = created.segment
   }
 
-  /** A new one, whole and durable before it has its name, and ready to take blocks. */
+  /**
+   * Creates a segment that is ready for appends. It is complete and durable before it gets its
+   * name.
+   */
   async #create(number: number): Promise<OpenedLogSegment> {
     const path = this.#pathOf(number)
     const unfinished = new LogSegment(this.#files, number, path + UNFINISHED)
@@ -169,7 +171,7 @@ export class LogSegments {
     return { ok: true, segment }
   }
 
-  /** Before a block comes: a sync that need not record a new size takes a third less. */
+  /** Preallocates the log file: a sync that need not record a new size is a third faster. */
   #extend(directory: string): Promise<void> {
     return this.#files
       .extendLogFile(directory, this.#files.logSegmentBytes * LOG_FILE_FACTOR)
@@ -181,7 +183,9 @@ export class LogSegments {
       })
   }
 
-  /** The numbers of what is there, in order. Removes what a crash left half made or half removed. */
+  /**
+   * Returns the segment numbers in order, after removing half-created and half-removed segments.
+   */
   async #find(): Promise<readonly number[]> {
     await this.#files.makeMovable?.(this.#directory, 'segment-')
     const names = await this.#files.names(this.#directory)

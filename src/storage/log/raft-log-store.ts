@@ -1,16 +1,16 @@
 /**
  * The Raft log on LevelDB: one synced write of one value per group commit (log-block.ts).
  *
- *   00               anchor: blocks before it are void
- *   segment-…        databases in this one's directory, which hold the blocks (log-segments.ts)
+ *   00               anchor: blocks before it are obsolete
+ *   segment-…        nested databases that hold the blocks (log-segments.ts)
  *   durable-mark     a file beside them (durable-marker.ts)
  *
- * Invariant: what open() returns contains every entry whose append resolved, or open() refuses.
- * Exception: the marker lags by 10 ms, so damage to the newest writes may go unnoticed.
+ * Invariant: open() either returns every entry whose append resolved, or fails. Exception: the
+ * marker lags by 10 ms, so damage to the newest writes may go unnoticed.
  *
- * Compaction moves the anchor and removes the segments that hold nothing behind it. If there are
- * any, the anchor is synced first: the one before would ask for their blocks. If there are none it
- * is not: should a crash lose it, the log is merely longer.
+ * Compaction advances the anchor and removes the segments that lie entirely before it. If there are
+ * any, the anchor is synced first, because the old anchor needs their blocks. Otherwise it is not
+ * synced: losing it in a crash only makes the log longer.
  */
 
 import { join } from 'node:path'
@@ -38,7 +38,7 @@ export type OpenedRaftLog =
 const ANCHOR_KEY = Buffer.from([0])
 const MARKER_NAME = 'durable-mark'
 
-/** For the anchor alone. */
+/** This database holds only the anchor. */
 const LEVEL_OPTIONS = {
   writeBufferSize: 64 * 1024,
   cacheSize: 64 * 1024,
@@ -47,9 +47,8 @@ const LEVEL_OPTIONS = {
 }
 
 /**
- * Opens the log in `directory` and replays it; creates it when the directory is absent or empty.
- * A tail that a crash tore before anybody was promised it is absent from what is recovered.
- * Anything else that is missing or changed is refused.
+ * Opens and replays the log in `directory`, or creates it if the directory is absent or empty. A
+ * torn tail that was never acknowledged is dropped. Any other missing or changed data is an error.
  */
 export async function openRaftLogStore(
   directory: string,
@@ -80,7 +79,7 @@ export async function openRaftLogStore(
     const markerPath = join(directory, MARKER_NAME)
     const problem = await checkMarker(files, markerPath, replay, logger)
     if (problem !== undefined) return await refuse(corrupt(directory, problem))
-    // What recovery found is durable now: LevelDB has written it again as synced tables.
+    // The recovered blocks are durable now: LevelDB has rewritten them as synced tables.
     await segments.removeBefore(replay.anchor.sequence)
     const marker = await DurableMarker.open(files, markerPath, (error) =>
       onFailure('writing the durable mark of', error),
@@ -132,7 +131,7 @@ async function readAnchor(db: LevelDatabase): Promise<LogAnchor | undefined> {
   return value === undefined ? FIRST_ANCHOR : decodeAnchor(value)
 }
 
-/** Or a phrase that says where the log is damaged. */
+/** Adds the blocks to the replay. Returns a description of the first damage, if any. */
 function addBlocks(
   replay: LogReplay,
   entries: EntryReplay,
@@ -153,7 +152,7 @@ function addBlocks(
   return undefined
 }
 
-/** What the marker witnesses against the log, or undefined. */
+/** Compares the log with the marker, and describes any acknowledged data that is missing. */
 async function checkMarker(
   files: Files,
   path: string,
@@ -213,7 +212,7 @@ class LevelRaftLogStore implements RaftLogStore {
     assertContiguous(entries, this.#replay)
     const { nextSequence, checksum, compacted } = this.#replay
     const hardState = block.hardState ?? this.#replay.hardState
-    // Why without a spread: it took a twentieth of a follower's time.
+    // No object spread here: it took 5% of a follower's CPU time.
     const stored = {
       sequence: nextSequence,
       previousChecksum: checksum,

@@ -1,4 +1,4 @@
-/** The two disks of a member in memory: for tests, the simulator, and servers inside of a program. */
+/** A member's log and state disks in memory, for tests and embedded servers. */
 
 import {
   MemoryLogDisk,
@@ -8,7 +8,6 @@ import {
 import { MemoryStateDisk, openMemoryStateStore } from './memory-state-store.ts'
 import type { RaftLogStore, RecoveredLog, StateStore } from '../ports.ts'
 
-/** What a member has in place of a disk. */
 export interface MemoryDisks {
   readonly log: MemoryLogDisk
   readonly state: MemoryStateDisk
@@ -18,7 +17,7 @@ export function newMemoryDisks(): MemoryDisks {
   return { log: new MemoryLogDisk(), state: new MemoryStateDisk() }
 }
 
-/** The stores, and what was on the disks. */
+/** The opened stores and the data they recovered. */
 export interface OpenedMemoryDisks {
   readonly log: RaftLogStore
   readonly recoveredLog: RecoveredLog
@@ -26,7 +25,7 @@ export interface OpenedMemoryDisks {
   readonly recoveredCheckpoint: Uint8Array | undefined
 }
 
-/** With a schedule, writes are done when it says so; `stateSchedule` is that of both when absent. */
+/** `schedule` decides when writes complete. `stateSchedule` overrides it for the state store. */
 export function openMemoryDisks(
   disks: MemoryDisks,
   schedule?: DiskSchedule,

@@ -1,7 +1,7 @@
 /**
- * The Raft log in memory, with a disk that outlives it: what tests and the simulator run on. It
- * keeps what the LevelDB store keeps after a crash: every append that resolved; the one in flight
- * or not, as the caller of crash() decides; a compaction that no later append followed, or not.
+ * An in-memory Raft log whose disk outlives it, for tests and embedded servers. After a crash it
+ * keeps every resolved append, like the LevelDB store. The caller of crash() decides whether the
+ * append in flight and unsynced compactions survive.
  */
 
 import { assert } from '../../base/assert.ts'
@@ -19,19 +19,19 @@ interface LogState {
 }
 
 export interface LogCrash {
-  /** The append in flight reached the disk although nobody was told. */
+  /** The append in flight reached the disk, although it never resolved. */
   readonly keepInFlight?: boolean
-  /** Deletes that no synced write followed are lost: the log is longer than it was. */
+  /** Unsynced compactions are lost, so the log is longer again. */
   readonly loseCompaction?: boolean
 }
 
 export class MemoryLogDisk {
-  /** What the file system would give back. */
+  /** The state that a read from the file system would return. */
   #state: LogState
-  /** Before the compactions that no append has made durable. */
+  /** The state without unsynced compactions. */
   #uncompacted: LogState
   #inFlight: LogState | undefined
-  /** Grows with each crash: a store of an earlier epoch is dead. */
+  /** Increases with each crash. A store from an earlier epoch is dead. */
   #epoch: number
 
   constructor() {
@@ -49,7 +49,7 @@ export class MemoryLogDisk {
     return this.#epoch
   }
 
-  /** Power is cut: the store on this disk stops, and only durable state remains. */
+  /** Simulates a power loss: the store stops, and only durable state remains. */
   crash({ keepInFlight = false, loseCompaction = false }: LogCrash = {}): void {
     if (keepInFlight && this.#inFlight !== undefined) this.finish()
     else if (loseCompaction) this.#state = this.#uncompacted
@@ -62,7 +62,7 @@ export class MemoryLogDisk {
     this.#inFlight = state
   }
 
-  /** The write in flight is durable, and with it the compactions before. */
+  /** Makes the write in flight durable, together with earlier compactions. */
   finish(): void {
     assert(this.#inFlight !== undefined, 'an append is in flight')
     const compacted = Math.max(this.#state.compacted, this.#inFlight.compacted)

@@ -1,4 +1,4 @@
-/** The twin of a record view in memory. */
+/** An in-memory RecordView. */
 
 import { keyToBytes } from '../../base/key.ts'
 import type { Key } from '../../base/key.ts'

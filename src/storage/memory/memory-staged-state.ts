@@ -1,4 +1,4 @@
-/** The twin of a staged state in memory: each step waits for the simulated disk. */
+/** An in-memory StagedState. Each step waits for the simulated disk. */
 
 import { assert } from '../../base/assert.ts'
 import { keyFromBytes } from '../../base/key.ts'
@@ -7,7 +7,7 @@ import type { BackendRecord } from '../../base/ports.ts'
 import type { StagedState } from '../ports.ts'
 import { StagingError } from '../transfer-errors.ts'
 
-/** What the disk holds of a state that is complete and in nobody's use. */
+/** A staged state that is complete but not yet installed. */
 export interface PublishedState {
   readonly records: Map<Key, Uint8Array>
   readonly checkpoint: Uint8Array
@@ -15,9 +15,9 @@ export interface PublishedState {
 
 /** The disk, as a staged state sees it. */
 export interface StagingDisk {
-  /** Runs `effect` when the disk is at it; never resolves after a crash. */
+  /** Runs `effect` when the simulated write completes. Never resolves after a crash. */
   step(effect: () => void): Promise<void>
-  /** The sentence of the failure that a test wants, a full disk or such. */
+  /** Returns the failure that a test has injected, such as a full disk. */
   stagingFailure(): string | undefined
   publish(state: PublishedState | undefined): void
 }
@@ -56,7 +56,7 @@ export class MemoryStagedState implements StagedState {
     assert(!this.#isFinishing, 'a staged state is finished once')
     this.#isFinishing = true
     const state = { records: this.#records, checkpoint: Uint8Array.from(checkpoint) }
-    // The barrier, then the name.
+    // Two steps, as on disk: the barrier, then the rename.
     await this.#step(() => undefined)
     await this.#step(() => {
       this.#disk.publish(state)
@@ -79,7 +79,7 @@ export class MemoryStagedState implements StagedState {
   }
 
   async #step(effect: () => void): Promise<void> {
-    this.#checkWanted()
+    this.#checkNotAborted()
     let failure: string | undefined
     await this.#disk.step(() => {
       if (this.#state === 'ended') return
@@ -87,11 +87,11 @@ export class MemoryStagedState implements StagedState {
       if (failure === undefined) effect()
       else this.#state = 'ended'
     })
-    if (failure !== undefined) throw new StagingError(`gathering a state failed: ${failure}`)
-    this.#checkWanted()
+    if (failure !== undefined) throw new StagingError(`staging a snapshot failed: ${failure}`)
+    this.#checkNotAborted()
   }
 
-  #checkWanted(): void {
-    if (this.#state === 'ended') throw new StagingError('gathering a state failed: it was given up')
+  #checkNotAborted(): void {
+    if (this.#state === 'ended') throw new StagingError('staging a snapshot failed: it was aborted')
   }
 }

@@ -1,7 +1,7 @@
 /**
- * The state store in memory, with a disk that outlives it: what tests and the simulator run on.
- * Writes are volatile until a checkpoint's barrier; a crash keeps of the volatile ones what its
- * caller picks, in any pattern, because LevelDB promises no order between unsynced writes.
+ * An in-memory state store whose disk outlives it, for tests and embedded servers. Writes are
+ * volatile until a checkpoint's barrier. A crash keeps any subset of them that its caller picks,
+ * because LevelDB promises no order between unsynced writes.
  */
 
 import { assert } from '../../base/assert.ts'
@@ -27,7 +27,7 @@ export class MemoryStateDisk {
   #index: readonly Uint8Array[]
   #published: PublishedState | undefined
   #epoch: number
-  /** Set it to let the gathering of states fail from now on, as on a full disk. */
+  /** Set this to make staging fail from now on, as on a full disk. */
   stagingFailure: string | undefined
 
   constructor() {
@@ -44,7 +44,7 @@ export class MemoryStateDisk {
     return this.#checkpoint
   }
 
-  /** What saveIndex kept last. */
+  /** The blocks from the last saveIndex. */
   get index(): readonly Uint8Array[] {
     return this.#index
   }
@@ -57,18 +57,18 @@ export class MemoryStateDisk {
     return this.#volatile.length
   }
 
-  /** Whether a state is complete beside the one in use. */
+  /** Whether a finished staged state is waiting to be installed. */
   get hasPublished(): boolean {
     return this.#published !== undefined
   }
 
-  /** Power is cut: of the writes since the last barrier only those that `keeps` picks remain. */
+  /** Simulates a power loss. Writes since the last barrier survive only if `keeps` picks them. */
   crash(keeps: (position: number) => boolean = () => false): void {
     this.#volatile.forEach((write, position) => {
       if (keeps(position)) apply(this.#durable, write)
     })
     this.#volatile = []
-    // It survives a crash, but no start wants it.
+    // The staged state would survive on a real disk, but the next start removes it.
     this.#published = undefined
     this.#epoch++
   }
@@ -77,7 +77,7 @@ export class MemoryStateDisk {
     this.#volatile.push(write)
   }
 
-  /** The oldest `count` volatile writes are durable. */
+  /** Makes the oldest `count` volatile writes durable. */
   barrier(count: number): void {
     for (const write of this.#volatile.splice(0, count)) apply(this.#durable, write)
   }
@@ -94,7 +94,9 @@ export class MemoryStateDisk {
     this.#published = state
   }
 
-  /** The published state is the one in use: one step, since a start finishes what has begun. */
+  /**
+   * Makes the published state live. It is one step, because a start finishes an interrupted switch.
+   */
   switch(): void {
     assert(this.#published !== undefined, 'only a published state is put to use')
     this.#durable = this.#published.records
@@ -227,7 +229,7 @@ export class MemoryStateStore implements StateStore {
     return staged
   }
 
-  /** Two steps of the disk: until the second one is done, a crash finds the old state. */
+  /** Takes two disk steps. A crash before the second one leaves the old state. */
   async install(staged: StagedState): Promise<void> {
     this.#checkLive()
     const ready = this.#staged
@@ -266,7 +268,7 @@ export class MemoryStateStore implements StateStore {
     return undefined
   }
 
-  /** Two steps of the disk, barrier and record, so that a crash may come between them. */
+  /** Takes two disk steps, the barrier and the record, so a crash can fall between them. */
   async saveCheckpoint(checkpoint: Uint8Array): Promise<void> {
     this.#checkLive()
     assert(!this.#isSaving, 'one checkpoint is saved at a time')
@@ -277,7 +279,7 @@ export class MemoryStateStore implements StateStore {
     this.#isSaving = false
   }
 
-  /** They take no time. */
+  /** Writes take no time here. */
   observeWrites(): void {
     return undefined
   }
@@ -295,7 +297,7 @@ export class MemoryStateStore implements StateStore {
   async close(): Promise<void> {
     this.#isClosed = true
     this.#endReads()
-    // The disk may have crashed: nothing is waited for.
+    // Do not wait: the disk may have crashed.
     void this.#staged?.abort()
   }
 

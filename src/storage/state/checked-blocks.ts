@@ -1,10 +1,10 @@
 /**
- * Blocks in a file, of which a reader gets those that are as they were written:
+ * A file format of checksummed blocks:
  *
  *     length, 4 bytes | CRC-32C, 4 bytes | block | …
  *
- * A very long block stands there in parts, all but the last marked in their lengths, and checksums. So a
- * reader that meets a damaged length does not gather the rest of the file.
+ * A very long block is split into parts. All but the last are flagged in their length and checksum.
+ * So a damaged length cannot make a reader buffer the rest of the file.
  */
 
 import { rangeCrc32c, viewOf } from '../native-crc32c.ts'
@@ -13,7 +13,7 @@ const HEAD_BYTES = 8
 const PART_BYTES_MAX = 16 * 1024 * 1024
 /** Added to the length of a part that is not the last. */
 const IS_CONTINUED = 2 ** 31
-/** Together blocks make writes of about this size. */
+/** Blocks are batched into writes of about this size. */
 const PIECE_BYTES = 256 * 1024
 
 export async function* toPieces(
@@ -32,7 +32,7 @@ export async function* toPieces(
   yield Buffer.concat(waiting)
 }
 
-/** With their heads. */
+/** Yields the header and the data of each part. */
 function* partsOf(block: Uint8Array): Generator<Uint8Array> {
   let at = 0
   do {
@@ -48,8 +48,8 @@ function* partsOf(block: Uint8Array): Generator<Uint8Array> {
 }
 
 /**
- * Ends before the first block that is damaged or not whole. A block is good until the next one is asked
- * for.
+ * Stops before the first damaged or incomplete block. A block is valid until the next one is
+ * requested.
  */
 export async function* fromPieces(
   pieces: AsyncIterable<Uint8Array>,

@@ -1,11 +1,11 @@
 /**
- * The checkpoint on disk: one record kept in two copies, written one after the other. A copy that
- * cannot be read, or was not written any more, is made again from the other.
+ * The on-disk format of the checkpoint. It is kept in two copies, written one after the other. A
+ * damaged or outdated copy is rewritten from the other.
  *
  *   0 magic 'QCP1'   4 CRC-32 of the rest   8 sequence (u64)   16 length (u32)   20 the bytes
  *
- * The copy with the higher sequence wins: a crash between the two writes leaves the older one
- * behind, and the save of the newer one has not resolved yet.
+ * The copy with the higher sequence wins. They differ only after a crash between the two writes,
+ * before the save had resolved.
  */
 
 import { crc32 } from 'node:zlib'
@@ -45,7 +45,7 @@ export type FoundCopy = CheckpointCopy | 'absent' | 'damaged'
 export type ChosenCheckpoint =
   | { readonly kind: 'none' }
   | { readonly kind: 'damaged' }
-  /** `stale` are the positions of copies to be written again from this one. */
+  /** `stale` lists the positions of the copies that must be rewritten from this one. */
   | { readonly kind: 'found'; readonly copy: CheckpointCopy; readonly stale: readonly number[] }
 
 export function chooseCheckpoint(copies: readonly FoundCopy[]): ChosenCheckpoint {

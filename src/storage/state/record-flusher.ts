@@ -1,6 +1,6 @@
 /**
- * Writes the records of a state store to its database, unsynced, in batches, behind whoever puts them.
- * One write is under way at a time, and the first that fails ends the store.
+ * Writes a state store's records to its database in the background, in unsynced batches. One write
+ * is in flight at a time, and the first failure is fatal.
  */
 
 import type { Key } from '../../base/key.ts'
@@ -10,19 +10,19 @@ import type { StateDatabase } from './state-database.ts'
 import { WriteBuffer, type PendingWrite } from './write-buffer.ts'
 
 /**
- * A batch is written when this much waits: its encoding takes about 0.3 ms of the main thread.
- * It is done there because handing packed batches to a worker thread costs the process more than it
- * saves the main thread. Larger batches save less, and hold it longer.
+ * A batch is written once this many bytes are buffered. Encoding it takes about 0.3 ms on the main
+ * thread; handing batches to a worker would cost more than it saves. Larger batches gain little and
+ * block the thread longer.
  */
 const FLUSH_BYTES = 128 * 1024
-/** Or when the oldest write has waited this long. */
+/** A batch is also written once the oldest write has waited this long. */
 const FLUSH_DELAY_MS = 10
 
 export interface RecordFlusherPorts {
   readonly failStop: FailStop
-  /** Ends the store. */
+  /** Reports a fatal error. */
   readonly onError: (error: unknown) => void
-  /** Told how long each batch took. */
+  /** Receives the duration of each batch write. */
   readonly onWritten: (seconds: number) => void
 }
 
@@ -55,7 +55,7 @@ export class RecordFlusher {
     return this.#buffer.bytes
   }
 
-  /** Something was written, which may not be in a table yet. */
+  /** Whether any record was written since opening, and so may not be in a table yet. */
   get hasWritten(): boolean {
     return this.#newestKey !== undefined
   }
@@ -65,7 +65,10 @@ export class RecordFlusher {
     return this.#buffer.find(key)
   }
 
-  /** All of those, in key order; later writes do not change the list. */
+  /**
+   * Returns the newest buffered write of each key, in key order. Later writes do not change the
+   * list.
+   */
   pending(): readonly PendingWrite[] {
     return this.#buffer.pending()
   }
@@ -75,7 +78,7 @@ export class RecordFlusher {
     this.#schedule()
   }
 
-  /** Resolves when all that was added is in the database, or will never be. */
+  /** Resolves when every write added so far is in the database, or has been dropped. */
   async flush(): Promise<void> {
     const { addedCount } = this.#buffer
     while (this.#buffer.doneCount < addedCount && !this.#isEnded) {
@@ -84,25 +87,25 @@ export class RecordFlusher {
     if (this.#ports.failStop.failed) await this.#ports.failStop.never()
   }
 
-  /** Resolves when one batch more is there, or never will be. */
+  /** Resolves when one more batch is in the database, or has been dropped. */
   async flushBatch(): Promise<void> {
     if (!this.#isEnded) await (this.#writing ?? this.#startFlush())
   }
 
-  /** Resolves when no write is under way; the next one may be by then. */
+  /** Resolves when no write is in flight. The next one may start before the caller resumes. */
   async idle(): Promise<void> {
     while (this.#writing !== undefined) await this.#writing
   }
 
-  /** All records are in tables then, and `behindIt` runs before others are written. */
-  async barrier(behindIt?: () => Promise<void>): Promise<void> {
-    // Not by `idle`, behind which others may write first.
+  /** Moves all written records into tables, then runs `after` before any other write. */
+  async barrier(after?: () => Promise<void>): Promise<void> {
+    // Do not use `idle` here: another write could start before this function resumes.
     while (this.#writing !== undefined) await this.#writing
     if (this.#ports.failStop.failed) await this.#ports.failStop.never()
-    await this.#write(this.#database.barrier(this.#newestKey).then(behindIt))
+    await this.#write(this.#database.barrier(this.#newestKey).then(after))
   }
 
-  /** What waits is dropped; a write that is under way comes to its end. */
+  /** Drops the buffered writes. A write in flight still completes. */
   end(): void {
     this.#isEnded = true
     this.#cancelSchedule()

@@ -1,6 +1,6 @@
 /**
- * The records of a state database as they are at one moment, read in batches: what is stored,
- * merged with what was written and has not been stored by then.
+ * A point-in-time view of a state database, read in batches. It merges the stored records with the
+ * writes that were still buffered.
  *
  *     stored     a  b     d  e
  *     pending       b'  c  d̸           ─►  a  b'  c  e
@@ -28,12 +28,12 @@ export class LevelRecordView implements RecordView, OpenRead, AsyncIterator<Batc
   /** Not handed out yet. */
   #merged: BackendRecord[]
   #closing: Promise<void> | undefined
-  /** By the store, under the hands of the reader. */
+  /** The store aborted the view while it was being read. */
   #isEnded: boolean
 
   /**
-   * `pending` are the writes on their way to the database, one per key and in key order; those of them
-   * that have arrived do no harm.
+   * `pending` holds the buffered writes, one per key and in key order. It may include writes that
+   * have since been stored.
    */
   constructor(stored: StoredRecords, pending: readonly PendingWrite[], host: ViewHost) {
     this.#stored = stored
@@ -77,13 +77,13 @@ export class LevelRecordView implements RecordView, OpenRead, AsyncIterator<Batc
     this.#host.onEnded(this)
   }
 
-  /** An empty one at the end, and when the view was closed. */
+  /** Returns an empty batch at the end, and after the view is closed. */
   async #nextBatch(): Promise<Batch> {
     if (this.#closing !== undefined) return []
     try {
       return await this.#read()
     } catch (error) {
-      // Whoever closes a view while it reads has ended the reading.
+      // An error caused by closing the view during a read is not a failure.
       if (this.#closing !== undefined) return []
       await this.close()
       throw this.#host.onReadError(error)
@@ -106,7 +106,10 @@ export class LevelRecordView implements RecordView, OpenRead, AsyncIterator<Batc
     return this.#takeBatch()
   }
 
-  /** Merges the pending writes before `stored` and the one of it; whether there is one of it. */
+  /**
+   * Merges the pending writes up to and including the key `stored`. Returns whether one has that
+   * key.
+   */
   #mergePendingUpTo(stored: Uint8Array): boolean {
     if (this.#pendingAt === this.#pending.length) return false
     const end = keyFromBytes(stored)
@@ -115,7 +118,7 @@ export class LevelRecordView implements RecordView, OpenRead, AsyncIterator<Batc
     return merged === end
   }
 
-  /** Merges one pending write whose key is not above `last`, and tells its key. */
+  /** Merges the next pending write unless its key is above `last`, and returns its key. */
   #mergePending(last: Key | undefined): Key | undefined {
     const write = this.#pending[this.#pendingAt]
     if (write === undefined || (last !== undefined && write.key > last)) return undefined

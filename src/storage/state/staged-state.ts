@@ -1,13 +1,13 @@
 /**
- * A state that is being gathered in `state.staging` while another one is in use. It is a database
- * of the same format, which costs about as much disk as the one in use.
+ * A snapshot that is being staged in `state.staging` while the live state stays in use. It is a
+ * database of the same format and needs about as much disk space.
  *
  *     open ──write…──► open ──finish──► ready ──install──► installed
  *       └────────────── abort, a failure ┴──► ended
  *
- * Why a failure here does not end the process: these writes were promised to nobody, nothing of
- * them is tried again, and the handle that failed is not used any more. On a full disk it is even
- * the cure: what was gathered is removed, and the state in use can go on.
+ * A failure here does not stop the process: these writes were never acknowledged, none is retried,
+ * and the failed handle is not used again. On a full disk, removing the staged data even lets the
+ * live state continue.
  */
 
 import { assert } from '../../base/assert.ts'
@@ -24,7 +24,7 @@ import { StagingError } from '../transfer-errors.ts'
 
 /** The first checkpoint of a database. */
 const FIRST_SEQUENCE = 1
-/** One batch: its encoding takes about 0.3 ms of the main thread. */
+/** Encoding one batch takes about 0.3 ms on the main thread. */
 const BATCH_BYTES = 128 * 1024
 
 export class LevelStagedState implements StagedState {
@@ -32,7 +32,7 @@ export class LevelStagedState implements StagedState {
   readonly #logger: Logger
   readonly #codec: RecordCodec
   #database: StateDatabase | undefined
-  /** The key of the record, as stored, that was written last. */
+  /** The stored key of the last record written. */
   #newestKey: Buffer | undefined
   #state: 'open' | 'ready' | 'installed' | 'ended'
   #isFinishing: boolean
@@ -52,12 +52,12 @@ export class LevelStagedState implements StagedState {
     this.#aborting = undefined
   }
 
-  /** Neither ready, nor installed, nor given up. */
+  /** Whether it is not yet ready, installed or aborted. */
   get isOpen(): boolean {
     return this.#state === 'open'
   }
 
-  /** Removes what earlier ones left and starts an empty database; call it first. */
+  /** Removes the remains of earlier attempts and creates an empty database. Call it first. */
   begin(): Promise<void> {
     return this.#step(async () => {
       await this.#directory.removeStaged()
@@ -88,7 +88,8 @@ export class LevelStagedState implements StagedState {
       await database.settleCopies()
       this.#database = undefined
       await database.close()
-      // The state can still be given up here; damage that is found while it is installed is fatal.
+      // Check now, while the state can still be discarded. Damage found during installation is
+      // fatal.
       const damage = await findStateDamage(this.#directory.files, this.#directory.staging)
       if (damage !== undefined) throw new Error(damage)
       await this.#directory.publish()
@@ -103,7 +104,7 @@ export class LevelStagedState implements StagedState {
     return this.#aborting
   }
 
-  /** It is in use from now on, or the process ends. */
+  /** From here on, the state either becomes live or the process exits. */
   markInstalled(): void {
     assert(this.#state === 'ready', 'only a finished staged state is installed')
     this.#state = 'installed'
@@ -128,33 +129,33 @@ export class LevelStagedState implements StagedState {
     }
   }
 
-  /** The first error ends it, and is what every later step answers. */
+  /** Queues a step. After the first error, every later step rejects too. */
   #step(run: () => Promise<void>): Promise<void> {
     const step = this.#work.then(async () => {
-      this.#checkWanted()
+      this.#checkNotAborted()
       try {
         await run()
       } catch (error) {
         this.#state = 'ended'
-        throw new StagingError(this.#sentence(reasonOf(error)), { cause: error })
+        throw new StagingError(this.#message(reasonOf(error)), { cause: error })
       }
-      this.#checkWanted()
+      this.#checkNotAborted()
     })
     this.#work = step.catch(() => undefined)
     return step
   }
 
   #opened(): StateDatabase {
-    assert(this.#database !== undefined, 'a state is gathered in an open database')
+    assert(this.#database !== undefined, 'the staging database is open')
     return this.#database
   }
 
-  #checkWanted(): void {
-    if (this.#state === 'ended') throw new StagingError(this.#sentence('it was given up'))
+  #checkNotAborted(): void {
+    if (this.#state === 'ended') throw new StagingError(this.#message('it was aborted'))
   }
 
-  #sentence(reason: string): string {
-    return `gathering a state in ${this.#directory.staging} failed: ${reason}`
+  #message(reason: string): string {
+    return `staging a snapshot in ${this.#directory.staging} failed: ${reason}`
   }
 
   async #remove(): Promise<void> {
@@ -163,9 +164,9 @@ export class LevelStagedState implements StagedState {
       this.#database = undefined
       await this.#directory.removeStaged()
     } catch (error) {
-      // The next one, or the next start, tries again.
+      // The next staging, or the next start, tries again.
       const reason = reasonOf(error)
-      this.#logger.warn('cannot remove a state that was given up', { error: reason })
+      this.#logger.warn('cannot remove an aborted snapshot', { error: reason })
     }
   }
 }

@@ -1,13 +1,13 @@
 /**
- * The databases of a state, in use or being gathered:
+ * The databases of a live or staged state:
  *
  *     state/               02 <key>   a record (record-codec.ts)
  *     state/checkpoint/    01, 02     the checkpoint, in two copies
  *     state/index                     the saved index, a file (checked-blocks.ts)
  *
- * Why two databases: records are written in the order of their keys, so LevelDB's tables of them lie
- * side by side and none has to be merged with another. A table that held a copy as well would
- * reach across all of them, and all would be written again and again for it.
+ * There are two databases because records are written in key order, so their tables never overlap
+ * and need no merging. A table that also held a checkpoint copy would overlap all of them, and
+ * LevelDB would rewrite them again and again.
  */
 
 import { join } from 'node:path'
@@ -25,10 +25,13 @@ import type { TableLinks } from '../leveldb/table-links.ts'
 import { isUnfinished } from '../whole-file.ts'
 
 const CHECKPOINT = 'checkpoint'
-/** The saved index. In the folder of the records, so that it goes with them; LevelDB passes it over. */
+/**
+ * The saved index. It is in the records' folder so that it is replaced with them; LevelDB ignores
+ * it.
+ */
 export const INDEX_FILE = 'index'
 const COPY_KEYS: readonly Buffer[] = [Buffer.from([1]), Buffer.from([2])]
-/** What `writeCopy` takes. */
+/** The positions that `writeCopy` accepts. */
 export const COPIES = [0, 1] as const
 /** The interval of all records. */
 export const RECORDS = {
@@ -57,15 +60,15 @@ export type OpenedStateDatabase =
   | {
       readonly ok: true
       readonly database: StateDatabase
-      /** What was saved last; undefined when nothing ever was. */
+      /** The last saved checkpoint, if any. */
       readonly saved: CheckpointCopy | undefined
     }
   | StorageFailure
 
 /**
- * Opens the state in `directory`; creates it when that is absent or empty. A damaged copy of
- * the checkpoint is repaired from the other; both damaged is refused, and so is a state of which
- * the checkpoint's database is missing.
+ * Opens the state in `directory`, or creates it if the directory is absent or empty. One damaged
+ * checkpoint copy is repaired from the other. It fails if both are damaged or their database is
+ * missing.
  */
 export async function openStateDatabase(
   files: Files,
@@ -74,16 +77,16 @@ export async function openStateDatabase(
   hasNewTables = false,
 ): Promise<OpenedStateDatabase> {
   const inner = join(directory, CHECKPOINT)
-  // Both are made before anybody is promised anything: that one is missing is no trace of a crash.
+  // Both databases exist before anything is acknowledged, so a crash cannot explain a missing one.
   const [names, innerNames] = [await files.names(directory), await files.names(inner)]
   if (names.length > 0 && innerNames.length === 0) {
     return corrupt(directory, 'its checkpoint is missing')
   }
-  // An index that was not finished may be what has filled the disk.
+  // An unfinished index file may be what filled the disk.
   for (const name of names.filter(isUnfinished)) await files.remove(join(directory, name))
   const replaced = await files.audit?.findReplacedDamage(directory)
   if (replaced !== undefined) return corrupt(directory, replaced)
-  // With a saved index a start needs the newest records alone.
+  // With a saved index, a start needs only the newest records.
   const isChecked = !names.includes(INDEX_FILE) || !(await canCheckLater(files, directory))
   const checkedFrom = isChecked && !hasNewTables ? undefined : NOTHING_END
   const records = await files.openLevel(directory, RECORD_OPTIONS, checkedFrom)
@@ -118,7 +121,7 @@ async function canCheckLater({ audit }: Files, directory: string): Promise<boole
   return (await kept?.catch(() => false)) ?? false
 }
 
-/** A phrase about the first damage found in the files of a state that nobody has open. */
+/** Describes the first damage in the files of a state that is not open. */
 export async function findStateDamage(
   files: Files,
   directory: string,
@@ -137,7 +140,7 @@ export async function stateBytes(files: Files, directory: string): Promise<numbe
 
 export class StateDatabase {
   readonly records: LevelDatabase
-  /** Its tables were read when it was opened, and are as they were written. */
+  /** Whether all tables were verified when the database was opened. */
   readonly isChecked: boolean
   readonly #links: TableLinks | undefined
   readonly #copies: UsableLevel
@@ -159,28 +162,29 @@ export class StateDatabase {
     this.#directory = directory
   }
 
-  /** Writes of records. */
+  /** Starts a batch of record writes. */
   batch(): ReturnType<LevelDatabase['batch']> {
     this.#links?.onWrite()
     return this.records.batch()
   }
 
   /**
-   * Makes every earlier write of a record durable, or rejects; see state-store.ts for why it takes
-   * this. `newestKey` is that of the record, as stored, which was put last, undefined when none was
-   * written since the database was opened. No write of a record may be under way: LevelDB would take it
-   * together with the barrier, and forget the barrier.
+   * Makes every earlier record write durable, or rejects; state-store.ts explains why this is
+   * needed. `newestKey` is the stored key of the last put, or undefined if nothing was written
+   * since opening. No record write may be in flight: LevelDB would group it with the barrier and
+   * skip the barrier.
    *
-   * compactRange itself tells of no failure. That of a new log file leaves the old one in use, so it
-   * is looked for. Any other sticks to the database, and its next write tells: a deletion of a key that
-   * is not there, right behind the newest, where it reaches across no table.
+   * compactRange reports no errors. If it fails to create a log file, the old one stays in use, so
+   * we check for a new one. Any other error is sticky and fails the next write, so we make one: a
+   * delete of an absent key right after the newest key, where it overlaps no table.
    */
   async barrier(newestKey: Uint8Array | undefined): Promise<void> {
     if (newestKey === undefined) return
     this.#links?.onWrite()
     const before = await this.#logFile()
     await flushMemtable(this.records)
-    if ((await this.#logFile()) === before) throw new Error(`no log file came after ${before}`)
+    if ((await this.#logFile()) === before)
+      throw new Error(`LevelDB created no new log file after ${before}`)
     let key = newestKey
     do key = Buffer.concat([key, Buffer.of(0)])
     while (this.records.getSync(key) !== undefined)
@@ -188,8 +192,8 @@ export class StateDatabase {
   }
 
   /**
-   * Durable when it resolves. One after the other: in one batch they would share one record of
-   * LevelDB's log. After the last one `settleCopies`.
+   * Resolves when the copy is durable. Write the copies one at a time, because in one batch they
+   * would share a record of LevelDB's log. Call `settleCopies` after the last one.
    */
   writeCopy(position: number, bytes: Uint8Array): Promise<void> {
     const key = COPY_KEYS[position]
@@ -199,14 +203,14 @@ export class StateDatabase {
   }
 
   /**
-   * Takes the copies, which are durable, out of the log file: what is damaged there LevelDB passes over in
-   * silence, and an older checkpoint would be found.
+   * Moves the copies from the log file into a table. LevelDB silently skips damage in a log file,
+   * and would then return an older checkpoint.
    */
   settleCopies(): Promise<void> {
     return flushMemtable(this.#copies.db)
   }
 
-  /** Rewrites the records from `start`, a key as stored, on, without what was deleted. */
+  /** Rewrites the records from the stored key `start` on, without the deleted ones. */
   rewriteRecords(start: Uint8Array): Promise<void> {
     this.#links?.onWrite()
     return this.records.compactRange(start, NOTHING_END)

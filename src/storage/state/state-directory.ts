@@ -1,18 +1,18 @@
 /**
- * Where a state lies, and how one takes the place of another. Beside `state` there may be
+ * Manages the state's directory and its atomic replacement. Next to `state` there may be:
  *
- *   state.staging    a state that is being gathered, or was when the process ended
- *   state.staged     one that is complete and durable, and in nobody's use yet
- *   state.old        the one that was in use before
+ *   state.staging    a state that is being staged, or was when the process exited
+ *   state.staged     a complete and durable state that is not live yet
+ *   state.old        the previous live state
  *
- *   gather    state  state.staging
+ *   stage     state  state.staging
  *   publish   state  state.staged
  *   switch           state.staged  state.old      ◄─ a crash here: the start finishes the switch
  *             state                state.old
  *   remove    state
  *
- * Every step is one rename, made durable before the next. Invariant: `state` is always complete;
- * it is missing between the two renames of the switch alone, and then both others are there.
+ * Every step is one rename, synced before the next. Invariant: `state` is always complete. It is
+ * absent only between the two renames of the switch, and then both other directories exist.
  */
 
 import { basename, dirname } from 'node:path'
@@ -54,8 +54,8 @@ export class StateDirectory {
   }
 
   /**
-   * Finishes a switch that a crash interrupted. False when the state is missing although there is
-   * a trace of one: then nothing is known of it.
+   * Finishes a switch that a crash interrupted. Returns false if the state is missing although
+   * there are traces of one.
    */
   async recover(): Promise<boolean> {
     await this.files.makeMovable?.(this.#parent, this.#name)
@@ -68,13 +68,13 @@ export class StateDirectory {
     return ![STAGING, STAGED, OLD].some((ending) => names.includes(this.#name + ending))
   }
 
-  /** The gathered state, whose files nobody has open, is complete: it survives a crash as such. */
+  /** Marks the staged state as complete, durably. Its files must be closed. */
   async publish(): Promise<void> {
     await this.files.syncTree(this.staging)
     await this.files.move(this.staging, this.#staged)
   }
 
-  /** The published state is the one in use. No file of either is open. */
+  /** Makes the published state live. The files of both states must be closed. */
   async switch(): Promise<void> {
     await this.files.move(this.live, this.#old)
     await this.files.move(this.#staged, this.live)

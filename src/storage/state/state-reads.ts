@@ -1,6 +1,6 @@
 /**
- * Reads of a state database that take many turns: scans, all records at a start, and exports. Each ends
- * with the database that it began on, at the latest.
+ * Asynchronous reads of a state database: scans, the full read at a start, and exports. None
+ * outlives the database that it started on.
  */
 
 import { reasonOf } from '../../base/reason.ts'
@@ -17,13 +17,13 @@ import type { TableScan } from '../leveldb/table-scan.ts'
 import { ViewEndedError } from '../transfer-errors.ts'
 import type { PendingWrite } from './write-buffer.ts'
 
-/** The state that is read. */
+/** The state being read. */
 export interface ReadSource extends Omit<ViewHost, 'onEnded'> {
   readonly directory: StateDirectory
   readonly database: StateDatabase
-  /** Has what was written and is not in the database yet. */
+  /** Holds the writes that are not in the database yet. */
   readonly flusher: RecordFlusher
-  /** What to throw when a table is damaged. */
+  /** Returns the error to throw for a damaged table. */
   readonly onDamage: (damage: string) => Promise<Error>
 }
 
@@ -31,7 +31,7 @@ export class StateReads {
   readonly #source: ReadSource
   readonly #open: OpenReads<OpenRead>
   readonly #host: ViewHost
-  #isOver: boolean
+  #isRefusing: boolean
   #endAudit: (() => void) | undefined
 
   constructor(source: ReadSource) {
@@ -42,7 +42,7 @@ export class StateReads {
       onReadError: (error) => source.onReadError(error),
       onEnded: (ended) => this.#open.delete(ended),
     }
-    this.#isOver = false
+    this.#isRefusing = false
     this.#endAudit = undefined
   }
 
@@ -54,7 +54,7 @@ export class StateReads {
     return this.#open.has(kind)
   }
 
-  /** Resolves when there are none, in that very turn, or after `withinMs`. */
+  /** Resolves in the event-loop turn in which the last read ends, or after `withinMs`. */
   ended(withinMs: number): Promise<void> {
     return this.#open.ended(withinMs)
   }
@@ -72,7 +72,7 @@ export class StateReads {
     const first = start === undefined ? RECORDS.start : storedBound(start)
     await this.#checkTables(first)
     const { scanTables } = directory.files
-    // What was written since it was opened may not be in a table yet.
+    // Records written since opening may not be in a table yet.
     if (scanTables === undefined || flusher.hasWritten) {
       yield* this.#iterate(first, RECORDS.end)
       return
@@ -83,8 +83,8 @@ export class StateReads {
   }
 
   /**
-   * While writes come without a pause, the buffer is never empty; but nothing is deleted any more, so
-   * that no deletion comes behind the view.
+   * Under constant writes the buffer is never empty, so the view includes it. Deletions are blocked
+   * from the start, so none can be stored after the view is taken.
    */
   async exportRecords<T>(atOnce: () => T): Promise<Exported<T>> {
     const { database, flusher } = this.#source
@@ -93,10 +93,10 @@ export class StateReads {
       async () => {
         await this.#flush()
         scan = await this.#fixedScan()
-        this.#checkWanted()
+        this.#checkAllowed()
       },
       () => {
-        // It may write what belongs to it.
+        // `atOnce` may write records that belong to the export.
         const taken = atOnce()
         const stored =
           scan === undefined
@@ -107,9 +107,9 @@ export class StateReads {
     )
   }
 
-  /** No further one begins, nor do those that are about to. */
+  /** Rejects new reads, including those that are about to start. */
   refuse(): void {
-    this.#isOver = true
+    this.#isRefusing = true
     this.#endAudit?.()
   }
 
@@ -117,17 +117,20 @@ export class StateReads {
     await Promise.all(this.#open.all.map((read) => read.end()))
   }
 
-  #checkWanted(): void {
-    if (this.#isOver) throw new ViewEndedError()
+  #checkAllowed(): void {
+    if (this.#isRefusing) throw new ViewEndedError()
   }
 
   async #flush(): Promise<void> {
-    this.#checkWanted()
+    this.#checkAllowed()
     await this.#source.flusher.flush()
-    this.#checkWanted()
+    this.#checkAllowed()
   }
 
-  /** Of a database that was opened unchecked: those that are to be read now; the others later. */
+  /**
+   * If the database was opened unchecked, verifies the tables about to be read and audits the rest
+   * later.
+   */
   async #checkTables(first: Buffer): Promise<void> {
     const { directory, database, onDamage } = this.#source
     const { files, live } = directory
@@ -137,15 +140,15 @@ export class StateReads {
     this.#endAudit = files.audit?.start(live, (found) => void onDamage(found))
   }
 
-  /** Of what is stored now; undefined where there are no tables to be read. */
+  /** Returns a scan of the records stored now, or undefined if the database has no table files. */
   async #fixedScan(): Promise<TableScan | undefined> {
     const { directory, flusher } = this.#source
-    // It is a part of a view, which tells what becomes of it.
+    // The enclosing view reports the scan's errors and its end.
     const host = { ...this.#host, onReadError: asError, onEnded: () => undefined }
     const scan = directory.files.scanTables?.(directory.live, host)
     if (scan === undefined) return undefined
     await flusher.idle()
-    this.#checkWanted()
+    this.#checkAllowed()
     await flusher.barrier(() => scan.fix())
     return scan
   }

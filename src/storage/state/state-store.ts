@@ -1,11 +1,11 @@
 /**
- * The state store on LevelDB: records written unsynced (record-flusher.ts), and a checkpoint
- * that makes all of them durable.
+ * The state store on LevelDB. Records are written unsynced (record-flusher.ts), and a checkpoint
+ * makes all of them durable.
  *
- * Why a barrier before the checkpoint: LevelDB keeps no order between unsynced writes when it
- * turns to a new log file, because the old one is closed without fsync. compactRange first turns
- * to a new log file and waits until the memtable behind the old one is a synced table that the
- * synced manifest names; over a key interval without any key that is all it does.
+ * The checkpoint needs a barrier because LevelDB closes an old log file without fsync, so unsynced
+ * writes can reach the disk out of order. compactRange switches to a new log file, then waits until
+ * the old memtable is a synced table in the synced manifest. On an empty key range it does nothing
+ * else.
  *
  * Invariant: a checkpoint that open() returns has every record written before it was saved.
  */
@@ -34,16 +34,16 @@ export type OpenedStateStore =
   | {
       readonly ok: true
       readonly store: StateStore
-      /** What the last saveCheckpoint saved; undefined when none ever completed. */
+      /** The last completely saved checkpoint, if any. */
       readonly checkpoint: Uint8Array | undefined
     }
   | StorageFailure
 
 /**
- * Opens the store in `directory`; creates it when the directory is absent or empty. A damaged
- * copy of the checkpoint is repaired from the other; both damaged is refused. An installation
- * that a crash interrupted is finished, one that had not begun is forgotten. Call it with the
- * Raft log open: that is the lock on both.
+ * Opens the store at `path`, or creates it if the directory is absent or empty. One damaged
+ * checkpoint copy is repaired from the other; if both are damaged it fails. An interrupted
+ * installation is finished, and one that had not started is discarded. Open the Raft log first: its
+ * lock protects both.
  */
 export async function openStateStore(
   path: string,
@@ -303,7 +303,7 @@ class LevelStateStore implements StateStore {
     await this.#database.close()
   }
 
-  /** Writes of the old state that wait are dropped: the new one is newer. */
+  /** Drops the old state's buffered writes, since the new state supersedes them. */
   async #install(): Promise<void> {
     await this.#flusher.idle()
     await this.#defragmenting
@@ -347,7 +347,7 @@ class LevelStateStore implements StateStore {
     return join(this.#directory.live, INDEX_FILE)
   }
 
-  /** To be called for each new database. */
+  /** Call this for each newly opened database. */
   #newReads(): StateReads {
     return new StateReads({
       directory: this.#directory,
@@ -359,7 +359,7 @@ class LevelStateStore implements StateStore {
     })
   }
 
-  /** Without a saved index the next start checks all tables first, and is refused. */
+  /** Removes the saved index, so that the next start checks all tables first and refuses to run. */
   async #onDamage(damage: string): Promise<Error> {
     const { files, live } = this.#directory
     await files.remove(this.#indexPath).catch(() => undefined)

@@ -1,6 +1,6 @@
 /**
- * What a database has stored, as it is at one moment and in the order of keys: from LevelDB's iterator,
- * which takes any interval at any time, or from its tables, which is faster by far.
+ * Reads a database's stored records in key order, at one point in time. LevelDB's iterator handles
+ * any range at any time; reading the tables directly is much faster.
  */
 
 import type { BackendRecord } from '../../base/ports.ts'
@@ -15,17 +15,17 @@ type Batch = readonly BackendRecord[]
 type Entries = readonly (readonly [storedKey: Uint8Array, stored: Uint8Array])[]
 
 export interface StoredRecords {
-  /** A batch of bounded size, good until the next one is asked for; an empty one at the end. */
+  /** Returns a batch of bounded size, valid until the next call. The batch is empty at the end. */
   next(): Promise<Batch>
   close(): Promise<void>
 }
 
-/** Of the stored keys in [start, end). */
+/** Reads the stored keys in [start, end) with LevelDB's iterator. */
 export class IteratedRecords implements StoredRecords {
   readonly #snapshot: LevelSnapshot
   readonly #iterator: LevelIterator
   readonly #host: Pick<ViewHost, 'decode'>
-  /** What the database gives next, asked for while the batch before it is used. */
+  /** The next batch, prefetched while the current one is in use. */
   #ahead: Promise<Entries> | undefined
 
   constructor(db: LevelDatabase, start: Buffer, end: Buffer, host: Pick<ViewHost, 'decode'>) {
@@ -54,7 +54,7 @@ export class IteratedRecords implements StoredRecords {
     await this.#snapshot.close()
   }
 
-  /** A failure is for the caller that takes the entries; after close() there is none. */
+  /** An error surfaces when the entries are awaited, which never happens after close(). */
   #readAhead(): Promise<Entries> {
     const entries = this.#iterator.nextv(BATCH_RECORDS)
     entries.catch(() => undefined)
@@ -62,9 +62,9 @@ export class IteratedRecords implements StoredRecords {
   }
 }
 
-/** Of all tables, by a scan that is fixed. */
+/** Reads all tables with a scan that `fix` has pinned. */
 export class ScannedRecords implements StoredRecords {
-  /** While it is there, LevelDB drops no entry that the scan may want. */
+  /** While this is open, LevelDB drops no entry that the scan may need. */
   readonly #snapshot: LevelSnapshot
   readonly #scan: TableScan
   readonly #batches: AsyncGenerator<Batch>

@@ -1,7 +1,7 @@
 /**
- * Writes that have not reached the database: a map that reads consult first, and a queue in the
- * order of writing that the flusher drains. A put, an overwrite and a delete each are an item of
- * the queue; the map points at the newest item of its key, and lets go of it once it is flushed.
+ * Buffers writes that have not reached the database, in a map that reads check first and a queue
+ * that the flusher drains in order. Every put and delete is a queue item. The map points to each
+ * key's newest item until that is flushed.
  */
 
 import type { Key } from '../../base/key.ts'
@@ -13,14 +13,16 @@ export interface PendingWrite {
 }
 
 /**
- * The map is made anew after so many writes, if it has let go of most of what was in it. A Map that grows and
- * shrinks keeps alive what it had (base/number-map.ts tells why), and each collection copies that: a third of
- * all that lives on while 200,000 keys are deleted.
+ * The map is rebuilt after this many writes, if most of its entries are gone. A Map that grows and
+ * shrinks keeps old entries alive (see base/number-map.ts), and every GC copies them. They were a
+ * third of all surviving objects during a deletion of 200,000 keys.
  */
 const MAP_WRITES = 2000
 const MAP_TURNOVER = 4
 
-/** What an item costs in memory beside its bytes, about: the item, its place in map and queue. */
+/**
+ * The approximate memory overhead of an item: the object and its slots in the map and the queue.
+ */
 const ITEM_OVERHEAD_BYTES = 100
 
 export class WriteBuffer {
@@ -31,7 +33,7 @@ export class WriteBuffer {
   /** The queue's items before this position are taken. */
   #taken: number
   #queuedBytes: number
-  #flyingBytes: number
+  #inFlightBytes: number
   #addedCount: number
   #doneCount: number
 
@@ -41,7 +43,7 @@ export class WriteBuffer {
     this.#queue = []
     this.#taken = 0
     this.#queuedBytes = 0
-    this.#flyingBytes = 0
+    this.#inFlightBytes = 0
     this.#addedCount = 0
     this.#doneCount = 0
   }
@@ -53,7 +55,7 @@ export class WriteBuffer {
 
   /** Bytes waiting or taken and not done. */
   get bytes(): number {
-    return this.#queuedBytes + this.#flyingBytes
+    return this.#queuedBytes + this.#inFlightBytes
   }
 
   /** Writes ever added. */
@@ -74,7 +76,7 @@ export class WriteBuffer {
     return this.#newest.get(key)
   }
 
-  /** What the buffer has to say of each key, in key order; later writes do not change the list. */
+  /** Returns the newest write of each key, in key order. Later writes do not change the list. */
   pending(): readonly PendingWrite[] {
     return [...this.#newest.values()].sort((a, b) => (a.key < b.key ? -1 : 1))
   }
@@ -87,7 +89,7 @@ export class WriteBuffer {
     this.#queuedBytes += costOf(write)
   }
 
-  /** The oldest writes of about `maxBytes`, at least one. Give them back to done(). */
+  /** Takes the oldest writes, about `maxBytes` and at least one. Pass them to done() afterwards. */
   take(maxBytes: number): readonly PendingWrite[] {
     let bytes = 0
     let end = this.#taken
@@ -103,7 +105,7 @@ export class WriteBuffer {
       this.#taken = 0
     }
     this.#queuedBytes -= bytes
-    this.#flyingBytes += bytes
+    this.#inFlightBytes += bytes
     return writes
   }
 
@@ -112,7 +114,7 @@ export class WriteBuffer {
     this.#doneCount += writes.length
     for (const write of writes) {
       if (this.#newest.get(write.key) === write) this.#newest.delete(write.key)
-      this.#flyingBytes -= costOf(write)
+      this.#inFlightBytes -= costOf(write)
     }
     this.#mapDoneCount += writes.length
     if (this.#mapDoneCount < Math.max(MAP_WRITES, MAP_TURNOVER * this.#newest.size)) return

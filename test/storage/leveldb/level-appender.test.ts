@@ -1,4 +1,4 @@
-/** What is added to a database without LevelDB is what LevelDB finds in it. */
+/** LevelDB finds exactly the entries that were appended without it. */
 
 import { readdir, rm, stat, symlink, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -44,7 +44,7 @@ async function entriesIn(directory: string): Promise<readonly string[]> {
   return entries.map(([key, value]) => entry(Buffer.from(key).toString(), value))
 }
 
-/** Many end just before, at and behind the end of a block of the file, or fill some of them. */
+/** Many of these lengths end just before, at or after a block boundary, or span several blocks. */
 const valueBytes = fc.oneof(
   fc.integer({ min: 0, max: 300 }),
   fc.integer({ min: 32_650, max: 32_768 }),
@@ -54,7 +54,7 @@ const valueBytes = fc.oneof(
 describe.each(['with-write', 'after-write', 'never'] as const)(
   'entries added and synced %s',
   (sync) => {
-    test('are all there when LevelDB opens the database, twice over', async () => {
+    test('are all found by LevelDB, also after a second round', async () => {
       const sizes = fc.array(valueBytes, { minLength: 1, maxLength: 12 })
       await fc.assert(
         fc.asyncProperty(fc.array(sizes, { minLength: 1, maxLength: 2 }), async (lives) => {
@@ -79,7 +79,7 @@ describe.each(['with-write', 'after-write', 'never'] as const)(
   },
 )
 
-test('of two entries with one key the later counts, whatever the numbers are', async () => {
+test('the later of two entries with one key wins, whatever their sequence numbers', async () => {
   const directory = await newDatabase()
   const appender = await openAppender(directory, SYNC)
   const key = Buffer.from('key')
@@ -90,7 +90,7 @@ test('of two entries with one key the later counts, whatever the numbers are', a
   expect(await entriesIn(directory)).toEqual([entry('key', Buffer.from(`value ${2 ** 40 + 5}`))])
 })
 
-test.each([false, true])('a disk without room is told of, blocking %s', async (mayBlock) => {
+test.each([false, true])('reports a full disk (blocking: %s)', async (mayBlock) => {
   const directory = await newDatabase()
   const path = join(directory, newestLogFile(await readdir(directory))!)
   await rm(path)
@@ -102,7 +102,7 @@ test.each([false, true])('a disk without room is told of, blocking %s', async (m
 })
 
 test.each([false, true])(
-  'an entry of more pieces than one call takes is whole, blocking %s',
+  'writes an entry that has more pieces than one writev takes (blocking: %s)',
   async (mayBlock) => {
     const directory = await newDatabase()
     const appender = await openAppender(directory, SYNC)
@@ -113,7 +113,7 @@ test.each([false, true])(
   },
 )
 
-test('a log file with entries in it is refused, however long it is', async () => {
+test('rejects a log file that already has entries, whatever its length', async () => {
   const directory = await newDatabase()
   const appender = await openAppender(directory, SYNC)
   await appender.put(1, Buffer.from('key'), Buffer.from('value'))
@@ -129,7 +129,7 @@ test('a log file with entries in it is refused, however long it is', async () =>
   expect(await entriesIn(directory)).toEqual([entry('key', Buffer.from('value'))])
 })
 
-test('the room that was made for more is given back at the end', async () => {
+test('frees the preallocated space on close', async () => {
   const directory = await newDatabase()
   await extendLogFile(directory, 1 << 20)
   const appender = await openAppender(directory, SYNC)
@@ -141,7 +141,7 @@ test('the room that was made for more is given back at the end', async () => {
   expect(await entriesIn(directory)).toEqual([entry('key', Buffer.from('value'))])
 })
 
-test('the disk has zeros where the next entries go, so that their syncs record no new blocks', async () => {
+test('writes zeros ahead, so that later syncs record no new blocks', async () => {
   const directory = await newDatabase()
   await extendLogFile(directory, 1 << 20)
   const log = join(directory, newestLogFile(await readdir(directory))!)

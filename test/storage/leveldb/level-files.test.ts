@@ -1,4 +1,4 @@
-/** Damage among many tables: the one that has it is told, wherever it stands among them. */
+/** findDamage names the damaged table, wherever it is among many. */
 
 import { appendFile, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ async function manyTables(): Promise<{ readonly directory: string; readonly tabl
     compression: false,
     maxFileSize: 1 << 20,
   })
-  // Each compaction makes tables of what was written since, none of which reaches into another.
+  // Each compaction turns the new writes into tables that overlap no others.
   for (const [round, records] of [100, 2500, 10, 1400].entries()) {
     const keys = Array.from({ length: records }, (_, i) => `${round} ${String(i).padStart(6, '0')}`)
     await level.batch(keys.map((key) => ({ type: 'put', key, value: key.repeat(100) })))
@@ -61,7 +61,7 @@ test('damage to any one of many tables is found, and the table is named', async 
   expect(await findDamage(directory)).toBeUndefined()
 })
 
-test('the newest log file is that of the highest number, whatever its length', () => {
+test('the newest log file is the one with the highest number, however many digits it has', () => {
   const names = [
     'CURRENT',
     '999999.log',

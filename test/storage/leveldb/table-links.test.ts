@@ -1,4 +1,4 @@
-/** Second names for the files of LevelDB, on a real disk: when they come, and when they go. */
+/** Tests on a real disk when the hard links to LevelDB's files are created and removed. */
 
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, stat, unlink, writeFile } from 'node:fs/promises'
@@ -22,7 +22,7 @@ async function linksIn(directory: string): Promise<string[]> {
 }
 
 describe('a table', () => {
-  test('gets a second name, which goes when the first is gone', async () => {
+  test('gets a link, which is removed after the table is deleted', async () => {
     const directory = await temporaryDirectory()
     for (const name of [TABLE, '000013.log', 'CURRENT', 'MANIFEST-000011']) {
       await writeFile(join(directory, name), name)
@@ -37,7 +37,7 @@ describe('a table', () => {
     expect(existsSync(join(directory, 'links'))).toBe(false)
   })
 
-  test('loses it at once when another cannot have one', async () => {
+  test('loses its link at once if another table cannot be linked', async () => {
     const directory = await temporaryDirectory()
     await writeFile(join(directory, TABLE), '')
     const links = await TableLinks.open(directory)
@@ -49,7 +49,7 @@ describe('a table', () => {
     await links.close()
   })
 
-  test('keeps its one name where there can be no links', async () => {
+  test('stays usable on a file system without links', async () => {
     const directory = await temporaryDirectory()
     await writeFile(join(directory, TABLE), '')
     await writeFile(join(directory, 'links'), 'not a directory')
@@ -59,7 +59,7 @@ describe('a table', () => {
   })
 })
 
-test('at rest nobody looks at a database before it is written to', async () => {
+test('an idle database is not polled until the next write', async () => {
   const directory = await temporaryDirectory()
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   const links = await TableLinks.open(directory)
@@ -68,7 +68,7 @@ test('at rest nobody looks at a database before it is written to', async () => {
     vi.advanceTimersToNextTimer()
   }
   for (const _ of [100, 200, 400, 800, 1600]) await look()
-  // A look that was to follow would be planned by the time that others have read the folder.
+  // Any further poll would be scheduled by the time this read of the folder returns.
   for (let i = 0; i < 20; i++) await readdir(directory)
   expect(vi.getTimerCount()).toBe(0)
   links.onWrite()
@@ -79,7 +79,7 @@ test('at rest nobody looks at a database before it is written to', async () => {
   await links.close()
 })
 
-test('what a killed process left is gone when the database is open', async () => {
+test('opening a database removes the links of a killed process', async () => {
   const directory = join(await temporaryDirectory(), 'log')
   const first = await mustOpenLog(directory)
   await first.store.close()
@@ -88,7 +88,7 @@ test('what a killed process left is gone when the database is open', async () =>
     await writeFile(join(directory, 'links', name), 'of another file')
   }
   const { store } = await mustOpenLog(directory)
-  // The files of the open database get their own second names, sooner or later.
+  // The open database's files eventually get new links.
   const contents = (await linksIn(directory)).map((name) =>
     readFile(join(directory, 'links', name), 'utf8'),
   )
@@ -96,7 +96,7 @@ test('what a killed process left is gone when the database is open', async () =>
   await store.close()
 })
 
-test('a database that is used and opened again keeps all, and leaves no links', async () => {
+test('a reopened database keeps all its data and leaves no links', async () => {
   const directory = join(await temporaryDirectory(), 'state')
   const options = {
     writeBufferSize: 64 * 1024,

@@ -1,4 +1,4 @@
-/** What a state begins with, put there as tables: LevelDB has to take it for its own. */
+/** LevelDB must accept bulk-loaded tables as its own. */
 
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -20,7 +20,7 @@ async function loaded(batches: readonly (readonly BackendRecord[])[]): Promise<s
   return directory
 }
 
-/** Distinct and in order, as they have to come. */
+/** Distinct and in key order, as the loader requires. */
 const someRecords = fc
   .uniqueArray(
     fc.record({
@@ -42,7 +42,7 @@ const someRecords = fc
       })),
   )
 
-test('records of any size are found, one by one and all together, and written over', async () => {
+test('loaded records of any size can be read, scanned and overwritten', async () => {
   await fc.assert(
     fc.asyncProperty(someRecords, fc.nat(299), async (records, cut) => {
       const directory = await loaded([records.slice(0, cut), records.slice(cut)])

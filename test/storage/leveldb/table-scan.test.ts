@@ -1,4 +1,4 @@
-/** All records of a store that was just opened, read from LevelDB's tables while it uses them. */
+/** Reads all records of a newly opened store directly from its tables, while LevelDB uses them. */
 
 import { once } from 'node:events'
 import { readdir } from 'node:fs/promises'
@@ -24,14 +24,14 @@ import { bytes, temporaryDirectory, mustOpenState, quietOptions } from '../../su
 
 const RECORDS = 10_000
 const VALUE_BYTES = 500
-/** With so much in it LevelDB ends a table. */
+/** LevelDB closes a table at this size. */
 const TABLE_BYTES = 8 * 1024 * 1024
 
 function keyOf(record: number): Buffer {
   return bytes(`key ${String(record).padStart(7, '0')}`)
 }
 
-/** Of `round`, and not like any other record's. */
+/** A value that is unique to the record and to `round`. */
 function valueOf(record: number, round = 0): Buffer {
   const value = Buffer.alloc(VALUE_BYTES, record)
   value.writeUInt32LE(round)
@@ -62,7 +62,7 @@ const NO_THREAD: Files = filesWith({
 
 const WORKER = new URL('../../../dist/server/table-worker.js', import.meta.url)
 
-/** Each opening writes a table of what was written since the one before. */
+/** Each open turns the previous session's writes into a table. */
 async function reopened(
   store: StateStore,
   directory: string,
@@ -94,7 +94,9 @@ async function boundsIn(directory: string): Promise<readonly (readonly string[])
     .map(({ smallest, largest }) => [smallest, largest].map((key) => key.toString('latin1', 1)))
 }
 
-/** Expects all of them, each with the round that `roundOf` says; undefined for a deleted one. */
+/**
+ * Expects every record with the round from `roundOf`, which returns undefined for a deleted one.
+ */
 async function expectRecords(
   batches: AsyncIterable<readonly BackendRecord[]>,
   roundOf: (record: number) => number | undefined,
@@ -121,7 +123,7 @@ describe.each([
   ['by the scan itself', NO_THREAD],
   ['by a thread', filesWith({ fromBytes: 0, start: () => new Worker(WORKER) })],
 ])('tables that are checked %s', (_, files) => {
-  test('of a key that is in several tables the newest entry counts, and a deletion hides it', async () => {
+  test('the newest entry wins if a key is in several tables, and a deletion hides the key', async () => {
     const { directory, store } = await filled(files)
     await put(store, 3000, 6000, 1)
     const second = await reopened(store, directory, files)
@@ -137,7 +139,7 @@ describe.each([
     await third.close()
   })
 
-  test('have no trace of what was deleted, once it is defragmented from there on', async () => {
+  test('keep no trace of deleted records after a defragment from that key on', async () => {
     const directory = await temporaryDirectory()
     const first = (await mustOpenState(directory)).store
     for (const key of ['a', 'b', 'c', 'd']) first.put(bytes(key), bytes('old'))
@@ -148,12 +150,12 @@ describe.each([
     await second.close()
   })
 
-  test('of a key whose entries end one table and begin the next the newest counts', async () => {
+  test('the newest entry wins if the entries of a key span two adjacent tables', async () => {
     const directory = await temporaryDirectory()
     const first = (await mustOpenState(directory)).store
     for (const key of ['a', 'b', 'c', 'd']) first.put(bytes(key), bytes('old'))
     const second = await reopened(first, directory)
-    // For its sake LevelDB keeps the older entries.
+    // The snapshot makes LevelDB keep the older entries.
     await second.exportRecords(() => undefined)
     const value = Buffer.alloc(TABLE_BYTES, 'new')
     second.put(bytes('b'), value)
@@ -179,7 +181,7 @@ describe.each([
     await third.close()
   })
 
-  test('tables that LevelDB replaces meanwhile leave no gap', async () => {
+  test('misses no record if LevelDB replaces tables during the scan', async () => {
     const { directory, store } = await filled(files)
     await put(store, 2000, 9000, 1)
     const again = await reopened(store, directory, files)
@@ -196,7 +198,7 @@ describe.each([
     await again.close()
   })
 
-  test('a damaged record is told as by a scan', async () => {
+  test('reports a damaged record in the same way as a scan', async () => {
     const { directory, store } = await filled(files)
     await store.close()
     const storedKey = Buffer.concat([Buffer.of(2), keyOf(RECORDS - 5)])
@@ -220,7 +222,7 @@ describe.each([
     await opened.store.close()
   })
 
-  test('tables that another program has compressed are not taken for empty ones', async () => {
+  test('does not mistake compressed tables for empty ones', async () => {
     const directory = await temporaryDirectory()
     const { store } = await mustOpenState(directory)
     await put(store, 0, RECORDS)
@@ -237,7 +239,7 @@ describe.each([
     await opened.store.close()
   })
 
-  test('a store that is closed in the middle does not let it look like the end', async () => {
+  test('throws if the store is closed midway, instead of ending early', async () => {
     for (const batches of [0, 1, 7]) {
       const { store } = await filled(files)
       const reading = store.readAll()[Symbol.asyncIterator]()
@@ -250,7 +252,7 @@ describe.each([
   })
 })
 
-/** Checks as many tables as it is told to, and then ends. */
+/** A thread that exits after checking the given number of tables. */
 class FailingThread implements TableThread {
   readonly #worker = new Worker(WORKER)
   #left: number
@@ -273,7 +275,7 @@ class FailingThread implements TableThread {
   }
 }
 
-test('a thread that ends or cannot be had is done without', async () => {
+test('continues without a thread that exits or cannot start', async () => {
   for (const tables of [0, 1, 'none'] as const) {
     let started = 0
     const start = (): TableThread => {
@@ -291,7 +293,7 @@ test('a thread that ends or cannot be had is done without', async () => {
   }
 })
 
-test('the thread ends with the scan', async () => {
+test('stops the thread when the scan ends', async () => {
   const { store, directory } = await filled()
   const workers: Worker[] = []
   const start = (): TableThread => {

@@ -1,4 +1,7 @@
-/** A log on a disk of its own: as safe as one in the member's folder, and found without a setting. */
+/**
+ * A log on a separate disk is as safe as one in the member's folder, and is found without a
+ * setting.
+ */
 
 import {
   cp,
@@ -52,7 +55,7 @@ describe('a log on another disk', () => {
     expect(logger.warnings).toEqual([])
   })
 
-  test('of a first start that did not finish is removed, and no other one', async () => {
+  test('is removed if the first start did not finish, and other logs are kept', async () => {
     const [unfinished, other] = [join(disk, 'log-000000'), join(disk, 'log-000001')]
     for (const log of [unfinished, other])
       await mkdir(join(log, 'segment-000001.new'), { recursive: true })
@@ -63,7 +66,7 @@ describe('a log on another disk', () => {
     expect((await readdir(disk)).toSorted()).toEqual([basename(other), place].toSorted())
   })
 
-  test('that is not mounted is asked for', async () => {
+  test('gets an error that asks whether its disk is mounted', async () => {
     await openDataDirectory(data, logger, disk)
     const place = await readlink(join(data, 'member', 'log'))
     await rename(disk, `${disk}.away`)
@@ -76,7 +79,7 @@ describe('a log on another disk', () => {
     expect(await openDataDirectory(data, logger, disk)).toMatchObject({ ok: true })
   })
 
-  test('can be moved there by hand; until then the log says that it is not there', async () => {
+  test('can be moved there by hand, and causes a warning until then', async () => {
     await openDataDirectory(data, logger)
     expect(await openDataDirectory(data, logger, disk)).toMatchObject({ ok: true })
     expect(logger.warnings).toEqual([expect.stringContaining('the log is not moved to --wal-dir')])
@@ -91,16 +94,18 @@ describe('a log on another disk', () => {
     expect(logger.warnings).toHaveLength(1)
   })
 
-  test('where none can be made is named, and nothing is left', async () => {
+  test('names a folder in which it cannot be created, and leaves nothing behind', async () => {
     await mkdir(dirname(disk), { recursive: true })
     await writeFile(disk, '')
     const opened = await openDataDirectory(data, logger, disk)
     expect(opened).toMatchObject({ ok: false, error: 'unwritable' })
-    expect(opened.ok ? '' : opened.message).toContain(`${disk} is a file, or lies below one`)
+    expect(opened.ok ? '' : opened.message).toContain(
+      `${disk} is a file, or has a file in its path`,
+    )
     expect(await readdir(data)).toEqual([])
   })
 
-  test('goes with its member', async () => {
+  test('is removed with its member', async () => {
     await openDataDirectory(data, logger, disk)
     await removeMember(join(data, 'member'))
     expect([await readdir(data), await readdir(disk)]).toEqual([[], []])

@@ -1,4 +1,4 @@
-/** The segments of the Raft log: which there are, what is in them, and that nothing is lost with them. */
+/** Tests how the Raft log's segments are created, filled and removed without losing entries. */
 
 import { cp, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -27,7 +27,7 @@ import { WatchedFiles } from '../../support/watched-files.ts'
 
 const MIB = 1024 * 1024
 const ENTRY_BYTES = 1000
-/** What a segment takes in these tests, in blocks of one entry. */
+/** The capacity of a segment in these tests, in blocks of one entry. */
 const BLOCKS = 8
 const logSegmentBytes = BLOCKS * ENTRY_BYTES
 
@@ -65,7 +65,7 @@ async function openSmall(directory: string, { files }: WatchedFiles): Promise<Op
   return { ...opened, logger: options.logger }
 }
 
-/** On a disk that is done with everything before the next block comes. */
+/** Waits for all background work before each next block. */
 async function append(
   { store }: { readonly store: RaftLogStore },
   watched: WatchedFiles,
@@ -107,7 +107,7 @@ function expectEntries(opened: OpenedRaftLog, from: number, to: number): void {
 }
 
 describe('the segments of a log', () => {
-  test('take the blocks one after the other; the next is prepared in time', async () => {
+  test('fill in order, and the next one is prepared in time', async () => {
     const directory = await newDirectory()
     const watched = new WatchedFiles({ logSegmentBytes })
     const opened = await openSmall(directory, watched)
@@ -127,7 +127,7 @@ describe('the segments of a log', () => {
     expectEntries(await reopened(directory), 1, 20)
   })
 
-  test('go when nothing in them is needed, and not before', async () => {
+  test('are removed once none of their blocks is needed, and not earlier', async () => {
     const directory = await newDirectory()
     const watched = new WatchedFiles({ logSegmentBytes })
     const opened = await openSmall(directory, watched)
@@ -143,7 +143,7 @@ describe('the segments of a log', () => {
     expectEntries(await reopened(directory), 21, 22)
   })
 
-  test('go on where they were after a start, also when the newest is still empty', async () => {
+  test('continue after a restart, even if the newest one is still empty', async () => {
     const directory = await newDirectory()
     for (let from = 1; from <= 26; from += 5) {
       const watched = new WatchedFiles({ logSegmentBytes })
@@ -153,13 +153,13 @@ describe('the segments of a log', () => {
       await opened.store.close()
     }
     expectEntries(await reopened(directory), 1, 30)
-    // A start takes the prepared one, and the one before stays as it is.
+    // A start appends to the prepared segment and leaves the previous one unchanged.
     expect((await segmentsIn(directory)).length).toBeLessThanOrEqual(7)
     for (let start = 0; start < 5; start++) await reopened(directory)
     expect((await segmentsIn(directory)).length).toBeLessThanOrEqual(7)
   })
 
-  test('that a crash left half made or half removed are not looked at', async () => {
+  test('are ignored if a crash left them half created or half removed', async () => {
     const directory = await newDirectory()
     const watched = new WatchedFiles({ logSegmentBytes })
     const opened = await openSmall(directory, watched)
@@ -174,7 +174,7 @@ describe('the segments of a log', () => {
     expect(await segmentsIn(directory)).toEqual(['segment-000002'])
   })
 
-  test('whose removal came undone are removed again', async () => {
+  test('are removed again if a crash undid their removal', async () => {
     const directory = await newDirectory()
     const watched = new WatchedFiles({ logSegmentBytes })
     const opened = await openSmall(directory, watched)
@@ -187,7 +187,7 @@ describe('the segments of a log', () => {
     expect(await segmentsIn(directory)).toEqual(['segment-000003', 'segment-000004'])
   })
 
-  test('are each missed when they are lost', async () => {
+  test('cause an error if any one of them is lost', async () => {
     const directory = await newDirectory()
     const watched = new WatchedFiles({ logSegmentBytes })
     const opened = await openSmall(directory, watched)
@@ -204,7 +204,7 @@ describe('the segments of a log', () => {
     }
   })
 
-  test('are missed when all are lost, and the mark with them', async () => {
+  test('cause an error if all of them and the marker are lost', async () => {
     const directory = await newDirectory()
     const watched = new WatchedFiles({ logSegmentBytes })
     const opened = await openSmall(directory, watched)
@@ -241,12 +241,12 @@ describe('the segments of a log', () => {
     })
     const again = await openSmall(directory, counted)
     expect(most).toBe(1)
-    // LevelDB has no part in what comes after.
+    // LevelDB is not involved from here on.
     expect(open.size).toBe(0)
     await again.store.close()
   })
 
-  test('that take their time to prepare hold up nothing', async () => {
+  test('do not block appends while one is slow to prepare', async () => {
     const directory = await newDirectory()
     const { watched, begun, go } = slowToPrepare()
     const opened = await openSmall(directory, watched)
@@ -263,27 +263,30 @@ describe('the segments of a log', () => {
     expectEntries(await reopened(directory), 1, 14)
   })
 
-  test.each([undefined, false, true])('are synced, unsafeNoFsync %s', async (unsafeNoFsync) => {
-    const asked: boolean[] = []
-    const watched = new WatchedFiles({
-      logSegmentBytes,
-      openAppender: (path, isSynced) => {
-        asked.push(isSynced)
-        return REAL_FILES.openAppender(path, isSynced)
-      },
-    })
-    const options = { ...quietOptions(), files: watched.files }
-    const opened = await openRaftLogStore(await newDirectory(), {
-      ...options,
-      ...(unsafeNoFsync !== undefined && { unsafeNoFsync }),
-    })
-    if (!opened.ok) throw new Error(opened.message)
-    await append(opened, watched, 1, BLOCKS)
-    await opened.store.close()
-    expect(asked).toEqual([unsafeNoFsync !== true, unsafeNoFsync !== true])
-  })
+  test.each([undefined, false, true])(
+    'are synced unless unsafeNoFsync is set (%s)',
+    async (unsafeNoFsync) => {
+      const asked: boolean[] = []
+      const watched = new WatchedFiles({
+        logSegmentBytes,
+        openAppender: (path, isSynced) => {
+          asked.push(isSynced)
+          return REAL_FILES.openAppender(path, isSynced)
+        },
+      })
+      const options = { ...quietOptions(), files: watched.files }
+      const opened = await openRaftLogStore(await newDirectory(), {
+        ...options,
+        ...(unsafeNoFsync !== undefined && { unsafeNoFsync }),
+      })
+      if (!opened.ok) throw new Error(opened.message)
+      await append(opened, watched, 1, BLOCKS)
+      await opened.store.close()
+      expect(asked).toEqual([unsafeNoFsync !== true, unsafeNoFsync !== true])
+    },
+  )
 
-  test('may be closed while one is prepared', async () => {
+  test('can be closed while one is being prepared', async () => {
     const directory = await newDirectory()
     const { watched, begun, go } = slowToPrepare()
     const { store } = await openSmall(directory, watched)
@@ -300,7 +303,7 @@ describe('the segments of a log', () => {
     ['preparing a segment of', 'move', 'segment-000002'],
     ['compacting', 'move', 'segment-000001.old'],
     ['compacting', 'remove', 'segment-000001.old'],
-  ] as const)('end the process when %s them fails', async (doing, call, path) => {
+  ] as const)('stop the process if %s them fails', async (doing, call, path) => {
     const directory = await newDirectory()
     const real: (...given: [string, string & number]) => Promise<void> = REAL_FILES[call]
     const watched = new WatchedFiles({
@@ -331,7 +334,7 @@ describe('the segments of a log', () => {
     expectEntries(found, acknowledged >= 10 ? 10 : 1, acknowledged)
   })
 
-  test('end the process when a full one cannot be closed', async () => {
+  test('stop the process if a full one cannot be closed', async () => {
     const directory = await newDirectory()
     const watched = new WatchedFiles({
       logSegmentBytes,
@@ -359,7 +362,7 @@ describe('the segments of a log', () => {
 })
 
 describe('the log file of a segment', () => {
-  test('is as long as it will become, and what is written into it is read back', async () => {
+  test('is preallocated, and its contents are read back', async () => {
     const directory = await newDirectory()
     const { store } = await mustOpenLog(directory)
     await store.append({ entries: entriesFrom(1, 3) })
@@ -374,7 +377,7 @@ describe('the log file of a segment', () => {
     await again.store.close()
   })
 
-  test('is so in a prepared segment too', async () => {
+  test('is preallocated in a prepared segment too', async () => {
     const directory = await newDirectory()
     const watched = new WatchedFiles({ logSegmentBytes })
     const opened = await openSmall(directory, watched)
@@ -384,7 +387,7 @@ describe('the log file of a segment', () => {
     await opened.store.close()
   })
 
-  test('may stay as it is: a file system that refuses costs speed alone', async () => {
+  test('still works if the file system refuses to preallocate it', async () => {
     const directory = await newDirectory()
     const refuse = (): Promise<void> => Promise.reject(new Error('EFBIG'))
     const watched = new WatchedFiles({ logSegmentBytes, extendLogFile: refuse })
@@ -395,7 +398,7 @@ describe('the log file of a segment', () => {
     expectEntries(await reopened(directory), 1, 3)
   })
 
-  test('that is longer already is left alone', async () => {
+  test('is left alone if it is already longer', async () => {
     const directory = await newDirectory()
     const { store } = await mustOpenLog(directory)
     const segment = join(directory, 'segment-000001')

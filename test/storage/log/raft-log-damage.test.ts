@@ -1,6 +1,6 @@
 /**
- * Damage to a log on disk: whatever is flipped or cut, the log either opens with everything that
- * was acknowledged or is refused with a sentence. It never opens with a hole.
+ * Whatever is flipped or cut on disk, the log either opens with every acknowledged entry or fails
+ * with a clear message. It never opens with a hole.
  */
 
 import { mkdir, rename, rm, writeFile } from 'node:fs/promises'
@@ -28,9 +28,9 @@ import { TEST_FACTOR } from '../../support/test-factor.ts'
 const BLOCKS = 8
 const ENTRIES_PER_BLOCK = 2
 const MARKER = 'durable-mark'
-/** Between the bits that are flipped: an odd number, so that each place in a byte has its turn. */
+/** The distance between flipped bits. It is odd, so every bit position in a byte is covered. */
 const BIT_STEP = TEST_FACTOR > 1 ? 31 : 201
-/** Between the places of a cut: odd too, and shorter than any record. */
+/** The distance between cuts: also odd, and shorter than any record. */
 const CUT_STEP = TEST_FACTOR > 1 ? 1 : 17
 
 interface Written {
@@ -58,7 +58,7 @@ async function writtenLog(): Promise<Written> {
   return { directory, image, markers }
 }
 
-/** The marker is written behind the append; this waits until it has arrived. */
+/** The marker is written after the append, so wait for it. */
 async function markerWithSequence(directory: string, sequence: number): Promise<Buffer> {
   for (;;) {
     const marker = (await imageOf(directory)).get(MARKER)
@@ -68,7 +68,7 @@ async function markerWithSequence(directory: string, sequence: number): Promise<
 
 const ALL = plain(entriesFrom(1, BLOCKS * ENTRIES_PER_BLOCK, 1, 40))
 
-/** That of the segment with the blocks, or with the anchor. */
+/** The log file of the segment that has the blocks, or of the anchor's database. */
 function logFileOf(image: Image, part: 'segment' | 'anchor' = 'segment'): [string, Buffer] {
   const found = [...image].filter(
     ([name, content]) =>
@@ -87,7 +87,7 @@ async function openAndClose(directory: string): Promise<OpenedRaftLog> {
   return opened
 }
 
-/** Everything is there, or the refusal says so in words. Returns which. */
+/** Expects either a complete log or a clear refusal, and returns which it was. */
 function expectWholeOrRefused(opened: OpenedRaftLog, where: string): 'whole' | 'refused' {
   if (opened.ok) {
     expect(plain(opened.recovered.entries), where).toEqual(ALL)
@@ -100,13 +100,13 @@ function expectWholeOrRefused(opened: OpenedRaftLog, where: string): 'whole' | '
   return 'refused'
 }
 
-describe.each([0, ZEROS_BEHIND])('a log cut anywhere, %i zeros behind it', (zerosBehind) => {
+describe.each([0, ZEROS_BEHIND])('a log cut anywhere and followed by %i zeros', (zerosBehind) => {
   test('is refused when acknowledged blocks are gone, and opens without a torn tail', async () => {
     const { directory, image, markers } = await writtenLog()
     const [name, content] = logFileOf(image)
     const counts = new Set<number>()
     for (const length of cuts(0, content.length)) {
-      // The marker of a power cut lags behind: try one that saw all blocks and one that saw four.
+      // After a power loss the marker may lag: try one that saw all blocks and one that saw four.
       const seen = length % 2 === 0 ? BLOCKS : 4
       const marker = markers[seen - 1] ?? Buffer.alloc(0)
       await restoreImage(directory, image, {
@@ -147,7 +147,7 @@ describe.each([0, ZEROS_BEHIND])('a log cut anywhere, %i zeros behind it', (zero
 
 describe('a compaction cut short by a crash', () => {
   test.each([0, ZEROS_BEHIND])(
-    'leaves the log as before or as after, wherever it is cut, with %i zeros behind',
+    'leaves the old or the new log, wherever it is cut, followed by %i zeros',
     async (zerosBehind) => {
       const { directory, image } = await writtenLog()
       await restoreImage(directory, image)
@@ -178,7 +178,7 @@ describe('a reset cut short by a crash', () => {
     [16, ZEROS_BEHIND],
     [400, 0],
   ])(
-    'to %i leaves the log as before or as after, wherever it is cut, with %i zeros behind',
+    'to index %i leaves the old or the new log, wherever it is cut, followed by %i zeros',
     async (at, zerosBehind) => {
       const { directory, image } = await writtenLog()
       await restoreImage(directory, image)
@@ -193,7 +193,7 @@ describe('a reset cut short by a crash', () => {
       const whole = await imageOf(directory)
       await store.close()
       const [name, content] = logFileOf(whole)
-      // The anchor moves once the reset is durable: a crash that cut the reset came before.
+      // The anchor moves only after the reset is durable, so a crash that cut the reset came first.
       const [anchor] = logFileOf(whole, 'anchor')
       const seen = new Set<string>()
       for (const length of cuts(appended, content.length)) {
@@ -218,7 +218,7 @@ describe('a reset cut short by a crash', () => {
   )
 })
 
-/** Lengths from `first` to `last`, both among them. */
+/** Lengths from `first` to `last`, inclusive. */
 function cuts(first: number, last: number): number[] {
   const lengths = range(first, last).filter((length) => (length - first) % CUT_STEP === 0)
   return lengths.at(-1) === last ? lengths : [...lengths, last]
@@ -230,7 +230,7 @@ function range(first: number, last: number): number[] {
 
 describe('one flipped bit', () => {
   test.each([0, ZEROS_BEHIND])(
-    'in the database log, %i zeros behind it, is never a hole',
+    'never causes a hole if it is in the log file, followed by %i zeros',
     async (zerosBehind) => {
       const { directory, image } = await writtenLog()
       const [name, content] = logFileOf(image)
@@ -245,7 +245,7 @@ describe('one flipped bit', () => {
     },
   )
 
-  test('in any file, tables included, is never a hole', async () => {
+  test('never causes a hole in any file, including tables', async () => {
     const { directory, image: log } = await writtenLog()
     await restoreImage(directory, log)
     await openAndClose(directory)
@@ -277,13 +277,13 @@ describe('a log with lost files', () => {
     }
   })
 
-  test('is refused while one cannot be read, and has everything when it can again', async () => {
+  test('is refused while a file is unreadable, and is complete once it is readable again', async () => {
     const { directory, image } = await writtenLog()
     await restoreImage(directory, image)
     const path = join(directory, logFileOf(image)[0])
     const aside = join(directory, '..', 'aside')
     await rename(path, aside)
-    // It is there and cannot be read: as without the right to, but for root too.
+    // Makes the file unreadable in a way that also applies to root.
     await mkdir(path)
     const opened = await openAndClose(directory)
     expect(opened.ok ? '' : opened.message).toMatch(/EISDIR/)
@@ -292,7 +292,7 @@ describe('a log with lost files', () => {
     expect(expectWholeOrRefused(await openAndClose(directory), 'put back')).toBe('whole')
   })
 
-  test('is refused when it was put back from an older copy', async () => {
+  test('is refused if it was restored from an older copy', async () => {
     const { directory, image, markers } = await writtenLog()
     const { store } = await mustOpenLog(join(directory, '..', 'other'))
     for (let block = 0; block < BLOCKS; block++) {

@@ -18,24 +18,27 @@ function heldDisk(): { readonly schedule: (finish: () => void) => void; finishNe
   return { schedule: (finish) => void held.push(finish), finishNext: () => held.shift()?.() }
 }
 
-test.each([false, true])('a crash keeps the append in flight or not: %s', async (keepInFlight) => {
-  const disk = new MemoryLogDisk()
-  const { schedule, finishNext } = heldDisk()
-  const { store } = openMemoryRaftLogStore(disk, schedule)
-  const first = store.append({ entries: entriesFrom(1, 2) })
-  finishNext()
-  await first
-  let acknowledged = false
-  void store.append({ entries: entriesFrom(3, 1) }).then(() => {
-    acknowledged = true
-  })
-  disk.crash({ keepInFlight })
-  finishNext()
-  await Promise.resolve()
-  expect(acknowledged).toBe(false)
-  const { recovered } = openMemoryRaftLogStore(disk)
-  expect(recovered.entries).toHaveLength(keepInFlight ? 3 : 2)
-})
+test.each([false, true])(
+  'a crash may keep or lose the append in flight (kept: %s)',
+  async (keepInFlight) => {
+    const disk = new MemoryLogDisk()
+    const { schedule, finishNext } = heldDisk()
+    const { store } = openMemoryRaftLogStore(disk, schedule)
+    const first = store.append({ entries: entriesFrom(1, 2) })
+    finishNext()
+    await first
+    let acknowledged = false
+    void store.append({ entries: entriesFrom(3, 1) }).then(() => {
+      acknowledged = true
+    })
+    disk.crash({ keepInFlight })
+    finishNext()
+    await Promise.resolve()
+    expect(acknowledged).toBe(false)
+    const { recovered } = openMemoryRaftLogStore(disk)
+    expect(recovered.entries).toHaveLength(keepInFlight ? 3 : 2)
+  },
+)
 
 test.each([
   [3, false],
@@ -74,7 +77,7 @@ test('a crash may undo a compaction, but none that a later append made durable',
   expect(recovered.entries.map((entry) => entry.index)).toEqual([3, 4, 5, 6])
 })
 
-test('a crash loses the records since the barrier, or any of them', async () => {
+test('a crash may lose any of the records written since the barrier', async () => {
   const disk = new MemoryStateDisk()
   const { schedule, finishNext } = heldDisk()
   const { store } = openMemoryStateStore(disk, schedule)
@@ -126,7 +129,7 @@ async function withSteps(
   }
 }
 
-test('a crash at any step of an installation leaves one state, whole', async () => {
+test('a crash at any step of an installation leaves one complete state', async () => {
   const outcomes: string[] = []
   for (let steps = 0; outcomes.at(-1) !== 'new'; steps++) {
     const disk = new MemoryStateDisk()
@@ -151,13 +154,13 @@ test('a crash at any step of an installation leaves one state, whole', async () 
   expect(outcomes).toEqual(['old', 'old', 'old', 'old', 'old', 'old', 'new'])
 })
 
-test('a disk that fails a gathering leaves the state in use alone', async () => {
+test('a staging failure leaves the live state intact', async () => {
   const disk = new MemoryStateDisk()
   const { store } = openMemoryStateStore(disk)
   store.put(bytes('a'), bytes('1'))
   const staged = await store.stage()
   disk.stagingFailure = 'no space left'
-  await expect(staged.write([])).rejects.toThrow('gathering a state failed: no space left')
+  await expect(staged.write([])).rejects.toThrow('staging a snapshot failed: no space left')
   await expect(staged.finish(bytes('new'))).rejects.toThrow(StagingError)
   await staged.abort()
   await expect(store.stage()).rejects.toThrow('no space left')

@@ -5,7 +5,7 @@ import { bytes, flipped } from '../../support/storage.ts'
 
 const MIB = 1024 * 1024
 
-/** `taken` are those that were asked for. */
+/** `taken` collects the pieces that the reader requested. */
 async function* each(
   blocks: readonly Uint8Array[],
   taken: Uint8Array[] = [],
@@ -22,7 +22,7 @@ async function fileOf(blocks: readonly Uint8Array[]): Promise<Buffer> {
   return Buffer.concat(pieces)
 }
 
-test('a block of any length comes back in one', async () => {
+test('a block of any length is read back in one piece', async () => {
   const blocks = [bytes('short'), Buffer.alloc(33 * MIB, 'long'), Buffer.alloc(32 * MIB), bytes('')]
   const file = await fileOf(blocks)
   let found = 0
@@ -32,7 +32,7 @@ test('a block of any length comes back in one', async () => {
   expect(found).toBe(blocks.length)
 })
 
-test('a damaged length does not gather all that is behind it', async () => {
+test('a damaged length does not make the reader buffer the rest of the file', async () => {
   const file = await fileOf([bytes('a block')])
   const rest = Array.from({ length: 40 }, () => Buffer.alloc(MIB))
   for (let bit = 0; bit < 32; bit++) {

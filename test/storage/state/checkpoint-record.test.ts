@@ -11,11 +11,11 @@ test.each([
   [[newer, newer], newer, []],
   [[newer, 'absent'], newer, [1]],
   [['damaged', older], older, [0]],
-] as const)('of the copies %j the newest good one is taken', (copies, copy, stale) => {
+] as const)('picks the newest good copy of %j', (copies, copy, stale) => {
   expect(chooseCheckpoint(copies)).toEqual({ kind: 'found', copy, stale })
 })
 
-test('no good copy is damage, unless there never was one', () => {
+test('reports damage if no copy is good, unless none was ever written', () => {
   expect(chooseCheckpoint(['absent', 'absent'])).toEqual({ kind: 'none' })
   expect(chooseCheckpoint(['damaged', 'absent'])).toEqual({ kind: 'damaged' })
   expect(chooseCheckpoint(['damaged', 'damaged'])).toEqual({ kind: 'damaged' })

@@ -1,4 +1,4 @@
-/** What a state store keeps beside its records, and how it opens with it: without reading them all. */
+/** Tests the saved index, and how it lets a store open without reading all records. */
 
 import { once } from 'node:events'
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
@@ -21,7 +21,7 @@ import {
   quietOptions,
 } from '../../support/storage.ts'
 
-/** As it is built: threads read no TypeScript. */
+/** Uses the build, because worker threads cannot load TypeScript. */
 const WORKER = new URL('../../../dist/server/audit-worker.js', import.meta.url)
 
 const BLOCKS = ['a heading', '', 'x'.repeat(600_000), 'an ending']
@@ -51,7 +51,7 @@ async function keysFrom(store: StateStore, start?: Uint8Array): Promise<string[]
   return keys
 }
 
-/** Three tables of a hundred records, and a saved index; nobody has it open. */
+/** Creates a closed store with three tables of a hundred records, and a saved index. */
 async function tables(): Promise<string> {
   const directory = join(await temporaryDirectory(), 'state')
   for (let table = 0; table < 3; table++) {
@@ -64,7 +64,7 @@ async function tables(): Promise<string> {
   return directory
 }
 
-/** A bit in the first of its tables. */
+/** Flips a bit in the first table. */
 async function damageOldest(directory: string): Promise<void> {
   const [oldest = ''] = (await readdir(directory)).filter((name) => name.endsWith('.ldb')).sort()
   const path = join(directory, oldest)
@@ -72,7 +72,7 @@ async function damageOldest(directory: string): Promise<void> {
 }
 
 describe('a saved index', () => {
-  test('is there again, whole, when the store is opened', async () => {
+  test('is complete after the store is reopened', async () => {
     const directory = await tables()
     const { store } = await mustOpenState(directory)
     expect(await kept(store)).toEqual(BLOCKS)
@@ -84,7 +84,7 @@ describe('a saved index', () => {
     await store.close()
   })
 
-  test('gives no block that is damaged, nor one behind it', async () => {
+  test('yields neither a damaged block nor any block after it', async () => {
     const directory = await tables()
     const path = join(directory, 'index')
     const content = await readFile(path)
@@ -102,7 +102,7 @@ describe('a saved index', () => {
     await store.close()
   })
 
-  test('leaves the store whole when it cannot be read', async () => {
+  test('leaves the store intact if it cannot be read', async () => {
     const directory = await tables()
     await rm(join(directory, 'index'))
     await mkdir(join(directory, 'index'))
@@ -112,7 +112,7 @@ describe('a saved index', () => {
     await store.close()
   })
 
-  test('goes with the records when another state takes their place', async () => {
+  test('is removed when another state is installed', async () => {
     const { store } = await mustOpenState(await tables())
     const staged = await store.stage()
     await staged.write([{ key: keyOf(1), value: bytes('other') }])
@@ -135,7 +135,7 @@ describe('a store with a saved index', () => {
     await store.close()
   })
 
-  test('opens on a damaged table that it does not need, ends soon after, and opens no more', async () => {
+  test('opens despite a damaged table that it does not need, stops soon after, and does not reopen', async () => {
     const directory = await tables()
     await damageOldest(directory)
     const ended = deferred<Error>()
@@ -149,7 +149,7 @@ describe('a store with a saved index', () => {
     expect(again).toMatchObject({ ok: false, error: 'corrupt', message })
   })
 
-  test('opens no more after LevelDB has made whole tables of a damaged one', async () => {
+  test('does not reopen after LevelDB has compacted a damaged table into valid ones', async () => {
     const directory = await tables()
     await damageOldest(directory)
     const { store } = await mustOpenState(directory)
@@ -162,7 +162,7 @@ describe('a store with a saved index', () => {
     expect(again).toHaveProperty('message', expect.stringMatching(/: table \d+\.ldb is damaged: /))
   })
 
-  test('has a thread that goes through all tables that were not read', async () => {
+  test('audits all unread tables in a thread', async () => {
     const directory = await tables()
     const names = (await readdir(directory)).filter((name) => name.endsWith('.ldb'))
     await keepUnchecked(directory)
@@ -171,7 +171,7 @@ describe('a store with a saved index', () => {
     expect(await readdir(uncheckedFolder(directory))).toEqual([])
   })
 
-  test('gives no record when it has to read them all and one table is damaged', async () => {
+  test('yields no record from a full read if one table is damaged', async () => {
     const directory = await tables()
     await damageOldest(directory)
     const errors: Error[] = []

@@ -1,4 +1,4 @@
-/** The databases of a state on a real disk: what is written how often, and what a failed barrier does. */
+/** Tests write amplification and failed barriers on a real disk. */
 
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -21,7 +21,7 @@ function putRound(store: StateStore, round: number): void {
 }
 
 describe('the databases of a state', () => {
-  test('have no record in a table that is merged with another, whatever checkpoints come', async () => {
+  test('never merge record tables, however many checkpoints are saved', async () => {
     const directory = join(await temporaryDirectory(), 'state')
     const { store } = await mustOpenState(directory)
     for (let round = 0; round < ROUNDS; round++) {
@@ -38,8 +38,8 @@ describe('the databases of a state', () => {
 
   test.each([
     ['told by the next write', failAtBarriers, 'Input/output error'],
-    ['told by nothing', skipBarriers, 'no log file came after'],
-  ])('write no copy of a checkpoint behind a failed barrier, %s', async (_how, spoil, reason) => {
+    ['which reports no error', skipBarriers, 'created no new log file after'],
+  ])('write no checkpoint after a failed barrier, %s', async (_how, spoil, reason) => {
     const directory = join(await temporaryDirectory(), 'state')
     let isFailing = false
     const files = {
@@ -68,7 +68,7 @@ describe('the databases of a state', () => {
     await again.store.close()
   })
 
-  test('are refused when the one of the checkpoint is missing, or empty', async () => {
+  test('are refused if the checkpoint database is missing or empty', async () => {
     const directory = join(await temporaryDirectory(), 'state')
     const { store } = await mustOpenState(directory)
     putRound(store, 1)
@@ -85,7 +85,7 @@ describe('the databases of a state', () => {
     }
   })
 
-  test('delete no record when they ask whether a barrier failed', async () => {
+  test('delete no record when they probe for a failed barrier', async () => {
     const directory = join(await temporaryDirectory(), 'state')
     const { store } = await mustOpenState(directory)
     const keys = ['a\0\0', 'a\0', 'a']
@@ -98,7 +98,7 @@ describe('the databases of a state', () => {
   })
 })
 
-/** As LevelDB does when a log file cannot be made: nothing happens, and nothing is told. */
+/** Like LevelDB when it cannot create a log file: nothing happens, and no error is reported. */
 function skipBarriers(db: LevelDatabase, isFailing: () => boolean): void {
   const compactRange = db.compactRange.bind(db)
   db.compactRange = async (start: Uint8Array, end: Uint8Array) => {
@@ -106,7 +106,7 @@ function skipBarriers(db: LevelDatabase, isFailing: () => boolean): void {
   }
 }
 
-/** As it does when a table cannot be written: the barrier itself tells nothing, the next write fails. */
+/** Like LevelDB when it cannot write a table: the barrier succeeds, and the next write fails. */
 function failAtBarriers(db: LevelDatabase, isFailing: () => boolean): void {
   let hasFailed = false
   const compactRange = db.compactRange.bind(db)

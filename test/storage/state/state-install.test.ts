@@ -1,6 +1,6 @@
 /**
- * A state from another member takes the place of the one in use: whatever moment a crash comes
- * at, a start finds one of the two, whole, with its own checkpoint.
+ * A snapshot replaces the live state. After a crash at any moment, a start finds one of the two,
+ * complete and with its own checkpoint.
  */
 
 import { cp, mkdir, mkdtemp, open, readdir, rename, writeFile } from 'node:fs/promises'
@@ -41,7 +41,7 @@ afterEach(() => {
 
 const KEYS = ['a', 'b', 'c']
 
-/** Every record and the checkpoint tell which state they belong to. */
+/** Every record and the checkpoint name the state that they belong to. */
 function fill(store: StateStore, name: string): Promise<void> {
   for (const key of KEYS) store.put(bytes(`${key} of ${name}`), bytes(name))
   return store.saveCheckpoint(bytes(name))
@@ -53,7 +53,7 @@ async function gather(store: StateStore, name: string): ReturnType<StateStore['s
   return staged
 }
 
-/** Which state is found, after checking that it is all of it and nothing else. */
+/** Returns the name of the state, after checking that it is complete and unmixed. */
 async function found(store: StateStore, checkpoint: Uint8Array | undefined): Promise<string> {
   const name = checkpoint === undefined ? 'none' : Buffer.from(checkpoint).toString()
   const keys: string[] = []
@@ -67,7 +67,7 @@ async function found(store: StateStore, checkpoint: Uint8Array | undefined): Pro
   return name
 }
 
-/** Opens the state in a member directory; then nothing else may be there. */
+/** Opens the state in a member directory, and expects no leftovers afterwards. */
 async function foundAfterStart(member: string): Promise<string> {
   const opened = await openStateStore(join(member, 'state'), quietOptions())
   if (!opened.ok) return opened.message
@@ -94,10 +94,10 @@ async function builtStates(...names: readonly string[]): Promise<Record<string, 
 describe('a start', () => {
   const constellations: readonly (readonly [Record<string, string>, string])[] = [
     [{ state: 'old' }, 'old'],
-    // The gathering is not through, and not a database yet.
+    // Staging has not finished, and there is no database yet.
     [{ state: 'old', 'state.staging': 'new' }, 'old'],
     [{ state: 'old', 'state.staging': 'rubbish' }, 'old'],
-    // Gathered, and not begun to be installed.
+    // Staged, but the installation has not started.
     [{ state: 'old', 'state.staged': 'new' }, 'old'],
     [{ state: 'old', 'state.staged': 'new', 'state.staging': 'rubbish' }, 'old'],
     // Between the two renames.
@@ -126,7 +126,7 @@ describe('a start', () => {
   })
 
   test.each(['state.old', 'state.staged', 'state.staging'])(
-    'is refused where only %s is left',
+    'fails if only %s is left',
     async (place) => {
       const built = await builtStates('old')
       const member = await temporaryDirectory()
@@ -143,7 +143,7 @@ describe('a start', () => {
 })
 
 describe('the data directory', () => {
-  test('is whole between the two renames of an installation, and touches neither', async () => {
+  test('is accepted between the two renames of an installation, and left unchanged', async () => {
     const root = join(await temporaryDirectory(), 'data')
     const created = await openDataDirectory(root, recordedLogger())
     if (!created.ok) throw new Error(created.message)
@@ -166,8 +166,8 @@ describe('the data directory', () => {
   })
 })
 
-describe('a process killed', () => {
-  test('at any rename of a gathering and an installation leaves one state, whole', async () => {
+describe('killing the process', () => {
+  test('at any rename during staging or installation leaves one complete state', async () => {
     const images: { readonly step: string; readonly path: string }[] = []
     const root = await temporaryDirectory()
     const member = join(root, 'member')
@@ -224,24 +224,27 @@ async function doomedStore(): Promise<{
 }
 
 describe('an installation that fails', () => {
-  test.each([0, 1])('at rename %i ends the process, and a start finds a state', async (at) => {
-    const { member, store, fatal, calls } = await doomedStore()
-    const staged = await gather(store, 'new')
-    await staged.finish(bytes('new'))
-    let count = 0
-    onRename = async (step) => {
-      if (step === 'before' && count++ === at) throw new Error('EIO: i/o error')
-    }
-    const installed = store.install(staged).then(() => 'installed')
-    const error = await Promise.race([installed, fatal])
-    expect(String(error)).toMatch(/installing a state in the state store in \S+ failed: EIO/)
-    onRename = undefined
-    await store.close()
-    expect(calls).toHaveLength(1)
-    expect(await foundAfterStart(member)).toBe(at === 0 ? 'old' : 'new')
-  })
+  test.each([0, 1])(
+    'at rename %i stops the process, and the next start finds a state',
+    async (at) => {
+      const { member, store, fatal, calls } = await doomedStore()
+      const staged = await gather(store, 'new')
+      await staged.finish(bytes('new'))
+      let count = 0
+      onRename = async (step) => {
+        if (step === 'before' && count++ === at) throw new Error('EIO: i/o error')
+      }
+      const installed = store.install(staged).then(() => 'installed')
+      const error = await Promise.race([installed, fatal])
+      expect(String(error)).toMatch(/installing a state in the state store in \S+ failed: EIO/)
+      onRename = undefined
+      await store.close()
+      expect(calls).toHaveLength(1)
+      expect(await foundAfterStart(member)).toBe(at === 0 ? 'old' : 'new')
+    },
+  )
 
-  test('on damage to what was gathered ends the process', async () => {
+  test('because the staged state is damaged stops the process', async () => {
     const { member, store, fatal } = await doomedStore()
     const staged = await gather(store, 'new')
     await staged.finish(bytes('new'))
@@ -251,15 +254,15 @@ describe('an installation that fails', () => {
   })
 })
 
-describe('a gathering that fails', () => {
-  test('ends nothing but itself', async () => {
+describe('failed staging', () => {
+  test('does not affect the live store', async () => {
     const { member, store, calls } = await doomedStore()
     const staged = await gather(store, 'new')
     onRename = async () => {
       throw new Error('EIO: i/o error')
     }
     await expect(staged.finish(bytes('new'))).rejects.toThrow(
-      /^gathering a state in \S+state\.staging failed: EIO/,
+      /^staging a snapshot in \S+state\.staging failed: EIO/,
     )
     await expect(staged.write([])).rejects.toThrow(/finished/)
     await expect(store.install(staged)).rejects.toThrow('only a finished staged state')
@@ -275,7 +278,7 @@ describe('a gathering that fails', () => {
     expect(calls).toEqual([])
   })
 
-  test('on damage is found while it can still be given up', async () => {
+  test('detects damage while the state can still be discarded', async () => {
     const { member, store, calls } = await doomedStore()
     const staged = await store.stage()
     const value = Buffer.alloc(64 * 1024, 7)
@@ -297,7 +300,8 @@ async function flipInTables(directory: string): Promise<void> {
     if (!name.endsWith('.ldb')) continue
     const file = await open(join(directory, name), 'r+')
     const byte = Buffer.alloc(1)
-    // LevelDB may still write it; in place, because it reads it mapped into memory.
+    // LevelDB may still write to the file. Change it in place, because LevelDB has it
+    // memory-mapped.
     while ((await file.read(byte, 0, 1, FLIPPED_AT)).bytesRead === 0) continue
     await file.write(Buffer.of(byte.readUInt8() ^ 8), 0, 1, FLIPPED_AT)
     await file.close()

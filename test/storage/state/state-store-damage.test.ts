@@ -1,6 +1,6 @@
 /**
- * Damage to a state store on disk: it opens with a checkpoint and every record that was written
- * before it, or is refused with a sentence. A record that is given is the one that was written.
+ * A damaged state store either opens with a checkpoint and every record written before it, or fails
+ * with a clear message. It never returns a changed record.
  */
 
 import { join } from 'node:path'
@@ -25,7 +25,7 @@ import type { Image } from '../../support/storage.ts'
 import { TEST_FACTOR } from '../../support/test-factor.ts'
 
 const CUT_STEP = TEST_FACTOR > 1 ? 3 : 23
-/** An odd number, so that each place in a byte has its turn. */
+/** An odd number, so every bit position in a byte is covered. */
 const BIT_STEP = TEST_FACTOR > 1 ? 13 : 101
 
 const RECORDS: Readonly<Record<string, readonly number[]>> = {
@@ -53,7 +53,7 @@ async function writtenState(): Promise<{ readonly directory: string; readonly im
   return { directory, image }
 }
 
-/** Opens, checks what it gives, and tells the checkpoint's name or 'refused'. */
+/** Opens and verifies the store. Returns the checkpoint's name, or 'refused'. */
 async function openAndCheck(directory: string, where: string): Promise<string> {
   const opened = await openStateStore(directory, quietOptions())
   if (!opened.ok) {
@@ -76,7 +76,7 @@ async function openAndCheck(directory: string, where: string): Promise<string> {
 }
 
 describe('a damaged state store', () => {
-  test('cut anywhere in a log has its last checkpoint, with all of its records', async () => {
+  test('keeps its last checkpoint and all its records if a log file is cut anywhere', async () => {
     const { directory, image } = await writtenState()
     const names = new Set<string>()
     for (const [name, content] of image) {
@@ -105,7 +105,7 @@ describe('a damaged state store', () => {
     expect([...image.keys()].some((name) => name.endsWith('.ldb'))).toBe(true)
   })
 
-  test('with one bit flipped in any file is whole, older, or refused', async () => {
+  test('opens intact, opens older or is refused if one bit is flipped in any file', async () => {
     const { directory, image } = await writtenState()
     const counts: Record<string, number> = {}
     for (const [name, content] of image) {

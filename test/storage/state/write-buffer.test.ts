@@ -16,7 +16,7 @@ test('a write made while an older one of its key is flushed stays visible', () =
   expect(buffer.find(key)).toBeUndefined()
 })
 
-test('writes are taken in the order of writing, in parts of about the size asked for', () => {
+test('writes are taken in order, in batches of about the requested size', () => {
   const buffer = new WriteBuffer()
   for (let i = 0; i < 10; i++) buffer.add(keyFromText(`key ${i}`), Buffer.alloc(1000))
   const taken: string[] = []
@@ -29,7 +29,7 @@ test('writes are taken in the order of writing, in parts of about the size asked
   expect(taken).toEqual(Array.from({ length: 10 }, (_, i) => `key ${i}`))
 })
 
-test('bytes count what waits and what flies, and end at zero', () => {
+test('bytes counts queued and in-flight writes, and returns to zero', () => {
   const buffer = new WriteBuffer()
   buffer.add(key, Buffer.alloc(1000))
   buffer.add(key, Buffer.alloc(500))
@@ -44,7 +44,7 @@ test('bytes count what waits and what flies, and end at zero', () => {
   expect(buffer.bytes).toBe(0)
 })
 
-test('what waits is found, and nothing else, however many writes have passed', () => {
+test('finds exactly the pending writes, however many have been flushed', () => {
   const buffer = new WriteBuffer()
   const keys = Array.from({ length: 10_000 }, (_, i) => keyFromText(`key ${i}`))
   const waiting = 100
