@@ -217,7 +217,7 @@ describe('the segments of a log', () => {
     for (let start = 0; start < 2; start++) {
       const found = await reopened(directory)
       expect(found).toMatchObject({ ok: false, error: 'corrupt' })
-      expect(found.ok ? '' : found.message).toMatch(/all group commits after index 18 are missing$/)
+      expect(found.ok ? '' : found.message).toMatch(/all group commits after index 18 are missing;/)
     }
   })
 
