@@ -13,6 +13,7 @@
  */
 
 import { assert } from '../base/assert.ts'
+import { withDamageAdvice } from '../base/damage.ts'
 import type { KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
 import type { Backend } from '../base/ports.ts'
@@ -399,7 +400,9 @@ export class Store {
 
   #read(revision: Revision): EncodedKeyValue {
     const record = this.#backend.get(encodeRevision(revision))
-    if (record === undefined) assert(false, 'a version has its record', { ...revision })
+    // A flipped bit in a key makes its record vanish.
+    if (record === undefined)
+      assert(false, withDamageAdvice('a record is missing'), { ...revision })
     return record
   }
 
