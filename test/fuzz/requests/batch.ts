@@ -41,7 +41,7 @@ export class Batch {
     return this.founder.client
   }
 
-  /** Starts the founder with some keys, leases and users. */
+  /** Starts the founder with some keys, leases and users, and a learner. */
   async begin(hasUsersOn: boolean): Promise<void> {
     this.founder = await this.members.start(openDisks(this.disks))
     const { client } = this
@@ -57,6 +57,8 @@ export class Batch {
     }
     const perm = { ...EVERYTHING, permType: 'READWRITE', range_end: Buffer.from('b') }
     await client.ok('Auth.RoleGrantPermission', { name: 'alice', perm })
+    await client.ok('Cluster.MemberAdd', { peerURLs: ['http://learner:1'], isLearner: true })
+    await this.#followMembers()
     if (!hasUsersOn) return
     await client.ok('Auth.AuthEnable')
     await this.#logIn()
