@@ -699,7 +699,9 @@ describe('Store', () => {
     expect(() => store.markCompacted(2)).toThrow('inside a write')
     transaction.end()
     expect(() => transaction.end()).toThrow('after its end')
-    expect(() => store.record({ main: 99, sub: 0 })).toThrow('has its record')
+    expect(() => store.record({ main: 99, sub: 0 })).toThrow(
+      'a record is missing; replace this member',
+    )
     const cursor = store.cursor({ type: 'all' }, 2)
     store.markCompacted(4)
     finishCut(store)
