@@ -219,6 +219,7 @@ function faultOf(
       return { kind, atMs, promoteAfterMs: draws.pick([0, 200, 2000, 100_000]) }
     case 'add-voter':
       return { kind, atMs }
+    case 'campaign':
     case 'remove':
       return { kind, atMs, target: target() }
     case 'crash-in-change':

@@ -283,6 +283,28 @@ export const PROFILES = {
     latenciesMs: [0.5, 10],
     diskMs: [0.1, 5],
   },
+  /** Raft's byte limits are small enough to reach, and members campaign at any time. By name only. */
+  'tight-limits': {
+    share: 0,
+    members: [2, 3, 3, 4, 5],
+    perMinute: {
+      campaign: 30,
+      'hostile-network': 6,
+      crash: 8,
+      isolate: 6,
+      'disk-stall': 6,
+      pause: 3,
+      transfer: 6,
+      'add-learner': 2,
+      'add-voter': 1,
+      remove: 2,
+    },
+    snapshotCounts: [5, 50],
+    losses: [0, 0.05],
+    latenciesMs: [1, 10],
+    diskMs: [0.1, 5, 40],
+    preVote: 0.5,
+  },
 } as const satisfies Readonly<Record<string, Profile>>
 
 export type ProfileName = keyof typeof PROFILES

@@ -155,6 +155,8 @@ export type Fault = { readonly atMs: number } & (
       readonly ms: number | undefined
       readonly restarts: boolean
     }
+  /** A member starts an election without waiting for its timeout. */
+  | { readonly kind: 'campaign'; readonly target: Target }
   | { readonly kind: 'transfer'; readonly to: number }
   /** Who hands over is cut off until the next leader is at work (old-office.ts). */
   | { readonly kind: 'old-office'; readonly forMs: number }

@@ -209,6 +209,8 @@ export class Faults {
         await this.#wait(100)
         return member.start()
       }
+      case 'campaign':
+        return this.#pick(fault.target).campaign()
       case 'transfer':
         return this.#changes.transfer(this.#pick(fault.to))
       case 'old-office': {

@@ -19,6 +19,7 @@ import type { Census } from './census.ts'
 import type { KvEvent, MemberLog, RevisionChanges } from './check/history.ts'
 import { Moments } from './moments.ts'
 import { Promises, ReadBounds } from './promises.ts'
+import { RaftRules } from './raft-rules.ts'
 import type { DurableLog } from './durable-log.ts'
 import type { Owner, World } from './world.ts'
 import { LogSightings } from './sightings.ts'
@@ -51,6 +52,7 @@ export class Invariants {
   readonly #votes = new Map<string, MemberId>()
   readonly #isSnapshotUnderWay: () => boolean
   readonly promises: Promises
+  readonly rules: RaftRules
   readonly moments = new Moments()
   #committedIndex = 0
   /** By the term of a member that knew it as committed, up to which index. */
@@ -67,6 +69,7 @@ export class Invariants {
     this.#census = census
     this.#report = report
     this.promises = new Promises(report)
+    this.rules = new RaftRules(report, this.promises)
   }
 
   get leaderTerms(): number {
@@ -81,8 +84,8 @@ export class Invariants {
     return [...this.#logs.values()].flat()
   }
 
-  /** Looks at everything that Raft hands out. */
-  watch(raw: RawNode, owner: Owner, disk: DurableLog): void {
+  /** Checks everything that Raft hands out. Without `delaysCommits`, followers learn of commits at once. */
+  watch(raw: RawNode, owner: Owner, disk: DurableLog, delaysCommits = false): void {
     const ready = raw.ready.bind(raw)
     const reads = new ReadBounds(this.#report, () => this.#committedIndex)
     reads.watch(raw)
@@ -90,8 +93,8 @@ export class Invariants {
     let commit = 0
     const sightings = new LogSightings(this.#census)
     sightings.watch(raw)
-    raw.ready = () => {
-      const result = ready()
+    raw.ready = (commitMayWait) => {
+      const result = ready(delaysCommits && commitMayWait)
       this.#onReady(raw, owner, result)
       this.promises.onReady(raw, owner.name, result)
       reads.onReady(owner.name, result)

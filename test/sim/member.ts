@@ -171,6 +171,15 @@ export class SimMember {
     this.#around.timeline.add(this.name, 'has a damaged disk')
   }
 
+  /** Starts an election now, whether or not it has a leader. */
+  campaign(): void {
+    this.enter(
+      'campaign',
+      () => this.#raw?.campaign(),
+      () => undefined,
+    )
+  }
+
   /** Its monotonic clock shows more than it did. */
   jump(ms: number): void {
     this.#owner?.jump(ms)
@@ -350,6 +359,7 @@ export class SimMember {
         random,
         logger,
         preVote: plan.preVote,
+        ...plan.tightLimits,
         ...(plan.messageBytes !== undefined && { maxBytesPerMessage: plan.messageBytes }),
         ...(plan.inflightMessages !== undefined && { maxInflightMessages: plan.inflightMessages }),
       }),
@@ -363,7 +373,8 @@ export class SimMember {
       return
     }
     const { raw } = booted.member
-    invariants.watch(raw, owner, this.files.durableLog)
+    invariants.watch(raw, owner, this.files.durableLog, plan.tightLimits !== undefined)
+    invariants.rules.watch(raw, owner.name)
     const gateway = new PeerGateway()
     const transport = network.join(owner, this.id, gateway)
     this.#transport = transport

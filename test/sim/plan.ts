@@ -95,6 +95,8 @@ export interface Plan {
   readonly messageBytes?: number | undefined
   /** Messages of entries on their way to one member. */
   readonly inflightMessages?: number | undefined
+  /** Small limits of Raft. Leaders then also delay the commit index, as they do in production. */
+  readonly tightLimits?: { readonly maxInflightBytes: number; readonly maxUncommittedBytes: number }
   readonly initialAdvance: boolean
   readonly latencyMs: number
   readonly loss: number
@@ -181,6 +183,12 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     hasUsers,
     search: seed % SEARCHED === 0,
     ...messagesOf(draws, profile),
+    ...(profileName === 'tight-limits' && {
+      tightLimits: {
+        maxInflightBytes: draws.pick([40, 300, 1 << 20]),
+        maxUncommittedBytes: draws.pick([200, 2000, 1 << 20]),
+      },
+    }),
   }
 }
 

@@ -92,7 +92,7 @@ export class Promises {
     const entry = raw.entry(raw.committed)
     const { voters } = raw.status()
     if (entry === undefined || voters.length === 0) return
-    const holders = voters.filter((id) => this.#holds(id, entry))
+    const holders = voters.filter((id) => this.holds(id, entry))
     if (holders.length > voters.length / 2) return
     this.#report(
       'committed-too-early',
@@ -100,7 +100,12 @@ export class Promises {
     )
   }
 
-  #holds(id: MemberId, entry: Entry): boolean {
+  durableTerm(id: MemberId): number {
+    return this.#disks.get(id)?.state.hardState.term ?? 0
+  }
+
+  /** A disk that is unknown or damaged counts as holding everything. */
+  holds(id: MemberId, entry: Entry): boolean {
     const disk = this.#disks.get(id)
     return disk === undefined || this.#damaged.has(id) || holds(disk, entry)
   }
@@ -157,9 +162,11 @@ export class ReadBounds {
 
   onReady(name: string, { readStates }: Ready): void {
     for (const { context, index } of readStates) {
-      const least = this.#asked.get(context) ?? 0
+      const least = this.#asked.get(context)
       this.#asked.delete(context)
-      if (index >= least) continue
+      if (least === undefined)
+        this.#report('read-unasked', `${name} answers unknown read ${context}`)
+      if (least === undefined || index >= least) continue
       this.#report(
         'read-too-old',
         `${name} may read at index ${index}, though ${least} was committed when it asked`,

@@ -52,6 +52,9 @@ export interface BootstrapOptions {
   readonly maxBytesPerMessage?: number
   /** Messages of entries on their way to one member; 512 when left out. */
   readonly maxInflightMessages?: number
+  /** The simulator lowers these two limits of Raft to reach them. */
+  readonly maxInflightBytes?: number
+  readonly maxUncommittedBytes?: number
   readonly random: Random
   readonly clock: Clock
   readonly logger: Logger
@@ -328,8 +331,8 @@ function newRawNode(checkpoint: Checkpoint, log: RecoveredLog, options: Bootstra
     checkQuorum: true,
     maxBytesPerMessage: maxBytesPerMessage(options),
     maxInflightMessages: options.maxInflightMessages ?? MAX_INFLIGHT_MESSAGES,
-    maxInflightBytes: MAX_INFLIGHT_BYTES,
-    maxUncommittedBytes: MAX_UNCOMMITTED_BYTES,
+    maxInflightBytes: options.maxInflightBytes ?? MAX_INFLIGHT_BYTES,
+    maxUncommittedBytes: options.maxUncommittedBytes ?? MAX_UNCOMMITTED_BYTES,
     random: options.random,
     logger: options.logger,
     initial: {

@@ -11,7 +11,7 @@ import { parseArgs } from 'node:util'
 import { format, resolveConfig } from 'prettier'
 import { MUTANTS } from './catalogue.ts'
 import type { Mutant } from './mutant.ts'
-import { withLines } from './page-list.ts'
+import { listedSeed, withLines } from './page-list.ts'
 import { tryMutant, type Outcome } from './trial.ts'
 
 const QUICK = 300
@@ -26,7 +26,7 @@ npm run sim:mutants -- --quick               at most 300 schedules each, the pag
 npm run sim:mutants -- --keep-page           the page stays
 
   --schedules N    at most so many each (default 2000)
-  --from SEED      the first seed (default 1)
+  --from SEED      the first seed (default: the one on the page, then 1)
   --workers N      mutants at a time (default: cores but one)
 Exit code 1 when one survives.`
 
@@ -35,7 +35,7 @@ const { values, positionals } = parseArgs({
   options: {
     quick: { type: 'boolean', default: false },
     schedules: { type: 'string', default: '2000' },
-    from: { type: 'string', default: '1' },
+    from: { type: 'string' },
     workers: { type: 'string' },
     'keep-page': { type: 'boolean', default: false },
     // The option's earlier name.
@@ -69,12 +69,18 @@ async function tryAll(
   const waiting = [...mutants]
   const isWritten = !values.quick && !values['keep-page'] && !values['keep-readme']
   const schedulesMax = values.quick ? QUICK : Number(values.schedules)
+  const page = readFileSync(PAGE, 'utf8')
   const work = async (): Promise<void> => {
     for (;;) {
       const mutant = waiting.shift()
       if (mutant === undefined) return
       const startMs = performance.now()
-      const outcome = await tryMutant(mutant, { from: Number(values.from), schedulesMax })
+      const knownSeed = values.from === undefined ? listedSeed(page, mutant.name) : undefined
+      const outcome = await tryMutant(mutant, {
+        from: Number(values.from ?? 1),
+        knownSeed,
+        schedulesMax,
+      })
       const tookS = Math.round((performance.now() - startMs) / 1000)
       outcomes.set(mutant.name, outcome)
       if (isWritten) await writeLine(mutant.name, outcome)

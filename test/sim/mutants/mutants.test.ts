@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { MUTANTS } from './catalogue.ts'
 import { patchesOf, type Mutant } from './mutant.ts'
-import { LIST_BEGIN, LIST_END, withLines } from './page-list.ts'
+import { LIST_BEGIN, LIST_END, listedSeed, withLines } from './page-list.ts'
 import { applyPatch } from './patch.ts'
 
 const source = (file: string): string =>
@@ -45,4 +45,6 @@ test('a line is made anew when its mutant was tried, stays otherwise, and goes w
     '- `new`: a bug. Caught by _watch: x_, seed 9 (churn).\n- `old`: as it was',
   )
   expect(lines).not.toContain('gone')
+  expect(listedSeed(lines, 'new')).toBe(9)
+  expect(listedSeed(lines, 'old')).toBeUndefined()
 })

@@ -23,6 +23,13 @@ export function withLines(
   return `${before}${LIST_BEGIN}\n\n${lines.join('\n')}\n\n${LIST_END}${after}`
 }
 
+/** Returns the seed that the page lists for a mutant. */
+export function listedSeed(page: string, name: string): number | undefined {
+  const line = page.split('\n').find((one) => nameOf(one) === name)
+  const seed = /, seed (\d+) \([\w-]+\)\.$/.exec(line ?? '')?.[1]
+  return seed === undefined ? undefined : Number(seed)
+}
+
 function split(text: string, marker: string): [string, string] {
   const at = text.indexOf(marker)
   if (at === -1) throw new Error(`the page of the mutants lost its mark: ${marker}`)

@@ -28,6 +28,8 @@ export type Outcome =
 
 export interface TrialOptions {
   readonly from: number
+  /** Tried before the others: the seed that caught the mutant last time. */
+  readonly knownSeed?: number | undefined
   readonly schedulesMax: number
 }
 
@@ -38,9 +40,10 @@ export async function tryMutant(mutant: Mutant, options: TrialOptions): Promise<
     durationMs: DURATION_MS,
     ...(mutant.profile !== undefined && { profile: mutant.profile }),
   }
+  const seeds = seedsOf(options)
   try {
-    for (let done = 1; done <= options.schedulesMax; done++) {
-      const seed = options.from + done - 1
+    for (const [i, seed] of seeds.entries()) {
+      const done = i + 1
       const job = { seed, options: plan }
       const { problems, profile } = await runIn(mutated, job)
       const [problem] = problems
@@ -58,11 +61,16 @@ export async function tryMutant(mutant: Mutant, options: TrialOptions): Promise<
       const sentence = problem.sentence.split('\n')[0] ?? ''
       return { type: 'caught', schedules: done, seed, profile, by, sentence }
     }
-    return { type: 'survived', schedules: options.schedulesMax }
+    return { type: 'survived', schedules: seeds.length }
   } finally {
     mutated.kill('SIGKILL')
     remove()
   }
+}
+
+function seedsOf({ from, knownSeed, schedulesMax }: TrialOptions): number[] {
+  const seeds = Array.from({ length: schedulesMax }, (_, i) => from + i)
+  return knownSeed === undefined ? seeds : [...new Set([knownSeed, ...seeds])]
 }
 
 function start(worker: URL): ChildProcess {
