@@ -217,6 +217,7 @@ class StartAttempt {
     gateway.open(server.peers)
     const { registry } = server.metrics
     observer.register(registry)
+    if (peers.transport.closed) server.metrics.closedConnections.add(peers.transport.closed)
     if (this.#surroundings.ownsProcess) server.metrics.process = new ProcessMetrics(registry)
     probes.close()
     return this.#serve(addresses, server, storage)

@@ -9,9 +9,11 @@
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { CountedWarnings } from '../base/counted-warnings.ts'
 import type { Clock, LogFields, Logger } from '../base/ports.ts'
+import { remoteAddressOf } from '../base/remote-address.ts'
 import type { MemberId } from '../raft/types.ts'
 import { TlsAcceptor } from '../tls/tls-acceptor.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
+import type { ClosedPeers, PeerLimit } from './closed-peers.ts'
 import { type ClusterDescription, descriptionFrame } from './cluster-query.ts'
 import { Connection } from './connection.ts'
 import { dataFrame } from './frame.ts'
@@ -43,6 +45,7 @@ export interface AcceptorOptions {
   readonly limits: PeerLimits
   readonly clock: Clock
   readonly logger: Logger
+  readonly closed: ClosedPeers
   readonly connections: Set<Connection>
   /** For https URLs. */
   readonly tls?: TlsSettings | undefined
@@ -157,6 +160,7 @@ export class Acceptor {
       settings,
       endpoint: 'peer',
       handshakeTimeoutMs: limits.handshakeTimeoutMs,
+      onTimeout: (socket) => this.#record('peer-handshake', socket),
       logger,
       warnings: this.#warnings,
       onSecured: (secured, accepted) => this.#greet(secured, accepted),
@@ -172,9 +176,7 @@ export class Acceptor {
     socket.on('error', () => undefined)
     onSocket?.()
     if (this.#isStopped || this.#openCount >= limits.maxConnections) {
-      if (!this.#isStopped) {
-        this.#warnings.warn('many', 'refused a peer connection: too many are open')
-      }
+      if (!this.#isStopped) this.#record('peer-connections', socket)
       socket.destroy()
       return
     }
@@ -188,19 +190,29 @@ export class Acceptor {
     if (tls === undefined) this.#greet(socket, socket)
     else if (!speaksTls.has(false)) tls.accept(socket)
     else {
-      onFirstByte(socket, limits.handshakeTimeoutMs, (byte) => {
+      const timer = setTimeout(() => {
+        this.#record('peer-handshake', socket)
+        socket.destroy()
+      }, limits.handshakeTimeoutMs)
+      socket.once('close', () => clearTimeout(timer))
+      onFirstByte(socket, (byte) => {
+        clearTimeout(timer)
         if (byte === TLS_HANDSHAKE) tls.accept(socket)
         else this.#greet(socket, socket)
       })
     }
   }
 
+  #record(limit: PeerLimit, socket: Socket): void {
+    this.#options.closed.record(limit, { 'remote-address': remoteAddressOf(socket) })
+  }
+
   /** Waits for the hello. `accepted` is the socket itself, or the one below its TLS. */
   #greet(socket: Socket, accepted: Socket): void {
-    const { limits, clock } = this.#options
+    const { limits, clock, closed } = this.#options
     this.#early.delete(accepted)
     const timer = setTimeout(
-      () => connection.close('the handshake timed out'),
+      () => connection.closeOverLimit('peer-handshake', 'the handshake timed out'),
       limits.handshakeTimeoutMs,
     )
     let speech: string | undefined
@@ -209,7 +221,7 @@ export class Acceptor {
       onFrame: (body: Uint8Array): void => this.#onHello(connection, body),
       onClosed: (reason: string): void => this.#onDropped(connection, speech ?? reason),
     }
-    const connection = new Connection(socket, { pings: false, clock }, user)
+    const connection = new Connection(socket, { pings: false, clock, closed }, user)
     socket.resume() // it may come paused
     this.#undecided.set(connection, timer)
   }
@@ -308,11 +320,8 @@ function foreignSpeech(chunk: Buffer): string | undefined {
 }
 
 /** With the bytes put back. A hello is short, so that its length begins with a zero. */
-function onFirstByte(socket: Socket, timeoutMs: number, tell: (byte: number) => void): void {
-  const timer = setTimeout(() => socket.destroy(), timeoutMs)
-  socket.once('close', () => clearTimeout(timer))
+function onFirstByte(socket: Socket, tell: (byte: number) => void): void {
   socket.once('data', (chunk: Buffer) => {
-    clearTimeout(timer)
     socket.pause()
     socket.unshift(chunk)
     tell(chunk[0] ?? 0)

@@ -12,7 +12,8 @@ import { assert } from '../base/assert.ts'
 import type { Clock } from '../base/ports.ts'
 import { remoteAddressOf } from '../base/remote-address.ts'
 import { failureText } from '../tls/handshake-failure.ts'
-import { type Frame, FrameReader, probeFrame, probeNumber } from './frame.ts'
+import type { ClosedPeers, PeerLimit } from './closed-peers.ts'
+import { type Frame, FrameReader, isOversized, probeFrame, probeNumber } from './frame.ts'
 import { MAX_FRAME_BYTES, MAX_HELLO_BYTES } from './limits.ts'
 
 /** Beyond this the other side does not read what it asked for. */
@@ -43,6 +44,7 @@ export interface ConnectionOptions {
   /** Until `serve`; MAX_HELLO_BYTES when not given. */
   readonly maxBodyBytes?: number
   readonly clock: Clock
+  readonly closed?: ClosedPeers | undefined
 }
 
 export class Connection {
@@ -50,9 +52,12 @@ export class Connection {
   readonly #clock: Clock
   readonly #reader: FrameReader
   readonly #pings: boolean
+  readonly #closed: ClosedPeers | undefined
   #user: ConnectionUser
   #silenceTicksMax = Infinity
   #silentTicks = 0
+  /** Bytes have arrived since this side last sent any. */
+  #owesSign = false
   #isPaused = false
   #isParsing = false
   #isClosed = false
@@ -67,6 +72,7 @@ export class Connection {
     this.#remoteAddress = remoteAddressOf(socket)
     this.#pings = options.pings
     this.#clock = options.clock
+    this.#closed = options.closed
     this.#reader = new FrameReader(options.maxBodyBytes ?? MAX_HELLO_BYTES)
     this.#user = user
     socket.setNoDelay(true)
@@ -103,8 +109,11 @@ export class Connection {
   send(frame: Uint8Array): boolean {
     if (this.#isClosed || this.#socket.writableEnded) return false
     this.#user.onSent?.(frame.length)
+    this.#owesSign = false
     const hasRoom = this.#socket.write(frame)
-    if (this.#socket.writableLength > MAX_BUFFERED_BYTES) this.close('the other side does not read')
+    if (this.#socket.writableLength > MAX_BUFFERED_BYTES) {
+      this.closeOverLimit('peer-unread', 'the other side does not read')
+    }
     return hasRoom
   }
 
@@ -125,13 +134,15 @@ export class Connection {
   tick(): void {
     if (this.#isClosed) return
     if (!this.#isPaused && ++this.#silentTicks > this.#silenceTicksMax) {
-      this.close('nothing heard from the other side')
+      this.closeOverLimit('peer-silence', 'nothing heard from the other side')
       return
     }
     // Behind what waits to be written a ping would tell nothing.
     if (this.#pings && this.#silenceTicksMax < Infinity && !this.#socket.writableNeedDrain) {
       this.#sendPing()
     }
+    // On a slow link the other side's pings queue behind a large frame for many ticks.
+    if (!this.#pings && this.#owesSign) this.sendSign()
     this.#user.onTick?.()
   }
 
@@ -152,8 +163,15 @@ export class Connection {
     this.#user.onClosed(reason)
   }
 
+  /** Like `close`, and logs and counts the limit. */
+  closeOverLimit(limit: PeerLimit, reason: string): void {
+    if (!this.#isClosed) this.#closed?.record(limit, { 'remote-address': this.remoteAddress })
+    this.close(reason)
+  }
+
   #onData(piece: Buffer): void {
     if (this.#isClosed) return
+    this.#owesSign = true
     this.#silentTicks = 0
     this.#user.onReceived?.(piece.length)
     this.#reader.push(piece)
@@ -173,8 +191,10 @@ export class Connection {
     while (!this.#isPaused && !this.#isClosed) {
       const frame = this.#reader.next()
       if (frame === undefined) break
-      if (typeof frame === 'string') this.close(`malformed frame: ${frame}`)
-      else this.#onFrame(frame)
+      if (typeof frame !== 'string') this.#onFrame(frame)
+      else if (isOversized(frame))
+        this.closeOverLimit('peer-frame-size', `malformed frame: ${frame}`)
+      else this.close(`malformed frame: ${frame}`)
     }
     this.#isParsing = false
   }

@@ -1,9 +1,10 @@
 /** Opens a connection to another member, up to the answer to its hello. */
 
-import { connect, type Socket } from 'node:net'
+import { connect, isIP, type Socket } from 'node:net'
 import type { Clock } from '../base/ports.ts'
 import { reasonOf } from '../base/reason.ts'
 import type { TlsDialer } from '../tls/tls-dialer.ts'
+import type { ClosedPeers } from './closed-peers.ts'
 import { Connection } from './connection.ts'
 import { decodeAnswer, type Hello, helloFrame, type Refusal } from './handshake.ts'
 import { MAX_HELLO_BYTES, type PeerLimits } from './limits.ts'
@@ -22,7 +23,9 @@ interface Failed {
 }
 
 export interface DialOptions {
-  readonly limits: Pick<PeerLimits, 'connectTimeoutMs' | 'handshakeTimeoutMs'>
+  readonly limits: Pick<PeerLimits, 'connectTimeoutMs' | 'handshakeTimeoutMs'> &
+    Partial<Pick<PeerLimits, 'lookupTimeoutMs'>>
+  readonly closed?: ClosedPeers
   readonly clock: Clock
   /** For https URLs. */
   readonly tls?: TlsDialer | undefined
@@ -62,7 +65,7 @@ export type Exchanged =
 export function exchange(
   url: string,
   hello: Hello,
-  { limits, clock, tls }: DialOptions,
+  { limits, clock, tls, closed }: DialOptions,
   onExchanged: (exchanged: Exchanged) => void,
   maxBodyBytes = MAX_HELLO_BYTES,
 ): () => void {
@@ -85,10 +88,20 @@ export function exchange(
   const failAfter = (delayMs: number, reason: string): NodeJS.Timeout =>
     setTimeout(() => finish({ ok: false, reason }), delayMs)
 
-  let timer = failAfter(limits.connectTimeoutMs, 'connecting timed out')
+  const { connectTimeoutMs, lookupTimeoutMs = connectTimeoutMs } = limits
+  const awaitConnection = (): NodeJS.Timeout => failAfter(connectTimeoutMs, 'connecting timed out')
+  const isName = address?.path === undefined && isIP(address?.host ?? '') === 0
+  let timer = isName
+    ? failAfter(lookupTimeoutMs, 'looking up its name timed out')
+    : awaitConnection()
+  socket.once('lookup', () => {
+    if (isDone) return
+    clearTimeout(timer)
+    timer = awaitConnection()
+  })
   const connection = new Connection(
     socket,
-    { pings: true, clock, maxBodyBytes },
+    { pings: true, clock, maxBodyBytes, closed },
     {
       onFrame: (body) => finish({ ok: true, connection, body }),
       onClosed: (reason) => finish({ ok: false, reason, isDeserted }),
@@ -97,7 +110,10 @@ export function exchange(
   socket.once(address?.isSecure === true ? 'secureConnect' : 'connect', () => {
     if (isDone) return
     clearTimeout(timer)
-    timer = failAfter(limits.handshakeTimeoutMs, 'the handshake timed out')
+    timer = setTimeout(
+      () => connection.closeOverLimit('peer-handshake', 'the handshake timed out'),
+      limits.handshakeTimeoutMs,
+    )
     connection.send(helloFrame(hello))
   })
   return () => {

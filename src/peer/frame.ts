@@ -43,6 +43,13 @@ export function probeNumber({ body }: Frame): number {
   return new DataView(body.buffer, body.byteOffset, body.length).getUint32(0)
 }
 
+const OVERSIZED = 'frame of'
+
+/** Whether this complaint of `FrameReader.next` is about `maxBodyBytes`. */
+export function isOversized(complaint: string): boolean {
+  return complaint.startsWith(OVERSIZED)
+}
+
 /**
  * Cuts what arrives into frames. What a frame's head promises is checked and never allocated: only
  * what has arrived takes memory. A frame within one piece of input is a view of it.
@@ -75,7 +82,7 @@ export class FrameReader {
       this.#byteAt(3)
     const type = TYPES[this.#byteAt(4)]
     if (type === undefined) return `unknown frame type ${this.#byteAt(4)}`
-    if (length > this.maxBodyBytes) return `frame of ${length} bytes`
+    if (length > this.maxBodyBytes) return `${OVERSIZED} ${length} bytes`
     if (type !== 'data' && length !== PROBE_BODY_BYTES) return `${type} of ${length} bytes`
     if (this.#available < FRAME_HEAD_BYTES + length) return undefined
     this.#take(FRAME_HEAD_BYTES)

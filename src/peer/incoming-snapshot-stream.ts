@@ -115,7 +115,11 @@ export class IncomingSnapshotStream {
 
   #onHead(head: SnapshotHead): void {
     if (head.checkpointBytes > this.#options.limits.maxCheckpointBytes) {
-      this.#closeMalformed(`checkpoint of ${head.checkpointBytes} bytes`)
+      this.#options.onMalformed()
+      this.#connection.closeOverLimit(
+        'peer-checkpoint-size',
+        `checkpoint of ${head.checkpointBytes} bytes`,
+      )
       return
     }
     this.#head = head

@@ -14,6 +14,9 @@ export interface PeerLimits {
   readonly snapshotSilenceTicks: number
   /** How long a snapshot says nothing about its progress. */
   readonly progressTicks: number
+  /** For a peer's name. A resolver waits 5 s before it repeats a query or asks the next server. */
+  readonly lookupTimeoutMs: number
+  /** From the end of the lookup; includes TLS. */
   readonly connectTimeoutMs: number
   readonly handshakeTimeoutMs: number
   /** The first attempt to connect again comes after about this time, each later one after twice. */
@@ -24,7 +27,7 @@ export interface PeerLimits {
   /** What waits for a peer on each of its streams; what comes on top is dropped. */
   readonly controlQueue: QueueLimits
   readonly bulkQueue: QueueLimits
-  /** Calls under way to one peer, and from one. */
+  /** Calls in flight to one peer, and from one. Each forwarded lease renewal is a call. */
   readonly maxCalls: number
   /** Longest request, and longest response. */
   readonly maxCallBytes: number
@@ -38,6 +41,7 @@ export const PEER_DEFAULTS: PeerLimits = {
   silenceTicks: 5,
   snapshotSilenceTicks: 30,
   progressTicks: 10,
+  lookupTimeoutMs: 20_000,
   connectTimeoutMs: 5000,
   handshakeTimeoutMs: 5000,
   reconnectMinMs: 50,
@@ -45,7 +49,7 @@ export const PEER_DEFAULTS: PeerLimits = {
   maxConnections: 1024,
   controlQueue: { messages: 4096, bytes: 4 * 1024 * 1024 },
   bulkQueue: { messages: 4096, bytes: 64 * 1024 * 1024 },
-  maxCalls: 256,
+  maxCalls: 16_384,
   maxCallBytes: 4 * 1024 * 1024,
   snapshotChunkBytes: 256 * 1024,
   maxCheckpointBytes: 512 * 1024 * 1024,

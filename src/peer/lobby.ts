@@ -5,6 +5,7 @@
 
 import type { Clock, Logger } from '../base/ports.ts'
 import { Acceptor, type ListenUrl } from './acceptor.ts'
+import { newClosedPeers } from './closed-peers.ts'
 import type { Connection } from './connection.ts'
 import { PEER_DEFAULTS } from './limits.ts'
 import type { NewcomerAnswer, NewcomerQuestion } from './newcomer-codec.ts'
@@ -37,6 +38,7 @@ export async function openLobby({ listenUrls, ...options }: LobbyOptions): Promi
     clusterId: NOBODY,
     memberId: NOBODY,
     limits: PEER_DEFAULTS,
+    closed: newClosedPeers(options.logger, options.clock),
     connections,
     isRemoved: () => false,
     describeCluster: () => undefined,

@@ -3,6 +3,7 @@
  * stands in for it in tests. One contract suite runs on both.
  */
 
+import type { ClosedPeers } from './closed-peers.ts'
 import type { BackendRecord } from '../base/ports.ts'
 import type { MemberId, Message, MsgSnap } from '../raft/types.ts'
 
@@ -75,6 +76,8 @@ export interface TransportEvents {
 
 /** Moves what members say to each other. Nothing that is sent is sent twice, but it may get lost. */
 export interface Transport {
+  /** Counts the connections that were closed over a limit; absent where there are no sockets. */
+  readonly closed?: ClosedPeers
   /** The other members. Streams to those that are gone end; URLs that changed are used for
    * the next connection. */
   setPeers(peers: readonly Peer[]): void

@@ -14,6 +14,7 @@ import type { MemberId, Message } from '../raft/types.ts'
 import type { TlsDialer } from '../tls/tls-dialer.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
 import { Acceptor, type ListenUrl } from './acceptor.ts'
+import { newClosedPeers, type ClosedPeers } from './closed-peers.ts'
 import type { ClusterDescription } from './cluster-query.ts'
 import type { Connection } from './connection.ts'
 import type { MemberHello } from './handshake.ts'
@@ -56,6 +57,7 @@ export type TransportResult =
   | { readonly ok: false; readonly message: string }
 
 export class TcpTransport implements Transport {
+  readonly closed: ClosedPeers
   readonly #options: TcpTransportOptions
   readonly #limits: PeerLimits
   readonly #connections = new Set<Connection>()
@@ -75,6 +77,7 @@ export class TcpTransport implements Transport {
     this.#options = options
     this.#limits = { ...PEER_DEFAULTS, ...options.limits }
     const { clock, events, logger, memberId, observer } = options
+    this.closed = newClosedPeers(logger, clock)
     this.#inbound = new Inbound({
       clock,
       events,
@@ -94,6 +97,7 @@ export class TcpTransport implements Transport {
       ...options,
       tls: options.tls?.listening,
       limits: transport.#limits,
+      closed: transport.closed,
       connections: transport.#connections,
       isRemoved: (id) => transport.#removed.has(id),
       onAccepted: (hello: MemberHello, connection) => {
@@ -210,6 +214,7 @@ export class TcpTransport implements Transport {
         logger,
         observer,
         connections: this.#connections,
+        closed: this.closed,
         tls: tls?.dialer,
         isHeard: (from) => this.#inbound.isHeard(from),
         onUnreachable: (to) => this.#tellUnreachable(to),

@@ -1,9 +1,11 @@
+import { once } from 'node:events'
 import { createServer, connect, type AddressInfo, type Server, type Socket } from 'node:net'
-import { afterEach, describe, expect, test } from 'vitest'
+import { afterEach, describe, expect, test, vi } from 'vitest'
+import { newClosedPeers } from '../../src/peer/closed-peers.ts'
 import { Connection, type ConnectionUser } from '../../src/peer/connection.ts'
 import { dataFrame } from '../../src/peer/frame.ts'
 import { eventually } from './support/recorder.ts'
-import { clock } from './support/worlds.ts'
+import { clock, LogRecorder } from './support/worlds.ts'
 
 let server: Server
 const sockets: Socket[] = []
@@ -67,6 +69,48 @@ describe('a connection', () => {
     connection.close('again')
     expect(reasons).toEqual(['enough'])
     expect(connection.send(dataFrame([1]))).toBe(false)
+  })
+
+  test('stays open while a frame takes longer than the silence limit to arrive', async () => {
+    const [near, far] = await ends()
+    // The link holds back all that the dialler sends, its pings too; the test passes it on.
+    const link = near.write.bind(near)
+    vi.spyOn(near, 'write').mockReturnValue(true)
+    const dialler = new Connection(near, { pings: true, clock }, ignoring({}))
+    const acceptor = new Connection(far, { pings: false, clock }, ignoring({}))
+    for (const side of [dialler, acceptor]) side.serve(ignoring({}), 1000, 2)
+    for (const byte of dataFrame(['a slow frame']).subarray(0, -1)) {
+      link(Buffer.of(byte))
+      await once(far, 'data')
+      acceptor.tick()
+      await eventually(() => near.bytesRead === far.bytesWritten)
+      dialler.tick()
+      expect(dialler.isClosed).toBe(false)
+    }
+    // Once nothing moves, the acceptor gives no sign.
+    const { bytesWritten } = far
+    acceptor.tick()
+    expect(far.bytesWritten).toBe(bytesWritten)
+  })
+
+  test.each<[string, (connection: Connection, other: Socket) => unknown]>([
+    ['peer-silence', (connection) => [1, 2, 3].map(() => connection.tick())],
+    ['peer-frame-size', (_connection, other) => other.write(dataFrame(['x'.repeat(100)]))],
+    ['peer-unread', (connection) => connection.send(Buffer.allocUnsafe(200 * 1024 * 1024))],
+  ])('logs and counts a close over the limit %s', async (limit, exceed) => {
+    const [near, far] = await ends()
+    near.on('error', () => undefined)
+    const log = new LogRecorder()
+    const closed = newClosedPeers(log, clock)
+    const connection = new Connection(far, { pings: false, clock, closed }, ignoring({}))
+    connection.serve(ignoring({}), 100, 2)
+    const address = `127.0.0.1:${near.localPort}`
+    exceed(connection, near)
+    await eventually(() => connection.isClosed)
+    expect([...closed.counts].filter(([, count]) => count > 0)).toEqual([[limit, 1]])
+    expect(log.lines).toMatchObject([
+      { level: 'warn', fields: { limit, 'remote-address': address } },
+    ])
   })
 
   test('sends nothing after its end', async () => {

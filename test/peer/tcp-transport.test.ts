@@ -217,6 +217,7 @@ describe('the handshake', () => {
     await eventually(() => silent.isClosed && slow.isClosed)
     clearInterval(timer)
     expect(sent).toBeLessThan(20)
+    expect(b.transport.closed.counts.get('peer-handshake')).toBe(2)
   })
 
   test('is dialed again until it works, and told once', async () => {
@@ -450,6 +451,9 @@ describe('a connection', () => {
     extra.socket.write(hello('snapshot'))
     await eventually(() => extra.isClosed)
     expect(extra.received).toEqual([])
+    expect(b.log.of('connection closed: too many peer connections are open')).toMatchObject([
+      { limit: 'peer-connections', count: 1 },
+    ])
     first.socket.destroy()
     await eventually(() => b.events.callbacks === 0 && b.transport !== undefined)
     let raw = await dialRaw(b.port)

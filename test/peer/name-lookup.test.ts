@@ -1,0 +1,39 @@
+import dns from 'node:dns'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { dial, type Dialed } from '../../src/peer/dial.ts'
+import { PEER_DEFAULTS } from '../../src/peer/limits.ts'
+import { A, B, clock, CLUSTER, TcpWorld } from './support/worlds.ts'
+
+/** Dials a member by a name whose lookup takes `lookupMs`. */
+async function dialAfterLookup(lookupMs: number): Promise<Dialed> {
+  const world = new TcpWorld()
+  const { port } = await world.join(B)
+  let answer = (): void => undefined
+  const lookup = (_name: string, _options: unknown, done: (...result: unknown[]) => void): void => {
+    answer = () => done(null, [{ address: '127.0.0.1', family: 4 }])
+  }
+  const spy = vi.spyOn(dns, 'lookup').mockImplementation(lookup as typeof dns.lookup)
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+  onTestFinished(async () => {
+    vi.useRealTimers()
+    spy.mockRestore()
+    await world.close()
+  })
+  const hello = { kind: 'call', clusterId: CLUSTER, from: A, to: B, urls: [] } as const
+  return new Promise((resolve) => {
+    onTestFinished(
+      dial(`http://member.test:${port}`, hello, { limits: PEER_DEFAULTS, clock }, resolve),
+    )
+    vi.advanceTimersByTime(lookupMs)
+    answer()
+  })
+}
+
+test('reaches a peer although the first two name servers do not answer', async () => {
+  expect(await dialAfterLookup(10_100)).toMatchObject({ ok: true })
+})
+
+test('gives up a lookup that takes too long', async () => {
+  const reason = 'looking up its name timed out'
+  expect(await dialAfterLookup(PEER_DEFAULTS.lookupTimeoutMs)).toMatchObject({ ok: false, reason })
+})
