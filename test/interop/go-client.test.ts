@@ -5,8 +5,8 @@
  * QUORATE_TEST_GO_MODULES=1 also with current libraries, which the go command downloads.
  */
 
-import { cpSync, existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { cpSync, existsSync } from 'node:fs'
+import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Child } from '../support/child-process.ts'
@@ -14,10 +14,11 @@ import { findGo, findGoModules, goCommand } from '../support/go.ts'
 import { findEtcd, isMissing, programOf, suiteName } from '../support/programs.ts'
 import type { Found } from '../support/programs.ts'
 import { TestBed } from '../support/test-bed.ts'
+import { buildPrograms, fetchLibrary, NEWEST_CLIENT } from './go-modules.ts'
 
 const SOURCES = fileURLToPath(new URL('./go', import.meta.url))
 const DEBIAN_GOPATH = '/usr/share/gocode'
-const MODULE_VERSIONS = ['v3.6.14', 'v3.7.4']
+const LIBRARIES = ['go.etcd.io/etcd/client/v3 v3.6.14', NEWEST_CLIENT]
 const BUILD_TIMEOUT_MS = 240_000
 const PROGRAM_TIMEOUT_MS = 25_000
 
@@ -152,8 +153,11 @@ const modules = findGoModules()
 const SERVERS = ['this server', 'a real etcd'] as const
 
 suite("etcd's Go client, as Debian packages it", debianClient, buildWithDebian)
-for (const version of MODULE_VERSIONS) {
-  suite(`etcd's Go client ${version}`, modules, (folder) => buildWithModules(folder, version))
+for (const library of LIBRARIES) {
+  suite(library, modules, (folder) => {
+    fetchLibrary(folder, library, BUILD_TIMEOUT_MS)
+    buildPrograms(folder, BUILD_TIMEOUT_MS)
+  })
 }
 
 function suite(name: string, client: Found, build: (folder: string) => void): void {
@@ -163,7 +167,8 @@ function suite(name: string, client: Found, build: (folder: string) => void): vo
     let programs: string
 
     beforeAll(() => {
-      const folder = bed.temporaryDirectory()
+      // Without modules, Go finds the package `tutorial/setup` by this layout.
+      const folder = join(bed.temporaryDirectory(), 'src/tutorial')
       cpSync(SOURCES, folder, { recursive: true })
       build(folder)
       programs = join(folder, 'bin')
@@ -210,25 +215,7 @@ async function run(
 }
 
 function buildWithDebian(folder: string): void {
-  const environment = { GO111MODULE: 'off', GOPATH: DEBIAN_GOPATH, GOFLAGS: '' }
+  const GOPATH = [join(folder, '../..'), DEBIAN_GOPATH].join(delimiter)
+  const environment = { GO111MODULE: 'off', GOPATH, GOFLAGS: '' }
   goCommand(folder, ['build', '-o', 'bin/', './...'], environment, BUILD_TIMEOUT_MS)
-}
-
-/** Current libraries have other import paths, and are otherwise used in the same way. */
-function buildWithModules(folder: string, version: string): void {
-  for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
-    if (!name.endsWith('.go')) continue
-    const file = join(folder, name)
-    const source = readFileSync(file, 'utf8')
-    writeFileSync(file, source.replaceAll('go.etcd.io/etcd/clientv3', 'go.etcd.io/etcd/client/v3'))
-  }
-  const environment = { GO111MODULE: 'on', GOFLAGS: '-mod=mod' }
-  const library = `go.etcd.io/etcd/client/v3@${version}`
-  for (const words of [
-    ['mod', 'init', 'tutorial'],
-    ['get', library],
-    ['build', '-o', 'bin/', './...'],
-  ]) {
-    goCommand(folder, words, environment, BUILD_TIMEOUT_MS)
-  }
 }

@@ -2,23 +2,13 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"log"
-	"os"
-	"time"
 
 	"go.etcd.io/etcd/clientv3"
-)
 
-func connect(user, password string) (*clientv3.Client, error) {
-	return clientv3.New(clientv3.Config{
-		Endpoints:   os.Args[1:2],
-		DialTimeout: 5 * time.Second,
-		Username:    user,
-		Password:    password,
-	})
-}
+	"tutorial/setup"
+)
 
 func must(err error) {
 	if err != nil {
@@ -27,12 +17,9 @@ func must(err error) {
 }
 
 func main() {
-	log.SetFlags(0)
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-	defer cancel()
-	nobody, err := connect("", "")
-	must(err)
-	defer nobody.Close()
+	nobody, ctx, stop := setup.Start()
+	defer stop()
+	var err error
 
 	for _, name := range []string{"root", "ann"} {
 		_, err = nobody.UserAdd(ctx, name, name+"'s password")
@@ -52,13 +39,13 @@ func main() {
 
 	_, err = nobody.Get(ctx, "config/color")
 	fmt.Printf("nobody: %v\n", err)
-	_, err = connect("ann", "a guess")
+	_, err = setup.Connect("ann", "a guess")
 	fmt.Printf("a guess: %v\n", err)
 
-	ann, err := connect("ann", "ann's password")
+	ann, err := setup.Connect("ann", "ann's password")
 	must(err)
 	defer ann.Close()
-	root, err := connect("root", "root's password")
+	root, err := setup.Connect("root", "root's password")
 	must(err)
 	defer root.Close()
 	_, err = ann.Put(ctx, "config/color", "red")

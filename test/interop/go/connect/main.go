@@ -2,27 +2,17 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"log"
-	"os"
-	"time"
 
 	"go.etcd.io/etcd/clientv3"
+
+	"tutorial/setup"
 )
 
 func main() {
-	log.SetFlags(0)
-	client, err := clientv3.New(clientv3.Config{
-		Endpoints:   os.Args[1:2],
-		DialTimeout: 5 * time.Second,
-	})
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer client.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-	defer cancel()
+	client, ctx, stop := setup.Start()
+	defer stop()
 
 	if _, err := client.Put(ctx, "connect/greeting", "hello"); err != nil {
 		log.Fatal(err)

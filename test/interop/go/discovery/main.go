@@ -5,10 +5,10 @@ import (
 	"context"
 	"fmt"
 	"log"
-	"os"
-	"time"
 
 	"go.etcd.io/etcd/clientv3"
+
+	"tutorial/setup"
 )
 
 const prefix = "services/"
@@ -34,17 +34,8 @@ func register(ctx, keepAlive context.Context, client *clientv3.Client, name, add
 }
 
 func main() {
-	log.SetFlags(0)
-	client, err := clientv3.New(clientv3.Config{
-		Endpoints:   os.Args[1:2],
-		DialTimeout: 5 * time.Second,
-	})
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer client.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-	defer cancel()
+	client, ctx, stop := setup.Start()
+	defer stop()
 
 	register(ctx, ctx, client, "api/1", "10.0.0.1:80")
 

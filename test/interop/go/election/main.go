@@ -2,14 +2,13 @@
 package main
 
 import (
-	"context"
 	"fmt"
 	"log"
-	"os"
-	"time"
 
 	"go.etcd.io/etcd/clientv3"
 	"go.etcd.io/etcd/clientv3/concurrency"
+
+	"tutorial/setup"
 )
 
 const prefix = "election/"
@@ -23,17 +22,8 @@ func session(client *clientv3.Client) *concurrency.Session {
 }
 
 func main() {
-	log.SetFlags(0)
-	client, err := clientv3.New(clientv3.Config{
-		Endpoints:   os.Args[1:2],
-		DialTimeout: 5 * time.Second,
-	})
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer client.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-	defer cancel()
+	client, ctx, stop := setup.Start()
+	defer stop()
 
 	s1, s2, s3 := session(client), session(client), session(client)
 	defer s1.Close()
@@ -42,7 +32,7 @@ func main() {
 	bob := concurrency.NewElection(s2, prefix)
 	observer := concurrency.NewElection(s3, prefix)
 
-	_, err = observer.Leader(ctx)
+	_, err := observer.Leader(ctx)
 	fmt.Printf("before: %v\n", err)
 	leaders := observer.Observe(ctx)
 	next := func() {

@@ -5,10 +5,10 @@ import (
 	"context"
 	"fmt"
 	"log"
-	"os"
-	"time"
 
 	"go.etcd.io/etcd/clientv3"
+
+	"tutorial/setup"
 )
 
 // show prints the next count events; revisions are told relative to start.
@@ -35,17 +35,8 @@ func show(label string, events clientv3.WatchChan, start int64, count int) {
 }
 
 func main() {
-	log.SetFlags(0)
-	client, err := clientv3.New(clientv3.Config{
-		Endpoints:   os.Args[1:2],
-		DialTimeout: 5 * time.Second,
-	})
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer client.Close()
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
-	defer cancel()
+	client, ctx, stop := setup.Start()
+	defer stop()
 
 	first, err := client.Put(ctx, "watch/config", "0")
 	if err != nil {
