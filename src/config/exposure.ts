@@ -17,6 +17,16 @@ export function exposedUrls(config: Listening, isAuthEnabled: boolean): readonly
   return [...forClients, ...openAmong(listenPeerUrls, peerTls)]
 }
 
+type ClientUrls = Pick<Config, 'listenClientUrls' | 'listenClientHttpUrls' | 'advertiseClientUrls'>
+
+/** Returns the hosts in the client URLs if only this machine can reach the server over HTTP. */
+export function loopbackNames(config: ClientUrls): readonly string[] | undefined {
+  const { listenClientUrls, listenClientHttpUrls, advertiseClientUrls } = config
+  const urls = listenClientHttpUrls.length > 0 ? listenClientHttpUrls : listenClientUrls
+  if (!urls.every(isLoopback)) return undefined
+  return [...urls, ...advertiseClientUrls].map(({ host }) => host.toLowerCase())
+}
+
 function openAmong(urls: readonly ServerUrl[], tls: TlsSettings | undefined): string[] {
   const isGuarded = tls !== undefined && needsClientCertificate(tls)
   return urls

@@ -89,11 +89,6 @@ export function origins(text: string): Parsed<readonly string[]> {
   return { ok: false, reason: `expected origins like https://example.com:8080, not "${wrong}"` }
 }
 
-/** As in etcd, an empty list is the default. */
-export function hosts(text: string): Parsed<readonly string[]> {
-  return textList(text.trim() === '' ? '*' : text)
-}
-
 const ZONE = /^(?:\.|[\w-]{1,63}(?:\.[\w-]{1,63})*\.?)$/
 
 export function zones(text: string): Parsed<readonly string[]> {

@@ -4,6 +4,7 @@
  * what its reader can reach.
  */
 
+import { isIP } from 'node:net'
 import {
   sendReply,
   type HttpHandler,
@@ -16,8 +17,16 @@ import {
 export interface AccessRules {
   /** Origins of pages, as --cors has them. `*` is every one. */
   readonly cors: readonly string[]
-  /** Names and addresses without ports, as --host-whitelist has them. `*` is every one. */
+  /**
+   * Names and addresses without ports, as --host-whitelist has them. `*` is every one. Without a list,
+   * programs may use any name, and so may pages unless `localNames` forbids it.
+   */
   readonly hostWhitelist: readonly string[]
+  /**
+   * Returns the server's own names while listening on loopback is its only protection. A page under
+   * another name has had that name pointed at this machine (DNS rebinding).
+   */
+  readonly localNames?: () => readonly string[] | undefined
 }
 
 const ANY = '*'
@@ -32,24 +41,33 @@ export function withRules(handler: HttpHandler, rules: AccessRules): HttpHandler
   const origins = new Set(rules.cors.map(comparableOrigin))
   const allowsAllHosts = hosts.has(ANY)
   const ofAll = origins.has(ANY) ? new AddedHeaders(corsHeaders(ANY)) : undefined
-  return (request, body, response) => {
+  const isMisdirected = (request: HttpRequest, isTrustedPage: boolean): boolean => {
     // A certificate names the host already.
-    if (!allowsAllHosts && !request.isSecure && !hosts.has(hostOf(request))) {
-      refuse(
-        response,
-        421,
-        `${quoted(hostOf(request))} is no name of this server`,
-        'host-whitelist',
-      )
-      return
-    }
+    if (allowsAllHosts || request.isSecure) return false
+    if (hosts.size > 0) return !hosts.has(hostOf(request))
+    if (request.headers['origin'] === undefined || isTrustedPage) return false
+    const names = rules.localNames?.()
+    return names !== undefined && !isLocalName(hostOf(request), names)
+  }
+  return (request, body, response) => {
     const { origin } = request.headers
     const added = ofAll ?? headersFor(origins, origin)
+    if (isMisdirected(request, added !== undefined)) {
+      const reason = `${quoted(hostOf(request))} is no name of this server`
+      refuse(response, 421, reason, 'host-whitelist')
+      return
+    }
     if (added !== undefined) handler(request, body, new RuledResponse(response, added))
     else if (isHarmless(request) || isOwnPage(request)) {
       handler(request, body, response)
     } else refuse(response, 403, `pages of ${quoted(origin ?? '')} may not use this server`, 'cors')
   }
+}
+
+/** Nobody else can point an address, or a name below localhost, at this machine. */
+function isLocalName(host: string, names: readonly string[]): boolean {
+  const name = host.replace(/\.$/, '')
+  return isIP(name) !== 0 || /(?:^|\.)localhost$/.test(name) || names.includes(name)
 }
 
 /** A browser lets every page open a WebSocket, and read what it says. */

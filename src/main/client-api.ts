@@ -7,6 +7,7 @@ import type { HttpHandler } from '../rpc/http-exchange.ts'
 import { newClosedClients } from '../rpc/connection-limits.ts'
 import type { ListenerOptions } from '../rpc/listener.ts'
 import type { Config } from '../config/config.ts'
+import { loopbackNames } from '../config/exposure.ts'
 import { GRPC_OVERHEAD_BYTES } from '../config/server-options.ts'
 import { clientHttp } from './client-http.ts'
 import { ConsoleFiles } from '../console/server/console-files.ts'
@@ -61,7 +62,9 @@ function newHttp(
     console: newConsole(server, config, gateway, datacenters, log),
     services: new ServiceLists(methods, { logger, wallMs, datacenter: config.datacenter }),
   }
-  return clientHttp(parts, config)
+  const names = loopbackNames(config)
+  const localNames = (): typeof names => (server.isAuthEnabled ? undefined : names)
+  return clientHttp(parts, { ...config, localNames })
 }
 
 function newConsole(

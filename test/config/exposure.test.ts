@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { exposedUrls } from '../../src/config/exposure.ts'
+import { exposedUrls, loopbackNames } from '../../src/config/exposure.ts'
 import { parseUrls } from '../../src/config/server-url.ts'
 import type { TlsSettings } from '../../src/tls/tls-settings.ts'
 
@@ -42,4 +42,16 @@ test('of members, whether clients log in or not', () => {
   expect(exposedUrls(config, true)).toEqual(['http://10.0.0.1:2'])
   const secured = { ...config, listenPeerUrls: urls('https://10.0.0.1:2'), peerTls: guarded }
   expect(exposedUrls(secured, false)).toEqual([])
+})
+
+test('a server has loopback names only while no other machine reaches its HTTP', () => {
+  const config = {
+    listenClientUrls: urls('http://127.0.0.1:1'),
+    listenClientHttpUrls: [],
+    advertiseClientUrls: urls('http://Store.test:1'),
+  }
+  expect(loopbackNames(config)).toEqual(['127.0.0.1', 'store.test'])
+  const everywhere = urls('http://127.0.0.1:1,http://10.0.0.1:1')
+  expect(loopbackNames({ ...config, listenClientUrls: everywhere })).toBeUndefined()
+  expect(loopbackNames({ ...config, listenClientHttpUrls: everywhere })).toBeUndefined()
 })

@@ -100,3 +100,25 @@ test.each([
   expect(ask(rules, { host }).status).toBe(status)
   expect(ask(rules, { host }, { isSecure: true }).status).toBe(200)
 })
+
+const LOCAL = { hostWhitelist: [], localNames: () => ['store.test'] }
+
+test.each<[string, Partial<AccessRules>, number]>([
+  ['localhost:2379', LOCAL, 200],
+  ['App.Localhost.', LOCAL, 200],
+  ['127.0.0.1:2379', LOCAL, 200],
+  ['[::1]:2379', LOCAL, 200],
+  ['store.test:2379', LOCAL, 200],
+  ['shop.test:2379', LOCAL, 421],
+  ['localhost.shop.test', LOCAL, 421],
+  ['notlocalhost', LOCAL, 421],
+  ['127.0.0.1.shop.test', LOCAL, 421],
+  ['shop.test', { ...LOCAL, cors: ['http://other.test'] }, 421],
+  ['shop.test', { ...LOCAL, cors: ['http://shop.test'] }, 200],
+  ['shop.test', { ...LOCAL, hostWhitelist: ['shop.test'] }, 200],
+  ['shop.test', { ...LOCAL, hostWhitelist: ['*'] }, 200],
+  ['shop.test', { ...LOCAL, localNames: () => undefined }, 200],
+])('a page at %s under the rules %j gets %d', (host, rules, status) => {
+  expect(ask(rules, { host, origin: `http://${host}` }).status).toBe(status)
+  expect(ask(rules, { host }).status).toBe(200)
+})

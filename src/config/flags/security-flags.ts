@@ -3,7 +3,6 @@
 import {
   anyText,
   cipherSuites,
-  hosts,
   logOutputs,
   origins,
   textList,
@@ -172,9 +171,11 @@ export const SECURITY_FLAGS = {
   },
   'host-whitelist': {
     placeholder: 'hosts',
-    default: '*',
-    description: 'names under which HTTP without TLS is served, or * for all',
-    parse: hosts,
+    default: '',
+    shownDefault: 'any',
+    description:
+      'names under which HTTP without TLS is served; * also admits web pages of any name',
+    parse: textList,
   },
   'auth-token': {
     placeholder: 'type',
