@@ -97,7 +97,9 @@ export class MemberRegistry {
         if (signal.aborted) break
         this.#failures++
         const pauseMs = 1000 * 2 ** Math.min(this.#failures, MAX_DOUBLINGS)
-        const reason = error instanceof DialError ? error.reason : reasonOf(error)
+        const cause = error instanceof DialError ? error.reason : reasonOf(error)
+        // The client's advice names the flags of the commands.
+        const reason = cause.replaceAll(/--(?=(?:cacert|cert|key)\b)/g, '--discovery-')
         logger.warn('the discovery service is asked again', { reason, 'pause-ms': pauseMs })
         await pause(pauseMs)
       } finally {
