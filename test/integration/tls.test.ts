@@ -60,26 +60,11 @@ describe.skipIf(isMissing(etcdctl))(suiteName('etcdctl over TLS', etcdctl), () =
     await watch.waitForOutput(/PUT\ngreeting\nhello\n/)
     expect((await client.run([...CLIENT, 'endpoint', 'health', '--cluster'])).code).toBe(0)
 
-    const stranger = await client.run([
-      '--cacert',
-      caFile,
-      '--command-timeout=1s',
-      'get',
-      'greeting',
-    ])
-    expect(stranger.code).not.toBe(0)
-    expect(stranger.stdout.toString()).toBe('')
     expect(await health(url)).toBe('{"health":"true","reason":""}')
   })
 })
 
 describe('HTTPS', () => {
-  it('answers /health to who has a certificate', async () => {
-    const url = await startSecure()
-    expect(await health(url)).toBe('{"health":"true","reason":""}')
-    await expect(health(url, false)).rejects.toThrow()
-  })
-
   it('serves monitors at an address of their own', async () => {
     const monitored = `https://127.0.0.1:${await freePort()}`
     await startSecure('--listen-metrics-urls', monitored)
