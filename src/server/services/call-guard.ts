@@ -12,7 +12,6 @@ import { etcdError, type ErrorName } from '../errors.ts'
 import type { Identity } from '../../auth/identity.ts'
 import { IdentifiedCall, type ClientCall } from '../caller.ts'
 import { ClientVersions, type CallType } from '../monitoring/client-versions.ts'
-import { TOKEN_METADATA } from './auth/authenticator.ts'
 import type { ServiceMethod } from './rpc.ts'
 import type { Clock } from '../../base/ports.ts'
 import { NeedLeader } from './need-leader.ts'
@@ -35,9 +34,6 @@ export interface CallGuardPorts {
   readonly identify: (context: CallContext) => Identity | Promise<Identity>
   readonly onCall: () => void
 }
-
-/** All request metadata that any service reads, for a wire that must say in advance. */
-export const METADATA_NAMES = ['client-api-version', 'hasleader', ...TOKEN_METADATA] as const
 
 /** Throws the error to answer with: every engine turns it into the call's status. */
 type CallCheck = (identity: Identity, request: unknown, context: CallContext) => ClientCall

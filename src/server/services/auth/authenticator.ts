@@ -11,7 +11,7 @@ import type { JwtTokens } from './jwt-tokens.ts'
 import { indexOf, type SimpleTokens } from './simple-tokens.ts'
 
 /** Request metadata with a token in it; the first one that is there counts. */
-export const TOKEN_METADATA = ['token', 'authorization'] as const
+const TOKEN_METADATA = ['token', 'authorization'] as const
 
 const BEARER = 'Bearer '
 
