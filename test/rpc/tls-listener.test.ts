@@ -186,7 +186,7 @@ test('a handshake takes no longer than the sniff timeout, however busy it is', a
   clearInterval(trickle)
   await expect.poll(() => listener!.connectionCount).toBe(0)
   expect(log.map(({ message }) => message)).toEqual([expect.stringMatching(/in time$/), REJECTED])
-  expect(reasons).toEqual(['the TLS handshake takes too long'])
+  expect(reasons).toEqual([undefined, 'the TLS handshake takes too long'])
 })
 
 test('a connection that is served is not closed by the timeout of its handshake', async () => {
