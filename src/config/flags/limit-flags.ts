@@ -44,7 +44,7 @@ export const LIMIT_FLAGS = {
   'rpc-thread': {
     ...BOOLEAN,
     default: 'false',
-    description: 'serve client connections in a thread of their own: for many clients at once',
+    description: 'has no effect; accepted for the command lines of earlier releases',
   },
   'grpc-keepalive-min-time': {
     ...DURATION,
