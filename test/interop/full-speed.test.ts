@@ -34,7 +34,8 @@ const FETCH_MS = 150_000
 
 /** The length of each run. Without it, only a few short phases run. */
 const SECONDS = Number(process.env['QUORATE_TEST_FULL_SPEED'] ?? 0)
-const SHORT_PHASES = ['1,256,500', '4,256,1000', '100,256,200', '100,20000,300', '4,1000000,100']
+/** Few callers with small values cause the most pings: one for each answer. */
+const SHORT_PHASES = ['1,256,800', '4,256,1200', '100,256,100', '100,20000,200', '4,1000000,100']
 const PHASES = SECONDS > 0 ? allPhases(SECONDS * 1000) : SHORT_PHASES
 /** A phase ends only when its last calls are answered, and a hundred large ones take a while. */
 const RUN_LIMIT_MS = 2 * PATIENCE_MS + 5 * SECONDS * 1000
