@@ -4,7 +4,7 @@
  */
 
 import type { Request } from '../sim/check/history.ts'
-import type { Draws } from '../sim/draws.ts'
+import type { SeededRandom } from '../support/seeded-random.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
 import { ChaosClient } from './client.ts'
 import type { Site } from './ports.ts'
@@ -17,11 +17,11 @@ export class Guest {
   /** What was done without the right to it. */
   readonly trespasses: string[] = []
   readonly #site: Site
-  readonly #draws: Draws
+  readonly #draws: SeededRandom
   readonly #name: string
   readonly #member: ClusterMember | undefined
 
-  constructor(site: Site, draws: Draws, number: number) {
+  constructor(site: Site, draws: SeededRandom, number: number) {
     this.#site = site
     this.#draws = draws
     this.#name = `guest${number}`

@@ -2,7 +2,7 @@
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import type { Outcome, Request } from '../sim/check/history.ts'
-import { Draws } from '../sim/draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import { RequestMaker, type SingleAction } from '../sim/request-maker.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
 import { ChaosClient, type ClientIdentity } from './client.ts'
@@ -134,7 +134,7 @@ class LoadClient {
   readonly #options: LoadOptions
   readonly #name: string
   readonly #number: number
-  readonly #draws: Draws
+  readonly #draws: SeededRandom
   readonly #requests: RequestMaker
   readonly #timeoutMs: number
   readonly #wanders: boolean
@@ -145,7 +145,7 @@ class LoadClient {
     this.#options = options
     this.#number = number
     this.#name = `c${number}`
-    this.#draws = new Draws(load.seed, `client ${number}`)
+    this.#draws = new SeededRandom(load.seed, `client ${number}`)
     this.#requests = new RequestMaker(this.#name, this.#draws, load, load.keys)
     this.#timeoutMs = this.#draws.pick(TIMEOUTS_MS)
     this.#wanders = this.#draws.chance(0.35)

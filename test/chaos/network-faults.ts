@@ -1,6 +1,6 @@
 /** What happens between members. A cluster of one has no such links. */
 
-import type { Draws } from '../sim/draws.ts'
+import type { SeededRandom } from '../support/seeded-random.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
 import type { LinkRule } from './network.ts'
 import type { Fault, Site, Undo } from './ports.ts'
@@ -32,11 +32,11 @@ async function isolate(site: Site, victim: ClusterMember, rule: LinkRule): Promi
 }
 
 /** Packets vanish, or connections are refused: both are partitions, drawn by the seed. */
-function silence(draws: Draws): LinkRule {
+function silence(draws: SeededRandom): LinkRule {
   return draws.chance(0.7) ? HOLD : REFUSE
 }
 
-async function pair(site: Site, draws: Draws): Promise<Undo> {
+async function pair(site: Site, draws: SeededRandom): Promise<Undo> {
   const leader = await leaderOf(site, draws)
   const other = draws.pick(othersThan(site, leader))
   const rule = silence(draws)
@@ -46,7 +46,7 @@ async function pair(site: Site, draws: Draws): Promise<Undo> {
 }
 
 /** The leader hears nobody, or nobody hears the leader. */
-async function oneWay(site: Site, draws: Draws): Promise<Undo> {
+async function oneWay(site: Site, draws: SeededRandom): Promise<Undo> {
   const leader = await leaderOf(site, draws)
   const others = othersThan(site, leader)
   const isDeaf = draws.chance(0.5)
@@ -80,14 +80,14 @@ function everywhere({ cluster, network }: Site, rule: LinkRule): void {
   for (const from of names) for (const to of names) if (from !== to) network.set(from, to, rule)
 }
 
-function delay(site: Site, draws: Draws): Promise<Undo> {
+function delay(site: Site, draws: SeededRandom): Promise<Undo> {
   const ms = (): number => DELAY_MS.mean + (2 * draws.fraction() - 1) * DELAY_MS.spread
   everywhere(site, { type: 'delay', ms })
   return Promise.resolve(() => Promise.resolve(everywhere(site, PASS)))
 }
 
 /** Half of the links stop in a frame every time, and then the connections end there. */
-async function cutInFrames(site: Site, draws: Draws): Promise<Undo> {
+async function cutInFrames(site: Site, draws: SeededRandom): Promise<Undo> {
   const { cluster, network } = site
   let isOver = false
   const loop = async (): Promise<void> => {
@@ -113,12 +113,12 @@ async function cutInFrames(site: Site, draws: Draws): Promise<Undo> {
 }
 
 /** The connections of the leader stay, and stand still in the middle of a frame. */
-async function stallInFrames(site: Site, draws: Draws): Promise<Undo> {
+async function stallInFrames(site: Site, draws: SeededRandom): Promise<Undo> {
   return await isolate(site, await leaderOf(site, draws), STALL)
 }
 
 /** A follower hears nothing for so long that the log it needs is gone. */
-async function untilSnapshot(site: Site, draws: Draws): Promise<Undo> {
+async function untilSnapshot(site: Site, draws: SeededRandom): Promise<Undo> {
   const victim = await followerOf(site, draws)
   const undo = await isolate(site, victim, HOLD)
   const before = await appliedBy(site, victim)

@@ -1,6 +1,6 @@
 /** What operators do to a cluster at work: other members, another leader, less history. */
 
-import type { Draws } from '../sim/draws.ts'
+import type { SeededRandom } from '../support/seeded-random.ts'
 import { decimalId } from '../support/cluster-member.ts'
 import { addMember, promoteMember, removeMember } from './members.ts'
 import type { Fault, Site, Undo } from './ports.ts'
@@ -13,8 +13,8 @@ const COMPACT_EVERY_MS = 200
 const CALL_TIMEOUT_MS = 1000
 
 /** Does something again and again, whatever becomes of it, until it is over. */
-function repeatedly(everyMs: number, act: (site: Site, draws: Draws) => Promise<unknown>) {
-  return async (site: Site, draws: Draws): Promise<Undo> => {
+function repeatedly(everyMs: number, act: (site: Site, draws: SeededRandom) => Promise<unknown>) {
+  return async (site: Site, draws: SeededRandom): Promise<Undo> => {
     let isOver = false
     const loop = async (): Promise<void> => {
       while (!isOver) {
@@ -31,23 +31,23 @@ function repeatedly(everyMs: number, act: (site: Site, draws: Draws) => Promise<
   }
 }
 
-async function moveLeader(site: Site, draws: Draws): Promise<void> {
+async function moveLeader(site: Site, draws: SeededRandom): Promise<void> {
   const leader = await leaderOf(site, draws)
   const { id } = await draws.pick(othersThan(site, leader)).status()
   await leader.call('Maintenance.MoveLeader', { targetID: decimalId(id) }, CALL_TIMEOUT_MS)
 }
 
-async function compact(site: Site, draws: Draws): Promise<void> {
+async function compact(site: Site, draws: SeededRandom): Promise<void> {
   const revision = Math.max(1, site.told - draws.below(100))
   await site.perform({ type: 'compact', revision })
 }
 
-async function defragment(site: Site, draws: Draws): Promise<void> {
+async function defragment(site: Site, draws: SeededRandom): Promise<void> {
   await draws.pick(site.cluster.members).call('Maintenance.Defragment', {}, CALL_TIMEOUT_MS)
 }
 
 /** A member leaves for good, and one with an empty disk comes instead. */
-async function replace(site: Site, draws: Draws): Promise<Undo> {
+async function replace(site: Site, draws: SeededRandom): Promise<Undo> {
   const old = draws.chance(0.5) ? await leaderOf(site, draws) : await followerOf(site, draws)
   const change = async (): Promise<void> => {
     await removeMember(site, old)

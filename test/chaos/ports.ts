@@ -6,7 +6,7 @@
 
 import type { ProcessCluster } from '../support/cluster.ts'
 import type { Request } from '../sim/check/history.ts'
-import type { Draws } from '../sim/draws.ts'
+import type { SeededRandom } from '../support/seeded-random.ts'
 import type { PeerNetwork } from './network.ts'
 import type { Recorder } from './recorder.ts'
 import type { Security } from './security.ts'
@@ -38,7 +38,7 @@ export interface Fault {
    */
   readonly mustBeCaught?: boolean
   /** Resolves when it is in force. What it throws makes the run a failure of the harness. */
-  apply(site: Site, draws: Draws): Promise<Undo>
+  apply(site: Site, draws: SeededRandom): Promise<Undo>
 }
 
 /** Puts right what is still wrong; members that do not run afterwards are started by the run. */

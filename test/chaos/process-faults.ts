@@ -1,7 +1,7 @@
 /** What happens to processes: they are killed, stopped, ended in order. */
 
 import { rmSync } from 'node:fs'
-import type { Draws } from '../sim/draws.ts'
+import type { SeededRandom } from '../support/seeded-random.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
 import { until } from '../support/until.ts'
 import type { Fault, Site, Undo } from './ports.ts'
@@ -13,14 +13,14 @@ const DOWN_MS = [200, 2500] as const
 const STOPPED_MS = [500, 5000] as const
 const ANSWER_MS = 5000
 
-type Choice = (site: Site, draws: Draws) => Promise<readonly ClusterMember[]>
+type Choice = (site: Site, draws: SeededRandom) => Promise<readonly ClusterMember[]>
 
 const leader: Choice = async (site, draws) => [await leaderOf(site, draws)]
 const follower: Choice = async (site, draws) => [await followerOf(site, draws)]
 const everyone: Choice = ({ cluster }) => Promise.resolve(cluster.members)
 
 function kill(choose: Choice) {
-  return async (site: Site, draws: Draws): Promise<Undo> => {
+  return async (site: Site, draws: SeededRandom): Promise<Undo> => {
     const victims = [...(await choose(site, draws))]
     site.note(`kill -9 ${victims.map(({ name }) => name).join(', ')}`)
     await Promise.all(victims.map((victim) => victim.kill9()))
@@ -29,7 +29,7 @@ function kill(choose: Choice) {
 }
 
 function stop(choose: Choice) {
-  return async (site: Site, draws: Draws): Promise<Undo> => {
+  return async (site: Site, draws: SeededRandom): Promise<Undo> => {
     const victims = [...(await choose(site, draws))]
     site.note(`SIGSTOP ${victims.map(({ name }) => name).join(', ')}`)
     for (const victim of victims) victim.pause()
@@ -41,7 +41,7 @@ function stop(choose: Choice) {
 }
 
 function terminate(choose: Choice) {
-  return async (site: Site, draws: Draws): Promise<Undo> => {
+  return async (site: Site, draws: SeededRandom): Promise<Undo> => {
     const victims = [...(await choose(site, draws))]
     site.note(`SIGTERM ${victims.map(({ name }) => name).join(', ')}`)
     await Promise.all(victims.filter(({ isRunning }) => isRunning).map((one) => one.terminate()))
@@ -73,7 +73,7 @@ async function rollingRestart(site: Site): Promise<Undo> {
 }
 
 /** Kills one and starts it again, many times: it dies while it starts, too. */
-async function crashLoop(site: Site, draws: Draws): Promise<Undo> {
+async function crashLoop(site: Site, draws: SeededRandom): Promise<Undo> {
   const victim = draws.pick(site.cluster.members)
   let isOver = false
   const loop = async (): Promise<void> => {

@@ -8,7 +8,7 @@
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import type { History } from '../sim/check/history.ts'
-import { Draws } from '../sim/draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { complaints, finalStates, lastWords } from './final-states.ts'
 import { Load } from './load.ts'
@@ -94,9 +94,9 @@ class Run {
   constructor(plan: RunPlan, bed: TestBed) {
     this.#plan = plan
     this.#bed = bed
-    this.#isPlain = new Draws(plan.seed, 'profile').chance(PLAIN)
+    this.#isPlain = new SeededRandom(plan.seed, 'profile').chance(PLAIN)
     this.#watches = new WatchRecorder(this.#recorder)
-    const draws = new Draws(plan.seed, 'flags')
+    const draws = new SeededRandom(plan.seed, 'flags')
     const [count, kept] = draws.pick(CHECKPOINTS)
     const isGiven = plan.faults.some(({ rig }) => rig?.flags?.includes('--snapshot-count'))
     this.#flags = isGiven ? [] : ['--snapshot-count', count, '--snapshot-catchup-entries', kept]
@@ -184,14 +184,14 @@ class Run {
     this.#faultedAt = this.#recorder.now
     const applied: { readonly fault: Fault; readonly undo: Undo }[] = []
     for (const [n, fault] of faults.entries()) {
-      const draws = new Draws(seed, `${fault.name} ${n}`)
+      const draws = new SeededRandom(seed, `${fault.name} ${n}`)
       if (n > 0) await elapse(draws.between(0, 500))
       this.#note(`${fault.name} …`)
       applied.push({ fault, undo: await fault.apply(site, draws) })
       this.#note(`${fault.name} is in force`)
       this.#watches.follow(site.cluster.members)
     }
-    const draws = new Draws(seed, 'duration')
+    const draws = new SeededRandom(seed, 'duration')
     const [least, most] = longest(faults)
     await elapse(draws.between(least, most))
     this.#lookForEnds(site)

@@ -1,6 +1,6 @@
 /** What happens to those who have to prove who they are. */
 
-import type { Draws } from '../sim/draws.ts'
+import type { SeededRandom } from '../support/seeded-random.ts'
 import { until } from '../support/until.ts'
 import { Guest } from './guest.ts'
 import type { Fault, Site, Undo } from './ports.ts'
@@ -11,7 +11,7 @@ const PAUSE_MS = 100
 const CALL_TIMEOUT_MS = 1000
 
 /** Certificates, authorities, tokens and rights come to an end, one after the other. */
-async function endSecrets(site: Site, draws: Draws): Promise<Undo> {
+async function endSecrets(site: Site, draws: SeededRandom): Promise<Undo> {
   const trespasses: string[] = []
   let isOver = false
   let rounds = 0

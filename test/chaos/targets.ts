@@ -1,14 +1,14 @@
 /** Whom a fault meets. Another fault may be in force already, so nobody waits for a quiet cluster. */
 
 import type { ClusterMember } from '../support/cluster-member.ts'
-import type { Draws } from '../sim/draws.ts'
+import type { SeededRandom } from '../support/seeded-random.ts'
 import { until } from '../support/until.ts'
 import type { Site } from './ports.ts'
 
 const LEADER_TIMEOUT_MS = 3000
 
 /** Who leads in the highest term; anybody when nobody says so in time. */
-export async function leaderOf({ cluster }: Site, draws: Draws): Promise<ClusterMember> {
+export async function leaderOf({ cluster }: Site, draws: SeededRandom): Promise<ClusterMember> {
   const found = await until(
     'a leader',
     async () => {
@@ -30,7 +30,7 @@ export async function leaderOf({ cluster }: Site, draws: Draws): Promise<Cluster
   return found ?? draws.pick(cluster.members)
 }
 
-export async function followerOf(site: Site, draws: Draws): Promise<ClusterMember> {
+export async function followerOf(site: Site, draws: SeededRandom): Promise<ClusterMember> {
   const leader = await leaderOf(site, draws)
   return draws.pick(othersThan(site, leader))
 }

@@ -6,7 +6,7 @@ import { type Decoder, unlessRefused } from './decoder.ts'
 import { allDecoders } from './decoders.ts'
 import { fuzz } from './fuzzer.ts'
 import { Mutator } from './mutator.ts'
-import { Random } from './random.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import { regressionsOf } from './regressions.ts'
 import { trial } from './trial.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
@@ -85,7 +85,7 @@ describe('the fuzzer', () => {
   test('makes the same inputs of the same seed', () => {
     const seeds = [Buffer.from('0a0161', 'hex'), Buffer.from('1005', 'hex')]
     const inputs = (seed: number): string[] => {
-      const mutator = new Mutator(new Random(seed), { form: 'protobuf' })
+      const mutator = new Mutator(new SeededRandom(seed), { form: 'protobuf' })
       return Array.from({ length: 500 }, () => mutator.next(seeds).toString('hex'))
     }
     expect(inputs(3)).toEqual(inputs(3))

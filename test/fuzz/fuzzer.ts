@@ -11,7 +11,7 @@ import { Coverage } from './coverage.ts'
 import type { Decoder, Finding } from './decoder.ts'
 import { kindOf, minimise } from './minimise.ts'
 import { Mutator } from './mutator.ts'
-import { Random } from './random.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import { measured, trial } from './trial.ts'
 
 const BATCH = 4096
@@ -66,7 +66,7 @@ class FuzzRun {
     this.#options = options
     this.#corpus = decoder.seeds.map((seed) => Buffer.from(seed))
     if (this.#corpus.length === 0) this.#corpus.push(Buffer.alloc(0))
-    this.#mutator = new Mutator(new Random(options.seed), decoder)
+    this.#mutator = new Mutator(new SeededRandom(options.seed), decoder)
     this.#coverage = options.guided ? new Coverage() : undefined
   }
 

@@ -3,7 +3,7 @@
 import type { Decoder } from './decoder.ts'
 import { mutateValues } from './packed-values.ts'
 import { edgeVarint, mutateFields } from './protobuf-fields.ts'
-import type { Random } from './random.ts'
+import type { SeededRandom } from '../support/seeded-random.ts'
 
 /** Longer ones are cut: what is to be found is found with short ones, and sooner. */
 export const INPUT_BYTES_MAX = 4096
@@ -44,11 +44,11 @@ const SNIPPETS = [
 ]
 
 export class Mutator {
-  readonly #random: Random
+  readonly #random: SeededRandom
   readonly #form: Decoder['form']
   readonly #repair: Decoder['repair']
 
-  constructor(random: Random, { form, repair }: Pick<Decoder, 'form' | 'repair'>) {
+  constructor(random: SeededRandom, { form, repair }: Pick<Decoder, 'form' | 'repair'>) {
     this.#random = random
     this.#form = form
     this.#repair = repair

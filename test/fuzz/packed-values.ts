@@ -1,7 +1,7 @@
 /** Mutations that know msgpack: a value somewhere inside is dropped, doubled, moved or replaced. */
 
 import { Packr, unpack } from 'msgpackr'
-import type { Random } from './random.ts'
+import type { SeededRandom } from '../support/seeded-random.ts'
 
 const packr = new Packr({ useRecords: false })
 
@@ -37,7 +37,7 @@ const VALUES: readonly unknown[] = [
 ]
 
 /** Undefined when the bytes are no value. */
-export function mutateValues(bytes: Buffer, random: Random): Buffer | undefined {
+export function mutateValues(bytes: Buffer, random: SeededRandom): Buffer | undefined {
   try {
     return Buffer.from(packr.pack(mutated(unpack(bytes), random)))
   } catch {
@@ -45,7 +45,7 @@ export function mutateValues(bytes: Buffer, random: Random): Buffer | undefined 
   }
 }
 
-function mutated(value: unknown, random: Random): unknown {
+function mutated(value: unknown, random: SeededRandom): unknown {
   if (Array.isArray(value) && value.length > 0) return mutatedArray(value, random)
   if (typeof value === 'object' && value !== null && !(value instanceof Uint8Array)) {
     return mutatedObject(value as Record<string, unknown>, random)
@@ -53,7 +53,7 @@ function mutated(value: unknown, random: Random): unknown {
   return replaced(value, random)
 }
 
-function mutatedArray(values: readonly unknown[], random: Random): unknown {
+function mutatedArray(values: readonly unknown[], random: SeededRandom): unknown {
   const at = random.below(values.length)
   switch (random.below(9)) {
     case 0:
@@ -71,7 +71,7 @@ function mutatedArray(values: readonly unknown[], random: Random): unknown {
   }
 }
 
-function mutatedObject(fields: Record<string, unknown>, random: Random): unknown {
+function mutatedObject(fields: Record<string, unknown>, random: SeededRandom): unknown {
   const names = Object.keys(fields)
   if (names.length === 0) return replaced(fields, random)
   const name = random.pick(names)
@@ -89,7 +89,7 @@ function mutatedObject(fields: Record<string, unknown>, random: Random): unknown
   }
 }
 
-function replaced(value: unknown, random: Random): unknown {
+function replaced(value: unknown, random: SeededRandom): unknown {
   if (typeof value === 'number' && random.oneIn(2)) return value + random.pick([-1, 1, 2, 256])
   if (typeof value === 'boolean' && random.oneIn(2)) return !value
   return VALUES[random.below(VALUES.length)]

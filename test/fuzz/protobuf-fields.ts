@@ -3,7 +3,7 @@
  * a telling value, somewhere inside, and all lengths around it are made to fit again.
  */
 
-import type { Random } from './random.ts'
+import type { SeededRandom } from '../support/seeded-random.ts'
 
 interface Field {
   readonly tag: number
@@ -45,12 +45,12 @@ const EDGE_VARINTS: readonly Buffer[] = [
   Buffer.from('8080808080808080808000', 'hex'),
 ]
 
-export function edgeVarint(random: Random): Buffer {
+export function edgeVarint(random: SeededRandom): Buffer {
   return random.pick(EDGE_VARINTS)
 }
 
 /** Undefined when the bytes are not a message. */
-export function mutateFields(bytes: Buffer, random: Random, depth = 0): Buffer | undefined {
+export function mutateFields(bytes: Buffer, random: SeededRandom, depth = 0): Buffer | undefined {
   const fields = fieldsOf(bytes)
   if (fields === undefined || fields.length === 0) return undefined
   const at = random.below(fields.length)
@@ -62,7 +62,7 @@ export function mutateFields(bytes: Buffer, random: Random, depth = 0): Buffer |
   return joined(changed(fields, at, random))
 }
 
-function changed(fields: Field[], at: number, random: Random): Field[] {
+function changed(fields: Field[], at: number, random: SeededRandom): Field[] {
   const field = fields[at]!
   switch (random.below(8)) {
     case 0:
@@ -91,7 +91,7 @@ function changed(fields: Field[], at: number, random: Random): Field[] {
   }
 }
 
-function otherType({ tag, value }: Field, random: Random): Field {
+function otherType({ tag, value }: Field, random: SeededRandom): Field {
   switch (random.below(4)) {
     case 0:
       return { tag: tag & ~7, value: edgeVarint(random) }
@@ -104,7 +104,7 @@ function otherType({ tag, value }: Field, random: Random): Field {
   }
 }
 
-function telling({ tag, value }: Field, random: Random): Field {
+function telling({ tag, value }: Field, random: SeededRandom): Field {
   if ((tag & 7) === 0) return { tag, value: edgeVarint(random) }
   if ((tag & 7) !== 2) return { tag, value: Buffer.alloc(value.length, random.oneIn(2) ? 0 : 255) }
   if (random.oneIn(2))

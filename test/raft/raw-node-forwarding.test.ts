@@ -3,7 +3,7 @@ import { AssertionError } from '../../src/base/assert.ts'
 import type { Message, MsgProp } from '../../src/raft/types.ts'
 import { accepted, append, become, drain, grant, memberWith } from './paper-member.ts'
 import { bytes, confStateOf, Disk, encodeConfChange, Member } from './support/member.ts'
-import { seededRandom } from './support/member.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 
 const add = encodeConfChange('add-learner', '4')
 
@@ -69,7 +69,7 @@ describe('a follower that passes proposals on', () => {
 
   test('numbers nothing as an earlier process of the same member did', () => {
     const ids = [1, 2].map((seed) =>
-      follower({ random: seededRandom(seed) }).raw.propose(bytes('a')),
+      follower({ random: new SeededRandom(seed) }).raw.propose(bytes('a')),
     )
     expect(ids[0]).not.toEqual(ids[1])
   })

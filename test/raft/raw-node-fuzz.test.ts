@@ -6,8 +6,9 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { ConfState, Entry, Message, SnapshotMetadata } from '../../src/raft/types.ts'
-import { Disk, encodeConfChange, Member, seededRandom } from './support/member.ts'
+import { Disk, encodeConfChange, Member } from './support/member.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 
 const small = fc.nat(12)
 const strange = fc.constantFrom(-1, 0.5, Number.NaN, 2 ** 52, 2 ** 53 - 1, Infinity, 1e300)
@@ -169,7 +170,7 @@ class Victim {
       maxInflightMessages: 2,
       maxInflightBytes: 100,
       maxUncommittedBytes: 100,
-      random: seededRandom(seed),
+      random: new SeededRandom(seed),
     })
     this.#ready()
     this.#ready()

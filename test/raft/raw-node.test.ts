@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest'
 import { AssertionError } from '../../src/base/assert.ts'
 import type { Entry, Message } from '../../src/raft/types.ts'
-import { bytes, confStateOf, Disk, Member, seededRandom, text } from './support/member.ts'
+import { bytes, confStateOf, Disk, Member, text } from './support/member.ts'
 import type { Options } from './support/member.ts'
 import { Network } from './support/network.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 
 /** A single voter that leads, everything applied. */
 function single(options: Options = {}): Member {
@@ -249,7 +250,7 @@ describe('reads', () => {
   test('two processes of one member never share the id of an attempt', () => {
     const network = threeWithLeader()
     const ids = [1, 2].map((seed) => {
-      const { raw } = new Member('2', network.member('2').disk, { random: seededRandom(seed) })
+      const { raw } = new Member('2', network.member('2').disk, { random: new SeededRandom(seed) })
       raw.ready()
       raw.step({ type: 'MsgHeartbeat', from: '1', to: '2', term: 2, commit: 0, round: 0 })
       raw.readIndex('a')

@@ -5,7 +5,7 @@
  *     0 ████──────────██──███████──────────────────────────────█──────── duration
  */
 
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 
 export interface Period {
   readonly fromMs: number
@@ -20,7 +20,7 @@ const LENGTHS_MS = [500, 2000, 5000, 10_000]
 /** In order of time, the first at the begin, none overlapping. */
 export function busyTimes(seed: number, durationMs: number): Period[] {
   if (durationMs <= SHORT_MS) return [{ fromMs: 0, toMs: durationMs }]
-  const draws = new Draws(seed, 'busy')
+  const draws = new SeededRandom(seed, 'busy')
   let left = draws.pick(TOTALS_MS)
   const lengths: number[] = []
   while (left > 0) {

@@ -4,7 +4,7 @@ import type { MemberListResponseInput } from '../../src/codec/etcdserverpb.ts'
 import type { Member as ClusterMember } from '../../src/server/apply/membership.ts'
 import type { AddedMember } from '../server/support/client.ts'
 import { ask } from './client.ts'
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import { voteProblem } from './member-lists.ts'
 import { SimMember, type PowerCut } from './member.ts'
 import { joinedOrigin, peerUrlOf } from './origin.ts'
@@ -21,7 +21,7 @@ const READY_SHARE = 0.9
 
 export class Changes {
   readonly #commons: Commons
-  readonly #draws: Draws
+  readonly #draws: SeededRandom
   readonly #isOver: () => boolean
   #numbers: number
   /** Changes that nobody has heard of yet. */
@@ -33,7 +33,7 @@ export class Changes {
 
   constructor(commons: Commons, isOver: () => boolean) {
     this.#commons = commons
-    this.#draws = new Draws(commons.around.plan.seed, 'admin')
+    this.#draws = new SeededRandom(commons.around.plan.seed, 'admin')
     this.#isOver = isOver
     this.#numbers = commons.members.length
   }

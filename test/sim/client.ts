@@ -5,7 +5,7 @@ import { StatusError } from '../../src/rpc/status.ts'
 import { Caller } from '../server/support/recipe-bench.ts'
 import type { TestServer } from '../server/support/test-server.ts'
 import type { Operation, Outcome, Request } from './check/history.ts'
-import type { Draws } from './draws.ts'
+import type { SeededRandom } from '../support/seeded-random.ts'
 import type { SimMember, Surroundings } from './member.ts'
 import { outcomeOf, type Answer } from './outcome.ts'
 import { wireCall } from './wire.ts'
@@ -15,7 +15,7 @@ const LATENCY_MS = 0.3
 /** Asks one member one thing; cancels it when that takes too long. Without `user` as the others do. */
 export function ask(
   { world, report }: Surroundings,
-  draws: Draws,
+  draws: SeededRandom,
   member: SimMember,
   timeoutMs: number,
   call: (test: TestServer, caller: Caller) => Promise<object>,
@@ -89,7 +89,7 @@ export class Recorder {
 
   async perform(
     client: string,
-    draws: Draws,
+    draws: SeededRandom,
     member: SimMember,
     timeoutMs: number,
     request: Request,

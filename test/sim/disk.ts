@@ -1,12 +1,12 @@
 /** When the writes of one disk are done: each takes its time, in order, and none during a stall. */
 
 import type { DiskSchedule } from '../../src/storage/memory/memory-raft-log-store.ts'
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import type { Owner, World } from './world.ts'
 
 export class SimDisk {
   readonly #world: World
-  readonly #draws: Draws
+  readonly #draws: SeededRandom
   readonly #usualMs: number
   #meanMs: number
   /** When everything that was begun is done. */
@@ -16,7 +16,7 @@ export class SimDisk {
 
   constructor(world: World, seed: number, name: string, meanMs: number) {
     this.#world = world
-    this.#draws = new Draws(seed, `disk ${name}`)
+    this.#draws = new SeededRandom(seed, `disk ${name}`)
     this.#usualMs = meanMs
     this.#meanMs = meanMs
   }

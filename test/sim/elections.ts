@@ -1,7 +1,7 @@
 /** What one client does in elections: it stands for office, asks who leads, or has itself told. */
 
 import type { Observation, Outcome, Request } from './check/history.ts'
-import type { Draws } from './draws.ts'
+import type { SeededRandom } from '../support/seeded-random.ts'
 import type { SimMember } from './member.ts'
 import { SimObservation } from './observation.ts'
 import type { Commons } from './workload.ts'
@@ -18,11 +18,11 @@ export type Ask = (request: Request, timeoutMs: number, member?: SimMember) => P
 
 export class Elections {
   readonly #commons: Commons
-  readonly #draws: Draws
+  readonly #draws: SeededRandom
   readonly #client: string
   readonly #ask: Ask
 
-  constructor(commons: Commons, draws: Draws, client: string, ask: Ask) {
+  constructor(commons: Commons, draws: SeededRandom, client: string, ask: Ask) {
     this.#commons = commons
     this.#draws = draws
     this.#client = client

@@ -1,7 +1,7 @@
 /** Which faults a schedule has, drawn from its seed and its profile. */
 
 import { busyMs, timeOf, type Period } from './busy-times.ts'
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import { STRIKES, type Fault, type FaultKind, type Lost, type Target } from './fault.ts'
 import type { Profile } from './fault-profiles.ts'
 import { DISK_POINTS, PHASES, type DiskPoint } from './files.ts'
@@ -19,7 +19,7 @@ export function faultsOf(
 ): Fault[] {
   const faults: Fault[] = learnerOf(seed)
   for (const [kind, perMinute] of Object.entries(profile.perMinute) as [FaultKind, number][]) {
-    const draws = new Draws(seed, `faults ${kind}`)
+    const draws = new SeededRandom(seed, `faults ${kind}`)
     // Many seeds do without a kind, so that others are seen alone.
     const factor = draws.pick([0, 0, 0.5, 1, 2])
     const mean = (perMinute * factor * busyMs(busy)) / MINUTE
@@ -37,7 +37,7 @@ export function faultsOf(
 
 /** Some clusters have a learner from the begin to the end. */
 function learnerOf(seed: number): Fault[] {
-  const draws = new Draws(seed, 'learner')
+  const draws = new SeededRandom(seed, 'learner')
   if (!draws.chance(0.2)) return []
   return [{ kind: 'add-learner', atMs: draws.between(100, 2000), promoteAfterMs: 1e9 }]
 }
@@ -45,7 +45,7 @@ function learnerOf(seed: number): Fault[] {
 function faultOf(
   kind: FaultKind,
   atMs: number,
-  draws: Draws,
+  draws: SeededRandom,
   members: number,
   cutPoints: readonly DiskPoint[] = DISK_POINTS,
 ): Fault {
@@ -272,7 +272,7 @@ const CHANGES: ReadonlySet<FaultKind> = new Set<FaultKind>([
 const LOSING = 0.4
 
 export function lostOf(seed: number, members: number, faults: readonly Fault[]): Lost | undefined {
-  const draws = new Draws(seed, 'lost')
+  const draws = new SeededRandom(seed, 'lost')
   if (members < 3 || !draws.chance(LOSING)) return undefined
   if (faults.some(({ kind }) => CHANGES.has(kind))) return undefined
   const first = draws.below(members)

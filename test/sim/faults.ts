@@ -1,7 +1,7 @@
 /** Carries out what a plan has against the cluster, and undoes it all in the end. */
 
 import { Changes } from './changes.ts'
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import type { Fault, Target } from './fault.ts'
 import { LostDisks } from './lost-disks.ts'
 import { strikeOf } from './strikes.ts'
@@ -253,7 +253,7 @@ export class Faults {
 
   async #lieInWait(fault: Extract<Fault, { kind: 'ambush' }>): Promise<void> {
     const { invariants, plan, world, census, timeline } = this.#commons.around
-    const draws = new Draws(plan.seed, `ambush ${fault.atMs}`)
+    const draws = new SeededRandom(plan.seed, `ambush ${fault.atMs}`)
     let left = fault.times
     const stop = invariants.moments.listen((moment, id) => {
       if (moment !== fault.moment || this.#isOver || left === 0) return
@@ -276,7 +276,7 @@ export class Faults {
     { atMs, believers, forMs }: Extract<Fault, { kind: 'false-evidence' }>,
   ): Promise<void> {
     const { around, members } = this.#commons
-    const draws = new Draws(around.plan.seed, `false evidence ${atMs}`)
+    const draws = new SeededRandom(around.plan.seed, `false evidence ${atMs}`)
     const told = members.filter((member, i) => member.id !== id && ((believers >> i) & 1) === 1)
     await Promise.all(
       told.map(async (member) => {
@@ -288,7 +288,7 @@ export class Faults {
 
   async #shortenReigns(atMs: number, forMs: number): Promise<void> {
     const { around, members } = this.#commons
-    const draws = new Draws(around.plan.seed, `short reigns ${atMs}`)
+    const draws = new SeededRandom(around.plan.seed, `short reigns ${atMs}`)
     const reigns = new ShortReigns(around, members, draws, () => this.#isOver)
     await this.#wait(forMs)
     reigns.end(!this.#isOver)
@@ -353,7 +353,7 @@ export class Faults {
 
   async #damage(member: SimMember, fault: Extract<Fault, { kind: 'damage' }>): Promise<void> {
     const { files } = member
-    const draws = new Draws(fault.keeps, 'damage')
+    const draws = new SeededRandom(fault.keeps, 'damage')
     const { what, downMs } = fault
     if (what === 'checkpoint-copy') {
       if (!member.isRunning) return
@@ -452,7 +452,7 @@ export class Faults {
 
   async #swizzle(keeps: number, forMs: number): Promise<void> {
     const { network, census, world } = this.#commons.around
-    const draws = new Draws(keeps, 'swizzle')
+    const draws = new SeededRandom(keeps, 'swizzle')
     const { members } = this.#commons
     const links = members.flatMap((from) =>
       members.filter((to) => to !== from && draws.chance(0.6)).map((to): Link => [from, to]),
@@ -492,7 +492,7 @@ export class Faults {
 
   async #retell(atMs: number, forMs: number): Promise<void> {
     const { invariants, network, plan } = this.#commons.around
-    const draws = new Draws(plan.seed, `old news ${atMs}`)
+    const draws = new SeededRandom(plan.seed, `old news ${atMs}`)
     network.keepsNews = true
     const stop = invariants.moments.listen((moment, id) => {
       if (this.#isOver) return

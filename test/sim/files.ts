@@ -16,7 +16,7 @@ import type { DiskSchedule } from '../../src/storage/memory/memory-raft-log-stor
 import type { StoreOptions } from '../../src/storage/ports.ts'
 import { decodeAnchor } from '../../src/storage/log/log-block.ts'
 import { readUint64 } from '../../src/storage/uint64.ts'
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import { ANCHOR_KEY, DurableLog, sequenceOf } from './durable-log.ts'
 import { LevelHandle, type LevelHost } from './level-handle.ts'
 import {
@@ -76,7 +76,7 @@ export interface LifeOfDisk {
 
 export class SimFiles {
   readonly durableLog = new DurableLog()
-  readonly #sizes: Draws
+  readonly #sizes: SeededRandom
   readonly #logSegmentBytes: number
   #levels = new Map<string, LevelDisk>()
   /** What the mark beside the log has been, newest last; none of it was ever synced. */
@@ -88,8 +88,8 @@ export class SimFiles {
   #failed = 0
 
   constructor(seed: number, name: string) {
-    this.#sizes = new Draws(seed, `file sizes ${name}`)
-    this.#logSegmentBytes = new Draws(seed, `log segments ${name}`).pick(LOG_SEGMENT_BYTES)
+    this.#sizes = new SeededRandom(seed, `file sizes ${name}`)
+    this.#logSegmentBytes = new SeededRandom(seed, `log segments ${name}`).pick(LOG_SEGMENT_BYTES)
   }
 
   /** For one life of the member. */
@@ -243,7 +243,7 @@ export class SimFiles {
   }
 
   /** A bit of a group commit that is still needed flips. False: there is none. */
-  corruptLog(draws: Draws): boolean {
+  corruptLog(draws: SeededRandom): boolean {
     const parts = this.#logParts().map(([, { base }]) => base)
     const anchor = parts.find((base) => base.has(ANCHOR_KEY))?.get(ANCHOR_KEY)
     const from = decodeAnchor(anchor ?? Buffer.alloc(0))?.sequence ?? 0
@@ -266,7 +266,7 @@ export class SimFiles {
     return mark === undefined ? 0 : readUint64(mark, 8)
   }
 
-  corruptRecord(draws: Draws): boolean {
+  corruptRecord(draws: SeededRandom): boolean {
     const base = this.#levels.get(STATE)?.base
     const records = [...(base?.keys() ?? [])].filter((key) => key[0] === '\u0002')
     if (base === undefined || records.length === 0) return false
@@ -276,7 +276,7 @@ export class SimFiles {
     return true
   }
 
-  corruptCheckpoint(copies: readonly (1 | 2)[], draws: Draws): boolean {
+  corruptCheckpoint(copies: readonly (1 | 2)[], draws: SeededRandom): boolean {
     const base = this.#levels.get(CHECKPOINT)?.base
     if (base === undefined) return false
     const keys = copies.map((copy) => String.fromCharCode(copy))
@@ -385,7 +385,7 @@ function moveOf(to: string): DiskPoint {
   return to.endsWith('.old') ? 'switch-out' : 'switch-in'
 }
 
-function flip(records: Map<string, Buffer>, key: string, draws: Draws): void {
+function flip(records: Map<string, Buffer>, key: string, draws: SeededRandom): void {
   const bytes = Buffer.from(records.get(key)!)
   const at = draws.below(bytes.length)
   bytes[at] = (bytes[at] ?? 0) ^ (1 << draws.below(8))

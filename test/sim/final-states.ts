@@ -5,7 +5,7 @@ import type { Member } from '../../src/server/apply/membership.ts'
 import { k, rangeRequest } from '../server/support/requests.ts'
 import type { FinalState } from './check/history.ts'
 import { ask } from './client.ts'
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import { MemberLists } from './member-lists.ts'
 import type { SimMember, Surroundings } from './member.ts'
 import { kvOf } from './wire.ts'
@@ -14,12 +14,12 @@ const TIMEOUT_MS = 9000
 
 export class FinalStates {
   readonly #around: Surroundings
-  readonly #draws: Draws
+  readonly #draws: SeededRandom
   readonly #memberLists = new MemberLists()
 
   constructor(around: Surroundings) {
     this.#around = around
-    this.#draws = new Draws(around.plan.seed, 'end')
+    this.#draws = new SeededRandom(around.plan.seed, 'end')
   }
 
   /** One after the other. Reports who does not answer, or says that something is wrong. */

@@ -1,7 +1,7 @@
 /** A lease that leaders come and go over has to end all the same: what is left of it goes with it. */
 
 import type { Outcome, Request } from './check/history.ts'
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import type { Commons } from './workload.ts'
 
 const LEASE = 7n
@@ -27,7 +27,7 @@ export async function outliveLeaders(
 ): Promise<void> {
   const { around, recorder, members } = commons
   const { world, plan, report, census } = around
-  const draws = new Draws(plan.seed, 'endurance')
+  const draws = new SeededRandom(plan.seed, 'endurance')
   const ask = async (request: Request): Promise<Outcome> => {
     const up = members.filter(
       ({ id, state, status }) => state === 'up' && status?.voters.includes(id) === true,

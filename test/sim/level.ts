@@ -14,7 +14,7 @@
  * be there at the next start.
  */
 
-import type { Draws } from './draws.ts'
+import type { SeededRandom } from '../support/seeded-random.ts'
 
 export interface Write {
   readonly key: string
@@ -43,7 +43,7 @@ interface Segment {
 export type DiskFailure = 'full' | 'failed-sync'
 
 export interface CrashChoice {
-  readonly draws: Draws
+  readonly draws: SeededRandom
   /** What is being written reaches the disk, whole and with all before it; or does not. */
   readonly keepInFlight: boolean
   /** Nothing that was not durable remains, but what `keepInFlight` wants. */
@@ -185,7 +185,7 @@ export class LevelDisk {
     return true
   }
 
-  #keeps(unsynced: readonly Batch[], draws: Draws, loseAll: boolean): boolean[] {
+  #keeps(unsynced: readonly Batch[], draws: SeededRandom, loseAll: boolean): boolean[] {
     if (loseAll) return unsynced.map(() => false)
     const first = unsynced.findIndex(({ isInFlight }) => isInFlight)
     const end = first === -1 ? unsynced.length : first

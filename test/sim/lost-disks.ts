@@ -13,7 +13,7 @@ import { Rejoin, type RejoinPorts } from '../../src/server/bootstrap/rejoin.ts'
 import { CLUSTER_ID } from '../server/support/member.ts'
 import type { Changes } from './changes.ts'
 import { ask } from './client.ts'
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import type { SimMember } from './member.ts'
 import type { Commons } from './workload.ts'
 
@@ -88,7 +88,7 @@ export class LostDisks {
     const { around } = this.#commons
     const { world, plan, timeline } = around
     const endMs = world.nowMs + forMs
-    const draws = new Draws(plan.seed, `lost disk of ${member.name} at ${world.nowMs}`)
+    const draws = new SeededRandom(plan.seed, `lost disk of ${member.name} at ${world.nowMs}`)
     const witness = new FoundingWitness(`${member.name} ${world.nowMs}`)
     this.#lobby.set(member.peerUrl, witness)
     return {
@@ -105,7 +105,7 @@ export class LostDisks {
   }
 
   async #ask(
-    draws: Draws,
+    draws: SeededRandom,
     url: string,
     question: NewcomerQuestion,
     timeoutMs: number,
@@ -130,7 +130,7 @@ export class LostDisks {
     return isUnheard || answer.type !== 'answered' ? undefined : (answer.response as NewcomerAnswer)
   }
 
-  async #query(draws: Draws, url: string, timeoutMs: number): Promise<ClusterAnswer> {
+  async #query(draws: SeededRandom, url: string, timeoutMs: number): Promise<ClusterAnswer> {
     const running = this.#runningAt(url)
     if (running === undefined) return { ok: false, reason: 'nobody runs there' }
     const answer = await ask(this.#commons.around, draws, running, timeoutMs, async (test) => {

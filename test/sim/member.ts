@@ -15,7 +15,7 @@ import { openRaftLogStore } from '../../src/storage/log/raft-log-store.ts'
 import { openStateStore } from '../../src/storage/state/state-store.ts'
 import { bootstrapOptions, serverOptions, TestServer } from '../server/support/test-server.ts'
 import type { Census } from './census.ts'
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import { SimDisk } from './disk.ts'
 import { LOG, SimFiles, STATE, type DiskPoint, type Phase } from './files.ts'
 import type { Invariants } from './invariants.ts'
@@ -145,7 +145,7 @@ export class SimMember {
     if (!this.isRunning) return
     const { census, timeline } = this.#around
     if (this.#isReceiving) census.count('crash while a snapshot comes in')
-    const draws = new Draws(keeps, 'power cut')
+    const draws = new SeededRandom(keeps, 'power cut')
     const { log, state } = this.files.crash({ draws, keepInFlight, loseUnsynced })
     if (log.inFlightKept > 0) census.count('append in flight kept by a crash')
     if (log.inFlightLost > 0) census.count('append in flight torn off by a crash')
@@ -228,7 +228,7 @@ export class SimMember {
   /** Its clients take the answers that they still get. */
   #drain(): Promise<void> {
     const { plan } = this.#around
-    const draws = new Draws(plan.seed, `drain of life ${this.#lives} of ${this.name}`)
+    const draws = new SeededRandom(plan.seed, `drain of life ${this.#lives} of ${this.name}`)
     const drainMs = draws.pick([0, 0, 50, 700])
     return drainMs === 0 ? Promise.resolve() : new Promise((end) => setTimeout(end, drainMs))
   }
@@ -341,7 +341,7 @@ export class SimMember {
 
   async #boot(owner: Owner): Promise<void> {
     const { world, plan, network, invariants, report } = this.#around
-    const random = new Draws(plan.seed, `member ${this.number} life ${this.#lives}`)
+    const random = new SeededRandom(plan.seed, `member ${this.number} life ${this.#lives}`)
     const logger = this.#around.timeline.logger(this.name, (message, fields) =>
       this.#onLog(message, fields),
     )
@@ -477,7 +477,10 @@ export class SimMember {
     if (this.files.takeFailures() === 0) report('fatal', `${this.name}: ${error.message}`)
     census.count('member that ended on a failed write')
     // The system may drop what it could not write, and may go down with it.
-    const draws = new Draws(this.#around.plan.seed, `end of life ${this.#lives} of ${this.name}`)
+    const draws = new SeededRandom(
+      this.#around.plan.seed,
+      `end of life ${this.#lives} of ${this.name}`,
+    )
     if (draws.chance(0.5)) this.files.settle()
     else this.files.crash({ draws, keepInFlight: draws.chance(0.5), loseUnsynced: false })
     this.#end('down')

@@ -15,7 +15,7 @@ import type {
 } from '../../src/peer/ports.ts'
 import type { MemberId, Message } from '../../src/raft/types.ts'
 import type { Census } from './census.ts'
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import type { Owner, Step, World } from './world.ts'
 
 /** Kinds of traffic that may be lost by themselves. */
@@ -63,10 +63,10 @@ export class SimNetwork {
   snapshots = 0
   readonly #world: World
   readonly #latencyMs: number
-  readonly #delays: Draws
-  readonly #losses: Draws
-  readonly #hostility: Draws
-  readonly #evidence: Draws
+  readonly #delays: SeededRandom
+  readonly #losses: SeededRandom
+  readonly #hostility: SeededRandom
+  readonly #evidence: SeededRandom
   /** By whom they are for, and their type. */
   readonly #news = new Map<string, Message[]>()
   readonly #receivers = new Map<MemberId, Receiver>()
@@ -83,10 +83,10 @@ export class SimNetwork {
   constructor(world: World, seed: number, latencyMs: number, loss: number, census: Census) {
     this.#world = world
     this.#latencyMs = latencyMs
-    this.#delays = new Draws(seed, 'network delays')
-    this.#losses = new Draws(seed, 'network losses')
-    this.#hostility = new Draws(seed, 'hostile network')
-    this.#evidence = new Draws(seed, 'evidence')
+    this.#delays = new SeededRandom(seed, 'network delays')
+    this.#losses = new SeededRandom(seed, 'network losses')
+    this.#hostility = new SeededRandom(seed, 'hostile network')
+    this.#evidence = new SeededRandom(seed, 'evidence')
     this.#census = census
     this.loss = loss
     const scheduler: MemoryScheduler = {

@@ -7,7 +7,7 @@
 
 import type { Changes } from './changes.ts'
 import type { Outcome, Request } from './check/history.ts'
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import type { SimMember } from './member.ts'
 import type { Commons } from './workload.ts'
 
@@ -27,7 +27,7 @@ export interface OldOffice {
 export async function handOverUnheard(office: OldOffice): Promise<void> {
   const { commons, changes, atMs, forMs, cutOff, wait } = office
   const { around, recorder, members } = commons
-  const draws = new Draws(around.plan.seed, `office ${atMs}`)
+  const draws = new SeededRandom(around.plan.seed, `office ${atMs}`)
   const lease = BigInt(FIRST_LEASE + atMs)
   const ask = async (request: Request, but?: SimMember): Promise<Outcome> => {
     const up = members.filter((one) => one.state === 'up' && one !== but)

@@ -5,7 +5,7 @@
 
 import type { WatchLimits } from '../../src/mvcc/watch-limits.ts'
 import { busyTimes, type Period } from './busy-times.ts'
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import type { Fault, Lost } from './fault.ts'
 import { faultsOf, lostOf } from './fault-plan.ts'
 import { PROFILES, type Profile, type ProfileName } from './fault-profiles.ts'
@@ -134,7 +134,7 @@ const INFLIGHT_MESSAGES = [undefined, undefined, 1, 8] as const
 
 /** One message of one entry at a time would be slower than the clients. */
 function messagesOf(
-  draws: Draws,
+  draws: SeededRandom,
   profile: Profile,
 ): Pick<Plan, 'messageBytes' | 'inflightMessages'> {
   const messageBytes = draws.pick(profile.messageBytes ?? MESSAGE_BYTES)
@@ -143,12 +143,12 @@ function messagesOf(
 }
 
 export function planOf(seed: number, options: PlanOptions = {}): Plan {
-  const draws = new Draws(seed, 'plan')
+  const draws = new SeededRandom(seed, 'plan')
   const shares = Object.fromEntries(
     Object.entries(PROFILES).map(([name, { share }]) => [name, share]),
   ) as Record<ProfileName, number>
   const usual = draws.weighted(shares)
-  const drawn = new Draws(seed, 'rights').chance(RIGHTS_SHARE) ? 'rights' : usual
+  const drawn = new SeededRandom(seed, 'rights').chance(RIGHTS_SHARE) ? 'rights' : usual
   const profileName = options.profile ?? drawn
   const profile: Profile = PROFILES[profileName]
   const durationMs = options.durationMs ?? draws.pick(DURATIONS_MS)
@@ -193,7 +193,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
 }
 
 function limitsOf(seed: number): LimitsPlan {
-  const draws = new Draws(seed, 'limits')
+  const draws = new SeededRandom(seed, 'limits')
   const watch = {
     streamBytes: draws.pick([300, 3000, 256 * 1024]),
     totalBytes: draws.pick([2000, 256 * 1024 * 1024]),
@@ -248,14 +248,14 @@ const OTHER_KEYS = 10
 
 /** There is always room for all keys and a put, once what is old is compacted. */
 function quotaOf(seed: number, keys: number): number {
-  const draws = new Draws(seed, 'quota')
+  const draws = new SeededRandom(seed, 'quota')
   if (!draws.chance(CRAMPED)) return 0
   return (keys + OTHER_KEYS) * KEY_BYTES + draws.pick([500, 900, 2000])
 }
 
 function clientsOf(seed: number, count: number, quotaBytes: number): ClientPlan[] {
   return Array.from({ length: count }, (_, i) => {
-    const draws = new Draws(seed, `client plan ${i}`)
+    const draws = new SeededRandom(seed, `client plan ${i}`)
     // A swarm: not every client does everything.
     const weights = Object.fromEntries(
       ACTIONS.map((name) => [name, draws.chance(0.75) ? WEIGHTS[name] : 0]),
@@ -275,7 +275,7 @@ function clientsOf(seed: number, count: number, quotaBytes: number): ClientPlan[
 
 function watchersOf(seed: number, count: number, keys: number): WatcherPlan[] {
   return Array.from({ length: count }, (_, i) => {
-    const draws = new Draws(seed, `watcher plan ${i}`)
+    const draws = new SeededRandom(seed, `watcher plan ${i}`)
     return {
       number: i + 1,
       key: draws.chance(0.6) ? undefined : `k${draws.below(keys)}`,

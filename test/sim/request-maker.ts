@@ -1,7 +1,7 @@
 /** What one client asks for, one request after another. No value is ever put twice. */
 
 import type { Compare, PutRequest, RangeRequest, Request, TxnOperation } from './check/history.ts'
-import type { Draws } from './draws.ts'
+import type { SeededRandom } from '../support/seeded-random.ts'
 import type { Action } from './plan.ts'
 
 /** What clients know of each other's doings. */
@@ -30,14 +30,14 @@ export type SingleAction = Exclude<
 
 export class RequestMaker {
   readonly #client: string
-  readonly #draws: Draws
+  readonly #draws: SeededRandom
   readonly #shared: CommonKnowledge
   readonly #keys: number
   #round = 0
   #values = 0
 
   /** `client` is a letter and a number, and nobody else's; `keys` is how many there are. */
-  constructor(client: string, draws: Draws, shared: CommonKnowledge, keys: number) {
+  constructor(client: string, draws: SeededRandom, shared: CommonKnowledge, keys: number) {
     this.#client = client
     this.#draws = draws
     this.#shared = shared

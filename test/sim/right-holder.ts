@@ -4,7 +4,7 @@ import type { WatchResponse } from '../../src/codec/etcdserverpb.ts'
 import { k } from '../server/support/requests.ts'
 import { isBusy } from './busy-times.ts'
 import type { Request, TxnOperation } from './check/history.ts'
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import type { SimMember } from './member.ts'
 import { SimWatchStream, type StreamReader } from './watch-stream.ts'
 import { watchResponseOf } from './wire.ts'
@@ -41,7 +41,7 @@ export class RightHolder implements StreamReader {
   readonly #commons: Commons
   readonly #name: string
   readonly #since: number
-  readonly #draws: Draws
+  readonly #draws: SeededRandom
   /** Undefined while it is not known. */
   #level: Level | undefined
   /** Grows with each change that is asked for. */
@@ -55,7 +55,7 @@ export class RightHolder implements StreamReader {
     this.#commons = commons
     this.#since = since
     this.#name = name
-    this.#draws = new Draws(commons.around.plan.seed, `right holder ${name}`)
+    this.#draws = new SeededRandom(commons.around.plan.seed, `right holder ${name}`)
   }
 
   get nowMs(): number {

@@ -12,7 +12,7 @@ import { k } from '../server/support/requests.ts'
 import { isBusy } from './busy-times.ts'
 import type { Request } from './check/history.ts'
 import { ask } from './client.ts'
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import type { SimMember } from './member.ts'
 import { FOREIGN_LEASE as lease, RightHolder, type Level } from './right-holder.ts'
 import { failureOf } from './wire.ts'
@@ -37,13 +37,13 @@ type ChangeOutcome = 'done' | 'not-done' | 'unknown'
 
 export class Rights {
   readonly #commons: Commons
-  readonly #draws: Draws
+  readonly #draws: SeededRandom
   /** Of a write that was made when authentication was on. */
   #since = Infinity
 
   constructor(commons: Commons) {
     this.#commons = commons
-    this.#draws = new Draws(commons.around.plan.seed, 'rights')
+    this.#draws = new SeededRandom(commons.around.plan.seed, 'rights')
   }
 
   async run(): Promise<void> {

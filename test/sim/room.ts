@@ -1,7 +1,7 @@
 /** A cluster that ran out of space takes writes again once there is room and the alarms are disarmed. */
 
 import type { Outcome, Request } from './check/history.ts'
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import type { Commons } from './workload.ts'
 
 const ATTEMPTS = 3
@@ -12,7 +12,7 @@ const TIMEOUT_MS = 9000
 export async function findRoom({ around, recorder, members }: Commons): Promise<void> {
   const { world, plan, report } = around
   if (plan.quotaBytes === 0) return
-  const draws = new Draws(plan.seed, 'room')
+  const draws = new SeededRandom(plan.seed, 'room')
   const ask = async (request: Request): Promise<Outcome> => {
     const up = members.filter(
       ({ id, state, status }) => state === 'up' && status?.voters.includes(id) === true,

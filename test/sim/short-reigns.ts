@@ -6,7 +6,7 @@
  */
 
 import type { MemberId } from '../../src/raft/types.ts'
-import type { Draws } from './draws.ts'
+import type { SeededRandom } from '../support/seeded-random.ts'
 import type { SimMember, Surroundings } from './member.ts'
 import type { Moment } from './moments.ts'
 
@@ -15,7 +15,7 @@ const ROUND_TRIPS = 4
 export class ShortReigns {
   readonly #around: Surroundings
   readonly #members: readonly SimMember[]
-  readonly #draws: Draws
+  readonly #draws: SeededRandom
   readonly #stop: () => void
   readonly #isHealed: () => boolean
   #isOver = false
@@ -27,7 +27,7 @@ export class ShortReigns {
   constructor(
     around: Surroundings,
     members: readonly SimMember[],
-    draws: Draws,
+    draws: SeededRandom,
     isHealed: () => boolean,
   ) {
     this.#isHealed = isHealed

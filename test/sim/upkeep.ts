@@ -6,7 +6,7 @@
 import type { HashKVResponseInput } from '../../src/codec/etcdserverpb.ts'
 import type { Outcome } from './check/history.ts'
 import { ask } from './client.ts'
-import type { Draws } from './draws.ts'
+import type { SeededRandom } from '../support/seeded-random.ts'
 import type { SimMember } from './member.ts'
 import { voteProblem } from './member-lists.ts'
 import { peerUrlOf } from './origin.ts'
@@ -15,10 +15,10 @@ import type { Commons } from './workload.ts'
 
 export class Upkeep {
   readonly #commons: Commons
-  readonly #draws: Draws
+  readonly #draws: SeededRandom
   readonly #timeoutMs: number
 
-  constructor(commons: Commons, draws: Draws, timeoutMs: number) {
+  constructor(commons: Commons, draws: SeededRandom, timeoutMs: number) {
     this.#commons = commons
     this.#draws = draws
     this.#timeoutMs = timeoutMs

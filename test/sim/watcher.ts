@@ -10,7 +10,7 @@ import {
 import { k } from '../server/support/requests.ts'
 import type { Watch, WatchRequest, WatchResponse } from './check/history.ts'
 import { isBusy } from './busy-times.ts'
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import type { SimMember } from './member.ts'
 import type { WatcherPlan } from './plan.ts'
 import { SimWatchStream, type StreamReader } from './watch-stream.ts'
@@ -39,7 +39,7 @@ export class SimWatcher implements StreamReader {
   readonly watches: Recorded[] = []
   readonly #commons: Commons
   readonly #plan: WatcherPlan
-  readonly #draws: Draws
+  readonly #draws: SeededRandom
   readonly #home: SimMember | undefined
   readonly #nextId: () => number
   /** The next revision that it has not seen. */
@@ -68,7 +68,7 @@ export class SimWatcher implements StreamReader {
     this.#plan = plan
     this.#home = home
     this.#nextId = nextId
-    this.#draws = new Draws(commons.around.plan.seed, `watcher ${plan.number}`)
+    this.#draws = new SeededRandom(commons.around.plan.seed, `watcher ${plan.number}`)
   }
 
   get nowMs(): number {

@@ -3,7 +3,7 @@
 import { isBusy, nextBusy } from './busy-times.ts'
 import type { Observation, Outcome, Request } from './check/history.ts'
 import type { Recorder } from './client.ts'
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 import { Elections } from './elections.ts'
 import type { SimMember, Surroundings } from './member.ts'
 import type { Action, ClientPlan } from './plan.ts'
@@ -39,7 +39,7 @@ export class SimClient {
   readonly #commons: Commons
   readonly #plan: ClientPlan
   readonly #name: string
-  readonly #draws: Draws
+  readonly #draws: SeededRandom
   readonly #requests: RequestMaker
   readonly #upkeep: Upkeep
   readonly #elections: Elections
@@ -52,7 +52,7 @@ export class SimClient {
     this.#commons = commons
     this.#plan = plan
     this.#name = `c${plan.number}`
-    this.#draws = new Draws(commons.around.plan.seed, `client ${plan.number}`)
+    this.#draws = new SeededRandom(commons.around.plan.seed, `client ${plan.number}`)
     this.#requests = new RequestMaker(this.#name, this.#draws, commons, commons.around.plan.keys)
     this.#member = commons.members[plan.number % commons.members.length]!
     this.#upkeep = new Upkeep(commons, this.#draws, plan.timeoutMs)

@@ -15,7 +15,7 @@
  */
 
 import type { Clock } from '../../src/base/ports.ts'
-import { Draws } from './draws.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 
 /** One life of a member, or the world outside. */
 export class Owner implements Clock {
@@ -29,7 +29,7 @@ export class Owner implements Clock {
   #localMs: number
   #sinceMs: number
   #waiting: Step[] | undefined
-  readonly #jitter: Draws
+  readonly #jitter: SeededRandom
   readonly #mourners = new Set<() => void>()
 
   constructor(world: World, name: string, number: number, startMs = 1000) {
@@ -38,7 +38,7 @@ export class Owner implements Clock {
     this.number = number
     this.#localMs = startMs
     this.#sinceMs = world.nowMs
-    this.#jitter = new Draws(world.seed, `turns ${name}`)
+    this.#jitter = new SeededRandom(world.seed, `turns ${name}`)
   }
 
   /** How long until its loop comes round. */

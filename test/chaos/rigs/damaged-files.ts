@@ -2,7 +2,7 @@
 
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { relative } from 'node:path'
-import type { Draws } from '../../sim/draws.ts'
+import type { SeededRandom } from '../../support/seeded-random.ts'
 import { damaged } from './damaged-stores.ts'
 import { filesBelow } from './volumes.ts'
 
@@ -20,7 +20,7 @@ export interface DamagedFile {
 const OF_NO_USE = /\/(LOCK|LOG|LOG\.old|links\/[^/]+)$/
 
 /** Flips a bit of a file that the draws choose, or cuts it, or removes it. */
-export async function damageOne(directory: string, draws: Draws): Promise<DamagedFile> {
+export async function damageOne(directory: string, draws: SeededRandom): Promise<DamagedFile> {
   const files = (await filesBelow(directory)).filter((file) => !OF_NO_USE.test(file))
   const contents = new Map<string, Buffer>()
   for (const file of files) contents.set(file, await readFile(file))

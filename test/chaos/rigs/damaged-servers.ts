@@ -7,7 +7,7 @@ import { cpSync, existsSync, mkdtempSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Draws } from '../../sim/draws.ts'
+import { SeededRandom } from '../../support/seeded-random.ts'
 import { Child } from '../../support/child-process.ts'
 import { freePort } from '../../support/free-port.ts'
 import { GrpcClient, type Message } from '../../support/grpc-client.ts'
@@ -54,7 +54,7 @@ export async function startDamaged(from: Original, seed: number): Promise<Server
   const directory = mkdtempSync(join(scratch(), 'quorate-damaged-'))
   try {
     cpSync(from.directory, directory, { recursive: true })
-    const { what } = await damageOne(join(directory, 'member'), new Draws(seed, 'damage'))
+    const { what } = await damageOne(join(directory, 'member'), new SeededRandom(seed, 'damage'))
     return { what, ...(await lookAt(directory, from.content)) }
   } finally {
     await rm(directory, { recursive: true, force: true })

@@ -1,7 +1,7 @@
 /** What happens to the disks of servers: power cuts, no room left, calls that fail, silence, damage. */
 
 import type { ClusterMember } from '../../support/cluster-member.ts'
-import type { Draws } from '../../sim/draws.ts'
+import type { SeededRandom } from '../../support/seeded-random.ts'
 import { addMember, removeMember } from '../members.ts'
 import type { Fault, Rig, Site, Undo } from '../ports.ts'
 import { leaderOf } from '../targets.ts'
@@ -40,7 +40,7 @@ function volumeOf(site: Site, member: ClusterMember): unknown {
   }
 }
 
-async function victimOf(site: Site, draws: Draws): Promise<ClusterMember> {
+async function victimOf(site: Site, draws: SeededRandom): Promise<ClusterMember> {
   return draws.chance(0.5) ? await leaderOf(site, draws) : draws.pick(site.cluster.members)
 }
 
@@ -174,7 +174,7 @@ function smallDiskOf(site: Site, member: ClusterMember): TmpfsVolume | undefined
 function failing(
   name: string,
   about: string,
-  choose: (draws: Draws, files: readonly string[]) => FailingCall,
+  choose: (draws: SeededRandom, files: readonly string[]) => FailingCall,
 ): Fault {
   return {
     name,

@@ -13,7 +13,7 @@ import { join } from 'node:path'
 import { setTimeout as elapse } from 'node:timers/promises'
 import { judge } from '../../sim/check/judge.ts'
 import type { Violation } from '../../sim/check/violation.ts'
-import { Draws } from '../../sim/draws.ts'
+import { SeededRandom } from '../../support/seeded-random.ts'
 import { ProcessCluster, freePorts, type Ports } from '../../support/cluster.ts'
 import type { ClusterMember } from '../../support/cluster-member.ts'
 import { programUnderTest } from '../../support/cluster-program.ts'
@@ -89,7 +89,7 @@ export async function cutChain(plan: ChainPlan): Promise<ChainResult> {
 class Chain {
   readonly #plan: ChainPlan
   readonly #bed: TestBed
-  readonly #draws: Draws
+  readonly #draws: SeededRandom
   readonly #recorder = new Recorder()
   readonly #watches = new WatchRecorder(this.#recorder)
   readonly #volumes: Ext4Volume[] = []
@@ -105,7 +105,7 @@ class Chain {
   constructor(plan: ChainPlan, bed: TestBed) {
     this.#plan = plan
     this.#bed = bed
-    this.#draws = new Draws(plan.seed, 'power cuts')
+    this.#draws = new SeededRandom(plan.seed, 'power cuts')
   }
 
   async run(): Promise<ChainResult> {
@@ -150,7 +150,7 @@ class Chain {
 
   #options(): Parameters<typeof ProcessCluster.start>[2] {
     const { nodes, isWithoutSync = false, seed } = this.#plan
-    const flags = new Draws(seed, 'flags').pick(FLAGS)
+    const flags = new SeededRandom(seed, 'flags').pick(FLAGS)
     return {
       size: nodes,
       // The log's writes are synced by themselves, which strace does not see.
@@ -224,7 +224,7 @@ class Chain {
   }
 
   async #writeBack(signal: AbortSignal): Promise<void> {
-    const draws = new Draws(this.#plan.seed, `write back ${this.#cutCount}`)
+    const draws = new SeededRandom(this.#plan.seed, `write back ${this.#cutCount}`)
     while (!signal.aborted && !this.#isEnding) {
       await draws.pick(this.#volumes).writeSomethingBack(draws)
       await elapse(draws.between(0, 20))

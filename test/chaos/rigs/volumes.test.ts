@@ -3,7 +3,7 @@
 import { open, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { Draws } from '../../sim/draws.ts'
+import { SeededRandom } from '../../support/seeded-random.ts'
 import { NEEDS_IMAGES, NEEDS_TMPFS, shell } from './shell.ts'
 import { Ext4Volume, TmpfsVolume } from './volumes.ts'
 
@@ -45,7 +45,7 @@ describe(title('a power cut', noImages), () => {
     const volume = await Ext4Volume.make('test')
     onTestFinished(() => volume.dispose())
     await writeFile(join(volume.path, 'lucky'), 'never synced')
-    await volume.writeSomethingBack(new Draws(1, 'test'))
+    await volume.writeSomethingBack(new SeededRandom(1, 'test'))
     await volume.keep()
     await volume.goBack()
     expect(await readFile(join(volume.path, 'lucky'), 'utf8')).toBe('never synced')

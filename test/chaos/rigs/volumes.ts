@@ -11,7 +11,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { open, readdir, readFile, rename, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
-import type { Draws } from '../../sim/draws.ts'
+import type { SeededRandom } from '../../support/seeded-random.ts'
 import type { DataVolume } from '../ports.ts'
 import { until } from '../../support/until.ts'
 import { killAll, serversIn } from './server-processes.ts'
@@ -126,7 +126,7 @@ export class Ext4Volume implements DataVolume {
   }
 
   /** Makes some file durable that nobody asked for, as the kernel does at times of its own. */
-  async writeSomethingBack(draws: Draws): Promise<void> {
+  async writeSomethingBack(draws: SeededRandom): Promise<void> {
     const files = await filesBelow(this.path)
     if (files.length === 0) return
     const handle = await open(draws.pick(files), 'r').catch(() => undefined)

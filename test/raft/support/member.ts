@@ -26,19 +26,6 @@ export const SILENT: Logger = { debug() {}, info() {}, warn() {}, error() {} }
 /** Always the shortest election timeout. */
 export const NO_JITTER: Random = { below: () => 0 }
 
-/** mulberry32: small, seeded, good enough for jitter. */
-export function seededRandom(seed: number): Random {
-  let state = seed >>> 0
-  return {
-    below(bound) {
-      state = (state + 0x6d2b79f5) >>> 0
-      let mixed = Math.imul(state ^ (state >>> 15), state | 1)
-      mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61)
-      return Math.floor((((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32) * bound)
-    },
-  }
-}
-
 export function bytes(text: string): Uint8Array {
   return Buffer.from(text, 'latin1')
 }

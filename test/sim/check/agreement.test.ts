@@ -11,7 +11,7 @@ import { checkRevisionOrder } from './revision-order.ts'
 import { searchLinearization } from './search.ts'
 import { hasOrderOfValues, isLinearizableByForce } from './support/brute-force.ts'
 import { corrupted, corruptedAnswer } from './support/corruption.ts'
-import { Random } from './support/random.ts'
+import { SeededRandom } from '../../support/seeded-random.ts'
 import { randomHistory } from './support/random-history.ts'
 import { TEST_FACTOR } from '../../support/test-factor.ts'
 import { TEST_SEED } from '../../support/test-seed.ts'
@@ -48,7 +48,7 @@ test('on tiny histories all three agree', () => {
 test('on longer histories the order and the search agree', () => {
   const counts = { linearizable: 0, violated: 0, unknown: 0 }
   for (let seed = TEST_SEED; seed < TEST_SEED + 200 * TEST_FACTOR; seed++) {
-    const random = new Random(seed)
+    const random = new SeededRandom(seed)
     const correct = randomHistory({ seed, operations: 50, unknown: 0.1, blind: true, watches: 0 })
     const history = callsOf(random.chance(0.3) ? correct : corrupted(correct, random))
     const order = byOrder(history)
@@ -87,7 +87,7 @@ test('of values alone the search says what all orders say, with cuts and without
 test('what no order of the values allows, no order of the revisions does', () => {
   const counts = { linearizable: 0, violated: 0, unknown: 0 }
   for (let seed = TEST_SEED; seed < TEST_SEED + 200 * TEST_FACTOR; seed++) {
-    const random = new Random(seed)
+    const random = new SeededRandom(seed)
     const options = { simple: true, blind: true, watches: 0, keys: 3 }
     const correct = randomHistory({ seed, operations: 40, unknown: 0.1, ...options })
     expect(searchLinearization(correct, { converged: true }).type).toBe('linearizable')
@@ -107,20 +107,20 @@ function hasWideRange({ operations }: History): boolean {
 }
 
 function wrongAnswers(seed: number): History {
-  const random = new Random(seed)
+  const random = new SeededRandom(seed)
   const shape = {
     leases: random.chance(0.5),
-    clients: random.int(1, 3),
+    clients: random.between(1, 3),
     simple: random.chance(0.7),
   }
-  const small = { operations: random.int(3, 6), keys: 2, blind: true, watches: 0, ...shape }
+  const small = { operations: random.between(3, 6), keys: 2, blind: true, watches: 0, ...shape }
   const correct = randomHistory({ seed, unknown: 0.2, ...small })
   return random.chance(0.3) ? correct : corruptedAnswer(corruptedAnswer(correct, random), random)
 }
 
 function tiny(seed: number): History {
-  const random = new Random(seed)
-  const operations = random.int(3, 6)
+  const random = new SeededRandom(seed)
+  const operations = random.between(3, 6)
   const simple = random.chance(0.3)
   const shape = { operations, clients: 3, keys: 2, blind: true, watches: 0, simple }
   const correct = randomHistory({ seed, unknown: 0.2, ...shape })

@@ -7,7 +7,7 @@ import { encodeLine, linesOf } from './history-lines.ts'
 import { judge } from './judge.ts'
 import { VALUE_MUTATIONS } from './support/value-mutations.ts'
 import { draftOf } from './support/mutation.ts'
-import { Random } from './support/random.ts'
+import { SeededRandom } from '../../support/seeded-random.ts'
 import { randomHistory } from './support/random-history.ts'
 
 const SHAPE = { seed: 5, unknown: 0.1, leases: true, observers: 3 }
@@ -27,7 +27,7 @@ test('a search that gives up leaves the history undecided, never correct', () =>
 })
 
 test('a stale read is a violation, by the check and by the search', () => {
-  const draft = draftOf(randomHistory({ seed: 1, unknown: 0.05 }), new Random(1))
+  const draft = draftOf(randomHistory({ seed: 1, unknown: 0.05 }), new SeededRandom(1))
   const { type, violations } = judge(
     VALUE_MUTATIONS['a value that was overwritten before']!.mutate(draft)!,
   )

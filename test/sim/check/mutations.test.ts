@@ -13,7 +13,7 @@ import { ANSWER_MUTATIONS } from './support/answer-mutations.ts'
 import { MEMBER_MUTATIONS } from './support/member-mutations.ts'
 import { draftOf, type Draft, type Mutation } from './support/mutation.ts'
 import { OFFICE_MUTATIONS } from './support/office-mutations.ts'
-import { Random } from './support/random.ts'
+import { SeededRandom } from '../../support/seeded-random.ts'
 import { randomHistory } from './support/random-history.ts'
 import { VALUE_MUTATIONS } from './support/value-mutations.ts'
 import { WATCH_MUTATIONS } from './support/watch-mutations.ts'
@@ -55,7 +55,7 @@ describe('flaws that are found', () => {
 
 function mutated(mutation: Mutation, seed: number): History | undefined {
   const { history, order } = draftFor(mutation, Math.ceil(seed / FLAWS_EACH))
-  return mutation.mutate({ history, order, random: new Random(seed) })
+  return mutation.mutate({ history, order, random: new SeededRandom(seed) })
 }
 
 function draftFor({ needs }: Mutation, seed: number): Draft {
@@ -63,7 +63,7 @@ function draftFor({ needs }: Mutation, seed: number): Draft {
   const name = JSON.stringify(options)
   const known = drafts.get(name)
   if (known !== undefined) return known
-  const draft = draftOf(randomHistory(options), new Random(seed))
+  const draft = draftOf(randomHistory(options), new SeededRandom(seed))
   drafts.set(name, draft)
   return draft
 }

@@ -43,7 +43,7 @@ export const ANSWER_MUTATIONS: Readonly<Record<string, Mutation>> = {
         return seenBefore(draft, one.calledAt) > 1
       })
       if (read === undefined) return undefined
-      const revision = draft.random.int(1, seenBefore(draft, read.calledAt) - 1)
+      const revision = draft.random.between(1, seenBefore(draft, read.calledAt) - 1)
       const result = readAt(draft, read.request, revision)
       return withAnswer(draft.history, read, { revision, result })
     },
@@ -142,7 +142,7 @@ export const ANSWER_MUTATIONS: Readonly<Record<string, Mutation>> = {
       }
       const read = findOne(reads(draft, true), random, (one) => before(one) > 1)
       if (read === undefined) return undefined
-      const revision = random.int(1, before(read) - 1)
+      const revision = random.between(1, before(read) - 1)
       return withAnswer(history, read, { revision, result: readAt(draft, read.request, revision) })
     },
   },

@@ -3,9 +3,9 @@
 import type { History, Operation, Outcome } from '../history.ts'
 import { isSerializable } from '../history.ts'
 import { KvModel } from '../kv-model.ts'
-import type { Random } from './random.ts'
+import type { SeededRandom } from '../../../support/seeded-random.ts'
 
-export function corrupted(history: History, random: Random): History {
+export function corrupted(history: History, random: SeededRandom): History {
   if (history.operations.length === 0) return history
   const target = random.pick(history.operations)
   const other = random.pick(history.operations)
@@ -15,7 +15,7 @@ export function corrupted(history: History, random: Random): History {
 }
 
 /** The same, but of what is answered and not of revisions. */
-export function corruptedAnswer(history: History, random: Random): History {
+export function corruptedAnswer(history: History, random: SeededRandom): History {
   const answered = history.operations.filter(({ outcome }) => outcome.type === 'ok')
   if (answered.length === 0) return history
   const target = random.pick(answered)
@@ -25,15 +25,15 @@ export function corruptedAnswer(history: History, random: Random): History {
   return { ...history, operations }
 }
 
-function changed(target: Operation, other: Operation, random: Random): Partial<Operation> {
+function changed(target: Operation, other: Operation, random: SeededRandom): Partial<Operation> {
   const { outcome } = target
-  switch (random.int(0, 5)) {
+  switch (random.between(0, 5)) {
     case 0:
       return { outcome: moved(outcome, random.chance(0.5) ? 1 : -1) }
     case 1:
       return { outcome: { type: 'unknown' } }
     case 2:
-      return shifted(target, random.between(-12, 12))
+      return shifted(target, random.uniform(-12, 12))
     case 3:
       return other.request.type === target.request.type ? { outcome: other.outcome } : {}
     case 4:

@@ -184,7 +184,7 @@ export const MEMBER_MUTATIONS: Readonly<Record<string, Mutation>> = {
     kinds: ['lost-write', 'members-disagree'],
     needs: LOGGED,
     mutate: ({ history, order, random }) => {
-      const revision = random.int(2, order.model.revision)
+      const revision = random.between(2, order.model.revision)
       return withLog(history, revision, 'm2', (events) =>
         events.map((event) => ({ ...event, kv: { ...event.kv, version: event.kv.version + 1 } })),
       )
@@ -216,7 +216,7 @@ export const MEMBER_MUTATIONS: Readonly<Record<string, Mutation>> = {
     needs: LOGGED,
     isForSearch: true,
     mutate: ({ history, random }) => {
-      const member = random.int(0, 2)
+      const member = random.between(0, 2)
       const final = history.finals[member]!
       const kv = findOne(final.kvs, random)
       if (kv === undefined) return undefined

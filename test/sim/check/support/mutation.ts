@@ -3,7 +3,7 @@
 import type { History, Operation, Outcome, Watch, WatchResponse } from '../history.ts'
 import { checkRevisionOrder, type RevisionOrder } from '../revision-order.ts'
 import type { ViolationKind } from '../violation.ts'
-import type { Random } from './random.ts'
+import type { SeededRandom } from '../../../support/seeded-random.ts'
 import type { RandomHistoryOptions } from './random-history.ts'
 
 export interface Mutation {
@@ -22,10 +22,10 @@ export interface Mutation {
 export interface Draft {
   readonly history: History
   readonly order: RevisionOrder
-  readonly random: Random
+  readonly random: SeededRandom
 }
 
-export function draftOf(history: History, random: Random): Draft {
+export function draftOf(history: History, random: SeededRandom): Draft {
   return { history, order: checkRevisionOrder(history), random }
 }
 
@@ -38,10 +38,10 @@ export function okOperations({ operations }: History): OkOperation[] {
 /** One of them that fits, in random order of trying. */
 export function findOne<T>(
   items: readonly T[],
-  random: Random,
+  random: SeededRandom,
   fits: (item: T) => boolean = () => true,
 ): T | undefined {
-  const from = random.int(0, Math.max(0, items.length - 1))
+  const from = random.between(0, Math.max(0, items.length - 1))
   for (let i = 0; i < items.length; i++) {
     const item = items[(from + i) % items.length]!
     if (fits(item)) return item

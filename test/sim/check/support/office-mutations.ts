@@ -99,7 +99,7 @@ export const OFFICE_MUTATIONS: Readonly<Record<string, Mutation>> = {
     mutate: ({ history, random }) => {
       const one = findOne(history.observations, random, ({ told }) => told.length > 2)
       if (one === undefined) return undefined
-      return withTold(history, one, one.told.toSpliced(random.int(1, one.told.length - 2), 1))
+      return withTold(history, one, one.told.toSpliced(random.between(1, one.told.length - 2), 1))
     },
   },
   'an observer that hears of another value': {
@@ -108,7 +108,7 @@ export const OFFICE_MUTATIONS: Readonly<Record<string, Mutation>> = {
     mutate: ({ history, random }) => {
       const one = findOne(history.observations, random, ({ told }) => told.length > 0)
       if (one === undefined) return undefined
-      const i = random.int(0, one.told.length - 1)
+      const i = random.between(0, one.told.length - 1)
       const { kv, ...rest } = one.told[i]!
       return withTold(history, one, one.told.with(i, { ...rest, kv: { ...kv, value: 'other' } }))
     },
@@ -119,7 +119,7 @@ export const OFFICE_MUTATIONS: Readonly<Record<string, Mutation>> = {
     mutate: ({ history, random }) => {
       const one = findOne(history.observations, random, ({ told }) => told.length > 1)
       if (one === undefined) return undefined
-      const i = random.int(1, one.told.length - 1)
+      const i = random.between(1, one.told.length - 1)
       const [before, after] = [one.told[i - 1]!, one.told[i]!]
       const told = one.told.with(i - 1, { ...after, at: before.at })
       return withTold(history, one, told.with(i, { ...before, at: after.at }))

@@ -16,7 +16,7 @@ import { sameKv } from '../differences.ts'
 import { EVERYTHING, type StoreRequest } from '../kv-model.ts'
 import { lockKey } from '../steps.ts'
 import { Agenda } from './agenda.ts'
-import { Random } from './random.ts'
+import { SeededRandom } from '../../../support/seeded-random.ts'
 import { RandomRequests } from './random-requests.ts'
 import { SimulatedCluster, type Fault } from './simulated-cluster.ts'
 import { SimulatedWatches } from './simulated-watches.ts'
@@ -62,7 +62,7 @@ interface Client {
 
 class Run {
   readonly #options: RandomHistoryOptions
-  readonly #random: Random
+  readonly #random: SeededRandom
   readonly #agenda = new Agenda()
   readonly #cluster: SimulatedCluster
   readonly #watches: SimulatedWatches
@@ -76,7 +76,7 @@ class Run {
   constructor(options: RandomHistoryOptions) {
     this.#options = options
     const { seed, keys = 4, simple = false } = options
-    this.#random = new Random(seed)
+    this.#random = new SeededRandom(seed)
     this.#cluster = new SimulatedCluster(this.#agenda, this.#random)
     this.#watches = new SimulatedWatches(this.#agenda, this.#random, this.#cluster)
     this.#requests = new RandomRequests(this.#random, keys, simple)
@@ -107,7 +107,7 @@ class Run {
   #start(name: string): void {
     this.#active++
     const client = { name, session: 0n, holds: undefined, createRevision: undefined }
-    this.#agenda.at(this.#random.between(0, 3), () => this.#turn(client))
+    this.#agenda.at(this.#random.uniform(0, 3), () => this.#turn(client))
   }
 
   #observe(): void {
@@ -120,8 +120,8 @@ class Run {
   #planWatch(clients: number): void {
     const random = this.#random
     const isRunning = (): boolean => this.#active > 0
-    this.#agenda.at(random.between(0, (5 * this.#target) / clients), () => {
-      const start = random.int(1, this.#cluster.store.revision + 3)
+    this.#agenda.at(random.uniform(0, (5 * this.#target) / clients), () => {
+      const start = random.between(1, this.#cluster.store.revision + 3)
       this.#watches.watch(
         {
           ...this.#requests.interval(),
@@ -140,7 +140,7 @@ class Run {
   #planObservation(i: number): void {
     const { store, observers } = this.#cluster
     const name = 'lock'
-    this.#agenda.at(this.#random.between(0, 60), () => {
+    this.#agenda.at(this.#random.uniform(0, 60), () => {
       const told: ToldLeader[] = []
       const member = this.#random.pick(MEMBERS)
       const calledAt = this.#agenda.now
@@ -160,7 +160,7 @@ class Run {
 
   /** An alarm that somebody raises, and somebody else disarms. */
   #planWant(): void {
-    this.#agenda.after(this.#random.between(5, 60), () => {
+    this.#agenda.after(this.#random.uniform(5, 60), () => {
       if (this.#active === 0) return
       this.#cluster.isFull = true
       this.#planWant()
@@ -220,7 +220,7 @@ class Run {
       case 'compact':
         return {
           type: 'compact',
-          revision: random.int(Math.max(1, store.revision - 8), store.revision),
+          revision: random.between(Math.max(1, store.revision - 8), store.revision),
         }
       case 'grant':
         return this.#grant(undefined)
@@ -265,7 +265,7 @@ class Run {
     const lease = BigInt(this.#leases.length + 1001)
     this.#leases.push(lease)
     if (client !== undefined) client.session = lease
-    return { type: 'lease-grant', lease, ttl: this.#random.between(0.02, 0.15) }
+    return { type: 'lease-grant', lease, ttl: this.#random.uniform(0.02, 0.15) }
   }
 
   #unlock(client: Client, key: string): Request {
@@ -293,21 +293,21 @@ class Run {
         request,
         outcome,
       })
-      this.#agenda.after(random.between(0, 3), () => this.#turn(client))
+      this.#agenda.after(random.uniform(0, 3), () => this.#turn(client))
     }
     const isLost = request.type !== 'lock' && random.chance(this.#options.unknown ?? 0.05)
     if (isLost) {
       if (random.chance(0.6)) {
-        this.#agenda.after(random.between(0.2, 60), () =>
+        this.#agenda.after(random.uniform(0.2, 60), () =>
           this.#execute(client, request, member, undefined),
         )
       }
       this.#agenda.after(6, () => finish({ type: 'unknown' }))
       return
     }
-    this.#agenda.after(random.between(0.2, 4), () => {
+    this.#agenda.after(random.uniform(0.2, 4), () => {
       this.#execute(client, request, member, (outcome) => {
-        this.#agenda.after(random.between(0.2, 4), () => finish(outcome))
+        this.#agenda.after(random.uniform(0.2, 4), () => finish(outcome))
       })
     })
   }

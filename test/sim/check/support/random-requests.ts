@@ -10,16 +10,16 @@ import type {
   TxnRequest,
 } from '../history.ts'
 import type { KvModel } from '../kv-model.ts'
-import type { Random } from './random.ts'
+import type { SeededRandom } from '../../../support/seeded-random.ts'
 
 export class RandomRequests {
-  readonly #random: Random
+  readonly #random: SeededRandom
   readonly #keys: readonly string[]
   readonly #isSimple: boolean
   #values = 0
 
   /** Simple ones are about one key, and not about revisions. */
-  constructor(random: Random, keyCount: number, isSimple: boolean) {
+  constructor(random: SeededRandom, keyCount: number, isSimple: boolean) {
     this.#random = random
     this.#keys = Array.from({ length: keyCount }, (_, i) => `k${String(i).padStart(2, '0')}`)
     this.#isSimple = isSimple
@@ -65,12 +65,12 @@ export class RandomRequests {
     const random = this.#random
     const interval = this.interval()
     const isOld = !this.#isSimple && random.chance(0.2)
-    const revision = random.int(Math.max(store.compacted - 1, 1), store.revision + 1)
+    const revision = random.between(Math.max(store.compacted - 1, 1), store.revision + 1)
     return {
       type: 'range',
       ...interval,
       ...(isOld ? { revision } : {}),
-      ...(random.chance(0.2) ? { limit: random.int(1, 3) } : {}),
+      ...(random.chance(0.2) ? { limit: random.between(1, 3) } : {}),
       ...(random.chance(0.1) ? { order: random.pick(['ascend', 'descend'] as const) } : {}),
       ...(random.chance(0.1) ? { target: random.pick(['mod', 'version', 'value'] as const) } : {}),
       ...(random.chance(0.05) ? { countOnly: true } : {}),
@@ -81,10 +81,11 @@ export class RandomRequests {
   txn(store: KvModel): TxnRequest {
     const random = this.#random
     const key = random.pick(this.#keys)
-    const count = random.int(1, this.#isSimple ? 1 : 3)
+    const count = random.between(1, this.#isSimple ? 1 : 3)
     const branch = (): TxnOperation[] => {
       const operations: TxnOperation[] = []
-      for (let i = 0; i < random.int(0, count); i++) operations.push(this.#operation(store, key, i))
+      for (let i = 0; i < random.between(0, count); i++)
+        operations.push(this.#operation(store, key, i))
       return operations
     }
     const compares = [this.#compare(store, key)]

@@ -8,7 +8,7 @@ import { KvModel, type Applied, type StoreRequest } from '../kv-model.ts'
 import { needsSpace } from '../space-checks.ts'
 import { contendersOf } from '../steps.ts'
 import type { Agenda } from './agenda.ts'
-import type { Random } from './random.ts'
+import type { SeededRandom } from '../../../support/seeded-random.ts'
 
 export type Fault = 'lost-write' | 'applied-twice'
 
@@ -35,7 +35,7 @@ export class SimulatedCluster {
   readonly store = new KvModel()
   readonly log: KvEvent[][] = [[], []]
   readonly #agenda: Agenda
-  readonly #random: Random
+  readonly #random: SeededRandom
   readonly #leases = new Map<bigint, LeaseTime>()
   readonly #waiters = new Set<Waiter>()
   /** Told of every revision at once. */
@@ -45,7 +45,7 @@ export class SimulatedCluster {
   /** There is an alarm. */
   isFull = false
 
-  constructor(agenda: Agenda, random: Random) {
+  constructor(agenda: Agenda, random: SeededRandom) {
     this.#agenda = agenda
     this.#random = random
   }
@@ -68,7 +68,7 @@ export class SimulatedCluster {
 
   /** A member's own state: as old as the last it has shown, or newer. */
   readLocally(request: RangeRequest | TxnRequest, member: string): Outcome {
-    const revision = this.#random.int(this.#applied.get(member) ?? 1, this.store.revision)
+    const revision = this.#random.between(this.#applied.get(member) ?? 1, this.store.revision)
     this.#reached(member, revision)
     if (request.type === 'range' && request.revision !== undefined) {
       if (request.revision > revision) return { type: 'failed', error: 'future-revision' }
@@ -142,7 +142,7 @@ export class SimulatedCluster {
   }
 
   #planEnd(lease: bigint, { endsAt }: LeaseTime): void {
-    this.#agenda.at(endsAt + this.#random.between(0.1, 10), () => this.#endIfExpired(lease))
+    this.#agenda.at(endsAt + this.#random.uniform(0.1, 10), () => this.#endIfExpired(lease))
   }
 
   #endIfExpired(lease: bigint): void {

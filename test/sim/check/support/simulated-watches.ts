@@ -8,7 +8,7 @@ import {
   type WatchResponse,
 } from '../history.ts'
 import type { Agenda } from './agenda.ts'
-import type { Random } from './random.ts'
+import type { SeededRandom } from '../../../support/seeded-random.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
 type Writable<T> = { -readonly [Field in keyof T]: T[Field] }
@@ -16,11 +16,11 @@ type Writable<T> = { -readonly [Field in keyof T]: T[Field] }
 export class SimulatedWatches {
   readonly recorded: Watch[] = []
   readonly #agenda: Agenda
-  readonly #random: Random
+  readonly #random: SeededRandom
   readonly #cluster: SimulatedCluster
   readonly #open = new Set<SimulatedWatch>()
 
-  constructor(agenda: Agenda, random: Random, cluster: SimulatedCluster) {
+  constructor(agenda: Agenda, random: SeededRandom, cluster: SimulatedCluster) {
     this.#agenda = agenda
     this.#random = random
     this.#cluster = cluster
@@ -37,19 +37,19 @@ export class SimulatedWatches {
     const watch = this.#create(request)
     const turn = (): void => {
       if (!isRunning() || !watch.isOpen) return
-      watch.deliver(this.#random.int(watch.next - 1, this.#cluster.store.revision))
+      watch.deliver(this.#random.between(watch.next - 1, this.#cluster.store.revision))
       if (!watch.isOpen) return
       if (this.#random.chance(0.15)) watch.progress()
       if (this.#random.chance(0.05)) {
         watch.end('broken')
         const startRevision = watch.resumeAt
-        this.#agenda.after(this.#random.between(0, 5), () => {
+        this.#agenda.after(this.#random.uniform(0, 5), () => {
           this.watch({ ...request, startRevision }, isRunning)
         })
       } else if (this.#random.chance(0.01)) watch.end('cancelled')
-      this.#agenda.after(this.#random.between(1, 15), turn)
+      this.#agenda.after(this.#random.uniform(1, 15), turn)
     }
-    this.#agenda.after(this.#random.between(1, 15), turn)
+    this.#agenda.after(this.#random.uniform(1, 15), turn)
   }
 
   /** Whoever is still open is told the rest. */
@@ -72,7 +72,7 @@ export class SimulatedWatches {
 class SimulatedWatch {
   readonly recorded: Writable<Watch> & { responses: WatchResponse[] }
   readonly #agenda: Agenda
-  readonly #random: Random
+  readonly #random: SeededRandom
   readonly #cluster: SimulatedCluster
   /** The next revision to be told. */
   next: number
@@ -85,7 +85,7 @@ class SimulatedWatch {
     member: string,
     request: WatchRequest,
     agenda: Agenda,
-    random: Random,
+    random: SeededRandom,
     cluster: SimulatedCluster,
   ) {
     this.#agenda = agenda
@@ -135,7 +135,7 @@ class SimulatedWatch {
       this.#say({ at, revision, type: 'events', events })
       return
     }
-    const cut = this.#random.int(1, events.length - 1)
+    const cut = this.#random.between(1, events.length - 1)
     this.#say({ at, revision, type: 'events', events: events.slice(0, cut), fragment: true })
     this.#say({ at, revision, type: 'events', events: events.slice(cut) })
   }

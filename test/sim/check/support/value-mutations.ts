@@ -69,7 +69,9 @@ export const VALUE_MUTATIONS: Readonly<Record<string, Mutation>> = {
       const first = Math.min(...history.operations.map(({ returnedAt }) => returnedAt))
       const request = {
         type: 'txn',
-        compares: [{ key: 'kzz', target: 'version', result: 'equal', operand: random.int(1, 5) }],
+        compares: [
+          { key: 'kzz', target: 'version', result: 'equal', operand: random.between(1, 5) },
+        ],
         success: [],
         failure: [],
       } as const

@@ -1,23 +1,24 @@
 /**
- * Randomness of the simulator. Every purpose has a stream of its own, made from the seed and the
- * purpose's name, so that leaving out one fault or one client changes nothing that others draw:
- * that is what makes a failing schedule shrink.
+ * The seeded random generator of all tests (mulberry32). Saved simulator plans and the seeds of
+ * mutants depend on its exact sequence.
  */
 
 import type { Random } from '../../src/base/ports.ts'
 
-export class Draws implements Random {
+export class SeededRandom implements Random {
   readonly #origin: number
   #state: number
 
-  constructor(seed: number, name: string) {
-    let hash = mix(seed ^ 0x9e3779b9)
-    for (let i = 0; i < name.length; i++) hash = mix(hash ^ name.charCodeAt(i))
-    this.#origin = hash
-    this.#state = hash
+  /**
+   * `stream` names an independent sequence of the same seed. The simulator gives each fault and
+   * client its own, so removing one from a failing schedule does not change what the others draw.
+   */
+  constructor(seed = 1, stream?: string) {
+    this.#origin = stream === undefined ? seed | 0 : originOf(seed, stream)
+    this.#state = this.#origin
   }
 
-  /** Goes on with a stream that depends on this number alone, not on what was drawn before. */
+  /** Jumps to a position that depends only on `part`, not on earlier draws. */
   turnTo(part: number): void {
     this.#state = mix(this.#origin ^ Math.imul(part + 1, 0x9e3779b1))
   }
@@ -40,6 +41,15 @@ export class Draws implements Random {
     return low + this.below(high - low + 1)
   }
 
+  /** A real number in [low, high). */
+  uniform(low: number, high: number): number {
+    return low + this.fraction() * (high - low)
+  }
+
+  oneIn(count: number): boolean {
+    return this.below(count) === 0
+  }
+
   chance(probability: number): boolean {
     return this.fraction() < probability
   }
@@ -49,13 +59,13 @@ export class Draws implements Random {
     return from[this.below(from.length)] as T
   }
 
-  /** Of a mean, with a long tail. */
+  /** Draws from an exponential distribution. */
   exponential(mean: number): number {
     return -mean * Math.log(1 - this.fraction())
   }
 
-  /** A name, each as often as its weight says. */
-  weighted<Name extends string>(weights: Readonly<Record<Name, number>>): Name {
+  /** Picks a name with a probability proportional to its weight. */
+  weighted<Name extends string>(weights: Readonly<Partial<Record<Name, number>>>): Name {
     const entries = Object.entries(weights) as [Name, number][]
     const total = entries.reduce((sum, [, weight]) => sum + weight, 0)
     let at = this.fraction() * total
@@ -65,6 +75,12 @@ export class Draws implements Random {
     }
     return entries.at(-1)![0]
   }
+}
+
+function originOf(seed: number, stream: string): number {
+  let hash = mix(seed ^ 0x9e3779b9)
+  for (let i = 0; i < stream.length; i++) hash = mix(hash ^ stream.charCodeAt(i))
+  return hash
 }
 
 function mix(value: number): number {
