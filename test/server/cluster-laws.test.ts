@@ -14,11 +14,11 @@ import {
   put,
   remove,
 } from './support/client.ts'
-import { seededRandom } from './support/doubles.ts'
 import { putOp, bytes, k, rangeRequest, txnRequest } from './support/requests.ts'
 import { fakeTimers, status, TestCluster, type TestMember } from './support/test-cluster.ts'
 import { WatchClient, type SeenEvent } from './support/watch-client.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
+import { SeededRandom } from '../support/seeded-random.ts'
 
 fakeTimers()
 
@@ -394,7 +394,7 @@ function count(cluster: TestCluster): void {
 test('whatever fails, what was acknowledged is kept once, seen by reads and watched in order', async () => {
   await fc.assert(
     fc.asyncProperty(schedule, async ({ seed, latencyMs, steps }) => {
-      const random = seededRandom(seed + 1)
+      const random = new SeededRandom(seed + 1)
       const cluster = await TestCluster.start({
         latencyMs: () => (latencyMs === 0 ? 0 : random.below(latencyMs)),
         options: { snapshotCount: 12, snapshotCatchUpEntries: 4 },

@@ -16,11 +16,12 @@ import { openDataDirectory } from '../../src/storage/data-directory.ts'
 import { openRaftLogStore } from '../../src/storage/log/raft-log-store.ts'
 import { openStateStore } from '../../src/storage/state/state-store.ts'
 import { contentsBy, type Contents } from '../fixtures/data.ts'
-import { recordingLogger, seededRandom } from '../server/support/doubles.ts'
+import { recordingLogger } from '../server/support/doubles.ts'
 import { bootstrapOptions, serverOptions } from '../server/support/test-server.ts'
 import { callerOf } from './direct-calls.ts'
 import { unexpectedFatal } from './storage.ts'
 import { until } from './until.ts'
+import { SeededRandom } from './seeded-random.ts'
 
 const CLOCK: Clock = { nowMs: () => performance.now() }
 /** Short, so that the first election comes soon. */
@@ -59,7 +60,7 @@ export class DiskCluster {
 
   async #boot(directory: string): Promise<Server> {
     const storage = await openStorage(directory)
-    const random = seededRandom(this.servers.length + 1)
+    const random = new SeededRandom(this.servers.length + 1)
     const booted = await bootstrap(storage, bootstrapOptions({ clock: CLOCK, random }))
     if (!booted.ok) throw new Error(booted.message)
     const gateway = new PeerGateway()

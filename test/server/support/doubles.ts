@@ -1,6 +1,6 @@
 /** Stand-ins for the ports: a clock that tests advance, a log that keeps quiet, turns of the loop. */
 
-import type { Clock, Logger, Random } from '../../../src/base/ports.ts'
+import type { Clock, Logger } from '../../../src/base/ports.ts'
 
 export class ManualClock implements Clock {
   #nowMs = 1000
@@ -22,17 +22,6 @@ export function recordingLogger(): RecordingLogger {
   const messages: string[] = []
   const record = (message: string): void => void messages.push(message)
   return { messages, debug: record, info: record, warn: record, error: record }
-}
-
-/** A small linear congruential generator: enough to draw election timeouts. */
-export function seededRandom(seed = 1): Random {
-  let state = seed
-  return {
-    below(bound) {
-      state = (state * 1103515245 + 12345) % 2 ** 31
-      return state % bound
-    },
-  }
 }
 
 /** Lets everything that is ready now run: `count` turns of the event loop. */

@@ -8,13 +8,8 @@ import {
   MemoryRaftLogStore,
 } from '../../../src/storage/memory/memory-raft-log-store.ts'
 import type { LogBlock } from '../../../src/storage/ports.ts'
-import {
-  ManualClock,
-  recordingLogger,
-  seededRandom,
-  turns,
-  type RecordingLogger,
-} from './doubles.ts'
+import { ManualClock, recordingLogger, turns, type RecordingLogger } from './doubles.ts'
+import { SeededRandom } from '../../support/seeded-random.ts'
 
 export const VOTER = '00000000000000a1'
 export const OTHERS = ['00000000000000a2', '00000000000000a3'] as const
@@ -69,7 +64,7 @@ export class NodeHarness implements RaftNodeEvents {
       maxInflightMessages: 100,
       maxInflightBytes: 1_000_000_000,
       maxUncommittedBytes: 1_000_000_000,
-      random: seededRandom(),
+      random: new SeededRandom(),
       logger: this.logger,
       initial: {
         hardState,

@@ -19,7 +19,7 @@ import { bootstrap } from '../../../src/server/bootstrap/bootstrap.ts'
 import type { FoundingMember, Origin } from '../../../src/server/bootstrap/origin.ts'
 import type { Member as ClusterMember } from '../../../src/server/apply/membership.ts'
 import { PeerGateway } from '../../../src/server/cluster/peer-gateway.ts'
-import { ManualClock, recordingLogger, seededRandom, turns } from './doubles.ts'
+import { ManualClock, recordingLogger, turns } from './doubles.ts'
 import type { RecordingLogger } from './doubles.ts'
 import { CLUSTER_ID } from './member.ts'
 import {
@@ -30,6 +30,7 @@ import {
   TestServer,
   type Disks,
 } from './test-server.ts'
+import { SeededRandom } from '../../support/seeded-random.ts'
 
 const STEP_MS = 20
 /** Turns without any work of ours after which everything is taken to be done. */
@@ -186,7 +187,7 @@ export class TestMember {
     this.logDisk = new DiskGate()
     this.stateDisk = new DiskGate()
     const { logger } = this
-    const random = seededRandom(this.#seed * 7919 + clock.nowMs())
+    const random = new SeededRandom(this.#seed * 7919 + clock.nowMs())
     const storage = openDisks(this.disks, this.logDisk.schedule, this.stateDisk.schedule)
     const booted = await bootstrap(
       storage,

@@ -13,9 +13,10 @@ import {
 } from '../../../src/storage/memory/memory-disks.ts'
 import type { DiskSchedule } from '../../../src/storage/memory/memory-raft-log-store.ts'
 import { SOLO_TRANSPORT } from '../../support/solo-transport.ts'
-import { ManualClock, recordingLogger, seededRandom } from './doubles.ts'
+import { ManualClock, recordingLogger } from './doubles.ts'
 import { CLUSTER_ID, MEMBER_ID } from './member.ts'
 import { parseCommandLine } from '../../../src/config/config.ts'
+import { SeededRandom } from '../../support/seeded-random.ts'
 
 export { newDisks, openDisks, type Disks }
 
@@ -26,7 +27,7 @@ export function bootstrapOptions(fields: Partial<BootstrapOptions> = {}): Bootst
     electionTicks: 10,
     heartbeatTicks: 1,
     preVote: true,
-    random: seededRandom(),
+    random: new SeededRandom(),
     clock: new ManualClock(),
     logger: recordingLogger(),
     ...fields,
@@ -51,7 +52,7 @@ export function serverOptions(fields: Partial<ServerOptions> = {}): ServerOption
     quotaBackendBytes: Infinity,
     maxRequestBytes: 1_000_000,
     clock: new ManualClock(),
-    random: seededRandom(),
+    random: new SeededRandom(),
     logger: recordingLogger(),
     startWallMs: (startWallMs += 1000),
     wallMs: () => startWallMs,

@@ -20,8 +20,9 @@ import { ResponseHeaders } from '../../../../src/server/consensus/response-heade
 import { WatchService } from '../../../../src/server/services/watch/watch-service.ts'
 import { WatchFeeder } from '../../../../src/server/upkeep/watch-feeder.ts'
 import { MemoryBackend } from '../../../support/memory-backend.ts'
-import { ManualClock, seededRandom, turns } from '../../support/doubles.ts'
+import { ManualClock, turns } from '../../support/doubles.ts'
 import { CLUSTER_ID, MEMBER_ID } from '../../support/member.ts'
+import { SeededRandom } from '../../../support/seeded-random.ts'
 
 /** A client on a call of Watch, with an engine that takes as much as the test lets it. */
 class Client implements RequestStream<Uint8Array>, ResponseStream<Uint8Array>, CallContext {
@@ -120,7 +121,7 @@ class Setting {
       fragmentBytes: 1000 + 512 * 1024,
       progressNotifyIntervalMs: 1000,
       clock: this.clock,
-      random: seededRandom(),
+      random: new SeededRandom(),
     },
   )
 
