@@ -1,9 +1,8 @@
 /**
- * The messages with entries that are on their way to one member, in a ring, oldest first: a window
- * limited by messages and by bytes.
+ * The window of MsgApps in flight to one member: a ring buffer, limited by count and by bytes.
  *
- * Invariant: `bytes` is the sum over the ring. It exceeds the limit only while one message is
- * larger than that, and then alone.
+ * Invariant: `bytes` is the sum over the ring. It exceeds the limit only if the ring holds a single
+ * oversized message.
  */
 
 import { assert } from '../base/assert.ts'
@@ -35,12 +34,12 @@ export class Inflights {
     return this.#bytes
   }
 
-  /** Nothing more goes, however small it is. */
+  /** No further message fits, however small. */
   get full(): boolean {
     return this.#count >= this.#limits.messages || (this.#count > 0 && this.room <= 0)
   }
 
-  /** The largest message that may go now. */
+  /** The size of the largest message that fits now. */
   get room(): number {
     return this.#count === 0 ? Number.MAX_SAFE_INTEGER : this.#limits.bytes - this.#bytes
   }
@@ -55,7 +54,7 @@ export class Inflights {
     this.#bytes += bytes
   }
 
-  /** The member has all messages that end at `index` or before. */
+  /** Frees the messages that end at or before `index`. */
   freeTo(index: number): void {
     while (this.#count > 0 && (this.#indexes[this.#head] as number) <= index) {
       this.#bytes -= this.#sizes[this.#head] as number

@@ -1,16 +1,15 @@
 /**
- * What a follower does when the process of its leader has ended, by evidence from outside of Raft:
- * connections were reset, and the machine says that nobody listens there. Nobody has to wait for an
- * election timeout then.
+ * Fast failover. When the leader's connections are reset and nothing listens on its port, its
+ * process has exited, and followers need not wait for an election timeout:
  *
- *     every member        answers pre-votes, as without a leader
- *     first voter by id   asks for them at once
- *     each next one       a tick after the one before it, or as soon as it knows that one to have
- *                         a shorter log
+ *     every member        answers pre-votes as if it had no leader
+ *     first voter by id   starts a pre-vote at once
+ *     each later voter    starts one tick after the previous one, or as soon as it knows that
+ *                         the previous one has a shorter log
  *
- * Evidence may be wrong, late, or known to one member alone. It changes when somebody stands, never
- * who may win: that takes the same votes as ever. Nor does it depose a leader that is at work: those
- * who hear it and have no evidence refuse their pre-votes. Hence it counts for nothing without them.
+ * The evidence may be wrong, late, or known to only one member. It changes when a member campaigns,
+ * never the votes needed to win. It cannot depose a working leader either, because members that
+ * still hear the leader ignore the pre-votes. So this is off when pre-vote is off.
  */
 
 import type { Raft } from './raft.ts'
@@ -21,23 +20,23 @@ export function forgetLeader(raft: Raft, id: MemberId): void {
   raft.logger.info('the process of the leader has ended', { leader: id, term: raft.term })
   raft.leader = NO_MEMBER
   const { unansweredPreVote } = raft
-  raft.ticksToTurn = turnOf(raft, id) + 1
+  raft.ticksToCampaign = turnOf(raft, id) + 1
   if (unansweredPreVote !== undefined) raft.step(unansweredPreVote)
-  else standIfDue(raft)
+  else campaignIfDue(raft)
 }
 
 /** The member that asked for a pre-vote has a shorter log and cannot win. */
 export function passTurn(raft: Raft, asker: MemberId): void {
-  if (raft.ticksToTurn === Infinity) return
-  if (asker < raft.id) raft.ticksToTurn--
-  standIfDue(raft)
+  if (raft.ticksToCampaign === Infinity) return
+  if (asker < raft.id) raft.ticksToCampaign--
+  campaignIfDue(raft)
 }
 
-function standIfDue(raft: Raft): void {
-  if (raft.ticksToTurn <= 1) raft.campaign(false)
+function campaignIfDue(raft: Raft): void {
+  if (raft.ticksToCampaign <= 1) raft.campaign(false)
 }
 
-/** How many voters come before this member. Why in turns: those who stand at once split the votes. */
+/** Counts the voters that campaign before this one. Taking turns avoids split votes. */
 function turnOf({ id, tracker }: Raft, leader: MemberId): number {
   return tracker.members.filter((one) => one < id && one !== leader && tracker.isVoter(one)).length
 }

@@ -1,19 +1,16 @@
-/**
- * What a message must fulfil whatever the state of its receiver, so that no message of a broken
- * or hostile program breaks an invariant here.
- */
+/** Stateless validation, so that no message from a broken or hostile peer breaks an invariant. */
 
 import { isValidConfState } from './conf-change.ts'
 import { NO_MEMBER, type Message, type MsgApp, type MsgProp } from './types.ts'
 
-/** Terms and indexes beyond are refused: they leave no room to count on. */
+/** Larger terms and indexes are refused, because they leave no room to count up. */
 const LIMIT = 2 ** 52
 
 function isCount(value: number): boolean {
   return Number.isSafeInteger(value) && value >= 0 && value <= LIMIT
 }
 
-/** Behind the entry before, contiguous, terms that never go down nor beyond the message's. */
+/** Indexes are contiguous, and terms neither decrease nor exceed the message's. */
 function areEntriesInOrder({ index, logTerm, term, entries }: MsgApp): boolean {
   let last = index
   let lastTerm = logTerm
@@ -26,16 +23,16 @@ function areEntriesInOrder({ index, logTerm, term, entries }: MsgApp): boolean {
   return lastTerm <= term
 }
 
-function isProposalInOrder({ forwardId, entries }: MsgProp): boolean {
+function isProposalWellFormed({ forwardId, entries }: MsgProp): boolean {
   const changes = entries.some(({ type }) => type === 'EntryConfChange')
   if (!Number.isSafeInteger(forwardId) || entries.length === 0) return false
   return !changes || entries.length === 1
 }
 
-function isBodyInOrder(message: Message): boolean {
+function isBodyWellFormed(message: Message): boolean {
   switch (message.type) {
     case 'MsgProp':
-      return isProposalInOrder(message)
+      return isProposalWellFormed(message)
     case 'MsgPropRefused':
       return Number.isSafeInteger(message.forwardId)
     case 'MsgApp':
@@ -70,11 +67,11 @@ function isBodyInOrder(message: Message): boolean {
       return marks && confState.voters.length > 0 && isValidConfState(confState)
     }
     default:
-      // Not of this version: nothing here knows what it asks for.
+      // A message type from another version.
       return false
   }
 }
 
-export function isInOrder(message: Message): boolean {
-  return message.from !== NO_MEMBER && isCount(message.term) && isBodyInOrder(message)
+export function isWellFormed(message: Message): boolean {
+  return message.from !== NO_MEMBER && isCount(message.term) && isBodyWellFormed(message)
 }

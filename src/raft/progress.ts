@@ -1,15 +1,12 @@
 /**
- * What a leader knows of one member's log, and how fast it may send to it.
+ * The leader's view of one member's log, and the flow control for that member.
  *
- *   StateProbe  <-------+   the match is being looked for: one MsgApp per heartbeat interval
- *     |  ^   \          |
- *     |  |    \ compacted entries are needed     answered, failed, or not answered in time
- *     |  |     \        |
- *     |  |      StateSnapshot     the state itself is on its way: no MsgApp
- *     v  |
- *   StateReplicate          MsgApp are sent ahead of the answers, as far as the window allows
+ *   StateProbe       searches for the last matching entry: one MsgApp per heartbeat interval
+ *   StateReplicate   pipelines MsgApps up to the window; a rejection returns to StateProbe
+ *   StateSnapshot    the member needs compacted entries: no MsgApp until the snapshot is
+ *                    acknowledged, fails or times out
  *
- * Invariant: match < next. In StateSnapshot next is match + 1.
+ * Invariant: match < next. In StateSnapshot, next is match + 1.
  */
 
 import { assert } from '../base/assert.ts'
@@ -23,21 +20,21 @@ export class Progress {
   /** The next index to send. */
   next: number
   state: ProgressState = 'StateProbe'
-  /** An answer came since the last check of the quorum. */
+  /** The member has responded since the last quorum check. */
   recentActive = false
-  /** It has a snapshot and is putting it in place, as it last said. */
+  /** The member last reported that it is installing a snapshot. */
   installing = false
   /** The highest commit index that was sent. */
   sentCommit = 0
-  /** The member waits until everything up to here is committed, to answer a read or a call. */
+  /** A read or proposal on the member waits for this commit index. */
   awaitedCommit = 0
   /** The newest round of reads whose heartbeat the member answered. */
   ackedRound = 0
-  /** The commit index that the member told. */
+  /** The commit index that the member reported. */
   ackedCommit = 0
-  /** In StateSnapshot: the tick at which the member had all of the state. */
+  /** In StateSnapshot: the tick at which the member had received the whole snapshot. */
   snapshotSentTick: number | undefined
-  /** In StateSnapshot: an accepted MsgApp, or the snapshot, was answered meanwhile. */
+  /** In StateSnapshot: the member has since acknowledged a MsgApp or the snapshot. */
   snapshotAnswered = false
   readonly inflights: Inflights
   #waiting = false
@@ -58,12 +55,12 @@ export class Progress {
     this.#waiting = true
   }
 
-  /** The member lives: another probe may go. */
+  /** Allows another probe. */
   resume(): void {
     this.#waiting = false
   }
 
-  /** Starts anew, as at the beginning of a term. */
+  /** Resets everything for a new term. */
   reset(match: number, next: number): void {
     this.match = match
     this.next = next
@@ -98,7 +95,7 @@ export class Progress {
     this.#enter('StateSnapshot')
   }
 
-  /** An accepted MsgApp. False when it tells nothing new. */
+  /** Records an accepted MsgApp. Returns false if the response is stale. */
   maybeUpdate(index: number): boolean {
     if (index <= this.match) return false
     this.match = index
@@ -109,8 +106,8 @@ export class Progress {
   }
 
   /**
-   * A rejected MsgApp whose previous entry was at `rejected`; `hint` is where the logs may match.
-   * False when the answer is older than what is known since.
+   * Records a rejected MsgApp whose previous entry was at `rejected`; `hint` is where the logs may
+   * match. Returns false if the response is stale.
    */
   maybeDecrease(rejected: number, hint: number): boolean {
     if (this.state === 'StateSnapshot') return false

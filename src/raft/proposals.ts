@@ -1,10 +1,10 @@
 /**
- * The way of a proposal into the leader's log: appended here when this member leads, else passed
- * on to the leader in a MsgProp. A MsgProp is taken whole or refused whole, and a refusal always
- * comes back, so that the sender may propose again without the risk of doing it twice.
+ * Proposals: the leader appends them, and other members forward them in a MsgProp. A MsgProp is
+ * accepted or refused as a whole. A refusal is always sent back, so the sender can retry without
+ * the risk of a duplicate.
  *
- * While the leadership is handed over, proposals go to the member that is asked to take it. A candidate
- * keeps them until it knows whether it leads: then they are in one write with the first entry of its term.
+ * During a leadership transfer, proposals go to the target. A candidate holds them until it knows
+ * whether it has won, and then writes them together with the first entry of its term.
  */
 
 import type { Raft } from './raft.ts'
@@ -32,8 +32,8 @@ export type ProposeError =
   | 'removed'
 
 /**
- * `index` when this member leads. Else `forwardId` of the message that carries it to the leader:
- * it gets its index there, or comes back in Ready.refusedProposals, or gets lost.
+ * The leader returns `index`. Other members return the `forwardId` of the MsgProp, which is
+ * appended by the leader, comes back in Ready.refusedProposals, or gets lost.
  */
 export type ProposeResult =
   | { readonly ok: true; readonly index?: number; readonly forwardId?: number }
@@ -46,8 +46,8 @@ export interface OpenProposal {
   bytes: number
 }
 
-/** So many messages wait for the end of an election. */
-const EARLY_MAX = 64
+/** The most MsgProps that may wait for the end of an election. */
+const EARLY_PROPOSALS_MAX = 64
 
 export function propose(raft: Raft, type: EntryType, data: Uint8Array): ProposeResult {
   if (raft.role === 'leader' && raft.successor === NO_MEMBER) {
@@ -62,12 +62,12 @@ export function propose(raft: Raft, type: EntryType, data: Uint8Array): ProposeR
   return { ok: true, forwardId: forward(raft, to, { type, data }) }
 }
 
-/** The member that takes proposals, as far as is known. */
+/** Returns the member that proposals go to, as far as this one knows. */
 export function addressee({ leader, successor }: Raft): MemberId {
   return successor === NO_MEMBER ? leader : successor
 }
 
-/** For `bytes` of entries, one of which may be a membership change. */
+/** Checks `bytes` of entries, one of which may be a membership change. */
 function reasonToRefuse(
   raft: Raft,
   bytes: number,
@@ -79,17 +79,19 @@ function reasonToRefuse(
   if (waiting > 0 && bytes > 0 && waiting + bytes > raft.config.maxUncommittedBytes) {
     return 'uncommitted-size'
   }
-  return confChange === undefined ? undefined : reasonToKeepMembers(raft, confChange)
+  return confChange === undefined ? undefined : reasonToRefuseConfChange(raft, confChange)
 }
 
-/** At most one membership change is not applied, and none is made before this term's first entry
- * is (Ongaro, raft-dev, 2015). */
-function reasonToKeepMembers(raft: Raft, confChange: Uint8Array): ProposeError | undefined {
+/**
+ * Allows one unapplied membership change at a time, and none until this term's first entry is
+ * applied (Ongaro, raft-dev, 2015).
+ */
+function reasonToRefuseConfChange(raft: Raft, confChange: Uint8Array): ProposeError | undefined {
   if (raft.pendingConfIndex > raft.log.applied) return 'pending-conf-change'
   return confChange.length === 0 ? 'empty-conf-change' : undefined
 }
 
-/** Appends to the leader's log. The followers hear of it with the next Ready. */
+/** Appends to the leader's log. The next Ready sends the entry to the followers. */
 function append(raft: Raft, type: EntryType, data: Uint8Array): number {
   const index = raft.log.append(raft.term, type, data)
   raft.uncommittedBytes += data.length
@@ -101,7 +103,7 @@ function append(raft: Raft, type: EntryType, data: Uint8Array): number {
 /** All proposals of one turn travel in one message, as far as its size allows. */
 function forward(raft: Raft, to: MemberId, entry: ProposedEntry): number {
   const bytes = entry.data.length
-  // Why: a membership change may be refused where the rest is not.
+  // A membership change may be refused when other proposals are not.
   const travelsAlone = entry.type === 'EntryConfChange'
   const { openProposal } = raft
   if (openProposal !== undefined && !travelsAlone) {
@@ -118,7 +120,7 @@ function forward(raft: Raft, to: MemberId, entry: ProposedEntry): number {
   return forwardId
 }
 
-/** On a leader. */
+/** Handles a MsgProp on the leader. */
 export function onProposal(raft: Raft, message: MsgProp): void {
   const { entries } = message
   const bytes = entries.reduce((sum, { data }) => sum + data.length, 0)
@@ -132,18 +134,18 @@ export function onProposal(raft: Raft, message: MsgProp): void {
   raft.awaitCommit(message.from, raft.log.lastIndex)
 }
 
-/** This member may be about to lead: those that know so propose to it already. */
-export function keepProposal(raft: Raft, message: MsgProp): void {
-  if (raft.earlyProposals.length < EARLY_MAX) raft.earlyProposals.push(message)
+/** Holds a proposal from a member that expects this one to lead next. */
+export function holdProposal(raft: Raft, message: MsgProp): void {
+  if (raft.earlyProposals.length < EARLY_PROPOSALS_MAX) raft.earlyProposals.push(message)
   else refuseProposal(raft, message)
 }
 
-/** It does not lead, or not soon. */
-export function refuseEarly(raft: Raft): void {
+/** Refuses the held proposals, because this member will not lead soon. */
+export function refuseEarlyProposals(raft: Raft): void {
   for (const message of raft.earlyProposals.splice(0)) refuseProposal(raft, message)
 }
 
-/** Why not passed on: two members that each take the other for the leader would never stop. */
+/** Never forwards again: two members that each think the other leads would loop forever. */
 export function refuseProposal(raft: Raft, message: MsgProp): void {
   refuse(raft, message, 'not leader')
 }

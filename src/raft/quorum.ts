@@ -4,14 +4,14 @@ import type { MemberId } from './types.ts'
 
 export type VoteResult = 'won' | 'lost' | 'pending'
 
-/** The smallest number of voters that any two choices of must share one. */
+/** Any two sets of this many voters overlap. */
 export function majority(count: number): number {
   return Math.floor(count / 2) + 1
 }
 
 /**
- * The highest index that a majority of voters has acknowledged. Without voters there is nobody to
- * disagree, so it is the largest index.
+ * Returns the highest index that a majority has acknowledged: 7 for five voters at 9, 8, 7, 4 and
+ * 2. With no voters it returns the largest index.
  */
 export function committedIndex(
   voters: readonly MemberId[],
@@ -24,7 +24,7 @@ export function committedIndex(
   return indexes[majority(voters.length) - 1] as number
 }
 
-/** An election is lost as soon as the voters still silent cannot turn it. */
+/** An election is lost as soon as the missing votes cannot change the result. */
 export function voteResult(
   voters: readonly MemberId[],
   votes: ReadonlyMap<MemberId, boolean>,

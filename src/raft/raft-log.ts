@@ -1,29 +1,29 @@
 /**
- * The log: entries in memory from firstIndex on, and four marks on it.
+ * The log: the entries in memory from firstIndex on, and four positions in them.
  *
- *      compacted    | entries kept in memory                           |
+ *      compacted      | entries kept in memory
  *   ... snapshotIndex | first ... applied ... applying ... committed ... last
- *                                         ... durable (on disk) ... last
+ *                                             ... durable (on disk) ... last
  *
  * Invariant: snapshotIndex <= applied <= applying <= committed <= lastIndex.
- * Invariant: applying <= durable <= lastIndex. The log up to `durable` is on disk as it is here;
- * what follows is unstable, and at most one write of it is in flight.
- * Invariant: indexes are contiguous and terms never go down.
+ * Invariant: applying <= durable <= lastIndex. The log up to `durable` matches the disk. Later
+ * entries are unstable, and at most one write of them is in flight.
+ * Invariant: indexes are contiguous and terms never decrease.
  *
- * Entries of equal index and term are equal in all logs, but for those that found a cluster. Each
- * founder has written them from its own settings, and may call the others by other names:
+ * Entries with the same index and term are equal in all logs, except the founding entries. Each
+ * founder writes those from its own settings, which may give the other members different names:
  *
  *   index     1    2    3    4
- *   leader    a 1  b 1  c 1  2        The first leader's are the cluster's. They come with an entry
- *   here      a 1  x 1  c 1           behind them, and take the place of all that are here.
+ *   leader    a 1  b 1  c 1  2        The first leader's entries win. They arrive together with
+ *   here      a 1  x 1  c 1           entry 4 of term 2, and replace all three here.
  *
- * So until they are committed, they match where the entry behind them does.
+ * So uncommitted founding entries match only if the entry after them does.
  */
 
 import { assert } from '../base/assert.ts'
 import type { Entry, EntryType, InitialState } from './types.ts'
 
-/** What an entry is counted for, besides its data, wherever bytes of entries are limited. */
+/** The bytes that each entry counts toward size limits, in addition to its data. */
 const ENTRY_OVERHEAD_BYTES = 24
 
 export function entryBytes(entry: Entry): number {
@@ -32,9 +32,9 @@ export function entryBytes(entry: Entry): number {
 
 interface LogWrite {
   /**
-   * Its last index that the log still agrees with. A conflict that replaces entries while the
-   * write is in flight lowers it, so that the completion cannot count for the replacements: not
-   * even when a later leader brings back the very entries that the write holds.
+   * The last index of the write that still matches the log. A conflict during the write lowers it,
+   * so that the write does not count for the replacements, even if a later leader restores the same
+   * entries.
    */
   validTo: number
   readonly lastIndex: number
@@ -52,7 +52,7 @@ export class RaftLog {
   #applied: number
   #durable: number
   #write: LogWrite | undefined
-  /** The last entry that founders have written by themselves; 0 where there is none. */
+  /** The index of the last founding entry, or 0. */
   readonly #foundingEnd: number
 
   constructor(initial: Omit<InitialState, 'confState'>) {
@@ -63,10 +63,10 @@ export class RaftLog {
     this.#durable = this.lastIndex
     this.#applied = initial.applied
     this.#applying = initial.applied
-    // Why max: a commit index is written with the next append only, so that the state machine may
-    // have saved more than the log knows to be committed.
+    // The commit index is written only with the next append, so the state machine may be ahead of
+    // it.
     this.#committed = Math.max(initial.hardState.commit, initial.applied)
-    this.#checkMarks()
+    this.#checkPositions()
   }
 
   /** The index before the first entry that is still here. */
@@ -121,7 +121,7 @@ export class RaftLog {
     return this.term(index) === term && !this.#isUnsettled(index)
   }
 
-  /** A founder has written the entry, and the cluster may have another one. */
+  /** Whether this is an uncommitted founding entry, which may differ from the cluster's. */
   #isUnsettled(index: number): boolean {
     return index > this.#committed && index <= this.#foundingEnd
   }
@@ -132,7 +132,7 @@ export class RaftLog {
     return term > lastTerm || (term === lastTerm && index >= this.lastIndex)
   }
 
-  /** A leader's append: the next index is its own to give. Returns it. */
+  /** Appends an entry on the leader and returns its index. */
   append(term: number, type: EntryType, data: Uint8Array): number {
     const index = this.lastIndex + 1
     this.#push({ index, term, type, data })
@@ -140,9 +140,9 @@ export class RaftLog {
   }
 
   /**
-   * A follower's append (Raft §5.3): entries already here stay, the first one that conflicts is
-   * replaced with everything behind it. Returns the last index that now matches the leader's log,
-   * or undefined when the entry before `entries` does not match.
+   * Appends entries on a follower (Raft §5.3). Matching entries stay; the first conflicting one and
+   * all after it are replaced. Returns the last index that now matches the leader's log, or
+   * undefined if the entry before `entries` does not match.
    */
   maybeAppend(prevIndex: number, prevTerm: number, entries: readonly Entry[]): number | undefined {
     if (!this.matches(prevIndex, prevTerm)) return undefined
@@ -161,8 +161,12 @@ export class RaftLog {
   }
 
   /**
-   * The last index <= `index` whose term is <= `term`: the highest place where another log, which
-   * has `term` at `index`, may agree with this one. Below snapshotIndex when that is compacted.
+   * Returns the last index <= `index` whose term is <= `term`: the last place where a log with
+   * `term` at `index` can agree with this one. The result is below snapshotIndex if that place is
+   * compacted.
+   *
+   *   index  1 2 3 4 5 6
+   *   term   1 1 2 2 4 4     findConflictByTerm(6, 3) is 4
    */
   findConflictByTerm(index: number, term: number): number {
     if (index < this.#snapshotIndex) return index
@@ -176,7 +180,7 @@ export class RaftLog {
     return this.#isUnsettled(low) ? 0 : Math.max(low, 0)
   }
 
-  /** Entries [from, to], at least one when there is one, and then no more than fit in maxBytes. */
+  /** Returns the entries of [from, to] that fit in maxBytes, but at least one if there is any. */
   slice(from: number, to: number, maxBytes: number): Entry[] {
     assert(from > this.#snapshotIndex, 'entries are compacted')
     const start = from - this.#snapshotIndex - 1
@@ -205,7 +209,7 @@ export class RaftLog {
     return this.confChangeFrom(from) <= to
   }
 
-  /** The index of the first membership change at `index` or behind it; Infinity for none. */
+  /** Returns the index of the first membership change at or after `index`, or Infinity. */
   confChangeFrom(index: number): number {
     return this.#confIndexes.find((one) => one >= index) ?? Infinity
   }
@@ -213,7 +217,7 @@ export class RaftLog {
   commitTo(index: number): void {
     if (index <= this.#committed) return
     this.#committed = index
-    this.#checkMarks()
+    this.#checkPositions()
   }
 
   hasUnstable(): boolean {
@@ -228,7 +232,7 @@ export class RaftLog {
     return this.#entries.slice(this.#durable - this.#snapshotIndex)
   }
 
-  /** The write is on disk: what of it was not replaced meanwhile is durable. */
+  /** Marks the written entries as durable, except those that were replaced during the write. */
   finishWrite(): void {
     const write = this.#write
     assert(write !== undefined, 'no append is in flight')
@@ -237,7 +241,7 @@ export class RaftLog {
       assert(this.term(write.lastIndex) === write.lastTerm, 'a written entry changed its term')
     }
     this.#durable = Math.max(this.#durable, write.validTo)
-    this.#checkMarks()
+    this.#checkPositions()
   }
 
   /** Whether there is something to apply, up to `limit`. */
@@ -259,7 +263,7 @@ export class RaftLog {
     this.#applied = index
   }
 
-  /** Forgets entries <= `index`, which must be applied. Less than is forgotten already: no-op. */
+  /** Drops entries <= `index`, which must be applied. Does nothing if they are already gone. */
   compact(index: number): void {
     if (index <= this.#snapshotIndex) return
     assert(index <= this.#applied, 'only applied entries may be compacted')
@@ -268,12 +272,12 @@ export class RaftLog {
     this.#confIndexes = this.#confIndexes.filter((one) => one > index)
     this.#snapshotIndex = index
     this.#snapshotTerm = term
-    this.#checkMarks()
+    this.#checkPositions()
   }
 
   /**
-   * The log starts anew behind a snapshot that is in place: everything up to `index` is durable and
-   * applied. Only between writes, and when all entries handed out are applied.
+   * Restarts the log after an installed snapshot: everything up to `index` is durable and applied.
+   * No write or apply may be in progress.
    */
   restore(index: number, term: number): void {
     assert(this.#write === undefined, 'a snapshot replaces the log while it is being written')
@@ -287,7 +291,7 @@ export class RaftLog {
     this.#applying = index
     this.#applied = index
     this.#durable = index
-    this.#checkMarks()
+    this.#checkPositions()
   }
 
   #truncate(from: number): void {
@@ -308,7 +312,7 @@ export class RaftLog {
     if (entry.type === 'EntryConfChange') this.#confIndexes.push(entry.index)
   }
 
-  #checkMarks(): void {
+  #checkPositions(): void {
     const holds =
       this.#snapshotIndex <= this.#applied &&
       this.#applied <= this.#applying &&

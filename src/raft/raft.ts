@@ -1,17 +1,16 @@
 /**
- * One member's Raft state: term, vote, role, and the rules that hold in every role. What a role
- * does with a message is in step-leader, step-follower and step-candidate; the table below names
- * a handler for every pair.
+ * One member's Raft state: term, vote, role, and the rules that hold in every role. The message
+ * handlers of each role are in step-leader, step-follower and step-candidate.
  *
- * Nothing here waits and nothing leaves by itself: messages gather in two lists. `messages` may
- * leave at once. `messagesAfterAppend` hold a promise (a vote, an accepted entry), so RawNode
- * lets them out only when the term, vote and entries they speak of are durable.
+ * This class does no I/O. Outgoing messages collect in two lists. `messages` can be sent at once.
+ * `messagesAfterAppend` make a promise (a vote, an accepted entry), so RawNode releases them only
+ * when the term, vote and entries that they refer to are durable.
  */
 
 import { assert } from '../base/assert.ts'
 import type { Logger, Random } from '../base/ports.ts'
-import { isInOrder } from './message-check.ts'
-import { onProposal, refuseEarly, type OpenProposal } from './proposals.ts'
+import { isWellFormed } from './message-check.ts'
+import { onProposal, refuseEarlyProposals, type OpenProposal } from './proposals.ts'
 import { RaftLog } from './raft-log.ts'
 import { ForwardedReads, ReadOnly } from './read-only.ts'
 import type { SnapshotOffer } from './snapshots.ts'
@@ -53,10 +52,10 @@ const HANDLERS: Readonly<Record<Role, HandlerTable>> = {
   leader: leaderHandlers,
 }
 
-/** They mean the same in any term. */
+/** Messages that mean the same in any term. */
 const TERMLESS: ReadonlySet<MessageType> = new Set(['MsgProp', 'MsgPropRefused', 'MsgReadIndex'])
 
-/** Only the leader of its term says these. */
+/** Messages that only the leader of their term sends. */
 const FROM_LEADER: ReadonlySet<MessageType> = new Set([
   'MsgApp',
   'MsgHeartbeat',
@@ -86,43 +85,45 @@ export class Raft {
   role: Role = 'follower'
   leader: MemberId = NO_MEMBER
 
-  /** Out at once, in this order. */
+  /** Sent at once, in this order. */
   messages: Message[] = []
-  /** Out when everything that is unstable now is durable. Some are to this member itself. */
+  /** Sent once everything that is unstable now is durable. Some are addressed to this member. */
   messagesAfterAppend: Message[] = []
   readStates: ReadState[] = []
-  /** Forward ids of what the leader refused. */
+  /** Forward ids of the proposals that the leader refused. */
   refusedProposals: number[] = []
-  /** Members that need the state itself, not told in a Ready yet, unless it is too late by then. */
+  /** Members that need a snapshot; the next Ready lists those that still do. */
   snapshotsDue: MemberId[] = []
   openProposal: OpenProposal | undefined
-  /** The state that is to take the place of this member's. */
+  /** The snapshot that this member has accepted but not installed yet. */
   offer: SnapshotOffer | undefined
 
-  /** A leader has something to tell its followers: entries, a commit index, or a probe. */
+  /** The leader has entries, a commit index or a probe to send. */
   appendsDue = false
-  /** Followers have entries that they do not know to be committed, and could be told. */
+  /** The leader has delayed sending its commit index to some follower. */
   owesCommit = false
   /** A leader accepts a membership change only when its applied index is not below this. */
   pendingConfIndex = 0
   /** Invariant: on a leader, the payload of all entries beyond the commit index. */
   uncommittedBytes = 0
-  /** The member that this leader hands the leadership over to; it takes no proposals meanwhile. */
+  /** The target of a leadership transfer. The leader appends no proposals while it is set. */
   leadTransferee: MemberId = NO_MEMBER
   /**
-   * The member that was asked to lead, or that this one has voted for since it was; it takes proposals.
-   * Unset as soon as anybody leads.
+   * The transfer target, once this member has told it to campaign or voted for it. Proposals go
+   * there until a leader is known.
    */
   successor: MemberId = NO_MEMBER
-  /** Of members that take this one for the next leader. */
+  /** Proposals from members that expect this one to be the next leader. */
   earlyProposals: MsgProp[] = []
-  /** Any other voter may take the place of `leadTransferee`, which has not been asked yet. */
-  mayLeadInstead = false
-  /** Since the leadership is being handed over. */
+  /**
+   * Any voter that catches up first may replace `leadTransferee`, until one is told to campaign.
+   */
+  transferToAnyVoter = false
+  /** Ticks since the leadership transfer began. */
   transferTicks = 0
-  /** Until this member stands in the place of a leader whose process has ended. */
-  ticksToTurn = Infinity
-  /** The last of this tick that was not answered for the leader's sake. */
+  /** Ticks until this member campaigns to replace a leader whose process has exited. */
+  ticksToCampaign = Infinity
+  /** The latest pre-vote of this tick that was ignored because of leader stickiness. */
   unansweredPreVote: Message | undefined
   /** The leader has asked for an election that has to wait for a membership change to be applied. */
   campaignDue = false
@@ -131,8 +132,8 @@ export class Raft {
   #electionElapsed = 0
   #heartbeatElapsed = 0
   #electionTimeout = 0
-  #heardOfAnyone = false
-  /** At the last tick. */
+  #heardFromPeer = false
+  /** Whether early proposals were already waiting at the previous tick. */
   #hadEarlyProposals = false
   #forwardId: number
   readonly #random: Random
@@ -152,8 +153,8 @@ export class Raft {
       messages: config.maxInflightMessages,
       bytes: config.maxInflightBytes,
     })
-    // Why at random: a late answer to an earlier process of this member must not be taken for one
-    // to this process, which would propose again what was taken.
+    // Starts at a random number, so that a late refusal meant for an earlier process of this member
+    // cannot make this one retry an accepted proposal.
     this.#forwardId = this.#random.below(2 ** 32) * 2 ** 20
     this.forwardedReads = new ForwardedReads(this.#random.below(2 ** 32).toString(16))
     this.becomeFollower(this.term, NO_MEMBER)
@@ -163,7 +164,7 @@ export class Raft {
     return { term: this.term, vote: this.vote, commit: this.log.committed }
   }
 
-  /** Only a voter that knows itself to be one, and whose log is whole, may start an election. */
+  /** Only a voter with no pending snapshot may start an election. */
   get promotable(): boolean {
     return this.tracker.isVoter(this.id) && this.offer === undefined
   }
@@ -180,16 +181,16 @@ export class Raft {
       this.#tickLeader()
       return
     }
-    // Not what has just come: an election that is won takes less than a tick.
-    if (this.#hadEarlyProposals) refuseEarly(this)
+    // Early proposals get one full tick: a successful election takes less than that.
+    if (this.#hadEarlyProposals) refuseEarlyProposals(this)
     this.#hadEarlyProposals = this.earlyProposals.length > 0
     this.forwardedReads.expire(this.#ticks - this.config.electionTicks)
     this.unansweredPreVote = undefined
-    this.ticksToTurn--
-    const isDue = this.#electionElapsed >= this.#electionTimeout || this.ticksToTurn <= 0
+    this.ticksToCampaign--
+    const isDue = this.#electionElapsed >= this.#electionTimeout || this.ticksToCampaign <= 0
     if (this.promotable && isDue) {
       this.#electionElapsed = 0
-      this.ticksToTurn = Infinity
+      this.ticksToCampaign = Infinity
       this.campaign(false)
     }
   }
@@ -199,9 +200,11 @@ export class Raft {
     campaign(this, transfer)
   }
 
-  /** At most up to the last tick before an election, and only while there is nobody to disturb. */
+  /**
+   * Stops one tick before an election, and does nothing once another member has been heard from.
+   */
   advanceTicks(count: number): void {
-    if (this.#heardOfAnyone || this.role !== 'follower') return
+    if (this.#heardFromPeer || this.role !== 'follower') return
     const latest = Math.max(this.#electionElapsed, this.#electionTimeout - 1)
     this.#electionElapsed = Math.min(this.#electionElapsed + count, latest)
   }
@@ -229,11 +232,11 @@ export class Raft {
       this.logger.warn('ignored a message for another member', { to: message.to })
       return
     }
-    if (!isInOrder(message)) {
+    if (!isWellFormed(message)) {
       this.logger.error('ignored a malformed message', { from: message.from, type: message.type })
       return
     }
-    this.#heardOfAnyone ||= message.from !== this.id
+    this.#heardFromPeer ||= message.from !== this.id
     if (!TERMLESS.has(message.type)) {
       if (message.term < this.term) {
         this.#onLowerTerm(message)
@@ -249,13 +252,14 @@ export class Raft {
   #onHigherTerm(message: Message): boolean {
     const { type, term } = message
     if (type === 'MsgVote' || type === 'MsgPreVote') {
-      // Thesis §4.2.3: a member that hears its leader helps to depose it only in a transfer.
+      // Leader stickiness (thesis §4.2.3): while it hears its leader, a member votes only in a
+      // transfer.
       if (!message.transfer && this.#hearsLeader()) {
         if (type === 'MsgPreVote') this.unansweredPreVote = message
         return false
       }
     }
-    // A pre-vote speaks of a term that its sender has not entered; nobody follows it there.
+    // A pre-vote names a term that its sender has not entered, so nobody adopts that term.
     if (type === 'MsgPreVote' || (type === 'MsgPreVoteResp' && !message.reject)) return true
     this.becomeFollower(term, FROM_LEADER.has(type) ? message.from : NO_MEMBER)
     return true
@@ -270,9 +274,9 @@ export class Raft {
   }
 
   /**
-   * Mostly silence. But with stickiness or pre-votes a member in a higher term cannot depose a
-   * leader by campaigning, and would never be reached by it: an answer that carries the higher
-   * term makes the leader step down. The same goes for a pre-candidate of a lower term.
+   * Ignores most messages of older terms. But with stickiness or pre-votes, a member in a higher
+   * term can neither depose the leader nor follow it, so it responds with its term, which makes the
+   * leader step down. A pre-candidate of a lower term gets such a response too.
    */
   #onLowerTerm(message: Message): void {
     const { type, from } = message
@@ -285,9 +289,9 @@ export class Raft {
   }
 
   /**
-   * Queues a message by what it promises. A candidate asks for votes while its own is being written,
-   * and counts that one afterwards. But its log has to be durable: a candidate that forgot both its
-   * term and the end of its log in a crash could otherwise win that same term with votes given to the
+   * Queues a message, after the next write if it makes a promise. A candidate requests votes while
+   * its own vote is being written, but its log must be durable first. Otherwise it could lose both
+   * its term and the end of its log in a crash, and then win that term with votes given to the
    * longer log.
    */
   send(message: Message): void {
@@ -317,10 +321,10 @@ export class Raft {
     this.#reset(term)
     this.role = 'follower'
     this.leader = leader
-    refuseEarly(this)
+    refuseEarlyProposals(this)
   }
 
-  /** Term and vote stay: a pre-candidate has only asked. */
+  /** Keeps the term and the vote. */
   becomePreCandidate(): void {
     assert(this.role !== 'leader', 'a leader never becomes a pre-candidate')
     this.#reset(this.term)
@@ -344,8 +348,8 @@ export class Raft {
     this.tracker.progress(this.id)?.becomeReplicate()
     const { log } = this
     this.uncommittedBytes = log.payloadBytes(log.committed + 1, log.lastIndex)
-    // Why its own entry's index: an earlier leader's membership change may be in the log, and a
-    // new one is safe only after an entry of this term has committed (Ongaro, raft-dev, 2015).
+    // The log may hold an earlier leader's membership change, so a new one is safe only after an
+    // entry of this term has committed (Ongaro, raft-dev, 2015).
     this.pendingConfIndex = log.append(this.term, 'EntryNormal', new Uint8Array(0))
     this.appendsDue = true
     for (const message of this.earlyProposals.splice(0)) onProposal(this, message)
@@ -368,7 +372,7 @@ export class Raft {
     this.leadTransferee = NO_MEMBER
     this.successor = NO_MEMBER
     this.campaignDue = false
-    this.ticksToTurn = Infinity
+    this.ticksToCampaign = Infinity
     this.unansweredPreVote = undefined
     this.readOnly.reset()
     this.forwardedReads.reset()
@@ -379,10 +383,10 @@ export class Raft {
     this.tracker.progress(this.id)?.reset(this.log.durable, next)
   }
 
-  /** A message from the leader of this term came. */
+  /** Records a message from the leader of this term. */
   heardLeader(leader: MemberId): void {
     this.restartElectionTimer()
-    this.ticksToTurn = Infinity
+    this.ticksToCampaign = Infinity
     this.successor = NO_MEMBER
     this.leader = leader
   }
@@ -395,7 +399,7 @@ export class Raft {
     return this.#ticks
   }
 
-  /** Entries up to log.durable are on disk: a leader's acknowledgement of its own log. */
+  /** Acknowledges the leader's own log up to log.durable. */
   onDurable(): void {
     if (this.role !== 'leader') return
     if (this.tracker.progress(this.id)?.maybeUpdate(this.log.durable)) maybeCommit(this)
@@ -417,7 +421,7 @@ export class Raft {
     return this.log.term(this.log.committed) === this.term
   }
 
-  /** On a leader: this member cannot answer somebody before it knows that `index` is committed. */
+  /** Records that follower `id` has a client waiting for the commit of `index`. */
   awaitCommit(id: MemberId, index: number): void {
     const progress = this.tracker.progress(id)
     if (progress === undefined) return
@@ -441,7 +445,7 @@ export class Raft {
     completeReads(this)
   }
 
-  /** Turns what gathered since the last Ready into messages: one MsgApp for many proposals. */
+  /** Turns the work queued since the last Ready into messages: one MsgApp for many proposals. */
   flush(commitMayWait: boolean): void {
     if (this.role === 'leader') {
       startReads(this)

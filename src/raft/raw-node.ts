@@ -1,33 +1,32 @@
 /**
- * The door to the Raft core. The caller steps messages, ticks and proposals in, and carries out
+ * The interface of the Raft core. The caller feeds in messages, ticks and proposals, and processes
  * each Ready:
  *
- *   1. send `messages` (they never depend on the append of the same Ready);
- *   2. start writing `append`, and call appended() when it is synced. Meanwhile go on: Readys
- *      without an append keep coming, new entries gather for the next one;
- *   3. apply `committedEntries` in order (applyConfChange() for membership changes), then call
- *      applied(). How often is the caller's choice: later entries come without waiting for it;
- *   4. send the state to the members in `snapshotsDue`, and tell reportSnapshot() how it went.
+ *   1. Send `messages`. They never depend on the append of the same Ready.
+ *   2. Start writing `append`, and call appended() when it is synced. Readys without an append
+ *      keep coming in the meantime, and new entries collect for the next one.
+ *   3. Apply `committedEntries` in order (applyConfChange() for membership changes), then call
+ *      applied(). Later entries are handed out without waiting for that call.
+ *   4. Send a snapshot to each member in `snapshotsDue`, and call reportSnapshot().
  *
- * A state that a leader sent is stepped as MsgSnap once it is here. `pendingSnapshot` then tells
- * whether it is taken. If so, `snapshot` of a later Ready tells when to put it in place of the
- * log and the state machine; nothing else is under way then. Until snapshotInstalled() no Ready
- * has an append or entries: the caller may replace both stores without looking out for writes.
- * Meanwhile term and vote change in memory alone, and what depends on them (votes, say) waits for
- * the append that follows. Everything else, like answers to heartbeats, goes on.
+ * Step a MsgSnap once the leader's snapshot has fully arrived; `pendingSnapshot` then shows whether
+ * it was accepted. A later Ready carries it in `snapshot` when no write or apply is in progress. No
+ * Ready has an append or entries until snapshotInstalled(), so the caller can replace both stores
+ * safely. Until then the term and vote change only in memory, and messages that depend on them wait
+ * for the next append. Heartbeat responses and other messages continue.
  *
- * The safety rule lives here. A message that promises something (see Raft.send) goes into one of
- * two groups: behind the append in flight, or behind the next one.
+ * This class enforces durability. A message that makes a promise (see Raft.send) waits for either
+ * the append in flight or the next one:
  *
- *   messagesAfterAppend --ready() begins a write--> held --appended()--> released, or stepped
- *            \--ready() with nothing to write and nothing in flight --------/  if to ourselves
+ *   messagesAfterAppend --ready() begins a write--> held --appended()--> sent, or stepped if
+ *            \--ready() with nothing to write and nothing in flight --/  addressed to this member
  *
- * Invariant: the commit index of a HardState is never beyond the last entry that is durable with it.
+ * Invariant: the commit index of a HardState never exceeds the last entry that is durable with it.
  *
- * A change of nothing but the commit index needs no write: it rides with the next append. After a
- * crash the commit index is found again by the log, as a leader's or from the leader. But a
- * membership change is applied only when it is on disk that it is committed: a member that restarts
- * with the configuration before it may wait for the vote of a member that has left for good.
+ * A new commit index alone needs no write: it goes with the next append, and after a crash the
+ * member learns it again. But a membership change is applied only once its commit is on disk.
+ * Otherwise a member could restart with the old configuration and wait forever for the vote of a
+ * removed member.
  */
 
 import { assert } from '../base/assert.ts'
@@ -62,13 +61,13 @@ export type ReadIndexResult = { readonly ok: true } | { readonly ok: false; erro
 export class RawNode {
   readonly #raft: Raft
   readonly #maxCommittedBytes: number
-  /** The last one that was handed out to be written. */
+  /** The last hard state handed out to be written. */
   #handedHardState: HardState
   #handedRole: Role = 'follower'
   #handedLeader: MemberId = NO_MEMBER
-  /** Behind the append in flight. */
+  /** Messages that wait for the append in flight. */
   #held: Message[] = []
-  /** Everything up to here is on disk as committed. */
+  /** The commit index on disk. */
   #durableCommit: number
 
   constructor(config: RaftConfig) {
@@ -90,17 +89,16 @@ export class RawNode {
     return this.#raft.role
   }
 
-  /** As far as this member knows; NO_MEMBER for none. */
+  /** The leader as far as this member knows, or NO_MEMBER. */
   get leader(): MemberId {
     return this.#raft.leader
   }
 
-  /** It decides without any other member. */
   get isOnlyVoter(): boolean {
     return this.#raft.tracker.isOnlyVoter(this.#raft.id)
   }
 
-  /** The member that takes proposals: the leader, or the one that was asked to be the next. */
+  /** The member that proposals go to: the leader, or the target of a leadership transfer. */
   get addressee(): MemberId {
     return addressee(this.#raft)
   }
@@ -109,15 +107,15 @@ export class RawNode {
     return this.#raft.log.committed
   }
 
-  /** One unit of the time in which electionTicks and heartbeatTicks are given. */
+  /** Advances the logical clock that electionTicks and heartbeatTicks count in. */
   tick(): void {
     this.#raft.tick()
   }
 
   /**
-   * Start-up: counts `count` more ticks as passed, so that a restarted cluster needs not wait for a
-   * whole election timeout. Does nothing once another member was heard of, and never starts an
-   * election by itself: the last tick before it always remains.
+   * Skips `count` ticks at startup, so that a restarted cluster need not wait a whole election
+   * timeout. Does nothing once another member has been heard from, and always leaves the last tick
+   * before an election.
    */
   advanceTicks(count: number): void {
     assert(Number.isSafeInteger(count) && count >= 0, 'ticks are counted in whole numbers')
@@ -130,9 +128,9 @@ export class RawNode {
   }
 
   /**
-   * Appends an entry if this member leads, else passes it on to the leader. That one may refuse it,
-   * then it comes back in Ready.refusedProposals, or the message may get lost, then nobody knows.
-   * The data is kept, not copied. `ok` does not mean that it will ever commit.
+   * Appends an entry if this member leads, and otherwise forwards it. A forwarded proposal may come
+   * back in Ready.refusedProposals, or get lost silently. The data is not copied. `ok` does not
+   * mean that the entry will commit.
    */
   propose(data: Uint8Array): ProposeResult {
     return propose(this.#raft, 'EntryNormal', data)
@@ -144,24 +142,24 @@ export class RawNode {
   }
 
   /**
-   * Hands the leadership over to a voter. Until that one leads, or an election timeout is over,
-   * proposals are refused. RaftStatus.leadTransferee tells whether it is still going on. With
-   * `orAnyVoter` another one may lead that has the whole log first.
+   * Transfers leadership to a voter. The leader appends no proposals until that voter leads or an
+   * election timeout passes; RaftStatus.leadTransferee is set until then. With `orAnyVoter`, the
+   * first voter that catches up becomes the target.
    */
   transferLeadership(to: MemberId, orAnyVoter = false): TransferResult {
     return startTransfer(this.#raft, to, orAnyVoter)
   }
 
-  /** A message from another member. Anything may be stepped: stale, doubled, out of order. */
+  /** Handles a message from another member. It may be stale, duplicated or out of order. */
   step(message: Message): void {
     if (message.from === this.#raft.id) return
     this.#raft.step(message)
   }
 
   /**
-   * Asks for an index that is at least everything acknowledged until now. It comes in
-   * Ready.readStates, under `context`; it never comes if the leader changes or a message gets
-   * lost, so the caller asks again after a time. Requests of one turn share a round.
+   * Requests an index that covers every write acknowledged so far. It arrives in Ready.readStates
+   * under `context`, or never if the leader changes or a message is lost, so the caller must retry.
+   * Requests of one event-loop turn share a round.
    */
   readIndex(context: string): ReadIndexResult {
     const raft = this.#raft
@@ -171,16 +169,16 @@ export class RawNode {
     return { ok: true }
   }
 
-  /** Messages to this member were dropped: nothing is sent ahead until it answers again. */
+  /** Reports dropped messages: the leader stops pipelining to that member until it responds. */
   reportUnreachable(id: MemberId): void {
     const progress = this.#raft.tracker.progress(id)
     if (this.#raft.role === 'leader' && progress?.state === 'StateReplicate') progress.becomeProbe()
   }
 
   /**
-   * There is evidence that the process of a member has ended. It may be wrong, late, or known to
-   * this member alone: if it is the leader, others are asked sooner whether they would vote. If it
-   * was to lead next, the leader may ask another one.
+   * Reports evidence that a member's process has exited. It may be wrong, late, or known only here.
+   * If that member is the leader, the pre-vote starts sooner. If it is the target of a transfer,
+   * the transfer is aborted.
    */
   reportAbsent(id: MemberId): void {
     if (this.#raft.leadTransferee === id) abortTransfer(this.#raft, 'its process has ended')
@@ -188,37 +186,37 @@ export class RawNode {
   }
 
   /**
-   * How sending the state to a member of Ready.snapshotsDue went. `ok`: it has all of it and may
-   * install it. A report that nobody waits for any more does no harm.
+   * Reports the result of sending a snapshot to a member of Ready.snapshotsDue. `ok` means that it
+   * has received all of it. A stale report is harmless.
    */
   reportSnapshot(id: MemberId, ok: boolean): void {
     reportSnapshot(this.#raft, id, ok)
   }
 
-  /** The state that is taken and not installed yet. Another one is ignored meanwhile. */
+  /** The snapshot that is accepted but not installed yet. Others are ignored until it is. */
   get pendingSnapshot(): SnapshotMetadata | undefined {
     return this.#raft.offer?.snapshot
   }
 
   /**
-   * The state of Ready.snapshot, log and state machine alike, is in place and durable. The log
-   * begins behind it, and its configuration is in force.
+   * Reports that Ready.snapshot is durably installed, in both the log and the state machine. The
+   * log continues after it, and its configuration takes effect.
    */
   snapshotInstalled(): void {
     finishSnapshot(this.#raft)
   }
 
-  /** Followers have not been told what is committed, because it might wait. */
+  /** Whether the commit index was delayed for some follower. */
   get owesCommit(): boolean {
     return this.#raft.owesCommit
   }
 
-  /** The next Ready tells them, unless it may wait again. */
+  /** Makes the next Ready send the delayed commit index, unless it may wait again. */
   tellCommit(): void {
     this.#raft.appendsDue ||= this.#raft.owesCommit
   }
 
-  /** Whether ready() would have anything to tell. */
+  /** Whether ready() would return any work. */
   hasReady(): boolean {
     const raft = this.#raft
     return (
@@ -238,9 +236,9 @@ export class RawNode {
   }
 
   /**
-   * `commitMayWait`: followers that have all entries need not be told now what is committed, unless
-   * a proposal or a read of theirs waits for it, or it is a membership change. (Of their watches
-   * nothing is known here.) The next entries tell them, or tellCommit().
+   * With `commitMayWait`, followers that have all entries get the commit index only with the next
+   * entries or after tellCommit(). It is never delayed for a membership change, or for a follower
+   * whose proposal or read waits for it. Raft knows nothing about their watches.
    */
   ready(commitMayWait = false): Ready {
     const raft = this.#raft
@@ -257,7 +255,7 @@ export class RawNode {
       : []
     const snapshot = this.#takeSnapshot()
     const snapshotsDue = this.#takeSnapshotsDue()
-    // Why not one literal with spreads: they cost more than all the rest of a turn.
+    // An object literal with spreads would cost more than the rest of the turn.
     const ready: { -readonly [Part in keyof Ready]: Ready[Part] } = {
       messages,
       committedEntries,
@@ -271,12 +269,12 @@ export class RawNode {
     return ready
   }
 
-  /** Why none once a snapshot is taken: it holds all that is committed here and more. */
+  /** A pending snapshot already contains everything that is committed here. */
   #hasCommitted(): boolean {
     return this.#raft.offer === undefined && this.#raft.log.hasCommitted(this.#applyLimit)
   }
 
-  /** Just before the first membership change that is not on disk as committed. */
+  /** The index before the first membership change whose commit is not on disk. */
   get #applyLimit(): number {
     return this.#raft.log.confChangeFrom(this.#durableCommit + 1) - 1
   }
@@ -336,7 +334,7 @@ export class RawNode {
     return { entries, hardState }
   }
 
-  /** The append of the last Ready that had one is durable. */
+  /** Reports that the append in flight is durable. */
   appended(): void {
     const raft = this.#raft
     raft.log.finishWrite()
@@ -358,7 +356,7 @@ export class RawNode {
   #release(messages: readonly Message[]): void {
     const raft = this.#raft
     for (const message of messages) {
-      // A promise of an earlier term is worth nothing now, and what it promised may be replaced.
+      // Drop promises of earlier terms: the entries that they refer to may have been replaced.
       if (message.term < raft.term) continue
       if (message.to === raft.id) raft.step(message)
       else raft.messages.push(message)
@@ -385,19 +383,19 @@ export class RawNode {
   }
 
   /**
-   * The membership change of an entry takes effect. Call it when that entry is applied and before
-   * applied() for it, and not at all for one that the state machine refuses. It must be possible
-   * by nextConfState(), on the configuration in force. Returns the configuration to save.
+   * Makes a membership change take effect and returns the configuration to save. Call it while
+   * applying the entry, before applied(), and not at all if the state machine refuses the change.
+   * The change must be valid according to nextConfState().
    *
-   * Removing one of two voters can end the cluster's progress for good if the other one crashes
-   * before it has written that the removal is committed: it then needs the vote of the removed
-   * one. From three voters on, those that stay can always elect a leader among themselves.
+   * Removing one of two voters can stall the cluster forever: if the other crashes before it has
+   * written that the removal is committed, it needs the removed member's vote. With three or more
+   * voters, the remaining ones can always elect a leader.
    */
   applyConfChange(change: ConfChange): ConfState {
     return this.#raft.applyConfChange(change)
   }
 
-  /** Forgets the entries <= index in memory. Call it only behind a durable checkpoint. */
+  /** Drops entries <= index from memory. A durable checkpoint must cover them. */
   compactLog(index: number): void {
     this.#raft.log.compact(index)
   }

@@ -1,10 +1,10 @@
 /**
- * Linearizable reads without a log entry (thesis §6.4). A leader collects requests; when a round
- * starts it notes its commit index and asks all members by heartbeat whether it still leads. A
- * majority of answers to that round, or to a later one, confirms it.
+ * Linearizable reads without a log entry (thesis §6.4). The leader batches requests into a round,
+ * records its commit index, and sends heartbeats to check that it still leads. A majority of
+ * responses to that round, or to a later one, confirms it.
  *
- * Invariant: rounds grow for as long as the process lives, so that an answer to an older round
- * never confirms a younger request, however late it comes (etcd issue 20418).
+ * Invariant: round numbers only grow during the life of the process, so a late response to an old
+ * round never confirms a newer request (etcd issue 20418).
  */
 
 import type { MemberId } from './types.ts'
@@ -58,7 +58,7 @@ export class ReadOnly {
     return this.#rounds.splice(0, still === -1 ? this.#rounds.length : still)
   }
 
-  /** Leadership ended: nobody answers these, the callers ask again. */
+  /** Drops all requests when leadership ends; the callers retry. */
   reset(): void {
     this.#waiting = []
     this.#rounds = []
@@ -70,14 +70,14 @@ interface Attempt {
   readonly startedTick: number
 }
 
-/** The follower's part: reads it asked its leader for, under an id of its own per attempt. */
+/** The reads that a follower has forwarded to its leader. Each attempt has its own id. */
 export class ForwardedReads {
   readonly #prefix: string
   readonly #attempts = new Map<string, Attempt>()
   #waiting: string[] = []
   #count = 0
 
-  /** `nonce` tells this process from earlier ones of the same member, whose answers may be late. */
+  /** `nonce` distinguishes this process from earlier ones, whose responses may still arrive. */
   constructor(nonce: string) {
     this.#prefix = nonce
   }
@@ -99,14 +99,14 @@ export class ForwardedReads {
     return id
   }
 
-  /** The reads that this answer is for; none when it was given up. */
+  /** Returns the reads of an attempt, or none if it has expired. */
   takeAnswered(attempt: string): readonly string[] {
     const found = this.#attempts.get(attempt)
     this.#attempts.delete(attempt)
     return found?.contexts ?? []
   }
 
-  /** Gives up attempts that began before `tick`: request or answer got lost. */
+  /** Drops attempts that began before `tick`: the request or the response was lost. */
   expire(tick: number): void {
     for (const [id, attempt] of this.#attempts) {
       if (attempt.startedTick >= tick) return

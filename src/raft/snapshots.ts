@@ -1,21 +1,21 @@
 /**
- * Bringing a member up to date whose next entry is compacted (Raft §7).
+ * Catches up a member whose next entry is compacted (Raft §7).
  *
  *   leader                                 follower
- *   StateSnapshot, named in snapshotsDue
- *       ---- the state, on its way by other means ---->  all there, checked
- *   reportSnapshot(ok)                     step(MsgSnap): an offer, the log is frozen
- *                                          Ready.snapshot, once nothing is under way
- *                                          ... the state is put in place ...
- *                                          snapshotInstalled(): the log starts anew
+ *   StateSnapshot, listed in snapshotsDue
+ *       ---- the state, sent separately ---->  received and verified
+ *   reportSnapshot(ok)                     step(MsgSnap): an offer; the log is frozen
+ *                                          Ready.snapshot, once no write is in progress
+ *                                          ... the caller installs the state ...
+ *                                          snapshotInstalled(): the log restarts
  *       <---- MsgAppResp(index) ----------
  *   StateReplicate
  *
- * Every step may get lost. What then gets the follower going again is its answers to heartbeats:
- * they tell its commit index, and when none comes of it in time, the leader starts over.
+ * Any step may get lost. The follower's heartbeat responses carry its commit index, and the leader
+ * starts over if they show no progress in time.
  *
- * Invariant (follower): from the offer on, until snapshotInstalled(), no entry comes in, nothing
- * commits and no election starts here. So the offer stays right: what it is for is still missing.
+ * Invariant: between the offer and snapshotInstalled(), the follower appends nothing, commits
+ * nothing and starts no election. So it still needs the snapshot when it installs it.
  */
 
 import { assert } from '../base/assert.ts'
@@ -30,8 +30,8 @@ import {
   type SnapshotMetadata,
 } from './types.ts'
 
-/** How long the leader waits for word of an installation before it starts over, in election timeouts. */
-const PATIENCE = 5
+/** Election timeouts that the leader waits for news of an installation before it starts over. */
+const INSTALL_TIMEOUTS = 5
 
 export interface SnapshotOffer {
   readonly snapshot: SnapshotMetadata
@@ -39,7 +39,7 @@ export interface SnapshotOffer {
   handedOut: boolean
 }
 
-/** A leader lacks entries that the member needs. One that is silent or busy gets nothing yet. */
+/** Starts a snapshot for a member that needs compacted entries, unless it is inactive or busy. */
 export function startSnapshot(raft: Raft, to: MemberId, progress: Progress): void {
   if (!progress.recentActive || progress.installing) {
     progress.pause()
@@ -58,24 +58,28 @@ export function reportSnapshot(raft: Raft, id: MemberId, ok: boolean): void {
     return
   }
   progress.becomeProbe()
-  // After a failure the next answer to a heartbeat starts it anew.
+  // After a failure, the next heartbeat response starts another attempt.
   if (ok) raft.appendsDue = true
   else progress.pause()
 }
 
-/** In StateSnapshot: the member's log has grown. Whether the leader's log can help it from here. */
+/** Leaves StateSnapshot, if possible, after the member's log has grown. */
 export function endSnapshot(raft: Raft, progress: Progress): void {
   if (progress.match + 1 >= raft.log.firstIndex) progress.becomeReplicate()
-  // The entries behind the snapshot were compacted meanwhile: it takes another one.
+  // The entries after the snapshot were compacted in the meantime, so it needs another one.
   else if (progress.snapshotSentTick !== undefined) progress.becomeProbe()
 }
 
-/** In StateSnapshot: the answer to a heartbeat may tell that the answer to the snapshot is lost. */
-export function reviveSnapshot(raft: Raft, progress: Progress, message: MsgHeartbeatResp): void {
+/** Uses a heartbeat response to detect that the response to the snapshot was lost. */
+export function checkSnapshotProgress(
+  raft: Raft,
+  progress: Progress,
+  message: MsgHeartbeatResp,
+): void {
   const { log } = raft
   const { commit } = message
   if (commit + 1 >= log.firstIndex && commit <= log.lastIndex) {
-    // What it knows to be committed may not be on its disk yet, so it is only asked for.
+    // Its committed entries may not be on its disk yet, so probe instead of counting them.
     progress.probeFrom(commit)
     return
   }
@@ -85,10 +89,10 @@ export function reviveSnapshot(raft: Raft, progress: Progress, message: MsgHeart
     progress.snapshotSentTick = raft.ticks
     return
   }
-  if (raft.ticks - sentTick >= PATIENCE * raft.config.electionTicks) progress.becomeProbe()
+  if (raft.ticks - sentTick >= INSTALL_TIMEOUTS * raft.config.electionTicks) progress.becomeProbe()
 }
 
-/** A follower: the state is here, and may be put in place of this one. */
+/** Decides on a follower whether to install a snapshot that has arrived. */
 export function onSnapshot(raft: Raft, message: MsgSnap): void {
   const { log } = raft
   const { snapshot } = message
@@ -108,7 +112,7 @@ export function onSnapshot(raft: Raft, message: MsgSnap): void {
   }
 }
 
-/** The state is in place and durable. */
+/** Continues after the snapshot is durably installed. */
 export function finishSnapshot(raft: Raft): void {
   const { offer } = raft
   assert(offer?.handedOut === true, 'no snapshot is being installed')

@@ -1,4 +1,4 @@
-/** A look at a member's Raft state from outside, for metrics, health checks and tests. */
+/** A read-only view of a member's Raft state, for metrics, health checks and tests. */
 
 import type { Progress, ProgressState } from './progress.ts'
 import type { Raft } from './raft.ts'
@@ -9,7 +9,7 @@ export interface ProgressStatus {
   readonly next: number
   readonly state: ProgressState
   readonly paused: boolean
-  /** MsgApp with entries on their way, and the bytes of these entries. */
+  /** The number of non-empty MsgApps in flight, and the bytes of their entries. */
   readonly inflight: number
   readonly inflightBytes: number
   readonly recentActive: boolean

@@ -1,9 +1,6 @@
-/**
- * Elections (Raft §5.2, pre-vote of thesis §9.6): how one starts, and what a candidate does with
- * the messages that come meanwhile.
- */
+/** Elections (Raft §5.2, pre-vote from thesis §9.6), and the message handlers of candidates. */
 
-import { keepProposal, onProposalRefused, refuseProposal } from './proposals.ts'
+import { holdProposal, onProposalRefused, refuseProposal } from './proposals.ts'
 import type { HandlerTable, Raft } from './raft.ts'
 import { onSnapshot } from './snapshots.ts'
 import { onAppend, onHeartbeat } from './step-follower.ts'
@@ -11,9 +8,9 @@ import { NO_MEMBER, type Message, type MsgVoteResp } from './types.ts'
 import { onVoteRequest } from './votes.ts'
 
 /**
- * Starts an election, unless this member leads, is no voter, is about to take a snapshot, or has
- * still to apply a membership change that it knows to be committed. `transfer`: the leader asked
- * for it, so there is no trial run, and nobody holds it up for the sake of that leader.
+ * Starts an election, unless this member leads, is not a voter, has a pending snapshot, or has a
+ * committed membership change to apply. `transfer` means that the leader asked for it, which skips
+ * the pre-vote and leader stickiness.
  */
 export function campaign(raft: Raft, transfer: boolean): void {
   if (raft.role === 'leader') return
@@ -59,8 +56,8 @@ function requestVotes(
 }
 
 /**
- * A voter that refuses may know that more of this log is committed. If that is a membership change,
- * this election goes by a configuration that is over. Returns whether it does.
+ * Takes the commit index from a rejection. If that commits a membership change, this election uses
+ * an outdated configuration: the member steps down and the function returns true.
  */
 function learnCommit(raft: Raft, { commit, commitTerm }: MsgVoteResp): boolean {
   const { log } = raft
@@ -82,7 +79,7 @@ function onPreVoteResp(raft: Raft, message: MsgVoteResp): void {
 function onVoteResp(raft: Raft, message: MsgVoteResp): void {
   if (learnCommit(raft, message)) return
   const result = raft.tracker.recordVote(message.from, !message.reject)
-  // Others may be a majority without it: a leader that forgot its term could lead twice in it.
+  // Wait for our own vote to be durable: a leader that forgot its term could lead twice in it.
   if (result === 'won' && raft.tracker.hasVoted(raft.id)) raft.becomeLeader()
   else if (result === 'lost') raft.becomeFollower(raft.term, NO_MEMBER)
 }
@@ -122,7 +119,7 @@ const commonHandlers: HandlerTable = {
 
 export const candidateHandlers: HandlerTable = {
   ...commonHandlers,
-  MsgProp: keepProposal,
+  MsgProp: holdProposal,
   MsgVoteResp: onVoteResp,
 }
 

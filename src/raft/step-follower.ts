@@ -1,8 +1,6 @@
-/**
- * A follower: takes entries from its leader and passes reads on to it.
- */
+/** The follower: appends its leader's entries and forwards reads. */
 
-import { keepProposal, onProposalRefused, refuseProposal } from './proposals.ts'
+import { holdProposal, onProposalRefused, refuseProposal } from './proposals.ts'
 import type { HandlerTable, Raft } from './raft.ts'
 import { onSnapshot } from './snapshots.ts'
 import { onTimeoutNow } from './transfer.ts'
@@ -81,8 +79,8 @@ function ignore(): void {}
 
 export const followerHandlers: HandlerTable = {
   MsgProp(raft, message) {
-    // The leader proposes nothing to others, unless it has just asked this one to lead.
-    if (message.from === raft.leader) keepProposal(raft, message)
+    // The leader forwards proposals only to the target of a leadership transfer.
+    if (message.from === raft.leader) holdProposal(raft, message)
     else refuseProposal(raft, message)
   },
   MsgPropRefused: onProposalRefused,

@@ -7,7 +7,7 @@ import type { Progress } from './progress.ts'
 import { onProposal, onProposalRefused } from './proposals.ts'
 import type { HandlerTable, Raft } from './raft.ts'
 import { entryBytes } from './raft-log.ts'
-import { endSnapshot, reviveSnapshot, startSnapshot } from './snapshots.ts'
+import { endSnapshot, checkSnapshotProgress, startSnapshot } from './snapshots.ts'
 import { maybeHandOver } from './transfer.ts'
 import {
   NO_MEMBER,
@@ -20,8 +20,13 @@ import {
 import { onVoteRequest } from './votes.ts'
 
 /**
- * Commits what a majority holds, but only once the newest of it is an entry of this term: an
- * older entry on a majority may still be overwritten (Raft §5.4.2, figure 8).
+ * Commits the entries that a majority holds, but only if the last of them is from this term (Raft
+ * §5.4.2, figure 8):
+ *
+ *   index           1 2 3
+ *   leader, term 4  1 2 4     Entry 2 is on a majority, but C could still win with the votes
+ *   B               1 2       of B and itself, and overwrite it. Once B also has entry 3,
+ *   C               1 3       C cannot win, and entries 2 and 3 are committed.
  */
 export function maybeCommit(raft: Raft): void {
   const index = raft.tracker.committedIndex()
@@ -29,16 +34,16 @@ export function maybeCommit(raft: Raft): void {
   if (index < from || raft.log.term(index) !== raft.term) return
   raft.commitTo(index)
   raft.appendsDue = true
-  // This comes before the change takes effect here: a removed member is told nothing later, and the
-  // others may need the vote of a leader that crashes having told nobody.
+  // Send the commit before the change takes effect here. A removed member gets no messages later,
+  // and if this leader crashed without telling anyone, the others might need its vote.
   if (raft.log.hasConfChange(from, index)) {
     raft.tracker.eachPeer(raft.id, (id) => raft.awaitCommit(id, index))
   }
 }
 
 /**
- * Sends every follower what it lacks, as far as its window allows. `commitMayWait`: not the commit
- * index alone, unless the follower waits for it.
+ * Sends each follower its missing entries, up to its window. With `commitMayWait`, sends no bare
+ * commit index unless the follower waits for it.
  */
 export function broadcastAppend(raft: Raft, commitMayWait: boolean): void {
   if (!raft.appendsDue) return
@@ -46,10 +51,10 @@ export function broadcastAppend(raft: Raft, commitMayWait: boolean): void {
   raft.owesCommit = false
   raft.tracker.eachPeer(raft.id, (id, progress) => {
     const probes = progress.state === 'StateProbe' && progress.match < raft.log.lastIndex
-    const canTell = progress.canBumpCommit(raft.log.committed)
-    const tells = canTell && (!commitMayWait || progress.awaitsCommit)
-    if (!maybeSendAppend(raft, id, progress, probes || tells)) {
-      if (canTell && !progress.paused) raft.owesCommit = true
+    const canSendCommit = progress.canBumpCommit(raft.log.committed)
+    const sendsCommit = canSendCommit && (!commitMayWait || progress.awaitsCommit)
+    if (!maybeSendAppend(raft, id, progress, probes || sendsCommit)) {
+      if (canSendCommit && !progress.paused) raft.owesCommit = true
       return
     }
     while (progress.next <= raft.log.lastIndex && maybeSendAppend(raft, id, progress, false)) {
@@ -58,7 +63,7 @@ export function broadcastAppend(raft: Raft, commitMayWait: boolean): void {
   })
 }
 
-/** One MsgApp. Without entries only if `sendIfEmpty`. Returns whether it was sent. */
+/** Sends one MsgApp, an empty one only if `sendIfEmpty`. Returns whether it did. */
 function maybeSendAppend(
   raft: Raft,
   to: MemberId,
@@ -87,7 +92,7 @@ function sizeOf(entries: readonly Entry[]): number {
   return bytes
 }
 
-/** None when there are none, or when the window has no room for the next one. */
+/** Returns no entries if the window has no room for the next one. */
 function nextEntries(raft: Raft, progress: Progress): Entry[] {
   const { log, config } = raft
   const { next, inflights } = progress
@@ -109,7 +114,7 @@ function onAppendResp(raft: Raft, message: MsgAppResp): void {
   maybeHandOver(raft, message.from)
 }
 
-/** Looks for the match from the other side too: the hint's term may be below any of this log's. */
+/** Searches this log too, since the hint's term may be lower than the terms here. */
 function onRejected(raft: Raft, progress: Progress, message: MsgAppResp): void {
   const hint = raft.log.findConflictByTerm(message.rejectHint, message.logTerm)
   if (progress.maybeDecrease(message.index, hint)) raft.appendsDue = true
@@ -120,7 +125,7 @@ function onAccepted(raft: Raft, progress: Progress, message: MsgAppResp): void {
     raft.logger.error('ignored an answer beyond the log', { from: message.from })
     return
   }
-  // Index 0 tells of no entry: it is the answer to a message of an earlier term.
+  // Index 0 acknowledges no entry: it responds to a message of an earlier term.
   if (message.index === 0) return
   const found = progress.state === 'StateProbe' && progress.match === message.index
   if (!progress.maybeUpdate(message.index) && !found) return
@@ -131,7 +136,7 @@ function onAccepted(raft: Raft, progress: Progress, message: MsgAppResp): void {
   maybeCommit(raft)
 }
 
-/** Heartbeats carry no more commit index than the follower is known to have entries for. */
+/** A heartbeat's commit index never exceeds the follower's match. */
 export function broadcastHeartbeat(raft: Raft): void {
   const { id, term } = raft
   const round = raft.readOnly.newestRound
@@ -142,15 +147,15 @@ export function broadcastHeartbeat(raft: Raft): void {
 }
 
 /**
- * The follower lives, so a probe may go out again, and so may an empty MsgApp to one with a full
- * window: if everything in the window got lost, its rejection starts the search anew.
+ * The follower is alive, so another probe may go out, or an empty MsgApp if its window is full. If
+ * everything in the window was lost, the rejection restarts the probing.
  */
 function onHeartbeatResp(raft: Raft, message: MsgHeartbeatResp): void {
   const progress = raft.tracker.progress(message.from)
   if (progress === undefined) return
   progress.recentActive = true
   progress.installing = message.installing
-  if (progress.state === 'StateSnapshot') reviveSnapshot(raft, progress, message)
+  if (progress.state === 'StateSnapshot') checkSnapshotProgress(raft, progress, message)
   progress.resume()
   if (progress.match < raft.log.lastIndex || progress.state === 'StateProbe') {
     maybeSendAppend(raft, message.from, progress, true)
@@ -164,10 +169,9 @@ function onHeartbeatResp(raft: Raft, message: MsgHeartbeatResp): void {
 }
 
 /**
- * A leader that was removed leads on, without a vote of its own and without new proposals, until
- * a majority of the others knows its whole log to be committed (thesis §4.2.2). Why not at once:
- * they would still count with this member, which refuses its vote to their shorter logs and may
- * not campaign itself.
+ * A removed leader keeps leading, without a vote and without new proposals, until a majority of the
+ * others knows that its whole log is committed (thesis §4.2.2). If it stepped down earlier, they
+ * would still need its vote, but it would reject their shorter logs and could not campaign itself.
  */
 function maybeStepDown(raft: Raft): void {
   const { tracker, log, term } = raft
@@ -178,7 +182,7 @@ function maybeStepDown(raft: Raft): void {
     if (!tracker.isVoter(id) || progress?.match !== log.lastIndex) return false
     return progress.ackedCommit >= log.lastIndex
   })
-  // Nobody need wait for an election timeout.
+  // Saves the others an election timeout.
   if (successor !== undefined) {
     raft.send({ type: 'MsgTimeoutNow', from: raft.id, to: successor, term })
   }
@@ -215,7 +219,7 @@ function answerRead(raft: Raft, to: MemberId, index: number, context: string): v
   raft.send({ type: 'MsgReadIndexResp', from: id, to, term, index, context })
 }
 
-/** One term has one leader: a member that claims to be another one is not of this cluster. */
+/** A term has one leader, so a second one cannot belong to this cluster. */
 function onOtherLeader(raft: Raft, message: Message): void {
   raft.logger.error('ignored another leader of the same term', { from: message.from })
 }

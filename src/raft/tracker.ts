@@ -1,6 +1,6 @@
 /**
- * The configuration in force, and for each of its members the leader's Progress and the vote of
- * the election that is going on. Learners have a Progress and decide nothing.
+ * The current configuration, with the leader's Progress for each member and the votes of the
+ * current election. Learners have a Progress but count toward no majority.
  */
 
 import { assert } from '../base/assert.ts'
@@ -41,7 +41,6 @@ export class Tracker {
     return this.#confState.voters.includes(id)
   }
 
-  /** It needs nobody else to decide. */
   isOnlyVoter(id: MemberId): boolean {
     const { voters } = this.#confState
     return voters.length === 1 && voters[0] === id
@@ -56,14 +55,14 @@ export class Tracker {
     for (const id of this.#members) if (id !== self) visit(id, this.#of(id))
   }
 
-  /** A change that cannot be made is the caller's mistake. */
+  /** The caller must have checked that the change is valid. */
   apply(change: ConfChange, nextIndex: number): void {
     const result = nextConfState(this.#confState, change)
     if (!result.ok) assert(false, 'an impossible membership change', { error: result.error })
     this.#adopt(result.confState, nextIndex)
   }
 
-  /** A snapshot's configuration takes the place of this one. */
+  /** Replaces the configuration with a snapshot's. */
   restore(confState: ConfState, nextIndex: number): void {
     this.#adopt(confState, nextIndex)
   }
@@ -81,7 +80,7 @@ export class Tracker {
 
   #newProgress(nextIndex: number): Progress {
     const progress = new Progress(0, nextIndex, this.#limits)
-    // Why: it gets one whole period to answer before it counts as silent.
+    // A new member gets one full period to respond before it counts as inactive.
     progress.recentActive = true
     return progress
   }
@@ -91,7 +90,7 @@ export class Tracker {
     return committedIndex(this.#confState.voters, (id) => this.#of(id).match)
   }
 
-  /** The highest index that a majority has told to be committed. */
+  /** The highest commit index that a majority has reported. */
   knownCommitIndex(): number {
     return committedIndex(this.#confState.voters, (id) => this.#of(id).ackedCommit)
   }
@@ -102,7 +101,9 @@ export class Tracker {
     return committedIndex(this.#confState.voters, acked)
   }
 
-  /** Whether a majority was heard of since the last call, `self` included. Starts a new period. */
+  /**
+   * Whether a majority, `self` included, has responded since the last call. Starts a new period.
+   */
   takeQuorumActive(self: MemberId): boolean {
     const active = new Map<MemberId, boolean>()
     for (const [id, progress] of this.#progress) {
@@ -122,7 +123,7 @@ export class Tracker {
     return voteResult(this.#confState.voters, this.#votes)
   }
 
-  /** In the election that is going on, as far as this member knows. */
+  /** Whether this member has recorded a vote from `id` in the current election. */
   hasVoted(id: MemberId): boolean {
     return this.#votes.has(id)
   }

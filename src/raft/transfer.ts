@@ -1,7 +1,7 @@
 /**
- * Handing the leadership over (thesis §3.10). The leader takes no proposals, brings the target's log up to
- * its own and tells it to campaign at once. From then on it passes proposals on to the target, whose term
- * then ends its own. If that does not happen within an election timeout, the leader goes on as before.
+ * Leadership transfer (thesis §3.10). The leader stops appending proposals, catches the target up
+ * and tells it to campaign. From then on it forwards proposals to the target, whose new term ends
+ * its own. If that does not happen within an election timeout, the leader resumes.
  */
 
 import type { Raft } from './raft.ts'
@@ -12,20 +12,20 @@ export type TransferResult =
   | { readonly ok: false; readonly error: 'not-leader' | 'not-voter' | 'self' }
 
 /**
- * Another target replaces the one before; the same one goes on as it was. `orAnyVoter`: the first one
- * that has the whole log takes the place of `to`.
+ * A new target replaces the previous one; repeating a target does not restart the timeout. With
+ * `orAnyVoter`, the first voter that has the whole log replaces `to`.
  */
 export function startTransfer(raft: Raft, to: MemberId, orAnyVoter: boolean): TransferResult {
   if (raft.role !== 'leader') return { ok: false, error: 'not-leader' }
   if (to === raft.id) return { ok: false, error: 'self' }
   if (!raft.tracker.isVoter(to)) return { ok: false, error: 'not-voter' }
   if (raft.leadTransferee === to) {
-    raft.mayLeadInstead &&= orAnyVoter
+    raft.transferToAnyVoter &&= orAnyVoter
     return { ok: true }
   }
   raft.leadTransferee = to
   raft.successor = NO_MEMBER
-  raft.mayLeadInstead = orAnyVoter
+  raft.transferToAnyVoter = orAnyVoter
   raft.transferTicks = 0
   raft.appendsDue = true
   maybeHandOver(raft, to)
@@ -33,15 +33,18 @@ export function startTransfer(raft: Raft, to: MemberId, orAnyVoter: boolean): Tr
   return { ok: true }
 }
 
-/** A member has been heard of: if it is to lead and has the whole log, it is its turn. */
+/**
+ * Tells a member that has just responded to campaign, if it is the target and has the whole log.
+ */
 export function maybeHandOver(raft: Raft, from: MemberId): void {
   if (raft.leadTransferee === NO_MEMBER) return
-  if (from !== raft.leadTransferee && !(raft.mayLeadInstead && raft.tracker.isVoter(from))) return
+  if (from !== raft.leadTransferee && !(raft.transferToAnyVoter && raft.tracker.isVoter(from)))
+    return
   if (raft.tracker.progress(from)?.match !== raft.log.lastIndex) return
   raft.leadTransferee = from
   raft.successor = from
-  // Two that are asked would split the votes.
-  raft.mayLeadInstead = false
+  // Two targets would split the votes.
+  raft.transferToAnyVoter = false
   raft.send({ type: 'MsgTimeoutNow', from: raft.id, to: from, term: raft.term })
 }
 
@@ -57,7 +60,7 @@ export function abortTransfer(raft: Raft, reason: string): void {
   raft.successor = NO_MEMBER
 }
 
-/** The target's part. The message of a leader that is not this term's is of no use. */
+/** Handles MsgTimeoutNow on the target. Only the leader of this term may send it. */
 export function onTimeoutNow(raft: Raft, message: MsgTimeoutNow): void {
   if (raft.leader !== NO_MEMBER && raft.leader !== message.from) return
   const { log } = raft
@@ -66,7 +69,7 @@ export function onTimeoutNow(raft: Raft, message: MsgTimeoutNow): void {
   else raft.campaign(true)
 }
 
-/** Entries have been applied: what a leader asked for may be possible now. */
+/** Starts a deferred transfer election once the membership change is applied. */
 export function maybeTakeOver(raft: Raft): void {
   const { log } = raft
   if (!raft.campaignDue || log.hasConfChange(log.applied + 1, log.committed)) return

@@ -1,6 +1,6 @@
 /**
- * The vocabulary of the Raft core: entries, messages, and the Ready that carries its effects out.
- * Names are those of the Raft paper and of etcd's raft. Everything here is plain readonly data.
+ * The types of the Raft core: entries, messages, and the Ready that carries its output. Names
+ * follow the Raft paper and etcd's raft. Everything here is plain readonly data.
  */
 
 import type { Logger, Random } from '../base/ports.ts'
@@ -20,7 +20,7 @@ export interface Entry {
   readonly data: Uint8Array
 }
 
-/** What must be durable before any message that depends on it leaves (Raft figure 2). */
+/** The state that must be durable before any message that depends on it is sent (Raft figure 2). */
 export interface HardState {
   readonly term: number
   readonly vote: MemberId
@@ -43,7 +43,7 @@ export interface SnapshotMetadata {
 
 export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader'
 
-/** Volatile state worth telling: the leader, and this member's role. */
+/** The volatile state that callers observe. */
 export interface SoftState {
   readonly leader: MemberId
   readonly role: Role
@@ -80,7 +80,7 @@ interface Envelope {
   readonly term: number
 }
 
-/** Proposals forwarded to the leader. They may get lost, and nobody answers what is taken. */
+/** Proposals forwarded to the leader. They may get lost, and accepted ones get no response. */
 export interface MsgProp extends Envelope {
   readonly type: 'MsgProp'
   /** The sender's number for this message, new with every message. */
@@ -88,7 +88,7 @@ export interface MsgProp extends Envelope {
   readonly entries: readonly ProposedEntry[]
 }
 
-/** Nothing of that MsgProp was appended, nor ever will be: the sender may propose it again. */
+/** No entry of that MsgProp was or will be appended, so the sender may safely retry. */
 export interface MsgPropRefused extends Envelope {
   readonly type: 'MsgPropRefused'
   readonly forwardId: number
@@ -116,21 +116,21 @@ export interface MsgAppResp extends Envelope {
 }
 
 /**
- * RequestVote (Raft §5.2), and its trial run (thesis §9.6) whose `term` is the one the sender
- * would campaign in. `index` and `logTerm` name the last entry of the sender's log.
+ * RequestVote (Raft §5.2), or a pre-vote (thesis §9.6), whose `term` is the one the sender would
+ * campaign in. `index` and `logTerm` identify the last entry of the sender's log.
  */
 export interface MsgVote extends Envelope {
   readonly type: 'MsgVote' | 'MsgPreVote'
   readonly index: number
   readonly logTerm: number
-  /** The leader asked for this election: stickiness does not hold it up (thesis §4.2.3). */
+  /** The leader asked for this election, so leader stickiness does not apply (thesis §4.2.3). */
   readonly transfer: boolean
 }
 
 /**
- * A refusal tells what the sender knows to be committed: `commit` and the term of the entry there.
- * Why: where the last of several voters leave, those that stay may not know that they alone decide
- * now, while those that left may not lead but have the longer logs. Both are 0 in a granted vote.
+ * A rejection carries the sender's commit index and the term of the entry there; both are 0 in a
+ * granted vote. After a removal, the remaining voters may not know that it is committed, while the
+ * removed member has the longer log but may not lead.
  */
 export interface MsgVoteResp extends Envelope {
   readonly type: 'MsgVoteResp' | 'MsgPreVoteResp'
@@ -139,7 +139,7 @@ export interface MsgVoteResp extends Envelope {
   readonly commitTerm: number
 }
 
-/** `round` is the newest round of reads that the leader started; the answer gives it back. */
+/** `round` is the leader's newest round of reads; the response echoes it. */
 export interface MsgHeartbeat extends Envelope {
   readonly type: 'MsgHeartbeat'
   readonly commit: number
@@ -151,7 +151,7 @@ export interface MsgHeartbeatResp extends Envelope {
   readonly round: number
   /** The sender's commit index. */
   readonly commit: number
-  /** A snapshot is there and is being put in place: the sender needs no other one yet. */
+  /** The sender is installing a snapshot and does not need another one yet. */
   readonly installing: boolean
 }
 
@@ -167,14 +167,14 @@ export interface MsgReadIndexResp extends Envelope {
   readonly context: string
 }
 
-/** The leader hands over: campaign at once, without a trial run (thesis §3.10). */
+/** Tells the target of a leadership transfer to campaign now, without a pre-vote (thesis §3.10). */
 export interface MsgTimeoutNow extends Envelope {
   readonly type: 'MsgTimeoutNow'
 }
 
 /**
- * InstallSnapshot (Raft §7). The state itself goes another way: this is stepped when all of it has
- * arrived and has been checked. Answered by a MsgAppResp.
+ * InstallSnapshot (Raft §7). The state travels separately; this message is stepped once all of it
+ * has arrived and been verified. The response is a MsgAppResp.
  */
 export interface MsgSnap extends Envelope {
   readonly type: 'MsgSnap'
@@ -197,7 +197,7 @@ export type Message =
 
 export type MessageType = Message['type']
 
-/** What to write and sync in one atomic step. Entries from the first one's index on are replaced. */
+/** One atomic, synced write. It replaces the log from the index of its first entry on. */
 export interface Append {
   readonly entries: readonly Entry[]
   /** Present when any of its fields changed since the last append. */
@@ -206,7 +206,7 @@ export interface Append {
 
 /** The effects of everything stepped since the last Ready. */
 export interface Ready {
-  /** May leave now, in this order, even while `append` is in flight. */
+  /** Send these now, in order, even while `append` is in flight. */
   readonly messages: readonly Message[]
   /** At most one is in flight: the next one comes only after RawNode.appended(). */
   readonly append?: Append
@@ -215,20 +215,21 @@ export interface Ready {
   readonly readStates: readonly ReadState[]
   /** Forward ids of proposals that the leader refused: they are in no log. */
   readonly refusedProposals: readonly number[]
-  /** Members that need entries which are compacted here: send each the state, then tell
-   * RawNode.reportSnapshot(). Each is named once until that. */
+  /**
+   * Members that need compacted entries. Send each a snapshot, then call RawNode.reportSnapshot();
+   * a member is not listed again until then.
+   */
   readonly snapshotsDue: readonly MemberId[]
   /**
-   * The state that a leader sent is to take the place of this member's. Only in a Ready without
-   * append and entries, and with no append in flight. Until RawNode.snapshotInstalled() no Ready
-   * has an append or entries.
+   * A leader's snapshot to install. It comes only in a Ready without an append or entries, and
+   * while no append is in flight. No Ready has either until RawNode.snapshotInstalled().
    */
   readonly snapshot?: SnapshotMetadata
   /** Present when it changed. */
   readonly softState?: SoftState
 }
 
-/** What was on disk when the member started. */
+/** The state on disk when the member started. */
 export interface InitialState {
   readonly hardState: HardState
   /** The configuration as of `applied`; empty before bootstrap's entries are applied. */
@@ -237,29 +238,26 @@ export interface InitialState {
   readonly snapshotIndex: number
   readonly snapshotTerm: number
   readonly entries: readonly Entry[]
-  /** Up to here the state machine has applied; entries after it are handed out again. */
+  /** The state machine's applied index; later entries are handed out again. */
   readonly applied: number
-  /**
-   * The last of the entries that each founder of the cluster has written by itself, while they are not
-   * committed: see RaftLog.
-   */
+  /** The index of the last founding entry, while those are uncommitted. See RaftLog. */
   readonly foundingEnd?: number
 }
 
 export interface RaftConfig {
   readonly id: MemberId
-  /** A follower waits for [electionTicks, 2 * electionTicks) ticks, drawn anew each time. */
+  /** The election timeout is drawn at random from [electionTicks, 2 * electionTicks). */
   readonly electionTicks: number
   readonly heartbeatTicks: number
   readonly preVote: boolean
   readonly checkQuorum: boolean
-  /** Entries per MsgApp; a single larger entry still goes, alone. */
+  /** Limits the entries of one MsgApp. A single larger entry is sent alone. */
   readonly maxBytesPerMessage: number
-  /** MsgApp with entries that may be on their way to one follower. */
+  /** Limits the non-empty MsgApps in flight to one follower. */
   readonly maxInflightMessages: number
-  /** Bytes of entries that may be on their way to one follower; one message always may. */
+  /** Limits the bytes in flight to one follower. One message is always allowed. */
   readonly maxInflightBytes: number
-  /** Payload a leader accepts beyond its commit index; a proposal to an idle log always passes. */
+  /** Limits a leader's uncommitted payload. A proposal is always accepted if there is none. */
   readonly maxUncommittedBytes: number
   /** Entries to apply per Ready; maxBytesPerMessage when not given. */
   readonly maxCommittedBytesPerReady?: number

@@ -1,4 +1,4 @@
-/** The candidate that gets this member's vote, or would get it. */
+/** Answers requests for votes and pre-votes. */
 
 import { passTurn } from './lost-leader.ts'
 import type { Raft } from './raft.ts'
@@ -27,7 +27,7 @@ export function answerVote(raft: Raft, message: MsgVote, granted: boolean): void
     type: message.type === 'MsgPreVote' ? 'MsgPreVoteResp' : 'MsgVoteResp',
     from: raft.id,
     to: message.from,
-    // A granted pre-vote is for the term asked about; a refusal tells the term it comes from.
+    // A granted pre-vote carries the requested term; a rejection carries this member's term.
     term: granted ? message.term : raft.term,
     reject: !granted,
     commit: granted ? 0 : committed,
