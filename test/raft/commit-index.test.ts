@@ -1,4 +1,4 @@
-/** When a leader tells its followers what is committed. */
+/** The leader may delay its commit index, but only where no client waits for it. */
 
 import { describe, expect, test } from 'vitest'
 import type { Message, MsgApp, Ready } from '../../src/raft/types.ts'
@@ -21,7 +21,7 @@ function leader(options: Options = {}, proposed?: Message): Member {
   return member
 }
 
-/** To whom the commit index goes without entries. */
+/** Returns the members that get a commit index without entries. */
 function told({ messages }: Ready): string[] {
   return messages
     .filter((message): message is MsgApp => message.type === 'MsgApp')
@@ -30,13 +30,13 @@ function told({ messages }: Ready): string[] {
 }
 
 describe('the commit index', () => {
-  test('is told at once', () => {
+  test('the leader sends a new commit index at once by default', () => {
     const { raw } = leader()
     expect(told(raw.ready())).toEqual(['2', '3'])
     expect(raw.owesCommit).toBe(false)
   })
 
-  test('may wait, until it is asked for', () => {
+  test('the leader may delay the commit index until tellCommit()', () => {
     const { raw } = leader()
     const ready = raw.ready(true)
     expect(ready.committedEntries).toHaveLength(1)
@@ -48,7 +48,7 @@ describe('the commit index', () => {
     expect(raw.owesCommit).toBe(false)
   })
 
-  test('comes with the next entries', () => {
+  test('a delayed commit index goes out with the next entries', () => {
     const { raw } = leader()
     raw.ready(true)
     raw.propose(bytes('b'))
@@ -59,7 +59,7 @@ describe('the commit index', () => {
     expect(raw.owesCommit).toBe(false)
   })
 
-  test('does not wait for a follower whose own proposal it is', () => {
+  test('the commit index is not delayed for the follower that proposed the entry', () => {
     const entries = [{ type: 'EntryNormal', data: bytes('a') }] as const
     const prop = { type: 'MsgProp', from: '2', to: '1', term: 0, forwardId: 7, entries } as const
     const { raw } = leader({}, prop)
@@ -67,7 +67,7 @@ describe('the commit index', () => {
     expect(raw.owesCommit).toBe(true)
   })
 
-  test('does not wait for a follower that reads', () => {
+  test('the commit index is not delayed for a follower with a pending read', () => {
     const { raw } = leader()
     raw.ready(true)
     raw.step({ type: 'MsgReadIndex', from: '3', to: '1', term: 0, context: 'r' })
@@ -81,7 +81,7 @@ describe('the commit index', () => {
     expect(told(ready)).toEqual(['3'])
   })
 
-  test('does not wait where it makes a membership change take effect', () => {
+  test('the commit index of a membership change is not delayed', () => {
     const member = leader()
     const { raw } = member
     raw.ready()
@@ -97,7 +97,7 @@ describe('the commit index', () => {
     expect(ready.committedEntries).toEqual([])
   })
 
-  test('is not owed to a member that takes no messages now', () => {
+  test('the leader owes no commit index to a paused follower', () => {
     const { raw } = leader({ maxInflightMessages: 1 })
     raw.ready(true)
     raw.tellCommit()

@@ -21,7 +21,7 @@ const start = fc
   })
 
 describe('membership changes', () => {
-  test('do what a dumb version over sets does, and never break a configuration', () => {
+  test('membership changes match a model over sets and keep the configuration valid', () => {
     fc.assert(
       fc.property(start, fc.array(change, { maxLength: 8 }), (first, changes) => {
         let state = first
@@ -40,7 +40,7 @@ describe('membership changes', () => {
     )
   })
 
-  test('two configurations that follow each other share a member in any two majorities', () => {
+  test('any majorities of two consecutive configurations overlap', () => {
     const overlap = (a: readonly string[], b: readonly string[]): boolean => {
       const common = a.filter((id) => b.includes(id)).length
       const majority = (list: readonly string[]): number => Math.floor(list.length / 2) + 1
@@ -77,11 +77,11 @@ describe('membership changes', () => {
     ['a member without an id', confStateOf(['1', ''])],
     ['a learner twice', confStateOf(['1'], ['2', '2'])],
     ['learners alone', confStateOf([], ['1'])],
-  ])('%s is no configuration', (_, state) => {
+  ])('a configuration with %s is invalid', (_, state) => {
     expect(isValidConfState(state)).toBe(false)
   })
 
-  test('nobody at all is the configuration before bootstrap', () => {
+  test('the empty configuration before bootstrap is valid', () => {
     expect(isValidConfState(EMPTY_CONF_STATE)).toBe(true)
   })
 })

@@ -16,7 +16,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 )
 
 describe('the window of messages in flight', () => {
-  test('counts messages and bytes exactly, as a list does', () => {
+  test('the window counts messages and bytes exactly like a list', () => {
     const limits = { messages: 4, bytes: 100 }
     fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
@@ -47,7 +47,7 @@ describe('the window of messages in flight', () => {
     )
   })
 
-  test('one message goes however large it is, and then nothing', () => {
+  test('the window admits one message of any size, and then is full', () => {
     const window = new Inflights({ messages: 9, bytes: 10 })
     window.add(1, 1000)
     expect(window.full).toBe(true)

@@ -1,4 +1,4 @@
-/** What evidence that a leader's process has ended does, and what it must not do. */
+/** Evidence that the leader's process has exited speeds up failover, but deposes no live leader. */
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -30,7 +30,7 @@ const followers = (count: number): string[] =>
   Array.from({ length: count - 1 }, (_, at) => String(at + 2))
 
 describe('a leader whose process has ended', () => {
-  test('is replaced without a tick, in whatever order the others learn of it', () => {
+  test('a dead leader is replaced without a tick, in whatever order the others notice', () => {
     const order = fc
       .constantFrom(3, 4, 5)
       .chain((count) =>
@@ -50,7 +50,7 @@ describe('a leader whose process has ended', () => {
     )
   })
 
-  test('is replaced a tick later for each who should stand before and is gone, too', () => {
+  test('failover takes one more tick for each earlier voter that is also down', () => {
     const network = cluster(5)
     network.loses = ({ from, to }) => [from, to].some((id) => id === '1' || id === '2')
     tell(network, ['3', '4', '5'])
@@ -77,8 +77,8 @@ describe('a leader whose process has ended', () => {
   )
 })
 
-describe('a leader that is at work', () => {
-  test('keeps its office while those who believe in its end are no majority', () => {
+describe('a live leader', () => {
+  test('a live leader stays while only a minority thinks that it is dead', () => {
     const believers = fc
       .constantFrom(3, 4, 5)
       .chain((count) =>
@@ -105,7 +105,7 @@ describe('a leader that is at work', () => {
     )
   })
 
-  test('is followed on when it is heard again, and nobody stands later', () => {
+  test('a follower that hears its leader again does not campaign later', () => {
     const network = cluster(3)
     tell(network, ['3'])
     network.tick('1')
@@ -116,7 +116,7 @@ describe('a leader that is at work', () => {
     expect(network.ofType('MsgPreVote')).toEqual([])
   })
 
-  test('is not touched by evidence against another member, or without pre-votes', () => {
+  test('evidence is ignored if it concerns another member or pre-vote is off', () => {
     const network = cluster(3)
     tell(network, ['1', '3'], '2')
     expect(network.member('3').raw.status().leader).toBe('1')

@@ -51,7 +51,7 @@ function stateOf(member: Member): string | undefined {
 }
 
 describe('a leader that has discarded the next entry to send (§7)', () => {
-  test('sends a snapshot, and asks for it once', () => {
+  test('a leader requests one snapshot for a follower that needs compacted entries', () => {
     const member = compactedLeader()
     member.raw.step(rejectedAt(3))
     expect(member.raw.ready().snapshotsDue).toEqual(['3'])
@@ -65,7 +65,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     expect(drain(member).filter(({ type, to }) => type === 'MsgApp' && to === '3')).toEqual([])
   })
 
-  test('sends none to a follower that has not answered in this term yet', () => {
+  test('a leader sends no snapshot to a follower that has not responded in this term', () => {
     const member = compactedLeader()
     for (let tick = 0; tick < 5; tick++) {
       member.raw.tick()
@@ -73,13 +73,13 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     }
   })
 
-  test('sends entries while it still has them', () => {
+  test('a leader sends entries instead of a snapshot while it still has them', () => {
     const member = compactedLeader(2)
     member.raw.step(rejectedAt(3, 2))
     expect(drain(member)).toMatchObject([{ type: 'MsgApp', to: '3', index: 2, entries: [{}, {}] }])
   })
 
-  test('goes on where the snapshot ends once the follower has it', () => {
+  test('a leader resumes replication after the snapshot once the follower has it', () => {
     const member = compactedLeader()
     member.raw.step(rejectedAt(3))
     drain(member)
@@ -91,7 +91,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     expect(drain(member)).toMatchObject([{ type: 'MsgApp', to: '3', index: 4, entries: [{}] }])
   })
 
-  test('takes an answer that comes before the report', () => {
+  test('a leader accepts a snapshot response that arrives before the report', () => {
     const member = compactedLeader()
     member.raw.step(rejectedAt(3))
     drain(member)
@@ -102,7 +102,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     expect(stateOf(member)).toBe('StateReplicate')
   })
 
-  test('tries again after a failure, when the follower answers a heartbeat', () => {
+  test('a leader retries a failed snapshot when the follower answers a heartbeat', () => {
     const member = compactedLeader()
     member.raw.step(rejectedAt(3))
     drain(member)
@@ -113,7 +113,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     expect(member.raw.ready().snapshotsDue).toEqual(['3'])
   })
 
-  test('tries again when nothing comes of it', () => {
+  test('a leader retries a snapshot that is never acknowledged', () => {
     const member = compactedLeader()
     member.raw.step(rejectedAt(3))
     drain(member)
@@ -127,7 +127,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     expect(due).toEqual([50])
   })
 
-  test('waits as long as the follower says that it is still at it', () => {
+  test('a leader waits while the follower reports that it is installing', () => {
     const member = compactedLeader()
     member.raw.step(rejectedAt(3))
     drain(member)
@@ -141,7 +141,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     expect(due).toEqual([250])
   })
 
-  test('sends none to a follower that is putting one in place, whoever sent that', () => {
+  test('a leader sends no snapshot to a follower that is already installing one', () => {
     const member = compactedLeader()
     member.raw.step(beat(0, true))
     member.raw.step(rejectedAt(3))
@@ -152,7 +152,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     expect(member.raw.ready().snapshotsDue).toEqual(['3'])
   })
 
-  test('learns from a heartbeat’s answer that it was installed, but asks before it counts it', () => {
+  test('a leader probes when a heartbeat response shows that the snapshot was installed', () => {
     const member = compactedLeader()
     member.raw.step(rejectedAt(3))
     drain(member)
@@ -164,7 +164,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     expect(stateOf(member)).toBe('StateProbe')
   })
 
-  test('sends another one when the log was compacted beyond the first meanwhile', () => {
+  test('a leader sends a second snapshot if the log was compacted beyond the first', () => {
     const member = compactedLeader()
     member.raw.step(rejectedAt(3))
     drain(member)
@@ -180,7 +180,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     expect(member.raw.ready().snapshotsDue).toEqual(['3'])
   })
 
-  test('sends another one when the answer tells that the first is behind the log by now', () => {
+  test('a leader sends a second snapshot if the response is before its first entry', () => {
     const member = compactedLeader()
     member.raw.step(rejectedAt(3))
     drain(member)
@@ -198,7 +198,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     expect(member.raw.ready().snapshotsDue).toEqual([])
   })
 
-  test('takes neither a late answer nor an impossible one for the answer to it', () => {
+  test('a leader does not mistake a late or impossible response for that to the snapshot', () => {
     const member = compactedLeader()
     member.raw.step(rejectedAt(3, 2))
     member.raw.step(accepted('3', 2, 2))
@@ -211,7 +211,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     expect(member.raw.ready().snapshotsDue).toEqual([])
   })
 
-  test('asks once, even if nobody has taken note yet when it starts over', () => {
+  test('a leader lists a due snapshot once, even if it starts over before the next Ready', () => {
     const member = compactedLeader()
     member.raw.step(rejectedAt(3))
     member.raw.ready()
@@ -222,7 +222,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     expect(member.raw.ready().snapshotsDue).toEqual(['3'])
   })
 
-  test('sends none to a follower that went silent', () => {
+  test('a leader sends no snapshot to a follower that went silent', () => {
     const member = memberWith([1, 1, 1], 3, { checkQuorum: true }, 3)
     become('leader', member)
     for (const id of ['2', '3']) member.raw.step(accepted(id, 2, 4))
@@ -244,7 +244,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     expect(member.raw.ready().snapshotsDue).toEqual(['3'])
   })
 
-  test('forgets a member that was removed before anybody sent it anything', () => {
+  test('a leader drops the due snapshot of a removed member', () => {
     const member = compactedLeader()
     member.raw.step(rejectedAt(3))
     member.raw.applyConfChange({ type: 'remove', id: '3' })
@@ -252,7 +252,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     member.raw.reportSnapshot('3', false)
   })
 
-  test('has nothing due when it does not lead any more', () => {
+  test('a former leader has no snapshots due', () => {
     const member = compactedLeader()
     member.raw.step(rejectedAt(3))
     member.raw.step(append(9, 4, 2))
@@ -262,14 +262,14 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
 })
 
 describe('a follower that is sent a snapshot (§7)', () => {
-  test('replies to an older term without taking it', () => {
+  test('a follower replies to a snapshot of an older term without installing it', () => {
     const member = memberWith([1, 3])
     offer(member, snapshot(2, 9, 2))
     expect(member.raw.pendingSnapshot).toBeUndefined()
     expect(member.raw.ready().snapshot).toBeUndefined()
   })
 
-  test('discards its whole log, which the snapshot supersedes', () => {
+  test('a follower discards the log that a snapshot supersedes', () => {
     const member = memberWith([1, 1, 1])
     offer(member, snapshot(5, 9, 4, confStateOf(['1', '2'], ['7'])))
     expect(member.raw.pendingSnapshot).toMatchObject({ index: 9, term: 4 })
@@ -294,7 +294,7 @@ describe('a follower that is sent a snapshot (§7)', () => {
     expect(member.raw.status()).toMatchObject({ commit: 10, applied: 10 })
   })
 
-  test('retains what follows when the snapshot describes a prefix of its log', () => {
+  test('a follower keeps later entries if the snapshot covers a prefix of its log', () => {
     const member = memberWith([1, 1, 2, 2])
     offer(member, snapshot(3, 3, 2))
     expect(member.raw.pendingSnapshot).toBeUndefined()
@@ -303,7 +303,7 @@ describe('a follower that is sent a snapshot (§7)', () => {
     expect(drain(member)).toMatchObject([{ type: 'MsgAppResp', index: 3 }])
   })
 
-  test('takes one whose last entry conflicts with its log, however long that is', () => {
+  test('a follower installs a snapshot that conflicts with its log, however long the log is', () => {
     const member = memberWith([1, 1, 2, 2])
     offer(member, snapshot(4, 3, 3))
     expect(member.raw.pendingSnapshot).toMatchObject({ index: 3, term: 3 })
@@ -312,7 +312,7 @@ describe('a follower that is sent a snapshot (§7)', () => {
     expect(member.raw.status()).toMatchObject({ lastIndex: 3, commit: 3 })
   })
 
-  test('answers one that is behind its commit index with that', () => {
+  test('a follower answers an outdated snapshot with its commit index', () => {
     const member = memberWith([1, 1, 1], 3, {}, 3)
     offer(member, snapshot(1, 2, 1))
     expect(member.raw.pendingSnapshot).toBeUndefined()
@@ -323,13 +323,13 @@ describe('a follower that is sent a snapshot (§7)', () => {
     ['of a cluster without it', confStateOf(['2', '3'])],
     ['without any voter', confStateOf([], ['1'])],
     ['whose configuration contradicts itself', { ...three, learners: ['1'] }],
-  ])('ignores one %s', (_, confState) => {
+  ])('a follower ignores a snapshot %s', (_, confState) => {
     const member = memberWith([1])
     offer(member, snapshot(1, 9, 1, confState))
     expect(member.raw.pendingSnapshot).toBeUndefined()
   })
 
-  test('ignores a second one until the first is installed (etcd 18055)', () => {
+  test('a follower ignores a second snapshot until the first is installed (etcd 18055)', () => {
     const member = memberWith([1])
     offer(member, snapshot(1, 9, 1))
     offer(member, snapshot(1, 12, 1))
@@ -342,7 +342,7 @@ describe('a follower that is sent a snapshot (§7)', () => {
     expect(member.raw.pendingSnapshot?.index).toBe(13)
   })
 
-  test('puts it in place only when no append is in flight and none is due', () => {
+  test('a follower installs a snapshot only when no append is in flight or due', () => {
     const member = memberWith([1])
     member.raw.step(append(1, 1, 1, [entry(2, 1)]))
     expect(member.takeReady().append).toBeDefined()
@@ -359,7 +359,7 @@ describe('a follower that is sent a snapshot (§7)', () => {
     expect(third.snapshot?.index).toBe(9)
   })
 
-  test('writes its term first', () => {
+  test('a follower writes its term before it installs a snapshot', () => {
     const member = memberWith([1])
     offer(member, snapshot(7, 9, 6))
     const first = member.takeReady()
@@ -369,7 +369,7 @@ describe('a follower that is sent a snapshot (§7)', () => {
     expect(member.takeReady().snapshot).toBeDefined()
   })
 
-  test('puts it in place only when everything that was handed out is applied, and no more is', () => {
+  test('a follower installs a snapshot only after applying the entries already handed out', () => {
     const member = memberWith([1, 1, 1], 3, { maxCommittedBytesPerReady: 1 }, 3)
     const [first] = member.takeReadyUnapplied().committedEntries
     offer(member, snapshot(1, 9, 1))
@@ -383,7 +383,7 @@ describe('a follower that is sent a snapshot (§7)', () => {
     expect(ready.committedEntries).toEqual([])
   })
 
-  test('takes no entries and starts no election from then on, but answers heartbeats', () => {
+  test('a follower with a pending snapshot answers heartbeats, but neither appends nor campaigns', () => {
     const member = memberWith([1])
     member.raw.step(append(1, 1, 1))
     drain(member)
@@ -398,7 +398,7 @@ describe('a follower that is sent a snapshot (§7)', () => {
     expect(member.raw.status()).toMatchObject({ role: 'follower', lastIndex: 1, commit: 0 })
   })
 
-  test('gives a vote meanwhile, which leaves when it is installed and the vote is durable', () => {
+  test('a vote given during an install is sent once the snapshot and the vote are durable', () => {
     const member = memberWith([1])
     offer(member, snapshot(1, 9, 1))
     drain(member)
@@ -417,7 +417,7 @@ describe('a follower that is sent a snapshot (§7)', () => {
     expect(drain(member)).toMatchObject([{ type: 'MsgVoteResp', to: '3', reject: false }])
   })
 
-  test('tells the leader of the day that it is installed', () => {
+  test('a follower reports the installed snapshot to its current leader', () => {
     const member = memberWith([1])
     offer(member, snapshot(1, 9, 1))
     drain(member)
@@ -426,7 +426,7 @@ describe('a follower that is sent a snapshot (§7)', () => {
     expect(drain(member)).toMatchObject([{ type: 'MsgAppResp', to: '3', term: 2, index: 9 }])
   })
 
-  test('reads that the leader answered meanwhile come out', () => {
+  test('reads that the leader answers during an install are delivered', () => {
     const member = memberWith([1])
     member.raw.step(append(1, 1, 1))
     drain(member)
@@ -439,14 +439,14 @@ describe('a follower that is sent a snapshot (§7)', () => {
     expect(member.raw.ready().readStates).toEqual([{ index: 9, context: 'r' }])
   })
 
-  test('to install what nobody handed out is a bug', () => {
+  test('snapshotInstalled() throws if no snapshot was handed out', () => {
     const member = memberWith([1])
     expect(() => member.raw.snapshotInstalled()).toThrow(AssertionError)
     offer(member, snapshot(1, 9, 1))
     expect(() => member.raw.snapshotInstalled()).toThrow(AssertionError)
   })
 
-  test('a crash before the log follows the state begins with the old log or with none', () => {
+  test('a crash during an install restarts with the old log or an empty one', () => {
     const member = memberWith([1, 1, 1])
     offer(member, snapshot(5, 9, 4))
     drain(member)

@@ -30,7 +30,7 @@ const preVote = { type: 'MsgPreVote', from: '2', to: '1', transfer: false } as c
 describe('leadership transfer (thesis §3.10)', () => {
   const timeoutNow = { type: 'MsgTimeoutNow', from: '2', to: '1' } as const
 
-  test('the leader stops accepting new client requests', () => {
+  test('the leader refuses new proposals during a transfer', () => {
     const { raw } = leader()
     raw.propose(bytes('x'))
     expect(raw.transferLeadership('2')).toEqual({ ok: true })
@@ -41,7 +41,7 @@ describe('leadership transfer (thesis §3.10)', () => {
     expect(raw.status().leadTransferee).toBe('2')
   })
 
-  test('it passes them on to the target once that was told to campaign, but to no one else', () => {
+  test('the leader forwards proposals to the target only after telling it to campaign', () => {
     const member = leader()
     member.raw.transferLeadership('2')
     expect(member.raw.addressee).toBe('2')
@@ -56,7 +56,7 @@ describe('leadership transfer (thesis §3.10)', () => {
     expect(member.raw.addressee).toBe('1')
   })
 
-  test('the target has what it was sent early in its first write as the leader', () => {
+  test('the transfer target includes early proposals in its first write as leader', () => {
     const member = memberWith([1], 3)
     member.raw.step(append(1, 1, 1))
     drain(member)
@@ -74,7 +74,7 @@ describe('leadership transfer (thesis §3.10)', () => {
     ])
   })
 
-  test('the target keeps it for a tick at least, and not for long', () => {
+  test('the transfer target holds an early proposal for one tick, then refuses it', () => {
     const member = memberWith([1], 3)
     member.raw.step(append(1, 1, 1))
     member.raw.step({ ...timeoutNow, term: 1 })
@@ -99,7 +99,7 @@ describe('leadership transfer (thesis §3.10)', () => {
     expect(drain(member)).toContainEqual(expect.objectContaining({ type: 'MsgProp', to: '3' }))
   })
 
-  test('it updates the target’s log to match its own before it tells it to campaign', () => {
+  test('the leader catches the target up before it tells it to campaign', () => {
     const member = leader()
     member.raw.propose(bytes('x'))
     member.raw.transferLeadership('2')
@@ -110,13 +110,13 @@ describe('leadership transfer (thesis §3.10)', () => {
     expect(drain(member)).toContainEqual({ type: 'MsgTimeoutNow', from: '1', to: '2', term: 1 })
   })
 
-  test('a target whose log matches is told at once', () => {
+  test('a target whose log matches is told to campaign at once', () => {
     const member = leader()
     member.raw.transferLeadership('2')
     expect(drain(member)).toContainEqual({ type: 'MsgTimeoutNow', from: '1', to: '2', term: 1 })
   })
 
-  test('the target starts an election at once, without a trial run', () => {
+  test('the transfer target starts an election at once, without a pre-vote', () => {
     const member = memberWith([1], 3, { preVote: true, checkQuorum: true })
     member.raw.step(append(1, 1, 1))
     drain(member)
@@ -128,7 +128,7 @@ describe('leadership transfer (thesis §3.10)', () => {
     ])
   })
 
-  test('no message of an earlier term, of a follower or to a learner starts one', () => {
+  test('MsgTimeoutNow is ignored from an old term, from a follower, or by a learner', () => {
     const member = memberWith([1], 3)
     member.raw.step(append(2, 1, 1))
     member.raw.step({ ...timeoutNow, term: 1 })
@@ -144,7 +144,7 @@ describe('leadership transfer (thesis §3.10)', () => {
     expect(stranger.raw.status()).toMatchObject({ role: 'follower', term: 1 })
   })
 
-  test('when it does not complete within an election timeout the leader resumes', () => {
+  test('the leader resumes if a transfer does not complete within an election timeout', () => {
     const member = leader()
     member.raw.transferLeadership('2')
     for (let tick = 0; tick < 9; tick++) member.raw.tick()
@@ -154,7 +154,7 @@ describe('leadership transfer (thesis §3.10)', () => {
     expect(member.raw.propose(bytes('x'))).toMatchObject({ ok: true, index: 2 })
   })
 
-  test('asking for the same target again does not prolong it; another target begins anew', () => {
+  test('repeating the target does not extend a transfer, but a new target restarts it', () => {
     const { raw } = leader()
     raw.transferLeadership('2')
     for (let tick = 0; tick < 9; tick++) raw.tick()
@@ -170,7 +170,7 @@ describe('leadership transfer (thesis §3.10)', () => {
     expect(raw.status().leadTransferee).toBe('')
   })
 
-  test('any other voter may be let lead that has the whole log first, and one alone is asked', () => {
+  test('a transfer to any voter picks only the first voter that catches up', () => {
     const asked = (member: Member): string[] =>
       drain(member).flatMap(({ type, to }) => (type === 'MsgTimeoutNow' ? [to] : []))
     const member = leader({}, ['4'])
@@ -185,7 +185,7 @@ describe('leadership transfer (thesis §3.10)', () => {
     expect(asked(member)).toEqual([])
   })
 
-  test('who asks for one member in particular gets that one', () => {
+  test('a transfer to a specific member overrides a transfer to any voter', () => {
     const member = leader()
     member.raw.propose(bytes('x'))
     member.raw.transferLeadership('2', true)
@@ -203,7 +203,7 @@ describe('leadership transfer (thesis §3.10)', () => {
     expect(follower.raw.transferLeadership('2')).toEqual({ ok: false, error: 'not-leader' })
   })
 
-  test('the end of the leadership ends the transfer', () => {
+  test('losing leadership ends the transfer', () => {
     const { raw } = leader()
     raw.transferLeadership('2')
     raw.step(append(5, 1, 1))
@@ -233,7 +233,7 @@ describe('membership (thesis §4)', () => {
     expect(leader.raw.proposeConfChange(encodeConfChange('add-voter', '4')).ok).toBe(true)
   })
 
-  test('no membership change before an entry of the leader’s term is committed', () => {
+  test('a leader refuses membership changes until an entry of its term is committed', () => {
     const member = memberWith([1])
     become('leader', member)
     const data = encodeConfChange('add-voter', '4')
@@ -262,7 +262,7 @@ describe('membership (thesis §4)', () => {
     ).toBe('x')
   })
 
-  test('a learner gets entries and counts for nothing (§4.2.1)', () => {
+  test('a learner gets entries but does not count toward commits (§4.2.1)', () => {
     const member = leader({}, ['4'])
     member.raw.step(accepted('4', 1, 1))
     member.raw.propose(bytes('x'))
@@ -326,7 +326,7 @@ describe('membership (thesis §4)', () => {
     expect(member.raw.status().role).toBe('follower')
   })
 
-  test('a change is applied when it is on disk that it is committed, so that it outlives a crash', () => {
+  test('a membership change is applied only once its commit is durable', () => {
     const disk = new Disk()
     disk.confState = confStateOf(['1', '2'])
     const member = new Member('1', disk)
@@ -350,7 +350,7 @@ describe('membership (thesis §4)', () => {
     expect(member.raw.status()).toMatchObject({ role: 'leader', voters: ['1'] })
   })
 
-  test('what a candidate of a transfer asks is answered although the leader is heard (§4.2.3)', () => {
+  test('a follower votes in a transfer even though it hears its leader (§4.2.3)', () => {
     const member = memberWith([1], 3, { checkQuorum: true })
     member.raw.step(append(1, 1, 1))
     drain(member)
@@ -386,13 +386,13 @@ describe('pre-votes (thesis §9.6)', () => {
     expect(member.raw.status()).toMatchObject({ role: 'candidate', term: 2, vote: '1' })
   })
 
-  test('who alone decides asks nobody', () => {
+  test('a single voter skips the pre-vote', () => {
     const member = memberWith([1], 1, { preVote: true })
     member.raw.campaign()
     expect(member.raw.status()).toMatchObject({ role: 'candidate', term: 2 })
   })
 
-  test('a granted pre-vote changes nothing in the one who grants it', () => {
+  test('granting a pre-vote changes neither term nor vote', () => {
     const member = memberWith([1], 3, { preVote: true })
     member.raw.step({ ...preVote, term: 5, index: 1, logTerm: 1 })
     expect(drain(member)).toMatchObject([{ type: 'MsgPreVoteResp', term: 5, reject: false }])
@@ -416,7 +416,7 @@ describe('pre-votes (thesis §9.6)', () => {
     expect(drain(member)).toMatchObject([{ type: 'MsgPreVoteResp', term: 5, reject: true }])
   })
 
-  test('learns from a refusal what is committed, and that it alone decides now', () => {
+  test('a pre-candidate learns from a rejection that it is now the only voter', () => {
     const disk = new Disk()
     disk.confState = confStateOf(['1', '2'])
     const remove = encodeConfChange('remove', '2')
@@ -439,7 +439,7 @@ describe('pre-votes (thesis §9.6)', () => {
     expect(member.raw.status().role).toBe('leader')
   })
 
-  test('a refusal tells what its sender knows to be committed', () => {
+  test('a rejected pre-vote carries the commit index of its sender', () => {
     const member = memberWith([1, 1, 2], 3, { preVote: true }, 2)
     member.raw.step({ ...preVote, term: 3, index: 1, logTerm: 1 })
     const told = { reject: true, commit: 2, commitTerm: 1 }

@@ -57,7 +57,7 @@ describe('elections (§5.2)', () => {
     expect(member.raw.status().role).toBe('follower')
   })
 
-  test('election timeouts are drawn from [T, 2T), anew for each election', () => {
+  test('each election draws a new timeout from [T, 2T)', () => {
     const drawn = [0, 7, 3]
     const random = { below: (bound: number) => (bound === 10 ? (drawn.shift() ?? 9) : 0) }
     const member = memberWith([1], 3, { random })
@@ -175,7 +175,7 @@ describe('log replication (§5.3)', () => {
     expect(member.applied.map(({ index }) => index)).toEqual([1, 2, 3])
   })
 
-  test('a follower commits what the leader says, but only what it knows to match', () => {
+  test('a follower commits only entries that are known to match the leader’s', () => {
     const member = memberWith([1, 1, 1])
     member.raw.step(append(2, 1, 1, [], 9))
     expect(member.raw.committed).toBe(1)
@@ -213,7 +213,7 @@ describe('log replication (§5.3)', () => {
     expect(termsOf(member)).toEqual(result)
   })
 
-  test('an entry that is in the log is not replaced by a late message that knows less', () => {
+  test('a late, shorter MsgApp does not remove entries', () => {
     const member = memberWith([1])
     member.raw.step(append(2, 1, 1, [entry(2, 2), entry(3, 2)]))
     member.raw.step(append(2, 1, 1, [entry(2, 2)]))

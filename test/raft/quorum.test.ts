@@ -53,7 +53,7 @@ describe('quorum', () => {
     )
   })
 
-  test('nobody stands in the way when there are no voters', () => {
+  test('an empty list of voters blocks neither commits nor elections', () => {
     expect(committedIndex([], () => 0)).toBe(Number.MAX_SAFE_INTEGER)
     expect(voteResult([], new Map())).toBe('won')
   })

@@ -32,7 +32,7 @@ class NaiveLog {
   compacted = 0
   committed = 0
   applied = 0
-  /** What a disk holds that is written exactly as told. */
+  /** The contents of a disk that performs every write exactly as requested. */
   disk: number[] = []
   writing: { from: number; terms: number[] } | undefined
 
@@ -136,13 +136,13 @@ function check(log: RaftLog, naive: NaiveLog): void {
     const known = index >= naive.compacted
     expect(log.term(index)).toBe(known ? naive.terms[index - 1] : undefined)
   }
-  // What counts as durable is on the disk, as it is in memory.
+  // Durable entries are the same on disk and in memory.
   expect(naive.disk.slice(0, log.durable)).toEqual(naive.terms.slice(0, log.durable))
   expect(naive.applied).toBeLessThanOrEqual(Math.min(log.durable, naive.committed))
 }
 
 describe('raft log', () => {
-  test('behaves as a naive array does, and never calls durable what the disk does not hold', () => {
+  test('the log behaves like an array, and reports as durable only entries on disk', () => {
     fc.assert(
       fc.property(fc.array(steps, { maxLength: 60, size: 'max' }), (script) => {
         const log = logOf()
@@ -156,7 +156,7 @@ describe('raft log', () => {
     )
   })
 
-  test('the conflict by term is the last entry whose term is not above it', () => {
+  test('findConflictByTerm returns the last entry whose term is not higher', () => {
     const sorted = fc.array(fc.integer({ min: 1, max: 6 }), { maxLength: 20 })
     fc.assert(
       fc.property(sorted, fc.nat(22), fc.nat(7), (unsorted, index, term) => {
@@ -168,7 +168,7 @@ describe('raft log', () => {
     )
   })
 
-  test('the conflict by term in a compacted log is at most just below what is left', () => {
+  test('findConflictByTerm stops just before the first entry of a compacted log', () => {
     const log = logOf(1, 1, 3, 3)
     log.commitTo(4)
     log.beginApply(1000)
@@ -211,7 +211,7 @@ describe('raft log', () => {
     expect(log.beginApply(1000)).toHaveLength(1)
   })
 
-  test('a slice holds what fits, and at least one entry', () => {
+  test('a slice holds the entries that fit, and at least one', () => {
     const log = logOf()
     for (let at = 0; at < 4; at++) log.append(1, 'EntryNormal', new Uint8Array(10))
     const one = entryBytes(entry(1, 1, 10))
@@ -220,14 +220,14 @@ describe('raft log', () => {
     expect(log.slice(2, 3, one * 9).map((each) => each.index)).toEqual([2, 3])
   })
 
-  test('refuses to replace a committed entry', () => {
+  test('the log refuses to replace a committed entry', () => {
     const log = logOf(1, 1)
     log.commitTo(2)
     expect(() => log.maybeAppend(1, 1, [entry(2, 2)])).toThrow(AssertionError)
     expect(terms(log)).toEqual([1, 1])
   })
 
-  test('refuses gaps, falling terms and marks out of order', () => {
+  test('the log refuses gaps, decreasing terms and inconsistent positions', () => {
     expect(() => logOf(2, 1)).toThrow(AssertionError)
     const log = logOf(1)
     expect(() => log.maybeAppend(1, 1, [entry(3, 1)])).toThrow(AssertionError)
@@ -237,8 +237,8 @@ describe('raft log', () => {
   })
 })
 
-describe('a log that starts anew behind a snapshot', () => {
-  test('is durable, committed and applied up to there, and empty', () => {
+describe('a log restored from a snapshot', () => {
+  test('a restored log is empty, and durable, committed and applied up to the snapshot', () => {
     const log = logOf(1, 1, 2)
     log.restore(9, 4)
     const { snapshotIndex, firstIndex, lastIndex, lastTerm } = log
@@ -260,14 +260,14 @@ describe('a log that starts anew behind a snapshot', () => {
     expect(log.append(5, 'EntryNormal', new Uint8Array(0))).toBe(10)
   })
 
-  test('may be shorter than before', () => {
+  test('a restored log may end earlier than the old one', () => {
     const log = logOf(1, 1, 2, 2)
     log.restore(3, 3)
     expect(log.lastIndex).toBe(3)
     expect(log.term(4)).toBeUndefined()
   })
 
-  test('only between writes, with all that was handed out applied, and never backwards', () => {
+  test('the log refuses a restore during a write or apply, or to a committed index', () => {
     const writing = logOf(1)
     writing.append(1, 'EntryNormal', new Uint8Array(0))
     writing.beginWrite()
@@ -300,28 +300,28 @@ describe('the entries of a founder', () => {
   const texts = (log: RaftLog): string[] =>
     log.slice(1, log.lastIndex, Infinity).map(({ data }) => Buffer.from(data).toString())
 
-  test('match nothing by their terms, and send the leader back to its first one', () => {
+  test('uncommitted founding entries do not match by term, so the leader starts at index 1', () => {
     const log = own()
     expect(log.maybeAppend(2, 1, [entry(3, 2)])).toBeUndefined()
     expect(log.findConflictByTerm(2, 1)).toBe(0)
     expect(texts(log)).toEqual(['a', 'x'])
   })
 
-  test('give way to those of the first leader, also where another one has led in vain', () => {
+  test('the first leader’s founding entries replace the others, even after a failed leader', () => {
     for (const log of [own(), own(named(3, 2, 'in vain'))]) {
       expect(log.maybeAppend(0, 0, [...LEADER, named(3, 3, 'first')])).toBe(3)
       expect(texts(log)).toEqual(['a', 'b', 'first'])
     }
   })
 
-  test('are known to be the same by the entry behind them, so nothing that follows is cut off', () => {
+  test('founding entries match if the entry after them does, so later entries stay', () => {
     const log = own()
     log.maybeAppend(0, 0, [...LEADER, entry(3, 2), entry(4, 2)])
     expect(log.maybeAppend(0, 0, [...LEADER, entry(3, 2)])).toBe(3)
     expect(log.lastIndex).toBe(4)
   })
 
-  test('match as any others once they are committed', () => {
+  test('committed founding entries match like any others', () => {
     const log = own(entry(3, 2))
     log.commitTo(3)
     expect(log.matches(2, 1)).toBe(true)

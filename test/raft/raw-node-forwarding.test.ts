@@ -41,7 +41,7 @@ const change: MsgProp = {
 const refusal: Message = { type: 'MsgPropRefused', from: '1', to: '2', term: 0, forwardId: 7 }
 
 describe('a follower that passes proposals on', () => {
-  test('numbers the message that carries them, anew in every turn', () => {
+  test('a follower gives each turn’s MsgProp a new forward id', () => {
     const { raw } = follower()
     expect(raw.propose(bytes('a'))).toEqual({ ok: true, forwardId: 1 })
     expect(raw.propose(bytes('b'))).toEqual({ ok: true, forwardId: 1 })
@@ -49,7 +49,7 @@ describe('a follower that passes proposals on', () => {
     expect(raw.propose(bytes('c'))).toEqual({ ok: true, forwardId: 2 })
   })
 
-  test('sends a membership change in a message of its own, in order', () => {
+  test('a follower forwards a membership change in its own message, in order', () => {
     const { raw } = follower()
     raw.propose(bytes('a'))
     expect(raw.proposeConfChange(add)).toEqual({ ok: true, forwardId: 2 })
@@ -58,7 +58,7 @@ describe('a follower that passes proposals on', () => {
     expect(props(raw.ready().messages).map(({ entries }) => entries.length)).toEqual([1, 1, 2])
   })
 
-  test('begins another message when one is full', () => {
+  test('a follower starts another MsgProp when one is full', () => {
     const { raw } = follower({ maxBytesPerMessage: 10 })
     const ids = ['aaaa', 'bbbb', 'cccc', 'd', 'this-one-is-larger', 'e'].map((data) => {
       const result = raw.propose(bytes(data))
@@ -67,14 +67,14 @@ describe('a follower that passes proposals on', () => {
     expect(ids).toEqual([1, 1, 2, 2, 3, 4])
   })
 
-  test('numbers nothing as an earlier process of the same member did', () => {
+  test('a restarted follower does not reuse forward ids', () => {
     const ids = [1, 2].map((seed) =>
       follower({ random: new SeededRandom(seed) }).raw.propose(bytes('a')),
     )
     expect(ids[0]).not.toEqual(ids[1])
   })
 
-  test('tells what the leader refused, in whatever role it is by then', () => {
+  test('a member reports refused proposals in any role', () => {
     const { raw } = follower()
     raw.campaign()
     raw.step({ ...refusal, from: '2', to: '1', forwardId: 5 })
@@ -83,7 +83,7 @@ describe('a follower that passes proposals on', () => {
     expect(raw.ready().refusedProposals).toEqual([])
   })
 
-  test('keeps a message for the leader it knew, which refuses it if it leads no more', () => {
+  test('a queued MsgProp still goes to the former leader, which refuses it', () => {
     const { raw } = follower()
     raw.propose(bytes('a'))
     raw.step({ ...append(2, 1, 1), from: '3' })
@@ -93,7 +93,7 @@ describe('a follower that passes proposals on', () => {
 })
 
 describe('a member that is sent proposals', () => {
-  test('takes them whole when it leads, and answers nothing', () => {
+  test('a leader appends all forwarded proposals and sends no response', () => {
     const member = leader()
     member.raw.step(forwarded(7, 'a', 'b'))
     const ready = member.raw.ready()
@@ -101,7 +101,7 @@ describe('a member that is sent proposals', () => {
     expect(ready.messages.map(({ type }) => type)).not.toContain('MsgPropRefused')
   })
 
-  test('refuses them when it does not lead, and passes nothing on', () => {
+  test('a member that does not lead refuses forwarded proposals and does not pass them on', () => {
     const member = follower()
     member.raw.step({ ...forwarded(7, 'a'), from: '3' })
     expect(drain(member)).toEqual([{ ...refusal, to: '3' }])
@@ -116,7 +116,7 @@ describe('a member that is sent proposals', () => {
     expect(drain(member)).toContainEqual(refusal)
   })
 
-  test('refuses them while it hands the leadership over', () => {
+  test('a leader refuses forwarded proposals during a transfer', () => {
     const member = leader()
     member.raw.transferLeadership('3')
     member.raw.step(forwarded(7, 'a'))
@@ -124,7 +124,7 @@ describe('a member that is sent proposals', () => {
     expect(member.raw.status().lastIndex).toBe(2)
   })
 
-  test('refuses all of them when together they are too large', () => {
+  test('a leader refuses a whole MsgProp whose entries are too large together', () => {
     const member = leader({ maxUncommittedBytes: 10 })
     member.raw.propose(bytes('12345'))
     member.raw.step(forwarded(7, '1234', '56'))
@@ -134,7 +134,7 @@ describe('a member that is sent proposals', () => {
     expect(member.raw.status().lastIndex).toBe(5)
   })
 
-  test('refuses a membership change while another one is not applied', () => {
+  test('a leader refuses a forwarded membership change while another is unapplied', () => {
     const member = leader()
     member.raw.step(change)
     member.raw.step({ ...change, forwardId: 8 })
@@ -142,7 +142,7 @@ describe('a member that is sent proposals', () => {
     expect(member.raw.status().lastIndex).toBe(3)
   })
 
-  test('refuses an empty membership change, which would leave a joint configuration', () => {
+  test('a leader refuses an empty membership change, which would leave a joint configuration', () => {
     const member = leader()
     member.raw.step({ ...change, entries: [{ type: 'EntryConfChange', data: new Uint8Array(0) }] })
     expect(drain(member)).toContainEqual(refusal)
@@ -150,7 +150,7 @@ describe('a member that is sent proposals', () => {
     expect(left).toEqual({ ok: false, error: 'empty-conf-change' })
   })
 
-  test('refuses them when it leads but was removed', () => {
+  test('a removed leader refuses forwarded proposals', () => {
     const member = leader()
     member.raw.proposeConfChange(encodeConfChange('remove', '1'))
     drain(member)
@@ -160,7 +160,7 @@ describe('a member that is sent proposals', () => {
     expect(drain(member)).toContainEqual(refusal)
   })
 
-  test('ignores a message that mixes a membership change with anything else', () => {
+  test('a leader ignores a MsgProp that mixes a membership change with other entries', () => {
     const member = leader()
     const entries = [...change.entries, ...forwarded(7, 'a').entries]
     member.raw.step({ ...change, entries })
@@ -170,7 +170,7 @@ describe('a member that is sent proposals', () => {
 })
 
 describe('flow control', () => {
-  test('after messages to a member were dropped it is probed, and nothing is sent ahead', () => {
+  test('a leader probes a member instead of pipelining after messages to it were dropped', () => {
     const member = leader()
     for (const data of ['a', 'b']) member.raw.propose(bytes(data))
     drain(member)
@@ -187,7 +187,7 @@ describe('flow control', () => {
     expect(sent()).toEqual([])
   })
 
-  test('as many entries go at once as the window has room for', () => {
+  test('a leader sends as many entries as fit in the window', () => {
     const member = leader({ maxInflightBytes: 100 })
     for (const id of ['2', '3']) member.raw.step(accepted(id, 2, 2))
     const counts = ['a', 'bcdef'].map((text) => {
@@ -200,7 +200,7 @@ describe('flow control', () => {
     expect(member.raw.status().progress.get('2')).toMatchObject({ inflightBytes: 100 })
   })
 
-  test('a snapshot on its way is not given up for dropped messages', () => {
+  test('dropped messages do not abort a snapshot in flight', () => {
     const member = memberWith([1, 1, 1], 3, {}, 3)
     become('leader', member)
     member.raw.step(accepted('2', 2, 4))
@@ -215,7 +215,7 @@ describe('flow control', () => {
 })
 
 describe('the start-up shortcut', () => {
-  test('counts ticks as passed, but never the last one', () => {
+  test('advanceTicks skips ticks, but never the last one before an election', () => {
     const member = memberWith([1])
     member.raw.advanceTicks(1000)
     expect(member.raw.status().role).toBe('follower')
@@ -223,7 +223,7 @@ describe('the start-up shortcut', () => {
     expect(member.raw.status().role).toBe('candidate')
   })
 
-  test('adds up with ticks that have passed', () => {
+  test('advanceTicks adds to the ticks that have already passed', () => {
     const member = memberWith([1])
     for (let tick = 0; tick < 3; tick++) member.raw.tick()
     member.raw.advanceTicks(4)
@@ -233,7 +233,7 @@ describe('the start-up shortcut', () => {
     expect(member.raw.status().role).toBe('candidate')
   })
 
-  test('does nothing once another member was heard of', () => {
+  test('advanceTicks does nothing once another member has been heard from', () => {
     const member = memberWith([1])
     const vote = { type: 'MsgPreVote', from: '3', to: '1', term: 2, index: 0, logTerm: 0 } as const
     member.raw.step({ ...vote, transfer: false })
@@ -242,7 +242,7 @@ describe('the start-up shortcut', () => {
     expect(member.raw.status().role).toBe('follower')
   })
 
-  test('does nothing to a candidate or a leader', () => {
+  test('advanceTicks does nothing on a candidate or leader', () => {
     const disk = new Disk()
     disk.confState = confStateOf(['1', '2', '3'])
     const member = new Member('1', disk)
@@ -254,7 +254,7 @@ describe('the start-up shortcut', () => {
   })
 })
 
-describe('commit indexes that cannot be', () => {
+describe('invalid messages', () => {
   test('a heartbeat beyond the log commits nothing, and is answered', () => {
     const member = memberWith([1])
     member.raw.step({ type: 'MsgHeartbeat', from: '2', to: '1', term: 1, commit: 5, round: 1 })
@@ -279,7 +279,7 @@ describe('commit indexes that cannot be', () => {
     }
   })
 
-  test('a term that leaves no room to campaign is not taken', () => {
+  test('a member ignores a term that leaves no room to campaign', () => {
     const member = memberWith([1])
     member.raw.step(append(Number.MAX_SAFE_INTEGER, 1, 1))
     member.raw.step(grant('2', Number.MAX_SAFE_INTEGER))

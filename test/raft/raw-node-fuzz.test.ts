@@ -129,7 +129,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   }),
 )
 
-/** What the program does by itself. `relative` is a message with the member's own term. */
+/** An action of the caller. `relative` steps a message with the member's own term. */
 type Action =
   | { readonly do: 'step' | 'relative'; readonly message: Message }
   | { readonly do: 'tick' | 'campaign' | 'elect' | 'ready' | 'written' | 'installed' | 'restart' }
@@ -219,7 +219,7 @@ class Victim {
     }
   }
 
-  /** The same message from somebody who knows more of this member. */
+  /** Adjusts a message to the member's state, so that it is less likely to be ignored. */
   #fitted(message: Message): Message {
     const { raw } = this.member
     const term = raw.term + (message.term % 4 === 0 ? 1 : 0)
@@ -289,8 +289,8 @@ class Victim {
   }
 }
 
-describe('a member among liars', () => {
-  test('keeps its invariants, whatever is said to it', () => {
+describe('a member with faulty peers', () => {
+  test('a member keeps its invariants under arbitrary messages', () => {
     let installs = 0
     let commits = 0
     let leads = 0

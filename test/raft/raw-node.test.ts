@@ -33,8 +33,8 @@ function follower(options: Options = {}): Member {
   return new Member('1', disk, options)
 }
 
-describe('what waits for the disk', () => {
-  test('one append is in flight at most; what comes meanwhile goes into the next one', () => {
+describe('durability', () => {
+  test('at most one append is in flight, and later entries go into the next one', () => {
     const { raw } = single()
     raw.propose(bytes('a'))
     expect(raw.ready().append?.entries).toHaveLength(1)
@@ -75,7 +75,7 @@ describe('what waits for the disk', () => {
     expect(raw.ready().messages).toMatchObject([{ type: 'MsgHeartbeatResp', round: 3 }])
   })
 
-  test('an answer of an earlier term never leaves', () => {
+  test('a response of an earlier term is never sent', () => {
     const { raw } = follower()
     raw.step(appendOf(1, [0, 0], [[1, 1]]))
     raw.ready()
@@ -135,7 +135,7 @@ describe('what waits for the disk', () => {
     expect(raw.ready().append?.hardState?.commit).toBe(raw.committed)
   })
 
-  test('what the checkpoint has applied counts as committed after a restart', () => {
+  test('entries applied in the checkpoint count as committed after a restart', () => {
     const member = single()
     member.raw.propose(bytes('a'))
     while (member.raw.hasReady() || member.writing !== undefined) {
@@ -185,7 +185,7 @@ describe('proposals', () => {
     expect(raw.propose(bytes('x')).ok).toBe(false)
   })
 
-  test('a leader counts what it inherits as uncommitted', () => {
+  test('a new leader counts inherited entries toward the uncommitted limit', () => {
     const disk = new Disk()
     disk.confState = confStateOf(['1'])
     const data = new Uint8Array(8)
@@ -225,7 +225,7 @@ describe('proposals', () => {
 })
 
 describe('reads', () => {
-  test('lost requests of a follower are given up and asked anew under another id', () => {
+  test('a follower drops lost read requests and retries under a new id', () => {
     const network = threeWithLeader()
     const { raw } = network.member('2')
     raw.readIndex('a')
@@ -283,14 +283,14 @@ describe('reads', () => {
   })
 })
 
-describe('messages and logs out of the ordinary', () => {
+describe('unusual messages and logs', () => {
   test('a message for another member is ignored', () => {
     const { raw } = follower()
     raw.step({ ...appendOf(9, [0, 0], []), to: '3' })
     expect(raw.status().term).toBe(0)
   })
 
-  test('answers of strangers do not count', () => {
+  test('responses from non-members do not count', () => {
     const network = threeWithLeader()
     network.loses = () => true
     const { raw } = network.member('1')
@@ -301,7 +301,7 @@ describe('messages and logs out of the ordinary', () => {
     expect(raw.committed).toBe(index - 1)
   })
 
-  test('the answer to a message of an earlier term does not start the log anew', () => {
+  test('a response to a message of an earlier term does not restart replication', () => {
     const network = Network.of(3)
     network.isolate('3')
     network.elect('1')
@@ -313,7 +313,7 @@ describe('messages and logs out of the ordinary', () => {
     expect(raw.status().progress.get('3')).toMatchObject({ state: 'StateProbe', next: 4 })
   })
 
-  test('compaction keeps what is not applied, and the log goes on behind it', () => {
+  test('compaction keeps unapplied entries, and the log continues after it', () => {
     const network = threeWithLeader()
     for (let at = 0; at < 10; at++) network.member('1').raw.propose(bytes('x'))
     network.run()

@@ -1,7 +1,4 @@
-/**
- * A Raft member with a disk and a state machine in memory. It crashes the way a machine does:
- * what was not synced is gone.
- */
+/** A Raft member with an in-memory disk and state machine. A crash loses unsynced writes. */
 
 import type { Logger, Random } from '../../../src/base/ports.ts'
 import { RawNode } from '../../../src/raft/raw-node.ts'
@@ -36,7 +33,7 @@ export function text(data: Uint8Array): string {
 
 export type Options = Partial<Omit<RaftConfig, 'id' | 'initial' | 'logger'>>
 
-/** A whole state machine: where it is, and a hash of everything that was ever applied. */
+/** A state machine: its position, and a hash of everything that it has applied. */
 export interface StateImage extends SnapshotMetadata {
   readonly hash: number
 }
@@ -68,7 +65,7 @@ function nextHash(hash: number, entry: Entry): number {
   return mixed | 0
 }
 
-/** What is synced: the log with its hard state, and a checkpoint of the state machine. */
+/** The durable state: the log, the hard state, and a checkpoint of the state machine. */
 export class Disk {
   hardState: HardState = EMPTY_HARD_STATE
   /** The entry before the first of `entries`. */
@@ -120,7 +117,7 @@ export class Disk {
     if (append.hardState !== undefined) this.hardState = append.hardState
   }
 
-  /** Forgets the entries <= index; they must be behind the checkpoint. */
+  /** Drops entries <= index; the checkpoint must cover them. */
   compact(index: number): void {
     if (index <= this.snapshotIndex) return
     this.snapshotTerm = this.term(index) as number
@@ -128,20 +125,20 @@ export class Disk {
     this.snapshotIndex = index
   }
 
-  /** Puts another member's state in place of this one's. The log does not follow by itself. */
+  /** Installs another member's state, without resetting the log. */
   install(image: StateImage): void {
     this.checkpoint = image
     this.installed = true
   }
 
-  /** The log goes on behind the checkpoint; all that was in it is forgotten. */
+  /** Empties the log, which then continues after the checkpoint. */
   resetLog(): void {
     this.entries = []
     this.snapshotIndex = this.checkpoint.index
     this.snapshotTerm = this.checkpoint.term
   }
 
-  /** What a start does first: finishes an install that a crash cut short. */
+  /** Finishes an install that a crash interrupted. */
   recover(): void {
     const { index, term } = this.checkpoint
     if (this.installed && this.term(index) !== term) this.resetLog()
@@ -170,7 +167,7 @@ export class Member {
   raw: RawNode
   /** Given out and not synced yet. */
   writing: Append | undefined
-  /** A state that is to take the place of this one's, as Ready.snapshot said. */
+  /** The snapshot from Ready.snapshot that is being installed. */
   installing: SnapshotMetadata | undefined
   /** States of other members that have come in whole, by place(). */
   readonly staged = new Map<string, StateImage>()
@@ -249,7 +246,7 @@ export class Member {
     this.raw.appended()
   }
 
-  /** Another member's state has come in whole; what becomes of it is Raft's to say. */
+  /** Stores a snapshot that has fully arrived; Raft decides whether to install it. */
   stage(image: StateImage): void {
     this.staged.set(place(image), image)
   }
@@ -262,7 +259,7 @@ export class Member {
     this.disk.install(image)
   }
 
-  /** All of an install, from wherever it is. */
+  /** Runs the whole install. */
   finishInstall(): void {
     this.switchState()
     this.disk.resetLog()
@@ -273,7 +270,7 @@ export class Member {
     this.raw.snapshotInstalled()
   }
 
-  /** Saves the state machine durably and forgets the log behind it, but for `keep` entries. */
+  /** Saves the state machine and compacts the log, except for `keep` entries. */
   checkpoint(keep = 0): void {
     if (this.installing !== undefined) return
     this.disk.checkpoint = this.state
