@@ -1,6 +1,6 @@
 /**
  * Makes a failing schedule smaller while it fails in the same way. What is left out changes nothing
- * that others draw (draws.ts), so most of what did not matter can go:
+ * that others draw (see SeededRandom), so most of what did not matter can go:
  *
  *     what comes after the failure ─► kinds of faults ─► faults ─► watchers ─► clients ─► operations
  *            ▲                                                                                │
