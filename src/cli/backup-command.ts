@@ -1,4 +1,4 @@
-/** `quorate backup FOLDER`: a checked snapshot in a folder, once or regularly. */
+/** `quorate backup FOLDER`: saves a verified snapshot in a folder, once or on a schedule. */
 
 import { BackupFolder } from './backup/backup-folder.ts'
 import { BackupJob } from './backup/backup-job.ts'
@@ -23,15 +23,22 @@ interface Flags {
 export function runBackup(words: readonly string[]): Promise<number> {
   const command = clientCommand(
     'backup',
-    'Saves a snapshot of the running cluster in a folder, reads it back to see that it is whole, ' +
-      'and removes older ones that are not to be kept. "quorate restore" takes each of them.',
+    'Saves a snapshot of the running cluster in a folder, verifies it, ' +
+      'and prunes older backups. Restore one with "quorate restore".',
   )
     .argument('<folder>')
-    .option('--every <duration>', 'go on, and save one so often: 30m, 6h', parseDuration)
-    .option('--keep-hourly <count>', 'the last one of so many hours', parseWholeNumber, 24)
-    .option('--keep-daily <count>', 'the last one of so many days', parseWholeNumber, 7)
-    .option('--keep-weekly <count>', 'the last one of so many weeks', parseWholeNumber, 4)
-    .option('--listen-metrics-url <url>', 'serve /metrics there, with the time of the last backup')
+    .option(
+      '--every <duration>',
+      'keep running and save a backup at this interval: 30m, 6h',
+      parseDuration,
+    )
+    .option('--keep-hourly <count>', 'number of hourly backups to keep', parseWholeNumber, 24)
+    .option('--keep-daily <count>', 'number of daily backups to keep', parseWholeNumber, 7)
+    .option('--keep-weekly <count>', 'number of weekly backups to keep', parseWholeNumber, 4)
+    .option(
+      '--listen-metrics-url <url>',
+      'serve /metrics at this URL, including the last backup time',
+    )
   return runClientCommand(command, words, async (client, [path = '']) => {
     const { every, keepHourly, keepDaily, keepWeekly, listenMetricsUrl } = command.opts<Flags>()
     const metrics = new BackupMetrics()
@@ -40,7 +47,7 @@ export function runBackup(words: readonly string[]): Promise<number> {
       folder: new BackupFolder(path),
       retention: { hourly: keepHourly, daily: keepDaily, weekly: keepWeekly },
       metrics,
-      tell: (text) => print([text]),
+      report: (text) => print([text]),
     })
     if (every === undefined) {
       await job.run()

@@ -1,4 +1,4 @@
-/** `quorate import --from …`: moves a running cluster here, or keeps a mirror of it. */
+/** `quorate import --from …`: migrates a running cluster, or mirrors it. */
 
 import { performance } from 'node:perf_hooks'
 import type { Command } from 'commander'
@@ -52,10 +52,16 @@ export function runImportCommand(words: readonly string[]): Promise<number> {
       await serveMetrics(flags.listenMetricsUrl, metrics.registry)
     }
     endWhenAsked()
-    const tell = (text: string): void => print([text])
+    const report = (text: string): void => print([text])
     const { maxTxnOps, overwrite = false, cutOver = false } = flags
     const options = { from, to, sections, maxTxnOps, overwrites: overwrite, cutsOver: cutOver }
-    const proof = await runImport(options, { metrics, lag, nowMs, tell, progress: process.stderr })
+    const proof = await runImport(options, {
+      metrics,
+      lag,
+      nowMs,
+      report,
+      progress: process.stderr,
+    })
     if (proof === undefined) print(['the import is over: another process has cut over'])
     else print(reportOf(proof))
     return 0
@@ -64,29 +70,26 @@ export function runImportCommand(words: readonly string[]): Promise<number> {
 
 function newCommand(): Command {
   const description =
-    'Copies the keys of a running cluster to another one, and then every change, until it is ended. ' +
-    'When it is started again, it goes on where it was. To move: let it run, stop the writers, and ' +
+    'Copies the keys of a running cluster to another one, then follows changes until stopped. ' +
+    'After a restart it resumes where it left off. To migrate: let it catch up, stop the writers, and ' +
     'run it once more with --cut-over; then point the clients to the new cluster.'
   return clientCommand('import', description)
-    .option('--cut-over', 'end the import when both sides are equal, and give keys their leases')
-    .option('--prefix <text>', 'only keys that begin so; may be repeated', append)
-    .option('--dest-prefix <text>', 'what they begin with in the copy; one for each', append)
-    .option('--overwrite', 'change and delete keys that the target has already')
-    .option('--max-txn-ops <count>', "the target's limit of the same name", parseWholeNumber, 128)
-    .option('--listen-metrics-url <url>', 'serve /metrics there, with the lag')
+    .option('--cut-over', 'finish the import once both sides are equal, and attach leases')
+    .option('--prefix <text>', 'copy only keys with this prefix; may be repeated', append)
+    .option('--dest-prefix <text>', 'prefix to use in the target; one for each --prefix', append)
+    .option('--overwrite', 'allow changing and deleting keys that exist in the target')
+    .option('--max-txn-ops <count>', "the target's --max-txn-ops", parseWholeNumber, 128)
+    .option('--listen-metrics-url <url>', 'serve /metrics at this URL, including the lag')
     .addOption(
-      option(
-        '--from <addresses>',
-        'servers of the cluster to copy; --endpoints are those to write to',
-      )
+      option('--from <addresses>', 'servers of the source cluster; --endpoints names the target')
         .argParser(parseEndpoints)
         .makeOptionMandatory(),
     )
-    .addOption(option('--from-cacert <file>', 'the same for --from as --cacert for --endpoints'))
-    .addOption(option('--from-cert <file>', 'as --cert'))
-    .addOption(option('--from-key <file>', 'as --key'))
-    .addOption(option('--from-user <name:password>', 'as --user'))
-    .addOption(option('--from-password <text>', 'as --password'))
+    .addOption(option('--from-cacert <file>', 'like --cacert, for the source'))
+    .addOption(option('--from-cert <file>', 'like --cert, for the source'))
+    .addOption(option('--from-key <file>', 'like --key, for the source'))
+    .addOption(option('--from-user <name:password>', 'like --user, for the source'))
+    .addOption(option('--from-password <text>', 'like --password, for the source'))
 }
 
 function append(text: string, before: readonly string[] = []): readonly string[] {
@@ -111,7 +114,7 @@ function sourceOptions(flags: Flags): Promise<ClientOptions> {
 
 function sectionsOf({ prefix = [], destPrefix = [] }: Flags): readonly Section[] {
   if (destPrefix.length > 0 && destPrefix.length !== Math.max(prefix.length, 1)) {
-    throw new UsageError('--dest-prefix is given once for each --prefix, or not at all')
+    throw new UsageError('give --dest-prefix once for each --prefix, or not at all')
   }
   const prefixes = prefix.length === 0 ? [''] : prefix
   const sections = prefixes.map((from, i) => {
@@ -127,7 +130,9 @@ function reportOf(proof: Proof): readonly string[] {
     `equal: ${keysText(keys)} on both sides, at revision ${revision} of the source`,
     `leases, each with its whole time to live: ${grouped(leases)}`,
     ...(users + roles > 0 ? [`users: ${users}, roles: ${roles}`] : []),
-    ...(isAuthEnabled ? ['clients of the new cluster log in from now on, as before'] : []),
+    ...(isAuthEnabled
+      ? ['authentication is enabled on the new cluster; clients log in as before']
+      : []),
     ...losses.map((loss) => `not carried over: ${loss}`),
     'the import is over: point the clients to the new cluster',
   ]

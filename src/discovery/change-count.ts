@@ -1,4 +1,4 @@
-/** Counts changes to the keys behind DNS answers. Cached answers are valid while it stands still. */
+/** Counts changes to the keys that DNS answers from. A change invalidates cached answers. */
 
 import { prefixRange } from '../base/key-range.ts'
 import { keyFromText } from '../base/key.ts'

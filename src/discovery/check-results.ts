@@ -1,11 +1,11 @@
-/** What the check of an instance has said, and since when. */
+/** The stored result of an instance's health check. */
 
 import type { ServiceInstance } from './service-instance.ts'
 
 export interface CheckResult {
   readonly status: 'passing' | 'critical'
   readonly output: string
-  /** When it began to be so, as `2026-01-31T12:00:00.000Z`. */
+  /** When the status last changed, as `2026-01-31T12:00:00.000Z`. */
   readonly since: string
 }
 
@@ -16,7 +16,7 @@ export function valueOfCheck(
   return Buffer.from(JSON.stringify({ host, port, check }))
 }
 
-/** Undefined when somebody else has written there. */
+/** Returns undefined if the value is not a check result. */
 export function readCheck(value: Uint8Array): CheckResult | undefined {
   try {
     const { check } = JSON.parse(Buffer.from(value).toString()) as { readonly check?: CheckResult }

@@ -1,6 +1,6 @@
 /**
- * Other data centres: clusters whose services an import copies here, below `quorate/services/NAME/`.
- * The marks of the imports tell which there are, how near they are, and how far behind their copies.
+ * Other data centres: clusters whose services an import copies to `quorate/services/NAME/`. The
+ * imports' marks show which ones exist, how near they are and how far their copies lag.
  */
 
 import { Gauge, type Registry } from 'prom-client'
@@ -10,14 +10,14 @@ import { decodeKeyValue } from '../mvcc/kv.ts'
 import type { Store } from '../mvcc/store.ts'
 
 export const MARKS = 'quorate/import/'
-/** Stands for every data centre, this one too. */
+/** Selects every data centre, including this one. */
 export const ALL_DATACENTERS = 'all'
 
-/** What the mark of an import tells beside how far it has come. */
+/** The lag fields in an import's mark. */
 export interface Pulse {
-  /** When the copy was last known to have all that its source had: milliseconds since 1970. */
+  /** When the copy was last known to be in sync, in Unix milliseconds. */
   readonly inStepAt?: number
-  /** The shortest that the source took for an answer. */
+  /** The shortest round trip to the source. */
   readonly roundTripMs?: number
 }
 
@@ -28,14 +28,14 @@ export interface Datacenter {
   readonly roundTripMs: number | null
 }
 
-/** An import tells every ten seconds that it is in step. */
+/** An import that is in sync renews its mark every ten seconds. */
 const BEHIND_SECONDS = 30
 const MARKS_MAX = 100
-/** How long the list is taken for true. */
+/** How long the list is cached. */
 const LIST_MS = 1000
 const COPY = /^quorate\/services\/([a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)\/$/
 
-/** Undefined when copies with this prefix are those of no data centre. */
+/** Returns the data centre whose copies have this prefix, if any. */
 export function datacenterOfPrefix(prefix: string): string | undefined {
   const name = COPY.exec(prefix)?.[1]
   return name === ALL_DATACENTERS ? undefined : name
@@ -45,7 +45,7 @@ export function isBehind({ lagSeconds }: Datacenter): boolean {
   return lagSeconds === null || lagSeconds > BEHIND_SECONDS
 }
 
-/** Nearest first; last those that have fallen behind. `marks` are the values of their keys. */
+/** Sorts nearest first, with lagging data centres last. `marks` are the values of the mark keys. */
 export function datacentersIn(marks: readonly Uint8Array[], nowMs: number): readonly Datacenter[] {
   const found = new Map<string, Datacenter>()
   for (const { sections, inStepAt, roundTripMs = null } of marks.flatMap(readMark)) {
@@ -68,7 +68,7 @@ interface CopyMark extends Pulse {
   readonly sections: readonly { readonly to: string }[]
 }
 
-/** Nothing when somebody else has written there. */
+/** Returns an empty list if the value is not a mark. */
 function readMark(value: Uint8Array): CopyMark[] {
   try {
     const mark = JSON.parse(Buffer.from(value).toString()) as CopyMark
@@ -78,7 +78,7 @@ function readMark(value: Uint8Array): CopyMark[] {
   }
 }
 
-/** Those that this member knows of. */
+/** The data centres known to this member. */
 export class Datacenters {
   readonly #store: Store
   readonly #wallMs: () => number
@@ -96,7 +96,7 @@ export class Datacenters {
     return this.#list
   }
 
-  /** Another one whenever their names or their order are. */
+  /** Changes whenever their names or their order change. */
   get version(): number {
     this.#refresh()
     return this.#version
@@ -104,7 +104,7 @@ export class Datacenters {
 
   #refresh(): void {
     const nowMs = this.#wallMs()
-    // Clocks are put back, too.
+    // The clock may also be set back.
     if (Math.abs(nowMs - this.#listedAtMs) < LIST_MS) return
     this.#listedAtMs = nowMs
     const list = datacentersIn(this.#marks(), nowMs)
@@ -118,7 +118,7 @@ export class Datacenters {
     const listed = (): readonly Datacenter[] => this.list
     const gauge: Gauge = new Gauge({
       name: 'quorate_datacenter_lag_seconds',
-      help: 'How long ago the copy of its services was known to have all of them.',
+      help: 'Seconds since the copy of the services of a data centre was last known to be in sync.',
       labelNames: ['datacenter'],
       registers: [registry],
       collect() {

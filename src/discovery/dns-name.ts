@@ -1,10 +1,10 @@
 /**
- * Names of DNS and the keys behind them, as SkyDNS has laid them out and CoreDNS, external-dns and
- * others read and write them: the labels in reverse.
+ * Maps DNS names to keys by reversing their labels. This is the SkyDNS layout, which CoreDNS,
+ * external-dns and others also use.
  *
  *     web.skydns.local   ↔   /skydns/local/skydns/web
  *
- * A name is in lower case and has no dot at its end. That of the root is empty.
+ * Names are lower case, without a trailing dot. The root's name is empty.
  */
 
 import { isIPv4, isIPv6, SocketAddress } from 'node:net'
@@ -18,7 +18,7 @@ const NON_ASCII = /[^\0-\x7f]/g
 /** The instance names of DNS-SD are free text, as in "Office Printer._ipp._tcp.example.com". */
 const DNS_SD_INSTANCE = /\._(tcp|udp)\./i
 
-/** `text` as a question or a record has it. Undefined when no answer can carry it. */
+/** Normalizes a name from a question or record. Returns undefined if no answer can carry it. */
 export function readName(text: string): string | undefined {
   const name = (text.endsWith('.') ? text.slice(0, -1) : text).toLowerCase()
   if (name === '') return name
@@ -30,8 +30,8 @@ export function readName(text: string): string | undefined {
 }
 
 /**
- * The name as resolvers ask for it: in lower case, with Punycode for other letters than ASCII.
- * Undefined when resolvers would refuse it.
+ * Returns the name as resolvers ask for it: lower case, with Punycode for non-ASCII letters.
+ * Returns undefined if resolvers would refuse it.
  */
 export function readHostName(text: string): string | undefined {
   const masked = text.replace(NON_ASCII, 'x')
@@ -40,7 +40,7 @@ export function readHostName(text: string): string | undefined {
   return name !== undefined && HOST_NAME.test(name) ? name : undefined
 }
 
-/** An address or a host name in the form that DNS answers with; undefined when it is neither. */
+/** Normalizes an address or a host name for DNS answers. Returns undefined if it is neither. */
 export function readHost(text: string): string | undefined {
   if (isIPv4(text)) return text
   if (isIPv6(text)) {
@@ -64,7 +64,7 @@ export function keyOfName(name: string): string {
     : SERVICE_PREFIX + name.split('.').toReversed().join('/')
 }
 
-/** Undefined for a key that stands for no name. */
+/** Returns undefined if the key is not a valid name. */
 export function nameOfKey(key: string): string | undefined {
   const labels = key.slice(SERVICE_PREFIX.length).split('/')
   return readName(
@@ -75,12 +75,12 @@ export function nameOfKey(key: string): string | undefined {
   )
 }
 
-/** `name` itself is below it too. */
+/** A zone counts as below itself. */
 export function isBelow(name: string, zone: string): boolean {
   return zone === '' || name === zone || name.endsWith(`.${zone}`)
 }
 
-/** The innermost of the zones that `name` is in. */
+/** Returns the innermost zone that contains `name`. */
 export function zoneOf(name: string, zones: readonly string[]): string | undefined {
   let found: string | undefined
   for (const zone of zones) {
@@ -89,7 +89,7 @@ export function zoneOf(name: string, zones: readonly string[]): string | undefin
   return found
 }
 
-/** What stands before the innermost of the zones that `name` is in, and that zone. */
+/** Splits `name` into the labels before its innermost zone, and that zone. */
 export function splitName(
   name: string,
   zones: readonly string[],
@@ -99,7 +99,7 @@ export function splitName(
   return [name.slice(0, -zone.length - 1), zone]
 }
 
-/** Parts that are empty are left out. */
+/** Skips empty parts. */
 export function joinNames(...parts: readonly (string | undefined)[]): string {
   return parts.filter((part) => part !== undefined && part !== '').join('.')
 }

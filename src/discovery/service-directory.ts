@@ -1,6 +1,6 @@
 /**
- * The entries below a name, read from this member's own store: also while no member leads. What this
- * data centre does not know is looked for in the copies from others, nearest first.
+ * Looks up the entries below a name in this member's own store, which works without a leader. Names
+ * unknown in this data centre are looked up in the copies of others, nearest first.
  */
 
 import { keyFromText, keyToBytes } from '../base/key.ts'
@@ -19,7 +19,7 @@ import { homeKey, keyIn } from './service-keys.ts'
 export interface DirectoryState {
   readonly store: Store
   readonly leases: LeaseTable
-  /** Grows with each change of a key below /skydns/, here or in a copy. */
+  /** Increases whenever a key below /skydns/ changes, here or in a copy. */
   readonly changeCount: () => number
   readonly datacenters: Pick<Datacenters, 'list' | 'version'>
 }
@@ -30,13 +30,13 @@ export function directoryState(member: MemberView): DirectoryState {
   return { store, leases, changeCount: countChanges(member), datacenters }
 }
 
-/** What one question may cost the thread that all else runs on: below a name, and in all. */
+/** Limit the main-thread work for one question: per name, and in total. */
 const ENTRIES_MAX = 500
 const READS_MAX = 2000
-/** An entry counts once for each of these: nobody's host has so long a name. */
+/** An entry counts as one read per this many bytes, which is more than any host name needs. */
 const ENTRY_BYTES = 1024
 const WILDCARDS: ReadonlySet<string> = new Set(['*', 'any'])
-/** Copies have no leases that would tell how long an entry may be remembered. */
+/** Copies have no lease to derive a TTL from. */
 const COPY_TTL = 30
 /** Limits the log lines about unreadable records, and the memory for those already reported. */
 const REPORTS_MAX = 1000
@@ -44,10 +44,10 @@ const UNREADABLE =
   'ignoring a DNS record: its value must be a JSON object with a "text", or with a "host" that is ' +
   'an address or a host name'
 
-/** A name, and where its entries are. */
+/** A name and the data centre to look it up in. */
 interface Place {
   readonly name: string
-  /** Undefined for this one. */
+  /** Undefined for this data centre. */
   readonly datacenter?: string
 }
 
@@ -61,7 +61,7 @@ export class ServiceDirectory {
   #seen = { generation: -1, changes: -1, order: -1 }
   #version = 0
 
-  /** `ownName` is that of this data centre, if it has one. */
+  /** `ownName` is the name of this data centre, if it has one. */
   constructor(state: DirectoryState, zones: readonly string[], ownName = '', logger?: Logger) {
     this.#logger = logger
     this.#state = state
@@ -69,12 +69,12 @@ export class ServiceDirectory {
     this.#ownName = ownName
   }
 
-  /** Before each question. Entries can lead to others on and on, and whoever writes them may err. */
+  /** Resets the read budget. Call before each question: entries can form very long chains. */
   begin(): void {
     this.#readsLeft = READS_MAX
   }
 
-  /** What the question has read so far. */
+  /** The number of reads for the current question so far. */
   get reads(): number {
     return READS_MAX - this.#readsLeft
   }
@@ -83,7 +83,7 @@ export class ServiceDirectory {
     return this.#state.store.currentRevision
   }
 
-  /** Grows whenever an entry may be another. Asked for with each question. */
+  /** Increases whenever an entry may have changed. Read for every question. */
   get version(): number {
     const { store, changeCount, datacenters } = this.#state
     const [generation, changes, order] = [store.generation, changeCount(), datacenters.version]
@@ -95,7 +95,7 @@ export class ServiceDirectory {
     return this.#version
   }
 
-  /** Entries of the name alone; undefined when there is no such name. */
+  /** Returns the entries at exactly this name, or undefined if there are none. */
   at(name: string): readonly ServiceEntry[] | undefined {
     for (const place of this.#places(name)) {
       const entries = this.#at(place)
@@ -105,8 +105,8 @@ export class ServiceDirectory {
   }
 
   /**
-   * All below the name, or else those of the name alone. The label `*`, or `any`, stands for
-   * whatever is there.
+   * Returns the entries below the name, or failing that, those at the name itself. The labels `*`
+   * and `any` are wildcards.
    */
   below(name: string): readonly ServiceEntry[] | undefined {
     for (const place of this.#places(name)) {
@@ -116,12 +116,12 @@ export class ServiceDirectory {
     return undefined
   }
 
-  /** The same, in this data centre alone. */
+  /** Like `below`, but only in this data centre. */
   ownBelow(name: string): readonly ServiceEntry[] | undefined {
     return this.#below({ name })
   }
 
-  /** `web.skydns.local` may be anywhere; `web.dc2.skydns.local` is here, or in dc2. */
+  /** `web.skydns.local` may be in any data centre; `web.dc2.skydns.local` is here or in dc2. */
   *#places(name: string): Generator<Place, void> {
     yield { name }
     const { list } = this.#state.datacenters
@@ -189,7 +189,7 @@ export class ServiceDirectory {
     return lease === 0n ? undefined : this.#state.leases.get(lease)?.ttl
   }
 
-  /** Its names say where it is: here the same ones may stand for others. */
+  /** Adds the data centre to the entry's names, which could otherwise refer to local services. */
   #named(entry: ServiceEntry, datacenter: string | undefined): ServiceEntry {
     if (datacenter === undefined) return entry
     const there = (name: string): string => {
@@ -209,8 +209,8 @@ function matches(key: string, segments: readonly string[]): boolean {
 }
 
 /**
- * Entries that name a group belong to different answers. The one nearest to the name says which group
- * this answer is for; when others as near disagree, all are in it.
+ * Keeps the entries of one group: that of the entry nearest to the name. If equally near entries
+ * disagree, all entries are kept.
  */
 function sameGroup(entries: readonly ServiceEntry[]): readonly ServiceEntry[] {
   if (entries.every(({ group }) => group === '')) return entries

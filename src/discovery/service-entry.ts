@@ -1,26 +1,26 @@
-/** What the value of a key below /skydns tells: the fields of SkyDNS, as JSON. */
+/** Parses the value of a key below /skydns: a JSON object with SkyDNS's fields. */
 
 import { isIPv4, isIPv6 } from 'node:net'
 import { nameOfKey, readHost } from './dns-name.ts'
 
-/** What it stands for: an address, another host, or a text, which may have a host beside it. */
+/** An entry is an address, another host's name, or a text with an optional host. */
 export type EntryKind = 'A' | 'AAAA' | 'name' | 'text'
 
 export interface ServiceEntry {
   readonly key: string
-  /** What the key stands for. */
+  /** The DNS name of the key. */
   readonly name: string
-  /** An address, or a name as `readHost` gives it; empty when there is none. */
+  /** An address or a name, normalized by `readHost`. Empty if there is none. */
   readonly host: string
   readonly kind: EntryKind
   readonly port: number
   readonly priority: number
-  /** 0 when it has none. */
+  /** 0 if not set. */
   readonly weight: number
   readonly text: string
   readonly isMail: boolean
   readonly ttl: number
-  /** How many labels the names of its records lose on the left. */
+  /** The number of leading labels to strip from target names. */
   readonly targetStrip: number
   readonly group: string
 }
@@ -34,8 +34,8 @@ const JSON_STRING = /"[^"\\]*(?:\\.[^"\\]*)*(?:"(\s*:)?)?/gs
 const UTF8 = new TextDecoder()
 
 /**
- * `leaseTtl` is that of the key's lease: nobody is to remember a host for longer than it may have
- * been dead. Undefined for what is no entry; CoreDNS then answers nothing at all for the name.
+ * `leaseTtl` is the TTL of the key's lease. It caps the record's TTL, so that clients do not cache
+ * a dead host for long. Returns undefined for an invalid entry; CoreDNS would fail the whole name.
  */
 export function readEntry(
   key: string,
@@ -100,7 +100,7 @@ function stringOf(value: unknown): string {
   return typeof value === 'string' ? value : ''
 }
 
-/** Some write numbers in quotes. */
+/** Also accepts quoted numbers, which some tools write. */
 function numberOf(value: unknown, max: number): number {
   const number = typeof value === 'string' ? Number(value) : value
   return Number.isInteger(number) ? Math.min(Math.max(number as number, 0), max) : 0

@@ -1,4 +1,4 @@
-/** One instance of a service, as the key and the value that DNS answers from. */
+/** Converts between a service instance and the key and value that DNS answers from. */
 
 import { createHash } from 'node:crypto'
 import { decodeKeyValue } from '../codec/mvccpb.ts'
@@ -8,40 +8,40 @@ import { readEntry } from './service-entry.ts'
 import { checkKeyOf, datacenterOfKey, homeKey, keyIn } from './service-keys.ts'
 
 export const DEFAULT_ZONE = 'skydns.local'
-/** What a zone says of itself, and names that stand for addresses, which `PTR` asks for. */
+/** Names that are not services: the zone's own records, and reverse (`PTR`) names. */
 const NO_SERVICE = /^(ns|apex)\.dns(\.|$)|(^|\.)arpa$/
 
 export interface ServiceInstance {
   /** `web` is `web.skydns.local` in DNS. */
   readonly service: string
-  /** Tells apart the instances of a service. */
+  /** Unique within the service. */
   readonly id: string
-  /** An address, or the name of a host. */
+  /** An address or a host name. */
   readonly host: string
   readonly port: number
   readonly priority?: number | undefined
   readonly weight?: number | undefined
   readonly text?: string | undefined
-  /** The other data centre that it is in. */
+  /** Set if the instance is in another data centre. */
   readonly datacenter?: string | undefined
 }
 
-/** All below a name, in a zone. */
+/** Selects all instances below a name in a zone. */
 export interface ServiceScope {
   /** Empty for every service of the zone. */
   readonly service: string
-  /** Empty for all zones; names of services have theirs at the end then. */
+  /** Empty for all zones; service names then include their zone. */
   readonly zone: string
-  /** Undefined for this one. */
+  /** Undefined for this data centre. */
   readonly datacenter?: string | undefined
 }
 
-/** As requests have it. */
+/** Returns the key range of the scope's instances. */
 export function rangeOfScope(scope: ServiceScope): { key: Key; rangeEnd: Key } {
   return rangeBelow(keyOfScope(scope))
 }
 
-/** Of what the checks of the same instances say. */
+/** Returns the key range of the scope's check results. */
 export function rangeOfChecks(scope: ServiceScope): { key: Key; rangeEnd: Key } {
   return rangeBelow(checkKeyOf(keyOfScope(scope)))
 }
@@ -52,23 +52,23 @@ function keyOfScope({ service, zone, datacenter }: ServiceScope): string {
 }
 
 function rangeBelow(key: string): { key: Key; rangeEnd: Key } {
-  // The character behind the slash ends the range.
+  // "0" is the character after "/".
   return { key: keyFromText(`${key}/`), rangeEnd: keyFromText(`${key}0`) }
 }
 
-/** Throws a sentence when no name can be made of it. */
+/** Throws if the parts do not form a valid DNS name. */
 export function keyOfInstance(service: string, id: string, zone: string): string {
   const name = readHostName(joinNames(labelOf(id), service, zone))
   if (name === undefined || id === '' || service === '') {
     throw new Error(
-      `"${service}", "${id}" and "${zone}" make no name for DNS: use letters, digits, - and _, ` +
+      `"${service}", "${id}" and "${zone}" do not form a DNS name: use letters, digits, - and _, ` +
         'at most 63 between two dots',
     )
   }
   return keyOfName(name)
 }
 
-/** Any id becomes one label. A hash keeps ids apart that lose more than their dots. */
+/** Turns any id into one label. A hash keeps ids distinct when more than dots are replaced. */
 function labelOf(id: string): string {
   const label = readHostName(id.replaceAll('.', '-'))
   if (label !== undefined && !label.includes('.')) return label
@@ -76,7 +76,7 @@ function labelOf(id: string): string {
   return `${id.replace(/\W/g, '-').slice(0, 54)}-${hash}`
 }
 
-/** What is undefined is left out. */
+/** Omits undefined fields. */
 export function valueOfInstance(fields: Pick<ServiceInstance, 'host' | 'port' | 'weight'>): Buffer {
   return Buffer.from(JSON.stringify({ ...fields, host: readHost(fields.host) ?? fields.host }))
 }
@@ -87,7 +87,7 @@ export function addressOf({ host, port }: Pick<ServiceInstance, 'host' | 'port'>
   return `${host.includes(':') ? `[${host}]` : host}:${port}`
 }
 
-/** Undefined for a record that is no instance of a service in the zone. */
+/** Returns undefined if the record is not an instance of a service in the zone. */
 export function instanceOf(record: Uint8Array, givenZone: string): ServiceInstance | undefined {
   const { key, value } = decodeKeyValue(record)
   const storedKey = Buffer.from(keyToBytes(key)).toString()
@@ -101,7 +101,7 @@ export function instanceOf(record: Uint8Array, givenZone: string): ServiceInstan
     .slice(1)
     .toReversed()
   const name = readHostName(labels.join('.'))
-  // DNS never finds a key whose name has capitals, blanks or dots between two slashes.
+  // DNS never finds a key with capitals, spaces or dots in a path segment.
   if (name === undefined || !text.startsWith(`${keyOfName(name)}/`)) return undefined
   if (entry === undefined || entry.host === '' || name === zone || !isBelow(name, zone))
     return undefined

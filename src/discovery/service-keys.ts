@@ -1,10 +1,10 @@
 /**
- * Where an instance has its keys:
+ * The keys of a service instance:
  *
- *     /skydns/local/skydns/web/one                       what DNS answers from; other programs read it too
- *     quorate/checks/local/skydns/web/one                what its check has said, also while the first is gone
- *     quorate/services/dc2/local/skydns/web/one          the copies of both, of one that is in the data
- *     quorate/service-checks/dc2/local/skydns/web/one    centre dc2
+ *     /skydns/local/skydns/web/one                       the record that DNS and other programs read
+ *     quorate/checks/local/skydns/web/one                its check result, kept while it is unlisted
+ *     quorate/services/dc2/local/skydns/web/one          copies of both keys, for an instance in
+ *     quorate/service-checks/dc2/local/skydns/web/one    data centre dc2
  */
 
 const HOME = '/skydns'
@@ -12,14 +12,14 @@ export const CHECKS = 'quorate/checks/'
 export const COPIES = 'quorate/services/'
 export const COPIED_CHECKS = 'quorate/service-checks/'
 
-/** For the key of a service, in this data centre or in the copy of another one. */
+/** Maps an instance's key, local or copied, to the key of its check result. */
 export function checkKeyOf(key: string): string {
   const datacenter = datacenterOfKey(key)
   const path = homeKey(key).slice(HOME.length)
   return datacenter === undefined ? CHECKS + path.slice(1) : COPIED_CHECKS + datacenter + path
 }
 
-/** For a key below /skydns, the one that it has here. Undefined is this data centre. */
+/** Maps a key below /skydns to the local key of its copy. Undefined means this data centre. */
 export function keyIn(datacenter: string | undefined, key: string): string {
   return datacenter === undefined ? key : COPIES + datacenter + key.slice(HOME.length)
 }
@@ -29,7 +29,7 @@ export function datacenterOfKey(key: string): string | undefined {
   return start && key.slice(start.length, key.indexOf('/', start.length))
 }
 
-/** The key below /skydns that belongs to any of these. */
+/** Maps any of the keys above to the corresponding key below /skydns. */
 export function homeKey(key: string): string {
   if (key.startsWith(CHECKS)) return `${HOME}/${key.slice(CHECKS.length)}`
   const datacenter = datacenterOfKey(key)

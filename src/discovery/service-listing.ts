@@ -1,4 +1,4 @@
-/** Instances of services as clients list them: of this data centre, of another one, or of all. */
+/** Lists service instances for clients: from this data centre, another one, or all. */
 
 import { keyFromText, ZERO_KEY } from '../base/key.ts'
 import { endOfPrefix } from '../base/key-range.ts'
@@ -16,15 +16,15 @@ import {
   type ServiceScope,
 } from './service-instance.ts'
 
-/** With the rights of whoever asks. */
+/** Reads with the caller's permissions. */
 export type ReadRange = (request: RangeRequestInput) => Promise<RangeResponse>
 
 export interface ServiceListing {
   readonly revision: number
-  /** Nearest first; when others than this one were asked for. */
+  /** Nearest first. Present when other data centres were requested. */
   readonly datacenters?: readonly Datacenter[]
   readonly instances: readonly CheckedInstance[]
-  /** Those that are not found now, for their check fails. */
+  /** Instances that are unlisted because their check fails. */
   readonly failing: readonly CheckedInstance[]
 }
 
@@ -32,18 +32,18 @@ export interface CheckedInstance extends ServiceInstance {
   readonly check?: CheckResult
 }
 
-/** There is no copy from it. */
+/** No services are copied from that data centre. */
 export class UnknownDatacenterError extends Error {
   override readonly name = 'UnknownDatacenterError'
 }
 
-/** Every scope in which `scope` has to look, this data centre's first. */
+/** The scopes to search, starting with this data centre's. */
 export interface FoundScopes {
   readonly scopes: readonly ServiceScope[]
   readonly datacenters?: readonly Datacenter[]
 }
 
-/** `isOwn` is asked about a name that no copy has. */
+/** `isOwn` is called for a data centre name that matches no copy. */
 export async function findScopes(
   read: ReadRange,
   scope: ServiceScope,
@@ -78,7 +78,7 @@ export async function listServices(
   const instances: CheckedInstance[] = []
   const failing: CheckedInstance[] = []
   for (const scope of scopes) {
-    // All of them as they were at one revision, so that a watch can go on behind it.
+    // Read every scope at the same revision, so that a watch can continue from it.
     const { header, kvs } = await read({ ...rangeOfScope(scope), revision })
     revision ||= header?.revision ?? 0
     const found = kvs.flatMap((record) => instanceOf(record, scope.zone) ?? [])
@@ -94,14 +94,14 @@ export async function listServices(
   return { revision, ...(datacenters && { datacenters }), instances, failing }
 }
 
-/** Every instance that has a check, by what that says. */
+/** Returns every instance that has a check result. */
 async function readChecked(
   read: ReadRange,
   scope: ServiceScope,
   revision: number,
 ): Promise<readonly CheckedInstance[]> {
   const { kvs } = await read({ ...rangeOfChecks(scope), revision }).catch((error: unknown) => {
-    // Those who may read services alone see them without.
+    // A user who may read services but not checks sees the instances without their results.
     if (isDenied(error)) return { kvs: [] }
     throw error
   })

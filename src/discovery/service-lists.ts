@@ -1,5 +1,5 @@
 /**
- * Services as lists over HTTP, for programs that do not ask DNS:
+ * Lists services over HTTP, for programs that do not use DNS:
  *
  *     GET /services?name=web                          {"revision":7,"instances":[…]}
  *     GET /services?name=web&revision=7&wait=30s      the same, once it has changed since
@@ -7,7 +7,7 @@
  *     GET /services/prometheus?name=web               for http_sd_configs
  *     GET /services/datacenter                        {"name":"dc1"}, which is this one
  *
- * Lists are reads of the keys, with the rights of whoever asks.
+ * The keys are read with the caller's permissions.
  */
 
 import { awaitable } from '../base/pending.ts'
@@ -41,13 +41,13 @@ const PROMETHEUS_PATH = '/services/prometheus'
 const DATACENTER_PATH = '/services/datacenter'
 const PATHS: ReadonlySet<string> = new Set([PATH, PROMETHEUS_PATH, DATACENTER_PATH])
 const HEADERS = { 'content-type': 'application/json', 'cache-control': 'no-store' }
-/** Below the 60 s after which nginx gives up on an answer, and the 50 s usual with HAProxy. */
+/** Below nginx's 60 s response timeout and the 50 s that is usual with HAProxy. */
 const WAIT_MS = 45_000
 const WAIT_MAX_MS = 600_000
 
 type Listing = Omit<ServiceListing, 'failing'> & Partial<ServiceListing>
 
-/** Questions that wait for a change; each has a watcher. */
+/** Limits the requests waiting for a change; each holds a watcher. */
 const WAITING_MAX = 20_000
 const TOO_MANY = new StatusError(
   STATUS.RESOURCE_EXHAUSTED,
@@ -69,11 +69,12 @@ export class ServiceLists {
   readonly #ownName: string
   #waiting = 0
 
-  /** `methods` as clients call them, behind their guards. */
+  /** `methods` must include their guards, as for client calls. */
   constructor(methods: readonly Method[], { logger, wallMs, datacenter }: ServiceListOptions) {
     const range = methods.find(({ path }) => path === KVService.range.path)
     const watch = methods.find(({ path }) => path === WatchService.watch.path)
-    if (range?.kind !== 'unary' || watch?.kind !== 'bidi') throw new Error('keys can be read')
+    if (range?.kind !== 'unary' || watch?.kind !== 'bidi')
+      throw new Error('Range and Watch must be registered')
     this.#range = range
     this.#watch = watch
     this.#logger = logger
@@ -81,7 +82,7 @@ export class ServiceLists {
     this.#ownName = datacenter
   }
 
-  /** False when the path is another; then nothing was answered. */
+  /** Returns false, without responding, if the path is not one of these routes. */
   handle(path: string, request: HttpRequest, response: HttpResponse): boolean {
     if (!PATHS.has(path)) return false
     if (request.method !== 'GET') {
@@ -133,7 +134,7 @@ export class ServiceLists {
     }
   }
 
-  /** Resolves when something in the scopes has changed behind the revision, or the time is over. */
+  /** Resolves when a scope changes after `revision`, or when the wait times out. */
   async #changed(
     scopes: readonly ServiceScope[],
     revision: number,
@@ -169,7 +170,7 @@ export class ServiceLists {
         const responses: ResponseStream<unknown> = {
           send: (answer) => {
             const { events, canceled } = decodeWatchResponse(method.codec.encode(answer))
-            // Cancelled: the history behind that revision is gone, and so it has changed.
+            // A cancelled watch means the revision was compacted, so assume a change.
             if (events.length > 0 || canceled) end()
             return true
           },
@@ -190,7 +191,7 @@ export class ServiceLists {
     if (thrown instanceof UnknownDatacenterError) {
       return new StatusError(STATUS.NOT_FOUND, thrown.message)
     }
-    this.#logger.error('a list of services failed unexpectedly', { error: thrown })
+    this.#logger.error('listing services failed unexpectedly', { error: thrown })
     return new StatusError(STATUS.INTERNAL, 'internal error')
   }
 }

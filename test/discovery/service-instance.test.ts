@@ -32,7 +32,7 @@ test.each([
 test.each(['*', 'web:80', 'me@home', 'a..b', '', 'x'.repeat(64)])(
   'refuses the name "%s"',
   (name) => {
-    expect(() => keyOfInstance(name, '1', ZONE)).toThrow('make no name for DNS: use letters')
+    expect(() => keyOfInstance(name, '1', ZONE)).toThrow('do not form a DNS name: use letters')
   },
 )
 

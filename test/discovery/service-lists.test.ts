@@ -21,7 +21,7 @@ async function get(path: string): Promise<unknown> {
   return response.json()
 }
 
-test('instances, of one service and of all', async () => {
+test('lists the instances of one service and of all', async () => {
   const one = { service: 'web', id: 'one', host: '10.0.0.1', port: 80 }
   expect(await get('/services?name=web')).toMatchObject({
     revision: 4,
@@ -40,7 +40,7 @@ test('instances, of one service and of all', async () => {
   })
 })
 
-test('targets for Prometheus', async () => {
+test('lists targets for Prometheus', async () => {
   expect(await get('/services/prometheus?name=web')).toEqual([
     {
       targets: ['10.0.0.1:80'],
@@ -53,17 +53,17 @@ test('targets for Prometheus', async () => {
   ])
 })
 
-test('a question with a revision waits for a change behind it, or for its time', async () => {
+test('a request with a revision waits for a later change or for its timeout', async () => {
   expect(await get('/services?name=new&revision=4&wait=10ms')).toMatchObject({ instances: [] })
   const changed = get('/services?name=new&revision=4&wait=10m')
   await put('new/one', '{"host":"10.0.0.9"}')
   expect(await changed).toMatchObject({ revision: 5, instances: [{ host: '10.0.0.9' }] })
-  // What has happened since is no reason to wait.
+  // It returns immediately if the change has already happened.
   expect(await get('/services?name=new&revision=4&wait=10m')).toMatchObject({ revision: 5 })
   expect(await get('/services?revision=x')).toMatchObject({ code: 3 })
 })
 
-test('a question that is refused does not wait for its time', async () => {
+test('a refused request does not wait for its timeout', async () => {
   const started = vi.spyOn(globalThis, 'setTimeout')
   const cleared = vi.spyOn(globalThis, 'clearTimeout')
   const headers = { 'grpc-metadata-client-api-version': '\xff' }
@@ -74,7 +74,7 @@ test('a question that is refused does not wait for its time', async () => {
   vi.restoreAllMocks()
 })
 
-test('instances of another data centre, and of all: this one first', async () => {
+test('lists the instances of another data centre, or of all with this one first', async () => {
   const sections = [{ from: '/skydns/', to: 'quorate/services/dc2/' }]
   const mark = { sections, position: { revision: 1 }, inStepAt: Date.now() - 100_000 }
   const entry = Buffer.from('{"host":"10.2.0.1","port":80}')
@@ -113,7 +113,7 @@ test('instances of another data centre, and of all: this one first', async () =>
   ])
 })
 
-test('what their checks have said, also of those that are not found', async () => {
+test('includes check results, even for unlisted instances', async () => {
   const check = { status: 'critical', output: 'HTTP status 503', since: '2026-01-31T12:00:00.000Z' }
   const passing = { ...check, status: 'passing' }
   const call = callerOf(server.server)
@@ -130,7 +130,7 @@ test('what their checks have said, also of those that are not found', async () =
   expect(found).not.toHaveProperty('failing')
 })
 
-test('what a zone says of itself, and of addresses, is no service', async () => {
+test('does not list zone records or reverse names as services', async () => {
   const call = callerOf(server.server)
   const instances = async (): Promise<unknown> => Object(await get('/services?zone=')).instances
   const before = await instances()

@@ -67,7 +67,7 @@ test('a forwarder that leads back is found out, and not asked', async () => {
   // It names itself, and another one that asks it.
   const server = await bed.startQuorate({ args: args(second, second, first, third) })
   for (const port of [second, first]) {
-    const found = `asks this server in turn.*127.0.0.1:${port}`
+    const found = `forwards back to this server;.*127.0.0.1:${port}`
     await server.child.waitForOutput(new RegExp(found))
   }
   await expect(resolverAt(second).resolve4('a.example.com')).rejects.toMatchObject({

@@ -1,12 +1,10 @@
 /**
- * The folder of the backups, of one cluster or of several. A file that has its name is whole and was
- * checked; one that is being written has another. Files with other names are nobody's business here,
- * and each cluster sees its own alone.
+ * A folder of backups, which several clusters may share. A file gets its final name only when it is
+ * complete and verified. Each cluster sees only its own backups, and other files are ignored.
  *
- *   quorate-cdf818194e3a8c32-20261222T120000Z.db         a snapshot: its cluster, and the time at which
- *                                                        it was begun (UTC)
- *   quorate-cdf818194e3a8c32-20261222T130000Z.db.part    one that is being written, or was interrupted
- *   quorate-20261222T110000Z.db                          as earlier versions named it: its members tell
+ * - `quorate-cdf818194e3a8c32-20261222T120000Z.db`: cluster id and start time (UTC)
+ * - `quorate-cdf818194e3a8c32-20261222T130000Z.db.part`: being written, or interrupted
+ * - `quorate-20261222T110000Z.db`: from an earlier version; its members identify the cluster
  */
 
 import { readdir, rename, rm, stat } from 'node:fs/promises'
@@ -25,7 +23,7 @@ export interface Backup {
 
 const NAME = /^quorate-(?:([0-9a-f]{16})-)?(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.db$/
 const PART = '.part'
-/** What is being written changes all the time: a server gives up on a reader sooner than this. */
+/** A partial file untouched for this long is abandoned: servers drop a stalled reader sooner. */
 const ABANDONED_MS = 600_000
 
 export class BackupFolder {
@@ -35,22 +33,22 @@ export class BackupFolder {
     this.#path = path
   }
 
-  /** Those of one cluster, or all. Newest first; none when there is no such folder yet. */
+  /** Lists the backups of one cluster, or of all, newest first. A missing folder has none. */
   async list(cluster?: SourceCluster): Promise<readonly Backup[]> {
     const names = await readdir(this.#path).catch(() => [])
     const backups = names.flatMap((name) => {
       const parts = partsOf(name)
       const path = join(this.#path, name)
-      if (parts === undefined || !isOf(cluster, parts.clusterId, path)) return []
+      if (parts === undefined || !belongsTo(cluster, parts.clusterId, path)) return []
       return [{ path, timeMs: parts.timeMs }]
     })
     return backups.toSorted((a, b) => b.timeMs - a.timeMs)
   }
 
-  /** Where to write a new one. Removes what earlier ones have left that were interrupted. */
+  /** Returns the path for a new backup, after removing the remains of interrupted ones. */
   async begin({ id }: SourceCluster, timeMs: number): Promise<string> {
     await makeFolder(this.#path).catch((error: unknown) => {
-      throw new Error(`there can be no folder ${this.#path}: ${reasonOf(error)}`, { cause: error })
+      throw new Error(`cannot create folder ${this.#path}: ${reasonOf(error)}`, { cause: error })
     })
     for (const name of await readdir(this.#path)) {
       const parts = name.endsWith(PART) ? partsOf(name.slice(0, -PART.length)) : undefined
@@ -62,7 +60,7 @@ export class BackupFolder {
     return join(this.#path, nameOf(id, timeMs) + PART)
   }
 
-  /** Gives the file its name, once it is known to be good. */
+  /** Gives a verified file its final name. */
   async finish(part: string): Promise<string> {
     const path = part.slice(0, -PART.length)
     await rename(part, path)
@@ -71,10 +69,10 @@ export class BackupFolder {
   }
 
   /**
-   * Removes what is not to be kept of a cluster's, up to `untilMs`; the paths. Later ones are from a clock
-   * that was ahead, and would take the places of those that are made now.
+   * Removes a cluster's expired backups up to `untilMs` and returns their paths. Later backups come
+   * from a clock that ran ahead; counting them would displace the ones being made now.
    */
-  async thinOut(
+  async prune(
     cluster: SourceCluster,
     retention: Retention,
     untilMs: number,
@@ -96,7 +94,7 @@ function nameOf(clusterId: string, timeMs: number): string {
 }
 
 interface NameParts {
-  /** Undefined in a name of earlier versions. */
+  /** Undefined in names from earlier versions. */
   readonly clusterId: string | undefined
   readonly timeMs: number
 }
@@ -108,7 +106,11 @@ function partsOf(name: string): NameParts | undefined {
   return { clusterId: match[1], timeMs: Date.UTC(year, month - 1, ...rest) }
 }
 
-function isOf(cluster: SourceCluster | undefined, id: string | undefined, path: string): boolean {
+function belongsTo(
+  cluster: SourceCluster | undefined,
+  id: string | undefined,
+  path: string,
+): boolean {
   if (cluster === undefined) return true
   return id === undefined ? isSnapshotOf(path, cluster) : id === cluster.id
 }

@@ -1,9 +1,9 @@
 /**
- * Makes backups, one or one after the other:
+ * Makes backups, once or repeatedly:
  *
- *   snapshot ─► *.part ─► read back ─► its name ─► older ones thinned out
+ * snapshot ─► *.part ─► verify ─► rename ─► prune older backups
  *
- * Whatever fails on the way, the backups that are there stay.
+ * A failure at any step leaves the existing backups in place.
  */
 
 import { rm } from 'node:fs/promises'
@@ -23,13 +23,13 @@ export interface BackupJobParts {
   readonly folder: BackupFolder
   readonly retention: Retention
   readonly metrics: BackupMetrics
-  /** Takes a sentence for the operator. */
-  readonly tell: (text: string) => void
+  /** Prints a message for the operator. */
+  readonly report: (text: string) => void
 }
 
-/** After a failure, unless the next backup is due sooner. */
+/** The delay after a failure, unless the next backup is due sooner. */
 const RETRY_MS = 60_000
-/** A timer takes 24 days at most, and does not know how long a machine has slept. */
+/** Timers are limited to 24 days and do not count the time that a machine is suspended. */
 const LONGEST_WAIT_MS = 60_000
 
 export class BackupJob {
@@ -39,9 +39,9 @@ export class BackupJob {
     this.#parts = parts
   }
 
-  /** Rejects when there is no new backup in the end. */
+  /** Makes one backup. Rejects if it could not be saved. */
   async run(): Promise<void> {
-    const { folder, retention, metrics, tell } = this.#parts
+    const { folder, retention, metrics, report } = this.#parts
     const timeMs = Date.now()
     const client = new EtcdClient(this.#parts.client)
     let part: string | undefined
@@ -53,7 +53,7 @@ export class BackupJob {
       const checked = await checkSnapshot(part)
       const path = await folder.finish(part)
       metrics.countSuccess({ ...checked, timeMs })
-      tell(`saved ${path}: revision ${checked.revision}, ${sizeText(checked.bytes)}`)
+      report(`saved ${path}: revision ${checked.revision}, ${sizeText(checked.bytes)}`)
     } catch (error) {
       metrics.countFailure()
       if (part !== undefined) await rm(part, { force: true })
@@ -61,12 +61,12 @@ export class BackupJob {
     } finally {
       await client.close()
     }
-    for (const path of await folder.thinOut(cluster, retention, timeMs)) tell(`removed ${path}`)
+    for (const path of await folder.prune(cluster, retention, timeMs)) report(`removed ${path}`)
   }
 
-  /** One backup each `everyMs`, counted from the newest that is there, unless that is from the future. */
+  /** Makes a backup every `everyMs`, counting from the newest one that is not in the future. */
   async repeat(everyMs: number): Promise<never> {
-    const { folder, metrics, tell } = this.#parts
+    const { folder, metrics, report } = this.#parts
     const nowMs = Date.now()
     const backups = await folder.list(await this.#findSource())
     const newest = backups.find(({ timeMs }) => timeMs <= nowMs)?.timeMs ?? 0
@@ -78,13 +78,13 @@ export class BackupJob {
         await this.run()
         dueMs = startMs + everyMs
       } catch (error) {
-        tell(`no backup was made: ${reasonOf(error)}`)
+        report(`no backup was made: ${reasonOf(error)}`)
         dueMs = startMs + Math.min(everyMs, RETRY_MS)
       }
     }
   }
 
-  /** Undefined when it does not answer: the next backup tells why. */
+  /** Returns undefined if the cluster does not respond; the next backup reports why. */
   async #findSource(): Promise<SourceCluster | undefined> {
     const client = new EtcdClient(this.#parts.client)
     try {
@@ -97,7 +97,7 @@ export class BackupJob {
   }
 }
 
-/** It is never further off than `longestMs`, unless the clock was put back. */
+/** Returns early if `timeMs` is more than `longestMs` away, which means the clock was set back. */
 async function waitUntil(timeMs: number, longestMs: number): Promise<void> {
   for (;;) {
     const leftMs = timeMs - Date.now()

@@ -1,4 +1,4 @@
-/** What tells an operator whether there is a backup, and how old it is. */
+/** Metrics that show whether a backup exists and how old it is. */
 
 import { Counter, Gauge, Registry } from 'prom-client'
 
@@ -13,7 +13,7 @@ export class BackupMetrics {
   readonly #registers = { registers: [this.registry] }
   readonly #lastSuccess = new Gauge({
     name: 'quorate_backup_last_success_timestamp_seconds',
-    help: 'When the newest good backup was begun, in seconds since 1970; 0 when there is none.',
+    help: 'Unix time at which the newest successful backup started; 0 if there is none.',
     ...this.#registers,
   })
   readonly #sizeBytes = new Gauge({
@@ -28,11 +28,11 @@ export class BackupMetrics {
   })
   readonly #failures = new Counter({
     name: 'quorate_backup_failures_total',
-    help: 'The backups that could not be made.',
+    help: 'The number of failed backups.',
     ...this.#registers,
   })
 
-  /** One that was there before this process. */
+  /** Records a backup made before this process started. */
   foundBackup(timeMs: number): void {
     this.#lastSuccess.set(timeMs / 1000)
   }

@@ -1,6 +1,6 @@
 /**
- * Which backups stay. Time is cut into hours, days and weeks; of each of the newest so many that have a
- * backup, the last one is kept. So history thins out with its age, and a pause takes nothing away.
+ * Decides which backups to keep: the last one in each of the newest N hours, days and weeks that
+ * have a backup. History gets sparser with age, and a pause in backups deletes nothing.
  */
 
 export interface Retention {
@@ -11,7 +11,7 @@ export interface Retention {
 
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
-/** The first day of 1970 was a Thursday, and weeks begin on Mondays. */
+/** January 1, 1970 was a Thursday, and weeks begin on Monday. */
 const DAYS_BEFORE_THURSDAY = 3
 
 const PERIODS: Readonly<Record<keyof Retention, (timeMs: number) => number>> = {
@@ -20,7 +20,7 @@ const PERIODS: Readonly<Record<keyof Retention, (timeMs: number) => number>> = {
   weekly: (timeMs) => Math.floor((timeMs / DAY_MS + DAYS_BEFORE_THURSDAY) / 7),
 }
 
-/** The part of `times` (milliseconds since 1970, UTC) that is kept. The newest always is. */
+/** Returns the `times` (Unix milliseconds) to keep. The newest is always kept. */
 export function keptTimes(times: readonly number[], retention: Retention): ReadonlySet<number> {
   const newestFirst = times.toSorted((a, b) => b - a)
   const kept = new Set(newestFirst.slice(0, 1))

@@ -1,6 +1,6 @@
 /**
- * A snapshot from a running cluster into a file. It leaves room on the disk, where the server may keep
- * its log.
+ * Downloads a snapshot from a running cluster into a file. It leaves free space on the disk,
+ * because the server may keep its log there.
  */
 
 import { createWriteStream } from 'node:fs'
@@ -14,7 +14,7 @@ import {
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { RoomWatch } from '../../storage/disk-room.ts'
 
-/** The file is on the disk when it resolves. Whether it is whole is not known yet. */
+/** Resolves once the file is on disk. Does not verify it. */
 export async function downloadSnapshot(client: EtcdClient, path: string): Promise<void> {
   await pipeline(
     blobsOf(client, dirname(path)),

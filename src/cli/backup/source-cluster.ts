@@ -1,4 +1,4 @@
-/** The cluster that backups are of: several may share a folder. */
+/** Identifies the cluster being backed up, since several may share a folder. */
 
 import { DatabaseReader } from '../../bbolt/database-reader.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
@@ -18,7 +18,7 @@ export interface SourceCluster {
   readonly memberIds: ReadonlySet<string>
 }
 
-/** Two calls: etcd's gRPC proxy makes up its list of members, and names no cluster there. */
+/** Needs two calls: the member list of etcd's gRPC proxy is synthetic and has no cluster id. */
 export async function findSource(client: EtcdClient): Promise<SourceCluster> {
   const status = await client.call(MaintenanceService.status.path, encodeStatusRequest({}))
   const request = encodeMemberListRequest({ linearizable: false })
@@ -29,13 +29,13 @@ export async function findSource(client: EtcdClient): Promise<SourceCluster> {
   }
 }
 
-/** Whether a snapshot names a member of the cluster. One that cannot be read is nobody's. */
+/** Whether a snapshot lists a member of the cluster. False for an unreadable file. */
 export function isSnapshotOf(path: string, { memberIds }: SourceCluster): boolean {
   let file: SnapshotFile | undefined
   try {
     file = new SnapshotFile(path)
     for (const members of new DatabaseReader(file).records('members')) {
-      // etcd leaves leading zeros out.
+      // etcd omits leading zeros.
       const ids = members.map(({ key }) => Buffer.from(key).toString().padStart(16, '0'))
       if (ids.some((id) => memberIds.has(id))) return true
     }

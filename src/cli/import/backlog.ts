@@ -1,6 +1,7 @@
 /**
- * What the source has told and the target has not got yet: of each key the last change. So a target
- * that lags behind catches up in few large steps, each of which ends between two revisions.
+ * Changes received from the source and not yet written to the target. Only the last change of each
+ * key is kept, so a lagging target catches up in a few large steps. Each step ends on a revision
+ * boundary.
  */
 
 import type { Key } from '../../base/key.ts'
@@ -8,19 +9,19 @@ import type { Change } from './differences.ts'
 
 export interface Step {
   readonly changes: readonly Change[]
-  /** The source's revision that the changes lead to. */
+  /** The source revision after these changes. */
   readonly revision: number
 }
 
 export interface Taken extends Step {
   /**
-   * The revision of the last of the changes. Why not the one that the source has told: an etcd before
-   * 3.4.25 and 3.5.8 may tell of a revision just before it sends the last changes up to there.
+   * The revision of the last change. The reported revision is not safe to resume from: etcd before
+   * 3.4.25 and 3.5.8 may report a revision just before sending the last changes up to it.
    */
   readonly changedAt: number
 }
 
-/** The source is read no further while more is waiting. */
+/** Reading from the source pauses while the backlog is larger than this. */
 const WAITING_BYTES_MAX = 8 * 1024 * 1024
 
 export class Backlog {
@@ -28,10 +29,10 @@ export class Backlog {
   #bytes = 0
   #revision = 0
   #changedAt = 0
-  #isNews = false
+  #hasUpdate = false
   #wake: () => void = () => undefined
 
-  /** Resolves when there is room for more. */
+  /** Resolves when the backlog has room for more. */
   async add(changes: readonly Change[], revision: number): Promise<void> {
     for (const change of changes) {
       this.#changes.set(change.key, change)
@@ -39,24 +40,24 @@ export class Backlog {
     }
     this.#revision = Math.max(this.#revision, revision)
     if (changes.length > 0) this.#changedAt = revision
-    this.#isNews = true
+    this.#hasUpdate = true
     this.#wake()
-    while (this.#bytes > WAITING_BYTES_MAX) await this.#somethingNew()
+    while (this.#bytes > WAITING_BYTES_MAX) await this.#nextWake()
   }
 
-  /** All there is; waits until there is something. It may be no more than a later revision. */
+  /** Takes the whole backlog, waiting if it is empty. The step may only advance the revision. */
   async take(): Promise<Taken> {
-    while (!this.#isNews) await this.#somethingNew()
+    while (!this.#hasUpdate) await this.#nextWake()
     const changes = [...this.#changes.values()]
     const step = { changes, revision: this.#revision, changedAt: this.#changedAt }
     this.#changes = new Map()
     this.#bytes = 0
-    this.#isNews = false
+    this.#hasUpdate = false
     this.#wake()
     return step
   }
 
-  #somethingNew(): Promise<void> {
+  #nextWake(): Promise<void> {
     return new Promise((resolve) => (this.#wake = resolve))
   }
 }

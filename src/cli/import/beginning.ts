@@ -1,4 +1,4 @@
-/** Before anything is written: may this import go on, and is it safe where it begins? */
+/** Checks that an import may start or resume, before anything is written. */
 
 import { EMPTY_KEY, keyFromText } from '../../base/key.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
@@ -14,41 +14,41 @@ import { CallError } from '../../client/client-call.ts'
 import { DialError } from '../../client/dial.ts'
 import { STATUS } from '../../rpc/status.ts'
 
-/** The clients have moved. To copy again would undo what they have written since. */
+/** The clients have moved. Copying again would undo their writes since the cutover. */
 export class ImportOverError extends Error {
   override readonly name = 'ImportOverError'
 }
 
 export interface Past {
-  /** The process, as its mark names it. */
+  /** This process's id in the mark. */
   readonly owner: string
-  /** This process has had the mark. */
+  /** This process has held the mark before. */
   readonly hasBegun: boolean
-  /** The source does not remember the revision that the mark has. */
+  /** The source has compacted the mark's revision. */
   readonly isForgotten: boolean
 }
 
-/** Takes the mark, or rejects with a sentence. */
+/** Takes over the mark, or rejects with a message for the operator. */
 export async function beginImport(
   { source, to, sections, maxTxnOps, overwrites, lag }: SessionParts,
   { owner, hasBegun, isForgotten }: Past,
 ): Promise<Target> {
   const found = await Target.find(to, sections).catch(needsMark('--endpoints'))
-  // After the mark: another process may still be moving that on.
-  const present = await greet(source, sections)
+  // Read the source after the mark, because another process may still be advancing the mark.
+  const present = await readSource(source, sections)
   if (found?.isOver === true) throw new ImportOverError(overText(sections))
   if (hasBegun && found?.owner !== owner) {
     throw new Error('another process has taken this import over')
   }
   if (found === undefined && !overwrites) {
     await refuseOthers(to, sections)
-    await refuseFull(to, sections)
+    await refuseNonEmpty(to, sections)
   }
   const isOther = found !== undefined && isOtherSource(found, present)
   if (isOther && !overwrites) throw new Error(OTHER_SOURCE)
-  const isAnew = isForgotten || isOther || found === undefined
-  const position: Position = isAnew ? { revision: 0 } : found.position
-  const before = isAnew || found.inStepAt === undefined ? {} : { inStepAt: found.inStepAt }
+  const startsOver = isForgotten || isOther || found === undefined
+  const position: Position = startsOver ? { revision: 0 } : found.position
+  const before = startsOver || found.inStepAt === undefined ? {} : { inStepAt: found.inStepAt }
   const mark = {
     ...before,
     ...{ owner, source: present.clusterId, sections, position, isOver: false },
@@ -60,7 +60,7 @@ export async function beginImport(
 
 function overText(sections: readonly Section[]): string {
   return (
-    'this import is over: clients may have written to the new cluster since. To begin anew, delete ' +
+    'this import is over: clients may have written to the new cluster since. To start over, delete ' +
     `its key ${markKey(sections)} there`
   )
 }
@@ -70,16 +70,16 @@ const OTHER_SOURCE =
   '--overwrite they are made equal to what --from has now, and keys that it does not have are deleted'
 
 /**
- * Whether the mark speaks of another history. Why the revision, too: clusters that were set up alike
- * have the same id.
+ * Whether the mark belongs to a different history. The revision is checked too, because identically
+ * configured clusters have the same id.
  */
 function isOtherSource({ source, position }: Mark, present: Present): boolean {
   const hasOtherId = source !== undefined && source !== present.clusterId
   return hasOtherId || position.revision > present.revision
 }
 
-/** The flag that is to blame is another one than with other commands. */
-async function greet(source: Cluster, sections: readonly Section[]): Promise<Present> {
+/** Reads the source's id and revision. A dial error names --from instead of --endpoints. */
+async function readSource(source: Cluster, sections: readonly Section[]): Promise<Present> {
   try {
     return await source.present(sections[0]?.from ?? EMPTY_KEY)
   } catch (error) {
@@ -87,7 +87,7 @@ async function greet(source: Cluster, sections: readonly Section[]): Promise<Pre
   }
 }
 
-/** An import deletes what its source does not have, copies of others too. */
+/** Refuses overlapping imports: each would delete the other's keys, which its source lacks. */
 async function refuseOthers(to: Cluster, sections: readonly Section[]): Promise<void> {
   const marks = prefixRange(keyFromText(MARKS))
   const { kvs } = await to.range(marks).catch(needsMark('--endpoints'))
@@ -96,12 +96,12 @@ async function refuseOthers(to: Cluster, sections: readonly Section[]): Promise<
     if (mark === undefined || mark.isOver || !haveTargetsInCommon(mark.sections, sections)) continue
     throw new Error(
       `another import keeps its copies in the same place, by its key "${key}": let it cut over, ` +
-        'or delete that key when it is not to go on',
+        'or delete that key to abandon it',
     )
   }
 }
 
-async function refuseFull(to: Cluster, sections: readonly Section[]): Promise<void> {
+async function refuseNonEmpty(to: Cluster, sections: readonly Section[]): Promise<void> {
   for (const section of sections) {
     const { count } = await to.range({ ...prefixRange(section.to), countOnly: true })
     if (count === 0) continue
@@ -112,7 +112,7 @@ async function refuseFull(to: Cluster, sections: readonly Section[]): Promise<vo
   }
 }
 
-/** Whether the source answers with the mark that was just written to the target. */
+/** Refuses an import if the source returns the mark that was just written to the target. */
 async function refuseItself(source: Cluster, to: Cluster, mark: Mark): Promise<void> {
   try {
     const found = await Target.find(source, mark.sections).catch(needsMark('--from'))
@@ -124,11 +124,11 @@ async function refuseItself(source: Cluster, to: Cluster, mark: Mark): Promise<v
   }
 }
 
-/** By the mark the two clusters are told apart, and an import finds where it was. */
+/** Explains a permission error: the import needs the mark to resume and to tell clusters apart. */
 function needsMark(flag: string): (error: unknown) => never {
   return (error) => {
     const isDenied = error instanceof CallError && error.code === STATUS.PERMISSION_DENIED
     if (!isDenied) throw error
-    throw new Error(`the user of ${flag} needs rights on the keys below ${MARKS}`)
+    throw new Error(`the user of ${flag} needs permission for the keys under ${MARKS}`)
   }
 }

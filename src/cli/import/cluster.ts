@@ -1,4 +1,4 @@
-/** One of the two clusters, as the import talks to it. */
+/** A client for the source or the target of an import. */
 
 import {
   decodeRangeResponse,
@@ -28,12 +28,12 @@ export class Cluster extends EtcdClient {
     return decodeTxnResponse(await this.call(KVService.txn.path, encodeTxnRequest(request)))
   }
 
-  /** The revision of the last write that clients know of. `prefix` is one that the user may read. */
+  /** Returns the current revision. The user must be allowed to read `prefix`. */
   async revision(prefix: Key): Promise<number> {
     return (await this.present(prefix)).revision
   }
 
-  /** Which cluster it is, and its revision. */
+  /** Returns the cluster's id and current revision. */
   async present(prefix: Key): Promise<Present> {
     const { header } = await this.range({ key: prefix === '' ? ZERO_KEY : prefix, countOnly: true })
     return { clusterId: header?.clusterId ?? '', revision: header?.revision ?? 0 }

@@ -1,4 +1,4 @@
-/** Walks all sections of both clusters side by side, and makes the target like the source. */
+/** Walks every section of both clusters side by side and makes the target match the source. */
 
 import type { Key } from '../../base/key.ts'
 import type { Cluster } from './cluster.ts'
@@ -15,15 +15,15 @@ export interface CopyParts {
   readonly sections: readonly Section[]
 }
 
-/** One page of the source that is in the target now. */
+/** A page of the source that has been written to the target. */
 export interface CopiedPage {
   readonly keys: number
   readonly changes: number
-  /** Leases of the keys that have one, by their names in the target. */
+  /** The lease of each leased key, by the key's name in the target. */
   readonly leases: readonly (readonly [Key, bigint])[]
 }
 
-/** As the source was at `revision`. The mark tells the position while it runs, not at its end. */
+/** Copies the source as of `revision`. Records progress in the mark, but not completion. */
 export async function* copySections(
   { source, to, target, sections }: CopyParts,
   { revision, copied }: Position,

@@ -1,4 +1,4 @@
-/** The end of an import, when both sides are equal: what is not in the keys moves over too. */
+/** The last step of an import: once both sides are equal, copies the leases and users. */
 
 import type { Key } from '../../base/key.ts'
 import { CallError } from '../../client/client-call.ts'
@@ -8,23 +8,23 @@ import type { Section } from './sections.ts'
 import type { Target } from './target.ts'
 import { addUsers, enableAuth, readUsers } from './users.ts'
 
-/** What was found equal. */
+/** The result of a comparison that found no difference. */
 export interface Equal {
-  /** The source's. */
+  /** The source's revision. */
   readonly revision: number
   readonly keys: number
-  /** By the names that keys have in the target. */
+  /** Keyed by the names in the target. */
   readonly leaseOfKey: ReadonlyMap<Key, bigint>
 }
 
 const REVISIONS = 'revisions and their history: the new cluster counts its own'
-const USERS_OF_ALL = 'users and roles: they go with whole clusters alone'
+const USERS_OF_ALL = 'users and roles: they are copied only when importing a whole cluster'
 const NO_HASHES =
   'users and roles: the target cannot store password hashes (etcd before 3.5), so authentication ' +
   'was not enabled there; add the users yourself and enable it'
-const NOBODY: CarriedUsers = { users: 0, roles: 0, isAuthEnabled: false }
+const NO_USERS: CarriedUsers = { users: 0, roles: 0, isAuthEnabled: false }
 
-/** Undefined when the source has changed meanwhile after all. */
+/** Returns undefined if the source changed in the meantime. */
 export async function cutOver(
   { source, to, sections, onEnding }: SessionParts,
   target: Target,
@@ -35,24 +35,24 @@ export async function cutOver(
   if (leases === undefined) return undefined
   const users =
     typeof carried === 'string'
-      ? { ...NOBODY, losses: [REVISIONS, carried] }
+      ? { ...NO_USERS, losses: [REVISIONS, carried] }
       : { ...carried, losses: [REVISIONS] }
   const proof = { revision, keys, leases, ...users }
   onEnding(proof)
   await target.end()
-  // Last of all: the import itself may have no user there.
+  // This comes last, because the import may have no user on the target.
   if (proof.isAuthEnabled) await enableAuth(to)
   return proof
 }
 
-/** Rights are about keys by their names, and some leases have no keys. */
+/** Whether all keys are copied unrenamed. Permissions name keys, and some leases have no keys. */
 function isWhole(sections: readonly Section[]): boolean {
   return sections.some(({ from, to }) => from === '' && to === '')
 }
 
 /**
- * Before the leases, whose time runs as soon as they are there: a snapshot may take longer than some
- * of them last. A string tells why there are no users.
+ * Copies users and roles, or returns the reason why it cannot. Runs before the leases are granted,
+ * because downloading a snapshot may take longer than their TTL.
  */
 export async function carryUsers({
   source,
@@ -62,7 +62,7 @@ export async function carryUsers({
   if (!isWhole(sections)) return USERS_OF_ALL
   try {
     const found = await readUsers(source)
-    if (found === undefined) return NOBODY
+    if (found === undefined) return NO_USERS
     if (!(await addUsers(to, found))) return NO_HASHES
     const { users, roles, enabled } = found
     return { users: users.length, roles: roles.length, isAuthEnabled: enabled }

@@ -1,6 +1,6 @@
 /**
- * What has to be changed in the target so that a section is as in the source. Both sides are walked in
- * the order of their keys, once:
+ * Computes the changes that make a section of the target match the source. Both sides are walked once,
+ * in key order:
  *
  *     source  a=1      c=3  d=4
  *     target  a=1  b=2 c=0
@@ -11,24 +11,24 @@
 import type { Key } from '../../base/key.ts'
 import type { KeyValue } from '../../codec/mvccpb.ts'
 
-/** Without a value: a deletion. */
+/** A change without a value is a deletion. */
 export interface Change {
   readonly key: Key
   readonly value: Uint8Array | undefined
 }
 
-/** A page of the source, and the changes up to its last key. Behind the source's end it is empty. */
+/** A source page and the changes up to its last key. Past the source's end the page is empty. */
 export interface ComparedPage {
   readonly page: readonly KeyValue[]
   readonly changes: readonly Change[]
 }
 
-/** Deletions behind the last key of the source that are handed out at once. */
+/** The batch size for deleting target keys that follow the source's last key. */
 const SURPLUS_KEYS = 1000
 
 type Pages = AsyncIterable<readonly KeyValue[]>
 
-/** `rename` gives a key of the source its name in the target. */
+/** `rename` maps a source key to its name in the target. */
 export async function* compareKeys(
   source: Pages,
   target: Pages,
@@ -61,7 +61,7 @@ export async function* compareKeys(
   if (surplus.length > 0) yield { page: [], changes: surplus }
 }
 
-/** A copy has no lease before the end of the import: it would end while the source's goes on. */
+/** Copies have no lease until the cutover: it would expire while the source's is being renewed. */
 function isCopy(found: KeyValue | undefined, value: Uint8Array): boolean {
   return found?.lease === 0n && Buffer.compare(found.value, value) === 0
 }
@@ -75,7 +75,7 @@ class Cursor {
     this.#pages = pages[Symbol.asyncIterator]()
   }
 
-  /** Undefined at the end. */
+  /** Returns undefined at the end. */
   async current(): Promise<KeyValue | undefined> {
     while (this.#at === this.#page.length) {
       const next = await this.#pages.next()

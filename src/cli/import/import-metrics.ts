@@ -1,4 +1,4 @@
-/** What tells an operator whether a mirror keeps up. */
+/** Metrics that show whether a mirror is keeping up. */
 
 import { Counter, Gauge, Registry } from 'prom-client'
 import type { Lag } from './lag.ts'
@@ -13,14 +13,14 @@ export class ImportMetrics {
   })
   readonly #breaks = new Counter({
     name: 'quorate_import_breaks_total',
-    help: 'How often a connection was lost, or one side did not answer.',
+    help: 'The number of lost connections and timeouts.',
     ...this.#registers,
   })
 
   constructor(lag: Lag) {
     this.#gauge(
       'quorate_import_lag_seconds',
-      'How long ago the target was known to have everything that the source had.',
+      'Seconds since the target was last known to be in sync with the source.',
       () => lag.seconds,
     )
     this.#gauge(

@@ -1,11 +1,11 @@
 /**
- * Keeps keys of one cluster as they are in another, until it is ended or told to cut over:
+ * Mirrors keys from one cluster to another until it is stopped or cuts over:
  *
  *   copy at one revision ─► follow the changes after it ─► in step ─► proof ─► leases ─► over
  *            ▲                        │ history is compacted
  *            └────────────────────────┘
  *
- * Whatever breaks, the next session goes on from the mark in the target.
+ * After any failure, the next session resumes from the mark in the target.
  */
 
 import { randomUUID } from 'node:crypto'
@@ -26,8 +26,8 @@ const FIRST_PAUSE_MS = 200
 const LONGEST_PAUSE_MS = 10_000
 
 /**
- * Resolves when the import has cut over; with undefined when another process has done that. Rejects
- * with a sentence when it cannot begin or go on.
+ * Resolves when the import has cut over, with undefined if another process did it. Rejects with a
+ * message for the operator when it cannot start or continue.
  */
 export async function runImport(
   options: ImportOptions,
@@ -36,7 +36,7 @@ export async function runImport(
   const past = { owner: randomUUID(), hasBegun: false, isForgotten: false }
   let ending: Proof | undefined
   const onEnding = (proof: Proof): void => void (ending = proof)
-  // The clients outlive a session: they remember which member has failed.
+  // The clients outlive a session so that they remember which member failed.
   const clusters = { source: new Cluster(options.from), to: new Cluster(options.to) }
   for (let pauseMs = FIRST_PAUSE_MS; ;) {
     const startMs = parts.nowMs()
@@ -49,13 +49,13 @@ export async function runImport(
     } catch (error) {
       if (isCompaction(error)) {
         past.isForgotten = true
-        parts.tell('the source has compacted what was still to come: comparing all keys')
+        parts.report('the source compacted changes that were not copied yet: comparing all keys')
         continue
       }
       if (past.hasBegun && error instanceof ImportOverError) return undefined
-      if (!past.hasBegun || !isPassing(error)) throw error
+      if (!past.hasBegun || !isTransient(error)) throw error
       parts.metrics.countBreak()
-      parts.tell(`interrupted: ${reasonOf(error)}; goes on from its mark`)
+      parts.report(`interrupted: ${reasonOf(error)}; resuming from the last saved position`)
     } finally {
       await Promise.all([clusters.source.close(), clusters.to.close()])
     }
@@ -66,8 +66,8 @@ export async function runImport(
 }
 
 /**
- * A connection may break when the mark says already that the import is over, and the target does not
- * ask for logins yet. False when the mark does not say so.
+ * Completes a cutover that was interrupted after marking the import as over but before enabling
+ * authentication. Returns false if the mark does not say that the import is over.
  */
 async function finishEnding(
   { to, sections }: SessionParts,
@@ -85,14 +85,14 @@ function isCompaction(error: unknown): boolean {
   return error instanceof CallError && error.message.includes('has been compacted')
 }
 
-const PASSING: ReadonlySet<number> = new Set([
+const TRANSIENT: ReadonlySet<number> = new Set([
   ...[STATUS.UNAVAILABLE, STATUS.DEADLINE_EXCEEDED, STATUS.CANCELLED],
-  // A full target can be given room, and a login that is too old is made anew.
+  // An operator can free space on a full target, and an expired login is renewed.
   ...[STATUS.RESOURCE_EXHAUSTED, STATUS.UNAUTHENTICATED],
 ])
 
-function isPassing(error: unknown): boolean {
+function isTransient(error: unknown): boolean {
   if (error instanceof DialError || error instanceof MarkChangedError) return true
   if (!(error instanceof CallError)) return false
-  return PASSING.has(error.code) || error.message.includes('auth store is old')
+  return TRANSIENT.has(error.code) || error.message.includes('auth store is old')
 }

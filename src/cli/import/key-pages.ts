@@ -1,4 +1,4 @@
-/** The keys of a range, in order and in pages of about a megabyte. */
+/** Reads the keys of a range in order, in pages of about a megabyte. */
 
 import type { Key } from '../../base/key.ts'
 import { decodeKeyValue, type KeyValue } from '../../codec/mvccpb.ts'
@@ -11,8 +11,8 @@ const FIRST_KEYS = 100
 const KEYS_MAX = 2000
 
 /**
- * One page is on its way while the one before is used. With `revision` 0 each page is as the keys are
- * when it is read. Marks of imports are left out.
+ * Prefetches one page ahead. With `revision` 0, each page is read at the current revision. Import
+ * marks are skipped.
  */
 export async function* keyPages(
   cluster: Cluster,
@@ -28,7 +28,7 @@ export async function* keyPages(
     if (more && last !== undefined) {
       limit = nextLimit(kvs)
       next = cluster.range({ key: `${last.key}\0` as Key, rangeEnd, revision, limit })
-      // Told when it is waited for, which may never come.
+      // Avoid an unhandled rejection: the caller may stop before this page is awaited.
       next.catch(() => undefined)
     }
     yield page.filter((record) => !isMarkKey(record.key))
@@ -36,7 +36,7 @@ export async function* keyPages(
   }
 }
 
-/** At most twice as many: the next values may be far larger. */
+/** At most doubles the limit, because the next values may be much larger. */
 function nextLimit(kvs: readonly Uint8Array[]): number {
   const bytes = kvs.reduce((sum, { length }) => sum + length, 0)
   const fitting = Math.floor((kvs.length * PAGE_BYTES) / Math.max(bytes, 1))

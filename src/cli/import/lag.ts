@@ -1,6 +1,6 @@
 /**
- * How far the copy is behind. Now and then the source is asked for its revision; as soon as the copy
- * has come to that one, it is known to be as young as the question.
+ * Measures how far the copy is behind. The source's revision is sampled regularly; once the copy
+ * reaches a sampled revision, it is at least as recent as that sample.
  */
 
 import type { Pulse } from '../../discovery/datacenters.ts'
@@ -12,7 +12,7 @@ interface Sample {
 
 export class Lag {
   readonly #nowMs: () => number
-  /** Not reached yet, oldest first. */
+  /** Samples that the copy has not reached yet, oldest first. */
   #samples: Sample[] = []
   #newest = Infinity
   #inStepAtMs: number
@@ -25,7 +25,7 @@ export class Lag {
     this.#inStepAtMs = nowMs()
   }
 
-  /** The source has just said that it was at `revision`, when it was asked at `atMs`. */
+  /** Records the source's `revision`, from a request sent at `atMs`. */
   sample(revision: number, atMs: number): void {
     this.#roundTripMs = Math.min(this.#roundTripMs, this.#nowMs() - atMs)
     this.#newest = revision
@@ -33,7 +33,7 @@ export class Lag {
     this.reach(this.#reached)
   }
 
-  /** The copy has everything up to `revision`. */
+  /** Records that the copy has everything up to `revision`. */
   reach(revision: number): void {
     this.#reached = Math.max(this.#reached, revision)
     while (this.#samples[0] !== undefined && this.#samples[0].revision <= this.#reached) {
@@ -43,7 +43,7 @@ export class Lag {
     }
   }
 
-  /** Whether nothing was missing when the source was asked last. */
+  /** Whether the copy has reached the latest sample. */
   get isInStep(): boolean {
     return this.#samples.length === 0 && this.#newest <= this.#reached
   }
@@ -52,7 +52,7 @@ export class Lag {
     return (this.#nowMs() - this.#inStepAtMs) / 1000
   }
 
-  /** For the mark; `wallMs` is the time now. */
+  /** Returns the lag fields of the mark. `wallMs` is the current time. */
   pulse(wallMs: number): Pulse {
     if (!this.#hasBeenInStep) return {}
     const roundTripMs = Math.round(this.#roundTripMs * 10) / 10

@@ -1,4 +1,4 @@
-/** Gives the copies the leases of their originals, when the clients that keep them alive move over. */
+/** Recreates the source's leases on the target at the cutover, when their clients move over. */
 
 import type { Key } from '../../base/key.ts'
 import {
@@ -24,9 +24,9 @@ export interface LeaseParts {
 }
 
 /**
- * `leaseOfKey` has the keys of the target. Leases keep their ids, and each begins with its whole time
- * to live. How many there are; `all` counts those without keys too. Undefined when one of a key has
- * ended: the source has deleted the key with it, and no key is given a lease then.
+ * Grants each lease with the same id and its full TTL, attaches the target keys in `leaseOfKey`,
+ * and returns the number of leases. `all` includes leases without keys. If a key's lease has
+ * expired, the source has deleted that key, so this attaches nothing and returns undefined.
  */
 export async function carryLeases(
   { source, to, target }: LeaseParts,
@@ -53,7 +53,7 @@ async function listLeases(cluster: Cluster): Promise<readonly bigint[]> {
   return decodeLeaseLeasesResponse(answer).leases.map(({ id }) => id)
 }
 
-/** False when it has ended meanwhile. */
+/** Returns false if the lease has expired in the meantime. */
 async function carryLease(source: Cluster, to: Cluster, id: bigint): Promise<boolean> {
   const { leaseTimeToLive, leaseGrant } = LeaseService
   const answer = await source.call(leaseTimeToLive.path, encodeLeaseTimeToLiveRequest({ id }))
@@ -64,13 +64,13 @@ async function carryLease(source: Cluster, to: Cluster, id: bigint): Promise<boo
     await to.call(leaseGrant.path, encodeLeaseGrantRequest({ id, ttl: grantedTtl }))
   } catch (error) {
     if (!(error instanceof CallError) || error.code !== STATUS.FAILED_PRECONDITION) throw error
-    // It is there already: from a restored snapshot, or from an import that was interrupted here.
+    // The lease already exists, from a restored snapshot or an interrupted import.
     await renewLease(to, id)
   }
   return true
 }
 
-/** Its clients need time to move, and some of its own may have passed. */
+/** Resets the TTL, since part of it may have elapsed and the clients need time to move. */
 async function renewLease(to: Cluster, id: bigint): Promise<void> {
   const call = await to.open(LeaseService.leaseKeepAlive.path)
   call.send(encodeLeaseKeepAliveRequest({ id }))

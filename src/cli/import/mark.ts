@@ -1,6 +1,6 @@
 /**
- * How far an import has come, kept in the target under a key of its own: it is written together with
- * what it tells of, so an import goes on exactly where it was, on any machine.
+ * The mark records an import's progress in a key of the target. It is written together with the
+ * changes it describes, so an import can resume exactly where it stopped, on any machine.
  */
 
 import { createHash } from 'node:crypto'
@@ -9,20 +9,20 @@ import { MARKS, type Pulse } from '../../discovery/datacenters.ts'
 import type { Section } from './sections.ts'
 
 export interface Position {
-  /** The source's revision that is copied. */
+  /** The source revision being copied. */
   readonly revision: number
-  /** The last key that was copied, while the first copy is being made. */
+  /** The last key copied. Present only during the initial copy. */
   readonly copied?: { readonly section: number; readonly key: Key }
 }
 
 export interface Mark extends Pulse {
-  /** The process that may write. Another one that starts takes the mark over. */
+  /** The process that may write. A newly started process takes the mark over. */
   readonly owner: string
-  /** The source's cluster id. Marks of earlier versions have none. */
+  /** The source's cluster id. Absent in marks from earlier versions. */
   readonly source?: string
   readonly sections: readonly Section[]
   readonly position: Position
-  /** The clients have moved: nothing is copied any more. */
+  /** The clients have moved, so nothing more is copied. */
   readonly isOver: boolean
 }
 
@@ -30,7 +30,7 @@ export function isMarkKey(key: Key): boolean {
   return key.startsWith(MARKS)
 }
 
-/** One for each choice of keys: an import finds its mark by what it copies. */
+/** Derives the key from the sections, so that an import finds its mark by what it copies. */
 export function markKey(sections: readonly Section[]): Key {
   const pairs = sections.map(({ from, to }) => [from, to])
   const hash = createHash('sha256').update(JSON.stringify(pairs)).digest('hex')
@@ -41,7 +41,7 @@ export function encodeMark(mark: Mark): Uint8Array {
   return Buffer.from(JSON.stringify(mark))
 }
 
-/** Undefined when somebody else has written there. */
+/** Returns undefined if the value is not a mark. */
 export function decodeMark(value: Uint8Array): Mark | undefined {
   try {
     const mark = JSON.parse(Buffer.from(value).toString()) as Mark

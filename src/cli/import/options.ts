@@ -1,4 +1,4 @@
-/** What an import is told, and what its parts share. */
+/** The options of an import and the types that its parts share. */
 
 import type { ClientOptions } from '../../client/etcd-client.ts'
 import type { Cluster } from './cluster.ts'
@@ -12,9 +12,9 @@ export interface ImportOptions {
   readonly to: ClientOptions
   readonly sections: readonly Section[]
   readonly maxTxnOps: number
-  /** Keys that the target has already may be changed and deleted. */
+  /** Allows changing and deleting keys that already exist in the target. */
   readonly overwrites: boolean
-  /** Ends the import as soon as both sides are equal and nothing is written to the source. */
+  /** Finishes the import as soon as both sides are equal and the source is idle. */
   readonly cutsOver: boolean
 }
 
@@ -23,31 +23,31 @@ export interface ImportParts {
   readonly lag: Lag
   readonly progress: ProgressOutput
   readonly nowMs: () => number
-  /** Takes a sentence for the operator. */
-  readonly tell: (text: string) => void
+  /** Prints a message for the operator. */
+  readonly report: (text: string) => void
 }
 
-/** For as long as the connections hold. */
+/** The parts of one session, which lasts until a connection fails. */
 export interface SessionParts extends Omit<ImportOptions, 'from' | 'to'>, ImportParts {
   readonly source: Cluster
   readonly to: Cluster
-  /** Told just before the mark says that the import is over. */
+  /** Called just before the import is marked as over. */
   readonly onEnding: (proof: Proof) => void
 }
 
 export interface CarriedUsers {
   readonly users: number
   readonly roles: number
-  /** The target asks for logins now, as the source does. */
+  /** The target now requires authentication, like the source. */
   readonly isAuthEnabled: boolean
 }
 
-/** What is equal on both sides in the end. */
+/** A summary of the state that both sides share after the cutover. */
 export interface Proof extends CarriedUsers {
-  /** The source's. */
+  /** The source's revision. */
   readonly revision: number
   readonly keys: number
   readonly leases: number
-  /** What could not be carried over, each in a phrase. */
+  /** One phrase for each thing that could not be copied. */
   readonly losses: readonly string[]
 }

@@ -1,8 +1,8 @@
 /**
- * How far a copy is, how fast, and how long it will still take. A terminal has one line that changes;
- * a log gets a line now and then.
+ * Shows the progress, rate and remaining time of a copy. A terminal gets one line that updates in
+ * place; a log gets a new line every ten seconds.
  *
- *     ███████████▌                      35 %  350,000 of 1,000,000 keys, 48,000/s, 14 s left
+ * ███████████▌ 35 % 350,000 of 1,000,000 keys, 48,000/s, 14 s left
  */
 
 const BAR_WIDTH = 30
@@ -40,7 +40,7 @@ export class Progress {
     )
   }
 
-  /** Leaves the line to what is written next. */
+  /** Clears the line for the next output. */
   end(): void {
     if (this.#output.isTTY === true) this.#output.write('\r\u001b[K')
   }

@@ -1,6 +1,6 @@
 /**
- * Which keys are copied, and where to. A section is a prefix of the source and the one that its keys
- * get instead; the empty prefix is every key. Order within a section is the same on both sides.
+ * Defines which keys are copied and where. A section maps a source prefix to a target prefix; the
+ * empty prefix covers every key. Keys in a section sort the same way on both sides.
  */
 
 import { endOfPrefix } from '../../base/key-range.ts'
@@ -10,7 +10,7 @@ import { SERVICE_PREFIX } from '../../discovery/dns-name.ts'
 import { CHECKS, COPIED_CHECKS, COPIES } from '../../discovery/service-keys.ts'
 import { UsageError } from '../client-command.ts'
 
-/** What other data centres have, and where the copies of it are. */
+/** Pairs of a prefix in another data centre and the prefix of its local copies. */
 const COPIED = [
   [SERVICE_PREFIX, COPIES],
   [CHECKS, COPIED_CHECKS],
@@ -21,16 +21,13 @@ export interface Section {
   readonly to: Key
 }
 
-/** As requests have it. */
+/** A key range in the form that requests use. */
 export interface WireRange {
   readonly key: Key
   readonly rangeEnd: Key
 }
 
-/**
- * Always in the same order, whatever order they are given in. Throws a UsageError when a key would
- * belong to two of them, on either side.
- */
+/** Sorts the sections. Throws a UsageError if two of them overlap on either side. */
 export function orderedSections(sections: readonly Section[]): readonly Section[] {
   for (const side of ['from', 'to'] as const) {
     const prefixes = sections.map((section) => section[side]).toSorted()
@@ -44,7 +41,7 @@ export function orderedSections(sections: readonly Section[]): readonly Section[
   return sections.toSorted((a, b) => (a.from < b.from ? -1 : 1))
 }
 
-/** Services of another data centre have their place: elsewhere below it nobody would find them. */
+/** Rejects copies of another data centre's services under a prefix where no lookup finds them. */
 export function checkCopiesOfServices(sections: readonly Section[]): void {
   for (const { from, to } of sections) {
     for (const [source, copies] of COPIED) {
@@ -59,7 +56,7 @@ export function checkCopiesOfServices(sections: readonly Section[]): void {
   }
 }
 
-/** What a key is called in the target; undefined when it is not copied. */
+/** Returns a key's name in the target, or undefined if it is not copied. */
 export function targetKey(sections: readonly Section[], key: Key): Key | undefined {
   const section = sections.find(({ from }) => key.startsWith(from))
   return section && renamed(section, key)
@@ -69,28 +66,28 @@ export function renamed({ from, to }: Section, key: Key): Key {
   return (to + key.slice(from.length)) as Key
 }
 
-/** Whether what is written to the target would come back as a change of the source. */
+/** Whether writes to the target would be copied again if both sides were the same cluster. */
 export function feedsItself(sections: readonly Section[]): boolean {
   return sections.some(({ to }) =>
     sections.some(({ from }) => from.startsWith(to) || to.startsWith(from)),
   )
 }
 
-/** Whether a key of the target could belong to both. */
+/** Whether the two lists of sections overlap in the target. */
 export function haveTargetsInCommon(some: readonly Section[], others: readonly Section[]): boolean {
   return some.some(({ to }) =>
     others.some((other) => other.to.startsWith(to) || to.startsWith(other.to)),
   )
 }
 
-/** The keys of `prefix` behind `after`, or all of them. */
+/** Returns the range of keys under `prefix` that follow `after`, or all of them. */
 export function prefixRange(prefix: Key, after?: Key): WireRange {
   const rangeEnd = endOfPrefix(prefix) ?? ZERO_KEY
   const first = prefix === '' ? ZERO_KEY : prefix
   return { key: after === undefined ? first : ((after + ZERO_KEY) as Key), rangeEnd }
 }
 
-/** One range that has all sections in it, and perhaps more. */
+/** Returns one range that covers all sections, including the gaps between them. */
 export function sourceRange(sections: readonly Section[]): WireRange {
   const ranges = sections.map(({ from }) => prefixRange(from))
   const keys = ranges.map(({ key }) => key).toSorted()

@@ -1,4 +1,4 @@
-/** An import for as long as its connections hold: the first copy, then every change. */
+/** Runs an import until a connection fails: the initial copy, then every change. */
 
 import { EMPTY_KEY, type Key } from '../../base/key.ts'
 import { delay } from '../../server/turn.ts'
@@ -11,13 +11,13 @@ import { prefixRange } from './sections.ts'
 import { SourceWatch } from './source-watch.ts'
 import type { Target } from './target.ts'
 
-/** How often the source is asked how far it is. */
-const ASK_MS = 1000
-/** Clients wait meanwhile. */
-const ASK_TO_CUT_OVER_MS = 100
-/** How often the mark is renewed, also when there is nothing to copy. */
+/** How often to poll the source's revision. */
+const POLL_MS = 1000
+/** Shorter, because clients are waiting during a cutover. */
+const CUT_OVER_POLL_MS = 100
+/** How often to renew the mark, even when there is nothing to copy. */
 const RENEWAL_MS = 10_000
-/** After which the source will send nothing more from before a revision. */
+/** This long after reporting a revision, the source has sent every change up to it. */
 const SETTLING_MS = 60_000
 
 export class Session {
@@ -40,7 +40,7 @@ export class Session {
     try {
       return await Promise.race([
         this.#listen(watch, backlog),
-        this.#ask(watch),
+        this.#poll(watch),
         this.#follow(backlog),
       ])
     } finally {
@@ -49,7 +49,7 @@ export class Session {
   }
 
   async #copy(): Promise<void> {
-    const { metrics, progress: output, nowMs, tell } = this.#parts
+    const { metrics, progress: output, nowMs, report } = this.#parts
     const { position } = this.#target
     const revision = position.copied === undefined ? await this.#revision() : position.revision
     const total = await this.#count(revision)
@@ -64,7 +64,7 @@ export class Session {
     }
     progress.end()
     await this.#target.write([], { revision })
-    tell(`copied ${keysText(total)}, as of revision ${revision}`)
+    report(`copied ${keysText(total)}, as of revision ${revision}`)
   }
 
   #revision(): Promise<number> {
@@ -83,23 +83,23 @@ export class Session {
 
   async #listen(watch: SourceWatch, backlog: Backlog): Promise<never> {
     for await (const { changes, revision } of watch.steps()) await backlog.add(changes, revision)
-    throw new Error('a watch has no end')
+    throw new Error('the watch ended unexpectedly')
   }
 
-  async #ask(watch: SourceWatch): Promise<never> {
+  async #poll(watch: SourceWatch): Promise<never> {
     const { lag, nowMs, cutsOver } = this.#parts
     while (!this.#isOver) {
       const atMs = nowMs()
       lag.sample(await this.#revision(), atMs)
       watch.askProgress()
-      await delay(cutsOver ? ASK_TO_CUT_OVER_MS : ASK_MS)
+      await delay(cutsOver ? CUT_OVER_POLL_MS : POLL_MS)
     }
     throw new Error('the session is over')
   }
 
-  /** Copies what comes. To cut over, both sides must be equal, and nothing may come after that. */
+  /** Applies incoming changes. Cuts over once both sides are equal and no change follows. */
   async #follow(backlog: Backlog): Promise<Proof> {
-    const { lag, metrics, cutsOver, tell } = this.#parts
+    const { lag, metrics, cutsOver, report } = this.#parts
     const marker = new QuietMarker(this.#target, this.#parts.nowMs)
     let equal: Equal | undefined
     let carried: CarriedUsers | string | undefined
@@ -107,7 +107,8 @@ export class Session {
     for (;;) {
       const { changes, revision, changedAt } = await backlog.take()
       if (changes.length > 0) {
-        if (equal !== undefined) tell('the source is still written to: waiting until it is not')
+        if (equal !== undefined)
+          report('the source is still receiving writes: waiting for them to stop')
         equal = carried = undefined
         await this.#target.write(changes, { revision: changedAt })
         metrics.countChanges(changes.length)
@@ -117,7 +118,7 @@ export class Session {
       if (!lag.isInStep) continue
       if (!cutsOver) {
         if (!wasInStep) {
-          tell('in step: from now on every change is copied as it comes')
+          report('in step: from now on every change is copied as it comes')
           await marker.renew(revision)
         }
         wasInStep = true
@@ -132,7 +133,7 @@ export class Session {
     }
   }
 
-  /** Compares all keys, and copies those again that differ, until none does. */
+  /** Compares all keys and recopies those that differ, until none does. */
   async #prove(revision: number): Promise<Equal> {
     for (;;) {
       const leaseOfKey = new Map<Key, bigint>()
@@ -145,16 +146,16 @@ export class Session {
       }
       if (differences === 0) return { revision, keys: keyCount, leaseOfKey }
       await this.#target.write([], { revision })
-      this.#parts.tell(`${keysText(differences)} differed, copied again`)
+      this.#parts.report(`${keysText(differences)} differed, copied again`)
     }
   }
 }
 
 /**
- * Renews the mark while nothing is copied: others see by it that the copy is in step, and the source
- * does not forget where an import stands whose keys never change.
+ * Renews the mark while nothing is being copied. This shows others that the copy is in sync, and
+ * keeps an idle import's position ahead of the source's compactions.
  *
- * Why only with the revision of a while ago: see Taken.
+ * It records only a revision that was reported a while ago; see `Taken.changedAt`.
  */
 class QuietMarker {
   readonly #target: Target

@@ -1,4 +1,4 @@
-/** The changes of the source as they come, under the names that the target has for its keys. */
+/** Streams the source's changes, with keys renamed for the target. */
 
 import {
   decodeWatchResponse,
@@ -15,7 +15,7 @@ import type { Change } from './differences.ts'
 import { isMarkKey } from './mark.ts'
 import { sourceRange, targetKey, type Section } from './sections.ts'
 
-/** The source has forgotten the history that is still to be copied. */
+/** The source has compacted history that has not been copied yet. */
 export class CompactedError extends Error {
   override readonly name = 'CompactedError'
 }
@@ -30,8 +30,8 @@ export class SourceWatch {
   }
 
   /**
-   * Of all changes after `revision`, and of that one's again: a source tells its progress only when it
-   * has come to the revision where a watch begins.
+   * Watches from `revision` itself instead of the next one, because a source reports progress only
+   * after it has reached the watch's start revision.
    */
   static async open(
     source: Cluster,
@@ -44,13 +44,13 @@ export class SourceWatch {
     return new SourceWatch(call, sections)
   }
 
-  /** The source will tell a revision up to which it has sent everything. */
+  /** Asks the source for a revision up to which it has sent everything. */
   askProgress(): void {
     const requestUnion = { case: 'progressRequest', value: {} } as const
     this.#call.send(encodeWatchRequest({ requestUnion }))
   }
 
-  /** Each step ends between two revisions: a response has all changes of a revision, or none. */
+  /** Each step ends on a revision boundary: a response has all changes of a revision or none. */
   async *steps(): AsyncGenerator<Step, void> {
     for await (const answer of this.#call.answers()) {
       const response = decodeWatchResponse(answer)
@@ -63,7 +63,7 @@ export class SourceWatch {
 
   #stepOf({ header, events }: WatchResponse): Step {
     const changes: Change[] = []
-    // A response with events tells the present revision, which may be ahead of them.
+    // The header has the current revision, which may be ahead of the events.
     let revision = events.length === 0 ? (header?.revision ?? 0) : 0
     for (const { type, kv } of events) {
       if (kv === undefined) continue

@@ -1,7 +1,7 @@
 /**
- * The writing side of an import. Every transaction holds only as long as the mark is as this process
- * has left it: what is still on its way when another connection, or another process, has taken over
- * changes nothing any more.
+ * The writing side of an import. Every transaction requires the mark to be unchanged since this
+ * process wrote it, so requests still in flight have no effect once another connection or process
+ * takes over.
  */
 
 import type { Key } from '../../base/key.ts'
@@ -19,13 +19,13 @@ import type { Lag } from './lag.ts'
 import { decodeMark, encodeMark, markKey, type Mark, type Position } from './mark.ts'
 import type { Section } from './sections.ts'
 
-/** etcd takes requests of 1.5 MiB, unless it was told otherwise. */
+/** Stays below etcd's default request limit of 1.5 MiB. */
 const TXN_BYTES = 1024 * 1024
 const TXNS_AT_ONCE = 8
 
 const TAKEN = 'another import of the same keys has taken over'
 
-/** The mark has changed: somebody has taken over, or an answer of the target was lost. */
+/** The mark has changed: another process took over, or a response from the target was lost. */
 export class MarkChangedError extends Error {
   override readonly name = 'MarkChangedError'
 }
@@ -53,7 +53,7 @@ export class Target {
     this.#lag = lag
   }
 
-  /** The mark that is there. */
+  /** Reads the existing mark, if any. */
   static async find(cluster: Cluster, sections: readonly Section[]): Promise<Mark | undefined> {
     const { kvs } = await cluster.range({ key: markKey(sections) })
     return kvs[0] && decodeMark(decodeKeyValue(kvs[0]).value)
@@ -64,7 +64,7 @@ export class Target {
     await cluster.txn({ success: [{ request: { case: 'requestDeleteRange', value } }] })
   }
 
-  /** Takes over from whoever is writing, unless that one has cut over meanwhile. */
+  /** Takes over from the current writer, unless it has cut over in the meantime. */
   static async take(cluster: Cluster, mark: Mark, maxTxnOps: number, lag: Lag): Promise<Target> {
     for (;;) {
       const { kvs } = await cluster.range({ key: markKey(mark.sections) })
@@ -85,8 +85,8 @@ export class Target {
   }
 
   /**
-   * All changes and the new position: at once when they fit into one transaction. Else the position
-   * comes last, so that what an interruption leaves half done is done again.
+   * Writes the changes and the new position, atomically if they fit in one transaction. Otherwise
+   * the position is written last, so that an interrupted write is repeated.
    */
   async write(changes: readonly Change[], position: Position): Promise<void> {
     const parts = this.#parts(changes.map(requestOf))
@@ -97,7 +97,7 @@ export class Target {
     } else await this.#commitMark(parts[0] ?? [], mark)
   }
 
-  /** Gives keys their leases. */
+  /** Attaches keys to their leases. */
   async attach(leases: ReadonlyMap<Key, bigint>): Promise<void> {
     const puts = [...leases].map(([key, lease]): RequestOpInput => {
       return { request: { case: 'requestPut', value: { key, lease, ignoreValue: true } } }
@@ -105,12 +105,12 @@ export class Target {
     await this.#commitAll(this.#parts(puts))
   }
 
-  /** The import is over, and will not begin again by itself. */
+  /** Marks the import as over, so that it does not restart. */
   async end(): Promise<void> {
     await this.#commitMark([], { ...this.#mark, isOver: true })
   }
 
-  /** As few as the limits allow; the mark has room beside each. */
+  /** Splits operations into as few transactions as the limits allow, leaving room for the mark. */
   #parts(operations: readonly RequestOpInput[]): RequestOpInput[][] {
     const parts: RequestOpInput[][] = []
     let bytes = Infinity
@@ -162,7 +162,7 @@ function isTooLarge(error: unknown): boolean {
 
 function tooLargeText([first]: readonly RequestOpInput[]): string {
   const key = first?.request?.case === 'requestPut' ? (first.request.value.key ?? '') : ''
-  return `the target does not take ${JSON.stringify(key)}: raise its --max-request-bytes`
+  return `${JSON.stringify(key)} is too large for the target: raise its --max-request-bytes`
 }
 
 function requestOf({ key, value }: Change): RequestOpInput {

@@ -40,10 +40,10 @@ const PROBE_USER = 'quorate-import-probe'
  * interrupted import does not mistake it for one of the target's own users.
  */
 const UNFINISHED = 'quorate-import-unfinished:'
-/** The answers of etcd and of this server to a hash that is not base64. */
+/** The errors that etcd and Quorate return for a hash that is not base64. */
 const BAD_HASH = /no password user|invalid auth management/
 
-/** Undefined when the source has neither users nor roles. */
+/** Returns undefined if the source has neither users nor roles. */
 export async function readUsers(source: Cluster): Promise<AuthState | undefined> {
   const names = await listNames(source)
   if (names.users.size + names.roles.size === 0) return undefined
@@ -79,14 +79,13 @@ export async function addUsers(to: Cluster, { users, roles }: AuthState): Promis
   return true
 }
 
-/** From now on the target asks everybody for a login. */
 export async function enableAuth(to: Cluster): Promise<void> {
   await to.call(AuthService.authEnable.path, encodeAuthEnableRequest({}))
 }
 
 async function addRole(to: Cluster, { name, permissions }: RoleState): Promise<void> {
   const { roleAdd, roleGrantPermission } = AuthService
-  await unlessThere('role-already-exists', () =>
+  await ignoreIfExists('role-already-exists', () =>
     to.call(roleAdd.path, encodeAuthRoleAddRequest({ name })),
   )
   for (const permission of permissions) {
@@ -123,7 +122,7 @@ async function storesHashes(to: Cluster): Promise<boolean> {
 
 function createUser(to: Cluster, name: string, noPassword: boolean): Promise<void> {
   const request = { name, password: noPassword ? '' : randomUUID(), options: { noPassword } }
-  return unlessThere('user-already-exists', () =>
+  return ignoreIfExists('user-already-exists', () =>
     to.call(AuthService.userAdd.path, encodeAuthUserAddRequest(request)),
   )
 }
@@ -148,7 +147,7 @@ async function listNames(
   }
 }
 
-async function unlessThere(
+async function ignoreIfExists(
   error: 'role-already-exists' | 'user-already-exists',
   add: () => Promise<unknown>,
 ): Promise<void> {

@@ -1,4 +1,4 @@
-/** `quorate service run` and `register`: list a program while it is well. */
+/** `quorate service run` and `register`: keep a program registered while it is healthy. */
 
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -48,7 +48,7 @@ export function runProgram(words: readonly string[]): Promise<number> {
       'service run',
       'Runs a program, and lists it as a service while it runs and its check passes.',
     ),
-  ).argument('<program...>', 'with its own flags, behind --')
+  ).argument('<program...>', 'the program and its arguments, after --')
   return runClientCommand(command, words, async (options, [program = '', ...args]) => {
     const service = listedService(options, command.opts<ServiceFlags>())
     const child = spawn(program, args, { stdio: 'inherit' })
@@ -57,7 +57,7 @@ export function runProgram(words: readonly string[]): Promise<number> {
       throw new Error(`cannot run ${program}: ${SPAWN_REASONS[error.code ?? ''] ?? error.message}`)
     })
     service.begin()
-    // Nobody is to be sent to a program that is about to end.
+    // Deregister first, so that no client is sent to a program that is about to exit.
     const stop = (signal: NodeJS.Signals): void => {
       void service.close().then(() => child.kill(signal))
     }
@@ -80,7 +80,7 @@ export function register(words: readonly string[]): Promise<number> {
   const command = withServiceFlags(
     clientCommand(
       'service register',
-      'Lists a program that runs already, until this command is ended.',
+      'Lists an already running program as a service until this command is stopped.',
     ),
   )
   return runClientCommand(command, words, async (options) => {
@@ -94,14 +94,15 @@ export function register(words: readonly string[]): Promise<number> {
   })
 }
 
-/** Throws a sentence when the flags are wrong. */
+/** Throws if the flags are invalid. */
 function listedService(options: ClientOptions, flags: ServiceFlags): ListedService {
   const { name: service, port, weight, zone, ttl } = flags
   let { host = '' } = flags
-  if (host !== '' && !isHost(host)) throw new UsageError(`"${host}" is no address and no name`)
+  if (host !== '' && !isHost(host))
+    throw new UsageError(`"${host}" is not an address or a host name`)
   const id = flags.id ?? `${hostname()}-${port}`
   const check = checkOf(flags)
-  const say = (text: string): void =>
+  const report = (text: string): void =>
     void process.stderr.write(`quorate: ${service}/${id} ${text}\n`)
   const instance = {
     key: keyOfInstance(service, id, zone),
@@ -112,8 +113,8 @@ function listedService(options: ClientOptions, flags: ServiceFlags): ListedServi
   }
   const registration = new Registration(new EtcdClient(options), instance, ttl, {
     onListed: (isListed) =>
-      say(isListed ? `is listed at ${host}:${port}` : 'is not listed any more'),
-    onProblem: (reason) => say(`has a problem: ${reason}`),
+      report(isListed ? `is listed at ${host}:${port}` : 'is no longer listed'),
+    onProblem: (reason) => report(`has a problem: ${reason}`),
   })
   if (check === undefined) {
     return { begin: () => void registration.list(), close: () => registration.close() }
@@ -121,7 +122,7 @@ function listedService(options: ClientOptions, flags: ServiceFlags): ListedServi
   const { interval: intervalMs, timeout: timeoutMs, ...thresholds } = flags
   const monitor = new HealthMonitor(check, { intervalMs, timeoutMs, ...thresholds }, (result) => {
     const { status, output } = result
-    say(status === 'passing' ? 'passes its check' : `fails its check: ${output}`)
+    report(status === 'passing' ? 'passes its check' : `fails its check: ${output}`)
     return registration.follow(result)
   })
   return {
@@ -134,14 +135,14 @@ function listedService(options: ClientOptions, flags: ServiceFlags): ListedServi
 }
 
 interface ListedService {
-  /** Begins to check the program, and lists it while it is well. */
+  /** Starts the health checks and lists the program while they pass. */
   readonly begin: () => void
   readonly close: () => Promise<void>
 }
 
 function checkOf({ check, checkCommand }: ServiceFlags): Check | undefined {
   if (check !== undefined && checkCommand !== undefined) {
-    throw new UsageError('--check and --check-command exclude each other')
+    throw new UsageError('--check and --check-command cannot be used together')
   }
   if (checkCommand !== undefined) return checkOfCommand(checkCommand)
   return check === undefined ? undefined : checkOfUrl(check)
@@ -149,29 +150,39 @@ function checkOf({ check, checkCommand }: ServiceFlags): Check | undefined {
 
 function withServiceFlags(command: Command): Command {
   return command
-    .requiredOption('--name <name>', 'of the service: web is web.skydns.local in DNS')
-    .requiredOption('--port <number>', 'where it listens', parsePort)
+    .requiredOption('--name <name>', 'service name: web is web.skydns.local in DNS')
+    .requiredOption('--port <number>', 'port that the program listens on', parsePort)
     .option(
       '--host <address>',
-      'where others find it (default: this machine, as the server sees it)',
+      'address that clients connect to (default: this machine, as the server sees it)',
     )
-    .option('--id <text>', 'tells it from others of the same name (default: host name and port)')
-    .option('--zone <name>', 'domain of the service', DEFAULT_ZONE)
-    .option('--weight <number>', 'its part among others', parseWholeNumber)
+    .option('--id <text>', 'instance id, unique within the service (default: host name and port)')
+    .option('--zone <name>', 'DNS zone of the service', DEFAULT_ZONE)
+    .option('--weight <number>', 'share of traffic relative to other instances', parseWholeNumber)
     .addOption(
-      new Option('--ttl <duration>', 'how long it stays listed when this machine dies')
+      new Option('--ttl <duration>', 'how long the instance stays listed if this machine dies')
         .argParser((text) => Math.ceil(parseDuration(text) / 1000))
         .default(15, '15s'),
     )
     .option(
       '--check <url>',
-      'http(s)://…, tcp://host:port or grpc(s)://host:port; listed while it answers',
+      'http(s)://…, tcp://host:port or grpc(s)://host:port; listed while it responds',
     )
-    .option('--check-command <line>', 'for the shell; listed while it ends with 0')
-    .addOption(duration('--interval <duration>', 'between two checks', 10_000, '10s'))
-    .addOption(duration('--timeout <duration>', 'for a check', 10_000, '10s'))
-    .option('--success-before-passing <count>', 'in a row', parseWholeNumber, 1)
-    .option('--failures-before-critical <count>', 'in a row', parseWholeNumber, 1)
+    .option('--check-command <line>', 'shell command; listed while it exits with 0')
+    .addOption(duration('--interval <duration>', 'time between checks', 10_000, '10s'))
+    .addOption(duration('--timeout <duration>', 'time limit for a check', 10_000, '10s'))
+    .option(
+      '--success-before-passing <count>',
+      'consecutive successes needed to list it',
+      parseWholeNumber,
+      1,
+    )
+    .option(
+      '--failures-before-critical <count>',
+      'consecutive failures needed to remove it',
+      parseWholeNumber,
+      1,
+    )
 }
 
 function duration(flags: string, text: string, value: number, shown: string): Option {

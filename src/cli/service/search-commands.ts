@@ -1,4 +1,4 @@
-/** `quorate service list` and `watch`: which instances there are, and who comes and goes. */
+/** `quorate service list` and `watch`: print the instances of services and their changes. */
 
 import type { Command } from 'commander'
 import { reportBreak } from '../watch-break.ts'
@@ -31,7 +31,7 @@ interface ListFlags {
 
 export function list(words: readonly string[]): Promise<number> {
   const command = withListFlags(
-    clientCommand('service list', 'Prints the instances of a service, or of all.'),
+    clientCommand('service list', 'Prints the instances of a service, or of all services.'),
   )
   return runClientCommand(command, words, async (options, [service = '']) => {
     const { zone, writeOut, dc: datacenter } = command.opts<ListFlags>()
@@ -42,8 +42,8 @@ export function list(words: readonly string[]): Promise<number> {
     await client.close()
     if (writeOut === 'json') print([JSON.stringify(instances)])
     else print(instances.map((one) => lineOf(one) + checkText(one)))
-    tellLag(found)
-    // Beside what programs read: nobody is to be sent there.
+    reportLag(found)
+    // Failing instances go to stderr, so that scripts do not send traffic to them.
     for (const one of failing) process.stderr.write(`${lineOf(one)}${checkText(one)}\n`)
     return 0
   })
@@ -51,7 +51,7 @@ export function list(words: readonly string[]): Promise<number> {
 
 export function watch(words: readonly string[]): Promise<number> {
   const command = withListFlags(
-    clientCommand('service watch', 'Prints the instances, then who comes and who goes.'),
+    clientCommand('service watch', 'Prints the instances, then each one that is added or removed.'),
   )
   return runClientCommand(command, words, async (options, [service = '']) => {
     const { zone, writeOut, dc: datacenter } = command.opts<ListFlags>()
@@ -63,7 +63,7 @@ export function watch(words: readonly string[]): Promise<number> {
     const read = readerOf(client)
     const found = await scopesOf(options, read, { service, zone, datacenter })
     const { instances, revision } = await listServices(read, found)
-    tellLag(found)
+    reportLag(found)
     for (const instance of instances) show('added', instance)
     for await (const change of serviceChanges(client, found.scopes, revision, reportBreak)) {
       show(change.type, change.instance)
@@ -80,8 +80,8 @@ function scopesOf(
   return findScopes(read, scope, Date.now(), (name) => isOwnDatacenter(options, name))
 }
 
-/** Beside what programs read. */
-function tellLag({ datacenters = [] }: FoundScopes): void {
+/** Writes to stderr, to keep stdout readable for scripts. */
+function reportLag({ datacenters = [] }: FoundScopes): void {
   for (const one of datacenters.filter(isBehind)) {
     const { name, lagSeconds } = one
     const how = lagSeconds === null ? 'is not complete yet' : `is ${lagSeconds} s behind`
@@ -93,9 +93,9 @@ function tellLag({ datacenters = [] }: FoundScopes): void {
 function checkText({ check }: CheckedInstance): string {
   if (check === undefined) return ''
   const { status, since, output } = check
-  // In Sweden's form, which is that of ISO 8601, and by the clock on the wall.
+  // The Swedish locale formats local time as ISO 8601.
   const time = new Date(since).toLocaleString('sv')
-  // A program has written it: nothing in it is to reach the terminal but text.
+  // The output comes from another program, so strip control characters.
   const text = output.replaceAll(/\p{Cc}+/gu, ' ')
   return `  ${status} since ${time}${text === '' ? '' : `: ${text}`}`
 }
@@ -107,8 +107,8 @@ function lineOf(instance: ServiceInstance): string {
 
 function withListFlags(command: Command): Command {
   return command
-    .argument('[name]', 'all services when absent')
-    .option('--zone <name>', 'domain of the services', DEFAULT_ZONE)
-    .option('--dc <name>', 'of another data centre, or of all: nearest first')
+    .argument('[name]', 'service name (default: all services)')
+    .option('--zone <name>', 'DNS zone of the services', DEFAULT_ZONE)
+    .option('--dc <name>', 'another data centre, or "all" (nearest first)')
     .addOption(outputOption('simple', 'json'))
 }

@@ -1,4 +1,4 @@
-/** `quorate service run | register | list | watch`: programs that are found while they are well. */
+/** `quorate service run | register | list | watch`: service discovery from the command line. */
 
 import { splitCommand } from '../command-name.ts'
 import { register, runProgram } from './program-commands.ts'
@@ -22,10 +22,10 @@ export async function runService(words: readonly string[]): Promise<number> {
   const { name: unknown, rest } = splitCommand(words, Object.keys(RUN))
   const run = Object.entries(RUN).find(([name]) => name === unknown)?.[1]
   if (run !== undefined) return run(rest)
-  const isAsked = words.includes('--help') || words.includes('-h')
-  if (!isAsked && unknown !== undefined) {
+  const wantsHelp = words.includes('--help') || words.includes('-h')
+  if (!wantsHelp && unknown !== undefined) {
     process.stderr.write(`Error: there is no "quorate service ${unknown}"\n`)
   }
-  ;(isAsked ? process.stdout : process.stderr).write(USAGE)
-  return isAsked ? 0 : 2
+  ;(wantsHelp ? process.stdout : process.stderr).write(USAGE)
+  return wantsHelp ? 0 : 2
 }

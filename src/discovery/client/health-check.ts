@@ -1,4 +1,4 @@
-/** Ways to ask whether a program is well. Each tells how it knows, and throws that when it is not. */
+/** Health checks. Each returns its output when it passes, and throws it when it fails. */
 
 import { spawn } from 'node:child_process'
 import { request as httpRequest } from 'node:http'
@@ -14,16 +14,16 @@ import { EtcdClient } from '../../client/etcd-client.ts'
 
 export type Check = (timeoutMs: number) => Promise<string>
 
-/** What a check has to say; the rest is left out. */
+/** A check's output is truncated to this length. */
 const OUTPUT_CHARACTERS = 500
-/** For what a command has written just before its end. */
+/** How long to wait for remaining output after a command exits. */
 const LAST_OUTPUT_MS = 100
 const TCP_URL = /^tcp:\/\/(?:\[([^[\]]+)\]|([^[\]:/]+)):(\d{1,5})$/
 const GRPC_URL = /^grpc(s?):\/\/([^/]+:\d{1,5})(?:\/(.*))?$/
 
 /**
- * By its URL: http and https want an answer below 300, tcp a connection, grpc and grpcs the answer
- * SERVING, of the service that is the path or of all.
+ * Creates a check from a URL. http and https need a 2xx status, tcp needs a connection, and grpc
+ * and grpcs need SERVING from the service named in the path (or from the whole server).
  */
 export function checkOfUrl(url: string): Check {
   const [, bracketed, plain, port] = TCP_URL.exec(url) ?? []
@@ -42,7 +42,7 @@ export function checkOfUrl(url: string): Check {
   )
 }
 
-/** By a line for the shell, which ends with 0 when all is well. */
+/** Creates a check from a shell command, which passes when it exits with 0. */
 export function checkOfCommand(line: string): Check {
   return (timeoutMs) =>
     new Promise((resolve, reject) => {
@@ -55,9 +55,9 @@ export function checkOfCommand(line: string): Check {
         stream.on('data', (chunk: Buffer) => output.add(chunk))
       }
       const timer = setTimeout(() => {
-        // What the shell has started is in its group.
+        // Kill the process group, which includes the shell's children.
         if (shell.pid !== undefined) process.kill(-shell.pid, 'SIGKILL')
-        reject(tooLate(timeoutMs))
+        reject(timeoutError(timeoutMs))
       }, timeoutMs)
       shell.once('error', reject)
       shell.once('exit', (code, signal) => {
@@ -69,7 +69,7 @@ export function checkOfCommand(line: string): Check {
           if (code === 0) resolve(output.after('exit code 0'))
           else reject(new Error(output.after(signal ?? `exit code ${code}`)))
         }
-        // Something that it has left running may hold its output open: each check would leave more.
+        // A background process may keep the pipes open, which would leak them on every check.
         const last = setTimeout(end, LAST_OUTPUT_MS)
         shell.once('close', end)
       })
@@ -79,27 +79,31 @@ export function checkOfCommand(line: string): Check {
 function checkHttp(url: URL, timeoutMs: number): Promise<string> {
   const request = url.protocol === 'https:' ? httpsRequest : httpRequest
   return new Promise((resolve, reject) => {
-    const asked = request(url, { agent: false, headers: { connection: 'close' } }, (response) => {
-      const { statusCode = 0 } = response
-      const status = `HTTP status ${statusCode}`
-      if (statusCode >= 200 && statusCode < 300) {
-        response.destroy()
-        resolve(status)
-        return
-      }
-      // Many say there what they lack.
-      const output = new CheckOutput()
-      response.on('data', (chunk: Buffer) => {
-        output.add(chunk)
-        if (output.isFull) response.destroy()
-      })
-      response.on('error', () => undefined)
-      response.on('close', () => reject(new Error(output.after(status))))
-    })
-    const timer = setTimeout(() => asked.destroy(tooLate(timeoutMs)), timeoutMs)
-    asked.once('close', () => clearTimeout(timer))
-    asked.on('error', reject)
-    asked.end()
+    const outgoing = request(
+      url,
+      { agent: false, headers: { connection: 'close' } },
+      (response) => {
+        const { statusCode = 0 } = response
+        const status = `HTTP status ${statusCode}`
+        if (statusCode >= 200 && statusCode < 300) {
+          response.destroy()
+          resolve(status)
+          return
+        }
+        // The body often explains the failure.
+        const output = new CheckOutput()
+        response.on('data', (chunk: Buffer) => {
+          output.add(chunk)
+          if (output.isFull) response.destroy()
+        })
+        response.on('error', () => undefined)
+        response.on('close', () => reject(new Error(output.after(status))))
+      },
+    )
+    const timer = setTimeout(() => outgoing.destroy(timeoutError(timeoutMs)), timeoutMs)
+    outgoing.once('close', () => clearTimeout(timer))
+    outgoing.on('error', reject)
+    outgoing.end()
   })
 }
 
@@ -109,7 +113,7 @@ function checkTcp(host: string, port: number, timeoutMs: number): Promise<string
       socket.destroy()
       resolve('connected')
     })
-    socket.setTimeout(timeoutMs, () => socket.destroy(tooLate(timeoutMs)))
+    socket.setTimeout(timeoutMs, () => socket.destroy(timeoutError(timeoutMs)))
     socket.on('error', reject)
   })
 }
@@ -122,14 +126,14 @@ async function checkGrpc(endpoint: string, service: string, timeoutMs: number): 
     const { status } = decodeHealthCheckResponse(
       await client.call(HealthService.check.path, request),
     )
-    if (status !== ServingStatus.SERVING) throw new Error('it does not serve')
-    return 'it serves'
+    if (status !== ServingStatus.SERVING) throw new Error('not serving')
+    return 'serving'
   } finally {
     await client.close()
   }
 }
 
-/** The beginning of what a check has got to read. */
+/** Collects the start of a check's output. */
 class CheckOutput {
   #text = ''
 
@@ -147,6 +151,6 @@ class CheckOutput {
   }
 }
 
-function tooLate(timeoutMs: number): Error {
+function timeoutError(timeoutMs: number): Error {
   return new Error(`no answer after ${timeoutMs} ms`)
 }

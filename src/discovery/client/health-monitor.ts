@@ -1,29 +1,29 @@
 /**
- * Runs a check again and again. What it says of the program changes only when several results in a
- * row agree, so that one that is lost takes nobody out.
+ * Runs a check repeatedly. The status changes only after several consecutive results agree, so a
+ * single lost check does not remove an instance.
  */
 
 import { reasonOf } from '../../base/reason.ts'
 import type { CheckResult } from '../check-results.ts'
 import type { Check } from './health-check.ts'
 
-/** Consul's names. */
+/** The names follow Consul. */
 export interface CheckTiming {
   readonly intervalMs: number
   readonly timeoutMs: number
-  /** How many results in a row it takes. */
+  /** The number of consecutive results needed to change the status. */
   readonly successBeforePassing: number
   readonly failuresBeforeCritical: number
 }
 
-/** What there is to tell: the next check waits until that is done. */
+/** Receives a result worth reporting. The next check waits for it to finish. */
 type OnResult = (result: CheckResult) => void | Promise<void>
 
-/** A program that starts is asked more often, until it is there. */
+/** A starting program is checked more often, until it first passes. */
 const START_INTERVAL_MS = 250
-/** After which it is no more one that starts, but one that is not well. */
+/** A program that still fails after this long is reported as unhealthy. */
 const START_MS = 5000
-/** How often it is told that a program fails in another way than before. */
+/** The minimum interval between reports of different failures. */
 const OTHER_FAILURE_MS = 60_000
 
 export class HealthMonitor {
@@ -31,15 +31,15 @@ export class HealthMonitor {
   readonly #timing: CheckTiming
   readonly #onResult: OnResult
   #timer: NodeJS.Timeout | undefined
-  /** Nobody is well until the first check has passed. */
+  /** False until the first check passes. */
   #isPassing = false
   #since = new Date()
   #hasPassed = false
   #isStopped = false
-  /** Results in a row that speak against the present state. */
-  #against = 0
-  #told: string | undefined
-  #toldAtMs = performance.now()
+  /** Consecutive results that contradict the current status. */
+  #contrary = 0
+  #reported: string | undefined
+  #reportedAtMs = performance.now()
 
   constructor(check: Check, timing: CheckTiming, onResult: OnResult) {
     this.#check = check
@@ -47,7 +47,7 @@ export class HealthMonitor {
     this.#onResult = onResult
   }
 
-  /** Resolves when the first check has been made, and what comes of it is done. */
+  /** Resolves when the first check has run and its result has been handled. */
   async start(): Promise<void> {
     await this.#run()
   }
@@ -64,33 +64,33 @@ export class HealthMonitor {
       return reasonOf(error)
     })
     if (this.#isStopped) return
-    if (this.#isNews(isPassing, output)) await this.#tell(output)
+    if (this.#shouldReport(isPassing, output)) await this.#report(output)
     if (this.#isStopped) return
     const { intervalMs } = this.#timing
     const pauseMs = this.#hasPassed ? intervalMs : Math.min(intervalMs, START_INTERVAL_MS)
     this.#timer = setTimeout(() => void this.#run(), pauseMs)
   }
 
-  #isNews(isPassing: boolean, output: string): boolean {
+  #shouldReport(isPassing: boolean, output: string): boolean {
     if (isPassing === this.#isPassing) {
-      this.#against = 0
-      if (isPassing || output === this.#told) return false
-      const quietMs = this.#told === undefined ? START_MS : OTHER_FAILURE_MS
-      return performance.now() - this.#toldAtMs >= quietMs
+      this.#contrary = 0
+      if (isPassing || output === this.#reported) return false
+      const quietMs = this.#reported === undefined ? START_MS : OTHER_FAILURE_MS
+      return performance.now() - this.#reportedAtMs >= quietMs
     }
-    this.#against++
+    this.#contrary++
     const { successBeforePassing, failuresBeforeCritical } = this.#timing
-    if (this.#against < (isPassing ? successBeforePassing : failuresBeforeCritical)) return false
-    this.#against = 0
+    if (this.#contrary < (isPassing ? successBeforePassing : failuresBeforeCritical)) return false
+    this.#contrary = 0
     this.#isPassing = isPassing
     this.#since = new Date()
     this.#hasPassed ||= isPassing
     return true
   }
 
-  async #tell(output: string): Promise<void> {
-    this.#told = output
-    this.#toldAtMs = performance.now()
+  async #report(output: string): Promise<void> {
+    this.#reported = output
+    this.#reportedAtMs = performance.now()
     const status = this.#isPassing ? 'passing' : 'critical'
     await this.#onResult({ status, output, since: this.#since.toISOString() })
   }

@@ -1,4 +1,4 @@
-/** The address of this machine towards the cluster, by which others in the same network find it. */
+/** Finds the local address that reaches the cluster, which others on that network can use too. */
 
 import { dialFirst, type DialOptions } from '../../client/dial.ts'
 

@@ -1,4 +1,4 @@
-/** Whether a data centre is the one that the servers are in: they alone know its name. */
+/** Asks the servers whether a name is that of their own data centre; only they know it. */
 
 import type { ClientOptions } from '../../client/etcd-client.ts'
 import { readPage } from '../../client/page.ts'
@@ -9,7 +9,7 @@ export async function isOwnDatacenter(options: ClientOptions, name: string): Pro
       const { body } = await readPage(endpoint, '/services/datacenter', options)
       return (JSON.parse(body) as { readonly name?: string }).name === name
     } catch {
-      // The next one may be there, or be no server of another program.
+      // The server is down or is not Quorate. Try the next one.
     }
   }
   return false

@@ -1,9 +1,9 @@
 /**
- * Keeps an instance listed for as long as it is wanted and this process lives: under a lease, which is
- * renewed three times in its life. A connection that is lost, a leader that changes or a lease that
- * has ended meanwhile are made up for at the next renewal.
+ * Keeps an instance listed while it is wanted and this process is alive, under a lease that is
+ * renewed three times per TTL. The next renewal recovers from a lost connection, a leader change or
+ * an expired lease.
  *
- * The last result of its check stays there under the same lease, also while it is not listed.
+ * The last check result is stored under the same lease, even while the instance is not listed.
  */
 
 import { setTimeout as elapse } from 'node:timers/promises'
@@ -30,14 +30,14 @@ type InstanceFields = Pick<ServiceInstance, 'host' | 'port' | 'weight'>
 
 export interface RegisteredInstance {
   readonly key: string
-  /** Asked for until it can be told: the first time that a server can be reached. */
+  /** Called on each write, because the host may be unknown until a server is reachable. */
   readonly fields: () => Promise<InstanceFields>
 }
 
 export interface RegistrationEvents {
-  /** The key is there, or not any more. */
+  /** Called when the key is created or removed. */
   readonly onListed: (isListed: boolean) => void
-  /** A step has failed; all but the last are tried again. Told once for each reason. */
+  /** Called once for each reason that a step fails. All steps but the final revoke are retried. */
   readonly onProblem: (reason: string) => void
 }
 
@@ -57,16 +57,16 @@ export class Registration {
   #isWanted = false
   #isListed = false
   #check: CheckResult | undefined
-  /** The one that is there. */
+  /** The result that is stored in the cluster. */
   #writtenCheck: CheckResult | undefined
-  #mayTellChecks = true
+  #mayWriteChecks = true
   #isClosed = false
   #problem = ''
   #timer: NodeJS.Timeout | undefined
-  /** One step after the other. */
+  /** Serializes the steps. */
   #work: Promise<void> = Promise.resolve()
 
-  /** `ttl` in seconds: how long the key outlives this process. */
+  /** `ttl` is the number of seconds that the key outlives this process. */
   constructor(
     client: EtcdClient,
     instance: RegisteredInstance,
@@ -82,22 +82,22 @@ export class Registration {
     this.#events = events
   }
 
-  /** For an instance that nobody checks. Resolves when the first attempt is over. */
+  /** Lists an instance that has no check. Resolves after the first attempt. */
   list(): Promise<void> {
     this.#isWanted = true
-    return this.#plan()
+    return this.#schedule()
   }
 
-  /** Lists it while its check passes. Resolves when the first attempt is over. */
+  /** Lists the instance while its check passes. Resolves after the first attempt. */
   follow(check: CheckResult): Promise<void> {
     this.#isWanted = check.status === 'passing'
     this.#check = check
-    return this.#plan()
+    return this.#schedule()
   }
 
   /**
-   * Takes the keys out at once. When no server answers soon, they go with their lease: whoever ends is
-   * not to wait for that.
+   * Removes the keys immediately. If no server responds soon, they expire with their lease, so that
+   * an exiting process does not have to wait.
    */
   async close(): Promise<void> {
     this.#isClosed = true
@@ -121,11 +121,11 @@ export class Registration {
       await this.#client.call(LeaseService.leaseRevoke.path, request)
       this.#setListed(false)
     } catch (error) {
-      this.#tell(`it goes when its lease ends: ${reasonOf(error)}`)
+      this.#report(`it will be removed when its lease expires: ${reasonOf(error)}`)
     }
   }
 
-  #plan(): Promise<void> {
+  #schedule(): Promise<void> {
     clearTimeout(this.#timer)
     this.#work = this.#work.then(() => this.#step())
     return this.#work
@@ -141,10 +141,10 @@ export class Registration {
     } catch (error) {
       // After a first failure the client's next member is tried at once.
       pauseMs = this.#problem === '' ? 0 : Math.min(pauseMs, RETRY_MS)
-      this.#tell(reasonOf(error))
+      this.#report(reasonOf(error))
     }
     clearTimeout(this.#timer)
-    if (!this.#isClosed) this.#timer = setTimeout(() => void this.#plan(), pauseMs)
+    if (!this.#isClosed) this.#timer = setTimeout(() => void this.#schedule(), pauseMs)
   }
 
   async #keepLease(): Promise<void> {
@@ -156,17 +156,17 @@ export class Registration {
     this.#lease ??= await this.#grant()
   }
 
-  /** What has changed, in one write: nobody sees an instance and its check disagree. */
+  /** Writes all changes in one transaction, so an instance and its check never disagree. */
   async #write(): Promise<void> {
     const [isWanted, check] = [this.#isWanted, this.#check]
-    const isNews = isWanted !== this.#isListed
-    const hasResult = check !== undefined && check !== this.#writtenCheck && this.#mayTellChecks
-    if (!isNews && !hasResult) return
+    const hasChanged = isWanted !== this.#isListed
+    const hasResult = check !== undefined && check !== this.#writtenCheck && this.#mayWriteChecks
+    if (!hasChanged && !hasResult) return
     const { key } = this.#instance
     const fields = await this.#instance.fields()
     const success: RequestOpInput[] = []
-    if (isNews && isWanted) success.push(this.#put(key, valueOfInstance(fields)))
-    else if (isNews) {
+    if (hasChanged && isWanted) success.push(this.#put(key, valueOfInstance(fields)))
+    else if (hasChanged) {
       const value = { key: keyFromText(key) }
       success.push({ request: { case: 'requestDeleteRange', value } })
     }
@@ -176,8 +176,8 @@ export class Registration {
     } catch (error) {
       const isDenied = error instanceof CallError && error.code === STATUS.PERMISSION_DENIED
       if (!isDenied || !hasResult) throw error
-      // Those who may write services alone list them all the same.
-      this.#mayTellChecks = false
+      // A user who may write services but not checks can still list the instance.
+      this.#mayWriteChecks = false
       await this.#write()
       return
     }
@@ -196,7 +196,7 @@ export class Registration {
     return decodeLeaseGrantResponse(answer).id
   }
 
-  #tell(problem: string): void {
+  #report(problem: string): void {
     if (problem === this.#problem) return
     this.#problem = problem
     this.#events.onProblem(problem)

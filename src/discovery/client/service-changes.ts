@@ -1,4 +1,4 @@
-/** The instances of services as they come and go. */
+/** Streams additions and removals of service instances. */
 
 import { decodeRangeResponse, encodeRangeRequest, KVService } from '../../codec/etcdserverpb.ts'
 import { Event_EventType, type Event } from '../../codec/mvccpb.ts'
@@ -17,15 +17,15 @@ export interface ServiceChange {
   readonly instance: ServiceInstance
 }
 
-/** Reads with the rights of the client's user. */
+/** Reads with the permissions of the client's user. */
 export function readerOf(client: EtcdClient): ReadRange {
   return async (request) =>
     decodeRangeResponse(await client.call(KVService.range.path, encodeRangeRequest(request)))
 }
 
 /**
- * The changes after `revision`. Throws when the watch is cancelled. When the member fails, it
- * resumes on another if `onBreak` is given, and throws otherwise.
+ * Yields the changes after `revision`. Throws when the watch is cancelled. When the member fails,
+ * it resumes on another if `onBreak` is given, and throws otherwise.
  */
 export async function* serviceChanges(
   client: EtcdClient,
@@ -44,7 +44,7 @@ export async function* serviceChanges(
   }
 }
 
-/** An instance that says something else than before goes, and comes. */
+/** An updated instance is reported as removed and then added. */
 function* changesIn({ type, kv, prevKv }: Event, zone: string): Generator<ServiceChange> {
   const before = prevKv && instanceOf(prevKv, zone)
   const after = type === Event_EventType.PUT && kv ? instanceOf(kv, zone) : undefined

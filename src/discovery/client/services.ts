@@ -1,4 +1,4 @@
-/** Services for programs: being found, and finding others. */
+/** The service discovery API: register a service, and watch others. */
 
 import { hostname } from 'node:os'
 import { setTimeout as elapse } from 'node:timers/promises'
@@ -18,13 +18,13 @@ import { readerOf, serviceChanges } from './service-changes.ts'
 
 export type { ServiceInstance } from '../service-instance.ts'
 
-/** Which cluster is meant, and who asks. */
+/** The cluster to connect to, and the credentials. */
 export interface ServiceConnection {
-  /** `host:port` or URLs; the next is used when one fails. 127.0.0.1:2379 when absent. */
+  /** `host:port` or URLs; the next is used when one fails. Defaults to 127.0.0.1:2379. */
   readonly endpoints?: string | readonly string[] | undefined
   readonly user?: { readonly name: string; readonly password: string } | undefined
   readonly tls?: SecureContextOptions | undefined
-  /** Domain of the service, `skydns.local` when absent. */
+  /** The DNS zone of the service. Defaults to `skydns.local`. */
   readonly zone?: string | undefined
 }
 
@@ -32,23 +32,25 @@ export interface ServiceRegistration extends ServiceConnection {
   /** `web` is `web.skydns.local` in DNS. */
   readonly name: string
   readonly port: number
-  /** Where others find it; this machine's address towards the cluster when absent. */
+  /**
+   * The address that clients connect to. Defaults to the local address that reaches the cluster.
+   */
   readonly host?: string | undefined
-  /** Tells it from others of the same name; host name and port when absent. */
+  /** Unique within the service. Defaults to the host name and port. */
   readonly id?: string | undefined
   readonly weight?: number | undefined
-  /** How many seconds it stays listed when this process dies; 15 when absent. */
+  /** Seconds that the instance stays listed after this process dies. Defaults to 15. */
   readonly ttl?: number | undefined
-  /** A URL, or a function that throws when the program is not well. Listed while it passes. */
+  /** A URL, or a function that throws when the program is unhealthy. Listed while it passes. */
   readonly check?: string | (() => void | Promise<void>) | undefined
-  /** Milliseconds between two checks; 10,000 when absent. */
+  /** Milliseconds between checks. Defaults to 10,000. */
   readonly checkInterval?: number | undefined
-  /** Told of what will be tried again by itself. */
+  /** Called for problems that are retried automatically. */
   readonly onProblem?: ((reason: string) => void) | undefined
 }
 
 export interface RegisteredService {
-  /** Takes it out at once. */
+  /** Removes the instance immediately. */
   close(): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
 }
@@ -56,15 +58,15 @@ export interface RegisteredService {
 const DIAL_TIMEOUT_MS = 2000
 const CALL_TIMEOUT_MS = 5000
 const CHECK_INTERVAL_MS = 10_000
-/** The least time for a check: that a machine is busy is no fault of the program. */
+/** The minimum timeout of a check, so that a busy machine does not fail a healthy program. */
 const CHECK_TIMEOUT_MIN_MS = 1000
 const RETRY_MS = 500
-/** Errors that no other attempt makes good: wrong names, missing rights. */
-const LASTING: ReadonlySet<number> = new Set([STATUS.INVALID_ARGUMENT, STATUS.PERMISSION_DENIED])
+/** Errors that a retry cannot fix: invalid names and missing permissions. */
+const PERMANENT: ReadonlySet<number> = new Set([STATUS.INVALID_ARGUMENT, STATUS.PERMISSION_DENIED])
 
 /**
- * Lists this program, or another one, as an instance of a service, until it is closed or dies.
- * Resolves when it is listed, unless its first check or the first attempt fails.
+ * Lists a program as an instance of a service until it is closed or this process dies. Resolves
+ * once it is listed, or after the first check or attempt has failed.
  */
 export async function registerService(options: ServiceRegistration): Promise<RegisteredService> {
   const { name: service, port, weight, ttl = 15, zone = DEFAULT_ZONE } = options
@@ -124,8 +126,8 @@ function checkOfFunction(check: () => void | Promise<void>): Check {
 }
 
 /**
- * The instances of a service as they are, and again after each change. Lost connections are made up
- * for; missing rights are an error. The loop ends with `break`.
+ * Yields the instances of a service now and after each change. Reconnects automatically, and throws
+ * if permission is denied. Leave the loop with `break`.
  */
 export async function* watchService(
   options: ServiceConnection & {
@@ -160,7 +162,7 @@ export async function* watchService(
           yield now
         }
       } catch (error) {
-        if (error instanceof CallError && LASTING.has(error.code)) throw error
+        if (error instanceof CallError && PERMANENT.has(error.code)) throw error
         if (error instanceof UnknownDatacenterError) throw error
         await client.close()
         await elapse(RETRY_MS)
@@ -171,7 +173,7 @@ export async function* watchService(
   }
 }
 
-/** The same one for the same instances, in whatever order they came. */
+/** Sorts the instances, so that the result does not depend on their order of arrival. */
 function inOrder(
   known: ReadonlyMap<string, ServiceInstance>,
   nearness: readonly (string | undefined)[],

@@ -1,37 +1,37 @@
 /**
- * Answers as they were sent, by the question's bytes, for as long as no entry changes. Of each question
- * there are several, in which the addresses have different orders.
+ * Caches encoded answers by the question's bytes until an entry changes. Each question has several
+ * answers, with the addresses in different orders.
  */
 
-interface Kept {
+interface Cached {
   readonly answers: Buffer[]
   turn: number
 }
 
 const ORDERS = 8
 const QUESTIONS_MAX = 4096
-/** A name, and what clients add to it. Anybody can send more, and no two alike. */
+/** Enough for a name and EDNS options. Larger questions could bloat the cache. */
 const QUESTION_BYTES_MAX = 512
 /** The size that most resolvers accept by UDP. Larger answers are rare, and are not cached. */
 const ANSWER_BYTES_MAX = 1232
 const ID_BYTES = 2
 
 export class AnswerCache {
-  readonly #byQuestion = new Map<string, Kept>()
+  readonly #byQuestion = new Map<string, Cached>()
   #version = -1
 
-  /** Undefined until there is one in each order. `version` is that of the entries. */
+  /** Returns undefined until every order is cached. `version` is the version of the entries. */
   find(question: Buffer, version: number): Buffer | undefined {
     if (version !== this.#version) {
       this.#byQuestion.clear()
       this.#version = version
       return undefined
     }
-    const kept = this.#byQuestion.get(keyOf(question))
-    if (kept === undefined || kept.answers.length < ORDERS) return undefined
-    const answer = kept.answers[kept.turn++ % ORDERS]
+    const cached = this.#byQuestion.get(keyOf(question))
+    if (cached === undefined || cached.answers.length < ORDERS) return undefined
+    const answer = cached.answers[cached.turn++ % ORDERS]
     if (answer === undefined) return undefined
-    // A copy: the last one may still be on its way.
+    // Copy it, because the previous answer may still be waiting to be sent.
     const copy = Buffer.allocUnsafe(answer.length)
     copy.set(answer)
     copy[0] = question[0] ?? 0
@@ -39,16 +39,16 @@ export class AnswerCache {
     return copy
   }
 
-  /** For the version of the last `find`. */
+  /** Caches an answer for the version passed to the last `find`. */
   add(question: Buffer, answer: Buffer): void {
     if (question.length > QUESTION_BYTES_MAX || answer.length > ANSWER_BYTES_MAX) return
     const key = keyOf(question)
-    // Memory of its own: in the one that buffers share, it would keep that of its neighbours.
+    // Avoid the shared Buffer pool, where a cached answer would keep a whole slab alive.
     const own = Buffer.allocUnsafeSlow(answer.length)
     own.set(answer)
-    const kept = this.#byQuestion.get(key)
-    if (kept !== undefined) {
-      kept.answers.push(own)
+    const cached = this.#byQuestion.get(key)
+    if (cached !== undefined) {
+      cached.answers.push(own)
       return
     }
     if (this.#byQuestion.size >= QUESTIONS_MAX) this.#byQuestion.clear()

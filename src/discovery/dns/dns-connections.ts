@@ -1,6 +1,6 @@
 /**
- * Clients that ask by TCP. They may send many questions at once, and do not wait for one answer before the
- * next question: so the answers of a turn of the event loop go back in one piece, too.
+ * DNS over TCP. Clients may pipeline many questions, so the answers of one event-loop turn are sent
+ * in a single write.
  */
 
 import type { Socket } from 'node:net'
@@ -13,7 +13,7 @@ import { QuestionTurns } from './question-turns.ts'
 const IDLE_MS = 120_000
 /** A caching resolver on every host of a large cluster may keep one open. */
 const CONNECTIONS_MAX = 2000
-/** Answers that wait for the end of the turn. */
+/** Buffered answers are written before the end of the turn once they reach this size. */
 const WAITING_BYTES_MAX = 64 * 1024
 
 export const DNS_LIMITS = {
@@ -27,7 +27,7 @@ export type ClosedDnsConnections = Pick<ClosedConnections<keyof typeof DNS_LIMIT
 export type AnswerQuestion = (question: Buffer, send: (answer: Buffer) => void) => void
 
 export class DnsConnections {
-  /** The one that asked last comes last. */
+  /** Ordered from least to most recently active. */
   readonly #sockets = new Set<Socket>()
   readonly #closed: ClosedDnsConnections
   readonly #turns: QuestionTurns

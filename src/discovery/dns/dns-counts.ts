@@ -1,9 +1,9 @@
-/** Answers by their code. Counting is an addition; labels are put together when somebody scrapes. */
+/** Counts answers by response code. Labels are built only when the metrics are scraped. */
 
 import { Counter, type Registry } from 'prom-client'
 
 const CODES = ['NOERROR', 'FORMERR', 'SERVFAIL', 'NXDOMAIN', 'NOTIMP', 'REFUSED'] as const
-/** Where an answer has its code, in the lower half of a byte. */
+/** The response code is in the low four bits of this byte. */
 const CODE_BYTE = 3
 const CODE_BITS = 0x0f
 
@@ -19,7 +19,7 @@ export class DnsCounts {
     const counts = this.#answers
     const counter = new Counter({
       name: 'quorate_dns_answers_total',
-      help: 'The answers to questions of DNS, by their code.',
+      help: 'The number of DNS answers, by response code.',
       labelNames: ['code'],
       registers: [registry],
       collect() {

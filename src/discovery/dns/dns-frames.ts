@@ -1,4 +1,4 @@
-/** Messages of DNS over TCP: each behind its length in two bytes. */
+/** Framing for DNS over TCP: each message follows its two-byte length. */
 
 const LENGTH_BYTES = 2
 
@@ -22,7 +22,7 @@ export class DnsFrames {
   }
 }
 
-/** All in one piece. */
+/** Frames the messages into one buffer. */
 export function framed(messages: readonly Buffer[]): Buffer {
   const length = messages.reduce((sum, message) => sum + LENGTH_BYTES + message.length, 0)
   const bytes = Buffer.allocUnsafe(length)

@@ -1,5 +1,5 @@
 /**
- * A question as it came from the network, to the answer as it goes back.
+ * Turns an encoded DNS question into an encoded answer.
  *
  *     in a zone of ours ── ZoneAnswers, from the keys
  *     elsewhere ────────── the forwarder, or REFUSED
@@ -28,23 +28,23 @@ export type DnsTransport = 'udp' | 'tcp'
 const HEADER_BYTES = 12
 const IS_RESPONSE = 0x80
 const OPCODE = 0x78
-/** What fits without EDNS0, and what passes every network with it. */
+/** The size limit without EDNS0, and the EDNS0 size that passes through every network. */
 const PLAIN_BYTES = 512
 const ADVERTISED_BYTES = 1232
 /** For clients that ask for more: HAProxy does not retry by TCP, and its manual advises up to this. */
 const UDP_BYTES_MAX = 8192
 const TCP_BYTES_MAX = 65_535
 const RCODE = { formatError: 1, failure: 2, noName: 3, notImplemented: 4, refused: 5 } as const
-/** The upper half of BADVERS, which stands in the OPT record. */
+/** The upper bits of BADVERS, which go in the OPT record. */
 const BAD_VERSION = 1
-/** An OPT record, and a signature that is not looked at. */
+/** An OPT record and a signature, which is ignored. */
 const ADDITIONALS_MAX = 2
 
 export class DnsResponder {
   readonly #answers: ZoneAnswers
   readonly #zones: readonly string[]
   readonly #forwarder: Forwarder | undefined
-  readonly #kept = { udp: new AnswerCache(), tcp: new AnswerCache() }
+  readonly #cached = { udp: new AnswerCache(), tcp: new AnswerCache() }
   #turn = 0
 
   constructor(answers: ZoneAnswers, zones: readonly string[], forwarder?: Forwarder) {
@@ -53,11 +53,11 @@ export class DnsResponder {
     this.#forwarder = forwarder
   }
 
-  /** Undefined for what is no question: an answer to it might be answered again. */
+  /** Returns undefined for anything but a question, because replying to it could start a loop. */
   respond(bytes: Buffer, transport: DnsTransport): Buffer | Promise<Buffer> | undefined {
-    const cache = this.#kept[transport]
-    const kept = cache.find(bytes, this.#answers.version)
-    if (kept !== undefined) return kept
+    const cache = this.#cached[transport]
+    const cached = cache.find(bytes, this.#answers.version)
+    if (cached !== undefined) return cached
     const answer = this.#answer(bytes, transport)
     if (Buffer.isBuffer(answer)) cache.add(bytes, answer)
     return answer
@@ -97,14 +97,14 @@ export class DnsResponder {
     return this.#completed(reply, own, last.data, question, zone)
   }
 
-  /** Clients take the first: each entry is that by turns. An alias has to stay before its host. */
+  /** Rotates the records, since clients use the first. An alias must stay before its host. */
   #rotated(answers: Answer[]): Answer[] {
     if (answers.length < 2 || answers.some(({ type }) => type === 'CNAME')) return answers
     const start = this.#turn++ % answers.length
     return [...answers.slice(start), ...answers.slice(0, start)]
   }
 
-  /** Programs expect the address behind an alias, too, where others know it. */
+  /** Adds the addresses of an external alias from the forwarders, since programs expect them. */
   async #completed(
     reply: Reply,
     own: Answer[],
@@ -117,7 +117,7 @@ export class DnsResponder {
   }
 }
 
-/** The one question of a query that has nothing else of weight in it. */
+/** Decodes a query that has exactly one question and no answer or authority records. */
 function readQuery(bytes: Buffer): Packet | undefined {
   const hasOneQuestion = bytes.readUInt16BE(4) === 1 && bytes.readUInt32BE(6) === 0
   if (!hasOneQuestion || bytes.readUInt16BE(10) > ADDITIONALS_MAX) return undefined
@@ -128,7 +128,7 @@ function readQuery(bytes: Buffer): Packet | undefined {
   }
 }
 
-/** The header alone, for what cannot be read. */
+/** Builds a header-only reply to a query that cannot be decoded. */
 function refusal(bytes: Buffer, rcode: number): Buffer {
   const reply = Buffer.alloc(HEADER_BYTES)
   bytes.copy(reply, 0, 0, 2)
@@ -162,7 +162,7 @@ class Reply {
     return encode(this.#packet(rcode | AUTHORITATIVE_ANSWER, { authorities: [authority] }))
   }
 
-  /** Addresses that have no room are left out; answers that have none make the client use TCP. */
+  /** Drops additional records that do not fit. If answers do not fit, the client retries by TCP. */
   full(answers: Answer[], additionals: readonly Answer[], isRecursive = false): Buffer {
     const flags = AUTHORITATIVE_ANSWER | (isRecursive ? RECURSION_AVAILABLE : 0)
     const whole = this.#packet(flags, { answers, additionals: [...additionals] })

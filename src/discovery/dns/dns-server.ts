@@ -1,4 +1,4 @@
-/** The sockets of the DNS server: UDP and TCP at one address. */
+/** The DNS server's UDP and TCP sockets at one address. */
 
 import { createServer, type AddressInfo, type Server } from 'node:net'
 import type { Clock, Logger } from '../../base/ports.ts'
@@ -10,19 +10,19 @@ import { UdpListener } from './udp-listener.ts'
 export interface DnsAddress {
   /** Empty for every interface. */
   readonly host: string
-  /** 0 for any that is free. */
+  /** 0 picks a free port. */
   readonly port: number
-  /** What listens there already by TCP, and gives its place away. */
+  /** An existing TCP listener whose socket is taken over. */
   readonly taken?: Server | undefined
 }
 
 export type DnsListening =
   | { readonly ok: true; readonly server: DnsServer }
-  /** The system's, for example EADDRINUSE. */
+  /** The system's error code, for example EADDRINUSE. */
   | { readonly ok: false; readonly code: string }
 
 const BACKLOG = 4096
-/** A free port for TCP may be taken for UDP. */
+/** A port that is free for TCP may be in use for UDP. */
 const PORT_ATTEMPTS = 10
 
 type Write = (answer: Buffer) => void
@@ -68,7 +68,7 @@ export class DnsServer {
     return (this.#tcp.address() as AddressInfo).port
   }
 
-  /** The process may end although this is open. */
+  /** Lets the process exit while the server is open. */
   unref(): void {
     this.#tcp.unref()
   }
@@ -111,7 +111,7 @@ export class DnsServer {
   async #sendLater(answer: Promise<Buffer>, write: Write): Promise<void> {
     try {
       const late = await answer
-      // It may come when nobody is there any more.
+      // The server may have closed in the meantime.
       if (!this.#isClosed) this.#send(late, write)
     } catch (error) {
       this.#fail(error)

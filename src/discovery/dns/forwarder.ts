@@ -1,8 +1,8 @@
 /**
- * Hands on questions about names that are not ours, to the resolvers that the settings name. One that
- * asks this server in turn, or is this server, would keep a question going round: each gets a question
- * that nobody else has, and is not asked for others while that comes back. That is tried at the start,
- * and when questions fail, as they do in a loop.
+ * Forwards questions about other zones to the configured resolvers. A resolver that forwards back
+ * to this server, or is this server, would cause a loop. Each resolver is therefore probed with a
+ * unique name, and is skipped while its probes come back. Probes run at startup and when questions
+ * fail, as they do in a loop.
  */
 
 import { decode, encode, RECURSION_DESIRED, type Answer, type RecordType } from 'dns-packet'
@@ -15,15 +15,15 @@ import type { DnsTransport } from './dns-responder.ts'
 import { DnsFrames, framed } from './dns-frames.ts'
 
 const TIMEOUT_MS = 2000
-/** Questions at once; more would take the process's open files. */
+/** Limits concurrent questions, each of which needs a file descriptor. */
 const QUESTIONS_MAX = 500
 const SERVER_FAILURE = 2
 const REFUSED = 5
 const UINT16 = 65_536
-const LOOP = 'a resolver in --dns-forwarders asks this server in turn: it gets no questions'
+const LOOP = 'a resolver in --dns-forwarders forwards back to this server; skipping it'
 const LOOP_OVER =
-  'a resolver in --dns-forwarders does not ask this server any more: it gets questions'
-/** Below a domain that nobody has. */
+  'a resolver in --dns-forwarders no longer forwards back to this server; using it again'
+/** Probe names are under a reserved top-level domain. */
 const PROBE = /^quorate-[0-9a-f]{32}\.invalid$/
 const PROBE_AGAIN_MS = 10_000
 
@@ -37,7 +37,7 @@ export class Forwarder {
   readonly #logger: Logger
   readonly #nowMs: () => number
   readonly #resolvers: readonly Known[]
-  /** By the name that each is asked for. */
+  /** Keyed by probe name. */
   readonly #probed = new Map<string, Known>()
   #asked = 0
 
@@ -49,7 +49,7 @@ export class Forwarder {
     this.#nowMs = nowMs
   }
 
-  /** To be called when this server listens. */
+  /** Call this once the server is listening. */
   findLoops(): void {
     for (const known of this.#resolvers) void this.#probe(known)
   }
@@ -66,7 +66,7 @@ export class Forwarder {
     if (answer !== undefined && !hasComeBack) this.#setLoop(known, false)
   }
 
-  /** Whether a question that came to this server is one of its own. */
+  /** Whether an incoming question is one of this server's own probes. */
   isOwnProbe(name: string): boolean {
     const known = PROBE.test(name) ? this.#probed.get(name) : undefined
     if (known === undefined) return false
@@ -84,7 +84,7 @@ export class Forwarder {
     else this.#logger.info(LOOP_OVER, { forwarder })
   }
 
-  /** The answer of the first resolver that gives one, for the client that sent `query`. */
+  /** Returns the first resolver's answer to `query`, trying each in order. */
   async ask(query: Buffer, transport: DnsTransport): Promise<Buffer> {
     if (this.#asked >= QUESTIONS_MAX) return failure(query)
     this.#asked++
@@ -100,7 +100,7 @@ export class Forwarder {
     }
   }
 
-  /** Records of a name elsewhere; none when nobody knows it. */
+  /** Resolves an external name. Returns no records on failure. */
   async resolve(name: string, type: RecordType): Promise<readonly Answer[]> {
     const id = randomInt(UINT16)
     const query = encode({ id, flags: RECURSION_DESIRED, questions: [{ name, type, class: 'IN' }] })
@@ -113,8 +113,8 @@ export class Forwarder {
 }
 
 /**
- * One question on a socket of its own: whoever wants to answer in the resolver's place has to guess
- * its port as well as the id, which is not the client's.
+ * Sends one question from a fresh socket with a random id, so that a forged answer has to guess
+ * both the port and the id.
  */
 function exchange(
   { host, port }: Resolver,
@@ -148,14 +148,14 @@ function exchange(
       close = () => socket.close()
       socket.on('message', onMessage)
       socket.on('error', () => finish(undefined))
-      // With a callback an unreachable network would be told to that alone.
+      // No callback here: it would receive an "unreachable" error instead of the error listener.
       socket.on('connect', () => socket.send(asked))
       socket.connect(port, host)
     }
   })
 }
 
-/** So ends a question that has gone round until somebody had too many. */
+/** A looping question ends this way, once some server reaches its limit. */
 function hasFailed(answer: Buffer): boolean {
   const code = answer.readUInt8(3) & 0x0f
   return code === SERVER_FAILURE || code === REFUSED

@@ -1,40 +1,40 @@
 /**
- * Questions that came by TCP, one after the other. A client can send thousands in one piece, and each
- * may take milliseconds of the thread that all else runs on: so clients have turns, of one question
- * each, and none is read before what it has sent is answered. A client that does not read its
- * answers gets no turn until it does.
+ * Schedules questions received by TCP. A client can send thousands at once, and each may block the
+ * main thread for milliseconds. Clients are therefore served round-robin, one question each, and a
+ * socket is paused until its questions are answered. A client that does not read its answers is
+ * skipped until it does.
  */
 
 import type { Socket } from 'node:net'
 
-/** How long questions are answered before others have their turn. */
+/** How long to answer questions before yielding. */
 const SLICE_MS = 2
 
 export class QuestionTurns {
   readonly #answer: (question: Buffer, socket: Socket) => void
-  /** Whose turn is next comes first. */
+  /** In the order in which they will be served. */
   readonly #waiting = new Map<Socket, Buffer[]>()
-  #isPlanned = false
+  #isScheduled = false
 
   constructor(answer: (question: Buffer, socket: Socket) => void) {
     this.#answer = answer
   }
 
-  /** What has come at once. */
+  /** Queues the questions from one read. */
   add(socket: Socket, questions: Buffer[]): void {
     if (questions.length === 0) return
     socket.pause()
     this.#waiting.set(socket, questions)
-    this.#plan()
+    this.#schedule()
   }
 
-  #plan(): void {
-    if (this.#isPlanned || this.#waiting.size === 0) return
-    this.#isPlanned = true
+  #schedule(): void {
+    if (this.#isScheduled || this.#waiting.size === 0) return
+    this.#isScheduled = true
     setImmediate(() => {
-      this.#isPlanned = false
+      this.#isScheduled = false
       this.#run()
-      this.#plan()
+      this.#schedule()
     })
   }
 
@@ -45,7 +45,7 @@ export class QuestionTurns {
       if (socket.writableNeedDrain) {
         socket.once('drain', () => {
           this.#waiting.set(socket, questions)
-          this.#plan()
+          this.#schedule()
         })
         continue
       }

@@ -1,9 +1,9 @@
 /**
- * What this server knows of a name, as records. The rules are those of CoreDNS' plugin for etcd, so
- * that both give the same answers from the same keys:
+ * Builds the records for a name. The rules follow CoreDNS's etcd plugin, so that both give the same
+ * answers from the same keys:
  *
- *     A, AAAA   addresses of all entries below the name, by way of the hosts that they name
- *     SRV, MX   an entry each; one with an address gets the name of its key as its host
+ *     A, AAAA   addresses of all entries below the name, following host names
+ *     SRV, MX   one per entry; an entry with an address uses its key's name as the host
  *     TXT       the texts of entries without an address
  *     CNAME, PTR   the host of the entry at the name itself
  *     NS        the entries below ns.dns.ZONE
@@ -15,7 +15,7 @@ import type { ServiceDirectory } from '../service-directory.ts'
 import type { ServiceEntry } from '../service-entry.ts'
 
 export interface ZoneAnswer {
-  /** Whether the name exists: else the answer is NXDOMAIN. */
+  /** Whether the name exists. If not, the answer is NXDOMAIN. */
   readonly isKnown: boolean
   readonly answers: readonly Answer[]
   /** Addresses of the hosts in the answers. */
@@ -32,46 +32,46 @@ export interface Question {
 type AddressKind = 'A' | 'AAAA'
 
 const UNKNOWN: ZoneAnswer = { isKnown: false, answers: [], additionals: [] }
-/** What the answers that are kept have been read from. */
-const KEPT_MAX = 20_000
-/** Names that lead to each other. */
+/** Limits the cache by the number of entries that its answers were built from. */
+const CACHED_READS_MAX = 20_000
+/** The longest chain of aliases to follow. */
 const CHAIN_MAX = 8
 const DEFAULT_WEIGHT = 100
 const TEXT_MAX = 255
-/** How long a client may remember that there is nothing. */
+/** How long a client may cache a negative answer. */
 const NEGATIVE_TTL = 30
 const REFRESH = { refresh: 7200, retry: 1800, expire: 86_400 }
 
 export class ZoneAnswers {
   readonly #directory: ServiceDirectory
-  /** By type and name. Questions for one name differ in the case of its letters, on purpose. */
-  readonly #kept = new Map<string, ZoneAnswer>()
-  #keptReads = 0
-  #keptVersion = -1
+  /** Keyed by type and name, because resolvers randomize the case of names in their questions. */
+  readonly #cached = new Map<string, ZoneAnswer>()
+  #cachedReads = 0
+  #cachedVersion = -1
 
   constructor(directory: ServiceDirectory) {
     this.#directory = directory
   }
 
-  /** Another one whenever an answer may be. */
+  /** Changes whenever an answer may have changed. */
   get version(): number {
     return this.#directory.version
   }
 
   answer(question: Question): ZoneAnswer {
     const { version } = this
-    if (version !== this.#keptVersion || this.#keptReads > KEPT_MAX) {
-      this.#keptVersion = version
-      this.#keptReads = 0
-      this.#kept.clear()
+    if (version !== this.#cachedVersion || this.#cachedReads > CACHED_READS_MAX) {
+      this.#cachedVersion = version
+      this.#cachedReads = 0
+      this.#cached.clear()
     }
     const key = `${question.type} ${question.name}`
-    const kept = this.#kept.get(key)
-    if (kept !== undefined) return kept
+    const cached = this.#cached.get(key)
+    if (cached !== undefined) return cached
     this.#directory.begin()
     const answer = this.#answer(question)
-    this.#kept.set(key, answer)
-    this.#keptReads += 1 + this.#directory.reads
+    this.#cached.set(key, answer)
+    this.#cachedReads += 1 + this.#directory.reads
     return answer
   }
 
@@ -99,7 +99,7 @@ export class ZoneAnswers {
     return { ...UNKNOWN, isKnown: name === zone || this.#directory.below(name) !== undefined }
   }
 
-  /** Goes with answers that say no. */
+  /** Returns the SOA record, which accompanies negative answers. */
   authority(zone: string): Answer {
     const [hostmaster, server] = [joinNames('hostmaster', zone), joinNames('ns.dns', zone)]
     const serial = this.#directory.revision % 2 ** 32
@@ -115,7 +115,7 @@ export class ZoneAnswers {
     return only(this.#follow({ name, zone, type }, entries, type, []))
   }
 
-  /** `seen` are the aliases that have led here. */
+  /** `seen` lists the aliases followed so far. */
   #follow(
     { name, zone }: Question,
     entries: readonly ServiceEntry[],
@@ -126,7 +126,7 @@ export class ZoneAnswers {
     for (const entry of entries) {
       const { kind, host, ttl, text } = entry
       if (kind === 'name') {
-        // What is below a name is in its own answer already.
+        // Hosts below the name are already part of its answer.
         if (answers.has(host) || isBelow(host, name) || seen.includes(host)) continue
         const alias: Answer = { type: 'CNAME', name, ttl, data: host }
         if (!isBelow(host, zone)) answers.set(host, [alias])
@@ -205,7 +205,7 @@ export class ZoneAnswers {
   }
 }
 
-/** Hosts that records name, and the addresses that go with them. */
+/** Collects the hosts named in records, and their addresses. */
 class Hosts {
   readonly #zone: string
   readonly #addressesOf: (name: string) => readonly Answer[]
@@ -221,7 +221,7 @@ class Hosts {
     return [...this.#addresses.values()]
   }
 
-  /** The name of the entry's host. */
+  /** Returns the name of the entry's host. */
   add(entry: ServiceEntry): string {
     const { kind, host, ttl } = entry
     const target = stripped(kind === 'name' ? host : entry.name, entry.targetStrip)
@@ -240,13 +240,13 @@ function only(answers: readonly Answer[]): ZoneAnswer {
   return { isKnown: true, answers, additionals: [] }
 }
 
-/** The name without its first labels, if it has more than those. */
+/** Removes the first `count` labels, unless that would leave none. */
 function stripped(name: string, count: number): string {
   const labels = name.split('.')
   return count < labels.length ? labels.slice(count).join('.') : name
 }
 
-/** An entry's part of a hundred among those of its priority, at least 1. */
+/** Computes an entry's percentage of the total weight at its priority, at least 1. */
 function weightShares(entries: readonly ServiceEntry[]): (entry: ServiceEntry) => number {
   const weightOf = ({ weight }: ServiceEntry): number => weight || DEFAULT_WEIGHT
   const sums = new Map<number, number>()
@@ -260,7 +260,7 @@ function weightShares(entries: readonly ServiceEntry[]): (entry: ServiceEntry) =
   }
 }
 
-/** A record has its text in pieces, whose length is one byte. */
+/** Splits text into the strings of a TXT record, which hold up to 255 bytes each. */
 function pieces(text: string): Buffer[] {
   const bytes = Buffer.from(text)
   const count = Math.max(1, Math.ceil(bytes.length / TEXT_MAX))

@@ -1,4 +1,4 @@
-/** Backups of servers in this process, and what is left when one fails. */
+/** Backs up in-process servers, and checks what remains when a backup fails. */
 
 import { createServer, type ServerHttp2Stream } from 'node:http2'
 import type { AddressInfo } from 'node:net'
@@ -28,12 +28,12 @@ const RETENTION = { hourly: 2, daily: 0, weekly: 0 }
 
 interface Tested {
   readonly job: BackupJob
-  readonly told: readonly string[]
+  readonly messages: readonly string[]
   metric(name: string): Promise<number>
 }
 
 function newJob(endpoint: string, folder: string): Tested {
-  const told: string[] = []
+  const messages: string[] = []
   const metrics = new BackupMetrics()
   const job = new BackupJob({
     client: {
@@ -43,13 +43,13 @@ function newJob(endpoint: string, folder: string): Tested {
     folder: new BackupFolder(folder),
     retention: RETENTION,
     metrics,
-    tell: (text) => void told.push(text),
+    report: (text) => void messages.push(text),
   })
   const metric = async (name: string): Promise<number> => {
     const text = await metrics.registry.metrics()
     return Number(new RegExp(`^quorate_backup_${name} (.+)$`, 'm').exec(text)?.[1])
   }
-  return { job, told, metric }
+  return { job, messages, metric }
 }
 
 async function newServer(): Promise<string> {
@@ -75,7 +75,7 @@ async function newCluster(token: string): Promise<TestedCluster> {
   return { endpoint, id: BigInt(header['cluster_id']).toString(16).padStart(16, '0') }
 }
 
-/** Answers a call for a snapshot with one blob, and says that all is well. */
+/** Starts a fake server that returns one blob as its snapshot and reports success. */
 async function newImpostor(blob: Uint8Array): Promise<string> {
   const server = createServer()
   server.on('stream', (stream: ServerHttp2Stream) => {
@@ -95,7 +95,7 @@ async function newImpostor(blob: Uint8Array): Promise<string> {
 }
 
 describe('a backup', () => {
-  test('is a whole snapshot under the time of its beginning, and older ones go', async () => {
+  test('saves a complete snapshot named after its start time and prunes older ones', async () => {
     const folder = join(await temporaryDirectory(), 'backups')
     mkdirSync(folder)
     const { endpoint, id } = await newCluster('one')
@@ -106,7 +106,7 @@ describe('a backup', () => {
     writeFileSync(abandoned, '')
     utimesSync(abandoned, 0, 0)
 
-    const { job, told, metric } = newJob(endpoint, folder)
+    const { job, messages, metric } = newJob(endpoint, folder)
     await job.run()
     const left = readdirSync(folder).filter(
       (name) => !['precious', 'quorate-2026.db'].includes(name),
@@ -117,7 +117,7 @@ describe('a backup', () => {
     ])
     const { revision, bytes } = await checkSnapshot(join(folder, left[1] ?? ''))
     expect({ revision, isWhole: bytes > 200_000 }).toEqual({ revision: 21, isWhole: true })
-    expect(told).toEqual([
+    expect(messages).toEqual([
       expect.stringMatching(/^saved \S+\.db: revision 21, \d+ kB$/),
       `removed ${join(folder, names[0] ?? '')}`,
     ])
@@ -125,7 +125,7 @@ describe('a backup', () => {
     expect(await metric('last_success_timestamp_seconds')).toBeCloseTo(Date.now() / 1000, -3)
   })
 
-  test('takes the place of none that another cluster has there, whoever made them', async () => {
+  test("never displaces another cluster's backups, whichever version made them", async () => {
     const folder = await temporaryDirectory()
     const clusters = [await newCluster('one'), await newCluster('two')]
     const [own = '', other = ''] = clusters.map(({ id }) => id)
@@ -136,31 +136,31 @@ describe('a backup', () => {
       const from = made.find((file) => file.includes(id)) ?? ''
       copyFileSync(join(folder, from), join(folder, name))
     }
-    // As earlier versions named them. Of the own ones a single hour is kept beside the newest.
+    // Names from earlier versions. One of this cluster's is kept in addition to the newest.
     const ofOwn = ['quorate-20260101T000000Z.db', 'quorate-20260101T010000Z.db']
     const ofOther = ['quorate-20260101T003000Z.db', 'quorate-20260101T013000Z.db']
     for (const name of ofOwn) copy(own, name)
     for (const name of ofOther) copy(other, name)
     const damaged = 'quorate-20260101T004000Z.db'
     writeFileSync(join(folder, damaged), 'of nobody')
-    const { job, told } = newJob(clusters[0]?.endpoint ?? '', folder)
+    const { job, messages } = newJob(clusters[0]?.endpoint ?? '', folder)
     await job.run()
-    expect(told.slice(1)).toContain(`removed ${join(folder, ofOwn[0] ?? '')}`)
+    expect(messages.slice(1)).toContain(`removed ${join(folder, ofOwn[0] ?? '')}`)
     const left = readdirSync(folder)
     expect(left).toEqual(expect.arrayContaining([...ofOther, damaged]))
     expect(left.filter((name) => name.includes(other))).toHaveLength(1)
     expect(left).not.toContain(ofOwn[0])
   })
 
-  test('is refused at once in a place where no folder can be', async () => {
+  test('fails immediately when the folder cannot be created', async () => {
     const { job } = newJob(await newServer(), '/proc/backups')
-    await expect(job.run()).rejects.toThrow(/^there can be no folder \/proc\/backups: ENOENT/)
+    await expect(job.run()).rejects.toThrow(/^cannot create folder \/proc\/backups: ENOENT/)
   })
 
   test.each([
     ['nothing', new Uint8Array(0)],
     ['half of something', Buffer.alloc(4096 + 32, 1)],
-  ])('of %s is none: it is removed, and the last good one stays', async (_, blob) => {
+  ])('discards a snapshot that contains %s and keeps the last good one', async (_, blob) => {
     const folder = await temporaryDirectory()
     writeFileSync(join(folder, 'quorate-20200101T000000Z.db'), '')
     const { job, metric } = newJob(await newImpostor(blob), folder)
@@ -169,33 +169,33 @@ describe('a backup', () => {
     expect(await metric('failures_total')).toBe(1)
   })
 
-  test('is kept, and the next one made in time, whatever a clock that was ahead has left', async () => {
+  test('keeps its retention and schedule despite backups dated in the future', async () => {
     const folder = await temporaryDirectory()
     const names = ['1', '2', '3'].map((hour) => `quorate-99990101T0${hour}0000Z.db`)
     for (const name of names) writeFileSync(join(folder, name), '')
-    const { job, told, metric } = newJob(await newServer(), folder)
+    const { job, messages, metric } = newJob(await newServer(), folder)
     await job.run()
-    expect(told).toEqual([expect.stringMatching(/^saved /)])
+    expect(messages).toEqual([expect.stringMatching(/^saved /)])
     const [made = '', ...others] = readdirSync(folder)
     expect(others).toEqual(names)
     rmSync(join(folder, made))
     void job.repeat(3_600_000)
-    await until('another backup', () => told.length > 1)
+    await until('another backup', () => messages.length > 1)
     expect(await metric('last_success_timestamp_seconds')).toBeCloseTo(Date.now() / 1000, -3)
   })
 
-  test('does not wait for the time of a clock that is put back', async () => {
-    const { job, told } = newJob(await newServer(), await temporaryDirectory())
+  test('does not wait longer when the clock is set back', async () => {
+    const { job, messages } = newJob(await newServer(), await temporaryDirectory())
     const now = Date.now.bind(Date)
     const clock = vi.spyOn(Date, 'now').mockImplementation(() => {
-      return told.length === 0 ? now() + 24 * 3_600_000 : now()
+      return messages.length === 0 ? now() + 24 * 3_600_000 : now()
     })
     onTestFinished(() => clock.mockRestore())
     void job.repeat(3_600_000)
-    await until('another backup', () => told.length > 1)
+    await until('another backup', () => messages.length > 1)
   })
 
-  test("leaves room on its disk, which may be the server's", async ({ skip }) => {
+  test('leaves free space on the disk, which the server may share', async ({ skip }) => {
     const disk = await mountTmpfs('250k')
     if (typeof disk === 'string') return skip(disk)
     const { job } = newJob(await newServer(), disk.path)

@@ -5,8 +5,8 @@ import { keptTimes } from '../../../src/cli/backup/retention.ts'
 const HOUR_MS = 3_600_000
 const START_MS = Date.UTC(2026, 0, 1, 0, 30)
 
-describe('backups that are kept', () => {
-  it('are the last ones of hours, days and weeks', () => {
+describe('backup retention', () => {
+  it('keeps the last backup of each hour, day and week', () => {
     const hours = Array.from({ length: 24 * 30 }, (_, i) => START_MS + i * HOUR_MS)
     const kept = keptTimes(hours, { hourly: 3, daily: 2, weekly: 2 })
     const texts = [...kept]
@@ -21,7 +21,7 @@ describe('backups that are kept', () => {
     ])
   })
 
-  it('are the newest at least, and no more than were asked for', () => {
+  it('always keeps the newest backup, and no more than requested', () => {
     const count = fc.nat(5)
     const times = fc.uniqueArray(fc.nat(60 * 24 * 60), { minLength: 1, maxLength: 40 })
     const retention = fc.record({ hourly: count, daily: count, weekly: count })
@@ -36,7 +36,7 @@ describe('backups that are kept', () => {
     )
   })
 
-  it('are the same when backups are thinned out one after the other', () => {
+  it('keeps the same backups when pruning after each one', () => {
     const retention = { hourly: 4, daily: 3, weekly: 2 }
     const gaps = fc.array(fc.integer({ min: 1, max: 50 }), { minLength: 1, maxLength: 60 })
     fc.assert(

@@ -1,10 +1,10 @@
-/** What waits for the target of an import. */
+/** The backlog of changes for an import's target. */
 
 import { expect, test } from 'vitest'
 import type { Key } from '../../../src/base/key.ts'
 import { Backlog } from '../../../src/cli/import/backlog.ts'
 
-test('an import goes on from the last change that it has got, whatever the source has told', async () => {
+test('an import resumes from the last change received, not from the reported revision', async () => {
   const backlog = new Backlog()
   const change = { key: 'a' as Key, value: undefined }
   await backlog.add([change], 5)

@@ -25,7 +25,7 @@ async function* pagesOf(found: Contents, size: number): AsyncGenerator<readonly 
   yield []
 }
 
-it('makes any target like any source, changes nothing that is alike, and takes leases away', () =>
+it('makes any target match any source, skips equal keys and detaches leases', () =>
   fc.assert(
     fc.asyncProperty(contents, contents, fc.nat(3), fc.nat(3), async (source, target, m, n) => {
       const rename = (key: Key): Key => `x${key}` as Key

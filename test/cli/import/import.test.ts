@@ -23,7 +23,7 @@ import { PasswordThreads } from '../../../src/server/services/auth/password-thre
 import { GrpcClient, type Message } from '../../support/grpc-client.ts'
 import { until } from '../../support/until.ts'
 
-/** One of the two clusters, with a client of its own. */
+/** The source or the target, with its own client. */
 interface Side {
   readonly endpoint: string
   readonly client: GrpcClient
@@ -50,11 +50,11 @@ function clientOf({ endpoint }: Side): ClientOptions {
 interface Started {
   readonly end: Promise<Proof | undefined>
   readonly lag: Lag
-  readonly told: readonly string[]
+  readonly messages: readonly string[]
 }
 
 function start(from: Side, to: Side, options: Partial<ImportOptions> = {}): Started {
-  const told: string[] = []
+  const messages: string[] = []
   const nowMs = (): number => performance.now()
   const lag = new Lag(nowMs)
   const parts = { metrics: new ImportMetrics(lag), lag, nowMs, progress: { write: () => true } }
@@ -63,12 +63,12 @@ function start(from: Side, to: Side, options: Partial<ImportOptions> = {}): Star
     ...{ maxTxnOps: 10, overwrites: false, cutsOver: false },
   }
   const all = { from: clientOf(from), to: clientOf(to), ...defaults, ...options }
-  const end = runImport(all, { ...parts, tell: (text) => void told.push(text) })
-  end.catch((error: unknown) => void told.push(String(error)))
-  return { end, lag, told }
+  const end = runImport(all, { ...parts, report: (text) => void messages.push(text) })
+  end.catch((error: unknown) => void messages.push(String(error)))
+  return { end, lag, messages }
 }
 
-/** Keys and values, without the marks of imports. */
+/** Returns all keys and values except import marks. */
 async function contentsOf({ client }: Side): Promise<Readonly<Record<string, string>>> {
   const { kvs } = await client.ok('KV.Range', { key: Buffer.of(0), range_end: Buffer.of(0) })
   const pairs = kvs.map(({ key, value }: Message) => [String(key), String(value)])
@@ -79,7 +79,7 @@ function put({ client }: Side, key: string, value: string, lease = 0): Promise<M
   return client.ok('KV.Put', { key: Buffer.from(key), value: Buffer.from(value), lease })
 }
 
-/** Does something just before the import calls a method; when it throws, instead of it. */
+/** Runs `act` before the import's nth call of a method. If it throws, the call is skipped. */
 function beforeCall({ path }: { readonly path: string }, number: number, act: () => unknown): void {
   const call = Object.getOwnPropertyDescriptor(EtcdClient.prototype, 'call')?.value
   let count = 0
@@ -91,7 +91,7 @@ function beforeCall({ path }: { readonly path: string }, number: number, act: ()
   onTestFinished(() => spy.mockRestore())
 }
 
-/** The threads that hash passwords need the built program. */
+/** Fakes password hashing, whose worker threads need the built program. */
 function fakePasswords(): void {
   const hashOf = (password: string): string => `$2a$10$${password.padEnd(53, '.')}`
   const hash = vi.spyOn(PasswordThreads.prototype, 'hash')
@@ -102,7 +102,7 @@ function fakePasswords(): void {
 }
 
 describe('an import', () => {
-  test('copies what is there and what comes, over breaks on both sides, and cuts over', async () => {
+  test('copies existing and new keys despite restarts on both sides, and cuts over', async () => {
     const clusters = [startCluster(1), startCluster(1)] as const
     const [from, to] = await Promise.all(clusters.map(open))
     await from!.client.ok('Lease.LeaseGrant', { ID: 7, TTL: 1000 })
@@ -121,7 +121,7 @@ describe('an import', () => {
       const wanted = await contentsOf(from!)
       await until('the changes', async () => {
         if (isDeepStrictEqual(await contentsOf(to!), wanted)) return true
-        throw new Error(first.told.join('\n'))
+        throw new Error(first.messages.join('\n'))
       })
     }
     await until('a lag of nothing', () => first.lag.isInStep)
@@ -132,7 +132,7 @@ describe('an import', () => {
     expect(await contentsOf(to!)).toEqual(wanted)
     const lease = await to!.client.ok('Lease.LeaseTimeToLive', { ID: 7, keys: true })
     expect(lease).toMatchObject({ grantedTTL: '1000', keys: [Buffer.from('leased')] })
-    // The one before has lost the mark, and a new one does not begin again.
+    // The first process has lost the mark, and a new one does not start over.
     await put(from!, 'late', 'not copied')
     await expect(first.end).resolves.toBeUndefined()
     await expect(start(from!, to!).end).rejects.toThrow('this import is over')
@@ -153,13 +153,13 @@ describe('an import', () => {
     expect(await contentsOf(to)).toEqual({ ...own, 'copy/1': 'a/1', 'copy/2': 'a/2', 'c/1': 'c/1' })
   })
 
-  test('compares all keys when the source has compacted what is missing', async () => {
+  test('compares all keys when the source has compacted the missing changes', async () => {
     const [from, to] = [await open(startServer()), await open(startServer())]
     for (let n = 0; n < 30; n++) await put(from, `k${n}`, 'old')
     await put(from, 'gone', '')
     const first = start(from, to)
     await until('a copy', () => first.lag.isInStep)
-    // Another import holds the mark, and never writes: so the first one ends where it is.
+    // Take the mark over without writing, so that the first import stops where it is.
     const marks = { key: Buffer.from('quorate/import/'), range_end: Buffer.from('quorate/import0') }
     const { kvs } = await to.client.ok('KV.Range', marks)
     const [mark] = kvs
@@ -170,13 +170,13 @@ describe('an import', () => {
     await from.client.ok('KV.DeleteRange', { key: Buffer.from('gone') })
     const { header } = await put(from, 'k2', 'new')
     await from.client.ok('KV.Compact', { revision: header.revision })
-    const { end, told } = start(from, to, { cutsOver: true })
+    const { end, messages } = start(from, to, { cutsOver: true })
     expect(await end).toMatchObject({ keys: 30 })
-    expect(told).toContainEqual(expect.stringMatching(/has compacted what was still to come/))
+    expect(messages).toContainEqual(expect.stringMatching(/compacted changes that were not copied/))
     expect(await contentsOf(to)).toEqual(await contentsOf(from))
   })
 
-  test('touches keys of the target only when it may, and leaves no others', async () => {
+  test('changes and deletes existing target keys only with --overwrite', async () => {
     const [from, to] = [await open(startServer()), await open(startServer())]
     await put(from, 'a', 'new')
     for (const key of ['a', 'b']) await put(to, key, 'old')
@@ -186,7 +186,7 @@ describe('an import', () => {
     expect(await contentsOf(to)).toEqual({ a: 'new' })
   })
 
-  test('renews a lease that the target has already, so that clients have time to move', async () => {
+  test('renews a lease that the target already has, so that clients have time to move', async () => {
     const server = await startServer()
     const [from, to] = [await open(startServer()), await open(Promise.resolve(server))]
     for (const { client } of [from, to]) await client.ok('Lease.LeaseGrant', { ID: 7, TTL: 60 })
@@ -202,7 +202,7 @@ describe('an import', () => {
   test.each([
     ['another cluster', (): Promise<Running> => startCluster(1), 9],
     ['a history that is over', (): Promise<Running> => startServer(), 1],
-  ])('leaves copies of %s alone, unless it may change them', async (_, newOther, writes) => {
+  ])('leaves copies from %s alone without --overwrite', async (_, newOther, writes) => {
     const [one, other, to] = await Promise.all([startServer(), newOther(), startServer()].map(open))
     for (const key of ['a', 'b', 'c']) await put(one!, key, 'of one')
     for (let n = 0; n < writes; n++) await put(other!, 'a', 'of the other')
@@ -216,7 +216,7 @@ describe('an import', () => {
     await expect(first.end).resolves.toBeUndefined()
   })
 
-  test('does not write where another one keeps its copies, and would delete others', async () => {
+  test("refuses to overlap with another import's keys", async () => {
     const [one, other, to] = await Promise.all(
       [startServer(), startServer(), startServer()].map(open),
     )
@@ -235,7 +235,7 @@ describe('an import', () => {
     await expect(first.end).resolves.toBeUndefined()
   })
 
-  test('keeps no key whose lease ends while it cuts over', async () => {
+  test('drops a key whose lease expires during the cutover', async () => {
     const [from, to] = [await open(startServer()), await open(startServer())]
     for (const ID of [7, 8]) await from.client.ok('Lease.LeaseGrant', { ID, TTL: 1000 })
     await put(from, 'lock', '', 7)
@@ -262,12 +262,12 @@ describe('an import', () => {
     expect(await start(from, to, { cutsOver: true }).end).toMatchObject({ leases: 1 })
   })
 
-  test('does not begin again while another process cuts over', async () => {
+  test('does not restart while another process cuts over', async () => {
     const [from, to] = [await open(startServer()), await open(startServer())]
     await put(from, 'a', 'old')
     const { lag } = start(from, to)
     await until('a copy', () => lag.isInStep)
-    // It knows the mark by then, and is about to ask the source.
+    // At this point the import has read the mark and is about to query the source.
     beforeCall(KVService.range, 2, async () => {
       const marks = {
         key: Buffer.from('quorate/import/'),
@@ -281,7 +281,7 @@ describe('an import', () => {
     expect(await contentsOf(to)).toEqual({ a: 'new' })
   })
 
-  test('lets the target ask for logins, even if the connection breaks just before', async () => {
+  test('enables authentication on the target even if the connection breaks just before', async () => {
     fakePasswords()
     const [from, to] = [await open(startServer()), await open(startServer())]
     await from.client.ok('Auth.UserAdd', { name: 'root', password: 'x' })
@@ -317,7 +317,7 @@ describe('an import', () => {
     await to.client.ok('Auth.Authenticate', { name: 'own', password: 'y' })
   })
 
-  test('from a cluster into itself is refused, unless copies are apart', async () => {
+  test('refuses to import a cluster into itself unless the prefixes are disjoint', async () => {
     const side = await open(startServer())
     await put(side, 'a/1', 'x')
     const both = { overwrites: true, cutsOver: true }

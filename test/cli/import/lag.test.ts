@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { Lag } from '../../../src/cli/import/lag.ts'
 
-it('is the age of the last answer of the source that the copy has come to', () => {
+it('measures lag as the age of the last sample that the copy has reached', () => {
   let nowMs = 0
   const lag = new Lag(() => nowMs)
   expect(lag.isInStep).toBe(false)
@@ -18,7 +18,7 @@ it('is the age of the last answer of the source that the copy has come to', () =
   expect([lag.seconds, lag.isInStep]).toEqual([0, true])
 })
 
-it('tells the mark when the copy was in step, once it has been', () => {
+it('reports when the copy was last in sync, once it has been', () => {
   let nowMs = 0
   const lag = new Lag(() => nowMs)
   nowMs = 50

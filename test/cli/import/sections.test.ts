@@ -16,13 +16,13 @@ function section(from: string, to = from): Section {
 }
 
 describe('sections', () => {
-  it('name the copies, and leave other keys alone', () => {
+  it('rename their keys and skip all others', () => {
     const sections = [section('a/', 'b/'), section('c')]
     const names = ['a/1', 'a', 'c', 'cc', 'd'].map((key) => targetKey(sections, keyFromText(key)))
     expect(names).toEqual(['b/1', undefined, 'c', 'cc', undefined])
   })
 
-  it('lie in the range that is watched, whatever bytes they begin with', () => {
+  it('lie within the watched range, whatever bytes they start with', () => {
     const top = '\u00ff' as Key
     for (const prefixes of [[EMPTY_KEY], [top], ['a', 'c'], ['b', top], ['a\u00ff', 'a\u00fe']]) {
       const sections = prefixes.map((prefix) => ({ from: prefix as Key, to: prefix as Key }))
@@ -38,7 +38,7 @@ describe('sections', () => {
     expect(prefixRange(EMPTY_KEY)).toEqual({ key: ZERO_KEY, rangeEnd: ZERO_KEY })
   })
 
-  it('have no key in common, on neither side', () => {
+  it('must not overlap on either side', () => {
     const [a, b] = [section('a', 'y'), section('b', 'x')]
     expect(orderedSections([b, a])).toEqual([a, b])
     expect(() => orderedSections([section('b'), section('a'), section('ab')])).toThrow(
@@ -47,7 +47,7 @@ describe('sections', () => {
     expect(() => orderedSections([section('a', 'x'), section('b', 'x')])).toThrow('--dest-prefix')
   })
 
-  it('feed themselves when copies are under a prefix that is copied', () => {
+  it('feed themselves when the copies are under a copied prefix', () => {
     expect(feedsItself([section('a', 'b')])).toBe(false)
     expect(feedsItself([section('')])).toBe(true)
     expect(feedsItself([section('a', 'a/copy')])).toBe(true)
@@ -63,7 +63,7 @@ describe('sections', () => {
     ['/skydns/local/', 'quorate/services/dc2/', false],
     ['quorate/checks/', 'quorate/service-checks/dc2/', true],
     ['/skydns/', 'quorate/service-checks/dc2/', false],
-  ])('copy services where they are looked for: %s to %s is %s', (from, to, isFine) => {
+  ])('copy services only to where lookups find them: %s to %s is %s', (from, to, isFine) => {
     const check = (): void => checkCopiesOfServices([section(from, to)])
     if (isFine) expect(check).not.toThrow()
     else expect(check).toThrow('services of another data centre need --prefix ')

@@ -27,10 +27,10 @@ afterAll(async () => {
   await quorate.stop()
 })
 
-/** Nothing comes near it, unless it hangs. */
+/** A timeout that only a hanging check reaches. */
 const LONG_MS = 60_000
 
-test('what is well passes', async () => {
+test('healthy targets pass their checks', async () => {
   const grpc = `grpc://${quorate.endpoints[0]?.replace('http://', '')}`
   for (const url of [`http://127.0.0.1:${port}/204`, `tcp://127.0.0.1:${port}`, grpc]) {
     await checkOfUrl(url)(LONG_MS)
@@ -38,7 +38,7 @@ test('what is well passes', async () => {
   await checkOfCommand('true && test 1 = 1')(LONG_MS)
 })
 
-test('what is not well says why', async () => {
+test('a failing check reports why', async () => {
   const url = `http://127.0.0.1:${port}`
   await expect(checkOfUrl(`${url}/503`)(LONG_MS)).rejects.toThrow('HTTP status 503')
   await expect(checkOfUrl(`${url}/0`)(20)).rejects.toThrow('no answer after 20 ms')
@@ -51,10 +51,10 @@ test('what is not well says why', async () => {
   await expect(checkOfUrl(unknown)(LONG_MS)).rejects.toThrow('unknown service')
 })
 
-test('what a command has left running keeps nothing of the check open', async () => {
+test("a command's background process does not keep the check's pipes open", async () => {
   const sockets = (): string[] => {
     const files = readdirSync('/proc/self/fd').map((fd) => `/proc/self/fd/${fd}`)
-    // The folder itself was open while it was read.
+    // The descriptor used to list the folder is closed by now.
     const open = files.filter((file) => existsSync(file)).map((file) => readlinkSync(file))
     return open.filter((name) => name.startsWith('socket:'))
   }
@@ -68,7 +68,7 @@ test('what a command has left running keeps nothing of the check open', async ()
   }
 })
 
-test('it takes several results in a row to change what is said', async () => {
+test('the status changes only after several consecutive results', async () => {
   vi.useFakeTimers()
   const results = [...'--+-++-+--']
   const seen: boolean[] = []
@@ -89,7 +89,7 @@ test('it takes several results in a row to change what is said', async () => {
   expect(seen).toEqual([true, true, false, false])
 })
 
-test('whoever fails from the start is told of then, and of other failures once a minute', async () => {
+test('an initial failure is reported, and different failures at most once a minute', async () => {
   vi.useFakeTimers()
   let checks = 0
   const told: string[] = []

@@ -1,4 +1,4 @@
-/** Being found, and finding others, from a program. */
+/** Registers and watches services through the package's API. */
 
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import {
@@ -17,7 +17,7 @@ beforeAll(async () => {
 })
 afterAll(() => server.stop())
 
-/** The ports of what is listed, after each change. */
+/** Yields the listed ports after each change. */
 async function* portsOf(
   name: string,
   { endpoints }: Pick<Server, 'endpoints'> = server,
@@ -27,7 +27,7 @@ async function* portsOf(
   }
 }
 
-test('instances come and go, and their watcher hears of each', async () => {
+test('a watcher sees every instance that is added or removed', async () => {
   const { endpoints } = server
   const ports = portsOf('web')
   expect((await ports.next()).value).toEqual([])
@@ -68,7 +68,7 @@ test('an instance is listed while its check passes', async () => {
   await ports.return(undefined)
 })
 
-test('a watcher is told nothing again when its connection was lost', async () => {
+test('a watcher does not repeat its list after reconnecting', async () => {
   await using cluster = await startCluster(1)
   const { endpoints } = cluster
   const ports = portsOf('web', cluster)
@@ -92,7 +92,7 @@ test('a watcher is told nothing again when its connection was lost', async () =>
   await ports.return(undefined)
 })
 
-test('a server that has lost everything gets it again', async () => {
+test('an instance registers again after the server loses its data', async () => {
   const options = { endpoints: server.endpoints, name: 'again', port: 1, ttl: 2 }
   await using _service = await registerService(options)
   await server.clear()

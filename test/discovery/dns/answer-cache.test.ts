@@ -4,7 +4,7 @@ import { AnswerCache } from '../../../src/discovery/dns/answer-cache.ts'
 test.each([
   [512, true],
   [513, false],
-])('whether answers to questions of %i bytes are kept: %s', (length, isKept) => {
+])('caches answers to questions of %i bytes: %s', (length, isKept) => {
   const cache = new AnswerCache()
   const question = Buffer.alloc(length, 'q')
   cache.find(question, 1)

@@ -1,4 +1,4 @@
-/** Questions and answers on a server in memory: the examples of CoreDNS' plugin, and the protocol. */
+/** Queries an in-memory server: the examples of CoreDNS's etcd plugin, and protocol details. */
 
 import {
   decode,
@@ -20,7 +20,7 @@ import { newMemoryServer } from '../../support/memory-server.ts'
 
 const ZONES = ['skydns.local', '0.0.10.in-addr.arpa', 'plain.test']
 
-/** Keys as the plugin's page has them, and as external-dns writes them. */
+/** Keys from the plugin's documentation, and keys as external-dns writes them. */
 const ENTRIES: Readonly<Record<string, object>> = {
   'arpa/in-addr/10/0/0/127': { host: 'reverse.skydns.local.' },
   'test/plain/': { host: '1.1.1.1', ttl: 60 },
@@ -79,7 +79,7 @@ function ask(name: string, type: RecordType = 'A'): DecodedPacket & Coded {
   return answerTo({ questions: [{ name, type }] }, 'tcp')
 }
 
-/** In an order of their own: it changes from answer to answer. */
+/** Sorts the records, because their order changes between answers. */
 function shown(answers: readonly Answer[] = []): string[] {
   return answers
     .map((one) => {
@@ -109,7 +109,7 @@ describe('names', () => {
     ['team.skydns.local', 'A', ['team.skydns.local A 10.0.2.2', 'team.skydns.local A 10.0.2.3']],
     ['red.team.skydns.local', 'A', ['red.team.skydns.local A 10.0.2.1']],
     ['broken.skydns.local', 'A', ['broken.skydns.local A 10.0.0.9']],
-  ])('%s %s', (name, type, expected) => {
+  ])('answers %s %s', (name, type, expected) => {
     const answer = ask(name, type)
     expect([answer.rcode, answer.flag_aa, shown(answer.answers)]).toEqual([
       'NOERROR',
@@ -118,7 +118,7 @@ describe('names', () => {
     ])
   })
 
-  test('SRV tells ports, with weights of a hundred by priority, and addresses', () => {
+  test('SRV returns ports, addresses, and weights as percentages within each priority', () => {
     const { answers, additionals } = ask('web.skydns.local', 'SRV')
     const srv = (priority: number, weight: number, port: number, target: string): string =>
       `web.skydns.local SRV ${JSON.stringify({ priority, weight, port, target })}`
@@ -139,14 +139,14 @@ describe('names', () => {
     ])
   })
 
-  test('MX is there for what takes mail', () => {
+  test('MX returns the entries that accept mail', () => {
     const mail = { preference: 5, exchange: '1.mail.skydns.local' }
     expect(shown(ask('mail.skydns.local', 'MX').answers)).toEqual([
       `mail.skydns.local MX ${JSON.stringify(mail)}`,
     ])
   })
 
-  test('a long text comes in pieces', () => {
+  test('a long text is split into several strings', () => {
     const [answer] = ask('note.skydns.local', 'TXT').answers ?? []
     const data = answer?.type === 'TXT' ? (answer.data as Buffer[]) : []
     expect(data.map(({ length }) => length)).toEqual([255, 52])
@@ -160,7 +160,7 @@ describe('names', () => {
     },
   )
 
-  test('hosts that lead to ever more hosts are not followed to the end', async () => {
+  test('aliases that fan out are followed only up to a limit', async () => {
     for (let depth = 0; depth < 8; depth++) {
       const next = JSON.stringify({ host: `${depth + 1}.deep.skydns.local` })
       for (let i = 0; i < 4; i++) await put(`local/skydns/deep/${depth}/${i}`, next)
@@ -175,7 +175,7 @@ describe('names', () => {
     expect(shown(ask('1.web.skydns.local').answers)).toEqual(['1.web.skydns.local A 10.0.0.1'])
   })
 
-  test('a name is looked up once until an entry changes, however it is written', async () => {
+  test('a name is looked up once until an entry changes, whatever its case', async () => {
     const below = vi.spyOn(ServiceDirectory.prototype, 'below')
     const lookUps = (name: string): number => {
       expect(ask(name).answers).toMatchObject([{ name }, { name }])
@@ -188,7 +188,7 @@ describe('names', () => {
     below.mockRestore()
   })
 
-  test('what is not there is denied for half a minute', () => {
+  test('an unknown name gets NXDOMAIN with a TTL of 30 s', () => {
     const { rcode, authorities } = ask('none.skydns.local')
     expect([rcode, authorities]).toMatchObject([
       'NXDOMAIN',
@@ -196,7 +196,7 @@ describe('names', () => {
     ])
   })
 
-  test('an answer is remembered for no longer than the lease would last', async () => {
+  test('the TTL of an answer does not exceed that of the lease', async () => {
     await call('Lease.LeaseGrant', { ID: 7, TTL: 15 })
     await put('local/skydns/leased/1', '{"host":"10.0.0.1"}', 7)
     expect(ask('leased.skydns.local').answers).toMatchObject([{ ttl: 15 }])
@@ -206,14 +206,14 @@ describe('names', () => {
     expect(ask('leased.skydns.local').rcode).toBe('NXDOMAIN')
   })
 
-  test.each(['tcp', 'udp'] as const)('each address is the first by turns, by %s', (transport) => {
+  test.each(['tcp', 'udp'] as const)('addresses take turns in first place over %s', (transport) => {
     const query = { questions: [{ name: 'web.skydns.local', type: 'A' as const }] }
     const first = Array.from({ length: 20 }, () => answerTo(query, transport).answers?.[0])
     const hosts = shown(first as Answer[])
     expect(hosts.filter((host) => host === hosts[0])).toHaveLength(10)
   })
 
-  test('an answer that was kept goes with the first change', async () => {
+  test('any change invalidates a cached answer', async () => {
     const query = { questions: [{ name: 'kept.skydns.local', type: 'A' as const }] }
     const counts = (): Set<number | undefined> =>
       new Set(Array.from({ length: 20 }, () => answerTo(query).answers?.length))
@@ -281,7 +281,7 @@ describe('other data centres', () => {
     await call('KV.Put', { key: Buffer.from(`quorate/services/${path}`), value })
   }
 
-  test('their services have their names, and stand in where there is none of this one', async () => {
+  test('remote services have qualified names and are the fallback for missing local ones', async () => {
     for (const [name, lagMs, roundTripMs] of [
       ['far', 0, 80],
       ['near', 0, 2],
@@ -343,7 +343,7 @@ describe('the protocol', () => {
     ['without EDNS0', { questions: [question] }, 512],
     ['with little room', edns(600), 600],
     ['with more room than HAProxy advises', edns(60_000), 8192],
-  ])('%s an answer is cut to what fits', (_name, query: Packet, bytes) => {
+  ])('%s, an answer is truncated to fit', (_name, query: Packet, bytes) => {
     const answer = responder.respond(encode(query), 'udp') as Buffer
     expect(answer.length).toBeLessThanOrEqual(bytes)
     const { flag_tc: isCut, answers } = decode(answer)
@@ -353,12 +353,12 @@ describe('the protocol', () => {
     )
   })
 
-  test('over TCP it is whole', () => {
+  test('an answer over TCP is not truncated', () => {
     const { flag_tc: isCut, answers } = answerTo(edns(512), 'tcp')
     expect([isCut, answers?.length]).toEqual([false, 250])
   })
 
-  test('an unknown version of EDNS is told the known one', () => {
+  test('an unknown EDNS version gets BADVERS with the supported version', () => {
     const { additionals } = answerTo(edns(1232, 1))
     expect(additionals).toMatchObject([{ type: 'OPT', extendedRcode: 1, ednsVersion: 0 }])
   })
@@ -370,16 +370,16 @@ describe('the protocol', () => {
     ['two questions', { questions: [question, question] }, 'FORMERR'],
     ['a change', { flags: 5 << 11, questions: [question] }, 'NOTIMP'],
     ['an unknown type', { questions: [{ ...question, type: 'UNKNOWN_65' as 'A' }] }, 'NOERROR'],
-  ])('%s is answered', (_name, query, rcode) => {
+  ])('a query with %s gets the right response code', (_name, query, rcode) => {
     expect(answerTo(query)).toMatchObject({ id: 7, type: 'response', rcode })
   })
 
-  test('an answer is not answered', () => {
+  test('a response is ignored', () => {
     const bytes = encode({ type: 'response', questions: [question] })
     expect(responder.respond(bytes, 'udp')).toBeUndefined()
   })
 
-  test('no bytes disturb it', () => {
+  test('arbitrary bytes get a valid response or none', () => {
     const header = Buffer.from([0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 1])
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), fc.boolean(), (bytes, hasHeader) => {

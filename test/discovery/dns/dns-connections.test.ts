@@ -1,4 +1,4 @@
-/** Questions by TCP, from clients that send many at once, and from some that read no answers. */
+/** DNS over TCP, with clients that pipeline questions or do not read their answers. */
 
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, Socket } from 'node:net'
@@ -23,7 +23,7 @@ afterEach(() => {
   server.close()
 })
 
-/** The server's side of a new connection. */
+/** Returns the server's side of a new connection. */
 async function connected(answer: AnswerQuestion): Promise<Socket> {
   const accepted = once(server, 'connection') as Promise<[Socket]>
   client = connect((server.address() as AddressInfo).port, '127.0.0.1')
@@ -35,7 +35,7 @@ async function connected(answer: AnswerQuestion): Promise<Socket> {
 const questions = (count: number): Buffer[] =>
   Array.from({ length: count }, (_, i) => Buffer.from(`question ${i}`))
 
-test('what is asked at once is answered in order, and not with a write for each', async () => {
+test('pipelined questions are answered in order, with batched writes', async () => {
   const socket = await connected((question, send) => send(question))
   const write = vi.spyOn(socket, 'write')
   const asked = questions(1000)

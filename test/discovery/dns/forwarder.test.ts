@@ -1,4 +1,4 @@
-/** Questions that others answer: resolvers on this machine that answer, refuse and lie. */
+/** Forwards questions to local resolvers that answer, refuse or send forged answers. */
 
 import { decode, encode } from 'dns-packet'
 import { createSocket, type Socket } from 'node:dgram'
@@ -25,7 +25,7 @@ beforeAll(async () => {
         questions,
         answers: [{ type: 'A', name: 'example.com', data }],
       })
-    // Whoever does not know the id is not heard.
+    // An answer with the wrong id must be ignored.
     resolver.send(answer((id + 1) % 65_536, '6.6.6.6'), port, address)
     resolver.send(answer(id, '10.0.0.1'), port, address)
   })
@@ -34,7 +34,7 @@ beforeAll(async () => {
 })
 afterAll(() => void resolver.close())
 
-test('a loop that arises later is found by what it does, and its end too', async () => {
+test('detects a loop that appears after startup, and its end', async () => {
   let isLoop = true
   let nowMs = 0
   let asked = 0
@@ -57,7 +57,7 @@ test('a loop that arises later is found by what it does, and its end too', async
 
   expect(await ask()).toMatchObject({ rcode: 'SERVFAIL' })
   await until('it is found', () => logger.messages.length === 1)
-  expect(logger.messages[0]).toMatch(/asks this server in turn/)
+  expect(logger.messages[0]).toMatch(/forwards back to this server;/)
   asked = 0
   expect(await ask()).toMatchObject({ rcode: 'SERVFAIL' })
   expect(asked).toBe(0)
@@ -70,7 +70,7 @@ test('a loop that arises later is found by what it does, and its end too', async
   other.close()
 })
 
-test('the first that answers is heard, by an id of its own', async () => {
+test('uses the first resolver that answers, with a fresh query id', async () => {
   const silent = { host: '127.0.0.1', port: await freePort() }
   const forwarder = new Forwarder(
     [silent, { host: '127.0.0.1', port: resolver.address().port }],
@@ -84,7 +84,7 @@ test('the first that answers is heard, by an id of its own', async () => {
 })
 
 test.each(['udp', 'tcp'] as const)(
-  'without any by %s the answer is a failure',
+  'returns SERVFAIL when no resolver answers over %s',
   async (transport) => {
     const forwarder = new Forwarder(
       [{ host: '127.0.0.1', port: await freePort() }],

@@ -1,4 +1,4 @@
-/** Answers that are kept are those that would be made anew, whatever has changed meanwhile. */
+/** Cached answers equal fresh ones after any sequence of changes. */
 
 import { decode, encode, type RecordType } from 'dns-packet'
 import fc from 'fast-check'
@@ -16,7 +16,7 @@ const QUESTIONS: readonly (readonly [string, RecordType])[] = [
   ['web.dc2.skydns.local', 'A'],
   ['alias.skydns.local', 'A'],
 ]
-/** An answer is kept in so many orders. */
+/** Enough questions to cache an answer in every order and then hit the cache. */
 const TIMES = 9
 
 const path = fc.constantFrom('web/1', 'web/2', 'alias', 'dc2/web/3')
@@ -40,11 +40,11 @@ const step = fc.oneof(
   fc.record({ kind: fc.constant('wait' as const), ms: fc.constantFrom(999, 1000, 40_000) }),
 )
 
-test('a kept answer is what a new one would be', async () => {
+test('a cached answer equals a fresh one', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 12 }), async (steps) => {
       let wallMs = 1_000_000
-      // Every deletion is one of many keys, whose records are written later.
+      // Turn every deletion into a sweep.
       const server = await newMemoryServer({ wallMs: () => wallMs, manyKeys: 1 })
       await server.start()
       const call = callerOf(server)

@@ -3,13 +3,13 @@ import { expect, test } from 'vitest'
 import { QuestionTurns } from '../../../src/discovery/dns/question-turns.ts'
 import { deferred } from '../../support/deferred.ts'
 
-/** Longer than questions are answered in one turn, however fast the machine is. */
+/** Takes longer than one slice on any machine. */
 function work(): void {
   const endMs = performance.now() + 3
   while (performance.now() < endMs);
 }
 
-test('others have their turn between the questions that a client sends at once', async () => {
+test("other clients are served between one client's pipelined questions", async () => {
   const done = deferred()
   const [many, one] = [new Socket(), new Socket()]
   const answered: string[] = []
