@@ -1,10 +1,10 @@
 /**
- * Quorate in a program: `import { startServer } from 'quorate'`.
+ * Runs Quorate inside your program: `import { startServer } from 'quorate'`.
  *
  *     await using etcd = await startServer()
  *     const client = new Etcd3({ hosts: etcd.endpoints })
  *
- * Several servers may run in one process. None of them ends it, or listens to its signals.
+ * Several servers may run in one process. They never exit the process or handle its signals.
  */
 
 import { join } from 'node:path'
@@ -26,47 +26,46 @@ export type {
 
 /** A server in this process. */
 export interface Server {
-  /** What clients connect to: `new Etcd3({ hosts: server.endpoints })`. */
+  /** The client URLs: `new Etcd3({ hosts: server.endpoints })`. */
   readonly endpoints: string[]
   /**
-   * Resolves with the reason when the server's disk has failed: nothing is served any more. What is
-   * in memory does not fail.
+   * Resolves with the error if the server's disk fails, after which it stops serving. An in-memory
+   * server never fails.
    */
   readonly failed: Promise<Error>
   /**
-   * Moves the server's clock. Resolves when what ends in this time has ended: leases with their
-   * keys, and history that `autoCompactionRetention` does not keep. Calls and connections do not
-   * notice.
+   * Moves the server's clock forward. Resolves once expired leases and their keys are gone, and
+   * history older than `autoCompactionRetention` is compacted. Calls and connections are
+   * unaffected.
    */
   advance(ms: number): Promise<void>
   /**
-   * Begins anew at the same address, with no keys, leases, locks or users, and at revision 1. Calls
-   * and watches that are open end.
+   * Restarts at the same address and at revision 1, with no keys, leases, locks or users. Open
+   * calls and watches end.
    */
   clear(): Promise<void>
-  /** Frees everything. Data in a folder is there for the next start. */
+  /** Releases all resources. Data in a folder is kept for the next start. */
   stop(): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
 }
 
-/** Some members in this process that replicate each other. */
+/** A cluster whose members all run in this process. */
 export interface Cluster {
   readonly members: readonly Member[]
   /** The client URLs of all members, to hand to any client. */
   readonly endpoints: string[]
-  /** Resolves with the member that leads a majority; waits for an election that is under way. */
+  /** Resolves with the member that leads a majority, waiting for an election if necessary. */
   leader(): Promise<Member>
   /**
-   * Cuts members off from each other: only those of one group still reach each other. Members that
-   * are in no group make up one more, so `partition([leader])` isolates the leader. Clients reach
-   * all of them.
+   * Splits the network so that members reach only those in their own group. Members in no group
+   * form one more, so `partition([leader])` isolates the leader. Clients still reach every member.
    */
   partition(...groups: readonly (readonly Member[])[]): void
-  /** Everybody reaches everybody again. */
+  /** Reconnects all members. */
   heal(): void
   /** Moves the clocks of all members together; see `Server.advance`. */
   advance(ms: number): Promise<void>
-  /** All members begin anew, running and connected; see `Server.clear`. */
+  /** Restarts all members, empty and connected; see `Server.clear`. */
   clear(): Promise<void>
   stop(): Promise<void>
   [Symbol.asyncDispose](): Promise<void>
@@ -75,11 +74,11 @@ export interface Cluster {
 export interface Member {
   readonly name: string
   readonly endpoints: string[]
-  /** As by SIGKILL: connections break, and the others have to notice. What it acknowledged stays. */
+  /** Like SIGKILL: connections break without warning. Acknowledged writes are kept. */
   kill(): Promise<void>
-  /** Starts it again after `kill`. Resolves when it serves, for which it needs a majority. */
+  /** Starts the member again after `kill`. Resolves when it serves, which needs a majority. */
   restart(): Promise<void>
-  /** As by SIGSTOP: connections stay open, and nothing is answered until `resume`. */
+  /** Like SIGSTOP: connections stay open, but nothing is answered until `resume`. */
   pause(): void
   resume(): void
 }
@@ -99,7 +98,7 @@ export type ClusterOptions = Omit<
   | Extract<keyof ServerOptions, `discovery${string}`>
 >
 
-/** Options that say how a member finds others over TCP. */
+/** Options that make a member talk to its peers over TCP. */
 const PEER_OPTIONS = [
   'configFile',
   'discoveryEndpoints',
@@ -111,18 +110,18 @@ const PEER_OPTIONS = [
 ] as const
 const LOG_OPTIONS = ['configFile', 'logFormat', 'logLevel', 'logOutputs'] as const
 
-/** Short heartbeats: what is due is seen at once. The election timeout is that of etcd. */
+/** Short heartbeats, so that due work is noticed quickly. The election timeout is etcd's. */
 const SERVER_DEFAULTS: Defaults = {
   'listen-peer-urls': 'http://127.0.0.1:0',
   'heartbeat-interval': '10',
 }
-/** A member counts heartbeats, so that a process that was held up elects nobody. */
+/** Timeouts are counted in heartbeats, so a stalled process does not cause an election. */
 const CLUSTER_DEFAULTS: Defaults = { ...SERVER_DEFAULTS, 'election-timeout': '100' }
 
 /**
- * Starts a server, and resolves when it serves; rejects with a `StartError` that has a `code`.
- * Without `dataDir` all is in memory, and the server does not keep the process alive. It takes any
- * free port of 127.0.0.1 and logs nothing, unless the options say otherwise.
+ * Starts a server and resolves when it serves, or rejects with a `StartError` that has a `code`.
+ * Without `dataDir`, data is kept in memory and the server does not keep the process alive. By
+ * default it uses a free port on 127.0.0.1 and logs nothing.
  */
 export async function startServer(options: ServerOptions = {}): Promise<Server> {
   const hasPeerPort = PEER_OPTIONS.some((name) => options[name] !== undefined)
@@ -149,9 +148,9 @@ export async function startServer(options: ServerOptions = {}): Promise<Server> 
 }
 
 /**
- * Starts a cluster of so many members, and resolves when all of them serve. They are called n1, n2
- * and so on; with `dataDir` each has a folder of its name in there, and with `port` they take that
- * one and the next ones.
+ * Starts a cluster of `size` members, named n1, n2 and so on, and resolves when all of them serve.
+ * With `dataDir`, each gets a subfolder with its name. With `port`, they use consecutive ports
+ * starting there.
  */
 export async function startCluster(size = 3, options: ClusterOptions = {}): Promise<Cluster> {
   if (!Number.isInteger(size) || size < 1) throw new RangeError(`no cluster has ${size} members`)
@@ -182,7 +181,7 @@ export async function startCluster(size = 3, options: ClusterOptions = {}): Prom
 
 function memberSettings(index: number, size: number, options: ClusterOptions): MemberSettings {
   const nameOf = (i: number): string => `n${i + 1}`
-  // Names for who they are: nobody listens there.
+  // These URLs only identify the members; nothing listens there.
   const peerUrlOf = (i: number): string => `http://${nameOf(i)}:2380`
   const name = nameOf(index)
   const { dataDir, port } = options
@@ -217,7 +216,7 @@ function isSilent(options: ServerOptions): boolean {
   return LOG_OPTIONS.every((name) => options[name] === undefined)
 }
 
-/** Keeps the process alive until it settles: the timers and sockets of the servers do not. */
+/** Keeps the process alive until `work` settles, since the servers' timers and sockets do not. */
 async function holding<Result>(work: Promise<Result>): Promise<Result> {
   const timer = setInterval(() => undefined, 2 ** 30)
   try {

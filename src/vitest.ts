@@ -6,7 +6,7 @@
 import type { TestProject } from 'vitest/node'
 import { startServer, type Server } from './embed.ts'
 
-// A module can only be added to where it is mentioned.
+// A module can be augmented only in a file that imports it.
 export type { ProvidedContext } from 'vitest'
 
 declare module 'vitest' {

@@ -1,4 +1,4 @@
-/** Servers in this process, through the client that programs use. */
+/** Embedded servers, tested through a real client library. */
 
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
@@ -56,7 +56,7 @@ async function isListening(port: number): Promise<boolean> {
 }
 
 describe('a server in memory', () => {
-  test('is one of several, each with its own data', async () => {
+  test('keeps its data separate from other servers', async () => {
     const servers = await Promise.all([newServer(), newServer(), newServer()])
     const clients = servers.map(clientOf)
     await Promise.all(clients.map((client, i) => client.put('who').value(`server ${i}`)))
@@ -64,7 +64,7 @@ describe('a server in memory', () => {
     expect(found).toEqual(['server 0', 'server 1', 'server 2'])
   })
 
-  test('ends a lease of a minute when its clock is moved, and no other', async () => {
+  test('expires only the leases that are due when its clock moves', async () => {
     const server = await newServer()
     const client = clientOf(server)
     await client.lease(60, { autoKeepAlive: false }).put('short').value('x')
@@ -75,7 +75,7 @@ describe('a server in memory', () => {
     expect(await client.getAll().keys()).toEqual(['long'])
   })
 
-  test('has ended all leases that are due, however many, when its clock has moved', async () => {
+  test('expires any number of due leases before advance resolves', async () => {
     const server = await newServer()
     const { leaseClient } = clientOf(server)
     await Promise.all(Array.from({ length: 400 }, () => leaseClient.leaseGrant({ TTL: 60 })))
@@ -83,7 +83,7 @@ describe('a server in memory', () => {
     expect((await leaseClient.leaseLeases()).leases).toEqual([])
   })
 
-  test('compacts what is older than its retention when its clock is moved', async () => {
+  test('compacts history older than its retention when its clock moves', async () => {
     const server = await newServer({ autoCompactionRetention: '10m' })
     const client = clientOf(server)
     const { header } = await client.put('key').value('old')
@@ -95,7 +95,7 @@ describe('a server in memory', () => {
     expect(await client.get('key').string()).toBe('new')
   })
 
-  test('begins anew at the same address', async () => {
+  test('restarts empty at the same address when cleared', async () => {
     const server = await newServer()
     const client = clientOf(server)
     await client.lease(60).put('key').value('value')
@@ -107,7 +107,7 @@ describe('a server in memory', () => {
     expect((await client.put('key').value('value')).header.revision).toBe('2')
   })
 
-  test('keeps no process alive, and leaves its signals alone', async () => {
+  test('does not keep the process alive or handle its signals', async () => {
     const embed = fileURLToPath(new URL('../dist/embed.js', import.meta.url))
     const program = `
       const { startServer, startCluster } = await import(${JSON.stringify(embed)})
@@ -123,7 +123,7 @@ describe('a server in memory', () => {
 })
 
 describe('a server with a folder', () => {
-  test('has its data when it starts again', async () => {
+  test('keeps its data across a restart', async () => {
     const dataDir = await temporaryDirectory()
     const first = await newServer({ dataDir })
     await clientOf(first).put('key').value('value')
@@ -137,7 +137,7 @@ describe('a server with a folder', () => {
 })
 
 describe('the options', () => {
-  test('are the flags, with their types', () => {
+  test('mirror the flags and their types', () => {
     expectTypeOf<FlagOptions['maxTxnOps']>().toEqualTypeOf<number | undefined>()
     expectTypeOf<FlagOptions['preVote']>().toEqualTypeOf<boolean | undefined>()
     expectTypeOf<FlagOptions['autoCompactionMode']>().toEqualTypeOf<
@@ -149,7 +149,7 @@ describe('the options', () => {
     >()
   })
 
-  test('exist for every flag, and take its default', () => {
+  test('exist for every flag and accept its default', () => {
     for (const flag of flagNames()) {
       const option = flag.replace(/-./g, ([, letter = '']) => letter.toUpperCase())
       expect(() => parseOptions({ [option]: FLAGS[flag].default }, {}), option).not.toThrow()
@@ -162,7 +162,7 @@ describe('the options', () => {
     await expect(txn.commit()).rejects.toThrow('too many operations')
   })
 
-  test('that are wrong are named', async () => {
+  test('produce errors that name the invalid option', async () => {
     const wrong = { maxTxnOps: 'many' } as unknown as ServerOptions
     await expect(startServer(wrong)).rejects.toMatchObject({
       name: 'StartError',
@@ -173,7 +173,7 @@ describe('the options', () => {
     await expect(startServer(unknown)).rejects.toThrow('there is no option maxTxnOpps')
   })
 
-  test('may name a port, which is free again after a start that failed', async () => {
+  test('may set a port, which is free again after a failed start', async () => {
     const busy = createServer()
     await new Promise<void>((resolve) => busy.listen(0, '127.0.0.1', resolve))
     const { port } = busy.address() as AddressInfo
@@ -184,7 +184,7 @@ describe('the options', () => {
   })
 })
 
-test('a start that waits for others says so, can be given up, and frees its address', async () => {
+test('a start that waits for other members logs it, can be aborted, and frees its address', async () => {
   const port = await freePort()
   const log = join(await temporaryDirectory(), 'log')
   const alone = {
@@ -206,7 +206,7 @@ test('a start that waits for others says so, can be given up, and frees its addr
   await newServer({ port })
 })
 
-test('servers find each other in another one, and a search can be given up', async () => {
+test('servers discover each other through another one, and discovery can be aborted', async () => {
   const service = await newServer()
   const client = clientOf(service)
   for (const token of ['alone', 'both']) {
@@ -237,7 +237,7 @@ test('servers find each other in another one, and a search can be given up', asy
 })
 
 describe('a cluster', () => {
-  test('goes on without a leader that was killed, which has everything when it is back', async () => {
+  test('survives a killed leader, which catches up when it restarts', async () => {
     const cluster = await newCluster()
     const client = clientOf(cluster)
     await client.put('before').value('1')
@@ -259,7 +259,7 @@ describe('a cluster', () => {
       },
     ],
     [
-      'held still',
+      'paused',
       (_cluster, leader) => {
         leader.pause()
         return () => leader.resume()
@@ -277,7 +277,7 @@ describe('a cluster', () => {
     expect(await late).toBe('of the majority')
   })
 
-  test('ends leases on all members when their clocks are moved, under the same leader', async () => {
+  test('expires leases on all members when the clock moves, without an election', async () => {
     const cluster = await newCluster()
     const client = clientOf(cluster)
     const leader = await cluster.leader()
@@ -289,7 +289,7 @@ describe('a cluster', () => {
     expect(await cluster.leader()).toBe(leader)
   })
 
-  test('begins anew as a whole', async () => {
+  test('restarts all members empty when cleared', async () => {
     const cluster = await newCluster()
     const client = clientOf(cluster)
     await client.put('key').value('value')

@@ -1,6 +1,6 @@
 /**
- * Assertions that stay on in production. A broken invariant is a bug in this program, never an
- * expected outcome: nobody catches an AssertionError, the process logs it and ends.
+ * Assertions that stay on in production. A broken invariant is a bug, never an expected outcome:
+ * nothing catches an AssertionError, and the process logs it and exits.
  */
 
 export class AssertionError extends Error {
@@ -15,8 +15,8 @@ export class AssertionError extends Error {
 }
 
 /**
- * Ends the current turn with an AssertionError when `condition` does not hold. Pass the numbers
- * that explain the failure as `details`; on a hot path guard an object literal with `if`.
+ * Throws an AssertionError unless `condition` holds. Pass the values that explain the failure as
+ * `details`; on a hot path, guard the call with `if` to avoid allocating them.
  */
 export function assert(
   condition: boolean,

@@ -1,17 +1,17 @@
 /**
- * Warnings that others can cause as often as they like: a line for the first, then at most one in
- * an interval, which says how often it happened.
+ * Rate-limits warnings that clients or peers can trigger at will: logs the first, then at most one
+ * line per interval, with a count.
  */
 
 import type { Clock, LogFields, Logger } from './ports.ts'
 
-/** Keys told apart; while so many are fresh, nothing is said about others. */
+/** The most keys tracked at once. Warnings with further keys are dropped. */
 const MAX_KEYS = 100
 
 interface Warning {
   readonly message: string
   readonly fields: LogFields
-  /** Not logged yet. */
+  /** Occurrences not logged yet. */
   count: number
   loggedMs: number
 }
@@ -21,10 +21,9 @@ export class CountedWarnings {
   readonly #clock: Clock
   readonly #intervalMs: number
   readonly #onFirst: () => void
-  /** By key. */
   readonly #fresh = new Map<string, Warning>()
 
-  /** `onFirst` is called when there is something to tick for, and was nothing before. */
+  /** `onFirst` is called when ticks become necessary after a quiet period. */
   constructor(
     logger: Logger,
     clock: Clock,
@@ -37,12 +36,12 @@ export class CountedWarnings {
     this.#onFirst = onFirst
   }
 
-  /** Whether there is nothing to tick for. */
+  /** Whether `tick` has nothing to do. */
   get isQuiet(): boolean {
     return this.#fresh.size === 0
   }
 
-  /** `key` tells apart what is counted together. Of several, the fields of the last are logged. */
+  /** Warnings with the same `key` are counted together, and the latest fields are logged. */
   warn(key: string, message: string, fields: LogFields = {}): void {
     const before = this.#fresh.get(key)
     if (before === undefined && this.#fresh.size >= MAX_KEYS) return
@@ -53,7 +52,7 @@ export class CountedWarnings {
     if (this.#isDue(warning)) this.#log(warning)
   }
 
-  /** To be called now and then: logs those that no later one has come after, and forgets old ones. */
+  /** Call periodically: logs pending counts and forgets old keys. */
   tick(): void {
     for (const [key, warning] of this.#fresh) {
       if (!this.#isDue(warning)) continue

@@ -1,4 +1,4 @@
-/** Checks of single fields that came from another member. */
+/** Validates single fields received from another member. */
 
 /** An index, term, count or length: a whole number from 0 to 2^53 - 1, and not the float -0. */
 export function isCount(value: unknown): value is number {
@@ -8,17 +8,17 @@ export function isCount(value: unknown): value is number {
 const ID_FORM = /^[0-9a-f]{16}$/
 const ZERO_ID = '0000000000000000'
 
-/** 16 hex digits, zero too. */
+/** 16 hex digits; zero is allowed. */
 export function isHexId(value: unknown): value is string {
   return typeof value === 'string' && ID_FORM.test(value)
 }
 
-/** A member or cluster id. Zero is nobody's. */
+/** A member or cluster id, which is never zero. */
 export function isId(value: unknown): value is string {
   return isHexId(value) && value !== ZERO_ID
 }
 
-/** At most `max` ids, each once. */
+/** At most `max` distinct ids. */
 export function isIdList(value: unknown, max: number): value is readonly string[] {
   return (
     Array.isArray(value) &&
@@ -32,7 +32,7 @@ export function isText(value: unknown, maxLength: number): value is string {
   return typeof value === 'string' && value.length <= maxLength
 }
 
-/** At most `max` texts of at most `maxLength` characters. */
+/** At most `max` strings of at most `maxLength` characters each. */
 export function isTextList(
   value: unknown,
   max: number,

@@ -1,5 +1,5 @@
 /**
- * A binary min-heap whose items know their place in it, so that any of them can be taken out or
+ * A binary min-heap whose items store their own position, so that any of them can be removed or
  * moved in O(log n). An item is in at most one heap at a time; an object in two queues has two
  * nodes.
  *
@@ -13,9 +13,9 @@
 import { assert } from './assert.ts'
 
 export interface HeapItem {
-  /** Lower comes first. Changed through `setRank` alone while the item is in a heap. */
+  /** Lower comes first. While the item is in a heap, change it only through `setRank`. */
   rank: number
-  /** Kept by the heap: the place of the item, or -1 while it is in none. */
+  /** The item's position, or -1 while it is not in a heap. Maintained by the heap. */
   slot: number
 }
 
@@ -42,15 +42,15 @@ export class Heap<Item extends HeapItem> {
   }
 
   remove(item: Item): void {
-    assert(this.has(item), 'only what is in the heap is removed')
+    assert(this.has(item), 'a removed item is in the heap')
     const last = this.#items.pop()
     if (last !== undefined && last !== item) this.#place(last, item.slot)
     item.slot = -1
   }
 
-  /** Gives an item of the heap another rank. */
+  /** Changes the rank of an item in the heap. */
   setRank(item: Item, rank: number): void {
-    assert(this.has(item), 'only what is in the heap is moved')
+    assert(this.has(item), 'a moved item is in the heap')
     item.rank = rank
     this.#place(item, item.slot)
   }
@@ -60,7 +60,7 @@ export class Heap<Item extends HeapItem> {
     this.#items.length = 0
   }
 
-  /** Puts the item where it belongs on the path through `slot`, which is free or its own. */
+  /** Sifts the item up or down from `slot`, which must be free or its own. */
   #place(item: Item, slot: number): void {
     const parent = slot > 0 ? this.#items[(slot - 1) >> 1] : undefined
     if (parent !== undefined && parent.rank > item.rank) this.#up(item, slot)

@@ -1,17 +1,17 @@
 /**
- * Intervals of keys, asked which of them hold a key: an AVL tree ordered by (start, end), each
- * node with the greatest end below it, so that a search passes over the parts that end too early.
- * O(log n + found). Values with equal intervals share a node.
+ * Finds the intervals that contain a key, in O(log n + found). It is an AVL tree ordered by (start,
+ * end). Each node stores the greatest end in its subtree, so a search skips subtrees that end too
+ * early. Values with equal intervals share a node.
  *
  * Invariants: heights of siblings differ by at most 1; `maxEnd` is the greatest end in the subtree,
- * undefined (no upper bound) being greater than any key; no node is without values.
+ * where undefined (no upper bound) is greater than any key; every node has a value.
  */
 
 import type { Key } from './key.ts'
 
 interface Node<T> {
   start: Key
-  /** First key behind the interval; undefined: no upper bound. */
+  /** The first key after the interval, or undefined for no upper bound. */
   end: Key | undefined
   values: Set<T>
   left: Node<T> | undefined
@@ -29,31 +29,31 @@ export class IntervalTree<T> {
     this.#size = 0
   }
 
-  /** Pairs of interval and value. */
+  /** The number of (interval, value) pairs. */
   get size(): number {
     return this.#size
   }
 
-  /** Levels of nodes, for tests. */
+  /** The number of levels, for tests. */
   get height(): number {
     return heightOf(this.#root)
   }
 
-  /** Adds [start, end) with `value`; false when that very pair is in already. */
+  /** Adds [start, end) with `value`. Returns false if that pair is already present. */
   add(start: Key, end: Key | undefined, value: T): boolean {
     const before = this.#size
     this.#root = this.#insert(this.#root, start, end, value)
     return this.#size > before
   }
 
-  /** False when the pair is not in. */
+  /** Returns false if the pair is not present. */
   delete(start: Key, end: Key | undefined, value: T): boolean {
     const before = this.#size
     this.#root = this.#remove(this.#root, start, end, value)
     return this.#size < before
   }
 
-  /** Appends to `found` the values whose interval holds `key`, by interval. */
+  /** Appends the values whose interval contains `key` to `found`, in interval order. */
   collect(key: Key, found: T[]): void {
     collectFrom(this.#root, key, found)
   }
@@ -107,18 +107,18 @@ function isGreaterEnd(a: Key | undefined, b: Key | undefined): boolean {
 }
 
 function collectFrom<T>(node: Node<T> | undefined, key: Key, found: T[]): void {
-  if (node === undefined || !endsBehind(node.maxEnd, key)) return
+  if (node === undefined || !endsAfter(node.maxEnd, key)) return
   collectFrom(node.left, key, found)
   if (node.start > key) return
-  if (endsBehind(node.end, key)) for (const value of node.values) found.push(value)
+  if (endsAfter(node.end, key)) for (const value of node.values) found.push(value)
   collectFrom(node.right, key, found)
 }
 
-function endsBehind(end: Key | undefined, key: Key): boolean {
+function endsAfter(end: Key | undefined, key: Key): boolean {
   return end === undefined || key < end
 }
 
-/** The subtree when its root has gone: the next node in order takes its place. */
+/** Removes a subtree's root, replacing it with its in-order successor. */
 function withoutRoot<T>({ left, right }: Node<T>): Node<T> | undefined {
   if (left === undefined) return right
   if (right === undefined) return left
@@ -143,7 +143,7 @@ function leaning<T>(node: Node<T>): number {
   return heightOf(node.left) - heightOf(node.right)
 }
 
-/** The node, or the one that takes its place, with height and maxEnd as its children have them. */
+/** Rebalances a subtree, updates height and maxEnd, and returns its root. */
 function balanced<T>(node: Node<T>): Node<T> {
   const { left, right } = node
   const lean = heightOf(left) - heightOf(right)
@@ -156,7 +156,7 @@ function balanced<T>(node: Node<T>): Node<T> {
   return updated(node)
 }
 
-/** `top`, which stands for the node's left child, takes the node's place. */
+/** `top` acts as the node's left child, and becomes the new root. */
 function rotateRight<T>(node: Node<T>, top: Node<T> | undefined): Node<T> {
   if (top === undefined) return updated(node)
   node.left = top.right

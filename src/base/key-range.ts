@@ -1,6 +1,6 @@
 /**
- * Intervals of keys as a tagged type. etcd's API encodes them in a pair (key, range_end) with
- * sentinel bytes; the pair is read once, here, and no sentinel travels further in.
+ * Key intervals as a tagged union. etcd's API encodes them as a pair (key, range_end) with sentinel
+ * bytes. The pair is decoded once, here, so no other code sees a sentinel.
  */
 
 import { unreachable } from './assert.ts'
@@ -39,7 +39,7 @@ export function rangeContains(range: KeyRange, key: Key): boolean {
   }
 }
 
-/** The first key that may be inside, for a walk that starts there. */
+/** The first key that may be in the range. */
 export function rangeStart(range: KeyRange): Key {
   switch (range.type) {
     case 'point':
@@ -69,7 +69,7 @@ export function rangeEnd(range: KeyRange): Key | undefined {
   }
 }
 
-/** Whether there could be a key in both. */
+/** Whether the ranges have a key in common. */
 export function rangesOverlap(a: KeyRange, b: KeyRange): boolean {
   return startsBeforeEnd(a, b) && startsBeforeEnd(b, a)
 }
@@ -79,12 +79,12 @@ function startsBeforeEnd(a: KeyRange, b: KeyRange): boolean {
   return end === undefined || rangeStart(a) < end
 }
 
-/** All keys that begin with `prefix`; the empty prefix is that of every key. */
+/** All keys that start with `prefix`. The empty prefix matches every key. */
 export function prefixRange(prefix: Key): KeyRange {
   return keyRange(prefix || ZERO_KEY, endOfPrefix(prefix) ?? ZERO_KEY)
 }
 
-/** The first key behind all that begin with `prefix`; undefined when there can be none. */
+/** The first key after all keys that start with `prefix`, or undefined if there is none. */
 export function endOfPrefix(prefix: Key): Key | undefined {
   let last = prefix.length - 1
   while (last >= 0 && prefix.charCodeAt(last) === 0xff) last--

@@ -1,8 +1,8 @@
 /**
- * A set of keys, made of intervals. Overlapping and adjacent ones are merged once, so that the question
- * whether a range lies inside is one search.
+ * A set of keys built from intervals. Overlapping and adjacent intervals are merged up front, so
+ * checking a range takes one binary search.
  *
- * Invariant: the intervals are in order, none is empty, and between two of them some key is missing.
+ * Invariant: the intervals are sorted and non-empty, with at least one key between any two.
  */
 
 import { rangeEnd, rangeStart, type KeyRange } from './key-range.ts'
@@ -10,14 +10,14 @@ import { ZERO_KEY, type Key } from './key.ts'
 
 interface Interval {
   readonly start: Key
-  /** The first key behind it; undefined: no upper bound. */
+  /** The first key after the interval, or undefined for no upper bound. */
   readonly end: Key | undefined
 }
 
 export class KeySet {
   readonly #intervals: readonly Interval[]
 
-  /** With the keys of `others`, whose intervals are in order already: little is left to be sorted. */
+  /** Also includes the keys of `others`, whose intervals are already sorted. */
   constructor(ranges: readonly KeyRange[], others?: KeySet) {
     this.#intervals = merged([
       ...(others === undefined ? [] : others.#intervals),
@@ -26,25 +26,25 @@ export class KeySet {
   }
 
   /**
-   * Whether every key of the range is in the set. An empty range has a place too, and is inside only
-   * where both its bounds are, as in etcd.
+   * Whether every key of the range is in the set. As in etcd, an empty range is inside only if both
+   * its bounds are.
    */
   holds(range: KeyRange): boolean {
     if (range.type === 'point') return this.#hasKey(range.key)
     const { start, end } = intervalOf(range)
     const interval = this.#lastFrom(start)
-    if (interval === undefined || !endsBehind(interval.end, start)) return false
+    if (interval === undefined || !endsAfter(interval.end, start)) return false
     if (end === undefined || interval.end === undefined) return interval.end === undefined
     return interval.start < end && end <= interval.end
   }
 
-  /** Most questions are about one key: here it is compared alone, and no bound behind it is made. */
+  /** The fast path for a single key, which avoids building an end bound. */
   #hasKey(key: Key): boolean {
     const interval = this.#lastFrom(key)
-    return interval !== undefined && endsBehind(interval.end, key)
+    return interval !== undefined && endsAfter(interval.end, key)
   }
 
-  /** The last interval that does not begin behind the key. */
+  /** Returns the last interval that starts at or before the key. */
   #lastFrom(key: Key): Interval | undefined {
     let low = 0
     let high = this.#intervals.length
@@ -58,7 +58,7 @@ export class KeySet {
   }
 }
 
-/** The range of every key begins at the smallest one that there can be, as one from there does. */
+/** The range of all keys starts at the smallest possible key. */
 function intervalOf(range: KeyRange): Interval {
   const start = range.type === 'all' ? ZERO_KEY : rangeStart(range)
   return { start, end: rangeEnd(range) }
@@ -66,20 +66,20 @@ function intervalOf(range: KeyRange): Interval {
 
 function merged(intervals: readonly Interval[]): Interval[] {
   const inOrder = intervals
-    .filter(({ start, end }) => endsBehind(end, start))
+    .filter(({ start, end }) => endsAfter(end, start))
     .toSorted((a, b) => (a.start < b.start ? -1 : 1))
   const result: Interval[] = []
   for (const interval of inOrder) {
     const last = result.at(-1)
     if (last === undefined || (last.end !== undefined && last.end < interval.start)) {
       result.push(interval)
-    } else if (last.end !== undefined && endsBehind(interval.end, last.end)) {
+    } else if (last.end !== undefined && endsAfter(interval.end, last.end)) {
       result[result.length - 1] = { start: last.start, end: interval.end }
     }
   }
   return result
 }
 
-function endsBehind(end: Key | undefined, key: Key): boolean {
+function endsAfter(end: Key | undefined, key: Key): boolean {
   return end === undefined || key < end
 }

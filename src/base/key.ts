@@ -9,7 +9,7 @@ declare const keyBrand: unique symbol
 /** Key bytes as a latin1 string, one character (U+0000..U+00FF) per byte. */
 export type Key = string & { readonly [keyBrand]: true }
 
-/** The key of no bytes. Never stored; on the wire it means "not given". */
+/** The empty key. Never stored; on the wire it means "not given". */
 export const EMPTY_KEY = '' as Key
 
 /** The one-byte key 0x00, which as `range_end` means "no upper bound" in etcd's API. */
@@ -22,12 +22,12 @@ interface NativeStrings {
 
 const { latin1Slice } = Buffer.prototype as unknown as NativeStrings
 
-/** No Buffer is made for it: a short array would first have to move out of the heap. */
+/** Avoids creating a Buffer, which would force a short array out of the V8 heap. */
 export function keyFromBytes(bytes: Uint8Array, start = 0, end = bytes.length): Key {
   return latin1Slice.call(bytes, start, end) as Key
 }
 
-/** For keys the program mints itself and for tests: UTF-8 text to key. */
+/** Converts text to a key as UTF-8. For keys that the program creates, and for tests. */
 export function keyFromText(text: string): Key {
   return Buffer.from(text, 'utf8').toString('latin1') as Key
 }

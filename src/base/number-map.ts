@@ -1,23 +1,23 @@
 /**
- * A map from whole numbers to what comes and goes all the time: calls in flight, open streams.
+ * A map from integers to short-lived objects, such as calls in flight and open streams.
  *
- * Why not a Map: when a Map grows or shrinks, its old table goes on pointing to the new one. Once
- * one of them is in the old generation, it keeps the next one alive until a full collection, and
- * that the one after it, with everything that was ever in them. Measured: objects that go through
- * a Map, 256 at a time, take 97 ns each in a fresh process, 880 ns from then on, and 15 ns here.
+ * A Map is slow here: when it is resized, its old table keeps pointing to the new one. Once one
+ * table is in the old generation, it keeps all later tables and their entries alive until a full
+ * GC. Passing objects through a Map, 256 at a time, takes 97 ns each in a fresh process and 880 ns
+ * later; here it takes 15 ns.
  *
- * Open addressing with linear probing. Deleting moves up what is behind (Knuth 6.4, algorithm R), so
- * that a search may end at the first free slot. It looks at all that stand in a row, and keys are
- * numbers that follow each other: homes are spread (Fibonacci hashing, Knuth 6.4), so that rows stay
- * short. With neighbours side by side, a deletion among 256 took 270 ns, among 5,000 six microseconds.
+ * It uses open addressing with linear probing. Deletion shifts later entries back (Knuth 6.4,
+ * algorithm R), so a search can stop at the first free slot. Deletion scans the whole cluster and
+ * keys are often consecutive, so Fibonacci hashing spreads them out. Without it, a deletion takes
+ * 270 ns among 256 entries and 6 µs among 5,000.
  *
- * Invariant: at least half of the slots are free, and no free slot is between a key's home and
- * the place where it stands.
+ * Invariant: at least half of the slots are free, and there is no free slot between a key's home
+ * slot and its actual one.
  */
 
-/** Slots; a power of two. */
+/** A power of two. */
 const SLOTS_MIN = 16
-/** 2^32 by the golden ratio: multiples of it, modulo 2^32, lie far apart. */
+/** 2^32 divided by the golden ratio. Its multiples are spread evenly modulo 2^32. */
 const SPREAD = 0x9e3779b1
 
 export class NumberMap<Value extends object> {
@@ -52,7 +52,7 @@ export class NumberMap<Value extends object> {
     this.#values[slot] = value
   }
 
-  /** Returns what was there. */
+  /** Returns the removed value. */
   delete(key: number): Value | undefined {
     const slot = this.#slotOf(key)
     const value = this.#values[slot]
@@ -62,12 +62,12 @@ export class NumberMap<Value extends object> {
     return value
   }
 
-  /** In no order that could be relied on. */
+  /** The order is unspecified. */
   values(): Value[] {
     return this.#values.filter((value) => value !== undefined)
   }
 
-  /** Where the key stands, or the free slot where it would. */
+  /** Returns the key's slot, or the free slot where it would go. */
   #slotOf(key: number): number {
     const mask = this.#keys.length - 1
     let slot = homeOf(key, mask)
@@ -75,7 +75,7 @@ export class NumberMap<Value extends object> {
     return slot
   }
 
-  /** Frees the slot, and moves into it what would not be found behind a free one. */
+  /** Frees the slot, shifting back the entries that a gap would make unreachable. */
   #close(slot: number): void {
     const keys = this.#keys
     const values = this.#values
@@ -106,7 +106,7 @@ export class NumberMap<Value extends object> {
   }
 }
 
-/** The upper bits of the product, as many as number a slot. */
+/** Takes as many upper bits of the product as a slot number has. */
 function homeOf(key: number, mask: number): number {
   return Math.imul(key, SPREAD) >>> Math.clz32(mask)
 }

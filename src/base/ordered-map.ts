@@ -1,7 +1,7 @@
 /**
- * A sorted map with string keys that also knows, for every subtree, how many of its values are
- * live and what the newest stamp in it is. What a value's liveness and stamp are is told by a
- * `Measure`; the MVCC index takes "is not deleted now" and "main revision last modified".
+ * A sorted map with string keys that tracks, for every subtree, the number of live values and the
+ * newest stamp. A `Measure` defines both; the MVCC index uses "not deleted" and "the main revision of
+ * the last change".
  *
  * It is a B+ tree. A branch keeps its children's aggregates beside them, so that counting reads
  * one array per level and a write of an existing key touches one slot per level:
@@ -15,8 +15,8 @@
  * depth; live and newest are exact; no node but an empty root is empty. A node that deletes have
  * left small merges with a neighbour when both fit into one.
  *
- * In a large map the keys of most leaves are packed into one string, and are spelt out again when a
- * key goes.
+ * In a large map the keys of most leaves are packed into one string, and are unpacked when a
+ * key is deleted.
  */
 
 import { assert } from './assert.ts'
@@ -46,14 +46,14 @@ import {
 import { childAt, sweepNode, sweepNodeKeys } from './tree-sweeps.ts'
 import { countNode, keysOfNode, walkNewest, walkNode } from './tree-walks.ts'
 
-/** A node below this tries to merge with a neighbour. */
+/** A node with fewer keys than this tries to merge with a neighbour. */
 const NODE_KEYS_MIN = 16
-/** Two neighbours merge up to here, so that the next insert does not split them again. */
+/** The largest merged node. It leaves room so that the next insert does not split it again. */
 const MERGED_KEYS_MAX = 48
-/** Keys are packed in maps from this size on: it saves memory, and costs time when they are read. */
+/** Maps of at least this size pack their keys, which saves memory but slows reads. */
 const PACKED_SIZE_MIN = 1_000_000
 
-/** Some keys in a row, with their values: good until the map changes. */
+/** Consecutive keys with their values. Valid until the map changes. */
 export interface Run<V> {
   readonly keys: PackedKeys
   readonly values: readonly V[]
@@ -61,7 +61,7 @@ export interface Run<V> {
   readonly next: Key | undefined
 }
 
-/** A run whose values nobody else has. */
+/** A run whose values array is not shared. */
 export interface OwnedRun<V> {
   readonly keys: PackedKeys
   readonly values: V[]
@@ -119,7 +119,9 @@ export class OrderedMap<V> {
     this.place(value, old !== undefined && this.#measure.live(old))
   }
 
-  /** The value of `key`, and remembers its place for a `place` that follows directly. */
+  /**
+   * Returns the value of `key`, and remembers its position for an immediately following `place`.
+   */
   locate(key: Key): V | undefined {
     let node = this.#root
     let depth = 0
@@ -175,8 +177,8 @@ export class OrderedMap<V> {
   }
 
   /**
-   * Ends all live values in [start, end), as `Measure.swept` does, and returns how many there were. No
-   * stamp is newer; `ordinal` is the number of the first.
+   * Marks all live values in [start, end) as swept (see `Measure.swept`) and returns their number.
+   * `stamp` must be the newest in the map; `ordinal` numbers the first value.
    */
   sweep(start: Key | undefined, end: Key | undefined, stamp: number, ordinal = 0): number {
     const count = sweepNode(this.#root, start, end, { stamp, ordinal }, this.#measure)
@@ -184,7 +186,7 @@ export class OrderedMap<V> {
     return count
   }
 
-  /** The same for the values of these keys, which are in order, and live. Nobody changes the list. */
+  /** Like `sweep`, for these sorted, live keys. The list must not change afterwards. */
   sweepKeys(keys: readonly Key[], stamp: number): void {
     const chosen = { list: keys, from: 0, to: keys.length }
     sweepNodeKeys(this.#root, chosen, { stamp, ordinal: 0 }, this.#measure)
@@ -192,8 +194,8 @@ export class OrderedMap<V> {
   }
 
   /**
-   * The number of values in [start, end) that were live at `stamp`: subtrees not modified since
-   * then answer with their live count, the others ask `liveAt` for each value.
+   * Counts the values in [start, end) that were live at `stamp`. Subtrees unchanged since then use
+   * their live count; in the others, `liveAt` is called for each value.
    */
   countLive(
     start: Key | undefined,
@@ -205,9 +207,9 @@ export class OrderedMap<V> {
   }
 
   /**
-   * Visits entries with key >= start (and < end) in key order until `visit` returns false. With
-   * `stamp` given, subtrees that hold nothing live and were not modified after it are passed
-   * over. The map must not change meanwhile.
+   * Visits entries in [start, end) in key order until `visit` returns false. With `stamp`, skips
+   * subtrees that have no live values and have not changed since. The map must not change during
+   * the walk.
    */
   ascend(
     start: Key | undefined,
@@ -218,16 +220,15 @@ export class OrderedMap<V> {
     walkNode(this.#root, start, end, visit, stamp, this.#measure)
   }
 
-  /** The keys of all live values, in order: four times as fast as to visit each. */
+  /** Returns the keys of all live values in order, four times as fast as visiting each. */
   liveKeys(): Key[] {
     return keysOfNode(this.#root, this.#liveCount, this.#measure).slice()
   }
 
   /**
-   * Visits the entries with start <= key (< end) that have a stamp of `floor()` or above, the subtree
-   * with the newest stamp first, of equal ones the last. What was found may raise the floor, so that the
-   * rest is passed over, and so are subtrees without live values, unless `seesDead`. The map must not
-   * change meanwhile.
+   * Visits the entries in [start, end) with a stamp of at least `floor()`, newest subtree first and
+   * the last of equals first. The visitor may raise the floor to skip the rest. Subtrees without
+   * live values are skipped unless `seesDead`. The map must not change during the walk.
    */
   visitNewest(
     start: Key | undefined,
@@ -240,8 +241,8 @@ export class OrderedMap<V> {
   }
 
   /**
-   * The keys of one leaf from `start` on, for a walk over all keys between whose steps the map may
-   * change: each key that stays is met once. In a large map the leaf is left packed.
+   * Returns the keys of one leaf from `start` on. The map may change between calls, and a walk
+   * still sees each surviving key once. In a large map this leaves the leaf packed.
    */
   runFrom(start: Key): Run<V> {
     this.locate(start)
@@ -260,8 +261,8 @@ export class OrderedMap<V> {
   }
 
   /**
-   * Adds a run, as `runFrom` gave it, behind all keys there are. The map takes the values over. It is
-   * told how many keys it will have at last.
+   * Appends a run from `runFrom` after all existing keys, and takes ownership of its values. `size`
+   * is the map's final size.
    */
   append({ keys, values }: OwnedRun<V>, size: number): void {
     if (keys.length === 0) return
@@ -269,10 +270,10 @@ export class OrderedMap<V> {
     const leaf = isPacked ? new PackedLeaf(keys, values) : new Leaf(keys.all(), values)
     this.locate(leaf.at(0))
     this.#locatedKey = undefined
-    assert(this.#position === this.#leaf.keys.length, 'what is appended comes last')
+    assert(this.#position === this.#leaf.keys.length, 'appended keys come last')
     this.#notePath(liveOf(leaf, this.#measure), newestOf(leaf, this.#measure))
     if (this.#size === 0) this.#replaceLeaf(leaf)
-    else this.#addBehindLeaf(leaf)
+    else this.#addAfterLeaf(leaf)
     this.#size += keys.length
   }
 
@@ -283,16 +284,16 @@ export class OrderedMap<V> {
     assert(totals.live === this.#liveCount, 'live count is exact')
   }
 
-  /** In a large map both halves are packed, but for a new last leaf: keys that come in order go there. */
+  /** In a large map both halves are packed, except a new last leaf, where ascending inserts go. */
   #splitLeaf(): void {
     const left = unpacked(this.#leaf)
     const right = splitLeaf(left, this.#position)
     const isLarge = this.#size >= this.#packedSizeMin
     this.#replaceLeaf(isLarge ? packed(left) : left)
-    this.#addBehindLeaf(isLarge && right.keys.length > 1 ? packed(right) : right)
+    this.#addAfterLeaf(isLarge && right.keys.length > 1 ? packed(right) : right)
   }
 
-  /** The located leaf, ready to lose a key. */
+  /** Unpacks the located leaf, so that a key can be removed. */
   #unpacked(): Leaf<V> {
     if (this.#leaf instanceof Leaf) return this.#leaf
     const leaf = unpacked(this.#leaf)
@@ -306,7 +307,7 @@ export class OrderedMap<V> {
     else this.#path[this.#depth - 1]!.children[this.#slots[this.#depth - 1]!] = leaf
   }
 
-  #addBehindLeaf(added: Leaf<V> | PackedLeaf<V>): void {
+  #addAfterLeaf(added: Leaf<V> | PackedLeaf<V>): void {
     let right: Node<V> = added
     let left: Node<V> = this.#leaf
     let separator = added.at(0)
@@ -331,7 +332,7 @@ export class OrderedMap<V> {
     this.#root = root
   }
 
-  /** The lower bound of the leaf behind the located one. */
+  /** Returns the lower bound of the leaf after the located one. */
   #nextLeafKey(): Key | undefined {
     for (let level = this.#depth - 1; level >= 0; level--) {
       const next = this.#path[level]!.keys[this.#slots[level]! + 1]
@@ -340,7 +341,7 @@ export class OrderedMap<V> {
     return undefined
   }
 
-  /** Something with `stamp` came to the located leaf, or behind it. */
+  /** Updates the aggregates after something with `stamp` was added at the located leaf. */
   #notePath(liveGained: number, stamp: number): void {
     for (let level = 0; level < this.#depth; level++) {
       const branch = this.#path[level]!
@@ -351,7 +352,7 @@ export class OrderedMap<V> {
     this.#liveCount += liveGained
   }
 
-  /** After an entry with `stamp` left the located leaf. */
+  /** Updates the aggregates after an entry with `stamp` was removed from the located leaf. */
   #refreshPath(stamp: number, liveLost: number): void {
     for (let level = this.#depth - 1; level >= 0; level--) {
       const branch = this.#path[level]!

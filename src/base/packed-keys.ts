@@ -5,12 +5,12 @@
  *     registry/pods/a  registry/pods/bc  registry/pods/d
  *
  *     prefix   registry/pods/
- *     text     ends of the rests (1, 3, 4)  a b c d
+ *     text     ends of the suffixes (1, 3, 4)  a b c d
  */
 
 import { keyFromBytes, type Key } from './key.ts'
 
-/** Characters for an end, in short texts and in long ones. */
+/** The characters per end offset, in short texts and in long ones. */
 const SHORT_WIDTH = 2
 const LONG_WIDTH = 4
 const SHORT_MAX = 0xffff
@@ -23,7 +23,7 @@ interface NativeStrings {
 
 const { latin1Write } = Buffer.prototype as unknown as NativeStrings
 
-/** Good until the next call that asks for room. */
+/** Valid until the next call of `room`. */
 let scratch = Buffer.allocUnsafeSlow(16 * 1024)
 
 export class PackedKeys {
@@ -32,7 +32,7 @@ export class PackedKeys {
   readonly text: string
   readonly #width: number
 
-  /** From what an earlier one had in these fields. */
+  /** Takes the fields of an earlier instance, for example from a saved index. */
   constructor(length: number, prefix: string, text: string) {
     this.length = length
     this.prefix = prefix
@@ -43,11 +43,11 @@ export class PackedKeys {
   static of(keys: readonly Key[]): PackedKeys {
     const first = keys[0] ?? ''
     const prefixLength = sharedLength(first, keys.at(-1) ?? '')
-    let restBytes = 0
-    for (const key of keys) restBytes += key.length - prefixLength
-    const width = restBytes <= SHORT_MAX ? SHORT_WIDTH : LONG_WIDTH
+    let suffixBytes = 0
+    for (const key of keys) suffixBytes += key.length - prefixLength
+    const width = suffixBytes <= SHORT_MAX ? SHORT_WIDTH : LONG_WIDTH
     const headBytes = keys.length * width
-    const bytes = room(headBytes + restBytes)
+    const bytes = room(headBytes + suffixBytes)
     let at = headBytes
     for (let i = 0; i < keys.length; i++) {
       const key = keys[i]!
@@ -87,25 +87,25 @@ export class PackedKeys {
     const { text, length } = this
     const width = this.#width
     const from = this.prefix.length
-    const restLength = key.length - from
+    const suffixLength = key.length - from
     let low = 0
     let high = length
     while (low < high) {
       const middle = (low + high) >>> 1
       const start = startOf(text, length, width, middle)
       const size = endOf(text, length, width, middle) - start
-      const shared = size < restLength ? size : restLength
+      const shared = size < suffixLength ? size : suffixLength
       let i = 0
       while (i < shared && text.charCodeAt(start + i) === key.charCodeAt(from + i)) i++
       const isLess =
-        i < shared ? text.charCodeAt(start + i) < key.charCodeAt(from + i) : size < restLength
+        i < shared ? text.charCodeAt(start + i) < key.charCodeAt(from + i) : size < suffixLength
       if (isLess) low = middle + 1
       else high = middle
     }
     return low
   }
 
-  /** These, and `key` at its place, which it does not have. */
+  /** Returns a copy with `key`, which must be new, inserted at `position`. */
   with(position: number, key: Key): PackedKeys {
     const { prefix, text, length } = this
     const size = key.length - prefix.length
@@ -117,7 +117,7 @@ export class PackedKeys {
     const bytes = room(text.length + SHORT_WIDTH + size)
     const start = this.#start(position) + SHORT_WIDTH
     const textEnd = text.length + SHORT_WIDTH
-    // So the rests stand behind one more end, and the ends behind the new one where they belong.
+    // Shift the text by one end offset, then move the earlier offsets back into place.
     latin1Write.call(bytes, text, SHORT_WIDTH, text.length)
     bytes.copyWithin(0, SHORT_WIDTH, (position + 1) * SHORT_WIDTH)
     bytes.copyWithin(start + size, start, textEnd)
@@ -133,11 +133,11 @@ export class PackedKeys {
     return new PackedKeys(length + 1, prefix, keyFromBytes(bytes, 0, textEnd + size))
   }
 
-  /** Each in memory of its own: one that is kept does not keep the others. */
+  /** Returns independent strings, so that keeping one does not keep the others alive. */
   all(): Key[] {
     const { prefix, text, length } = this
     const prefixLength = prefix.length
-    // The prefix is put before one rest after the other, over the rest that was read before.
+    // Write the prefix in front of each suffix in turn, overwriting the previous suffix.
     const textAt = 2 * prefixLength
     const bytes = room(textAt + text.length)
     latin1Write.call(bytes, prefix, 0, prefixLength)
@@ -151,7 +151,7 @@ export class PackedKeys {
     return keys
   }
 
-  /** Where the rest of a key begins in the text. */
+  /** Returns where a key's suffix starts in the text. */
   #start(position: number): number {
     return startOf(this.text, this.length, this.#width, position)
   }

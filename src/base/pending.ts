@@ -1,9 +1,9 @@
 /**
- * A value that comes later, for one listener, which is called in the very moment in which it comes.
+ * A future value for a single listener, which is called synchronously when the value arrives.
  *
- * Why beside promises: a promise tells its listeners in a later microtask, and every async
- * function on the way adds a promise, a closure and microtasks of its own. On the way of a put they
- * cost more than what is done there. `promise` is for callers that do not count microseconds.
+ * A promise notifies its listeners in a later microtask, and each async function on the way adds a
+ * promise, a closure and more microtasks. On the path of a put, that costs more than the work
+ * itself. Callers outside hot paths can use `promise`.
  */
 
 import { assert } from './assert.ts'
@@ -21,7 +21,7 @@ export class Pending<Value> {
   /** Set only when the value comes before its listener. */
   #settled: Settled<Value> | undefined
 
-  /** Once. The listener is told at once when the value is there already. */
+  /** Call at most once. The listener runs immediately if the value has already arrived. */
   listen(listener: PendingListener<Value>): void {
     assert(this.#listener === undefined, 'a pending value has one listener')
     this.#listener = listener
@@ -31,7 +31,7 @@ export class Pending<Value> {
     else listener.onFailure(settled.error)
   }
 
-  /** Settled once, by this or by `fail`. */
+  /** Call this or `fail`, once. */
   succeed(value: Value): void {
     if (this.#listener === undefined) this.#settled = { ok: true, value }
     else this.#listener.onValue(value)
@@ -49,19 +49,19 @@ export class Pending<Value> {
   }
 }
 
-/** An answer that is there soon, in whatever form it is easiest to give. */
+/** A future value, in whichever form is easier to provide. */
 export type Soon<Value> = Pending<Value> | Promise<Value>
 
 export function promiseOf<Value>(soon: Soon<Value>): Promise<Value> {
   return soon instanceof Pending ? soon.promise() : soon
 }
 
-/** The same for an answer that may be there already: to be awaited. */
+/** Makes a value that may or may not be available yet awaitable. */
 export function awaitable<Value>(answer: Soon<Value> | Value): Promise<Value> | Value {
   return answer instanceof Pending ? answer.promise() : answer
 }
 
-/** An answer that is there already comes in this turn, without the microtasks of a promise. */
+/** Passes an available value to the listener synchronously, without a promise's microtasks. */
 export function listenTo(answer: unknown, listener: PendingListener<unknown>): void {
   if (answer instanceof Pending) answer.listen(listener)
   else if (answer instanceof Promise) {

@@ -1,6 +1,7 @@
 /**
- * The ports through which the deciding code sees the world. Production passes real ones, tests
- * and the simulator pass fakes with virtual time, seeded randomness and memory in place of disk.
+ * The interfaces through which the core logic sees the world. Production passes real
+ * implementations; tests and the simulator pass virtual time, seeded randomness and in-memory
+ * disks.
  */
 
 /** Monotonic time. It never goes back and is not related to wall time. */
@@ -16,7 +17,7 @@ export interface Random {
 
 export type LogFields = Readonly<Record<string, unknown>>
 
-/** A structured log: a fixed message, and what varies in fields (kebab-case names, as etcd's). */
+/** A structured log: a fixed message, with values in fields (kebab-case names, as in etcd). */
 export interface Logger {
   debug(message: string, fields?: LogFields): void
   info(message: string, fields?: LogFields): void
@@ -30,10 +31,9 @@ export interface BackendRecord {
 }
 
 /**
- * An ordered byte map on disk, as the MVCC store sees it. Writes are buffered, visible to reads
- * at once, and become durable only by the checkpoint that the server takes; the Raft log covers
- * the time between. Key order is byte order. A failed write ends the process, so no method here
- * reports one.
+ * An ordered byte map on disk, as the MVCC store sees it. Writes are buffered and immediately
+ * visible to reads. They become durable only at a checkpoint; the Raft log covers the time in
+ * between. Keys are ordered bytewise. A failed write stops the process, so no method reports one.
  */
 export interface Backend {
   /** The value, or undefined. Synchronous: from the write buffer or the disk cache. */
@@ -47,10 +47,10 @@ export interface Backend {
    */
   scan(start: Uint8Array, end: Uint8Array): AsyncIterable<readonly BackendRecord[]>
   /**
-   * All records in key order, or those with start <= key, in batches of bounded size, as fast as
-   * they can be had: for a restore, to which the backend is left alone. It writes nothing
-   * meanwhile, and deletes nothing but records that it has been given. A batch is good until the
-   * next one is asked for.
+   * Reads all records, or those from `start` on, in key order and in bounded batches, as fast as
+   * possible. For a restore with exclusive use of the backend: the caller must not write during the
+   * read, and may delete only records that it has received. A batch is valid until the next is
+   * requested.
    */
   readAll(start?: Uint8Array): AsyncIterable<readonly BackendRecord[]>
 }

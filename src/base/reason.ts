@@ -1,4 +1,4 @@
-/** Why something failed, for a sentence: whatever was thrown. */
+/** Turns any thrown value into text for a message. */
 export function reasonOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }

@@ -1,16 +1,16 @@
-/** Who is at the other end of a socket. */
+/** Formats the address at the other end of a socket. */
 
 export interface RemoteEnd {
   readonly remoteAddress?: string | undefined
   readonly remotePort?: number | undefined
 }
 
-/** What clients of Unix sockets are told as, all of them; @grpc/grpc-js says the same. */
+/** The address reported for all Unix socket clients, as in @grpc/grpc-js. */
 export const NO_ADDRESS = 'unknown'
 
 /**
- * `10.0.0.1:2380` or `[::1]:2380`; undefined for a socket that is not connected. Where IPv6 is
- * listened on, the system puts addresses of IPv4 into its form.
+ * Returns `10.0.0.1:2380` or `[::1]:2380`, or undefined if the socket is not connected. IPv4-mapped
+ * addresses from an IPv6 listener are shown as IPv4.
  */
 export function remoteAddressOf({ remoteAddress, remotePort }: RemoteEnd): string | undefined {
   if (remoteAddress === undefined) return undefined

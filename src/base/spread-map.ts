@@ -1,19 +1,19 @@
 /**
- * A map from keys that may have very many entries. When a Map grows, it moves all that it has: 15 ms for
- * 200,000 keys, while everybody waits. So the keys are spread over many small ones, which grow at different
- * times, in microseconds.
+ * A map for very many keys. A growing Map rehashes all its entries at once, which blocks the thread
+ * for 15 ms at 200,000 keys. This spreads the keys over many small maps, each of which grows in
+ * microseconds and at a different time.
  */
 
 import type { Key } from './key.ts'
 
 const PARTS = 256
-/** Of a long key the end decides: that is where keys differ. */
+/** Only the end of a long key is hashed, since that is where keys differ. */
 const HASHED_LENGTH = 64
-/** FNV-1a's. */
+/** The FNV-1a prime. */
 const PRIME = 0x01000193
 
 export class SpreadMap<Value extends object> {
-  /** Made when they get their first key. */
+  /** Created on first use. */
   readonly #parts: (Map<Key, Value> | undefined)[]
   #size: number
 
@@ -46,7 +46,7 @@ export class SpreadMap<Value extends object> {
     this.#size = 0
   }
 
-  /** In no order. The map may change meanwhile: what comes then may be left out. */
+  /** Unordered. The map may change during iteration; entries added then may be skipped. */
   *[Symbol.iterator](): Generator<readonly [Key, Value]> {
     for (const part of this.#parts) if (part !== undefined) yield* part
   }

@@ -12,7 +12,7 @@ interface Totals {
   readonly height: number
 }
 
-/** Asserts all that is to be true of `node`, whose keys lie in [start, end), and returns what is in it. */
+/** Asserts the invariants of `node`, whose keys lie in [start, end), and returns its totals. */
 export function checkNode<V>(
   node: Node<V>,
   start: Key | undefined,

@@ -1,6 +1,6 @@
 /**
- * The nodes of an ordered map (ordered-map.ts), and what is done to one of them alone: to find a place
- * in it, to take something in or out, to split it. What nodes say of each other is the map's business.
+ * The nodes of an ordered map (ordered-map.ts) and the operations on a single node: search, insert,
+ * remove and split. The map maintains the relations between nodes.
  */
 
 import type { Key } from './key.ts'
@@ -12,20 +12,20 @@ export interface Measure<V> {
   live(value: V): boolean
   /** Never goes down for a key while it is in the map. */
   stamp(value: V): number
-  /** What a live value becomes in a sweep with a newer stamp, as number `ordinal` of all it ends. */
+  /** Returns the replacement for a live value that is number `ordinal` in a sweep at `stamp`. */
   swept(value: V, stamp: number, ordinal: number): V
 }
 
-/** A sweep that has ended live values of a node, and has not been written to them. */
+/** A sweep that covers live values of a node but has not been applied to them yet. */
 export interface Mark {
   readonly stamp: number
-  /** The number of the first value that it ends here. */
+  /** The ordinal of the first value that it covers in this node. */
   readonly ordinal: number
-  /** Their keys; without it, all values of the node that were live then. */
+  /** The keys that it covers. If absent, it covers all values that were live at the time. */
   readonly chosen?: ChosenKeys
 }
 
-/** Some keys in a row of a list that is in order. */
+/** A slice of a sorted list of keys. */
 export interface ChosenKeys {
   readonly list: readonly Key[]
   readonly from: number
@@ -177,7 +177,7 @@ export function newestOf<V>(node: Node<V>, measure: Measure<V>): number {
   return newest
 }
 
-/** Counts again what the child at `slot` has. */
+/** Recomputes the aggregates of the child at `slot`. */
 export function setAggregates<V>(branch: Branch<V>, slot: number, measure: Measure<V>): void {
   const child = branch.children[slot]!
   branch.live[slot] = liveOf(child, measure)
@@ -204,7 +204,7 @@ export function splitLeaf<V>(leaf: Leaf<V>, inserted: number): Leaf<V> {
   return new Leaf(leaf.keys.splice(at), leaf.values.splice(at))
 }
 
-/** Keys that arrive in order leave full nodes behind them; others leave halves. */
+/** Ascending inserts leave full nodes behind; other inserts split a node in half. */
 function splitPoint(length: number, inserted: number): number {
   return inserted === length - 1 ? length - 1 : length >>> 1
 }

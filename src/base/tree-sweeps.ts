@@ -1,7 +1,7 @@
 /**
- * Sweeps of an ordered map (ordered-map.ts): each ends very many values in no time, because it marks
- * the topmost nodes that hold them. A mark moves down, and at last to the values, when somebody comes
- * by. So no child is entered but by `childAt`.
+ * Sweeps of an ordered map (ordered-map.ts). A sweep deletes many values almost instantly by
+ * marking the topmost nodes that hold them. Marks are pushed down lazily when a node is visited, so
+ * children must always be accessed through `childAt`.
  */
 
 import { assert } from './assert.ts'
@@ -16,14 +16,14 @@ import {
   type Node,
 } from './tree-nodes.ts'
 
-/** The child at `slot`, with all that ended in it. */
+/** Returns the child at `slot`, after pushing its marks down. */
 export function childAt<V>(branch: Branch<V>, slot: number, measure: Measure<V>): Node<V> {
   const child = branch.children[slot]!
   if (child.marks !== undefined) moveDown(child, child.marks, measure)
   return child
 }
 
-/** Ends the live values in [start, end), and returns how many there were. */
+/** Sweeps the live values in [start, end), and returns their number. */
 export function sweepNode<V>(
   node: Node<V>,
   start: Key | undefined,
@@ -60,7 +60,7 @@ export function sweepNode<V>(
   return count
 }
 
-/** The same for values whose keys are known: all of them are there, and live. */
+/** Like `sweepNode`, for a list of keys that must all be present and live. */
 export function sweepNodeKeys<V>(
   node: Node<V>,
   { list, from, to }: ChosenKeys,

@@ -1,6 +1,6 @@
 /**
- * Walks over the nodes of an ordered map; ordered-map.ts says what each is for. A subtree is not
- * entered when what its parent knows about it is enough.
+ * Walks over the nodes of an ordered map; ordered-map.ts describes each. A subtree is skipped when
+ * its parent's aggregates are enough.
  */
 
 import type { Key } from './key.ts'
@@ -35,7 +35,7 @@ export function countNode<V>(
   return total
 }
 
-/** May be the node's own list. */
+/** The result may be the node's own array. */
 export function keysOfNode<V>(node: Node<V>, live: number, measure: Measure<V>): readonly Key[] {
   if (live === 0) return []
   if (node instanceof Branch) {

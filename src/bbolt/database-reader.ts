@@ -1,10 +1,10 @@
 /**
- * Reads a bbolt database that anybody may have written, or damaged: whatever its bytes say, nothing
- * outside of it is read, no page is read twice, and what is held in memory is one record, or one
- * piece of a page. The walk checks what etcd's own tools check: that each page is of its kind and
- * in one place, and that keys rise within a page, between pages, and as the branches say.
+ * Reads a bbolt database that may be damaged or untrusted. Whatever it contains, the reader stays
+ * inside the file, reads no page twice, and holds only one record or part of a page in memory. It
+ * checks what etcd's tools check: that each page has the right type and one parent, and that keys
+ * ascend within pages, across pages and in agreement with the branches.
  *
- *     source ─► newer of two metas ─► root page: the buckets ─► branches ─► leaves ─► records
+ * source ─► newer of two metas ─► root page: the buckets ─► branches ─► leaves ─► records
  */
 
 import { decodeMetaPage, META_END, PAGE_BYTES_MAX, PAGE_BYTES_MIN, type Meta } from './meta.ts'
@@ -22,7 +22,7 @@ import {
   type PageHeader,
 } from './page.ts'
 
-/** The file. What `read` gives stays as it is; it is asked for nothing beyond `size`. */
+/** The file. Bytes returned by `read` must not change later. Reads never go beyond `size`. */
 export interface ByteSource {
   readonly size: number
   read(start: number, length: number): Uint8Array
@@ -33,21 +33,21 @@ export interface BoltRecord {
   readonly value: Uint8Array
 }
 
-/** The bytes are no database, or not a whole one. The message is a phrase that tells where. */
+/** The file is not a database, or is damaged. The message is a phrase that says where. */
 export class DamagedDatabaseError extends Error {
   override readonly name = 'DamagedDatabaseError'
 }
 
-/** A leaf's records are read in pieces of about so many bytes, or of one record. */
+/** A leaf is read in pieces of about this many bytes, or one record if that is larger. */
 const PIECE_BYTES = 256 * 1024
 const PIECE_RECORDS = 1024
 /**
- * Far above what etcd takes as one request, and far below what a process can hold. It limits keys too: a
- * backup of ours can have the name of a user or role that is longer than the 32 KiB that bbolt writes.
+ * Far above etcd's request limit and far below a process's memory. It also applies to keys, because
+ * a Quorate backup may have a user or role name longer than bbolt's 32 KiB limit.
  */
 const RECORD_BYTES_MAX = 512 * 1024 * 1024
 
-/** A leaf page, or one that lies inline in the value of its bucket. */
+/** A leaf page, possibly stored inline in its bucket's value. */
 interface Leaf {
   readonly start: number
   readonly end: number
@@ -56,24 +56,24 @@ interface Leaf {
 
 interface Bucket {
   readonly root: number
-  /** The value of the bucket when its only page follows in there. */
+  /** The location of the bucket's only page, if it is stored inline. */
   readonly inline: { readonly start: number; readonly end: number } | undefined
 }
 
 interface Item extends BoltRecord {
   readonly isBucket: boolean
-  /** Where in the source the value is. */
+  /** The value's offset in the source. */
   readonly valueStart: number
 }
 
 export class DatabaseReader {
   readonly meta: Meta
   readonly #source: ByteSource
-  /** One bit for each page that was met. */
-  readonly #met: Uint8Array
+  /** One bit for each page visited. */
+  readonly #visited: Uint8Array
   readonly #buckets: ReadonlyMap<string, Bucket>
 
-  /** Throws a DamagedDatabaseError, as all that reads on does. */
+  /** Throws a DamagedDatabaseError, as do all later reads. */
   constructor(source: ByteSource) {
     this.#source = source
     this.meta = findMeta(source)
@@ -81,16 +81,16 @@ export class DatabaseReader {
     if (pageCount * pageBytes > source.size) {
       fail(`it ends before its ${pageCount} pages of ${pageBytes} bytes: it was cut short`)
     }
-    this.#met = new Uint8Array(Math.ceil(pageCount / 8))
+    this.#visited = new Uint8Array(Math.ceil(pageCount / 8))
     this.#buckets = this.#readBuckets()
   }
 
-  /** In the order of their bytes. */
+  /** Sorted bytewise. */
   get bucketNames(): readonly string[] {
     return [...this.#buckets.keys()]
   }
 
-  /** The records of a bucket, in key order and in pieces; none when there is no such bucket. Once. */
+  /** Yields a bucket's records in batches, in key order. Each bucket can be read only once. */
   *records(name: string): Generator<readonly BoltRecord[], undefined> {
     const bucket = this.#buckets.get(name)
     if (bucket === undefined) return
@@ -105,7 +105,7 @@ export class DatabaseReader {
     for (const items of this.#walk({ root: this.meta.root, inline: undefined })) {
       for (const { key, value, isBucket, valueStart } of items) {
         const name = textOf(key)
-        if (!isBucket || value.length < BUCKET_BYTES) fail(`its entry ${name} is no bucket`)
+        if (!isBucket || value.length < BUCKET_BYTES) fail(`its entry ${name} is not a bucket`)
         const root = readUint64(viewOf(value), 0)
         const inline = { start: valueStart + BUCKET_BYTES, end: valueStart + value.length }
         buckets.set(name, { root, inline: root === 0 ? inline : undefined })
@@ -130,7 +130,7 @@ export class DatabaseReader {
     }
   }
 
-  /** Each page once: what goes round in a circle, or is in two places, is damage. */
+  /** Visits each page once: a cycle or a page with two parents is damage. */
   #page(id: number): { header: PageHeader; start: number; end: number } {
     const { pageBytes, pageCount } = this.meta
     if (id < 2 || id >= pageCount) fail(`it names page ${id}, but has ${pageCount}`)
@@ -142,20 +142,20 @@ export class DatabaseReader {
     }
     const last = id + overflow
     if (last >= pageCount) fail(`page ${id} reaches beyond the end`)
-    for (let page = id; page <= last; page++) this.#meet(page)
+    for (let page = id; page <= last; page++) this.#visit(page)
     return { header, start, end: (last + 1) * pageBytes }
   }
 
-  #meet(page: number): void {
+  #visit(page: number): void {
     const bit = 1 << (page & 7)
-    if ((this.#met[page >> 3]! & bit) !== 0) fail(`page ${page} is in two places`)
-    this.#met[page >> 3]! |= bit
+    if ((this.#visited[page >> 3]! & bit) !== 0) fail(`page ${page} is in two places`)
+    this.#visited[page >> 3]! |= bit
   }
 
   #inlineLeaf({ start, end }: { start: number; end: number }): Leaf {
     if (end - start < PAGE_HEADER_BYTES) fail('an inline bucket has no page')
     const { type, count } = readPageHeader(this.#source.read(start, PAGE_HEADER_BYTES))
-    if (type !== LEAF_PAGE) fail('an inline bucket is no leaf')
+    if (type !== LEAF_PAGE) fail('an inline bucket is not a leaf')
     return { start, end, count }
   }
 
@@ -168,7 +168,7 @@ export class DatabaseReader {
       const keyStart = start + PAGE_HEADER_BYTES + at + table.getUint32(at, true)
       const keyBytes = table.getUint32(at + 4, true)
       if (keyStart < free || keyBytes > RECORD_BYTES_MAX || keyStart + keyBytes > end) {
-        fail(`key ${i} of branch ${id} is not in it`)
+        fail(`key ${i} of branch ${id} is out of bounds`)
       }
       free = keyStart + keyBytes
       return { id: readUint64(table, at + 8), key: this.#source.read(keyStart, keyBytes) }
@@ -202,7 +202,7 @@ export class DatabaseReader {
     })
   }
 
-  /** Where records are, each behind the one before: then no byte counts twice. */
+  /** Locates records and checks that they do not overlap, so that no byte is read twice. */
   #places(leaf: Leaf, first: number, count: number, dataStart: number): Place[] {
     const table = this.#elements(leaf, first, count)
     const tableStart = leaf.start + PAGE_HEADER_BYTES + first * ELEMENT_BYTES
@@ -216,7 +216,7 @@ export class DatabaseReader {
       const end = valueStart + valueBytes
       const isWhole = keyStart >= free && keyBytes > 0 && end <= leaf.end
       if (!isWhole || Math.max(keyBytes, valueBytes) > RECORD_BYTES_MAX) {
-        fail(`record ${first + i} of the leaf at byte ${leaf.start} is not in it`)
+        fail(`record ${first + i} of the leaf at byte ${leaf.start} is out of bounds`)
       }
       free = end
       return { keyStart, valueStart, end, isBucket: table.getUint32(at, true) === BUCKET_FLAG }
@@ -239,7 +239,7 @@ interface Place {
   readonly isBucket: boolean
 }
 
-/** That keys rise, over all pages of a bucket. The first key below a branch may be the branch's. */
+/** Checks that keys ascend across a bucket. The first key under a branch may equal its key. */
 class KeyOrder {
   #last: Uint8Array | undefined
   #mayRepeat = true
@@ -254,7 +254,7 @@ class KeyOrder {
   }
 }
 
-/** The meta of the later transaction. The second one is at a place that the page size tells. */
+/** Returns the newer meta page. The second one's offset depends on the page size. */
 function findMeta(source: ByteSource): Meta {
   let found: Meta | undefined
   for (let at = 0; at <= PAGE_BYTES_MAX; at = at === 0 ? PAGE_BYTES_MIN : at * 2) {
@@ -263,7 +263,7 @@ function findMeta(source: ByteSource): Meta {
     if (meta === undefined || (at !== 0 && at !== meta.pageBytes)) continue
     if (found === undefined || meta.transaction > found.transaction) found = meta
   }
-  return found ?? fail('it is no bbolt database')
+  return found ?? fail('it is not a bbolt database')
 }
 
 function fail(phrase: string): never {

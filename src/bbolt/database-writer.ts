@@ -1,11 +1,11 @@
 /**
- * Writes a bbolt database from its first byte to its last, in constant memory: one leaf at a time,
- * and of each leaf that is done its first key.
+ * Writes a bbolt database sequentially, holding only the current leaf and the first key of each
+ * finished leaf in memory.
  *
  *     new DatabaseWriter(sizes, write) ─► for each bucket, in order: begin, add …, ─► finish
  *
- * The page that was made last is held back: when everything is in, the pages that were counted on
- * and not used become its overflow.
+ * The most recent page is held back, so that pages that were planned but not used can become its
+ * overflow at the end.
  *
  * Invariant: exactly `totalBytes` are written, whatever the records are, as long as no bucket
  * outgrows the size that was announced for it.
@@ -31,20 +31,20 @@ export interface PlannedBucket extends BucketSize {
   readonly name: Uint8Array
 }
 
-/** Leaves of 256 KiB: a page of 4 KiB each would make the file a tenth larger. */
+/** Uses 256 KiB leaves; single 4 KiB pages would make the file a tenth larger. */
 const DEFAULT_LIMITS: RunLimits = {
   pageBytes: 4096,
   runBytes: 256 * 1024,
   runRecords: 65_000,
 }
 const FILL_BYTES = 64 * 1024
-/** What a leaf's keys and values take, mostly, and what is kept at most for the next leaf's. */
+/** The usual size of a leaf's buffer, and the largest buffer that is reused for the next leaf. */
 const RUN_BYTES = 320 * 1024
 const KEPT_RUN_BYTES = 4 * 1024 * 1024
-/** Both metas have the same content; readers take the one of the later transaction. */
+/** Both meta pages have the same content; readers use the one with the later transaction. */
 const TRANSACTION = 2
 
-/** A page that is done, as its parent has to name it. */
+/** A finished page, as its parent refers to it. */
 interface Child {
   readonly key: Uint8Array
   readonly id: number
@@ -56,7 +56,7 @@ export class DatabaseWriter {
   readonly #limits: RunLimits
   readonly #buckets: readonly PlannedBucket[]
   readonly #pageCount: number
-  /** The root page of each bucket that is done. */
+  /** The root page of each finished bucket. */
   readonly #roots: number[]
   readonly #run: Run
   readonly #memory: PageMemory
@@ -66,7 +66,7 @@ export class DatabaseWriter {
   #held: Uint8Array | undefined
   #isInBucket: boolean
 
-  /** `buckets` in the order of their names. `write` is called during the calls of this writer. */
+  /** `buckets` must be sorted by name. `write` is called synchronously. */
   constructor(
     buckets: readonly PlannedBucket[],
     write: (bytes: Uint8Array) => void,
@@ -87,7 +87,7 @@ export class DatabaseWriter {
     this.#isInBucket = false
   }
 
-  /** The next bucket; the one before is complete. */
+  /** Finishes the current bucket and starts the next. */
   begin(): void {
     if (this.#isInBucket) this.#endBucket()
     else this.#writeMetas()
@@ -96,7 +96,7 @@ export class DatabaseWriter {
     this.#levels = [[]]
   }
 
-  /** In the order of their keys. */
+  /** Records must be added in key order. */
   add(key: Uint8Array, value: Uint8Array): void {
     assert(this.#isInBucket, 'a record is in a bucket')
     const run = this.#run
@@ -104,7 +104,7 @@ export class DatabaseWriter {
     if (run.bytes >= this.#limits.runBytes || run.count >= this.#limits.runRecords) this.#endRun()
   }
 
-  /** Bytes that were written and are not needed any more: later pages stand in their memory. */
+  /** Returns a written buffer, so that later pages can reuse its memory. */
   giveBack(written: Uint8Array): void {
     this.#memory.giveBack(written)
   }
@@ -132,7 +132,7 @@ export class DatabaseWriter {
   }
 
   #endRun(): void {
-    // A copy: the next leaf takes over the memory that it is in.
+    // Copy the key, because the next leaf reuses this memory.
     const key = new Uint8Array(this.#run.firstKey)
     const page = this.#run.page(this.#nextPage, this.#limits.pageBytes, this.#memory)
     this.#addChild(0, { key, id: this.#place(page) })
@@ -165,7 +165,7 @@ export class DatabaseWriter {
     }
   }
 
-  /** The page is the next one of the file; its id. */
+  /** Appends the page to the file and returns its id. */
   #place(page: Uint8Array): number {
     const id = this.#nextPage
     this.#nextPage += page.length / this.#limits.pageBytes
@@ -177,7 +177,7 @@ export class DatabaseWriter {
     return id
   }
 
-  /** Writes the page that was held back, over all pages up to the last. */
+  /** Writes the held page, extended over all unused pages before the root. */
   #fill(): void {
     const page = this.#held!
     const spare = this.#pageCount - 1 - this.#nextPage
@@ -192,14 +192,14 @@ export class DatabaseWriter {
   }
 }
 
-/** The records of one leaf, in memory that the next one takes over. */
+/** The records of one leaf, in a buffer that the next leaf reuses. */
 class Run {
-  /** Keys and values, one behind the other. */
+  /** Keys and values, concatenated. */
   #data: Buffer = Buffer.allocUnsafeSlow(RUN_BYTES)
   #dataBytes = 0
-  /** Of each record: flags, length of the key, length of the value. */
+  /** Three numbers per record: flags, key length and value length. */
   #lengths: number[] = []
-  /** Where the last key is. */
+  /** The position of the last key. */
   #lastStart = 0
   #lastEnd = 0
 
@@ -207,7 +207,7 @@ class Run {
     return this.#lengths.length / 3
   }
 
-  /** Elements, keys and values. */
+  /** The size of the elements, keys and values. */
   get bytes(): number {
     return this.#dataBytes + this.count * ELEMENT_BYTES
   }
@@ -224,7 +224,7 @@ class Run {
     const data = this.#data
     data.set(key, start)
     const isFirst = this.#lengths.length === 0
-    assert(isFirst || this.#isBehindLast(start, keyEnd), 'records come in the order of keys')
+    assert(isFirst || this.#isAfterLast(start, keyEnd), 'records come in the order of keys')
     data.set(value, keyEnd)
     this.#lengths.push(flags, key.length, value.length)
     this.#lastStart = start
@@ -232,7 +232,7 @@ class Run {
     this.#dataBytes = end
   }
 
-  /** All of them as a page; the run is empty again. */
+  /** Encodes the records as a page and empties the run. */
   page(id: number, pageBytes: number, memory: PageMemory): Uint8Array {
     const { count } = this
     const page = newPage({ id, type: LEAF_PAGE, count }, this.bytes, pageBytes, memory)
@@ -254,13 +254,13 @@ class Run {
     page.set(this.#data.subarray(0, this.#dataBytes), dataStart)
     this.#lengths = []
     this.#dataBytes = 0
-    // One large value is no reason to keep so much for all that follow.
+    // Do not keep a large buffer because of one large value.
     if (this.#data.length > KEPT_RUN_BYTES) this.#data = Buffer.allocUnsafeSlow(RUN_BYTES)
     return page
   }
 
-  /** A call of Buffer.compare takes longer than all else here. */
-  #isBehindLast(start: number, end: number): boolean {
+  /** Compares inline, because calling Buffer.compare would dominate the cost of `add`. */
+  #isAfterLast(start: number, end: number): boolean {
     const data = this.#data
     const lastStart = this.#lastStart
     const lastLength = this.#lastEnd - lastStart

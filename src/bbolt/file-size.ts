@@ -1,22 +1,22 @@
 /**
- * How large a database becomes, known before its first record is seen: the meta pages come first and
- * name the root page and the number of pages. It is an upper bound, within 0.1 % where runs are
- * large; what is left over becomes part of one page, as overflow.
+ * Computes the size of a database before its records are seen, because the meta pages come first
+ * and contain the root page and the page count. The result is an upper bound, within 0.1% for large
+ * runs; the unused pages become the overflow of one page.
  *
- *     2 meta pages │ per bucket: leaf runs, branch pages above them │ … │ the root page, last
+ * 2 meta pages │ per bucket: leaf runs, branch pages above them │ … │ the root page, last
  */
 
 import { ELEMENT_BYTES, PAGE_HEADER_BYTES } from './page.ts'
 
 export interface RunLimits {
   readonly pageBytes: number
-  /** A leaf is closed when it has so many bytes, elements counted; its last record may go above. */
+  /** A leaf is closed at this size, including elements. Its last record may exceed it. */
   readonly runBytes: number
-  /** Or when it has so many records. A branch page has no more children either. */
+  /** The maximum number of records in a leaf, and of children in a branch. */
   readonly runRecords: number
 }
 
-/** What a bucket will hold. */
+/** The planned contents of a bucket. */
 export interface BucketSize {
   readonly records: number
   /** The size of all keys and values. */
@@ -43,7 +43,7 @@ function bucketPages({ records, bytes, longestKey }: BucketSize, limits: RunLimi
   return pages
 }
 
-/** At most so many, when `bytes` are shared out to `parts` that each begin a page of their own. */
+/** An upper bound on the pages for `bytes` split into `parts` that each start a new page. */
 function pagesOf(bytes: number, parts: number, pageBytes: number): number {
   return Math.ceil((bytes + parts * PAGE_HEADER_BYTES) / pageBytes) + parts - 1
 }

@@ -1,11 +1,11 @@
 /**
- * The meta pages: 0 and 1, one for each of the last two transactions. Behind the page header:
+ * The meta pages: 0 and 1, one for each of the last two transactions. After the page header:
  *
  *     0 magic u32 | 4 version u32 | 8 page size u32 | 12 flags u32
  *     16 root page u64 | 24 sequence u64 | 32 freelist page u64 | 40 page count u64
  *     48 transaction u64 | 56 FNV-1a 64 of the 56 bytes before
  *
- * Pages at the page count and above it are no part of the database, whatever the file has there.
+ * Pages at or above the page count are not part of the database.
  * etcd keeps no freelist on disk.
  */
 
@@ -22,7 +22,7 @@ const MAGIC = 0xed0c_daed
 const VERSION = 2
 const META_BYTES = 64
 const CHECKED_BYTES = 56
-/** What has to be read to know a meta page. */
+/** The number of bytes needed to decode a meta page. */
 export const META_END = PAGE_HEADER_BYTES + META_BYTES
 export const PAGE_BYTES_MIN = 1024
 export const PAGE_BYTES_MAX = PAGE_BYTES_MIN << 14
@@ -32,13 +32,13 @@ const FNV_PRIME = 0x100_0000_01b3n
 
 export interface Meta {
   readonly pageBytes: number
-  /** The page that names all buckets. */
+  /** The page that lists all buckets. */
   readonly root: number
   readonly pageCount: number
   readonly transaction: number
 }
 
-/** One page, with the header that the transaction's number gives it. */
+/** The page id follows from the transaction number. */
 export function encodeMetaPage(meta: Meta): Uint8Array {
   const page = new Uint8Array(meta.pageBytes)
   const header = { id: meta.transaction % 2, type: META_PAGE, count: 0, overflow: 0 }
@@ -56,7 +56,7 @@ export function encodeMetaPage(meta: Meta): Uint8Array {
   return page
 }
 
-/** Undefined unless `page`, of which META_END bytes are enough, is a whole meta page. */
+/** Returns undefined unless `page` is a valid meta page. Only META_END bytes are needed. */
 export function decodeMetaPage(page: Uint8Array): Meta | undefined {
   if (page.length < META_END) return undefined
   const bytes = page.subarray(PAGE_HEADER_BYTES, META_END)

@@ -1,16 +1,16 @@
 /**
- * Memory for pages, used again when whoever got a page has passed it on. Hundreds of megabytes that were
- * left to the garbage collector would make it look through all of a server's heap several times.
+ * A pool of page buffers. Leaving hundreds of megabytes to the garbage collector would trigger
+ * several full collections of the server's heap.
  */
 
-/** What it is made in, so that a page which is a little larger than the last fits too. */
+/** Sizes are rounded up to this, so that a buffer also fits a slightly larger page. */
 const STEP_BYTES = 64 * 1024
 
 export class PageMemory {
   readonly #lent = new Set<ArrayBufferLike>()
   readonly #free: ArrayBufferLike[] = []
 
-  /** Its first `usedBytes` are anything, the rest is zero. */
+  /** The first `usedBytes` are uninitialized and the rest are zero. */
   take(bytes: number, usedBytes: number): Uint8Array {
     const at = this.#free.findIndex(({ byteLength }) => byteLength >= bytes)
     const [memory = newMemory(bytes)] = this.#free.splice(at < 0 ? this.#free.length : at, 1)
@@ -18,7 +18,7 @@ export class PageMemory {
     return new Uint8Array(memory, 0, bytes).fill(0, usedBytes)
   }
 
-  /** Bytes that are not from here are left alone. */
+  /** Ignores buffers that are not from this pool. */
   giveBack({ buffer }: Uint8Array): void {
     if (this.#lent.delete(buffer)) this.#free.push(buffer)
   }

@@ -1,6 +1,6 @@
 /**
- * The pages of a bbolt database, the file format of etcd's backend. A file is a row of pages of one
- * size; a page id times that size is its place. Numbers are little-endian.
+ * The pages of a bbolt database, the file format of etcd's backend. A file is a sequence of
+ * equal pages; a page's offset is its id times the page size. Numbers are little-endian.
  *
  *     header   0 id u64 | 8 type u16 | 10 count u16 | 12 overflow u32
  *     leaf     header | element, element, … | key value, key value, …
@@ -8,8 +8,8 @@
  *     branch   header | element, element, … | key, key, …
  *              element  0 pos u32 | 4 key size u32 | 8 child u64
  *
- * `overflow` is how many further pages belong to this one, and `pos` how far behind the start of
- * its element a key is.
+ * `overflow` is the number of further pages that belong to this one. `pos` is a key's offset from
+ * the start of its element.
  */
 
 export const PAGE_HEADER_BYTES = 16
@@ -52,7 +52,7 @@ export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
-/** Not exact above 2^53, but then far above any page there is. */
+/** Loses precision above 2^53, which is far beyond any page id. */
 export function readUint64(view: DataView, at: number): number {
   return view.getUint32(at + 4, true) * TWO_32 + view.getUint32(at, true)
 }
@@ -62,7 +62,7 @@ export function writeUint64(view: DataView, at: number, value: number): void {
   view.setUint32(at + 4, Math.floor(value / TWO_32), true)
 }
 
-/** Below 0, 0 or above 0, as the order of the bytes is. */
+/** Compares bytewise, and returns a negative number, 0 or a positive number. */
 export function compareBytes(left: Uint8Array, right: Uint8Array): number {
   const length = Math.min(left.length, right.length)
   for (let i = 0; i < length; i++) {

@@ -18,7 +18,7 @@ export interface Disk {
   wipe(): Promise<void>
 }
 
-/** Outlives the servers that run on it. */
+/** Outlives the servers that use it. */
 export class MemoryDisk implements Disk {
   #disks = newMemoryDisks()
 

@@ -1,6 +1,6 @@
 /**
- * One embedded server over its life: it may be killed, held still, emptied and started again, and
- * keeps its address and its disk.
+ * The life cycle of one embedded server. It keeps its address and its disk while it is killed,
+ * paused, wiped or restarted.
  *
  *              start ─► serving ◄─► paused
  *                ▲        │ kill, wipe
@@ -22,13 +22,13 @@ export interface MemberSettings {
   readonly config: Config
   readonly warnings: readonly string[]
   readonly isInMemory: boolean
-  /** It talks to the other members over TCP, which may run anywhere. */
+  /** Whether it uses TCP to reach other members, which may run anywhere. */
   readonly hasPeerPort: boolean
   readonly isSilent: boolean
 }
 
 export class EmbeddedMember {
-  /** Resolves with the reason when a write has failed. Nothing is served from then on. */
+  /** Resolves with the error if a disk write fails, after which the member stops serving. */
   readonly failed: Promise<Error>
   readonly #settings: MemberSettings
   readonly #world: World
@@ -36,12 +36,12 @@ export class EmbeddedMember {
   readonly #disk: Disk
   readonly #pause = new Pause()
   #onFailed: (error: Error) => void = () => undefined
-  /** With the ports that were bound, once it has started. */
+  /** Includes the bound ports after the first start. */
   #config: Config
   #id: MemberId = NO_MEMBER
   #starting: { readonly abort: AbortController; readonly started: Promise<void> } | undefined
   #running: RunningServer | undefined
-  /** Its address, while nothing runs there. */
+  /** Reserves the member's addresses while it is not running. */
   #held: Addresses | undefined
 
   constructor(settings: MemberSettings, world: World) {
@@ -59,7 +59,7 @@ export class EmbeddedMember {
     return this.#config.name
   }
 
-  /** Known from the first start on. */
+  /** Known after the first start. */
   get id(): MemberId {
     return this.#id
   }
@@ -68,12 +68,12 @@ export class EmbeddedMember {
     return this.#config.advertiseClientUrls.map(({ href }) => href)
   }
 
-  /** It runs and is not held still. */
+  /** Whether it is running and not paused. */
   get isAwake(): boolean {
     return this.#running !== undefined && !this.#pause.isOn
   }
 
-  /** The member that leads by its own account. */
+  /** The leader according to this member. */
   get leader(): MemberId {
     return this.#running?.server.leadership.leader ?? NO_MEMBER
   }
@@ -82,7 +82,7 @@ export class EmbeddedMember {
     return this.#running?.server.hasExpiredLeases ?? false
   }
 
-  /** Heartbeats that it has worked through. */
+  /** The number of heartbeats processed. */
   get ticks(): number {
     return this.#pause.ticks
   }
@@ -98,39 +98,39 @@ export class EmbeddedMember {
     return this.#starting.started
   }
 
-  /** `handsOver`: others go on, and one of them should lead. */
+  /** Pass `handsOver` when other members keep running and one of them should lead. */
   async stop(handsOver: boolean): Promise<void> {
-    await this.#giveUpStart()
+    await this.#abortStart()
     const running = this.#takeRunning()
     this.#pause.end()
     await running?.stop(handsOver)
     await this.#freeAddress()
   }
 
-  /** As by SIGKILL. */
+  /** Like SIGKILL. */
   async kill(): Promise<void> {
-    await this.#giveUpStart()
+    await this.#abortStart()
     const running = this.#takeRunning()
     if (running === undefined) return
-    // A folder cannot be cut off from a process that goes on: there it is closed.
+    // A crash cannot be simulated on a real folder, so stop cleanly there.
     await (this.#disk.crash() ? running.kill() : running.stop(false))
     this.#pause.end()
     await this.#holdAddress()
   }
 
-  /** Stops it and forgets all it had. */
+  /** Stops the member and deletes its data. */
   async wipe(): Promise<void> {
     await this.stop(false)
     await this.#holdAddress()
     await this.#disk.wipe()
   }
 
-  /** As by SIGSTOP. */
+  /** Like SIGSTOP. */
   pause(): void {
     if (this.#running !== undefined) this.#pause.begin()
   }
 
-  /** As by SIGCONT. */
+  /** Like SIGCONT. */
   resume(): void {
     this.#pause.end()
   }
@@ -157,15 +157,15 @@ export class EmbeddedMember {
     return running
   }
 
-  async #giveUpStart(): Promise<void> {
+  async #abortStart(): Promise<void> {
     this.#starting?.abort.abort()
     await this.#starting?.started.catch(() => undefined)
   }
 
-  /** So that nobody else gets it until the next start. */
+  /** Reserves the addresses until the next start. */
   async #holdAddress(): Promise<void> {
     const taken = await Addresses.take(this.#config)
-    // If somebody was faster, that start will say so.
+    // If another process took one first, the next start reports it.
     if (taken.ok) this.#held = taken.addresses
   }
 

@@ -1,4 +1,4 @@
-/** All members of a world together: one is a server of its own, several are a cluster. */
+/** Controls all members of a world together: one for a server, several for a cluster. */
 
 import { NO_MEMBER } from '../raft/types.ts'
 import type { AutoCompaction } from '../config/retention.ts'
@@ -6,11 +6,11 @@ import { delay } from '../server/turn.ts'
 import type { EmbeddedMember } from './member.ts'
 import type { World } from './world.ts'
 
-/** Between two looks at whether something has come about. */
+/** The polling interval while waiting for a condition. */
 const POLL_MS = 2
 const HOUR_MS = 60 * 60 * 1000
-/** The periodic compaction looks ten times in each interval, and an interval is an hour at most. */
-const LOOKS_PER_INTERVAL = 10
+/** Periodic compaction samples ten times per interval, and an interval is at most an hour. */
+const SAMPLES_PER_INTERVAL = 10
 
 export class Members {
   readonly #members: readonly EmbeddedMember[]
@@ -27,7 +27,7 @@ export class Members {
     this.#compaction = compaction
   }
 
-  /** When one of them does not start, none does; the signal ends a start that is under way. */
+  /** If one member fails to start, all are stopped. The signal aborts a start in progress. */
   async start(signal?: AbortSignal): Promise<void> {
     signal?.throwIfAborted()
     const onAbort = (): void => void this.stop()
@@ -46,14 +46,14 @@ export class Members {
     await Promise.all(this.#members.map((member) => member.stop(false)))
   }
 
-  /** All begin anew, at the same addresses. */
+  /** Restarts all members empty, at the same addresses. */
   async clear(): Promise<void> {
     this.heal()
     await Promise.all(this.#members.map((member) => member.wipe()))
     await this.start()
   }
 
-  /** Resolves when what ends in this time has ended. */
+  /** Resolves when everything that expires within `ms` is gone. */
   async advance(ms: number): Promise<void> {
     if (!(ms >= 0 && ms < Infinity)) throw new RangeError(`time cannot move by ${ms} ms`)
     const stepMs = this.#stepMs(ms)
@@ -63,7 +63,7 @@ export class Members {
     }
   }
 
-  /** Resolves with the member that leads those that make a majority and reach it. */
+  /** Resolves with the leader that is connected to a majority. */
   async leader(): Promise<EmbeddedMember> {
     for (;;) {
       const leader = this.#members.find((member) => this.#leads(member))
@@ -72,7 +72,7 @@ export class Members {
     }
   }
 
-  /** Members of different groups do not reach each other; those in none are one more group. */
+  /** Members in different groups cannot reach each other. Members in no group form one more. */
   partition(groups: readonly (readonly EmbeddedMember[])[]): void {
     const groupOf = (member: EmbeddedMember): number =>
       groups.findIndex((group) => group.includes(member))
@@ -100,7 +100,7 @@ export class Members {
     return 2 * (followers.length + 1) > this.#members.length
   }
 
-  /** Every member has looked at its clock, and what had expired is gone. */
+  /** Resolves when every member has ticked and its expired leases are revoked. */
   async #settled(): Promise<void> {
     const seen = this.#members.map(({ ticks }) => ticks)
     const isBehind = (member: EmbeddedMember, i: number): boolean =>
@@ -108,11 +108,11 @@ export class Members {
     while (this.#members.some(isBehind)) await delay(POLL_MS)
   }
 
-  /** History is compacted by what was there at each look: a single jump would skip them. */
+  /** Periodic compaction works from revision samples, which a single jump would skip. */
   #stepMs(ms: number): number {
     if (this.#compaction?.mode !== 'periodic') return ms
     const { retentionMs } = this.#compaction
-    const lookMs = Math.min(retentionMs, HOUR_MS) / LOOKS_PER_INTERVAL
-    return Math.max(lookMs, (ms * lookMs) / (4 * retentionMs))
+    const sampleMs = Math.min(retentionMs, HOUR_MS) / SAMPLES_PER_INTERVAL
+    return Math.max(sampleMs, (ms * sampleMs) / (4 * retentionMs))
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The options of an embedded server: every flag of the command line under its name in camelCase,
- * typed and checked by the same table.
+ * The options of an embedded server: every command-line flag in camelCase, typed and validated by
+ * the same table.
  */
 
 import { readFileSync } from 'node:fs'
@@ -16,7 +16,7 @@ type OptionName<Flag extends string> = Flag extends `${infer First}-${infer Rest
   ? `${First}${Capitalize<OptionName<Rest>>}`
   : Flag
 
-/** What is written on a command line where the parsed value has another form. */
+/** Options take the command-line text where the parsed value has a different form. */
 type TextOf<Flag extends FlagName> = (typeof FLAGS)[Flag]['placeholder'] extends
   'duration' | 'json' | 'version'
   ? string
@@ -34,22 +34,22 @@ export type FlagOptions = {
   readonly [Flag in FlagName as OptionName<Flag>]?: TextOf<Flag> | undefined
 }
 
-/** What `startServer` takes beside the flags. */
+/** The options of `startServer` that are not flags. */
 export interface OwnOptions {
-  /** Where clients connect; 127.0.0.1 when absent. */
+  /** The address that clients connect to. Defaults to 127.0.0.1. */
   readonly host?: string | undefined
-  /** Any free one when absent. */
+  /** Defaults to a free port. */
   readonly port?: number | undefined
-  /** Gives the start up, which may else wait for other members for ever. */
+  /** Aborts the start, which could otherwise wait forever for other members. */
   readonly signal?: AbortSignal | undefined
 }
 
 export type ServerOptions = OwnOptions & FlagOptions
 
-/** Flags by name, for which the options say nothing. */
+/** Values for flags that the options do not set. */
 export type Defaults = { readonly [Flag in FlagName]?: string }
 
-/** The settings of a server that is about to start, and what is doubtful in them. */
+/** The settings of a server that is about to start, and any warnings about them. */
 export interface ParsedOptions {
   readonly config: Config
   readonly warnings: readonly string[]

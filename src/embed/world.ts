@@ -1,6 +1,6 @@
 /**
- * What the servers of one `startServer` or `startCluster` share: the clock that `advance` moves, and
- * the network between members, which can be cut.
+ * The state shared by the servers of one `startServer` or `startCluster` call: the clock that
+ * `advance` moves, and the network between members, which can be partitioned.
  */
 
 import { performance } from 'node:perf_hooks'
@@ -15,7 +15,7 @@ import type { Pause } from '../main/pause.ts'
 import type { LocalMember } from '../main/surroundings.ts'
 
 export class World {
-  /** Leases and history grow old by it; what waits for an answer does not. */
+  /** Leases and history age by this clock; request timeouts do not. */
   readonly ageClock: Clock = { nowMs: () => performance.now() + this.#aheadMs }
   readonly network: MemoryNetwork
   readonly #pauses = new Map<MemberId, Pause>()
@@ -34,30 +34,30 @@ export class World {
     this.network = new MemoryNetwork(scheduler)
   }
 
-  /** For all members in the same moment. */
+  /** Moves the clock for all members at once. */
   moveClock(ms: number): void {
     this.#aheadMs += ms
   }
 
-  /** The way of a member to the others. One that is held still gets its messages afterwards. */
+  /** Creates a member's transport. A paused member gets its messages when it resumes. */
   join({ identity, config, gateway }: LocalMember, pause: Pause): Transport {
     this.#pauses.set(identity.memberId, pause)
     for (const { href } of config.initialAdvertisePeerUrls) this.#gateways.set(href, gateway)
     return this.network.join(identity.memberId, gateway)
   }
 
-  /** It runs no more: nobody answers for it. */
+  /** Unregisters a stopped member, so that queries about it fail. */
   leave(peerUrls: Config['initialAdvertisePeerUrls']): void {
     for (const { href } of peerUrls) this.#gateways.delete(href)
   }
 
-  /** Both ways. */
+  /** Whether messages pass in both directions. */
   isConnected(one: MemberId, other: MemberId): boolean {
     const { network } = this
     return network.open(one, other) !== undefined && network.open(other, one) !== undefined
   }
 
-  /** What `queryCluster` asks over TCP. */
+  /** The in-memory implementation of `queryCluster`. */
   readonly query: QueryCluster = async (url) => {
     const cluster = this.#gateways.get(url)?.describeCluster()
     return cluster === undefined

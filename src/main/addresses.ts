@@ -17,7 +17,7 @@ export type TakenAddresses = { readonly ok: true; readonly addresses: Addresses 
 
 export interface BindFailure {
   readonly ok: false
-  /** The system's, for example EADDRINUSE. */
+  /** The system's error code, for example EADDRINUSE. */
   readonly code: string
   /** One sentence for the operator. */
   readonly message: string
@@ -38,9 +38,9 @@ type OnConnection = (socket: Socket, url: ServerUrl) => void
 const refuse: OnConnection = (socket) => void socket.destroy()
 
 export class Addresses {
-  /** The settings, with the port that was bound wherever they ask for any free one. */
+  /** The settings, with each port 0 replaced by the bound port. */
   readonly config: Config
-  /** By address, as far as they have not been given away. */
+  /** The listeners that have not been handed over yet, by address. */
   readonly #servers: Map<string, Server>
 
   private constructor(config: Config, servers: Map<string, Server>) {
@@ -76,20 +76,22 @@ export class Addresses {
     return { ok: true, addresses: new Addresses(advertised(bound), servers) }
   }
 
-  /** What listens there, for the one that takes its place and closes it; undefined if it has gone. */
+  /**
+   * Hands over the URL's listener, which the caller must close. Undefined if already handed over.
+   */
   give(url: ServerUrl): Server | undefined {
     const server = this.#servers.get(address(url))
     this.#servers.delete(address(url))
     return server
   }
 
-  /** For a Unix socket, which nobody can take over from another: it is opened anew. */
+  /** Closes the listener of a Unix socket, which cannot be handed over and must be reopened. */
   async free(url: ServerUrl): Promise<void> {
     const server = this.give(url)
     if (server !== undefined) await closeAll(new Map([[address(url), server]]))
   }
 
-  /** Frees what was not given away. */
+  /** Closes the listeners that were not handed over. */
   async release(): Promise<void> {
     await closeAll(this.#servers)
     this.#servers.clear()
@@ -97,15 +99,15 @@ export class Addresses {
 }
 
 /**
- * What to listen on, as in Go: localhost is the IPv4 loopback, whatever the name service prefers.
- * Every address is one of IPv6 too, where there is IPv6: Node does so when it is given no host.
+ * Returns the host to bind, as Go does: localhost is always the IPv4 loopback, and a wildcard
+ * includes IPv6 where available, which Node does when it is given no host.
  */
 export function bindHost({ host }: ServerUrl): string {
   if (host === 'localhost') return '127.0.0.1'
   return host === '0.0.0.0' || host === '::' ? '' : host
 }
 
-/** For people, and to tell addresses apart. */
+/** Formats an address for messages and for use as a map key. */
 export function address({ host, port, path }: ServerUrl): string {
   if (path !== undefined) return path
   if (host === 'localhost') return `127.0.0.1:${port}`
@@ -133,12 +135,12 @@ function reason(code: string, flag: string): string {
   }
 }
 
-/** The system's code when it did not work. */
+/** Returns the system's error code on failure. */
 async function listen(server: Server, url: ServerUrl): Promise<string | undefined> {
   const code = await listenOnce(server, url)
   if (code !== 'EADDRINUSE' || url.path === undefined) return code
   if (!(await isSocket(url.path)) || (await isAnswered(url.path))) return code
-  // A process that was killed has left its socket behind.
+  // A killed process left its socket behind.
   await rm(url.path, { force: true })
   return listenOnce(server, url)
 }
@@ -157,7 +159,7 @@ function listenOnce(server: Server, url: ServerUrl): Promise<string | undefined>
   })
 }
 
-/** Anything else at the path is somebody's file. */
+/** Anything else at the path may be a user's file, and must not be removed. */
 async function isSocket(path: string): Promise<boolean> {
   const found = await lstat(path).catch(() => undefined)
   return found?.isSocket() === true
@@ -183,13 +185,13 @@ async function closeAll(servers: ReadonlyMap<string, Server>): Promise<void> {
   )
 }
 
-/** 0 for a Unix socket. */
+/** Returns 0 for a Unix socket. */
 function portOf(server: Server): number {
   const bound = server.address() as AddressInfo | string
   return typeof bound === 'string' ? 0 : bound.port
 }
 
-/** An advertised URL that names no port means the first that is listened on. */
+/** An advertised URL with port 0 gets the port of the first listen URL. */
 function advertised(config: Config): Config {
   const clientPort = config.listenClientUrls[0]?.port ?? 0
   const peerPort = config.listenPeerUrls[0]?.port ?? 0
@@ -201,7 +203,7 @@ function advertised(config: Config): Config {
   }
 }
 
-/** The first members are known by their peer URLs, this one's among them. */
+/** Fills in the bound port in this member's entry of the initial cluster. */
 function withOwnPort(initial: InitialCluster, name: string, port: number): InitialCluster {
   if (!initial.ok) return initial
   const members = initial.members.map((member) =>

@@ -1,5 +1,5 @@
 /**
- * All that the client port answers over plain HTTP:
+ * Routes the client port's plain HTTP requests:
  *
  *     request ─ access rules ─┬─ /v3/…     JSON gateway
  *                             ├─ /, /ui/…  console
@@ -15,7 +15,7 @@ import type { JsonGateway } from '../gateway/json-gateway.ts'
 import { pathOf } from '../gateway/request-target.ts'
 import type { ServiceLists } from '../discovery/service-lists.ts'
 
-/** What answers there. Undefined are those that are switched off. */
+/** The handlers. Disabled ones are undefined. */
 export interface ClientHttpParts {
   readonly api: HttpApi
   readonly gateway: JsonGateway | undefined
@@ -29,7 +29,7 @@ export function clientHttp(
 ): HttpHandler {
   const handler: HttpHandler = (request, body, response) => {
     const pathname = pathOf(request.target)
-    // Browsers ask what they may send; the answer is in the headers that the rules add.
+    // A CORS preflight is answered by the headers that the access rules add.
     const isPreflight = request.method === 'OPTIONS'
     const isAnswered =
       !isPreflight &&

@@ -12,12 +12,12 @@ import { openFilesLimit } from '../server/monitoring/open-files.ts'
 export type OpenedSockets = { readonly ok: true; readonly sockets: ClientSockets } | BindFailure
 
 export interface ClientSocketsOptions {
-  /** Taken, and known by the URLs of the settings in there. */
+  /** The bound addresses, and the settings with their URLs. */
   readonly addresses: Addresses
   readonly wire: ListenerOptions
   readonly http: HttpApi
   readonly logger: Logger
-  /** Without it, the process may end although it listens. */
+  /** If false, the listeners do not keep the process alive. */
   readonly keepsAlive: boolean
 }
 
@@ -36,8 +36,8 @@ export class ClientSockets {
   }
 
   /**
-   * Listens. Monitors are served from now on, clients wait until `serve`. When it fails, everything
-   * is closed, the wire too.
+   * Starts listening. Monitors are served immediately; clients wait until `serve`. On failure
+   * everything is closed, including the engine.
    */
   static async open(options: ClientSocketsOptions): Promise<OpenedSockets> {
     const sockets = new ClientSockets(options)
@@ -75,7 +75,7 @@ export class ClientSockets {
     }
   }
 
-  /** Lets what is in flight end for `graceMs`. */
+  /** Gives calls in flight `graceMs` to finish. */
   async close(graceMs: number): Promise<void> {
     await Promise.all(this.#metricsListeners.map((listener) => listener.close(0)))
     await Promise.all(this.#listeners.map((listener) => listener.close(graceMs)))
@@ -128,7 +128,7 @@ export class ClientSockets {
     const taken = addresses.give(url)
     const listening = await Listener.listen(
       { host: bindHost(url), port: url.port, taken, isUnref: !keepsAlive, ...security },
-      // Monitors call nothing: they get what is answered over HTTP.
+      // The metrics port serves only HTTP, so its engine has no methods.
       {
         engine: new NativeEngine([], { logger, closed, maxReceiveBytes: 0 }),
         closed,
@@ -142,12 +142,12 @@ export class ClientSockets {
   }
 }
 
-/** Files that the two databases, their compactions and the process itself may have open. */
+/** File descriptors reserved for the two databases, their compactions and the process itself. */
 const RESERVED_FILES = 1200
 
 /**
- * Connections that one of `listeners` may have. They share the process's open files with the
- * databases, and a database that cannot open a file ends the process.
+ * Returns the connection limit for each of `listeners`. Connections share the file descriptor limit
+ * with the databases, and a database that cannot open a file stops the process.
  */
 export function connectionsMax(openFiles: number, listeners: number, wanted: number): number {
   const left = Math.max(openFiles - RESERVED_FILES, Math.floor(openFiles / 4))

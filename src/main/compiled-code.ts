@@ -1,10 +1,10 @@
 /**
- * The compiled code of the program, kept from one start to the next: to compile a megabyte of
- * JavaScript takes a third of a start. It lies beside the program, where only those can write who
- * could change the program too; where nobody can, each start compiles.
+ * Caches the program's compiled code between starts, because compiling a megabyte of JavaScript
+ * takes a third of the startup time. The cache is next to the program, so only users who could
+ * change the program can write it. If it is read-only, every start compiles.
  *
- * Node's own cache (module.enableCompileCache, from version 22 on) keeps a module as it was loaded,
- * without the functions that were compiled when they were called: that saves a third of this.
+ * Node's own cache (module.enableCompileCache, since version 22) stores a module as loaded, without
+ * lazily compiled functions, and saves only a third as much.
  */
 
 import { createHash } from 'node:crypto'
@@ -23,36 +23,38 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Script } from 'node:vm'
 
-/** By then the start is over, and what it called is compiled. */
+/** By this time startup has finished, and the functions it called are compiled. */
 const SAVE_AFTER_MS = 2000
-/** By then the first clients have called, and what serves them is compiled, too. */
+/** By this time the first clients have called, and the code that serves them is compiled too. */
 const SAVE_AGAIN_AFTER_MS = 20_000
-/** What clients call adds a sixth to the code. A server without any is to keep its code when it has some. */
+/**
+ * Client calls add a sixth to the code. Without that growth, leave the second save to a later run.
+ */
 const LEAST_GROWTH = 1.05
 const DIGEST_BYTES = 20
-/** The digest, and whether clients had called. V8 copies code that is not aligned. */
+/** The digest and the `hasCalls` flag, padded because V8 copies unaligned code. */
 const HEADER_BYTES = 24
-/** Enough for each file of the program. */
+/** Large enough for any file of the program. */
 const ROOM_BYTES = 1024 * 1024
 
 interface LoadedScript {
   readonly name: string
   readonly script: Script
-  /** Of the code that is kept. */
+  /** The size of the cached code. */
   bytes: number
-  /** Whether that code has what clients call. */
+  /** Whether the cached code includes the functions that serve clients. */
   readonly hasCalls: boolean
 }
 
-interface KeptCode {
+interface CachedCode {
   readonly code: Buffer
   readonly hasCalls: boolean
 }
 
-/** Loads the compiled module at `url` with what an earlier start has kept, and keeps it if none has. */
+/** Loads the module at `url` using the code cache, and fills the cache if it is empty. */
 export function loadCompiled(url: URL): void {
   const path = fileURLToPath(url)
-  // Node maps the stacks of what it has loaded itself alone.
+  // Node applies source maps only to modules that it loaded itself.
   if (!existsSync(path) || process.execArgv.includes('--enable-source-maps')) return
   new Loader(join(dirname(path), '.cache')).load(path)
 }
@@ -60,15 +62,15 @@ export function loadCompiled(url: URL): void {
 class Loader {
   readonly #folder: string
   /**
-   * The files are read into the same memory, which goes when the start is over: a buffer for each leaves
-   * holes of 3 MB among what stays, and the process never gives them back.
+   * All files are read into one buffer, which is freed after startup. A buffer per file would leave
+   * 3 MB of holes between long-lived allocations, which the process never returns.
    */
   #room: WeakRef<Buffer> | undefined
   readonly #scripts: LoadedScript[] = []
-  /** There is code without what clients call. */
+  /** Whether a second save is scheduled. */
   #savesAgain = false
 
-  /** `folder` is where the compiled code is kept. */
+  /** `folder` holds the cache. */
   constructor(folder: string) {
     this.#folder = folder
   }
@@ -76,16 +78,16 @@ class Loader {
   load(path: string): void {
     const text = this.#read(path)
     const source = text.toString()
-    // V8 compares no more than the length of a source.
+    // V8 checks only the length of the source, so name the entry by its hash.
     const name = digest(text, process.version, process.arch).toString('hex')
     const kept = this.#kept(name)
     const script = new Script(Module.wrap(source), {
       filename: path,
       ...(kept === undefined ? {} : { cachedData: kept.code }),
     })
-    const isKept = kept !== undefined && script.cachedDataRejected !== true
-    const hasCalls = isKept && kept.hasCalls
-    const loaded = { name, script, bytes: isKept ? kept.code.length : 0, hasCalls }
+    const isCached = kept !== undefined && script.cachedDataRejected !== true
+    const hasCalls = isCached && kept.hasCalls
+    const loaded = { name, script, bytes: isCached ? kept.code.length : 0, hasCalls }
     this.#scripts.push(loaded)
     const require = this.#requireFrom(path)
     const module = new Module(path)
@@ -94,7 +96,7 @@ class Loader {
     const run = script.runInThisContext() as (...words: unknown[]) => void
     run.call(module.exports, module.exports, require, module, path, dirname(path))
     module.loaded = true
-    if (!isKept) setTimeout(() => this.#save(loaded), SAVE_AFTER_MS).unref()
+    if (!isCached) setTimeout(() => this.#save(loaded), SAVE_AFTER_MS).unref()
     if (hasCalls || this.#savesAgain) return
     this.#savesAgain = true
     setTimeout(() => this.#saveAgain(), SAVE_AGAIN_AFTER_MS).unref()
@@ -117,19 +119,19 @@ class Loader {
     })
   }
 
-  /** Node's own, but that the files beside the program come the same way as the program. */
+  /** Wraps Node's `require` so that the program's other files use the cache too. */
   #requireFrom(path: string): NodeJS.Require {
     const require = createRequire(path)
-    const withKeptCode = (id: string): unknown => {
+    const withCache = (id: string): unknown => {
       const file = id.startsWith('./') ? join(dirname(path), id) : ''
       if (file.endsWith('.js') && require.cache[file] === undefined) this.load(file)
       return require(id)
     }
-    return Object.assign(withKeptCode, require)
+    return Object.assign(withCache, require)
   }
 
-  /** Undefined when there is none, or a crash has damaged it: V8 would run it all the same. */
-  #kept(name: string): KeptCode | undefined {
+  /** Returns undefined if the entry is missing or damaged; V8 would run damaged code. */
+  #kept(name: string): CachedCode | undefined {
     try {
       const bytes = this.#read(join(this.#folder, name))
       const isWhole = digest(bytes.subarray(DIGEST_BYTES)).equals(bytes.subarray(0, DIGEST_BYTES))
@@ -140,7 +142,7 @@ class Loader {
     }
   }
 
-  #keep(name: string, { code, hasCalls }: KeptCode): void {
+  #keep(name: string, { code, hasCalls }: CachedCode): void {
     const unfinished = join(this.#folder, `${name}.${process.pid}`)
     const flags = Buffer.alloc(HEADER_BYTES - DIGEST_BYTES, hasCalls ? 1 : 0)
     try {
@@ -148,11 +150,11 @@ class Loader {
       writeFileSync(unfinished, Buffer.concat([digest(flags, code), flags, code]))
       renameSync(unfinished, join(this.#folder, name))
     } catch {
-      // The next start compiles as this one did.
+      // The next start compiles again.
     }
   }
 
-  /** What the file holds, until the next one is read. */
+  /** Returns the file's contents, which are valid until the next read. */
   #read(path: string): Buffer {
     const file = openSync(path, 'r')
     try {
@@ -180,7 +182,7 @@ function sizeOf<Key extends string>(
   return all.reduce((sum, one) => sum + one[key], 0)
 }
 
-/** Of all parts as one: to join them would take a second copy of the program. */
+/** Hashes the parts in sequence, because joining them would copy the program. */
 function digest(...parts: readonly (string | Buffer)[]): Buffer {
   const hash = createHash('sha1')
   for (const part of parts) hash.update(part)

@@ -1,4 +1,4 @@
-/** DNS as the settings ask for it: a server for each URL, all with the same answers. */
+/** Opens a DNS server for each configured URL. All share one responder. */
 
 import { ClosedConnections } from '../base/closed-connections.ts'
 import type { Logger } from '../base/ports.ts'

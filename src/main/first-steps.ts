@@ -1,4 +1,4 @@
-/** The hint that a server prints when somebody has started it in a terminal. */
+/** The hint that a server prints when it is started in a terminal. */
 
 import { basename, relative } from 'node:path'
 import type { Config } from '../config/config.ts'

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * The program: `node dist/server`. It imports nothing before it knows the Node that runs it: an old
- * one would end with a syntax error where a sentence helps.
+ * The entry point of `node dist/server`. It checks the Node version before importing anything, so
+ * that an old Node prints a clear message instead of a syntax error.
  */
 
 const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)

@@ -13,7 +13,7 @@ import { delay } from '../server/turn.ts'
 import type { Addresses } from './addresses.ts'
 import type { Surroundings } from './surroundings.ts'
 
-/** The pause between two rounds of questions to the other members. */
+/** The pause between two rounds of polling the other members. */
 const REJOIN_PAUSE_MS = 250
 
 export class OriginSearch {

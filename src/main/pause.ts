@@ -1,6 +1,6 @@
 /**
- * Holds a server still, as SIGSTOP holds a process: no heartbeat, no call and no request goes on
- * until the pause is over. Its connections stay open. For programs that embed a server.
+ * Pauses an embedded server as SIGSTOP pauses a process: heartbeats, calls and requests wait until
+ * it resumes. Its connections stay open.
  */
 
 import { promiseOf, type Pending } from '../base/pending.ts'
@@ -8,7 +8,7 @@ import type { CallContext, Method, RequestStream, ResponseStream } from '../rpc/
 import type { HttpHandler } from '../rpc/http-exchange.ts'
 
 export class Pause {
-  /** What waits for the end of the pause; undefined while there is none. */
+  /** The steps to run on resuming. Undefined while not paused. */
   #waiting: (() => void)[] | undefined
   #ticks = 0
 
@@ -26,18 +26,18 @@ export class Pause {
     for (const step of waiting) step()
   }
 
-  /** Ticks that were allowed. */
+  /** The number of ticks that were allowed. */
   get ticks(): number {
     return this.#ticks
   }
 
-  /** Called before each tick of the server, which is left out when this says false. */
+  /** Called before each tick of the server, which is skipped if this returns false. */
   allowsTick(): boolean {
     if (!this.isOn) this.#ticks++
     return !this.isOn
   }
 
-  /** Runs it now, or in its turn when the pause is over. */
+  /** Runs the step now, or queues it until the pause ends. */
   run(step: () => void): void {
     if (this.#waiting === undefined) step()
     else this.#waiting.push(step)
@@ -79,7 +79,7 @@ export class Pause {
     return (request, body, response) => this.#runFor(body, () => handler(request, body, response))
   }
 
-  /** What the client sends meanwhile has no listener yet. */
+  /** Pauses the incoming stream too, because it has no listener until the step runs. */
   #runFor(incoming: Pick<RequestStream<unknown>, 'pause' | 'resume'>, step: () => void): void {
     if (!this.isOn) {
       step()

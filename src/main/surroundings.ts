@@ -1,6 +1,6 @@
 /**
- * What a server stands on: time, a disk, and a way to the other members. The real ones are here; a
- * program that embeds servers may give them others.
+ * A server's environment: clocks, a disk and a transport to the other members. The real ones are
+ * built here; embedded servers may use others.
  */
 
 import { randomInt } from 'node:crypto'
@@ -34,31 +34,31 @@ import { findDataPlace } from '../server/etcd-files/data-place.ts'
 import type { StorageFailure } from '../storage/failure.ts'
 
 export interface Surroundings {
-  /** Never moved: what waits is measured by it. */
+  /** Measures timeouts. Never moved artificially. */
   readonly clock: Clock
-  /** What leases and history grow old by. */
+  /** Ages leases and history. */
   readonly ageClock: Clock
   /** Milliseconds since 1970. */
   readonly wallMs: () => number
   readonly random: Random
-  /** The process is this server's own, and its metrics tell of it. */
+  /** Whether the server has the process to itself, and reports process metrics. */
   readonly ownsProcess: boolean
-  /** The process goes on for as long as the server listens. */
+  /** Whether listening keeps the process alive. */
   readonly keepsAlive: boolean
-  /** What can hold the server still; nothing can when it is absent. */
+  /** Present if the server can be paused. */
   readonly pause?: Pause
   readonly openStorage: (onFatal: (error: Error) => void) => Promise<StorageResult>
   readonly openTransport: (local: LocalMember) => Promise<TransportResult>
-  /** Asks the member behind a peer URL for its cluster. */
+  /** Asks the member at a peer URL to describe its cluster. */
   readonly query: QueryCluster
   readonly resolve: ResolveHost
-  /** How members find out together who they are; undefined where none ever loses its data. */
+  /** Used by members without data to find their cluster. Undefined if data cannot be lost. */
   readonly newcomers: NewcomerPorts | undefined
 }
 
 export interface NewcomerPorts {
   readonly ask: AskAsNewcomer
-  /** Listens for the others until it is a member. */
+  /** Listens for other members' requests until this one has become a member. */
   readonly openLobby: (
     addresses: Addresses,
     answer: (question: NewcomerQuestion) => Promise<NewcomerAnswer>,
@@ -72,10 +72,10 @@ export type TransportResult =
   /** One sentence for the operator. */
   | { readonly ok: false; readonly message: string }
 
-/** The member that the others are to reach. */
+/** The local member, as the transport needs to know it. */
 export interface LocalMember {
   readonly identity: ClusterIdentity
-  /** With the ports that were bound. */
+  /** Includes the bound ports. */
   readonly config: Config
   readonly addresses: Addresses
   readonly gateway: PeerGateway
@@ -86,7 +86,7 @@ export interface LocalMember {
 export const CLOCK: Clock = { nowMs: () => performance.now() }
 const RANDOM: Random = { below: (bound) => randomInt(bound) }
 
-/** The folder that the settings name, TCP, and the machine's clocks. */
+/** Uses the configured folder, TCP and the machine's clocks. */
 export function realSurroundings(config: Config, log: Log): Surroundings {
   const dialer = new TlsDialer(config.peerDialing, log.logger('peer'))
   return {
@@ -184,7 +184,7 @@ export async function openStorage(
   return { ok: true, storage }
 }
 
-/** They are kept in the data directory, as in etcd. */
+/** Self-signed certificates are kept in the data directory, as in etcd. */
 async function makeCertificates(config: Config, log: Log): Promise<StorageFailure | undefined> {
   try {
     for (const one of config.selfSigned) await ensureSelfSigned(one, log.logger('server'))

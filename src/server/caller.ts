@@ -1,7 +1,7 @@
 /**
- * The caller: who asks the server for something, and whether anybody still waits for the answer.
- * Whatever reads, proposes or watches takes one as an argument without a default, so that a
- * forgotten caller does not compile, and nothing is done with the server's own rights by accident.
+ * Identifies who made a request, and whether they are still waiting. Every read, proposal and watch
+ * takes a caller as a required argument, so that nothing runs with the server's own permissions by
+ * accident.
  */
 
 import type { Identity } from '../auth/identity.ts'
@@ -9,19 +9,19 @@ import type { CallContext } from '../rpc/engine.ts'
 
 export interface Caller {
   readonly identity: Identity
-  /** Nobody waits for the answer any more. */
+  /** Whether the caller has stopped waiting for the response. */
   readonly cancelled: boolean
 }
 
-/** The server itself, which never goes away. */
+/** The server itself, which never cancels. */
 export const SERVER: Caller = { identity: { type: 'server' }, cancelled: false }
 
-/** A client's call: what its transport tells about it, and who the client is. */
+/** A client's call: its transport context and the client's identity. */
 export interface ClientCall extends Caller, CallContext {}
 
 export class IdentifiedCall implements ClientCall {
   readonly #context: CallContext
-  /** For as long as the call lasts: a watch does not end with the token that it was opened with. */
+  /** Fixed for the whole call: a watch outlives the token that it was opened with. */
   readonly identity: Identity
 
   constructor(context: CallContext, identity: Identity) {
@@ -50,5 +50,5 @@ export class IdentifiedCall implements ClientCall {
   }
 }
 
-/** A client that has not said who it is. */
+/** An unauthenticated client. */
 export const ANONYMOUS: Identity = { type: 'client', user: '', authRevision: 0 }

@@ -1,7 +1,4 @@
-/**
- * What becomes of a committed entry: it is applied, the call that waits for it is answered, and the time
- * it took is counted.
- */
+/** Applies committed entries, completes the calls waiting for them, and records their timings. */
 
 import type { Clock } from '../base/ports.ts'
 import type { ConfChange, ConfState, Entry } from '../raft/types.ts'

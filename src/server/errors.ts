@@ -1,6 +1,6 @@
 /**
- * The one table that turns expected outcomes into what clients see. Go clients recognise an error
- * by its text, others by its code, so both are etcd's to the letter.
+ * The table that maps expected outcomes to the errors that clients see. Go clients recognize an
+ * error by its text and others by its code, so both match etcd exactly.
  */
 
 import { STATUS, StatusError, type StatusCode } from '../rpc/status.ts'
@@ -21,7 +21,7 @@ const TABLE = {
   'lease-exists': [STATUS.FAILED_PRECONDITION, 'etcdserver: lease already exists'],
   'lease-ttl-too-large': [STATUS.OUT_OF_RANGE, 'etcdserver: too large lease TTL'],
   'request-too-large': [STATUS.INVALID_ARGUMENT, 'etcdserver: request is too large'],
-  // Go's gRPC library says so, with the answer's length.
+  // The text of Go's gRPC library, which also includes the response's length.
   'answer-too-large': [
     STATUS.RESOURCE_EXHAUSTED,
     'grpc: trying to send message larger than max (2147483647)',
@@ -29,7 +29,7 @@ const TABLE = {
   'too-many-requests': [STATUS.RESOURCE_EXHAUSTED, 'etcdserver: too many requests'],
   'member-exists': [STATUS.FAILED_PRECONDITION, 'etcdserver: member ID already exist'],
   'member-not-found': [STATUS.NOT_FOUND, 'etcdserver: member not found'],
-  // An id that was in the cluster once; clients see no difference.
+  // An id that used to be a member. Clients see no difference.
   'member-removed': [STATUS.NOT_FOUND, 'etcdserver: member not found'],
   'member-not-learner': [
     STATUS.FAILED_PRECONDITION,
@@ -45,7 +45,7 @@ const TABLE = {
   ],
   'peer-url-exists': [STATUS.FAILED_PRECONDITION, 'etcdserver: Peer URLs already exists'],
   'member-bad-urls': [STATUS.INVALID_ARGUMENT, 'etcdserver: given member URLs are invalid'],
-  // etcd sends its text with the code UNKNOWN, by an oversight: this is the code it documents.
+  // etcd sends this text with the code UNKNOWN by mistake; we use the code that it documents.
   'member-not-enough-started': [
     STATUS.FAILED_PRECONDITION,
     'etcdserver: re-configuration failed due to not enough started members',
@@ -74,7 +74,7 @@ const TABLE = {
   'no-leader': [STATUS.UNAVAILABLE, 'etcdserver: no leader'],
   'leader-changed': [STATUS.UNAVAILABLE, 'etcdserver: leader changed'],
   stopped: [STATUS.UNAVAILABLE, 'etcdserver: server stopped'],
-  // Clients repeat by themselves what is UNAVAILABLE; this they hand on.
+  // Clients retry UNAVAILABLE automatically, but pass this code to the application.
   'deadline-exceeded': [STATUS.DEADLINE_EXCEEDED, 'context deadline exceeded'],
   timeout: [STATUS.UNAVAILABLE, 'etcdserver: request timed out'],
   'timeout-leader-fail': [
@@ -131,7 +131,7 @@ export function etcdError(name: ErrorName): StatusError {
   return new StatusError(code, message)
 }
 
-/** etcd's text of an outcome, for places that embed it, such as the reason of /health. */
+/** Returns etcd's text for an error, for embedding elsewhere, such as in the reason of /health. */
 export function errorText(name: ErrorName): string {
   return TABLE[name][1]
 }
@@ -142,32 +142,34 @@ const CODE_NAMES: Readonly<Record<number, string>> = {
   [STATUS.UNAUTHENTICATED]: 'Unauthenticated',
 }
 
-/** An error of authentication as Go prints it; etcd ends watches with that, and its clients read it. */
+/**
+ * Formats an auth error as Go prints it. etcd cancels watches with this text, and clients parse it.
+ */
 export function goErrorText(name: ErrorName): string {
   const [code, message] = TABLE[name]
   return `rpc error: code = ${CODE_NAMES[code] ?? 'Unknown'} desc = ${message}`
 }
 
-/** Values that belong into a response, and are read after the entry was applied. */
+/** Parts of a response that are read after the entry is applied. */
 export interface LateValues {
-  /** Where they belong: keys that were read, or that were deleted. */
+  /** The response field that they fill: keys that were read, or that were deleted. */
   readonly field: 'kvs' | 'prevKvs'
-  /** The part of the response that has this field; without them it is whole after the last. */
+  /** The part of the response that has this field. It is complete otherwise. */
   readonly response: object
   /**
-   * The next ones in order, at most `max`, fewer when `isOver` says so; undefined after the last. There may
-   * be none yet: an order or a filter needs a look at many keys first.
+   * Returns up to `max` more values, stopping early when `isOver` returns true, and undefined at
+   * the end. The result may be empty, because sorting or filtering has to scan many keys first.
    */
   next(max: number, isOver?: () => boolean): readonly Uint8Array[] | undefined
 }
 
-/** How a request ended. `revision` is what the response header shows. */
+/** The result of a request. `revision` goes in the response header. */
 export type Outcome<Response> =
   | {
       readonly ok: true
       readonly revision: number
       readonly response: Response
-      /** What belongs into the response, and is to be read by who answers. */
+      /** Parts of the response that the responder still has to read. */
       readonly late?: readonly LateValues[]
     }
   | { readonly ok: false; readonly error: ErrorName }

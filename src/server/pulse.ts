@@ -1,19 +1,19 @@
 /**
- * The pulse of a member: a tick at every heartbeat. A member that is alone rests instead as long as
- * nothing falls due: an idle server's processor time is mostly that of its ticks.
+ * Ticks a member on every heartbeat. A single member ticks less often while nothing is due, because
+ * ticks account for most of an idle server's CPU time.
  */
 
 import type { Clock } from '../base/ports.ts'
 
-/** From one tick to the next at rest. */
+/** The tick interval at rest. */
 export const REST_MS = 1000
 
 export interface PulsePorts {
   readonly clock: Clock
   readonly heartbeatIntervalMs: number
-  /** `afterMs` is how long after the last one it was to come. */
+  /** `afterMs` is the intended interval since the previous tick. */
   readonly tick: (afterMs: number) => void
-  /** Whether nothing falls due within `ms` unless something happens, which `wake` tells. */
+  /** Whether nothing is due within `ms`, barring an event that calls `wake`. */
   readonly mayRest: (ms: number) => boolean
 }
 
@@ -38,7 +38,7 @@ export class Pulse {
     this.#timer = undefined
   }
 
-  /** Something has happened: the next tick comes within a heartbeat. */
+  /** Ensures that the next tick comes within a heartbeat. */
   wake(): void {
     const { clock, heartbeatIntervalMs } = this.#ports
     if (this.#timer === undefined || this.#intervalMs === heartbeatIntervalMs) return
@@ -47,7 +47,7 @@ export class Pulse {
 
   #beatEvery(intervalMs: number): void {
     clearInterval(this.#timer)
-    // What keeps a process alive are the sockets of its servers.
+    // Only the listeners keep the process alive.
     this.#timer = setInterval(() => this.#beat(), intervalMs).unref()
     this.#intervalMs = intervalMs
     this.#dueMs = this.#ports.clock.nowMs() + intervalMs

@@ -1,2 +1,2 @@
-/** Where the time of a request went: milliseconds by what was waited for. */
+/** A breakdown of a request's time, in milliseconds per stage. */
 export type Stages = Readonly<Record<string, number>>

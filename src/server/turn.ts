@@ -1,8 +1,8 @@
-/** Giving way: long work is cut into slices, and between two of them the loop serves others. */
+/** Yielding: long work is cut into slices, and the event loop serves others in between. */
 
 import type { StateStore } from '../storage/ports.ts'
 
-/** Resolves in a later turn of the event loop, after pending input and output had their chance. */
+/** Resolves in a later event-loop turn, after pending I/O. */
 export function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }
@@ -12,14 +12,14 @@ export function delay(ms: number): Promise<void> {
 }
 
 /**
- * What slices write may wait in memory up to here. More of it would still be there at the next collection
- * of the young generation, which copies it while everybody waits.
+ * Limits the unwritten output of slices. More would survive until the next young-generation GC,
+ * which blocks the thread while copying it.
  */
 const UNWRITTEN_BYTES_MAX = 128 * 1024
 
 /**
- * The same for slices that write records: they go as fast as the store takes these. Not when it has taken
- * all that waits: clients may write as fast as it does, and a slice would come every few seconds.
+ * Like `nextTurn`, with backpressure for slices that write records. It waits for one batch instead
+ * of an empty buffer: clients may write as fast as the store does, which would starve the slices.
  */
 export async function nextTurnWithRoom(
   state: Pick<StateStore, 'pendingBytes' | 'flushBatch'>,

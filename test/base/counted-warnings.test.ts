@@ -21,7 +21,7 @@ class Warnings {
     this.#warnings.warn(key, `about ${key}`, fields)
   }
 
-  /** What is logged by a tick at that time. */
+  /** Returns the lines that a tick at this time logs. */
   tickAt(nowMs: number): readonly [string, LogFields | undefined][] {
     this.nowMs = nowMs
     this.lines.length = 0
@@ -30,7 +30,7 @@ class Warnings {
   }
 }
 
-test('the first is logged at once, later ones once in an interval, counted', () => {
+test('logs the first warning immediately, and later ones once per interval with a count', () => {
   const warnings = new Warnings()
   for (let i = 0; i < 25; i++) {
     warnings.nowMs = i * 100
@@ -43,7 +43,7 @@ test('the first is logged at once, later ones once in an interval, counted', () 
   ])
 })
 
-test('a tick logs what nothing more came after, once, with the fields of the last', () => {
+test('a tick logs pending warnings once, with the latest fields', () => {
   const warnings = new Warnings()
   for (let i = 0; i < 5; i++) warnings.warn('a', { i })
   expect(warnings.tickAt(999)).toEqual([])
@@ -54,14 +54,14 @@ test('a tick logs what nothing more came after, once, with the fields of the las
   expect(warnings.tickAt(9000)).toEqual([])
 })
 
-test('what has different keys is counted apart', () => {
+test('counts different keys separately', () => {
   const warnings = new Warnings()
   for (const key of ['a', 'b', 'a', 'a']) warnings.warn(key)
   expect(warnings.lines.map(([message]) => message)).toEqual(['about a', 'about b'])
   expect(warnings.tickAt(1000)).toEqual([['about a', { count: 2 }]])
 })
 
-test('of more keys than are told apart nothing is said, until others are forgotten', () => {
+test('drops warnings beyond the key limit until old keys are forgotten', () => {
   const warnings = new Warnings()
   for (let i = 0; i < 1000; i++) warnings.warn(`key ${i}`)
   expect(warnings.lines).toHaveLength(100)

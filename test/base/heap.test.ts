@@ -22,7 +22,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 )
 
 describe('Heap', () => {
-  test('its first item is one of the lowest rank, after any pushes, removals and moves', () => {
+  test('keeps a lowest-ranked item first after any pushes, removals and moves', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 200, size: 'max' }), (steps) => {
         const heap = new Heap()
@@ -38,7 +38,7 @@ describe('Heap', () => {
     )
   })
 
-  test('gives its items in the order of their ranks', () => {
+  test('returns its items in rank order', () => {
     const heap = new Heap()
     const ranks = [5, 3, 9, 1, 7, 3, 8, 2, 6, 4]
     for (const one of ranks) heap.push(newItem(one))
@@ -50,7 +50,7 @@ describe('Heap', () => {
     expect(given).toEqual([...ranks].sort((a, b) => a - b))
   })
 
-  test('an item that is out may go in again; one that is in, or of another heap, may not', () => {
+  test('accepts a removed item again, but not one that is still in a heap', () => {
     const heap = new Heap()
     const item = newItem(1)
     heap.push(item)

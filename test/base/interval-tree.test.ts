@@ -24,7 +24,7 @@ const anyCommand = fc.record({ adds: fc.nat(2).map((n) => n > 0), interval: anyI
 const ascending = (a: number, b: number): number => a - b
 const nameOf = ({ start, end, value }: Interval): string => JSON.stringify([start, end, value])
 
-test('a tree finds the values that a list of all intervals finds, after any adds and deletes', () => {
+test('finds the same values as a plain list after any adds and deletes', () => {
   fc.assert(
     fc.property(
       fc.array(anyCommand, { maxLength: 80, size: 'max' }),
@@ -61,7 +61,7 @@ test('a tree finds the values that a list of all intervals finds, after any adds
   )
 })
 
-test('ten thousand intervals added in order make a tree of at most 20 levels, and vanish again', () => {
+test('ten thousand ascending intervals need at most 20 levels, and can be deleted again', () => {
   const tree = new IntervalTree<number>()
   const keyOf = (i: number): Key => String(i).padStart(6, '0') as Key
   for (let i = 0; i < 10_000; i++) tree.add(keyOf(i), keyOf(i + 5), i)

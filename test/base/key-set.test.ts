@@ -12,7 +12,7 @@ test('a range is in the set when every key of it is in one of the intervals', ()
   fc.assert(
     fc.property(fc.array(anyRange, { maxLength: 5 }), anyRange, (granted, asked) => {
       fc.pre(!isEmptyRange(asked))
-      // Where one interval ends is the first key that another one has to have.
+      // The end of one interval is the first key that another must cover.
       const ends = granted.map((range) => rangeEnd(range) ?? GREATEST)
       const keys = [rangeStart(asked) || ('\0' as Key), GREATEST, ...ends]
       const isCovered = keys
@@ -24,7 +24,7 @@ test('a range is in the set when every key of it is in one of the intervals', ()
   )
 })
 
-test('intervals that touch each other are one, and a gap of one key is a gap', () => {
+test('adjacent intervals merge, but a gap of one key separates them', () => {
   const range = (start: string, end: string) => keyRange(start as Key, end as Key)
   const set = new KeySet([range('c', 'e'), range('a', 'c'), range('e\0', '\0')])
   expect(set.holds(range('a', 'e'))).toBe(true)
@@ -33,7 +33,7 @@ test('intervals that touch each other are one, and a gap of one key is a gap', (
   expect(set.holds(range('f', '\0'))).toBe(true)
 })
 
-test('an empty range is in the set only where both its bounds are', () => {
+test('an empty range is in the set only if both its bounds are', () => {
   const range = (start: string, end: string) => keyRange(start as Key, end as Key)
   const set = new KeySet([range('k1', 'k5')])
   expect(set.holds(range('k9', 'k1'))).toBe(false)

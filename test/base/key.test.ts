@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 
 import { keyFromBytes, keyToBytes } from '../../src/base/key.ts'
 
-test('a key has one character for each byte, wherever the bytes lie', () => {
+test('a key has one character per byte, for any kind of byte view', () => {
   const part = fc.nat({ max: 80 })
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), part, part, (bytes, from, length) => {

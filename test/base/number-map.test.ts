@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { NumberMap } from '../../src/base/number-map.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
-/** Few enough to be met again, some with the same home, some beyond 32 bits. */
+/** Few enough keys to repeat, some with the same home slot and some beyond 32 bits. */
 const KEYS = fc.oneof(
   fc.integer({ min: 0, max: 40 }),
   fc.integer({ min: 0, max: 8 }).map((n) => n * 2 ** 32),
@@ -16,7 +16,7 @@ const STEPS = fc.array(fc.tuple(fc.constantFrom('set', 'set', 'delete', 'get'), 
 })
 
 describe('a map from numbers', () => {
-  test('holds what a Map holds', () => {
+  test('behaves like a Map', () => {
     fc.assert(
       fc.property(STEPS, (steps) => {
         const map = new NumberMap<{ readonly key: number; readonly at: number }>()
@@ -39,7 +39,7 @@ describe('a map from numbers', () => {
     )
   })
 
-  test('finds every one of thousands, whatever order they go in', () => {
+  test('finds each of thousands of keys after deletions in any order', () => {
     const map = new NumberMap<{ readonly key: number }>()
     for (let key = 1; key < 10_000; key += 2) map.set(key, { key })
     for (let key = 9999; key > 0; key -= 4) expect(map.delete(key)).toEqual({ key })
@@ -48,9 +48,9 @@ describe('a map from numbers', () => {
     }
   })
 
-  test.each([1, 2])('has room between numbers that go up by %i', (step) => {
+  test.each([1, 2])('spreads out keys that increase by %i', (step) => {
     let looks = 0
-    // A number that tells when it is calculated with.
+    // A number that counts how often it is used in arithmetic.
     const keyOf = (at: number): number => {
       const key: unknown = { valueOf: () => (looks++, at * step) }
       return key as number

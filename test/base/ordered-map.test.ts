@@ -43,7 +43,7 @@ const anyKey = fc
 
 const anyBound = fc.option(anyKey, { nil: undefined })
 
-/** Runs of neighbouring keys make and empty whole nodes, which single keys seldom do. */
+/** Runs of adjacent keys fill and empty whole nodes, which single keys rarely do. */
 const anyOperation = fc.oneof(
   fc.record({ type: fc.constant('set'), key: anyKey, live: fc.boolean() }),
   fc.record({ type: fc.constant('delete'), key: anyKey }),
@@ -72,7 +72,7 @@ interface Operation {
   readonly every?: number
 }
 
-/** All runs, which leaves every leaf packed in a map that packs. */
+/** Walks all runs, which packs every leaf of a map that is large enough. */
 function* runsOf(map: OrderedMap<Item>): Generator<Run<Item>> {
   let next: Key | undefined = EMPTY_KEY
   while (next !== undefined) {
@@ -125,7 +125,7 @@ function apply(operation: Operation, map: OrderedMap<Item>, model: Model, stamp:
 }
 
 describe('OrderedMap', () => {
-  it('holds what a sorted array holds, with exact aggregates, after any operations', () => {
+  it('matches a sorted array, with exact aggregates, after any operations', () => {
     fc.assert(
       fc.property(
         fc.array(anyOperation, { maxLength: 40, size: 'max' }),
@@ -152,7 +152,7 @@ describe('OrderedMap', () => {
     )
   })
 
-  it('is the same again when it is put together from its runs, and goes on from there', () => {
+  it('can be rebuilt from its runs and then modified', () => {
     fc.assert(
       fc.property(
         fc.array(anyOperation, { maxLength: 20, size: 'max' }),
@@ -175,7 +175,7 @@ describe('OrderedMap', () => {
     )
   })
 
-  it('meets each key that stays once in a walk that others interrupt', () => {
+  it('visits each surviving key once when the map changes during a walk', () => {
     fc.assert(
       fc.property(fc.array(anyOperation, { maxLength: 30, size: 'max' }), (operations) => {
         const map = new OrderedMap<Item>(MEASURE, 0)
@@ -199,7 +199,7 @@ describe('OrderedMap', () => {
     )
   })
 
-  it('counts what is live at a stamp, asking only values of subtrees modified since', () => {
+  it('counts live values at a stamp, checking only subtrees modified since', () => {
     fc.assert(
       fc.property(
         fc.array(anyOperation, { maxLength: 30, size: 'max' }),
@@ -221,7 +221,7 @@ describe('OrderedMap', () => {
     )
   })
 
-  it('passes over subtrees without live values unmodified since a stamp, and nothing else', () => {
+  it('skips only subtrees that have no live values and are unchanged since a stamp', () => {
     fc.assert(
       fc.property(
         fc.array(anyOperation, { maxLength: 30, size: 'max' }),
@@ -261,7 +261,7 @@ describe('OrderedMap', () => {
     }
   })
 
-  it('stays valid while runs of keys of a deep tree go and come back', () => {
+  it('stays valid while runs of keys are deleted from and added to a deep tree', () => {
     const map = new OrderedMap<Item>(MEASURE)
     for (const key of runKeys(0, 30_000)) map.set(key, { live: true, stamp: 0 })
     let state = 1
@@ -283,7 +283,7 @@ describe('OrderedMap', () => {
     }
   })
 
-  it('stops a visit where the visitor says so', () => {
+  it('stops a walk when the visitor returns false', () => {
     const map = new OrderedMap<Item>(MEASURE)
     for (const key of runKeys(0, 500)) map.set(key, { live: true, stamp: 1 })
     const seen: Key[] = []

@@ -5,7 +5,7 @@ import type { Key } from '../../src/base/key.ts'
 import { PackedKeys } from '../../src/base/packed-keys.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
-/** Every byte may stand in a key, and neighbours share beginnings of any length. */
+/** Keys may contain any byte, and neighbours share prefixes of any length. */
 const anyKey = fc
   .tuple(
     fc.constantFrom('', 'a', 'registry/pods/', '\xff\xff'),
@@ -29,7 +29,7 @@ function expectSame(packed: PackedKeys, keys: readonly Key[], asked: readonly Ke
 }
 
 describe('PackedKeys', () => {
-  test('hold and find what an array of the keys holds', () => {
+  test('store and find the same keys as an array', () => {
     fc.assert(
       fc.property(ascendingKeys, fc.array(anyKey, { maxLength: 20 }), (keys, others) => {
         expectSame(PackedKeys.of(keys), keys, [...keys, ...others])
@@ -38,7 +38,7 @@ describe('PackedKeys', () => {
     )
   })
 
-  test('take another key', () => {
+  test('insert another key', () => {
     fc.assert(
       fc.property(ascendingKeys, anyKey, (keys, key) => {
         fc.pre(!keys.includes(key))
@@ -50,7 +50,7 @@ describe('PackedKeys', () => {
   })
 
   test.each([65_532, 65_533, 65_534, 65_535, 65_536, 3_000_000])(
-    'hold rests of %d bytes',
+    'hold suffixes of %d bytes',
     (bytes) => {
       const keys = ['a', `b${'x'.repeat(bytes - 2)}`] as Key[]
       const packed = PackedKeys.of(keys)

@@ -1,51 +1,51 @@
 import { describe, expect, test } from 'vitest'
 import { Pending, promiseOf, type PendingListener } from '../../src/base/pending.ts'
 
-class Told implements PendingListener<string> {
-  readonly heard: string[] = []
+class Recorder implements PendingListener<string> {
+  readonly received: string[] = []
 
   onValue(value: string): void {
-    this.heard.push(`value ${value}`)
+    this.received.push(`value ${value}`)
   }
 
   onFailure(error: unknown): void {
-    this.heard.push(`failure ${String(error)}`)
+    this.received.push(`failure ${String(error)}`)
   }
 }
 
 describe('a pending value', () => {
-  test('tells its listener in the moment in which it comes', () => {
-    const told = new Told()
+  test('calls its listener synchronously', () => {
+    const recorder = new Recorder()
     const pending = new Pending<string>()
-    pending.listen(told)
-    expect(told.heard).toEqual([])
+    pending.listen(recorder)
+    expect(recorder.received).toEqual([])
     pending.succeed('a')
-    expect(told.heard).toEqual(['value a'])
+    expect(recorder.received).toEqual(['value a'])
   })
 
-  test('tells a listener that comes after the value at once', () => {
-    const told = new Told()
+  test('calls a late listener immediately', () => {
+    const recorder = new Recorder()
     const pending = new Pending<string>()
     pending.succeed('a')
-    pending.listen(told)
-    expect(told.heard).toEqual(['value a'])
+    pending.listen(recorder)
+    expect(recorder.received).toEqual(['value a'])
   })
 
-  test('tells a failure, before and after there is a listener', () => {
-    const told = new Told()
+  test('reports a failure whether it comes before or after the listener', () => {
+    const recorder = new Recorder()
     for (const isEarly of [true, false]) {
       const pending = new Pending<string>()
-      if (isEarly) pending.listen(told)
+      if (isEarly) pending.listen(recorder)
       pending.fail('broken')
-      if (!isEarly) pending.listen(told)
+      if (!isEarly) pending.listen(recorder)
     }
-    expect(told.heard).toEqual(['failure broken', 'failure broken'])
+    expect(recorder.received).toEqual(['failure broken', 'failure broken'])
   })
 
-  test('has one listener', () => {
+  test('accepts only one listener', () => {
     const pending = new Pending<string>()
-    pending.listen(new Told())
-    expect(() => pending.listen(new Told())).toThrow('one listener')
+    pending.listen(new Recorder())
+    expect(() => pending.listen(new Recorder())).toThrow('one listener')
   })
 
   test('can be awaited as a promise', async () => {

@@ -7,6 +7,6 @@ test.each([
   ['::1', '[::1]:7'],
   ['fe80::1%eth0', '[fe80::1%eth0]:7'],
   [undefined, undefined],
-])('%s is %s', (remoteAddress, expected) => {
+])('formats %s as %s', (remoteAddress, expected) => {
   expect(remoteAddressOf({ remoteAddress, remotePort: 7 })).toBe(expected)
 })

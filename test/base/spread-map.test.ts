@@ -12,7 +12,7 @@ const STEPS = fc.array(
   { maxLength: 200, size: 'max' },
 )
 
-test('holds what a Map holds', () => {
+test('behaves like a Map', () => {
   fc.assert(
     fc.property(STEPS, (steps) => {
       const map = new SpreadMap<{ readonly at: number }>()
@@ -38,7 +38,7 @@ test('holds what a Map holds', () => {
 })
 
 test.each(['key/', 'a/long/name/that/all/of/them/have/', ''])(
-  'no part has many of the keys that begin with "%s"',
+  'spreads keys with the prefix "%s" evenly',
   (prefix) => {
     const map = new SpreadMap<object>()
     const set = vi.spyOn(Map.prototype, 'set')

@@ -1,4 +1,4 @@
-/** Writer and reader against each other, against known bytes, and against damage. */
+/** Tests the writer and reader against each other, against known bytes, and with damaged files. */
 
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
@@ -6,7 +6,7 @@ import { DamagedDatabaseError } from '../../src/bbolt/database-reader.ts'
 import { decodeMetaPage, encodeMetaPage } from '../../src/bbolt/meta.ts'
 import { bytesOf, contentsOf, databaseOf, type TextBuckets } from './support.ts'
 
-/** Leaves of a few records and branches of three children: many levels from few records. */
+/** Tiny leaves and branches, so that a few records produce a deep tree. */
 const TINY = { pageBytes: 1024, runBytes: 300, runRecords: 3 }
 const PAGE_SIZES = [4096, 16_384, 65_536]
 
@@ -24,7 +24,7 @@ const records = fc
 const buckets: fc.Arbitrary<TextBuckets> = fc.record({ a: records, key: records, meta: records })
 
 describe('a database', () => {
-  it('is read as it was written, in the size that was announced', () => {
+  it('reads back as written and has the announced size', () => {
     const limits = fc.constantFrom(undefined, TINY, { ...TINY, pageBytes: 4096 })
     fc.assert(
       fc.property(buckets, limits, (written, tiny) => {
@@ -34,13 +34,13 @@ describe('a database', () => {
     )
   })
 
-  it.each(PAGE_SIZES)('has pages of %i bytes', (pageBytes) => {
+  it.each(PAGE_SIZES)('works with pages of %i bytes', (pageBytes) => {
     const key = Array.from({ length: 500 }, (_, i) => [`k${1000 + i}`, 'v'.repeat(i)] as const)
     const limits = { pageBytes, runBytes: 8192, runRecords: 100 }
     expect(contentsOf(databaseOf({ key, meta: [] }, limits))).toEqual({ key, meta: [] })
   })
 
-  it('may be followed by anything, and have one damaged meta', () => {
+  it('tolerates trailing bytes and one damaged meta page', () => {
     const database = databaseOf({ key: [['a', '1']], meta: [] })
     for (const at of [20, 4096 + 20]) {
       const longer = Buffer.concat([database, Buffer.alloc(100, 7)])
@@ -49,17 +49,17 @@ describe('a database', () => {
     }
   })
 
-  it('is refused when it was cut short', () => {
+  it('cannot be read when it is truncated', () => {
     const database = databaseOf({ key: [['a', '1']], meta: [] })
     expect(() => contentsOf(database.subarray(0, -1))).toThrow('it was cut short')
     expect(() => contentsOf(database.subarray(0, 90))).toThrow('it ends before its')
-    expect(() => contentsOf(Buffer.from('SQLite format 3'))).toThrow('it is no bbolt database')
+    expect(() => contentsOf(Buffer.from('SQLite format 3'))).toThrow('it is not a bbolt database')
     expect(() => contentsOf(Buffer.alloc(0))).toThrow(DamagedDatabaseError)
   })
 
-  it('of a bucket inline in the root page is read, as bbolt writes small ones', () => {
+  it('can have an inline bucket, as bbolt writes small ones', () => {
     const database = databaseOf({ x: [['aaaa', 'b'.repeat(60)]] }, { ...TINY, runBytes: 4096 })
-    // The root's only value, made a bucket whose leaf follows in it: a record k = v.
+    // Turn the root's only value into a bucket with an inline leaf that holds k = v.
     const inline = Buffer.alloc(16 + 16 + 16 + 2)
     inline.writeUInt16LE(2, 16 + 8)
     inline.writeUInt16LE(1, 16 + 10)
@@ -74,7 +74,7 @@ describe('a database', () => {
   })
 })
 
-describe('damage is found', () => {
+describe('the reader', () => {
   const key = Array.from({ length: 40 }, (_, i) => [`key${100 + i}`, `value ${i}`] as const)
   const whole = databaseOf({ key, meta: [['m', '1']] }, TINY)
   const pageOf = (type: number): number => {
@@ -87,26 +87,26 @@ describe('damage is found', () => {
     return () => contentsOf(bytes)
   }
 
-  it('in the kind and the place of a page', () => {
+  it('detects a wrong page type or id', () => {
     expect(damaged(pageOf(2) + 8, 4)).toThrow('neither a leaf nor a branch')
     expect(damaged(pageOf(1), 99)).toThrow('neither a leaf nor a branch')
     expect(damaged(pageOf(2) + 14, 1)).toThrow('reaches beyond the end')
   })
 
-  it('in the elements of leaf and branch', () => {
+  it('detects damaged leaf and branch elements', () => {
     expect(damaged(pageOf(2) + 11, 1)).toThrow('has no room for its')
-    expect(damaged(pageOf(2) + 16 + 4, 0)).toThrow('is not in it')
-    expect(damaged(pageOf(2) + 16 + 14, 9)).toThrow('is not in it')
-    expect(damaged(pageOf(1) + 16 + 2, 9)).toThrow('is not in it')
+    expect(damaged(pageOf(2) + 16 + 4, 0)).toThrow('is out of bounds')
+    expect(damaged(pageOf(2) + 16 + 14, 9)).toThrow('is out of bounds')
+    expect(damaged(pageOf(1) + 16 + 2, 9)).toThrow('is out of bounds')
   })
 
-  it('in the order of keys', () => {
+  it('detects keys out of order', () => {
     const leaf = pageOf(2)
     expect(damaged(leaf + 16 + 3 * 16, 0x7f)).toThrow('out of order')
     expect(damaged(pageOf(1) + 16 + 3 * 16, 0x7f)).toThrow('out of order')
   })
 
-  it('in a child that is in two places', () => {
+  it('detects a page with two parents', () => {
     const branch = pageOf(1)
     const first = whole.readUInt32LE(branch + 16 + 8)
     expect(damaged(branch + 32 + 8, first)).toThrow(/in two places|out of order/)
@@ -116,7 +116,7 @@ describe('damage is found', () => {
 describe('a meta page', () => {
   const meta = { pageBytes: 4096, root: 29, pageCount: 30, transaction: 2 }
 
-  it("has bbolt's bytes and checksum", () => {
+  it("matches bbolt's bytes and checksum", () => {
     const expected =
       'edda0ced0200000000100000000000001d000000000000000000000000000000' +
       'ffffffffffffffff1e000000000000000200000000000000328cda3ff4749dca'
@@ -124,7 +124,7 @@ describe('a meta page', () => {
     expect(decodeMetaPage(encodeMetaPage(meta))).toEqual(meta)
   })
 
-  it('is refused with any bit flipped', () => {
+  it('fails its check with any bit flipped', () => {
     const page = encodeMetaPage(meta)
     for (let bit = 16 * 8; bit < 80 * 8; bit++) {
       const flipped = Buffer.from(page)

@@ -1,4 +1,4 @@
-/** Databases in memory: written from plain records, and read back. */
+/** Writes in-memory databases from plain records and reads them back. */
 
 import { DatabaseReader, type ByteSource } from '../../src/bbolt/database-reader.ts'
 import { DatabaseWriter, type PlannedBucket } from '../../src/bbolt/database-writer.ts'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { connectionsMax } from '../../src/main/client-sockets.ts'
 
-test('connections leave open files for the databases', () => {
+test('the connection limit leaves file descriptors for the databases', () => {
   expect(connectionsMax(20_000, 1, 10_000)).toBe(10_000)
   expect(connectionsMax(4096, 1, 10_000)).toBe(4096 - 1200)
   expect(connectionsMax(1024, 1, 10_000)).toBe(256)
@@ -9,7 +9,7 @@ test('connections leave open files for the databases', () => {
   expect(connectionsMax(20_000, 1, 15_000)).toBe(15_000)
 })
 
-test('listeners share what there is, and each may have one', () => {
+test('listeners share the limit, and each gets at least one connection', () => {
   expect(connectionsMax(4096, 2, 10_000)).toBe((4096 - 1200) / 2)
   expect(connectionsMax(4, 3, 10_000)).toBe(1)
 })

@@ -25,7 +25,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true })
 })
 
-/** As a process does that has just started, is used, and runs for long. */
+/** Simulates a process that starts, is used, and keeps running. */
 function start(use: (require: NodeJS.Require) => void = () => undefined): unknown {
   const path = join(folder, 'first.js')
   const require = createRequire(path)
@@ -42,14 +42,14 @@ function start(use: (require: NodeJS.Require) => void = () => undefined): unknow
 const kept = (): string[] =>
   readdirSync(join(folder, '.cache')).map((it) => join(folder, '.cache', it))
 
-test('a program runs the same from its sources and from kept code', () => {
+test('a program behaves the same from source and from the code cache', () => {
   const said = `first, second, ${LARGE.length}`
   expect(start()).toBe(said)
   expect(kept()).toHaveLength(3)
   expect(start()).toBe(said)
 })
 
-test('kept code that is damaged is replaced', () => {
+test('a damaged cache entry is replaced', () => {
   const said = start()
   const damaged = kept().map((path) => {
     const code = readFileSync(path)
@@ -61,7 +61,7 @@ test('kept code that is damaged is replaced', () => {
   kept().forEach((path, i) => expect(damaged[i]?.equals(readFileSync(path))).toBe(false))
 })
 
-test('what is called after the start is kept once more', () => {
+test('functions called after startup are added to the cache', () => {
   const sums = Array.from({ length: 500 }, (_, i) => `(a, b) => a * ${i} + b`)
   const later = `exports.later = () => [${sums.join()}].map((sum) => sum(1, 2)).length`
   writeFileSync(join(folder, 'third.js'), `exports.length = 0\n${later}`)

@@ -1,11 +1,11 @@
-/** The flags that move HTTP, or switch the JSON API off, on whole servers. */
+/** The flags that move HTTP to another port or disable the JSON API, on whole servers. */
 
 import { Etcd3 } from 'etcd3'
 import { expect, test } from 'vitest'
 import { startServer } from '../../src/embed.ts'
 import { freePort } from '../support/free-port.ts'
 
-test('--listen-client-http-urls leaves gRPC alone on the client port', async () => {
+test('--listen-client-http-urls leaves only gRPC on the client port', async () => {
   const http = `http://127.0.0.1:${await freePort()}`
   await using server = await startServer({ listenClientHttpUrls: [http] })
   const [endpoint = ''] = server.endpoints
@@ -22,7 +22,7 @@ test('--listen-client-http-urls leaves gRPC alone on the client port', async () 
   client.close()
 })
 
-test('--enable-grpc-gateway=false answers as if there were no such paths', async () => {
+test("--enable-grpc-gateway=false returns 404 for the gateway's paths", async () => {
   await using server = await startServer({ enableGrpcGateway: false })
   const [url = ''] = server.endpoints
   const answer = await fetch(`${url}/v3/kv/range`, { method: 'POST' })

@@ -63,7 +63,7 @@ async function mustStart(config: Config): Promise<RunningServer> {
   return started.server
 }
 
-/** As SIGKILL does. */
+/** Leaves a stale socket file, as SIGKILL does. */
 async function leaveSocket(path: string): Promise<void> {
   const listen = 'require("net").createServer().listen(process.argv[1], () => console.log())'
   const child = spawn(process.execPath, ['-e', listen, path], { stdio: 'pipe' })
@@ -73,7 +73,7 @@ async function leaveSocket(path: string): Promise<void> {
   expect(existsSync(path)).toBe(true)
 }
 
-/** A port that somebody else listens on until the test ends. */
+/** Returns a URL whose port is in use until the test ends. */
 async function busyUrl(): Promise<string> {
   const server = createServer()
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
@@ -81,7 +81,7 @@ async function busyUrl(): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-test('port 0 is any free port, and the URLs that are told name it', async () => {
+test('port 0 picks a free port, which appears in the advertised URLs', async () => {
   const { config, server } = await mustStart(configOf(await temporaryDirectory()))
   const [client] = config.advertiseClientUrls
   const [peer] = config.initialAdvertisePeerUrls
@@ -93,7 +93,7 @@ test('port 0 is any free port, and the URLs that are told name it', async () => 
   expect(members).toMatchObject([{ peerUrls: [peer?.href], clientUrls: [client?.href] }])
 })
 
-test('as in Go, 0.0.0.0 is every address of IPv6 too', async ({ skip }) => {
+test('0.0.0.0 includes IPv6, as in Go', async ({ skip }) => {
   const hasIPv6 = Object.values(networkInterfaces())
     .flat()
     .some((one) => one?.address === '::1')
@@ -109,7 +109,7 @@ test('as in Go, 0.0.0.0 is every address of IPv6 too', async ({ skip }) => {
   }
 })
 
-test('clients come by a Unix socket, also where a killed process has left one', async () => {
+test('clients connect by Unix socket, even over a stale socket file', async () => {
   const folder = await temporaryDirectory()
   const path = join(folder, 'client.sock')
   const flags = {
@@ -128,7 +128,7 @@ test('clients come by a Unix socket, also where a killed process has left one', 
   expect(existsSync(path)).toBe(false)
 })
 
-/** Three members of one cluster, which reach each other by sockets in this folder. */
+/** Starts a cluster of three that talk over Unix sockets in this folder. */
 async function startThree(folder: string): Promise<RunningServer[]> {
   const names = ['a', 'b', 'c']
   const cluster = names.map((name) => `${name}=unix://${join(folder, name)}.sock`).join()
@@ -148,7 +148,7 @@ async function startThree(folder: string): Promise<RunningServer[]> {
   )
 }
 
-test('members may reach each other by Unix sockets, also at those that were left behind', async () => {
+test('members connect by Unix socket, even over stale socket files', async () => {
   const folder = await temporaryDirectory()
   await leaveSocket(join(folder, 'a.sock'))
   const servers = await startThree(folder)
@@ -163,7 +163,7 @@ test('members may reach each other by Unix sockets, also at those that were left
   expect(readdirSync(folder).filter((name) => name.endsWith('.sock'))).toEqual([])
 })
 
-test('a member that is asked to lead while it waits for a client lets another one lead before it ends', async () => {
+test('a member that becomes leader while draining transfers leadership again before it stops', async () => {
   const servers = await startThree(await temporaryDirectory())
   const urlOf = ({ config }: RunningServer): string => config.advertiseClientUrls[0]?.href ?? ''
   const call = async (server: RunningServer, path: string, body: object): Promise<unknown> => {
@@ -179,7 +179,7 @@ test('a member that is asked to lead while it waits for a client lets another on
   const [ending, other] = servers.filter((server) => server !== leader)
   if (leader === undefined || ending === undefined || other === undefined) throw new Error('?')
 
-  // An answer that is longer than the buffers of a connection, and is not read.
+  // Request a response larger than the connection's buffers, and do not read it.
   const value = Buffer.alloc(1_000_000).toString('base64')
   for (let i = 0; i < 16; i++) await call(leader, 'kv/put', { key: btoa(`${i}`), value })
   const asked = request(`${urlOf(ending)}/v3/kv/range`, { method: 'POST' })
@@ -204,7 +204,7 @@ test('a member that is asked to lead while it waits for a client lets another on
   expect(new Set(await Promise.all(writers))).toEqual(new Set([undefined]))
 })
 
-test('a file where a Unix socket is to be is left alone', async () => {
+test("a regular file at a Unix socket's path is left alone", async () => {
   const folder = await temporaryDirectory()
   const path = join(folder, 'notes.txt')
   await writeFile(path, 'precious')
@@ -220,7 +220,7 @@ test.each([
   ['listen-peer-urls', 'initial-advertise-peer-urls'],
   ['listen-client-urls', 'advertise-client-urls'],
   ['listen-metrics-urls', undefined],
-])('a start that finds its --%s in use has not founded a member', async (flag, advertised) => {
+])('a start that finds its --%s in use creates no member', async (flag, advertised) => {
   const directory = join(await temporaryDirectory(), 'data')
   const url = await busyUrl()
   const flags = { [flag]: url, ...(advertised === undefined ? {} : { [advertised]: url }) }
@@ -235,7 +235,7 @@ test.each([
   expect(server.peers.describeCluster()?.members).toMatchObject([{ peerUrls }])
 })
 
-test('a start that fails behind its addresses frees them, and can be repeated', async () => {
+test('a start that fails after binding frees its addresses and can be retried', async () => {
   const directory = await temporaryDirectory()
   const first = await mustStart(configOf(directory))
   const other = configOf(directory)
@@ -259,7 +259,7 @@ test('a member that cannot join closes its disk', async () => {
 })
 
 describe('a disk that fails', () => {
-  /** Writes to it never end, from the first on when it is `broken`. */
+  /** Writes hang while `isBroken` is set. */
   function surroundingsOf(config: Config, disk: { isBroken: boolean }): Surroundings {
     return {
       ...realSurroundings(config, silentLog()),
@@ -277,7 +277,7 @@ describe('a disk that fails', () => {
     }
   }
 
-  test('ends the start, and frees what was open', async () => {
+  test('aborts the start and closes everything', async () => {
     const config = configOf('unused')
     const surroundings = surroundingsOf(config, { isBroken: true })
     const ends = { onFatal: vi.fn(), onRemoved: vi.fn() }
@@ -286,7 +286,7 @@ describe('a disk that fails', () => {
     expect(ends.onFatal).toHaveBeenCalledOnce()
   })
 
-  test('is told, and does not hold up the end of the server', async () => {
+  test('gets reported and does not block shutdown', async () => {
     const config = configOf('unused')
     const disk = { isBroken: false }
     const ends = { onFatal: vi.fn(), onRemoved: vi.fn() }

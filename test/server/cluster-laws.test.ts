@@ -70,15 +70,15 @@ const schedule = fc.record({
   steps: fc.array(step, { minLength: 10, maxLength: 60 }),
 })
 
-/** What clients were promised, and whether it was kept. */
+/** Tracks the promises made to clients and checks that they are kept. */
 class Run {
   readonly cluster: TestCluster
-  /** Each watches everything, on its member if that runs and else on the next. */
+  /** Each watches all keys on its member, or on the next one if that is down. */
   readonly watchers: Observer[]
   readonly #acknowledged = new Map<string, number>()
   readonly #asked = new Set<string>()
   readonly #leases = new Map<number, { readonly ttl: number; renewedMs: number }>()
-  /** Calls under way, by the member that was asked. */
+  /** Calls in flight, with the member that received each. */
   readonly #pending = new Map<object, TestMember>()
   #count = 0
 
@@ -156,7 +156,7 @@ class Run {
     this.#watchAgain()
   }
 
-  /** Everything works again: what was promised is there, on every member. */
+  /** Heals everything, then checks that every member has all acknowledged writes. */
   async end(): Promise<void> {
     const { cluster } = this
     this.#releaseDisks()
@@ -173,7 +173,7 @@ class Run {
       Promise.all(cluster.members.map((member) => this.#readAll(member))),
     )
     for (const versions of kept) this.#check(versions)
-    // From here to the leases no time passes: an expiring one must not come between.
+    // No time may pass until the leases are listed, or one could expire in between.
     await cluster.converge()
     const hashes = await Promise.all(cluster.members.map((member) => hashKv(member)))
     expect(new Set(hashes.map(({ hash }) => hash)).size).toBe(1)
@@ -202,7 +202,7 @@ class Run {
     this.#follow(member, this.#acknowledge(put(member, key), key))
   }
 
-  /** Both keys or none. */
+  /** Writes two keys atomically. */
   #writeTwo(member: TestMember, n: number): void {
     const key = `w${this.#count++}`
     this.#asked.add(key)
@@ -242,14 +242,14 @@ class Run {
     for (const key of before) if (!found.has(key)) throw new Error(`a read missed ${key}`)
   }
 
-  /** Keys with their versions. */
+  /** Returns all keys with their versions. */
   async #readAll({ test }: TestMember): Promise<Map<string, number>> {
     const request = rangeRequest({ key: k('\0'), rangeEnd: k('\0') })
     const { kvs = [] } = await test.call<RangeResponseInput>('KV.Range', request)
     return new Map(kvs.map((kv) => decodeKeyValue(kv)).map(({ key, version }) => [key, version]))
   }
 
-  /** Expected refusals are forgotten; all else is a bug. */
+  /** Ignores expected errors; any other is a bug. */
   #follow(member: TestMember, call: Promise<unknown>): void {
     const key = {}
     this.#pending.set(key, member)
@@ -317,7 +317,7 @@ class Run {
   }
 }
 
-/** Watches everything from the start, and goes on elsewhere when its member is gone. */
+/** Watches all keys from the start, and resumes elsewhere when its member is gone. */
 class Observer {
   readonly #run: Run
   readonly #home: TestMember
@@ -379,7 +379,7 @@ class Observer {
   }
 }
 
-/** How often what makes it hard has happened. */
+/** Counts log messages, to show that the difficult cases occurred. */
 const census = new Map<string, number>()
 
 function count(cluster: TestCluster): void {
@@ -391,7 +391,7 @@ function count(cluster: TestCluster): void {
   }
 }
 
-test('whatever fails, what was acknowledged is kept once, seen by reads and watched in order', async () => {
+test('under any failures, acknowledged writes are applied once, read back and watched in order', async () => {
   await fc.assert(
     fc.asyncProperty(schedule, async ({ seed, latencyMs, steps }) => {
       const random = new SeededRandom(seed + 1)
@@ -407,14 +407,14 @@ test('whatever fails, what was acknowledged is kept once, seen by reads and watc
     }),
     { numRuns: RUNS },
   )
-  // The schedules are such that all of this happens.
+  // The schedules must exercise all of these.
   for (const what of [
     'applied snapshot',
     'restarting local member',
     'lost leader',
     'leadership transfer starting',
     'finished scheduled compaction',
-    'publishing is tried again',
+    'failed to publish this member; retrying',
   ]) {
     expect([what, (census.get(what) ?? 0) >= RUNS / 10]).toEqual([what, true])
   }

@@ -45,7 +45,7 @@ async function roles(
   return { leader, near, far }
 }
 
-/** What every member has, once all have applied the same. */
+/** Returns every member's contents once they have converged. */
 async function everywhere(cluster: TestCluster): Promise<string[][]> {
   await cluster.converge()
   return Promise.all(cluster.members.map((member) => contents(member, true)))
@@ -56,7 +56,7 @@ async function expectEverywhere(cluster: TestCluster, kvs: readonly string[]): P
 }
 
 describe('three members', () => {
-  test('found one cluster, whatever each was told to call the others', async () => {
+  test('found one cluster even if their settings name each other differently', async () => {
     const cluster = await start()
     const { leader } = await roles(cluster)
     await cluster.advance(3 * CORRUPTION_CHECK.intervalMs)
@@ -88,7 +88,7 @@ describe('three members', () => {
     await cluster.stop()
   })
 
-  test('each renew leases and know what they have left', async () => {
+  test('each renew leases and report the remaining TTL', async () => {
     const cluster = await start()
     const { near, far } = await roles(cluster)
     await cluster.run(grant(near, 7, 10))
@@ -110,7 +110,7 @@ describe('three members', () => {
     await cluster.stop()
   })
 
-  test('hand the leadership over where the leader is asked, and refuse with the texts of etcd', async () => {
+  test("transfer leadership only at the leader, and refuse with etcd's errors", async () => {
     const cluster = await start()
     const { leader, near, far } = await roles(cluster)
     expect(await cluster.refusal(moveLeader(near, far.id))).toBe('etcdserver: not leader')
@@ -130,7 +130,7 @@ describe('three members', () => {
     await cluster.stop()
   })
 
-  test('have the same hash of history and the same leases', async () => {
+  test('agree on the history hash and the leases', async () => {
     const cluster = await start()
     for (const member of cluster.members) {
       await cluster.run(put(member, 'a', member.name))
@@ -161,7 +161,7 @@ describe('a proposal', () => {
     await cluster.stop()
   })
 
-  test('while the leadership is handed over is held and applied once', async () => {
+  test('during a leadership transfer is held and applied once', async () => {
     const cluster = await start()
     const { leader, near, far } = await roles(cluster)
     cluster.isolate(far)
@@ -177,10 +177,10 @@ describe('a proposal', () => {
     await cluster.stop()
   })
 
-  test('that a former leader refuses is applied once by the next one', async () => {
+  test('refused by a former leader is applied once by the next', async () => {
     const cluster = await start()
     const { leader, near, far } = await roles(cluster)
-    // The follower does not hear of the new leader at once, and sends to the old one.
+    // The follower learns of the new leader late, and sends to the old one.
     const refused: Message[] = []
     near.onMessage = (message) => {
       if (message.type === 'MsgPropRefused') refused.push(message)
@@ -198,7 +198,7 @@ describe('a proposal', () => {
     await cluster.stop()
   })
 
-  test('that waited for an election and got lost fails with that text', async () => {
+  test('lost in an election fails with "previous leader failure"', async () => {
     const cluster = await start()
     const { leader, near } = await roles(cluster)
     leader.onMessage = (message) => (message.type === 'MsgProp' ? undefined : message)
@@ -210,7 +210,7 @@ describe('a proposal', () => {
     await cluster.stop()
   })
 
-  test('whose leader cannot be reached fails with that text', async () => {
+  test('for an unreachable leader fails with "connection lost"', async () => {
     const cluster = await start()
     const { leader, near } = await roles(cluster)
     cluster.network.cut(near.id, leader.id)
@@ -220,7 +220,7 @@ describe('a proposal', () => {
     await cluster.stop()
   })
 
-  test('that no leader takes fails with the client’s own text', async () => {
+  test('without a leader fails with "context deadline exceeded"', async () => {
     const cluster = await start()
     const { near } = await roles(cluster)
     cluster.isolate(near)
@@ -230,7 +230,7 @@ describe('a proposal', () => {
     await cluster.stop()
   })
 
-  test('that is lost on its way is not repeated', async () => {
+  test('lost in transit is not repeated', async () => {
     const cluster = await start()
     const { leader, near } = await roles(cluster)
     leader.onMessage = (message) => (message.type === 'MsgProp' ? undefined : message)
@@ -245,7 +245,7 @@ describe('a proposal', () => {
 })
 
 describe('a leader without its quorum', () => {
-  test('answers no linearizable read and no lease call, and the others go on', async () => {
+  test('serves no linearizable reads or lease calls, while the others continue', async () => {
     const cluster = await start()
     const { leader, near } = await roles(cluster)
     await cluster.run(grant(leader, 7, 100))
@@ -268,13 +268,13 @@ describe('a leader without its quorum', () => {
 })
 
 describe('a leader whose disk stalls', () => {
-  test('serves no reads and no lease calls and hands over; afterwards all is well', async () => {
+  test('stops serving reads and lease calls, transfers leadership, and recovers', async () => {
     const cluster = await start()
     const { leader, near } = await roles(cluster)
     await cluster.run(grant(leader, 7, 100))
     leader.logDisk.hold()
     const written = follow(put(leader, 'a'))
-    // The others have it, so it is committed; the leader alone has not written it.
+    // The followers have the entry, so it is committed; only the leader has not written it.
     await cluster.advance(900)
     cluster.network.cut(leader.id, near.id)
     await cluster.advance(300)
@@ -294,11 +294,11 @@ describe('a leader whose disk stalls', () => {
     await cluster.stop()
   })
 
-  test('holds reads back while nobody can take over', async () => {
+  test('holds back reads while no member can take over', async () => {
     const cluster = await start()
     const { leader } = await roles(cluster)
     leader.logDisk.hold()
-    // Nothing that is written commits, and the quorum confirms the leader all the time.
+    // No write commits, yet the quorum keeps confirming the leader.
     leader.onMessage = (message) => (message.type === 'MsgAppResp' ? undefined : message)
     for (const member of await cluster.followers()) {
       member.onMessage = (message) => (message.type === 'MsgTimeoutNow' ? undefined : message)
@@ -320,8 +320,8 @@ describe('a leader whose disk stalls', () => {
   })
 })
 
-describe('a change of the members', () => {
-  test('adds a learner that catches up, and a follower has it promoted', async () => {
+describe('a membership change', () => {
+  test('adds a learner that catches up and is promoted through a follower', async () => {
     const cluster = await start()
     await cluster.advance(6000)
     const { near } = await roles(cluster)
@@ -364,7 +364,7 @@ describe('a change of the members', () => {
     await cluster.stop()
   })
 
-  test('brings a new leader, which also those can follow who have not heard of it', async () => {
+  test('can add a leader that members who missed the change still follow', async () => {
     const cluster = await start()
     await cluster.advance(6000)
     const { leader, far } = await roles(cluster)
@@ -379,10 +379,10 @@ describe('a change of the members', () => {
     await cluster.stop()
   })
 
-  test('is refused while the cluster would be without its quorum', async () => {
+  test('fails while it would cost the cluster its quorum', async () => {
     const cluster = await start()
     const { leader, near, far } = await roles(cluster)
-    // Connections count as good once they have lasted.
+    // Connections count as healthy only after they have lasted a while.
     expect(await cluster.refusal(addMember(leader, 'http://p:4'))).toBe(
       'etcdserver: unhealthy cluster',
     )
@@ -399,12 +399,12 @@ describe('a change of the members', () => {
     await cluster.stop()
   })
 
-  test('that removes a member tells it by its own log', async () => {
+  test('reaches the removed member through its own log', async () => {
     const cluster = await start()
     await cluster.advance(6000)
     const { leader, near, far } = await roles(cluster)
     far.hearsOfRemoval = false
-    // The answer is that of the member that is removed.
+    // The response comes from the member being removed.
     await cluster.run(removeMember(far, far.id))
     await cluster.advance(2000)
     expect([leader, near, far].map(({ removedCount }) => removedCount)).toEqual([0, 0, 1])
@@ -414,7 +414,7 @@ describe('a change of the members', () => {
     await cluster.stop()
   })
 
-  test('that removes a member which is cut off tells it when it comes back', async () => {
+  test('reaches a removed member that was cut off when it reconnects', async () => {
     const cluster = await start()
     await cluster.advance(6000)
     const { leader, near, far } = await roles(cluster)
@@ -429,7 +429,7 @@ describe('a change of the members', () => {
     await cluster.stop()
   })
 
-  test('may take the leader itself out, which sees it in its own log', async () => {
+  test('can remove the leader, which learns of it from its own log', async () => {
     const cluster = await start()
     await cluster.advance(6000)
     const { leader, near } = await roles(cluster)
@@ -446,7 +446,7 @@ describe('a change of the members', () => {
     await cluster.stop()
   })
 
-  test('that takes the leader out keeps it until the others know', async () => {
+  test('keeps a removed leader running until the others know', async () => {
     const cluster = await start({ electionTimeoutMs: 3000 })
     await cluster.advance(6000)
     const { leader, near, far } = await roles(cluster)
@@ -461,7 +461,7 @@ describe('a change of the members', () => {
     await cluster.stop()
   })
 
-  test('that takes the leader of two out leaves one that serves, if the leader dies at once', async () => {
+  test('leaves a working member when the leader of two is removed and dies immediately', async () => {
     const cluster = await TestCluster.start({ size: 2 })
     await cluster.advance(6000)
     const leader = await cluster.leader()
@@ -474,7 +474,7 @@ describe('a change of the members', () => {
     await cluster.stop()
   })
 
-  test('waits for the one before it, wherever they are asked for', async () => {
+  test('waits for the previous change, whichever member receives it', async () => {
     const cluster = await start({ strictReconfigCheck: false })
     await cluster.advance(6000)
     const calls = cluster.members.map((member, i) => follow(addMember(member, `http://p:1${i}`)))
@@ -483,7 +483,7 @@ describe('a change of the members', () => {
     expect(counts.sort((a, b) => a - b)).toEqual([4, 5, 6])
   })
 
-  test('of peer URLs reaches those who talk to the member', async () => {
+  test('propagates new peer URLs to every member', async () => {
     const cluster = await start()
     const { near, far } = await roles(cluster)
     const request = { id: far.id, peerUrls: ['http://p:33'] }
@@ -499,7 +499,7 @@ describe('a change of the members', () => {
 })
 
 describe('a corrupt member', () => {
-  /** One bit of what it is told to write is another one. */
+  /** Corrupts the value that the member is told to write. */
   function flip(message: Message): Message {
     if (message.type !== 'MsgApp') return message
     const entries = message.entries.map((entry) => {
@@ -511,7 +511,7 @@ describe('a corrupt member', () => {
     return { ...message, entries }
   }
 
-  test('is named by an alarm; the cluster refuses until it is disarmed, the member for good', async () => {
+  test('raises an alarm; the cluster refuses requests until it is disarmed, the member permanently', async () => {
     const cluster = await start()
     const { leader, near, far } = await roles(cluster)
     far.onMessage = flip
@@ -534,7 +534,7 @@ describe('a corrupt member', () => {
     await cluster.stop()
   })
 
-  test('that leads is named when the others agree, and leads no more', async () => {
+  test('loses leadership and is named in the alarm when the others agree', async () => {
     const cluster = await start()
     const { leader, near, far } = await roles(cluster)
     near.onMessage = flip
@@ -549,7 +549,7 @@ describe('a corrupt member', () => {
 })
 
 describe('a member that stops', () => {
-  test('lets another one lead first', async () => {
+  test('transfers leadership first', async () => {
     const cluster = await start()
     const { leader, near } = await roles(cluster)
     const stopping = leader.stop()
@@ -561,7 +561,7 @@ describe('a member that stops', () => {
     await cluster.stop()
   })
 
-  test('waits for the one that has been asked to lead already', async () => {
+  test('waits for a leadership transfer that is already in progress', async () => {
     const cluster = await start()
     const { leader, near } = await roles(cluster)
     const moving = follow(moveLeader(leader, near.id))
@@ -571,7 +571,7 @@ describe('a member that stops', () => {
     await cluster.stop()
   })
 
-  test('ends what waits in it', async () => {
+  test('fails its pending requests', async () => {
     const cluster = await start()
     const { near } = await roles(cluster)
     cluster.isolate(near)
@@ -586,7 +586,7 @@ describe('a member that stops', () => {
     await cluster.stop()
   })
 
-  test('and starts again has what came meanwhile', async () => {
+  test('catches up when it restarts', async () => {
     const cluster = await start()
     const { leader, near } = await roles(cluster)
     await cluster.run(leader.stop())

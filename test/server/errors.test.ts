@@ -5,7 +5,7 @@ import { errorText, etcdError, isErrorName, type ErrorName } from '../../src/ser
 
 const { FAILED_PRECONDITION, INVALID_ARGUMENT, NOT_FOUND, UNAVAILABLE, UNKNOWN } = STATUS
 
-/** What etcd 3.6.14 sent; its code for not-enough-started alone was another one, UNKNOWN. */
+/** Recorded from etcd 3.6.14, except that it sends UNKNOWN for not-enough-started. */
 test.each<[name: ErrorName, code: StatusCode, text: string]>([
   ['member-exists', FAILED_PRECONDITION, 'member ID already exist'],
   ['member-not-found', NOT_FOUND, 'member not found'],
@@ -42,13 +42,13 @@ test.each<[name: ErrorName, code: StatusCode, text: string]>([
     UNAVAILABLE,
     'request timed out, waiting for the applied index took too long',
   ],
-])('%s has the code and the text of etcd', (name, code, text) => {
+])("%s has etcd's code and text", (name, code, text) => {
   expect(etcdError(name)).toMatchObject({ code, message: `etcdserver: ${text}` })
   expect(errorText(name)).toBe(`etcdserver: ${text}`)
 })
 
-describe('a name from another member', () => {
-  test('is one of the table', () => {
+describe('an error name from another member', () => {
+  test('must be in the table', () => {
     expect(isErrorName('member-not-found')).toBe(true)
     for (const name of ['', 'no-such-error', 'toString', '__proto__']) {
       expect(isErrorName(name)).toBe(false)

@@ -1,7 +1,7 @@
 /**
- * A model of etcd's key-value store that can be checked by reading: all changes ever made, in one
- * list, and every question answered by walking it. Nothing is indexed and nothing is forgotten; a
- * compaction is a number. Values and keys are latin1 text, so that counterexamples can be read.
+ * A model of etcd's key-value store, simple enough to verify by reading: one list of all changes,
+ * scanned for every query. Nothing is indexed or deleted; a compaction is just a number. Keys and
+ * values are latin1 text, so that counterexamples are readable.
  */
 
 import type {
@@ -57,7 +57,7 @@ export type ModelOutcome<Response> =
   | { readonly ok: true; readonly revision: number; readonly response: Response }
   | { readonly ok: false; readonly error: string }
 
-/** The state just before a write transaction, and how far it has come. */
+/** The revision of a write transaction, and whether it has written anything yet. */
 interface Writing {
   readonly revision: number
   wrote: boolean
@@ -100,7 +100,7 @@ export class Model {
     return { ok: true, revision: this.revision, response: {} }
   }
 
-  /** Range as a client asks for it, outside of transactions. */
+  /** A client's Range call, outside a transaction. */
   range(request: RangeRequest): ModelOutcome<ModelRange> {
     const { revision } = request
     if (revision > this.revision) return { ok: false, error: 'future' }
@@ -270,7 +270,7 @@ function fetched(request: RangeRequest, kvs: readonly ModelKv[]): readonly Model
   return fetchesAll || request.limit <= 0 ? kvs : kvs.slice(0, request.limit + 1)
 }
 
-/** Equal ones stay in key order, whichever way the order goes. */
+/** Equal items stay in key order in both sort directions. */
 function sorted(request: RangeRequest, kvs: readonly ModelKv[]): ModelKv[] {
   const field = (['key', 'version', 'create', 'mod', 'value'] as const)[request.sortTarget] ?? 'key'
   const sign = request.sortOrder === 2 ? -1 : 1
@@ -286,7 +286,7 @@ function compares({ target, result, targetUnion }: Compare, kv: ModelKv): boolea
   const operand = given instanceof Uint8Array ? text(given) : (given ?? (target === 3 ? '' : 0))
   const left = field === undefined ? 0 : kv[field]
   const right = field === undefined ? 0 : operand
-  // Why not ===: a lease is a bigint and meets the number 0 where no operand was given.
+  // Avoid ===: a bigint lease is compared with the number 0 when no operand was given.
   const equal = !(left < right) && !(left > right)
   return [equal, left > right, left < right, !equal][result] ?? true
 }

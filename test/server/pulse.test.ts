@@ -20,7 +20,7 @@ function pass(clock: ManualClock, ms: number): void {
 }
 
 describe('a pulse', () => {
-  test('comes within a heartbeat of what happens, within a rest at most, and when it was told', () => {
+  test('ticks within a heartbeat of a wake, at least once per rest, and reports its interval', () => {
     const step = fc.record({
       ms: fc.integer({ min: 1, max: 150 }).map((steps) => steps * STEP_MS),
       wakes: fc.boolean(),
@@ -61,7 +61,7 @@ describe('a pulse', () => {
   })
 })
 
-describe('a server alone', () => {
+describe('a single server', () => {
   let clock: ManualClock
   let ticks: number
   let server: TestServer
@@ -87,15 +87,15 @@ describe('a server alone', () => {
   })
   afterEach(() => server.server.stop())
 
-  test('ticks once a second while nobody asks for anything', async () => {
+  test('ticks once a second while idle', async () => {
     expect(await ticksWithin(10 * REST_MS)).toBe(10)
   })
 
-  test('takes a write that waits for the disk of the state as soon as one that never rests', async () => {
+  test('resumes a write blocked on the state store as promptly as without resting', async () => {
     const unwritten = vi.spyOn(MemoryStateStore.prototype, 'pendingBytes', 'get')
     unwritten.mockReturnValue(2 ** 30)
     while ((await ticksWithin(HEARTBEAT_MS)) === 0) {
-      // The next tick would be a rest later.
+      // Without a wake, the next tick would come a full rest later.
     }
     const put = server.call('KV.Put', putRequest({ key: k('a') }))
     await settle()
@@ -105,7 +105,7 @@ describe('a server alone', () => {
     expect(await isSettled(put)).toBe(true)
   })
 
-  test('ends a lease as soon as one that never rests', async () => {
+  test('expires a lease as promptly as without resting', async () => {
     await server.call('Lease.LeaseGrant', { ttl: 5, id: 7n })
     await server.call('KV.Put', putRequest({ key: k('a'), lease: 7n }))
     const count = async (): Promise<unknown> => {

@@ -25,8 +25,8 @@ async function contents(server: TestServer): Promise<Map<string, string>> {
   return new Map(plainRange(response).kvs.map(({ key, value }) => [key, value]))
 }
 
-describe('a server alone', () => {
-  test('leads, publishes itself and decides the version of the cluster', async () => {
+describe('a single server', () => {
+  test('leads, publishes itself and sets the cluster version', async () => {
     const server = await TestServer.start(newDisks())
     const status = await server.call<StatusResponseInput>('Maintenance.Status', {})
     expect(status).toMatchObject({ leader: MEMBER_ID, errors: [], raftTerm: 2 })
@@ -39,7 +39,7 @@ describe('a server alone', () => {
     await server.server.stop()
   })
 
-  test('serves after a restart what it served before, and does not publish the version twice', async () => {
+  test('serves the same data after a restart, and does not publish the version twice', async () => {
     const disks = newDisks()
     const first = await TestServer.start(disks)
     await Promise.all(['a', 'b', 'c'].map((key) => put(first, key, key)))
@@ -50,7 +50,7 @@ describe('a server alone', () => {
     await second.server.stop()
   })
 
-  test('stops with a checkpoint of all that was applied', async () => {
+  test('checkpoints everything applied when it stops', async () => {
     const disks = newDisks()
     const first = await TestServer.start(disks, undefined, { snapshotCount: 1_000_000 })
     await put(first, 'a', 'v')
@@ -88,7 +88,7 @@ const round: fc.Arbitrary<Round> = fc.record({
   kept: fc.nat(2 ** 16),
 })
 
-test('whatever was acknowledged is there after any crash, and nothing else than was asked for', async () => {
+test('after any crash, every acknowledged write is present and no unrequested one', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(round, { minLength: 1, maxLength: 4 }), async (rounds) => {
       const disks = newDisks()
@@ -102,7 +102,7 @@ test('whatever was acknowledged is there after any crash, and nothing else than 
   )
 })
 
-/** Per key the acknowledged value, and those that were asked for since. */
+/** Tracks each key's acknowledged value and the values requested since. */
 class Knowledge {
   readonly #possible = new Map<string, Set<string>>()
   #count = 0
@@ -113,7 +113,7 @@ class Knowledge {
     return value
   }
 
-  /** Proposals of one client go into the log in order: those before it are history. */
+  /** One client's proposals are logged in order, so earlier values are no longer possible. */
   acknowledge(key: string, value: string): void {
     const before = [...(this.#possible.get(key) ?? [])]
     this.#possible.set(key, new Set(before.slice(before.indexOf(value))))
@@ -123,7 +123,7 @@ class Knowledge {
     for (const [key, possible] of this.#possible) {
       const value = contents.get(key) ?? 'absent'
       expect([...possible]).toContain(value)
-      // What was found once is what later starts have to find.
+      // Once a value has been seen, later starts must find it too.
       this.#possible.set(key, new Set([value]))
     }
   }

@@ -1,14 +1,14 @@
 /**
- * Bootstrap: from a data directory to a member that is ready to take its first Ready.
+ * Turns a data directory into a member that can process its first Ready.
  *
- *   new directory, new cluster:  log ◄─ the first members as changes of term 1, which each of them
- *                                writes by itself (founding-entries.ts)
- *                                state ◄─ an empty checkpoint, which completes the directory
- *   new directory, joining:      state ◄─ an empty checkpoint; the leader sends everything else
- *   known one:      checkpoint ─► drop newer records ─► rebuild the index ─► replay the log behind it
+ * - New directory, new cluster: each founder writes the first members to its log as changes in term
+ *   1 (founding-entries.ts), then an empty checkpoint, which completes the directory.
+ * - New directory, joining: writes an empty checkpoint; the leader sends everything else.
+ * - Existing directory: loads the checkpoint, drops newer records, rebuilds the index and replays
+ *   the log after the checkpoint.
  *
- * A checkpoint that another member sent may have got ahead of the log: then the log begins anew
- * behind it.
+ * A checkpoint received from another member may be ahead of the log. The log then restarts after
+ * it.
  */
 
 import type { Clock, Logger, Random } from '../../base/ports.ts'
@@ -35,22 +35,22 @@ import { findImage } from '../snapshot/index-image.ts'
 import { restoreState } from '../snapshot/restore-state.ts'
 
 export interface BootstrapOptions {
-  /** Called at most once, and only for a new directory: one that is known knows where it belongs. */
+  /** Called at most once, and only for a new directory: an existing one records its cluster. */
   readonly origin: () => Promise<Origin>
-  /** This member's identity by its settings; a known directory that says otherwise is right. */
+  /** This member's identity according to the settings. An existing directory overrides it. */
   readonly expected?: ClusterIdentity | undefined
-  /** The settings tell a new member how to find the others; a known directory does not need it. */
+  /** Whether discovery is configured. An existing directory ignores it. */
   readonly discovers?: boolean
-  /** Makes this member of a known directory the only one. Nothing for a new directory. */
+  /** Makes this the only member of its cluster. Has no effect on a new directory. */
   readonly forceNewCluster: boolean
-  /** Lets a forced start find out that others are at work; without it, it goes ahead. */
+  /** Lets a forced start check whether other members are running. Without it, there is no check. */
   readonly query?: QueryCluster
   readonly electionTicks: number
   readonly heartbeatTicks: number
   readonly preVote: boolean
-  /** The most bytes of one message between members; 1 MiB when left out. */
+  /** The maximum size of a message between members. Defaults to 1 MiB. */
   readonly maxBytesPerMessage?: number
-  /** Messages of entries on their way to one member; 512 when left out. */
+  /** The maximum number of append messages in flight to one member. Defaults to 512. */
   readonly maxInflightMessages?: number
   /** The simulator lowers these two limits of Raft to reach them. */
   readonly maxInflightBytes?: number
@@ -60,7 +60,7 @@ export interface BootstrapOptions {
   readonly logger: Logger
 }
 
-/** The disk as it was found. */
+/** The storage as recovered from disk. */
 export interface OpenedStorage {
   readonly log: RaftLogStore
   readonly recoveredLog: RecoveredLog
@@ -73,14 +73,14 @@ export interface Bootstrapped {
   readonly checkpoint: Checkpoint
   readonly store: Store
   readonly leases: LeaseTable
-  /** How many the saved index has that was found; undefined when all were read. */
+  /** The number of records in the saved index, or undefined if the index was rebuilt. */
   readonly savedRecords: number | undefined
   readonly raw: RawNode
-  /** The last index of the log: start-up is over when it is applied. */
+  /** The last index of the log. Startup is complete when it is applied. */
   readonly lastIndex: number
-  /** The other members, as far as this one can know before it has heard of them. */
+  /** The other members, as far as they are known before any contact. */
   readonly initialPeers: readonly Peer[]
-  /** The members as a founder was told of them, until a leader settles who they are; else none. */
+  /** The members from a founder's settings until a leader confirms them; otherwise empty. */
   readonly founders: readonly Member[]
 }
 
@@ -89,11 +89,11 @@ export type BootstrapResult =
   /** One sentence for the operator. */
   | { readonly ok: false; readonly message: string }
 
-/** Sizes of Raft's windows, as etcd sets them. */
+/** Raft's flow control limits, with etcd's values. */
 const MAX_BYTES_PER_MESSAGE = 1024 * 1024
 const MAX_INFLIGHT_MESSAGES = 512
 const MAX_UNCOMMITTED_BYTES = 1024 * 1024 * 1024
-/** Ours: etcd bounds the messages alone. */
+/** Quorate's own limit; etcd limits only the number of messages. */
 const MAX_INFLIGHT_BYTES = 64 * 1024 * 1024
 
 export async function bootstrap(
@@ -110,8 +110,8 @@ export async function bootstrap(
   storage.state.setRecordsInUse(image?.recordsInUse ?? 0)
   const { store, leaseOfKey } = await restoreState(backend, checkpoint, image)
   const leases = new LeaseTable(checkpoint.leases, leaseOfKey)
-  // The replay puts again what was deleted behind the checkpoint. If LevelDB had both when a view
-  // opens, the deletion could come to hide the record: see compactor.ts.
+  // The replay rewrites the records that were just deleted after the checkpoint. If LevelDB held
+  // both when a view opens, the deletion could hide the record; see compactor.ts.
   const behind = encodeRevisionParts(checkpoint.revision + 1, 0, false)
   if (backend.hasDeleted) await storage.state.defragment(behind)
   options.logger.info('restored the store from the checkpoint', {
@@ -157,8 +157,8 @@ async function loadOrCreate(storage: OpenedStorage, options: BootstrapOptions): 
 }
 
 /**
- * The checkpoint is written last: a crash before it leaves a directory that has acknowledged
- * nothing, and the next start comes here again.
+ * The checkpoint is written last. A crash before that leaves a directory that has acknowledged
+ * nothing, and the next start creates it again.
  */
 async function create(
   { log, recoveredLog, state }: OpenedStorage,
@@ -213,9 +213,9 @@ async function restart(
 }
 
 /**
- * A crash between the installation of a state and the end of the log before it leaves a log that
- * may not reach that state, or is of another history. To raise the term is safe: no vote of this
- * member in a term it had not written has ever left it.
+ * A crash between installing a snapshot and resetting the log leaves a log that may end before the
+ * snapshot or belong to another history. Raising the term is safe: this member never sends a vote
+ * in a term that it has not persisted.
  */
 async function followInstalled(
   log: RaftLogStore,
@@ -240,7 +240,7 @@ function termAt({ entries }: RecoveredLog, index: number): number | undefined {
   return entries[index - first]?.term
 }
 
-/** What is on disk counts. But an operator who meant another cluster should be told why. */
+/** The identity on disk wins, but the operator may have meant another cluster. */
 function warnOfOtherIdentity(
   { clusterId, memberId }: Checkpoint,
   expected: ClusterIdentity | undefined,
@@ -249,9 +249,9 @@ function warnOfOtherIdentity(
   if (expected === undefined) return
   if (expected.clusterId === clusterId && expected.memberId === memberId) return
   const message =
-    'the data directory is of another member than the one in --initial-cluster, which is ignored: if the ' +
-    'directory is the wrong one, stop at once and correct --data-dir; if the member has a new peer URL, ' +
-    'tell the others by "etcdctl member update"'
+    'the data directory belongs to a different member than the one in --initial-cluster, which is ignored: if the ' +
+    'directory is the wrong one, stop now and correct --data-dir; if the member has a new peer URL, ' +
+    'announce it with "etcdctl member update"'
   logger.warn(message, {
     'cluster-id': clusterId,
     'local-member-id': memberId,
@@ -289,7 +289,7 @@ function otherPeers(
   return members.filter(({ id }) => id !== self).map(({ id, peerUrls }) => ({ id, urls: peerUrls }))
 }
 
-/** Those that vote before any entry is applied. */
+/** Returns the members that vote before any entry is applied. */
 function foundersIn(checkpoint: Checkpoint, log: RecoveredLog): Member[] {
   const founding = log.entries.slice(0, unsettledEnd(checkpoint, log))
   return membershipAtEnd(checkpoint, founding).members
@@ -299,18 +299,19 @@ function maxBytesPerMessage({ maxBytesPerMessage: bytes }: BootstrapOptions): nu
   return bytes ?? MAX_BYTES_PER_MESSAGE
 }
 
-/** Entries between the checkpoint and the end of the log must be there: they were acknowledged. */
+/** Checks that no entry between the checkpoint and the end of the log is missing. */
 function findGap(
   { appliedIndex, appliedTerm, joinedPeers }: Checkpoint,
   { compacted, entries, hardState }: RecoveredLog,
 ): string | undefined {
   const last = entries.at(-1)?.index ?? compacted
-  // A joined member gets its first entries from the leader; a founder has them before its checkpoint.
+  // A joining member gets its first entries from the leader; a founder writes them before its
+  // checkpoint.
   if (last === 0 && joinedPeers === undefined) {
     return 'the Raft log is empty: the entries that founded the cluster are missing'
   }
   if (compacted > appliedIndex) {
-    return `the Raft log starts behind index ${compacted}, but the checkpoint ends at ${appliedIndex}: entries between them are missing`
+    return `the Raft log starts after index ${compacted}, but the checkpoint ends at ${appliedIndex}: entries between them are missing`
   }
   if (last < appliedIndex) {
     return `the Raft log ends at index ${last}, before the checkpoint's ${appliedIndex}: its newest entries are missing`
@@ -346,13 +347,13 @@ function newRawNode(checkpoint: Checkpoint, log: RecoveredLog, options: Bootstra
 }
 
 interface LogBeginning {
-  /** The entry before the first of `entries`, and its term, which log matching needs there. */
+  /** The entry before the first of `entries`, and its term, which log matching needs. */
   readonly snapshotIndex: number
   readonly snapshotTerm: number
   readonly entries: readonly Entry[]
 }
 
-/** Where a log was compacted, its first entry is given up to stand for what is behind it. */
+/** In a compacted log, the first entry stands in for the compacted ones. */
 function beginningOf(checkpoint: Checkpoint, { compacted, entries }: RecoveredLog): LogBeginning {
   const { appliedIndex, appliedTerm } = checkpoint
   const first = entries[0]

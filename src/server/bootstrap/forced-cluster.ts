@@ -1,6 +1,6 @@
 /**
- * --force-new-cluster: the way out when a majority is lost for good. The log of the survivor is
- * taken for committed, and gets entries behind it that leave nobody but this member.
+ * --force-new-cluster: recovers from the permanent loss of a majority. The survivor's whole log is
+ * treated as committed, and entries are appended that remove every other member.
  */
 
 import type { Entry, MemberId } from '../../raft/types.ts'
@@ -12,15 +12,15 @@ import { membershipAtEnd } from './log-membership.ts'
 import type { Member, Membership } from '../apply/membership.ts'
 
 export type StoodAlone =
-  /** As it is on disk now. */
+  /** The log as it now is on disk. */
   | { readonly ok: true; readonly log: RecoveredLog }
   /** One sentence for the operator; nothing was written. */
   | { readonly ok: false; readonly message: string }
 
 /**
- * Disaster recovery: what the log has is kept, all of it, since nobody is left who could say what
- * was committed, and a client may have been told that it was. etcd drops what it does not know to
- * be committed; here a commit index is written with the next append only, so that would lose more.
+ * Keeps the whole log: no member is left to say which entries were committed, and clients may have
+ * been told that they were. etcd drops entries not known to be committed. That would lose more
+ * here, because the commit index is persisted only with the next append.
  */
 export async function standAlone(
   log: RaftLogStore,
@@ -52,7 +52,7 @@ export async function standAlone(
   return { ok: true, log: found }
 }
 
-/** Why a member that its cluster has removed does not start. */
+/** Explains why a removed member does not start. */
 export function removedMessage({ memberId, clusterId }: Checkpoint): string {
   return (
     `member ${memberId} has been permanently removed from cluster ${clusterId}: remove its data ` +
@@ -61,8 +61,8 @@ export function removedMessage({ memberId, clusterId }: Checkpoint): string {
 }
 
 /**
- * Why refuse, where etcd goes ahead: members that run end for good when they hear that they were
- * removed. So a flag that was forgotten in a service file would take down a whole new cluster.
+ * etcd would go ahead here. We refuse, because running members stop permanently when they learn of
+ * their removal, so a flag left in a service file could take down the whole new cluster.
  */
 function runningMessage({ id, peerUrls }: Member): string {
   return (
@@ -73,12 +73,12 @@ function runningMessage({ id, peerUrls }: Member): string {
 
 type ForcedEntries =
   | { readonly ok: true; readonly entries: readonly Entry[] }
-  /** There is nothing that could be kept. */
+  /** The log has no state to keep for this member. */
   | { readonly ok: false; readonly error: 'not-a-member' }
 
 /**
- * What has to follow the log's last entry so that `self` alone is left, with a vote: nothing when
- * that is so already. They are valid in this order: a voter remains at every step.
+ * Returns the entries to append so that `self` is the only member and a voter, or none if it
+ * already is. Their order leaves a voter at every step.
  */
 function entriesToStandAlone(
   self: MemberId,

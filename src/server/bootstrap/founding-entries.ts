@@ -1,8 +1,8 @@
 /**
- * The entries that begin the log of a cluster: as in etcd, its first members, in term 1. Each founder
- * writes them by itself, from its own settings, which may call a member by another name than the
- * others' do. So they are not committed until a leader is elected: its own are the cluster's, and take
- * the place of all others (src/raft/raft-log.ts).
+ * The first entries of a cluster's log: as in etcd, they add the founders in term 1. Each founder
+ * writes them from its own settings, which may name members differently from the others'. They are
+ * therefore not committed until a leader is elected, whose entries replace everyone else's
+ * (src/raft/raft-log.ts).
  */
 
 import { ConfChange_Type as ConfChangeType, encodeConfChange } from '../../codec/quoratepb.ts'
@@ -12,18 +12,18 @@ import type { RecoveredLog } from '../../storage/ports.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
 import type { FoundingMember } from './origin.ts'
 
-/** No leader has it: the first election begins the next one. */
+/** No leader has this term; the first election starts the next one. */
 export const FOUNDING_TERM = 1
 
 export interface FoundingEntries {
   readonly entries: readonly Entry[]
-  /** Up to here they are committed at once. */
+  /** Entries up to this index are committed immediately. */
   readonly commit: number
 }
 
 /**
- * They take each other's place in one message, with the leader's next entry. Where messages are too
- * short for that, and where there is no other member, they are committed as they are.
+ * The leader replaces these entries in one message, together with its next entry. If messages are
+ * too small for that, or there is no other member, they are committed as they are.
  */
 export function foundingEntries(
   members: readonly FoundingMember[],
@@ -44,7 +44,7 @@ export function foundingEntries(
   return { entries, commit: isSettled ? entries.length : 0 }
 }
 
-/** The last of them, if this member has written them and none is known to be committed; else 0. */
+/** Returns the last founding entry if this member wrote it and none is known committed, else 0. */
 export function unsettledEnd(
   { appliedIndex, joinedPeers }: Checkpoint,
   { compacted, entries, hardState }: RecoveredLog,

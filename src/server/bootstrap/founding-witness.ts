@@ -1,9 +1,9 @@
 /**
- * What this process can say to others that are about to found the cluster: whether it has promised
- * anything yet, and with whom it founded it.
+ * Tells other would-be founders whether this process has promised anything yet, and with whom it
+ * founded the cluster.
  *
- * A data directory that is new never becomes so again while its process lives. So two answers of
- * one process, both "new", cover all the time between them.
+ * A data directory never becomes new again while its process lives, so two "new" responses from one
+ * process cover all the time between them.
  */
 
 import type { FoundingAnswer, FoundingQuestion } from '../../peer/newcomer-codec.ts'
@@ -18,8 +18,8 @@ export interface FoundingState {
 }
 
 /**
- * Whether a member that started from `checkpoint` is as new as one without data. A restored one has
- * data before it has a leader. The term of founders is 1, and the first election ends it.
+ * Whether a member that started from `checkpoint` is equivalent to one without data. A restored
+ * member has data before it has a leader. Founders stay in term 1 until the first election.
  */
 export function isStillNew(
   { revision, format }: Checkpoint,
@@ -29,10 +29,10 @@ export function isStillNew(
 }
 
 export class FoundingWitness {
-  /** Stands for this process. */
+  /** Identifies this process. */
   readonly nonce: string
   #state: () => FoundingState | undefined = () => undefined
-  /** All of them were new in one moment, and this process founded the cluster on that. */
+  /** The processes that were all new at one moment, on which basis this one founded the cluster. */
   #founders: readonly string[] = []
 
   constructor(nonce: string) {
@@ -44,7 +44,7 @@ export class FoundingWitness {
     return this.#state()?.isNew === true
   }
 
-  /** From now on `state` tells how things are; undefined while that is not known. */
+  /** Sets the source of the current state, which returns undefined while it is unknown. */
   watch(state: () => FoundingState | undefined): void {
     this.#state = state
   }

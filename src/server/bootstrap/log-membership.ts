@@ -1,6 +1,6 @@
 /**
- * The members of the cluster when a log has been applied to its end, told before it is. Changes
- * that will be refused when they are applied are left out by the same rules.
+ * Predicts the membership after a log is fully applied. Changes that will be rejected when they are
+ * applied are skipped by the same rules.
  */
 
 import type { Entry } from '../../raft/types.ts'
@@ -8,7 +8,7 @@ import type { Checkpoint } from '../apply/checkpoint.ts'
 import { confChangeOf, membershipChange } from '../apply/log-entry.ts'
 import { Membership } from '../apply/membership.ts'
 
-/** `entries` are those of the log; what the checkpoint has is not counted twice. */
+/** Skips the entries that the checkpoint already includes. */
 export function membershipAtEnd(
   checkpoint: Pick<Checkpoint, 'clusterId' | 'membership' | 'appliedIndex'>,
   entries: readonly Entry[],

@@ -1,11 +1,12 @@
 /**
- * Members that SRV records of DNS list, under etcd's names:
+ * Finds members in DNS SRV records, under etcd's names:
  *
- *   _etcd-server-ssl._tcp.DOMAIN    those that speak TLS with each other
- *   _etcd-server._tcp.DOMAIN        those that do not
+ * - `_etcd-server-ssl._tcp.DOMAIN` for peers that use TLS
+ * - `_etcd-server._tcp.DOMAIN` for peers that do not
  *
- * A record has no name for its member. This one knows its own alone, and finds itself by where the
- * record leads. So the cluster is founded under names that all of them see.
+ * Records do not contain member names. A member knows only its own, and finds its record by
+ * address. The cluster is therefore founded with names derived from the records, which all members
+ * see.
  */
 
 import type { SrvRecord } from 'node:dns'
@@ -64,7 +65,7 @@ export async function membersInRecords(
   return { ok: true, members }
 }
 
-/** The first to be known: hosts of others may not be up yet. */
+/** Returns the first match without waiting for other lookups: those hosts may not be up yet. */
 function findOwn(
   urls: readonly string[],
   { peerUrls }: InitialMember,

@@ -1,12 +1,12 @@
 /**
- * Members that find each other in another cluster, under a token that they have in common. Keys and
- * values are etcd's:
+ * Members find each other through another cluster, using a shared token. The keys and values are
+ * etcd's:
  *
- *   /_etcd/registry/TOKEN/_config/size    how many members there are to be, which somebody has put
- *   /_etcd/registry/TOKEN/members/ID      name=url,name=url2, which each member puts for itself
+ * - `/_etcd/registry/TOKEN/_config/size`: the cluster size, put by the operator
+ * - `/_etcd/registry/TOKEN/members/ID`: `name=url,name=url2`, put by each member
  *
- * The first SIZE to register are the members. A key keeps its place when it is put again, so whatever
- * fails is begun anew from the size on, and a member that has crashed comes back to its place.
+ * The first SIZE to register become the members. Putting a key again keeps its position, so any
+ * failure is retried from the start, and a crashed member gets its place back.
  */
 
 import { posix } from 'node:path'
@@ -34,11 +34,11 @@ import { parseMembers, type InitialMember } from '../../config/initial-cluster.t
 import { quoted } from '../../config/texts.ts'
 
 export interface RegistryPorts {
-  /** A client of the other cluster, which begins with another endpoint each time. */
+  /** Connects to the discovery cluster, starting with a different endpoint on each try. */
   readonly connect: (tries: number) => Pick<EtcdClient, 'call' | 'stream' | 'close'>
-  /** Resolves after that time, or at once when the start is given up. */
+  /** Resolves after `ms`, or immediately when startup is aborted. */
   readonly pause: (ms: number) => Promise<void>
-  /** Gives the start up. */
+  /** Aborts startup. */
   readonly signal: AbortSignal
   readonly logger: Logger
 }
@@ -55,14 +55,14 @@ interface Registration {
   readonly member: InitialMember
 }
 
-/** More time would change nothing. */
-class Hopeless extends Error {
-  override readonly name = 'Hopeless'
+/** A failure that retrying cannot fix. */
+class PermanentError extends Error {
+  override readonly name = 'PermanentError'
 }
 
 /** As in etcd, pauses double from 2 seconds up to this power of two. */
 const MAX_DOUBLINGS = 8
-/** The other cluster does not want this member to ask. */
+/** Status codes with which the discovery cluster rejects this member. */
 const REFUSALS: readonly number[] = [
   STATUS.INVALID_ARGUMENT,
   STATUS.PERMISSION_DENIED,
@@ -72,7 +72,7 @@ const REFUSALS: readonly number[] = [
 export class MemberRegistry {
   readonly #folder: string
   readonly #ports: RegistryPorts
-  /** Since the last success. */
+  /** Consecutive failures. */
   #failures = 0
 
   constructor(token: string, ports: RegistryPorts) {
@@ -80,7 +80,7 @@ export class MemberRegistry {
     this.#ports = ports
   }
 
-  /** Registers a member, and resolves when there are as many as there are to be. */
+  /** Registers a member and resolves once the cluster is complete. */
   async join(id: MemberId, self: InitialMember): Promise<FoundMembers> {
     const { connect, pause, signal, logger } = this.#ports
     for (let tries = 0; !signal.aborted; tries++) {
@@ -91,7 +91,7 @@ export class MemberRegistry {
         return { ok: true, members: await this.#join(client, id, self) }
       } catch (error) {
         const isRefused = error instanceof CallError && REFUSALS.includes(error.code)
-        if (error instanceof Hopeless || isRefused) {
+        if (error instanceof PermanentError || isRefused) {
           return { ok: false, message: `failed to join discovery cluster (${reasonOf(error)})` }
         }
         if (signal.aborted) break
@@ -100,7 +100,7 @@ export class MemberRegistry {
         const cause = error instanceof DialError ? error.reason : reasonOf(error)
         // The client's advice names the flags of the commands.
         const reason = cause.replaceAll(/--(?=(?:cacert|cert|key)\b)/g, '--discovery-')
-        logger.warn('the discovery service is asked again', { reason, 'pause-ms': pauseMs })
+        logger.warn('discovery request failed; retrying', { reason, 'pause-ms': pauseMs })
         await pause(pauseMs)
       } finally {
         signal.removeEventListener('abort', giveUp)
@@ -113,7 +113,7 @@ export class MemberRegistry {
   async #join(client: Client, id: MemberId, self: InitialMember): Promise<InitialMember[]> {
     const value = self.peerUrls.map((url) => `${self.name}=${url}`).join(',')
     if (memberIn(value)?.name !== self.name) {
-      throw new Hopeless(`discovery: ${quoted(self.name)} is no name for a list of members`)
+      throw new PermanentError(`discovery: ${quoted(self.name)} is not a valid member name`)
     }
     const size = await this.#readSize(client)
     const path = `${this.#folder}/members/${id}`
@@ -141,16 +141,16 @@ export class MemberRegistry {
     const { records } = await read(client, { key: keyFromText(key) })
     const [found] = records
     const hint = `put the number of members there: ${key}`
-    if (found === undefined) throw new Hopeless(`discovery: size key not found; ${hint}`)
+    if (found === undefined) throw new PermanentError(`discovery: size key not found; ${hint}`)
     const text = Buffer.from(found.value).toString()
     const size = Number(text)
     if (!/^\+?\d+$/.test(text) || size === 0 || !Number.isSafeInteger(size)) {
-      throw new Hopeless(`discovery: size key is bad: ${quoted(text)}; ${hint}`)
+      throw new PermanentError(`discovery: size key is bad: ${quoted(text)}; ${hint}`)
     }
     return size
   }
 
-  /** In the order in which they have registered. */
+  /** Returns the members in order of registration. */
   async #readMembers(
     client: Client,
   ): Promise<{ readonly registrations: readonly Registration[]; readonly revision: number }> {
@@ -164,7 +164,10 @@ export class MemberRegistry {
     const text = Buffer.from(value).toString()
     const member = memberIn(text)
     if (member !== undefined) return { key, member }
-    this.#ports.logger.warn('this is no member in the discovery service', { key, value: text })
+    this.#ports.logger.warn('ignoring an invalid member in the discovery service', {
+      key,
+      value: text,
+    })
     return undefined
   }
 
@@ -196,17 +199,19 @@ async function read(client: Client, request: RangeRequestInput): Promise<Answer>
   return { records: kvs.map((one) => decodeKeyValue(one)), revision: header?.revision ?? 0 }
 }
 
-/** The one that a value names. */
+/** Parses a value that names exactly one member. */
 function memberIn(value: string): InitialMember | undefined {
   const parsed = parseMembers(value)
   return parsed.ok && parsed.members.length === 1 ? parsed.members[0] : undefined
 }
 
-/** Those that come later than the first `size` have no place. */
+/** Throws unless the key is, or would be, among the first `size` registrations. */
 function checkPlace(registrations: readonly Registration[], key: Key, size: number): void {
   const place = registrations.findIndex((one) => one.key === key)
   if ((place < 0 ? registrations.length : place) < size) return
   const names = registrations.slice(0, size).map(({ member }) => member.name)
   const members = names.join(', ')
-  throw new Hopeless(`discovery: cluster is full: it has ${members}; a new one needs a new token`)
+  throw new PermanentError(
+    `discovery: cluster is full: it has ${members}; a new one needs a new token`,
+  )
 }

@@ -1,6 +1,6 @@
 /**
- * How a new member finds the others when its settings do not name them. What is found takes the place of
- * --initial-cluster, and is checked as that is.
+ * Finds the other members when the settings do not list them. The result replaces --initial-cluster
+ * and is validated in the same way.
  */
 
 import { setTimeout as wait } from 'node:timers/promises'
@@ -19,7 +19,7 @@ import { lookUpSrv } from './search-domains.ts'
 
 export interface SearchPorts {
   readonly resolve: ResolveHost
-  /** Gives the search up, which may else wait for other members for ever. */
+  /** Aborts the search, which could otherwise wait forever for other members. */
   readonly signal: AbortSignal
   readonly logger: Logger
 }
@@ -29,7 +29,7 @@ export type SearchResult =
   /** One sentence for the operator. */
   | { readonly ok: false; readonly message: string }
 
-/** `config` has a way to search, and the ports that were bound. */
+/** `config` must have the ports that were actually bound. */
 export async function findMembers(config: Config, ports: SearchPorts): Promise<SearchResult> {
   const { discovery, initialCluster, initialClusterState: state } = config
   if (!initialCluster.ok) return initialCluster
@@ -98,6 +98,6 @@ async function tlsOf({
     const secureContext = clientContext(caFile, certFile, keyFile)
     return { ok: true, tls: { secureContext, rejectUnauthorized } }
   } catch (error) {
-    return { ok: false, message: `cannot speak to --discovery-endpoints: ${reasonOf(error)}` }
+    return { ok: false, message: `cannot connect to --discovery-endpoints: ${reasonOf(error)}` }
   }
 }

@@ -1,11 +1,10 @@
 /**
- * How a member without a data directory comes into a cluster, by its settings and by what the
- * others say. Asked once: from then on its data directory knows.
+ * Decides how a member without a data directory enters a cluster, from its settings and the other
+ * members' responses. This runs once; afterwards the data directory records the result.
  *
- *   --initial-cluster-state new       ids from the URLs and the token; refused when the others
- *                                     know this member as one that was running before; waits
- *                                     while most are in another cluster
- *   --initial-cluster-state existing  ids from the others, found by comparing peer URLs
+ * - `--initial-cluster-state new`: derives ids from the URLs and the token. Fails if the others
+ *   know that this member ran before, and waits while most of them are in another cluster.
+ * - `--initial-cluster-state existing`: gets ids from the others by matching peer URLs.
  */
 
 import type { Logger } from '../../base/ports.ts'
@@ -16,15 +15,15 @@ import { clusterIdOf, memberIdOf } from '../cluster/member-id.ts'
 import type { Member } from '../apply/membership.ts'
 import { leadToSame, type ResolveHost } from './peer-places.ts'
 
-/** A cluster as one of its members tells it. */
+/** A cluster as one of its members describes it. */
 export interface RemoteCluster {
   readonly clusterId: string
   readonly members: readonly Member[]
-  /** Ids that never come back. */
+  /** Ids that can never be used again. */
   readonly removed?: readonly MemberId[]
 }
 
-/** Asks the member behind a peer URL for its cluster. Never rejects. */
+/** Asks the member at a peer URL to describe its cluster. Never rejects. */
 export type QueryCluster = (url: string, timeoutMs: number) => Promise<ClusterAnswer>
 
 export type ClusterAnswer =
@@ -41,13 +40,13 @@ export interface FoundingMember extends Pick<InitialMember, 'name' | 'peerUrls'>
 }
 
 export type Origin =
-  /** One of the first members: all of them, this one included, in any order. */
+  /** A founder. `members` lists all founders, including this one, in any order. */
   | (ClusterIdentity & {
       readonly ok: true
       readonly type: 'founded'
       readonly members: readonly FoundingMember[]
     })
-  /** Added later: the members as they are now, this one included. */
+  /** A member added later. `members` lists the current members, including this one. */
   | (ClusterIdentity & {
       readonly ok: true
       readonly type: 'joined'
@@ -56,17 +55,17 @@ export type Origin =
   /** One sentence for the operator. */
   | { readonly ok: false; readonly message: string }
 
-/** What the settings say about where a member comes from. */
+/** The settings that determine a member's origin. */
 export type OriginConfig = Pick<
   Config,
   'name' | 'initialCluster' | 'initialClusterState' | 'initialClusterToken' | 'maxLearners'
 >
 
-/** As in etcd: whether others are there already is a short question. */
+/** As in etcd, the check for already running members is brief. */
 const FOUNDING_TIMEOUT_MS = 1000
 const JOINING_TIMEOUT_MS = 10_000
 const RUNNING_TIMEOUT_MS = 1000
-/** Rounds of questions between two log lines about the wait. */
+/** Polling rounds between two log lines about the wait. */
 const LOG_ROUNDS = 120
 const START_EXISTING = 'start with --initial-cluster-state existing'
 
@@ -74,7 +73,7 @@ export interface OriginPorts {
   readonly query: QueryCluster
   readonly resolve: ResolveHost
   readonly logger: Logger
-  /** Resolves a little later, with whether the start goes on. */
+  /** Waits briefly, then resolves with whether startup should continue. */
   readonly pause: () => Promise<boolean>
 }
 
@@ -85,8 +84,8 @@ export async function resolveOrigin(config: OriginConfig, ports: OriginPorts): P
 }
 
 /**
- * Why ask: a member that lost its data directory would come back with its old id and an empty log,
- * and could vote what it had acknowledged out of existence.
+ * Checks with the others first: a member that lost its data directory would return with its old id
+ * and an empty log, and its vote could erase entries that it had acknowledged.
  */
 async function resolveFounding(
   { name, initialCluster, initialClusterToken }: OriginConfig,
@@ -104,8 +103,8 @@ async function resolveFounding(
     if (known.some(({ id, clientUrls }) => id === founded.memberId && clientUrls.length > 0)) {
       return { ok: false, message: bootstrappedMessage(founded.memberId) }
     }
-    // Members of another cluster never help to found this one. Nothing is written while they are
-    // too many, so the operator can still choose to join them.
+    // Members of another cluster cannot help found this one. Nothing is written while there are too
+    // many of them, so the operator can still choose to join them.
     const urls = [...clusters.keys()].filter(
       (url) => clusters.get(url)?.clusterId !== founded.clusterId,
     )
@@ -130,7 +129,7 @@ async function resolveFounding(
   }
 }
 
-/** The clusters of the members that answer, by URL. */
+/** Returns the cluster of each member that responds, by URL. */
 async function askAll(
   urls: readonly string[],
   { query, logger }: OriginPorts,
@@ -144,7 +143,7 @@ async function askAll(
   return new Map((await Promise.all(asked)).flat())
 }
 
-/** `formerId` is the member that the other cluster has at this member's URL. */
+/** `formerId` is the other cluster's member at this member's URL. */
 function waitingMessage(
   name: string,
   listed: readonly InitialMember[],
@@ -166,7 +165,7 @@ function bootstrappedMessage(id: MemberId): string {
   )
 }
 
-/** What is wrong when this member does not advertise what the list says of it. */
+/** Returns an error message if this member's advertised URLs differ from those in the list. */
 export async function advertisingProblem(
   { doubt }: Extract<InitialCluster, { ok: true }>,
   resolve: ResolveHost,
@@ -176,15 +175,15 @@ export async function advertisingProblem(
   return isSame ? undefined : doubt.message
 }
 
-/** `initialCluster` must be all members as the cluster knows them, by their peer URLs. */
+/** `initialCluster` must list every member of the cluster by its peer URLs. */
 export async function resolveJoin(
   { name, initialCluster, maxLearners }: OriginConfig,
   { query, resolve, logger }: OriginPorts,
 ): Promise<Origin> {
   if (!initialCluster.ok) return initialCluster
   const { members } = initialCluster
-  // All at once, and the first that fits: one that is gone must not hold up the others, and one
-  // that lags may not know yet that this member was added.
+  // Query all at once and take the first match: a member that is down must not delay startup, and
+  // one that lags may not know yet that this member was added.
   const origin = await firstGood(
     otherPeerUrls(name, members).map(async (url) => {
       const answer = await query(url, JOINING_TIMEOUT_MS)
@@ -204,7 +203,7 @@ export async function resolveJoin(
   return { ok: false, message }
 }
 
-/** The first good one to come; if there is none, the first bad one. */
+/** Resolves with the first success or, if there is none, the first failure. */
 function firstGood(asked: readonly Promise<Origin | undefined>[]): Promise<Origin | undefined> {
   return new Promise((resolve) => {
     let bad: Origin | undefined
@@ -242,8 +241,7 @@ async function joinOf(
 }
 
 /**
- * One of `members` that is at work in this cluster now, as far as they answer. Those that do not
- * may be at work all the same.
+ * Returns one of `members` that responds as part of this cluster. The others may be running too.
  */
 export async function findRunning(
   members: readonly Member[],
@@ -261,7 +259,7 @@ export async function findRunning(
   return members.find((_member, i) => found[i])
 }
 
-/** The ids that this member would have in a new cluster. Undefined when the settings do not say. */
+/** Returns this member's ids in a new cluster, or undefined if the settings do not define them. */
 export function identityBySettings({
   name,
   initialCluster,
@@ -273,7 +271,7 @@ export function identityBySettings({
   return { clusterId, memberId }
 }
 
-/** The first members of a new cluster, with the ids that follow from their URLs and the token. */
+/** Returns the founders of a new cluster, with ids derived from their URLs and the token. */
 export function founding(
   name: string,
   initialMembers: readonly InitialMember[],
@@ -289,7 +287,7 @@ export function founding(
   return { ok: true, type: 'founded', clusterId, memberId, members }
 }
 
-/** In order, as etcd asks them. */
+/** Sorted, which is the order in which etcd queries them. */
 function otherPeerUrls(name: string, members: readonly InitialMember[]): string[] {
   return members
     .filter((member) => member.name !== name)
@@ -297,7 +295,7 @@ function otherPeerUrls(name: string, members: readonly InitialMember[]): string[
     .toSorted()
 }
 
-/** The command that makes a member of whoever is none. */
+/** Returns a hint with the command that adds this member to the cluster. */
 export function addHint(name: string, members: readonly InitialMember[]): string {
   const { peerUrls = [] } = members.find((member) => member.name === name) ?? {}
   return `add this member with etcdctl member add ${name} --learner --peer-urls=${peerUrls.join()}`
@@ -307,7 +305,7 @@ type Paired =
   | { readonly ok: true; readonly memberId: MemberId }
   | { readonly ok: false; readonly reason: string }
 
-/** Each member of the cluster must be one of the list, by all of its peer URLs. */
+/** Matches each member of the cluster to one in the list, by all of its peer URLs. */
 async function pair(
   name: string,
   local: readonly InitialMember[],
@@ -329,12 +327,12 @@ async function pair(
     }
     if (match.name === name) memberId = id
   }
-  // Then two of the cluster's members have the same URLs, and one of the list is none of them.
+  // This happens when two cluster members have the same URLs, leaving a listed one unmatched.
   if (memberId === undefined) return { ok: false, reason: 'PeerURLs: no match found for itself' }
   return { ok: true, memberId }
 }
 
-/** In the form of etcd's message, shorter. */
+/** A shorter form of the description in etcd's message. */
 function show({ clusterId, members }: RemoteCluster): string {
   const shown = members.map(({ id, name, peerUrls }) => {
     return `{ID:${id} Name:${name} PeerURLs:[${peerUrls.join(' ')}]}`

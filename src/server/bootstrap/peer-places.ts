@@ -1,6 +1,6 @@
 /**
- * Whether URLs lead to the same places. As in etcd, a member may be listed by its name and advertise
- * its address, or the reverse: names are resolved, and then compared.
+ * Checks whether URLs refer to the same addresses. As in etcd, a member may be listed by name and
+ * advertise its address, or the reverse, so names are resolved before comparing.
  */
 
 import { lookup } from 'node:dns/promises'
@@ -9,10 +9,10 @@ import type { Logger } from '../../base/ports.ts'
 import { comparableUrl, hasName, hostOf } from '../../config/server-url.ts'
 import { delay } from '../turn.ts'
 
-/** The addresses of a host; none when it is not known. Never rejects. */
+/** Returns a host's addresses, or none if it is unknown. Never rejects. */
 export type ResolveHost = (host: string) => Promise<readonly string[]>
 
-/** A name may be told to the name service only when its container has started: so long as in etcd. */
+/** A container's name may not resolve until it has started. Retry for as long as etcd does. */
 const LOOKUPS_MAX = 30
 const LOOKUP_PAUSE_MS = 1000
 
@@ -27,7 +27,7 @@ export async function leadToSame(
   return haveCounterparts(here, there) && haveCounterparts(there, here)
 }
 
-/** As far as the name service knows now. */
+/** Looks the host up once, without retrying. */
 export async function lookUpHost(host: string): Promise<readonly string[]> {
   const found = await lookup(host, { all: true }).catch(() => [])
   return found.map(({ address }) => address)
@@ -55,7 +55,7 @@ function haveCounterparts(
   return urls.every((places) => others.some((other) => places.some((one) => other.includes(one))))
 }
 
-/** For each URL all the ways to write it with an address. */
+/** Returns each URL as written, plus one variant for each address of its host. */
 function placesOf(
   urls: readonly string[],
   resolve: ResolveHost,

@@ -1,19 +1,19 @@
 /**
- * Where a member without data comes from when it may have had some: --rejoin-after-loss.
+ * --rejoin-after-loss: decides how a member starts when it has no data but may have had some.
  *
- *     all others are new as well ──────────► founds the cluster with them
- *     one of them founded it with this one ► founds it, too
- *     the cluster knows it by name ────────► has itself taken out, and in again as a learner
- *     else ────────────────────────────────► asks again
+ * - All others are new too: it founds the cluster with them.
+ * - One of them founded the cluster with this process: it founds it too.
+ * - The cluster knows it: it asks to be removed and added again as a learner.
+ * - Otherwise it retries.
  *
- * Why it waits for all others before it founds: its id follows from its URLs. If it had been at
- * work under that id, it could vote what it has acknowledged out of existence, and who is silent may
- * be the one that knows. All are new in one moment when each says so twice; then nothing that this
- * id has ever promised is left anywhere.
+ * It waits for all others before founding because its id is derived from its URLs. If it had run
+ * under that id before, its vote could erase entries that it acknowledged, and a silent member may
+ * be the one that knows. When each member reports twice that it is new, all were new at one moment,
+ * so no earlier promise of this id survives anywhere.
  *
- * Why a new id is safe: the old one is removed through the leader's log, for which a majority
- * without it is needed, and a removed id never comes back. The new one has no vote until it has
- * caught up. While too many have lost their data there is no majority, so nothing happens.
+ * A new id is safe: removing the old one takes a majority without it, and a removed id never
+ * returns. The new id cannot vote until it has caught up. While too many members have lost their
+ * data, there is no majority and nothing happens.
  */
 
 import type { NewcomerAnswer, NewcomerQuestion } from '../../peer/newcomer-codec.ts'
@@ -31,7 +31,7 @@ import {
 } from './origin.ts'
 import { leadToSame } from './peer-places.ts'
 
-/** Undefined when no answer came. Never rejects. */
+/** Resolves with undefined if there is no response. Never rejects. */
 export type AskAsNewcomer = (
   url: string,
   question: NewcomerQuestion,
@@ -45,25 +45,25 @@ export interface RejoinPorts extends OriginPorts {
 
 type Founding = ReturnType<typeof founding>
 
-/** What one of the others says of itself. */
-interface Sight {
+/** Another member's report about itself. */
+interface Report {
   readonly url: string
   readonly answer: Extract<NewcomerAnswer, { type: 'founding' }>
 }
 
 const LOOK_TIMEOUT_MS = 1000
 const QUERY_TIMEOUT_MS = 5000
-/** Two entries are to be committed, and the leader may change meanwhile. */
+/** Long enough to commit two entries, with a leader change in between. */
 const READMISSION_TIMEOUT_MS = 20_000
-/** Between two lines about what is waited for, in rounds. */
-const TELL_ROUNDS = 40
+/** Polling rounds between two log lines about the wait. */
+const LOG_ROUNDS = 40
 
 export class Rejoin {
   readonly #config: OriginConfig
   readonly #ports: RejoinPorts
-  /** Under which the cluster has known this member, as far as it has said so. */
+  /** This member's previous id, once the cluster has reported it. */
   #formerId: MemberId | undefined
-  #toldReason = ''
+  #loggedReason = ''
 
   constructor(config: OriginConfig, ports: RejoinPorts) {
     this.#config = config
@@ -81,29 +81,29 @@ export class Rejoin {
     const others = initialCluster.members.filter((member) => member.name !== name)
     let before: readonly string[] = []
     for (let round = 0; ; round++) {
-      const sights = await this.#lookAt(others, founded.clusterId)
-      const founders = foundersAmong(sights, others.length, this.#ports.witness.nonce)
+      const reports = await this.#poll(others, founded.clusterId)
+      const founders = foundersAmong(reports, others.length, this.#ports.witness.nonce)
       const wereNew = founders !== undefined && founders.join() === before.join()
-      if (mayFound && (wereNew || sights.some(({ answer }) => answer.knowsAsker))) {
+      if (mayFound && (wereNew || reports.some(({ answer }) => answer.knowsAsker))) {
         this.#ports.witness.onFounded(founders ?? [])
         return founded
       }
       before = founders ?? []
-      const atWork = sights.filter(({ answer }) => !answer.isNew)
-      const origin = await this.#returnTo(atWork, founded)
+      const running = reports.filter(({ answer }) => !answer.isNew)
+      const origin = await this.#returnTo(running, founded)
       if (origin !== undefined) return origin
-      if (round % TELL_ROUNDS === 1) this.#tellWait(others, sights)
+      if (round % LOG_ROUNDS === 1) this.#logWait(others, reports)
       if (!(await this.#ports.pause())) return { ok: false, message: 'the start was given up' }
     }
   }
 
-  /** What those members say that answer. */
-  async #lookAt(others: readonly InitialMember[], clusterId: string): Promise<Sight[]> {
+  /** Collects reports from the members that respond. */
+  async #poll(others: readonly InitialMember[], clusterId: string): Promise<Report[]> {
     const { ask, witness } = this.#ports
     const question = { type: 'founding', clusterId, nonce: witness.nonce } as const
     const urls = others.flatMap(({ peerUrls }) => peerUrls)
     const answers = await Promise.all(urls.map((url) => ask(url, question, LOOK_TIMEOUT_MS)))
-    const seen = new Map<string, Sight>()
+    const seen = new Map<string, Report>()
     for (const [i, url] of urls.entries()) {
       const answer = answers[i]
       // A member may have several URLs; one process counts once.
@@ -112,12 +112,12 @@ export class Rejoin {
     return [...seen.values()]
   }
 
-  /** Into the cluster of one of them that is at work. */
-  async #returnTo(atWork: readonly Sight[], founded: Founding): Promise<Origin | undefined> {
+  /** Tries to rejoin the cluster of one of the running members. */
+  async #returnTo(running: readonly Report[], founded: Founding): Promise<Origin | undefined> {
     const { query } = this.#ports
     const { peerUrls = [] } = founded.members.find(({ id }) => id === founded.memberId) ?? {}
     let strangers = 0
-    for (const { url } of atWork) {
+    for (const { url } of running) {
       const described = await query(url, QUERY_TIMEOUT_MS)
       if (!described.ok) continue
       const { cluster } = described
@@ -134,20 +134,20 @@ export class Rejoin {
       const question = { type: 'readmission', formerId, name, peerUrls } as const
       const answer = await this.#ports.ask(url, question, READMISSION_TIMEOUT_MS)
       if (answer?.type !== 'readmitted') {
-        this.#tellRefusal(url, formerId, answer?.type === 'refused' ? answer.reason : 'no answer')
+        this.#logRefusal(url, formerId, answer?.type === 'refused' ? answer.reason : 'no answer')
         continue
       }
       const after = await query(url, QUERY_TIMEOUT_MS)
-      if (!after.ok) continue // asked again, it replaces the one that has just been added
+      if (!after.ok) continue // a retry replaces the member that was just added
       return joined(after.cluster, answer.memberId)
     }
-    const isUnknown = strangers > 0 && strangers === atWork.length
+    const isUnknown = strangers > 0 && strangers === running.length
     return isUnknown ? { ok: false, message: this.#unknownMessage(peerUrls) } : undefined
   }
 
   /**
-   * Whether each other member says that this one has never been at work. Who lags may not have heard of
-   * it, and could lead with its vote, without what it had acknowledged.
+   * Whether every other member confirms that this one has never run. A lagging member may not know
+   * that it has, and could win with its vote while lacking entries that it acknowledged.
    */
   async #isNewToAll({ members }: RemoteCluster, id: MemberId): Promise<boolean> {
     const urlsOfOthers = members.filter((one) => one.id !== id).map(({ peerUrls }) => peerUrls)
@@ -163,7 +163,7 @@ export class Rejoin {
     return areSure.every(Boolean)
   }
 
-  /** The id under which the cluster knows this member. */
+  /** Finds the id by which the cluster knows this member. */
   async #formerIn(
     { members, removed = [] }: RemoteCluster,
     foundingId: MemberId,
@@ -171,11 +171,11 @@ export class Rejoin {
   ): Promise<{ readonly id: MemberId; readonly isExpected: boolean } | undefined> {
     for (const { id, name, isLearner, peerUrls: known } of members) {
       if (!(await leadToSame(peerUrls, known, this.#ports.resolve))) continue
-      // A voter that was added and has never been at work: the cluster may not go on without it.
+      // A voter that was added but never started: the cluster may have no quorum without it.
       this.#formerId = id
       return { id, isExpected: name === '' && !isLearner }
     }
-    // It was taken out, and whoever was to take it in again is gone.
+    // It was removed, and the leader failed before adding it again.
     const id = [this.#formerId, foundingId].find(
       (one) => one !== undefined && removed.includes(one),
     )
@@ -188,10 +188,10 @@ export class Rejoin {
     return `${name} is not a member of the cluster that answers: ${hint}`
   }
 
-  /** Once for each reason: it is asked for several times a second. */
-  #tellRefusal(address: string, formerId: MemberId, reason: string): void {
-    if (reason === this.#toldReason) return
-    this.#toldReason = reason
+  /** Logs each reason once, because the request is retried several times a second. */
+  #logRefusal(address: string, formerId: MemberId, reason: string): void {
+    if (reason === this.#loggedReason) return
+    this.#loggedReason = reason
     this.#ports.logger.warn('this member has no data, and the cluster has not replaced it yet', {
       'former-member-id': formerId,
       address,
@@ -199,8 +199,8 @@ export class Rejoin {
     })
   }
 
-  #tellWait(others: readonly InitialMember[], sights: readonly Sight[]): void {
-    const answering = sights.map(({ url }) => url)
+  #logWait(others: readonly InitialMember[], reports: readonly Report[]): void {
+    const answering = reports.map(({ url }) => url)
     const silent = others.filter(({ peerUrls }) => !peerUrls.some((url) => answering.includes(url)))
     if (silent.length === 0) return
     this.#ports.logger.warn(
@@ -211,14 +211,14 @@ export class Rejoin {
   }
 }
 
-/** The processes of all others, if each of them is new. */
+/** Returns the nonces of all other members if every one of them is new. */
 function foundersAmong(
-  sights: readonly Sight[],
+  reports: readonly Report[],
   count: number,
   own: string,
 ): readonly string[] | undefined {
-  const areNew = sights.length === count && sights.every(({ answer }) => answer.isNew)
-  const nonces = sights.map(({ answer }) => answer.nonce).toSorted()
+  const areNew = reports.length === count && reports.every(({ answer }) => answer.isNew)
+  const nonces = reports.map(({ answer }) => answer.nonce).toSorted()
   return areNew && !nonces.includes(own) ? nonces : undefined
 }
 

@@ -14,7 +14,7 @@ export async function lookUpSrv(name: string): Promise<readonly SrvRecord[]> {
   return firstRecords(namesToTry(name, resolvConf, hostname()), resolveSrv)
 }
 
-/** In the order of resolv.conf(5). `host` gives the search domain when the file names none. */
+/** Follows resolv.conf(5). `host` supplies the search domain when the file has none. */
 export function namesToTry(name: string, resolvConf: string, host: string): readonly string[] {
   if (name.endsWith('.')) return [name]
   let domains = /\.(.+)/.exec(host)?.slice(1) ?? []

@@ -1,6 +1,6 @@
 /**
- * From a member that has its disk to one that serves: it finds a leader, catches up with its log,
- * and tells the cluster its name and URLs. Clients are served when that is applied.
+ * Takes a bootstrapped member into service: it finds a leader, replays its log, and publishes its
+ * name and URLs to the cluster. Clients are served once that entry is applied.
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
@@ -24,20 +24,20 @@ export interface StartupPorts {
 }
 
 export interface StartupOptions {
-  /** The cluster that this member looks for is another one: it can never join it. */
+  /** Called when the peers belong to another cluster, which this member can never join. */
   readonly onForeign: () => void
   readonly name: string
   readonly advertiseClientUrls: readonly Pick<ServerUrl, 'href'>[]
   readonly heartbeatIntervalMs: number
   readonly electionTimeoutMs: number
-  /** The first election comes sooner. */
+  /** Starts the first election sooner. */
   readonly initialElectionTickAdvance: boolean
-  /** The last index of the log as it was found. */
+  /** The last index of the log at startup. */
   readonly replayTo: number
 }
 
-/** In election timeouts: by then a majority that runs has a leader. */
-const PATIENCE = 5
+/** Election timeouts to wait before warning. A running majority has a leader by then. */
+const WARN_AFTER_TIMEOUTS = 5
 
 export class Startup {
   readonly #ports: StartupPorts
@@ -54,15 +54,15 @@ export class Startup {
   }
 
   /**
-   * All members that answer are of another cluster. That counts while this one has not started and
-   * knows no leader: later on it has a cluster, whatever others say.
+   * Called when every responding member belongs to another cluster. This matters only during
+   * startup and without a leader; afterwards this member has a cluster, whatever others say.
    */
   onForeign(): void {
     const { raftNode } = this.#ports
     if (!this.#isOver && raftNode.leader === NO_MEMBER) this.#options.onForeign()
   }
 
-  /** Resolves when there is a leader, and everything that was in the log at start is applied. */
+  /** Resolves when there is a leader and the log found at startup is applied. */
   async replay(): Promise<void> {
     const { logger, clock, applier, raftNode } = this.#ports
     const { replayTo } = this.#options
@@ -90,12 +90,12 @@ export class Startup {
   }
 
   /**
-   * Called at every heartbeat. When the first of the others can be reached, nobody need wait for a
-   * whole election timeout for a leader that may not exist. One that does has a heartbeat's time
-   * to show itself.
+   * Called on every heartbeat. Once the first peer is reachable, skips most of the election
+   * timeout, since there may be no leader. An existing leader still has one heartbeat to show
+   * itself.
    */
   tick(): void {
-    this.#tellOfWaiting()
+    this.#warnOfWaiting()
     const { raftNode, peers } = this.#ports
     const { initialElectionTickAdvance, electionTimeoutMs, heartbeatIntervalMs } = this.#options
     if (!initialElectionTickAdvance || !peers.takeFirstConnection()) return
@@ -103,11 +103,11 @@ export class Startup {
     raftNode.advanceTicks(Math.ceil(electionTimeoutMs / heartbeatIntervalMs) - 2)
   }
 
-  /** Clients wait meanwhile: without a word it would look as if the server hung. */
-  #tellOfWaiting(): void {
+  /** Explains the wait; otherwise the server would appear to hang. */
+  #warnOfWaiting(): void {
     const { raftNode, logger } = this.#ports
     const { electionTimeoutMs, heartbeatIntervalMs } = this.#options
-    const limitMs = PATIENCE * electionTimeoutMs
+    const limitMs = WARN_AFTER_TIMEOUTS * electionTimeoutMs
     if (this.#isOver || raftNode.leader !== NO_MEMBER || this.#leaderlessMs >= limitMs) return
     this.#leaderlessMs += heartbeatIntervalMs
     if (this.#leaderlessMs < limitMs) return
@@ -121,7 +121,7 @@ export class Startup {
     )
   }
 
-  /** Tells the cluster this member's name and URLs, and the version if nobody has yet. */
+  /** Publishes this member's name and URLs, and the cluster version if it is not set yet. */
   async publish(): Promise<void> {
     const { logger, applier, raftNode } = this.#ports
     const { name, advertiseClientUrls } = this.#options
@@ -150,7 +150,7 @@ export class Startup {
     this.#isStopped = true
   }
 
-  /** A lone voter has nobody to wait for. In a new log its own entry makes it a voter first. */
+  /** A single voter need not wait. In a new log, its own entry must first make it a voter. */
   #campaignIfAlone(): void {
     const { applier, raftNode } = this.#ports
     if (this.#hasCampaigned || raftNode.leader !== NO_MEMBER) return
@@ -160,7 +160,7 @@ export class Startup {
     raftNode.campaign()
   }
 
-  /** What the log ended in at the start may be replaced by less: then it ends where it does now. */
+  /** A leader may truncate the log found at startup, so compare with its current end too. */
   #isReplayed(): boolean {
     const { applier, raftNode } = this.#ports
     if (this.#onReplayed === undefined || raftNode.leader === NO_MEMBER) return false
@@ -168,12 +168,12 @@ export class Startup {
     return applier.appliedIndex >= end
   }
 
-  /** For what is idempotent and must happen. */
+  /** Only for idempotent requests. */
   async #proposeUntilApplied(request: ProposedRequest): Promise<void> {
     for (;;) {
       const outcome = await this.#ports.proposer.propose(request, SERVER, 'upkeep')
       if (outcome.ok || this.#isStopped) return
-      this.#ports.logger.warn('publishing is tried again', { reason: outcome.error })
+      this.#ports.logger.warn('failed to publish this member; retrying', { reason: outcome.error })
       await delay(this.#options.heartbeatIntervalMs)
     }
   }

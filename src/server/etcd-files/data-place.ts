@@ -1,6 +1,6 @@
 /**
- * Where a server's data are below --data-dir: there, or beside the files of an etcd whose place the
- * server has taken.
+ * Locates the server's data: in --data-dir itself, or next to the files of an etcd that the server
+ * has taken over.
  *
  *   <data-dir>/member/{wal,snap}   etcd's, untouched
  *   <data-dir>/quorate/            a data directory like any other
@@ -13,14 +13,14 @@ import type { StorageFailure } from '../../storage/failure.ts'
 
 const BESIDE_ETCD = 'quorate'
 /**
- * What a member has that was made from an etcd's. Without it, a folder of that name is the data
- * directory of another server, which somebody has put there.
+ * Marks a member that was created from etcd's files. Without it, a `quorate` folder is just another
+ * server's data directory.
  */
 export const TAKEN_OVER_FILE = 'taken-over'
 
 export type DataPlace = { readonly ok: true; readonly path: string } | StorageFailure
 
-/** Takes over what an etcd has left, when that has not happened yet. */
+/** Takes over etcd's files first, if there are any and that has not happened yet. */
 export async function findDataPlace(
   dataDirectory: string,
   logger: Logger,
@@ -33,7 +33,7 @@ export async function findDataPlace(
   if (!ofEtcd.includes('wal') && !ofEtcd.includes('snap')) {
     return { ok: true, path: isTakenOver ? beside : dataDirectory }
   }
-  // This server's data are there too: whoever opens the directory says what to move away.
+  // Quorate's data is there too. Opening the directory reports what to move away.
   if (ofEtcd.includes('format')) return { ok: true, path: dataDirectory }
   const { hasRunSince, takeOverEtcd } = await import('./etcd-takeover.ts')
   if (!isTakenOver) {
@@ -43,7 +43,7 @@ export async function findDataPlace(
   if (!hasRunSince(root, beside)) return { ok: true, path: beside }
   const message =
     `the etcd in ${root} has run again since it was taken over: remove ${beside} to take it over ` +
-    `anew, or move ${join(root, 'member')} away to go on without what it has written`
+    `again, or move ${join(root, 'member')} away to continue without its later writes`
   return { ok: false, error: 'foreign', message }
 }
 

@@ -1,4 +1,4 @@
-/** Users, roles and permissions in the words of etcd's buckets `auth`, `authUsers` and `authRoles`. */
+/** Converts users and roles to and from etcd's buckets `auth`, `authUsers` and `authRoles`. */
 
 import {
   INITIAL_AUTH_STATE,

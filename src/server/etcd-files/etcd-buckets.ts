@@ -1,9 +1,9 @@
 /**
- * The state of a member in the words of etcd's backend: buckets of records, each as etcd has it on
- * disk. The bucket `key` is not here: its records are the state store's own, byte for byte.
+ * Encodes a member's state as the buckets of etcd's backend. The `key` bucket is not built here:
+ * its records are identical to the state store's.
  *
- * Why the bucket `cluster` is empty: an etcd of an earlier version than the one it names would not
- * start. The members that are made from a snapshot agree on their version anew.
+ * The `cluster` bucket is empty because an etcd older than the version stored there would not
+ * start. Members restored from a snapshot negotiate their version again.
  */
 
 import type { BackendRecord } from '../../base/ports.ts'
@@ -19,13 +19,13 @@ import { authRecords, roleRecord, userRecord } from './etcd-auth.ts'
 
 export interface EtcdBucket {
   readonly name: string
-  /** In the order of their keys. */
+  /** Sorted by key. */
   readonly records: readonly BackendRecord[]
 }
 
 const NOTHING = new Uint8Array(0)
 
-/** All buckets but `key`, in no order. */
+/** Returns all buckets except `key`, unsorted. */
 export function etcdBuckets(checkpoint: Checkpoint): EtcdBucket[] {
   const { membership, leases, alarms, auth } = checkpoint
   const buckets = {
@@ -48,7 +48,7 @@ export function etcdBuckets(checkpoint: Checkpoint): EtcdBucket[] {
   }))
 }
 
-/** A compaction that is not finished is finished by the etcd that starts from this. */
+/** An etcd that starts from this snapshot completes any unfinished compaction. */
 function metaRecords(checkpoint: Checkpoint): BackendRecord[] {
   const { appliedIndex, appliedTerm, confState } = checkpoint
   const { compactedRevision, finishedCompactRevision } = checkpoint
@@ -70,7 +70,7 @@ function leaseRecord({ id, ttl, remainingTtl }: LeaseState): BackendRecord {
   return { key: uint64Bytes(id), value: encodeLease({ id, ttl, remainingTtl }) }
 }
 
-/** Numbers of 64 bits: JSON.stringify would round them. */
+/** Builds the JSON by hand, because JSON.stringify would round 64-bit ids. */
 function memberJson({ id, name, peerUrls, clientUrls, isLearner }: Member): string {
   const rest = {
     peerURLs: peerUrls,

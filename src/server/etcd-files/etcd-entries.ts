@@ -1,7 +1,7 @@
 /**
- * Entries of etcd's log as entries of this server's, to be applied like any other: what an entry
- * comes to is decided then, as etcd would have decided it. The index stays, so an entry without a
- * meaning here becomes one without a request.
+ * Converts entries of etcd's log to Quorate's format, to be applied like any other with the result
+ * that etcd would have reached. Indexes are preserved, so an entry that means nothing here becomes
+ * an empty one.
  */
 
 import { decodeEtcdEnvelope, decodeEtcdRequest, type EtcdRequest } from '../../codec/etcdpb.ts'
@@ -27,7 +27,7 @@ const V3_FIELDS = [
 /** The fields of a request of the v2 API, which has no header. */
 const V2_FIELDS = [[1, 17]] as const
 
-/** The refusal of anything in the log that a later etcd may have written. */
+/** Returns the error for log contents that a later etcd may have written. */
 export function unknownKind(what: string): EtcdStateError {
   return new EtcdStateError(
     `${what} is of a kind that this server does not know: start that etcd again, save a snapshot ` +
@@ -35,7 +35,7 @@ export function unknownKind(what: string): EtcdStateError {
   )
 }
 
-/** Changes of members are not among them: the caller has looked at those. */
+/** Membership changes become empty entries; the caller handles those. */
 export function convertEntry({ type, index, term, data }: WalEntry): Entry {
   const isRequest = type === EntryType.NORMAL && data.length > 0
   return { index, term, type: 'EntryNormal', data: isRequest ? convertData(data, index) : NOTHING }
@@ -51,7 +51,7 @@ function convertData(data: Uint8Array, index: number): Uint8Array {
     const request = requestOf(decodeEtcdRequest(data), index)
     if (request === undefined) return NOTHING
     const { username, authRevision } = header
-    // An expired lease is revoked in nobody's name.
+    // An expired lease is revoked without a user name.
     return encodeInternalRequest({ username, authRevision, isInternal: username === '', request })
   } catch (error) {
     if (!(error instanceof CodecError)) throw error
@@ -59,7 +59,7 @@ function convertData(data: Uint8Array, index: number): Uint8Array {
   }
 }
 
-/** Undefined for what changes no state that is kept here: versions, attributes, lease checkpoints. */
+/** Returns undefined for requests that are skipped: versions, attributes and lease checkpoints. */
 function requestOf(request: EtcdRequest, index: number): InternalRequestInput['request'] {
   const { put, deleteRange, txn, compaction, leaseGrant, leaseRevoke, alarm } = request
   if (put !== undefined) return { case: 'put', value: put }
@@ -90,7 +90,9 @@ function hasOnlyFields(data: Uint8Array, known: readonly (readonly [number, numb
   return true
 }
 
-/** etcd refuses an empty operation before it reaches the log, so one that looks empty is new. */
+/**
+ * etcd rejects empty operations before logging them, so one that decodes as empty is a new kind.
+ */
 function hasUnknownOperation({ success, failure }: TxnRequest): boolean {
   return [...success, ...failure].some(
     ({ request }) =>

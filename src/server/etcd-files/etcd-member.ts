@@ -1,6 +1,6 @@
 /**
- * What a stopped etcd has on its disk: who it is, where its log ends, and what of the log its
- * database does not contain yet.
+ * Reads a stopped etcd's identity, the end of its log, and the entries that its database does not
+ * contain yet.
  *
  *   log:       1 ·········· consistent index ────────── last entry
  *   database:  all of it up to there          `entries`
@@ -23,19 +23,19 @@ export interface EtcdLog {
   readonly memberId: string
   readonly clusterId: string
   readonly term: number
-  /** The term of the last entry that the database contains; 0 when the log does not reach back. */
+  /** The term of the last entry in the database, or 0 if the log does not go back that far. */
   readonly appliedTerm: number
-  /** Behind the database, without a gap. */
+  /** The entries after the database's consistent index, without gaps. */
   readonly entries: readonly WalEntry[]
-  /** All changes of members, when the log begins with its first entry. */
+  /** All membership changes, if the log goes back to its first entry. */
   readonly changes: readonly WalEntry[] | undefined
 }
 
-/** Throws an EtcdStateError when the log is damaged, or lacks what the database needs. */
+/** Throws an EtcdStateError if the log is damaged or lacks entries that the database needs. */
 export function readEtcdLog(folder: string, consistentIndex: number): EtcdLog {
   const files = existsSync(folder) ? walFiles(readdirSync(folder)) : []
   if (files.length === 0) {
-    throw new EtcdStateError(`it has no log in ${folder}; --wal-dir tells of another place`)
+    throw new EtcdStateError(`it has no log in ${folder}; use --wal-dir if it is elsewhere`)
   }
   const reader = new WalReader()
   const log = new LogEnd(consistentIndex)
@@ -51,7 +51,7 @@ export function readEtcdLog(folder: string, consistentIndex: number): EtcdLog {
   return log.finish()
 }
 
-/** Gathers entries; one whose index was there before replaces that one and all behind it. */
+/** Collects entries. One with a repeated index replaces that entry and all later ones. */
 class LogEnd {
   identity = { memberId: '', clusterId: '' }
   term = 0
@@ -76,7 +76,7 @@ class LogEnd {
     this.#firstIndex = Math.min(this.#firstIndex, index)
     this.#lastIndex = index
     if (index === this.#consistentIndex) this.#appliedTerm = term
-    // Bytes of their own: the file that they are in is let go of.
+    // Copy the data, so that the file's buffer can be freed.
     const kept = { ...entry, data: new Uint8Array(entry.data) }
     if (type !== EntryType.NORMAL) this.#changes.push(kept)
     if (index > this.#consistentIndex) this.#entries.push(kept)
@@ -87,7 +87,7 @@ class LogEnd {
     const next = this.#consistentIndex + 1
     const isWhole = this.#entries.every(({ index }, i) => index === next + i)
     if (!isWhole || this.#lastIndex < this.#consistentIndex) {
-      throw new EtcdStateError(`its log lacks entries behind ${this.#consistentIndex}`)
+      throw new EtcdStateError(`its log lacks entries after ${this.#consistentIndex}`)
     }
     const changes = this.#firstIndex === 1 ? this.#changes : undefined
     return { ...identity, term, appliedTerm: this.#appliedTerm, entries: this.#entries, changes }

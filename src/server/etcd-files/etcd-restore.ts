@@ -1,11 +1,11 @@
 /**
- * A new data directory from a snapshot: the state of the file under the identity of a new cluster.
- * Each of its first members is restored by itself, from the same file, and all come out equal.
+ * Creates a data directory from a snapshot, with the identity of a new cluster. Each founder is
+ * restored separately from the same file, and all end up identical.
  *
- *   file ─► hash ─► records, checked ─► tables ─► checkpoint behind entries 1..n ─► renamed
+ * file ─► hash ─► records, checked ─► tables ─► checkpoint after entries 1..n ─► rename
  *
- * The log stays empty, and the checkpoint says that it came from elsewhere: so the first start lets the
- * log begin behind entry n, and whoever joins later is sent the whole state, not entries from 1 on.
+ * The log stays empty and the checkpoint is marked as installed. The first start therefore begins
+ * the log after entry n, and members that join later get a snapshot instead of entries from 1.
  */
 
 import { AuthStore } from '../../auth/auth-store.ts'
@@ -27,7 +27,7 @@ import type { Checkpoint } from '../apply/checkpoint.ts'
 import { EtcdStateError, readEtcdState, type EtcdState } from './etcd-state.ts'
 import { SnapshotFile } from './snapshot-file.ts'
 
-/** The new cluster, and which of its members this one is. */
+/** The new cluster and this member's id in it. */
 export interface RestoredIdentity {
   readonly clusterId: string
   readonly memberId: string
@@ -41,11 +41,11 @@ export interface RestoredIdentity {
 export interface RestoreOptions {
   readonly file: string
   readonly dataDirectory: string
-  /** Where the log is, unless in the data directory. */
+  /** The log's location, if it is outside the data directory. */
   readonly walDirectory?: string | undefined
   readonly identity: RestoredIdentity
   readonly skipHashCheck: boolean
-  /** Lets revisions go on so much higher, with all before that compacted; 0 for neither. */
+  /** Raises the revision by this much and compacts everything before it. 0 does neither. */
   readonly bumpRevision: number
 }
 
@@ -95,11 +95,11 @@ function phraseOf(error: unknown): string {
   if (error instanceof DamagedDatabaseError) return error.message + USE_ANOTHER
   if (error instanceof EtcdStateError) return error.message
   if (error instanceof AssertionError)
-    return `its history does not hold together: ${error.message}${USE_ANOTHER}`
+    return `its history is inconsistent: ${error.message}${USE_ANOTHER}`
   return reasonOf(error)
 }
 
-/** Reads the records as a start does, which would fail in the same way. */
+/** Reads the records as startup does, to fail now instead of then. */
 class HistoryCheck {
   readonly #isAllCompacted: boolean
   #index: IndexRestore | undefined
@@ -112,7 +112,7 @@ class HistoryCheck {
   /** Throws an AssertionError when there is a gap. */
   add(records: readonly BackendRecord[], compactedRevision: number): void {
     const compacted = this.#isAllCompacted ? Infinity : compactedRevision
-    // What is compacted goes when the server starts.
+    // Compacted records are deleted when the server starts.
     this.#index ??= new IndexRestore(
       { delete: () => undefined },
       { revision: Infinity, compactedRevision: compacted, finishedCompactRevision: compacted },
@@ -120,21 +120,21 @@ class HistoryCheck {
     for (const record of records) this.#index.add(record)
   }
 
-  /** The number of keys. */
+  /** Returns the number of keys. */
   finish(): number {
     this.#index?.finish()
     return this.#index?.index.liveCount ?? 0
   }
 }
 
-/** As etcdutl does it: an empty record is the newest, and everything up to it is compacted. */
+/** Like etcdutl: adds an empty record at the new revision and compacts everything up to it. */
 async function bump(state: EtcdState, by: number, add: AddRecords): Promise<EtcdState> {
   const revision = state.revision + by
   await add([{ key: encodeRevisionParts(revision, 0, false), value: new Uint8Array(0) }])
   return { ...state, revision, compactedRevision: revision }
 }
 
-/** What entries 1 to n, which add the first members, come to on this state. */
+/** Returns the checkpoint after entries 1 to n, which add the founders. */
 function newCheckpoint(
   { leases, consistentIndex: _index, ...state }: EtcdState,
   { clusterId, memberId, members }: RestoredIdentity,

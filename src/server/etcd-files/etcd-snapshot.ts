@@ -1,10 +1,10 @@
 /**
- * The whole state as a database file of etcd's, made while it is read: what a batch of records
- * comes to is handed out before the next one is asked for.
+ * Streams the whole state as an etcd database file. Each batch of records is encoded and handed out
+ * before the next is read.
  *
- *   applied index ─► checkpoint + view of all records ─► buckets ─► bbolt pages ─► chunks
+ * applied index ─► checkpoint + view of all records ─► buckets ─► bbolt pages ─► chunks
  *
- * Writes go on meanwhile, and change nothing of it.
+ * Concurrent writes do not affect the snapshot.
  */
 
 import type { BackendRecord } from '../../base/ports.ts'
@@ -18,7 +18,7 @@ const KEY_BUCKET = 'key'
 
 export class EtcdSnapshot {
   readonly totalBytes: number
-  /** What it holds, for the log. */
+  /** Describes the snapshot's contents, for logging. */
   readonly checkpoint: Checkpoint
   readonly #records: RecordView
   readonly #buckets: readonly EtcdBucket[]
@@ -39,21 +39,23 @@ export class EtcdSnapshot {
     this.totalBytes = this.#writer.totalBytes
   }
 
-  /** Rejects with a ViewEndedError when the store is closed before that. `close` it in the end. */
+  /**
+   * Rejects with a ViewEndedError if the store closes first. The caller must `close` the result.
+   */
   static async take(state: StateStore, checkpoint: () => Checkpoint): Promise<EtcdSnapshot> {
     const { records, taken } = await state.exportRecords(() => ({
       checkpoint: checkpoint(),
       size: { records: state.recordsInUse, bytes: state.bytesInUse },
     }))
     const name = Buffer.from(KEY_BUCKET)
-    // A deletion's key is longer by a byte.
+    // A tombstone's key is one byte longer.
     const keys = { name, ...taken.size, longestKey: REVISION_BYTES + 1 }
     return new EtcdSnapshot(records, taken.checkpoint, keys)
   }
 
   /**
-   * `totalBytes` in pieces of any size, each good until the next ones are asked for. Rejects with a
-   * ViewEndedError when the state is replaced.
+   * Yields `totalBytes` in chunks, each valid until the next iteration. Rejects with a
+   * ViewEndedError if the state is replaced.
    */
   async *chunks(): AsyncGenerator<readonly Uint8Array[], void> {
     for await (const chunks of this.#made()) {

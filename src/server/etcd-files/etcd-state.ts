@@ -1,9 +1,9 @@
 /**
- * What a database of etcd's says: the records of the keys are handed on as they are, the rest comes
- * as a checkpoint has it. Each version of etcd from 3.0 on writes these buckets.
+ * Reads an etcd database: key records are passed on unchanged, and the rest is converted to
+ * checkpoint fields. Every etcd since 3.0 writes these buckets.
  *
- * What the bytes say is checked as far as a server has to rely on it. Throws an EtcdStateError, or
- * the reader's DamagedDatabaseError.
+ * Everything that the server relies on is validated. Throws an EtcdStateError or the reader's
+ * DamagedDatabaseError.
  */
 
 import type { BackendRecord } from '../../base/ports.ts'
@@ -19,9 +19,9 @@ import { readAuth } from './etcd-auth.ts'
 type Kept = 'revision' | 'compactedRevision' | 'finishedCompactRevision' | 'alarms' | 'auth'
 
 export interface EtcdState extends Pick<Checkpoint, Kept> {
-  /** Their grants are of no entry that is in a log. */
+  /** These have no grant index, since no log contains their grants. */
   readonly leases: readonly Omit<LeaseState, 'grantIndex'>[]
-  /** The last entry of the log that is contained. */
+  /** The last log entry that the database contains. */
   readonly consistentIndex: number
 }
 
@@ -31,14 +31,14 @@ export class EtcdStateError extends Error {
 }
 
 const KEY_BUCKET = 'key'
-/** An etcd that has never been written to is at 1. */
+/** The revision of an etcd that has never been written to. */
 const FIRST_REVISION = 1
 const SEPARATOR = 0x5f
 const TOMBSTONE_MARK = 0x74
 
 /**
- * `add` is given all records of the keys, in the order of revisions, and what is compacted of them; it
- * resolves when there is room for more.
+ * `add` receives all key records in revision order, with the compacted revision. It resolves when
+ * it can take more.
  */
 export async function readEtcdState(
   database: DatabaseReader,
@@ -102,21 +102,21 @@ function checkRevision(key: Uint8Array): void {
   const isPut = key.length === REVISION_BYTES
   const isDelete = key.length === REVISION_BYTES + 1 && key[REVISION_BYTES] === TOMBSTONE_MARK
   if ((isPut || isDelete) && key[8] === SEPARATOR && Number.isSafeInteger(mainOf(key))) return
-  throw new EtcdStateError(`its bucket "key" has a record that is no revision`)
+  throw new EtcdStateError(`its bucket "key" has a record that is not a revision`)
 }
 
 function mainOf(key: Uint8Array): number {
   return decodeRevision(key).revision.main
 }
 
-/** -1 for a compaction that never was. */
+/** Returns -1 if there was no compaction. */
 function markOf(value: Uint8Array | undefined): number {
   if (value === undefined) return -1
   checkRevision(value)
   return mainOf(value)
 }
 
-/** The last entry of the log that a database contains; 0 when it does not tell. */
+/** Returns the last log entry that a database contains, or 0 if it does not record one. */
 export function consistentIndexOf(database: DatabaseReader): number {
   const found = all(database, 'meta').find(({ key }) => textOf(key) === 'consistent_index')
   return numberOf(found?.value)

@@ -1,13 +1,12 @@
 /**
- * Takes over the data directory of a stopped etcd that is the only member of its cluster: the same
- * cluster and member, revisions, history, leases and users. etcd's files stay as they are, so that
- * the way back is open.
+ * Takes over the data directory of a stopped single-member etcd, keeping its cluster and member
+ * ids, revisions, history, leases and users. etcd's files are left untouched, so you can go back.
  *
- *   database ─► state and checkpoint at its consistent index
- *   log behind it ─► log, as entries of this server's: the first start applies them
+ * - The database becomes the state and a checkpoint at its consistent index.
+ * - Later log entries are converted, and the first start applies them.
  *
- * Why all of the log and not what is known to be committed: a lone voter commits what it has written,
- * and has answered its clients before it notes that down.
+ * The whole log is used, not only entries known to be committed: a single voter commits whatever it
+ * has written, and responds to clients before it records the commit index.
  */
 
 import { existsSync, readFileSync } from 'node:fs'
@@ -37,7 +36,7 @@ import { membersOf } from './etcd-membership.ts'
 import { consistentIndexOf, EtcdStateError, readEtcdState, type EtcdState } from './etcd-state.ts'
 import { SnapshotFile } from './snapshot-file.ts'
 
-/** Entries that are written to the log at once. */
+/** The number of entries per append. */
 const BLOCK_ENTRIES = 1000
 const NO_FLOCK =
   'cannot check whether etcd still runs in another container: the program flock is missing or ' +
@@ -54,15 +53,15 @@ export function hasRunSince(root: string, target: string): boolean {
     const known = readFileSync(join(target, 'member', TAKEN_OVER_FILE), 'utf8')
     return known !== markOf(new DatabaseReader(file))
   } catch {
-    return false // No etcd runs on what cannot be read.
+    return false // etcd cannot have run on an unreadable database.
   } finally {
     file?.close()
   }
 }
 
 /**
- * `root` is etcd's data directory, `target` the new one. `logDisk` is where etcd may have been told to
- * keep its log, and where the new one is to be.
+ * `root` is etcd's data directory and `target` the new one. `logDisk` is --wal-dir: etcd's log may
+ * be there, and the new log will be.
  */
 export async function takeOverEtcd(
   root: string,
@@ -105,8 +104,8 @@ function databaseIn(root: string): string {
 }
 
 /**
- * The last transaction of etcd's database at that time, kept in TAKEN_OVER_FILE. Each start of etcd
- * makes more of them, so it tells whether etcd has run since; a copy of the directory keeps it.
+ * Identifies the last transaction of etcd's database, for TAKEN_OVER_FILE. Every start of etcd adds
+ * transactions, so this shows whether etcd has run since. It survives copying the directory.
  */
 function markOf({ meta }: DatabaseReader): string {
   return `etcd's transaction ${meta.transaction}\n`
@@ -124,7 +123,7 @@ function onlyMember(members: readonly Member[], { memberId, changes }: EtcdLog):
   const [member] = members
   if (members.length > 1) {
     throw new EtcdStateError(
-      `its cluster has ${members.length} members, and only they together know what was written; ` +
+      `its cluster has ${members.length} members, and no single one is sure to have every write; ` +
         'save a snapshot from the running cluster, and give that to "quorate restore"' +
         (changes === undefined ? STALE_MEMBERS : ''),
     )
@@ -139,7 +138,7 @@ async function fill(
   log: EtcdLog,
   member: Member,
 ): Promise<Readonly<Record<string, unknown>>> {
-  // The only member is known: entries that added it have nothing to say any more.
+  // The only member is already known, so skip the entries that added it.
   const first = log.entries.findIndex(({ type }) => type === EntryType.NORMAL)
   const skipped = log.entries.slice(0, first < 0 ? log.entries.length : first)
   const entries = log.entries.slice(skipped.length).map(convertEntry)

@@ -1,15 +1,15 @@
 /**
- * Reads etcd's write-ahead log. It is a row of files, each named by its number and the index of its
- * first entry, of frames:
+ * Reads etcd's write-ahead log: a sequence of files, each named by its number and the index of its
+ * first entry, that consist of frames:
  *
- *     length u64, little-endian │ record │ padding to 8 bytes
+ * length u64, little-endian │ record │ padding to 8 bytes
  *
- * The low 56 bits are the record's length; if the highest bit is set, bits 56 to 58 tell the padding.
- * Each record has a CRC-32C that goes on over the data of all records before it. The files are made
- * longer than they are used: a length of 0 is the end.
+ * The low 56 bits are the record's length. If the highest bit is set, bits 56 to 58 give the
+ * padding. Each record has a CRC-32C that continues over the data of all earlier records. Files are
+ * preallocated, so a length of 0 marks the end.
  *
- * A cut write at the very end was never acknowledged, and is left out. It is told from damage as etcd
- * tells it: a whole sector of the record is still zero.
+ * A torn write at the very end was never acknowledged and is skipped. As in etcd, it is
+ * distinguished from damage by a sector of the record that is still all zeros.
  */
 
 import { crc32c } from '../../base/crc32c.ts'
@@ -23,7 +23,7 @@ const FILE_NAME = /^([0-9a-f]{16})-([0-9a-f]{16})\.wal$/
 const LENGTH_BYTES = 8
 const SECTOR_BYTES = 512
 
-/** The log's files among `names`, in order; throws when one is missing between others. */
+/** Returns the log files among `names`, in order. Throws if the sequence has a gap. */
 export function walFiles(names: readonly string[]): string[] {
   const files = names.filter((name) => FILE_NAME.test(name)).toSorted()
   const numbers = files.map((name) => Number.parseInt(name.slice(0, 16), 16))
@@ -32,11 +32,11 @@ export function walFiles(names: readonly string[]): string[] {
   return files
 }
 
-/** Goes on from file to file: the checksum does. */
+/** Use one reader for all files, because the checksum continues across them. */
 export class WalReader {
   #crc: number | undefined;
 
-  /** The records of one file but those for the checksum. `isLast`: it may end in a cut write. */
+  /** Yields a file's records, except checksums. Only the last file may end in a torn write. */
   *records(file: Uint8Array, name: string, isLast: boolean): Generator<WalRecord, undefined> {
     const bytes = Buffer.from(file.buffer, file.byteOffset, file.length)
     for (let at = 0; at + LENGTH_BYTES <= bytes.length;) {
@@ -55,12 +55,12 @@ export class WalReader {
     }
   }
 
-  /** Undefined when the checksum does not fit. */
+  /** Returns undefined if the checksum does not match. */
   #decode(bytes: Uint8Array): WalRecord | undefined {
     const record = tryDecode(bytes)
     if (record === undefined) return undefined
     if (record.type === WAL_RECORD.CRC) {
-      // The first file that is left says where the checksum stood when it began.
+      // The oldest remaining file supplies the initial checksum.
       if (this.#crc !== undefined && this.#crc !== record.crc) return undefined
       this.#crc = record.crc
       return record
@@ -81,7 +81,7 @@ function tryDecode(bytes: Uint8Array): WalRecord | undefined {
   }
 }
 
-/** Whether [start, end) has a sector, or the part of one, that was never written. */
+/** Whether [start, end) has a sector, or part of one, that was never written. */
 function hasEmptySector(bytes: Uint8Array, start: number, end: number): boolean {
   for (let at = start; at < end;) {
     const next = Math.min(end, at - (at % SECTOR_BYTES) + SECTOR_BYTES)

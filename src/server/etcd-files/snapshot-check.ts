@@ -1,4 +1,4 @@
-/** Whether a snapshot on disk is whole: what a restore would find out, without one. */
+/** Verifies a snapshot file without restoring it. */
 
 import { DatabaseReader } from '../../bbolt/database-reader.ts'
 import { readEtcdState } from './etcd-state.ts'
@@ -9,7 +9,7 @@ export interface CheckedSnapshot {
   readonly bytes: number
 }
 
-/** Reads all of it. Rejects with a phrase that says what is wrong. */
+/** Reads the whole file. Rejects with a phrase that says what is wrong. */
 export async function checkSnapshot(path: string): Promise<CheckedSnapshot> {
   const file = new SnapshotFile(path)
   try {

@@ -1,8 +1,8 @@
 /**
- * A snapshot on disk: a database of etcd's, and the SHA-256 of it behind its last page. A copy of
- * the file that an etcd works on has no hash.
+ * A snapshot file: an etcd database followed by its SHA-256. A copy of etcd's live database has no
+ * hash.
  *
- * Reads are synchronous: a command has nothing else to do, and a start has not begun to serve.
+ * Reads are synchronous, because they happen only in commands and before the server starts serving.
  */
 
 import { createHash } from 'node:crypto'
@@ -10,9 +10,9 @@ import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import type { ByteSource } from '../../bbolt/database-reader.ts'
 
 const HASH_BYTES = 32
-/** Pages fill whole sectors, so what is left over tells that there is a hash. */
+/** Pages fill whole sectors, so the remainder shows whether there is a hash. */
 const SECTOR_BYTES = 512
-/** Read at once: most pages are small, and next to each other. */
+/** The read-ahead size: most pages are small and adjacent. */
 const WINDOW_BYTES = 1024 * 1024
 
 export class SnapshotFile implements ByteSource {
@@ -21,7 +21,7 @@ export class SnapshotFile implements ByteSource {
   #window: Uint8Array
   #windowStart: number
 
-  /** Throws when it cannot be opened. */
+  /** Throws if the file cannot be opened. */
   constructor(path: string) {
     this.#file = openSync(path, 'r')
     const status = fstatSync(this.#file)
@@ -40,11 +40,11 @@ export class SnapshotFile implements ByteSource {
     return this.#window.subarray(start - this.#windowStart, end - this.#windowStart)
   }
 
-  /** Why the hash does not vouch for the content, with etcd's words; undefined when it does. */
+  /** Returns the problem with the hash, in etcd's words, or undefined if it matches. */
   findHashProblem(): string | undefined {
     if (this.size % SECTOR_BYTES !== HASH_BYTES) {
       return (
-        'snapshot missing hash but --skip-hash-check=false: it is cut short, or no snapshot but a copy ' +
+        'snapshot missing hash but --skip-hash-check=false: it is cut short, or it is a plain copy ' +
         "of etcd's member/snap/db"
       )
     }
@@ -64,7 +64,7 @@ export class SnapshotFile implements ByteSource {
     closeSync(this.#file)
   }
 
-  /** In memory of its own: what was read before stays as it is. */
+  /** Allocates a new buffer, so that earlier results stay valid. */
   #load(start: number, length: number): Buffer {
     const bytes = Buffer.allocUnsafeSlow(length)
     let done = 0

@@ -1,4 +1,4 @@
-/** The users of a snapshot, with the hashes of their passwords: no call of the API tells those. */
+/** Reads the users in a snapshot, including password hashes, which no API call returns. */
 
 import type { AuthState } from '../../auth/auth-state.ts'
 import type { BackendRecord } from '../../base/ports.ts'

@@ -34,11 +34,11 @@ interface MethodCounts extends MethodName {
   started: number
   received: number
   sent: number
-  /** By status code; holes where there were none. */
+  /** Indexed by status code; sparse. */
   readonly handled: number[]
 }
 
-/** Counting is plain additions; labels are put together when somebody scrapes. */
+/** Counting is plain addition; labels are built only during a scrape. */
 export class CallMetrics implements CallObserver {
   readonly #methods = new Map<string, MethodCounts>()
   #receivedBytes = 0
@@ -64,8 +64,8 @@ export class CallMetrics implements CallObserver {
   }
 
   /**
-   * These can be called: they are there before that, with every code. A dashboard shows what changes,
-   * and what is missing has not changed.
+   * Creates zero counts for every code of these methods, because dashboards show rates and would
+   * miss the first increase of a series.
    */
   expect(methods: readonly MethodName[]): void {
     for (const { path, kind } of methods) {
@@ -130,13 +130,13 @@ export class CallMetrics implements CallObserver {
 
 function handledSamples(counts: MethodCounts): Sample[] {
   const labels = callLabels(counts)
-  // It may have holes, which are left out here.
+  // flatMap skips the holes.
   return counts.handled.flatMap((value, code) => {
     return [{ labels: { grpc_code: CODE_NAMES[code] ?? 'Unknown', ...labels }, value }]
   })
 }
 
-/** In etcd's order, for those who look for a line of the text. */
+/** Uses etcd's label order, for scripts that match lines of text. */
 export function callLabels({ path, kind }: MethodName): Record<string, string> {
   const [, service = '', method = ''] = path.split('/')
   return { grpc_method: method, grpc_service: service, grpc_type: GRPC_TYPES[kind] }

@@ -1,8 +1,8 @@
-/** Counts calls by the version of the API that a client says it was built for. */
+/** Counts calls by the API version that the client reports. */
 
 import { Counter, type Registry } from 'prom-client'
 
-/** Distinct versions counted one by one; a client makes up its own, and labels cost memory. */
+/** Limits the distinct labels, since clients choose the version string and labels cost memory. */
 const VERSIONS_MAX = 64
 
 export type CallType = 'unary' | 'stream'
@@ -16,7 +16,7 @@ interface VersionCount {
 export class ClientVersions {
   /** By type and version. */
   readonly #counts = new Map<string, VersionCount>()
-  /** The one that was counted last: most calls come from one kind of client. */
+  /** Caches the last lookup, since most calls come from one kind of client. */
   #last: VersionCount | undefined
 
   count(type: CallType, version: string): void {

@@ -1,4 +1,4 @@
-/** What the disk takes its time for, under the names that etcd has for its own files. */
+/** Disk latencies, under the names that etcd uses for its own files. */
 
 import type { Registry } from 'prom-client'
 import type { Clock } from '../../base/ports.ts'
@@ -28,25 +28,25 @@ export class DiskMetrics {
     'The latency distribution of backend defragmentation.',
     exponentialBounds(0.1, 2, 13),
   )
-  /** Seconds that a checkpoint takes, which does here what etcd's snapshot of its log does. */
+  /** Seconds that a checkpoint takes. It corresponds to etcd's Raft snapshot. */
   readonly #checkpoint = new Histogram(
     'etcd_snap_fsync_duration_seconds',
     'The latency distributions of fsync called by snap.',
     exponentialBounds(0.001, 2, 14),
   )
-  /** The same under the name that dashboards for its internals ask for. */
+  /** The same duration, under the name that etcd's debugging dashboards use. */
   readonly #checkpointSave = new Histogram(
     'etcd_debugging_snap_save_total_duration_seconds',
     'The total latency distributions of save called by snapshot.',
     exponentialBounds(0.001, 2, 14),
   )
-  /** Seconds that the whole state is read for somebody: a member that needs it, or a client. */
+  /** Seconds spent reading a snapshot for another member or a client. */
   readonly snapshot = new Histogram(
     'etcd_disk_backend_snapshot_duration_seconds',
     'The latency distribution of backend snapshots.',
     exponentialBounds(0.01, 2, 17),
   )
-  /** Seconds from the last record of another member's state until all of it is durable. */
+  /** Seconds from receiving a snapshot's last record until the snapshot is durable. */
   readonly receivedSync = new Histogram(
     'etcd_snap_db_fsync_duration_seconds',
     'The latency distributions of fsyncing .snap.db file',
@@ -95,14 +95,14 @@ export class DiskMetrics {
     )
   }
 
-  /** A block of the Raft log is on the disk: written and synced, which is one step here. */
+  /** Records a Raft log write. Writing and syncing are one step here. */
   onWalSynced(seconds: number, bytes: number): void {
     this.#walFsync.observe(seconds)
     this.#walWrite.observe(seconds)
     this.#walBytes += bytes
   }
 
-  /** Old history is gone: so many records, in so many milliseconds. */
+  /** Records a finished compaction. */
   onCompacted(tookMs: number, records: number): void {
     this.#compaction.observe(tookMs)
     this.#compactedRecords += records

@@ -1,4 +1,4 @@
-/** The last elections as this member saw them, with the reason that it can tell. */
+/** The most recent elections that this member saw, with their likely reasons. */
 
 import type { Clock } from '../../base/ports.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
@@ -6,9 +6,10 @@ import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
 const ELECTIONS_MAX = 20
 
 /**
- * started: this member heard of its first leader. unreachable: the one before could not be reached.
- * resigned: this member led, and handed over or lost its majority. replaced: the one before could be
- * reached; it handed over, or was too slow.
+ * - started: the first leader that this member saw.
+ * - unreachable: the previous leader could not be reached.
+ * - resigned: this member was leader, and transferred leadership or lost its majority.
+ * - replaced: the previous leader was reachable; it transferred leadership or was too slow.
  */
 export type ElectionReason = 'started' | 'unreachable' | 'resigned' | 'replaced'
 
@@ -18,7 +19,7 @@ export interface Election {
   readonly term: number
   readonly leader: MemberId
   readonly reason: ElectionReason
-  /** How long no leader was known before. */
+  /** How long there was no known leader before this election. */
   readonly withoutMs: number
 }
 
@@ -44,7 +45,7 @@ export class ElectionLog {
     return this.#elections.toReversed()
   }
 
-  /** Called when another leader is known, or none. */
+  /** Called when the leader changes or is lost. */
   onLeader(leader: MemberId, term: number): void {
     const { clock, wallMs } = this.#ports
     const before = this.#elections.at(-1)?.leader

@@ -1,6 +1,5 @@
 /**
- * The full files of a log. They are beside it, and their names have the time at which they were full, as
- * etcd gives them:
+ * Rotates a log file. Full files stay in the same folder, named by their rotation time as in etcd:
  *
  *     n1.log   n1-2026-05-07T00-52-07.344.log   n1-2026-05-06T09-11-20.081.log.gz
  */
@@ -14,7 +13,7 @@ import type { LogRotation } from '../../config/log-rotation.ts'
 
 const TIME = /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}$/
 const COMPRESSED = '.gz'
-/** While it is written: a process that ends leaves the whole file beside it. */
+/** The suffix during compression. If the process exits, the uncompressed file is still there. */
 const COMPRESSING = '.gz.part'
 const DAY_MS = 24 * 60 * 60 * 1000
 
@@ -24,7 +23,7 @@ export class FullLogs {
   #bytes: number
   #tidying: Promise<void>
 
-  /** Tidies up what was there before. */
+  /** Also cleans up files from earlier runs. */
   constructor(path: string, rotation: LogRotation) {
     this.#path = path
     this.#rotation = rotation
@@ -33,7 +32,7 @@ export class FullLogs {
     this.#startTidying()
   }
 
-  /** Before a line is written: true when the log was full, and its name is free for a new one. */
+  /** Call before writing a line. Returns true if the file was rotated and must be reopened. */
   makeRoom(line: string): boolean {
     const bytes = Buffer.byteLength(line)
     this.#bytes += bytes
@@ -42,26 +41,26 @@ export class FullLogs {
     try {
       renameSync(this.#path, this.#freeName())
     } catch {
-      // It grows on, and the next attempt comes when it has as much again.
+      // Keep writing to this file, and retry after another `maxBytes`.
       return !existsSync(this.#path)
     }
     this.#startTidying()
     return true
   }
 
-  /** The log was opened anew: somebody else may have renamed it, or led its name elsewhere. */
+  /** Call after reopening the log: another program may have renamed it or changed its link. */
   onReopened(path: string): void {
     this.#path = path
     this.#bytes = sizeOf(this.#path)
   }
 
-  /** Resolves when the last full file is compressed, and those that are too many are gone. */
+  /** Resolves when pending compression and pruning have finished. */
   tidied(): Promise<void> {
     return this.#tidying
   }
 
   #startTidying(): void {
-    // What fails here is tried again with the next full file.
+    // Failures are retried at the next rotation.
     this.#tidying = this.#tidying.then(() => this.#tidy()).catch(() => undefined)
   }
 
@@ -97,7 +96,7 @@ export class FullLogs {
     }
   }
 
-  /** Nothing for a file that is something else. */
+  /** Returns an empty list if the file is not a rotated log. */
   #fullLog(name: string): readonly { readonly name: string; readonly time: string }[] {
     const [stem, extension] = this.#parts
     const end = [extension, extension + COMPRESSED].find((known) => name.endsWith(known))

@@ -47,7 +47,7 @@ export class Histogram {
   }
 }
 
-/** Histograms of one name, told apart by labels. */
+/** Histograms that share a name and differ in their labels. */
 export class HistogramFamily {
   readonly #name: string
   readonly #help: string
@@ -60,7 +60,7 @@ export class HistogramFamily {
     this.#bounds = bounds
   }
 
-  /** The one with these labels, made at the first call. `key` stands for them, for a fast lookup. */
+  /** Returns the histogram for these labels, creating it on first use. `key` identifies them. */
   of(key: string, labels: () => Labels): Histogram {
     let member = this.#members.get(key)
     if (member === undefined) {

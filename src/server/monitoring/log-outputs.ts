@@ -1,7 +1,7 @@
 /**
- * Where lines of logs go: standard streams and files. Names that lead to one file share it, so that
- * nobody writes on into a file that somebody else found full. Writing is synchronous, and a failure
- * never reaches the caller: the server goes on.
+ * Log destinations: standard streams and files. Names that refer to the same file share one writer,
+ * so that nothing is written to a file that has been rotated. Writes are synchronous, and their
+ * failures never reach the caller.
  */
 
 import { closeSync, fstatSync, mkdirSync, openSync, realpathSync } from 'node:fs'
@@ -29,7 +29,7 @@ export class LogOutputs {
     this.#rotation = rotation
   }
 
-  /** `stderr`, `stdout` or paths; each output comes once. Throws when a file cannot be opened. */
+  /** Opens `stderr`, `stdout` or paths, without duplicates. Throws if a file cannot be opened. */
   open(names: readonly string[]): ReadonlySet<LogOutput> {
     return new Set(
       [...new Set(names)].map((name) =>
@@ -38,7 +38,7 @@ export class LogOutputs {
     )
   }
 
-  /** By their names. What cannot be opened again is written to as before. */
+  /** Reopens the files by name. One that cannot be reopened keeps its old descriptor. */
   reopen(onFailure: (error: unknown) => void): void {
     for (const file of this.#files.values()) {
       try {
@@ -49,7 +49,7 @@ export class LogOutputs {
     }
   }
 
-  /** Lines written afterwards go nowhere. */
+  /** Later lines are discarded. */
   close(): void {
     this.#isClosed = true
     for (const file of this.#files.values()) file.close()
@@ -94,7 +94,7 @@ class LogFile implements LogOutput {
     this.#name = name
     this.#fd = fd
     this.#write = writerTo(fd)
-    // A pipe or a device is never full, and its name is not ours to change.
+    // Pipes and devices are not rotated.
     if (rotation !== undefined && fstatSync(fd).isFile())
       this.#fullLogs = new FullLogs(realpathSync(name), rotation)
   }
@@ -104,7 +104,7 @@ class LogFile implements LogOutput {
     try {
       if (this.#fullLogs?.makeRoom(line) === true) this.#openAgain()
     } catch {
-      // The full file, by its new name, takes the line.
+      // The line goes to the rotated file instead.
     }
     this.#write(line)
   }
@@ -128,8 +128,8 @@ class LogFile implements LogOutput {
 }
 
 /**
- * A write waits while a pipe is full. What cannot be written, because the disk is full, is kept up to a
- * bound and tried again with the next line; a closed pipe is given up.
+ * Writes block while a pipe is full. On a full disk, lines are buffered up to a limit and retried
+ * with the next line. A closed pipe is abandoned.
  */
 function writerTo(fd: number): (line: string) => void {
   const destination = pino.destination({ fd, sync: true, maxLength: MAX_UNWRITTEN_BYTES })

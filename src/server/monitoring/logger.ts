@@ -1,10 +1,10 @@
 /**
- * The log: one line an event, written before the call returns, so that nothing is lost when the
- * process ends. On a terminal a line is made to be read:
+ * The log: one line per event, written before the call returns, so that nothing is lost when the
+ * process exits. On a terminal, lines are formatted for people:
  *
  *     12:30:01.123 INFO  ready to serve client requests  address=127.0.0.1:2379  (server)
  *
- * elsewhere it is a JSON object with etcd's names: level, ts, caller, msg, then the fields.
+ * Elsewhere each line is a JSON object with etcd's names: level, ts, caller, msg, then the fields.
  */
 
 import { styleText } from 'node:util'
@@ -20,9 +20,9 @@ export interface LogOptions {
   readonly format: Config['logFormat']
   /** `stderr`, `stdout` or paths of files, which are appended to. */
   readonly outputs: readonly string[]
-  /** The same for the audit log, which is always JSON; none when absent. */
+  /** The outputs of the audit log, which is always JSON. Defaults to none. */
   readonly auditOutputs?: readonly string[]
-  /** Of all files. */
+  /** Applies to all files. */
   readonly rotation?: Config['logRotation']
   /** Whether a standard stream is a terminal. */
   readonly isTerminal: (stream: StandardStream) => boolean
@@ -32,20 +32,20 @@ export interface LogOptions {
 
 export type OpenedLog =
   | { readonly ok: true; readonly log: Log }
-  /** One sentence: an output cannot be opened. */
+  /** Explains which output cannot be opened. */
   | { readonly ok: false; readonly message: string }
 
 /** The root of all loggers of the process. */
 export interface Log {
-  /** For what happens to users and rights; undefined when nobody wants to know. */
+  /** Logs authentication and permission events. Undefined if there is no audit output. */
   readonly audit?: Logger | undefined
-  /** A logger whose lines carry `caller`, the part of the program that speaks: `server/raft-node`. */
+  /** Returns a logger whose lines name `caller` as their source, such as `server/raft-node`. */
   logger(caller: string): Logger
   /** Takes effect for every logger made by `logger`, at once. */
   setLevel(level: LogLevel): void
-  /** Opens files by their names again: whoever rotates them has renamed what is written to. */
+  /** Reopens the files by name, after an external tool has rotated them. */
   reopen(): void
-  /** Closes files. Lines logged afterwards go nowhere. */
+  /** Closes the files. Later lines are discarded. */
   close(): void
 }
 
@@ -60,7 +60,7 @@ export function openLog(options: LogOptions): OpenedLog {
         : newLog('info', [...opened.open(auditOutputs)]).logger('audit')
     const reopen = (): void => {
       opened.reopen((error) => {
-        const message = 'cannot open a log file again; the old one is written to'
+        const message = 'cannot reopen a log file; still writing to the old one'
         log.logger('log').error(message, { error })
       })
     }
@@ -118,14 +118,14 @@ function newLog(
   }
 }
 
-/** etcd's two highest levels are one here. */
+/** etcd's two highest levels both map to `fatal`. */
 function pinoLevel(level: LogLevel): string {
   return level === 'panic' ? 'fatal' : level
 }
 
 /**
- * Microseconds, as etcd prints them; the clock of the wall has no more than milliseconds here. For
- * toISOString V8 would load a megabyte of time zones.
+ * Prints microseconds like etcd, though the clock has only milliseconds. Avoids toISOString, for
+ * which V8 would load a megabyte of time zone data.
  */
 function timestamp(): string {
   const now = new Date()
@@ -139,7 +139,7 @@ function twoDigits(value: number): string {
   return String(value).padStart(2, '0')
 }
 
-/** Fields as a line can hold them. A key that the line itself uses gets a mark. */
+/** Makes fields serializable, and prefixes names that the line itself uses. */
 function printable(fields: LogFields, withStacks: boolean): Record<string, unknown> {
   const result: Record<string, unknown> = {}
   for (const [key, value] of Object.entries(fields)) {
@@ -150,7 +150,7 @@ function printable(fields: LogFields, withStacks: boolean): Record<string, unkno
     } else if (typeof value === 'bigint') {
       result[name] = String(value)
     } else if (value instanceof Uint8Array) {
-      // Keys and values of clients do not belong in a log.
+      // Clients' keys and values do not belong in a log.
       result[name] = `<${value.length} bytes>`
     } else {
       result[name] = value
@@ -161,13 +161,13 @@ function printable(fields: LogFields, withStacks: boolean): Record<string, unkno
 
 const RESERVED_KEYS = new Set(['level', 'ts', 'caller', 'msg'])
 
-/** The message and those of the causes behind it. */
+/** Joins the messages of an error and its causes. */
 function messageOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
   return error.cause === undefined ? error.message : `${error.message}: ${messageOf(error.cause)}`
 }
 
-/** On a terminal, or when asked to, lines are made readable. */
+/** Formats lines for people on a terminal or when the console format is requested. */
 function writersOf(outputs: ReadonlySet<LogOutput>, options: LogOptions): DestinationStream[] {
   return [...outputs].map((output) => {
     const isTerminal = output.stream !== undefined && options.isTerminal(output.stream)
@@ -186,7 +186,7 @@ const COLORS: Readonly<Record<string, 'dim' | 'green' | 'yellow' | 'red'>> = {
   fatal: 'red',
 }
 
-/** The JSON line again, for the eye. `colored` when the output is a terminal that takes it. */
+/** Reformats a JSON line for people. */
 export function readableLine(line: string, colored: boolean): string {
   const { level, ts, caller, msg, ...fields } = JSON.parse(line) as Record<string, unknown>
   const paint = (color: 'dim' | 'green' | 'yellow' | 'red', text: string): string =>
@@ -200,7 +200,7 @@ export function readableLine(line: string, colored: boolean): string {
   return `${parts.join('  ')}\n`
 }
 
-/** Text that could be taken for several words, or could move the cursor, in quotes. */
+/** Quotes text that contains spaces or control characters. */
 function asWord(value: unknown): string {
   if (typeof value === 'string' && /^[\x21\x23-\x7e]+$/.test(value)) return value
   return JSON.stringify(value)

@@ -1,14 +1,14 @@
-/** Measuring from outside: parts hand their slow work to a function that times it. */
+/** Lets components have their slow work timed without knowing about metrics. */
 
 import type { Clock } from '../../base/ports.ts'
 import type { Histogram } from './histogram.ts'
 
-/** Does the work, and measures it on the way. */
+/** Runs the work and records its duration. */
 export type Measure = <Result>(work: () => Promise<Result>) => Promise<Result>
 
 export const unmeasured: Measure = (work) => work()
 
-/** Work that fails is not counted: its duration says nothing. */
+/** Failed work is not recorded, since its duration is meaningless. */
 export function measureSeconds(clock: Clock, ...histograms: readonly Histogram[]): Measure {
   return async (work) => {
     const startMs = clock.nowMs()

@@ -1,4 +1,4 @@
-/** The numbers that the metrics read when they are scraped, by the part that has them. */
+/** The values that a scrape reads, grouped by the component that owns them. */
 
 import type { Applier } from '../apply/applier.ts'
 import type { MemberId } from '../../raft/types.ts'

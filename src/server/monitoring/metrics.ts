@@ -1,6 +1,6 @@
 /**
- * The member's metrics, under etcd's names and types, so that its dashboards and alerts work. Here is
- * what is told as it happens; `source-metrics` reads the rest from the running parts.
+ * The member's metrics, with etcd's names and types so that its dashboards and alerts work. This
+ * file has those recorded as events happen; source-metrics.ts reads the rest during a scrape.
  */
 
 import { Counter, Gauge, Registry } from 'prom-client'
@@ -18,10 +18,10 @@ import { registerSources } from './source-metrics.ts'
 /** As in etcd. */
 const SLOW_APPLY_SECONDS = 0.1
 
-/** Of a scrape's text: that many characters take well below a millisecond. */
+/** A scrape yields after this many characters, which take well under a millisecond. */
 const SLICE_LENGTH = 4000
 
-/** Requests that etcd calls otherwise than our log does. */
+/** Requests whose name in etcd differs from that in our log. */
 const OPERATIONS: Readonly<Record<string, string>> = {
   '': 'unknown',
   clusterVersion: 'ClusterVersionSet',
@@ -30,7 +30,7 @@ const OPERATIONS: Readonly<Record<string, string>> = {
   passwordChange: 'AuthUserChangePassword',
 }
 
-/** What somebody asks health for, by its path. */
+/** The path of a health check. */
 export type CheckPath = 'livez' | 'readyz'
 
 export class Metrics {
@@ -58,7 +58,7 @@ export class Metrics {
     'The latency distributions of txn.Range',
     exponentialBounds(0.0001, 2, 20),
   )
-  /** Seconds of work that a range took; one that fails takes none. */
+  /** Seconds of work per range. Failed ranges are not recorded. */
   readonly range = this.#ranges.of('true', () => ({ success: 'true' }))
   readonly #apply = new HistogramFamily(
     'etcd_server_apply_duration_seconds',
@@ -98,7 +98,7 @@ export class Metrics {
     labelNames: ['type', 'name', 'status'],
     registers: [this.registry],
   })
-  /** Undefined where the process is not the server's alone. */
+  /** Undefined when the server is embedded in another program. */
   process: ProcessMetrics | undefined
   #healthSuccesses = 0
   #healthFailures = 0
@@ -124,12 +124,12 @@ export class Metrics {
     )
   }
 
-  /** What is read when somebody scrapes. Once, at start. */
+  /** Registers the values that are read during a scrape. Call once at startup. */
   observe(sources: MetricSources): void {
     registerSources(this.registry, sources)
   }
 
-  /** All of them, for somebody who scrapes. In slices: there are more than a thousand lines. */
+  /** Renders all metrics, in slices because there are more than a thousand lines. */
   async scrape(): Promise<string> {
     await this.process?.observe()
     const texts: string[] = []
@@ -145,13 +145,13 @@ export class Metrics {
     return `${texts.join('\n\n')}\n`
   }
 
-  /** An answer of /health. */
+  /** Counts a response of /health. */
   onHealth(isHealthy: boolean): void {
     if (isHealthy) this.#healthSuccesses++
     else this.#healthFailures++
   }
 
-  /** One check of /livez or /readyz. */
+  /** Records one check of /livez or /readyz. */
   onCheck(type: CheckPath, name: string, ok: boolean): void {
     this.#checks.set({ type, name }, ok ? 1 : 0)
     this.#checkCounts.inc({ type, name, status: ok ? 'success' : 'error' })
@@ -162,7 +162,7 @@ export class Metrics {
     else this.#failedPromotions.inc({ Reason: errorText(error) })
   }
 
-  /** `request` is its name in the log. */
+  /** `request` is the request's name in the Raft log. */
   observeApply(request: string, success: boolean, seconds: number): void {
     if (seconds > SLOW_APPLY_SECONDS) this.#slowApplies.inc()
     const key = success ? request : `${request} failed`
@@ -174,7 +174,7 @@ export class Metrics {
     this.#apply.of(key, labels).observe(seconds)
   }
 
-  /** The same for all of a request of this member's, from when it was asked for. */
+  /** Like `observeApply`, but for the whole duration of a request that this member received. */
   observeRequest(request: string, success: boolean, seconds: number): void {
     const key = success ? request : `${request} failed`
     const labels = (): Record<string, string> => ({

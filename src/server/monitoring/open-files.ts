@@ -1,10 +1,10 @@
-/** The files and sockets that this process has open, and how many it may have. */
+/** The number of open file descriptors, and its limit. */
 
 import { readdirSync, readFileSync } from 'node:fs'
 import type { Registry } from 'prom-client'
 import { registerGauge } from './plain-metric.ts'
 
-/** The limit, where the system tells it. */
+/** Returns Infinity if the system does not report a limit. */
 export function openFilesLimit(): number {
   try {
     const limits = readFileSync('/proc/self/limits', 'utf8')
@@ -22,7 +22,7 @@ export function registerOpenFiles(registry: Registry): void {
 
 function usedCount(): number {
   try {
-    // Looking opens one more.
+    // Listing the folder opens one more.
     return readdirSync('/proc/self/fd').length - 1
   } catch {
     return 0

@@ -1,4 +1,4 @@
-/** Counts what is done on the store. */
+/** Counts operations on the store. */
 
 import type { Commit } from '../../mvcc/store.ts'
 import type { OperationCounts } from './metric-sources.ts'

@@ -1,4 +1,4 @@
-/** What the way to the other members tells of itself, under etcd's names. */
+/** Metrics of the peer transport, under etcd's names. */
 
 import { Counter, Gauge, type Registry } from 'prom-client'
 import type { PeerObserver } from '../../peer/observer.ts'
@@ -22,7 +22,7 @@ interface PeerCounts {
 
 interface SnapshotCounts {
   started: number
-  underWay: number
+  inFlight: number
   succeeded: number
   failed: number
 }
@@ -32,7 +32,7 @@ type Counted = (counts: PeerCounts) => number | undefined
 const ROUND_TRIP_BOUNDS = exponentialBounds(0.0001, 2, 16)
 const SNAPSHOT_BOUNDS = exponentialBounds(0.1, 2, 10)
 
-/** Counting is plain additions; labels are put together when somebody scrapes. */
+/** Counting is plain addition; labels are built only during a scrape. */
 export class PeerMetrics implements PeerObserver {
   readonly #memberId: MemberId
   readonly #peers = new Map<MemberId, PeerCounts>()
@@ -52,7 +52,7 @@ export class PeerMetrics implements PeerObserver {
     SNAPSHOT_BOUNDS,
   )
 
-  /** What etcd measures of the same once more, as the disk's. */
+  /** etcd reports the receive time a second time, as a disk metric. */
   readonly #snapshotSave = new Histogram(
     'etcd_snap_db_save_total_duration_seconds',
     'The total latency distributions of v3 snapshot save',
@@ -115,7 +115,7 @@ export class PeerMetrics implements PeerObserver {
     this.#snapshotSave.observe(seconds)
   }
 
-  /** Once, at start. */
+  /** Call once at startup. */
   register(registry: Registry): void {
     this.#registerPairs(registry)
     this.#registerTraffic(registry)
@@ -178,7 +178,7 @@ export class PeerMetrics implements PeerObserver {
           'gauge',
           'inflights_total',
           `inflight snapshot ${way}s`,
-          (c) => (c[way].started > 0 ? c[way].underWay : undefined),
+          (c) => (c[way].started > 0 ? c[way].inFlight : undefined),
         ],
       ]
       for (const [kind, suffix, what, value] of metrics) {
@@ -188,7 +188,7 @@ export class PeerMetrics implements PeerObserver {
     }
   }
 
-  /** A metric of one sample for each member that has a value. */
+  /** Registers a metric with one sample for each member that has a value. */
   #register(
     registry: Registry,
     kind: 'counter' | 'gauge',
@@ -245,24 +245,24 @@ function from(id: MemberId): Labels {
   return { From: shortId(id) }
 }
 
-/** A count of nothing has no sample, as in etcd. */
+/** A zero count has no sample, as in etcd. */
 function positive(value: number): number | undefined {
   return value > 0 ? value : undefined
 }
 
 function start(counts: SnapshotCounts): void {
   counts.started++
-  counts.underWay++
+  counts.inFlight++
 }
 
 function end(counts: SnapshotCounts, ok: boolean): void {
-  counts.underWay--
+  counts.inFlight--
   if (ok) counts.succeeded++
   else counts.failed++
 }
 
 function newCounts(): PeerCounts {
-  const none = (): SnapshotCounts => ({ started: 0, underWay: 0, succeeded: 0, failed: 0 })
+  const none = (): SnapshotCounts => ({ started: 0, inFlight: 0, succeeded: 0, failed: 0 })
   return {
     isActive: false,
     wasActive: false,

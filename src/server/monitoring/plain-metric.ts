@@ -1,4 +1,4 @@
-/** Metrics whose values are kept elsewhere as plain numbers, and read when somebody scrapes. */
+/** Metrics whose values are kept elsewhere as plain numbers and read during a scrape. */
 
 import { Counter, Gauge, type Registry } from 'prom-client'
 
@@ -40,11 +40,11 @@ export function registerGauge(
 export interface Sample {
   readonly labels: Readonly<Record<string, string | number>>
   readonly value: number
-  /** When it is not the metric's. */
+  /** Set if the sample's name differs from the metric's. */
   readonly metricName?: string
 }
 
-/** The same for a metric with labels: prom-client's own classes take several times as long for each. */
+/** Registers a metric with labels. prom-client's own classes take several times as long. */
 export function registerSamples(
   registry: Registry,
   type: 'counter' | 'histogram',
@@ -54,6 +54,6 @@ export function registerSamples(
 ): void {
   const kind = { name, help, type, aggregator: 'sum' }
   const metric = { ...kind, get: () => ({ ...kind, values: samples() }), reset: () => undefined }
-  // Why the cast: prom-client asks for its own class, but reads nothing else of a metric.
+  // prom-client's type requires its own class, but it reads only these fields.
   registry.registerMetric(metric as unknown as Parameters<Registry['registerMetric']>[0])
 }

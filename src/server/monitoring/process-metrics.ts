@@ -1,14 +1,14 @@
 /**
- * What the metrics tell of the process: event loop, garbage collection, memory, files. To observe it
- * takes half of what a server needs that does nothing, for the event loop by a timer that fires every
- * 10 ms. So that begins with the first scrape.
+ * Process metrics: event loop, GC, memory and files. Collecting them accounts for half of an idle
+ * server's CPU time, because the event loop is sampled every 10 ms, so it starts with the first
+ * scrape.
  */
 
 import { collectDefaultMetrics, Counter, type Registry } from 'prom-client'
 import { delay } from '../turn.ts'
 import { registerOpenFiles } from './open-files.ts'
 
-/** The event loop has been observed some times by then. */
+/** Long enough for a few event-loop samples. */
 const FIRST_FIGURES_MS = 50
 
 export class ProcessMetrics {
@@ -19,7 +19,7 @@ export class ProcessMetrics {
     this.#registry = registry
   }
 
-  /** Begins with it, once. Resolves when there is something to tell. */
+  /** Starts collecting, once. Resolves when the first values are available. */
   observe(): Promise<void> {
     this.#observed ??= this.#begin()
     return this.#observed
@@ -29,7 +29,7 @@ export class ProcessMetrics {
     const { user, system } = process.cpuUsage()
     collectDefaultMetrics({ register: this.#registry })
     registerOpenFiles(this.#registry)
-    // They count from here on, and are to tell of the whole life of the process.
+    // These counters start now, but should cover the whole life of the process.
     this.#add('process_cpu_user_seconds_total', user)
     this.#add('process_cpu_system_seconds_total', system)
     this.#add('process_cpu_seconds_total', user + system)

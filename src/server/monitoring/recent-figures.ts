@@ -1,31 +1,31 @@
 /**
- * What the member did in each of the last five minutes' seconds, and when which revision came. Kept
- * all the time, so that whoever looks sees what has already happened.
+ * Per-second activity for the last five minutes, and the time of each revision. Always recorded, so
+ * that the console can show the past as soon as it is opened.
  */
 
 import type { Clock } from '../../base/ports.ts'
 
 const SECONDS_MAX = 300
 const SECOND_MS = 1000
-/** A tick that is to end a second may come so early by the clock. */
+/** The tick that ends a second may fire this much early. */
 const EARLY_MS = 5
-/** When there are more marks of revisions, they are thinned out. */
+/** Revision marks are thinned out above this count. */
 const MARKS_MAX = 4096
-/** Then marks may be apart by this part of their age: about a thousand are left of a week. */
+/** After thinning, marks may be this fraction of their age apart: about 1,000 for a week. */
 const GAP = 1 / 40
 
 export interface SecondFigures {
-  /** Revisions that came: transactions that wrote. */
+  /** The number of new revisions, that is, write transactions. */
   readonly writes: number
-  /** Ranges that this member has answered. */
+  /** The number of ranges that this member served. */
   readonly reads: number
-  /** The slowest synced write of the log. */
+  /** The slowest synced log write. */
   readonly syncMs: number
-  /** How long something that was due had to wait for the member's thread. */
+  /** The longest event-loop delay. */
   readonly delayMs: number
 }
 
-/** All revisions up to this one had come by then. */
+/** All revisions up to `revision` had been applied at `wallMs`. */
 interface Mark {
   readonly revision: number
   readonly wallMs: number
@@ -55,12 +55,12 @@ export class RecentFigures {
     this.#tickedMs = this.#sinceMs
   }
 
-  /** Oldest first; the second that runs is not among them. */
+  /** Oldest first, excluding the current second. */
   get seconds(): readonly SecondFigures[] {
     return this.#seconds
   }
 
-  /** Milliseconds since 1970; undefined for what this process has not seen coming. */
+  /** Returns Unix milliseconds, or undefined if this process did not see the revision happen. */
   timeOf(revision: number): number | undefined {
     const marks = this.#marks
     let low = 0
@@ -72,11 +72,11 @@ export class RecentFigures {
     }
     if (low === 0) return undefined
     if (low < marks.length) return marks[low]?.wallMs
-    // It came since the last heartbeat.
+    // It was applied after the last heartbeat.
     return revision <= this.#sources.revision() ? this.#sources.wallMs() : undefined
   }
 
-  /** What has come until now came at other times: from the log, or with another member's state. */
+  /** Discards the times so far, which reflect a log replay or a snapshot instead of the writes. */
   forgetTimes(): void {
     this.#marks = []
     this.#revision = 0
@@ -86,7 +86,7 @@ export class RecentFigures {
     this.#syncMs = Math.max(this.#syncMs, seconds * 1000)
   }
 
-  /** Called at every heartbeat; `afterMs` is how long after the last time it was to be. */
+  /** Called on every heartbeat. `afterMs` is the intended interval since the previous call. */
   tick(afterMs: number): void {
     const nowMs = this.#sources.clock.nowMs()
     this.#delayMs = Math.max(this.#delayMs, nowMs - this.#tickedMs - afterMs)
@@ -123,7 +123,7 @@ export class RecentFigures {
   }
 }
 
-/** The first one stays, since it tells from when on anything is known. */
+/** Keeps the first mark, because it shows how far back times are known. */
 function thinned(marks: readonly Mark[]): Mark[] {
   const nowMs = marks.at(-1)?.wallMs ?? 0
   const kept: Mark[] = marks.slice(0, 1)

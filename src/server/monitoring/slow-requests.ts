@@ -1,7 +1,7 @@
 /**
- * Requests that took too long, told with where their time went: a line a second at most, with the
- * last of them and how many there were. The message is the one that etcd's operators look for. The
- * console shows the last ones.
+ * Logs slow requests with a breakdown of their time: at most one line a second, with the latest
+ * request and a count. The message is the one that etcd's operators search for. The console shows
+ * the most recent ones.
  */
 
 import { CountedWarnings } from '../../base/counted-warnings.ts'
@@ -13,26 +13,26 @@ import { requestOf } from '../apply/log-entry.ts'
 import type { Stages } from '../stages.ts'
 
 export interface SlowLimits {
-  /** For the work on the store alone. */
+  /** The limit for the work on the store alone. */
   readonly warningApplyMs: number
-  /** For all of a request. */
+  /** The limit for the whole request. */
   readonly warningRequestMs: number
 }
 
 export interface SlowRequest {
-  /** When it was done, by the clock. */
+  /** When it finished, on the monotonic clock. */
   readonly atMs: number
   readonly tookMs: number
-  /** What the log says of it. */
+  /** The log fields that describe it. */
   readonly about: LogFields
   readonly stages: Stages
 }
 
 const INTERVAL_MS = 1000
-/** Requests that are kept. */
+/** The number of requests to keep. */
 const LAST_MAX = 200
 const MESSAGE = 'apply request took too long'
-/** Bytes of a key that are told; the rest does not tell more. */
+/** Keys are truncated to this many bytes. */
 const KEY_LENGTH_MAX = 200
 
 export class SlowRequests {
@@ -60,12 +60,12 @@ export class SlowRequests {
     this.#warn(tookMs, { ...writeFields(entry), bytes: entry.data.length }, stages)
   }
 
-  /** `count` is that of the keys in the range. */
+  /** `count` is the number of keys in the range. */
   onRange({ key, rangeEnd }: RangeRequest, count: number, tookMs: number, stages: Stages): void {
     this.#warn(tookMs, { request: 'range', ...rangeFields(key, rangeEnd), keys: count }, stages)
   }
 
-  /** To be called now and then. */
+  /** Call periodically. */
   tick(): void {
     this.#warnings.tick()
   }
@@ -96,7 +96,7 @@ function writeFields(entry: Entry): LogFields {
   }
 }
 
-/** What it compares tells best what it is about. */
+/** The first compared key describes a transaction best. */
 function txnFields({ compare, success, failure }: TxnRequest): LogFields {
   const [first] = compare
   return {

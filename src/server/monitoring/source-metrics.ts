@@ -1,4 +1,4 @@
-/** What is read from the running parts of a member when its metrics are scraped. */
+/** Metrics that are read from the member's components during a scrape. */
 
 import { Gauge, type Registry } from 'prom-client'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
@@ -8,11 +8,10 @@ import { ETCD_VERSION } from '../../config/version.ts'
 import type { MetricSources } from './metric-sources.ts'
 import { registerCounter, registerGauge } from './plain-metric.ts'
 
-/** The name, its explanation, and the value. */
 type Row = readonly [name: string, help: string, value: () => number]
 type Labels = Readonly<Record<string, string>>
 
-/** What etcd can switch on by name, with its stage there. Here it is always so, or never. */
+/** etcd's feature gates and their stages. Here each is either always on or always off. */
 const FEATURES = [
   ['CompactHashCheck', 'ALPHA', 1],
   ['InitialCorruptCheck', 'ALPHA', 1],
@@ -23,7 +22,7 @@ const FEATURES = [
   ['TxnModeWriteWithSharedBuffer', 'BETA', 1],
 ] as const
 
-/** Once, at start. */
+/** Call once at startup. */
 export function registerSources(registry: Registry, sources: MetricSources): void {
   for (const [name, help, value] of [
     ...serverGauges(sources),
@@ -214,7 +213,7 @@ function leaseCounters({ leaseLoop, watch }: MetricSources): Row[] {
   ]
 }
 
-/** What never changes, as labels. */
+/** Registers constants, which are exposed as labels. */
 function registerFacts(registry: Registry, { identity }: MetricSources): void {
   const facts: readonly [name: string, help: string, ...(readonly [Labels, number])[]][] = [
     ['version', 'Which version is running.', [{ server_version: ETCD_VERSION }, 1]],
@@ -293,7 +292,7 @@ function registerAlarms(registry: Registry, { applier }: MetricSources): void {
   void active
 }
 
-/** Dashboards made for older releases ask for it by the second name. One look at the disk for both. */
+/** Dashboards for older etcd releases use the second name. Both share one disk measurement. */
 function registerSize(registry: Registry, { state }: MetricSources): void {
   let asked: Promise<number> | undefined
   const diskBytes = (): Promise<number> =>

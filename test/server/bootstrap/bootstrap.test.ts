@@ -60,14 +60,14 @@ async function used(last: number, applied: number): Promise<Disks> {
   return disks
 }
 
-/** The saved checkpoint with other fields. */
+/** Overwrites fields of the saved checkpoint. */
 async function rewrite(disks: Disks, fields: Partial<Checkpoint>): Promise<void> {
   const saved = decodeCheckpoint(disks.state.checkpoint ?? new Uint8Array(0))
   if (saved === undefined) throw new Error('there is no checkpoint')
   await openDisks(disks).state.saveCheckpoint(encodeCheckpoint({ ...saved, ...fields }))
 }
 
-/** What the member hands out to be applied, as Raft does after a start. */
+/** Returns the indexes that Raft hands out to be applied after a start. */
 function entriesToApply({ raw }: Bootstrapped): number[] {
   raw.campaign()
   const indexes: number[] = []
@@ -108,7 +108,7 @@ describe('a new directory', () => {
   test.each([
     ['is alone', [one], {}],
     ['cannot send its entries in one message', [one, two], { maxBytesPerMessage: 200 }],
-  ])('has its members as committed where it %s', async (_why, members, options) => {
+  ])('commits its members immediately when it %s', async (_why, members, options) => {
     const member = await boot(newDisks(), { ...begin(...members), ...options })
     expect(member.founders).toEqual([])
     expect(member.raw.committed).toBe(members.length)
@@ -136,7 +136,7 @@ describe('a new directory', () => {
     expect(ids).toEqual([one.id, two.id, ten.id])
   })
 
-  test('that has no place to come from stays new', async () => {
+  test('stays new when its origin cannot be determined', async () => {
     const disks = newDisks()
     const origin = async (): Promise<Origin> => ({ ok: false, message: 'nobody knows us' })
     expect(await refusal(disks, { origin })).toBe('nobody knows us')
@@ -144,13 +144,13 @@ describe('a new directory', () => {
     expect(disks.state.checkpoint).toBeUndefined()
   })
 
-  test('is not forced alone', async () => {
+  test('ignores --force-new-cluster', async () => {
     const disks = newDisks()
     await boot(disks, { ...begin(one, two), forceNewCluster: true })
     expect(disks.log.state.entries).toHaveLength(2)
   })
 
-  test('is complete with the empty checkpoint', async () => {
+  test('gets an empty checkpoint', async () => {
     const disks = newDisks()
     const member = await boot(disks)
     const initial = initialCheckpoint(CLUSTER_ID, MEMBER_ID)
@@ -159,7 +159,7 @@ describe('a new directory', () => {
     expect(member.store.currentRevision).toBe(1)
   })
 
-  test('has its log on disk before its checkpoint', async () => {
+  test('writes its log before its checkpoint', async () => {
     const disks = newDisks()
     const steps: (() => void)[] = []
     const storage = openDisks(disks, (finish) => void steps.push(finish))
@@ -177,7 +177,7 @@ describe('a new directory', () => {
     ['with its log not yet on disk', 0],
     ['between log and checkpoint', 1],
     ['inside the checkpoint', 2],
-  ])('that a crash interrupted %s starts as if new', async (_when, stepsDone) => {
+  ])('starts as new after a crash %s', async (_when, stepsDone) => {
     const disks = newDisks()
     const steps: (() => void)[] = []
     void bootstrap(
@@ -232,7 +232,7 @@ describe('a new directory that joins a cluster', () => {
     expect(member.initialPeers).toEqual(peers)
   })
 
-  test('believes its log more than what it was told at first', async () => {
+  test('trusts its log over the members it was given when joining', async () => {
     const disks = newDisks()
     const joined = await joining.origin()
     if (!joined.ok || joined.type !== 'joined') throw new Error('it joins')
@@ -252,13 +252,13 @@ describe('a new directory that joins a cluster', () => {
   })
 })
 
-describe('a known directory', () => {
-  test('does not ask where it comes from', async () => {
+describe('an existing directory', () => {
+  test('does not ask for its origin', async () => {
     const disks = await used(4, 3)
     expect((await boot(disks, { origin: neverAsked })).checkpoint.appliedIndex).toBe(3)
   })
 
-  test('goes on from its checkpoint and hands out the entries behind it', async () => {
+  test('resumes from its checkpoint and hands out the later entries', async () => {
     const disks = await used(9, 6)
     const member = await boot(disks)
     expect(member.checkpoint).toMatchObject({ appliedIndex: 6, revision: 6 })
@@ -268,7 +268,7 @@ describe('a known directory', () => {
     expect(entriesToApply(member)).toEqual([7, 8, 9, 10])
   })
 
-  test('keeps its identity whatever the flags say now, and says so', async () => {
+  test('keeps its identity despite different flags, and warns', async () => {
     const disks = await used(4, 3)
     const identity = { clusterId: CLUSTER_ID, memberId: MEMBER_ID }
     const other = '00000000000000ff'
@@ -298,7 +298,7 @@ describe('a known directory', () => {
     expect([disks.log.state, disks.state.checkpoint]).toEqual(before)
   })
 
-  test('drops records newer than the checkpoint, which the log brings again', async () => {
+  test('drops records newer than the checkpoint, which the log replays', async () => {
     const disks = await used(9, 6)
     const ahead = await Member.start(disks.state)
     for (const entry of disks.log.state.entries.slice(6, 8)) ahead.apply(entry)
@@ -308,7 +308,7 @@ describe('a known directory', () => {
     const result = await bootstrap(storage, bootstrapOptions())
     expect(disks.state.records().size).toBe(5)
     expect(result.ok && result.member.store.currentRevision).toBe(6)
-    // From the first of them on, so that no deletion is left beside what the log brings.
+    // Compact from the first dropped record on, so that no deletion can hide a replayed one.
     expect(merged.mock.calls).toEqual([[encodeRevisionParts(7, 0, false)]])
   })
 
@@ -326,13 +326,13 @@ describe('a known directory', () => {
     ['a compacted log', 3],
     ['a log compacted to just before the checkpoint', 5],
     ['a log compacted to the checkpoint', 6],
-  ])('with %s replays every entry behind the checkpoint', async (_name, compacted) => {
+  ])('with %s replays every entry after the checkpoint', async (_name, compacted) => {
     const disks = await used(9, 6)
     if (compacted > 0) disks.log.compact(compacted)
     expect(entriesToApply(await boot(disks))).toEqual([7, 8, 9, 10])
   })
 
-  test('with a log that ends at the checkpoint, and one without entries, has nothing to replay', async () => {
+  test('replays nothing when the log ends at the checkpoint or is empty', async () => {
     const disks = await used(6, 6)
     expect(entriesToApply(await boot(disks))).toEqual([7])
     disks.log.compact(6)
@@ -342,14 +342,14 @@ describe('a known directory', () => {
   })
 })
 
-describe('what is refused', () => {
-  test('a log that begins behind the checkpoint', async () => {
+describe('bootstrap', () => {
+  test('refuses a log that starts after the checkpoint', async () => {
     const disks = await used(9, 6)
     disks.log.compact(7)
-    expect(await refusal(disks)).toMatch(/starts behind index 7.* ends at 6.* missing/)
+    expect(await refusal(disks)).toMatch(/starts after index 7.* ends at 6.* missing/)
   })
 
-  test('a log that ends before the checkpoint', async () => {
+  test('refuses a log that ends before the checkpoint', async () => {
     const disks = await used(9, 6)
     const shorter = { ...newDisks(), state: disks.state }
     const { log } = openDisks(shorter)
@@ -357,33 +357,33 @@ describe('what is refused', () => {
     expect(await refusal(shorter)).toMatch(/ends at index 4.* 6.* missing/)
   })
 
-  test('a founder whose log is empty: without the first members it would wait for ever', async () => {
+  test("refuses a founder's empty log, with which it would wait forever", async () => {
     const disks = await used(3, 0)
     const lost = { ...newDisks(), state: disks.state }
     expect(await refusal(lost)).toMatch(/is empty.* founded the cluster are missing/)
   })
 
-  test('a lost checkpoint when the log does not hold everything', async () => {
+  test('refuses a missing checkpoint when the log is compacted', async () => {
     const disks = await used(9, 6)
     disks.log.compact(3)
     const lost = { ...newDisks(), log: disks.log }
     expect(await refusal(lost)).toMatch(/checkpoint is missing.* not complete/)
   })
 
-  test('a checkpoint of a format not known', async () => {
+  test('refuses a checkpoint in an unknown format', async () => {
     const disks = await used(3, 3)
     const initial = initialCheckpoint(CLUSTER_ID, MEMBER_ID)
     disks.state.saveCheckpoint(pack({ ...initial, format: 99 as never }))
     expect(await refusal(disks)).toMatch(/format that this version cannot read/)
   })
 
-  test('a log whose term is older than the checkpoint', async () => {
+  test("refuses a log whose term is older than the checkpoint's", async () => {
     const disks = await used(3, 3)
     await rewrite(disks, { appliedTerm: 2 })
     expect(await refusal(disks)).toMatch(/in term 1, before the checkpoint's 2.* missing/)
   })
 
-  test('a member that was removed, forced or not', async () => {
+  test('refuses a removed member, even when forced', async () => {
     const disks = await used(3, 3)
     const membership = { members: [], removed: [MEMBER_ID], clusterVersion: '' }
     await rewrite(disks, { membership })
@@ -394,7 +394,7 @@ describe('what is refused', () => {
     }
   })
 
-  test('in one line each, and without touching the disk', async () => {
+  test('refuses in one line and without touching the disk', async () => {
     const disks = await used(9, 6)
     disks.log.compact(7)
     const before = [disks.log.state, disks.state.checkpoint, disks.state.records()]
@@ -403,7 +403,7 @@ describe('what is refused', () => {
   })
 })
 
-test('a lost checkpoint is made good by a log that holds everything', async () => {
+test('a complete log makes up for a lost checkpoint', async () => {
   const disks = await used(9, 6)
   const lost = { ...newDisks(), log: disks.log }
   const member = await boot(lost)
@@ -412,14 +412,16 @@ test('a lost checkpoint is made good by a log that holds everything', async () =
 })
 
 describe('a checkpoint that came from another member', () => {
-  /** The log ends at 9, the state at 6; then a state of that index and term was installed. */
+  /**
+   * Starts with the log at 9 and the state at 6, then installs a snapshot at this index and term.
+   */
   async function installed(appliedIndex: number, appliedTerm = 1): Promise<Disks> {
     const disks = await used(9, 6)
     await rewrite(disks, { appliedIndex, appliedTerm, installed: true })
     return disks
   }
 
-  test('and that the log has reached changes nothing', async () => {
+  test('changes nothing if the log has reached it', async () => {
     const disks = await installed(8)
     const before = disks.log.state
     expect(entriesToApply(await boot(disks))).toEqual([9, 10])
@@ -430,7 +432,7 @@ describe('a checkpoint that came from another member', () => {
     ['is ahead of the log', 20, 1],
     ['is of another history than the log', 8, 2],
     ['is ahead, and of a term that was never written', 20, 3],
-  ])('and that %s: the log begins anew behind it', async (_name, index, term) => {
+  ])('resets the log if it %s', async (_name, index, term) => {
     const disks = await installed(index, term)
     const member = await boot(disks)
     expect(disks.log.state).toMatchObject({ entries: [], compacted: index })
@@ -442,7 +444,7 @@ describe('a checkpoint that came from another member', () => {
     expect(entriesToApply(again)).toEqual([index + 1])
   })
 
-  test('finds entries behind it after the log has begun anew', async () => {
+  test('keeps entries appended after the log was reset', async () => {
     const disks = await installed(20)
     await boot(disks)
     await openDisks(disks).log.append({ entries: [put(21), put(22)] })
@@ -459,14 +461,14 @@ describe('a checkpoint that came from another member', () => {
     expect(disks.log.state.hardState).toEqual(hardState)
   })
 
-  test('is refused when the log has gone on beyond it', async () => {
+  test('fails the start when the log is compacted beyond it', async () => {
     const disks = await installed(7)
     disks.log.compact(8)
     expect(await refusal(disks)).toMatch(/entries between them are missing/)
   })
 })
 
-test('a checkpoint of version 0.1.0 is read with what it does not have', () => {
+test('a checkpoint from 0.1.0 gets defaults for its missing fields', () => {
   const { stateHash, installed, ...old } = initialCheckpoint(CLUSTER_ID, MEMBER_ID)
   expect([stateHash, installed]).toEqual([0, false])
   expect(decodeCheckpoint(pack(old))).toEqual(initialCheckpoint(CLUSTER_ID, MEMBER_ID))

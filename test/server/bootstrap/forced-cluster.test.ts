@@ -1,4 +1,4 @@
-/** --force-new-cluster: what is left, told by applying the log as production does. */
+/** --force-new-cluster, checked by applying the resulting log as the server does. */
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -46,7 +46,7 @@ function applierOf({ store, leases, checkpoint }: Bootstrapped): Applier {
   return new Applier(store, leases, checkpoint, () => undefined)
 }
 
-/** Applies all that is committed, up to `limit`, as the server does. */
+/** Applies the committed entries up to `limit`, as the server does. */
 function settle(member: Bootstrapped, limit = Infinity, applier = applierOf(member)): Applier {
   const { raw } = member
   while (raw.hasReady() && applier.appliedIndex < limit) {
@@ -62,7 +62,7 @@ function settle(member: Bootstrapped, limit = Infinity, applier = applierOf(memb
   return applier
 }
 
-/** A started member whose log goes on with these entries, saved when it had applied some. */
+/** Creates a member whose log continues with `tail`, with a checkpoint at `applied`. */
 async function history(tail: readonly Entry[], applied: number, commit: number): Promise<Disks> {
   const disks = newDisks()
   await booted(disks)
@@ -88,26 +88,29 @@ const alone = {
 }
 
 describe('the survivor of a cluster', () => {
-  test.each([0, 3, 6])('keeps all of its log and itself alone (saved at %i)', async (applied) => {
-    const disks = await history([put(4), put(5), put(6), put(7)], applied, 5)
-    const logger = recordingLogger()
-    const result = await boot(disks, true, logger)
-    if (!result.ok) throw new Error(result.message)
-    expect(logger.messages).toContain('forcing restart member')
-    const { entries, hardState } = disks.log.state
-    expect(entries.map(({ index, term }) => [index, term]).slice(-3)).toEqual([
-      [7, 1],
-      [8, 2],
-      [9, 2],
-    ])
-    expect(hardState).toEqual({ term: 2, vote: idOf(2), commit: 9 })
-    expect(result.member).toMatchObject({ lastIndex: 9, initialPeers: [] })
-    const applier = settle(result.member)
-    expect(applier.confState).toEqual(alone)
-    expect(applier.membership.removedIds).toEqual([idOf(2), idOf(3)])
-    expect(applier.membership.members).toMatchObject([FOUNDERS[0] ?? {}])
-    expect(applier.store.currentRevision).toBe(5)
-  })
+  test.each([0, 3, 6])(
+    'keeps its whole log and removes all other members (checkpoint at %i)',
+    async (applied) => {
+      const disks = await history([put(4), put(5), put(6), put(7)], applied, 5)
+      const logger = recordingLogger()
+      const result = await boot(disks, true, logger)
+      if (!result.ok) throw new Error(result.message)
+      expect(logger.messages).toContain('forcing restart member')
+      const { entries, hardState } = disks.log.state
+      expect(entries.map(({ index, term }) => [index, term]).slice(-3)).toEqual([
+        [7, 1],
+        [8, 2],
+        [9, 2],
+      ])
+      expect(hardState).toEqual({ term: 2, vote: idOf(2), commit: 9 })
+      expect(result.member).toMatchObject({ lastIndex: 9, initialPeers: [] })
+      const applier = settle(result.member)
+      expect(applier.confState).toEqual(alone)
+      expect(applier.membership.removedIds).toEqual([idOf(2), idOf(3)])
+      expect(applier.membership.members).toMatchObject([FOUNDERS[0] ?? {}])
+      expect(applier.store.currentRevision).toBe(5)
+    },
+  )
 
   test('can lead at once', async () => {
     const member = await booted(await history([put(4)], 0, 4), true)
@@ -117,7 +120,7 @@ describe('the survivor of a cluster', () => {
     expect(member.raw.status().role).toBe('leader')
   })
 
-  test('is left alone by a second forced start, which writes nothing', async () => {
+  test('writes nothing on a second forced start', async () => {
     const disks = await history([put(4)], 3, 4)
     await booted(disks, true)
     const before = disks.log.state
@@ -125,7 +128,7 @@ describe('the survivor of a cluster', () => {
     expect(disks.log.state).toEqual(before)
   })
 
-  test('says on disk that what it keeps is committed, even if it was alone before', async () => {
+  test('persists its log as committed, even if it was already the only member', async () => {
     const disks = await history([put(4)], 3, 4)
     await booted(disks, true)
     const tail = [put(7), put(8)].map((entry) => ({ ...entry, term: 2 }))
@@ -134,7 +137,7 @@ describe('the survivor of a cluster', () => {
     expect(disks.log.state).toMatchObject({ hardState: { commit: 8 }, entries: { length: 8 } })
   })
 
-  test('is refused while another member is running, but not for one of another cluster', async () => {
+  test('refuses to start while another member runs, unless it is in another cluster', async () => {
     const force = (disks: Disks, clusterId: string, url: string) =>
       bootstrap(
         openDisks(disks),
@@ -162,7 +165,7 @@ describe('the survivor of a cluster', () => {
     }
   })
 
-  test('gets a vote when it was a learner, and one that is not saved yet', async () => {
+  test('becomes a voter if it was a learner, even before the first checkpoint', async () => {
     const demoted = FOUNDERS.slice(1).map((member, i) => addVoter(member.id, i + 1))
     const learner = {
       index: 3,
@@ -193,7 +196,7 @@ describe('the survivor of a cluster', () => {
   }
 })
 
-test('a member whose log does not know it has nothing to start from', async () => {
+test('refuses to start if its log does not list it as a member', async () => {
   const disks = newDisks()
   const origin = async () => ({ ...foundedBy(FOUNDERS), memberId: idOf(9) })
   const options = bootstrapOptions({ origin })
@@ -207,7 +210,7 @@ test('a member whose log does not know it has nothing to start from', async () =
   expect(disks.log.state).toEqual(before)
 })
 
-describe('whatever happened before', () => {
+describe('after any history', () => {
   const draft = fc.oneof(
     fc.constant(undefined),
     fc.record({
@@ -251,7 +254,7 @@ describe('whatever happened before', () => {
     )
   })
 
-  /** Entries as leaders could have written them: the last voter stays, self stays unless removed. */
+  /** Generates entries that a leader could have written: the last voter is never removed. */
   function play(drafts: readonly ({ type: number; n: number } | undefined)[]) {
     const model = new Membership('c')
     for (const founder of FOUNDERS) {

@@ -7,21 +7,21 @@ const CLUSTER = '00000000000000c1'
 const checkpoint = initialCheckpoint(CLUSTER, '00000000000000a1')
 const FOUNDED = { term: 1, vote: NO_MEMBER }
 
-describe('a member is as one without data', () => {
-  test('until it has voted, or heard of an election', () => {
+describe('a member', () => {
+  test('counts as new until it votes or sees an election', () => {
     expect(isStillNew(checkpoint, FOUNDED)).toBe(true)
     expect(isStillNew(checkpoint, { ...FOUNDED, term: 2 })).toBe(false)
     expect(isStillNew(checkpoint, { ...FOUNDED, vote: checkpoint.memberId })).toBe(false)
   })
 
-  test('never when it was restored, or is to get its data from a leader', () => {
+  test('never counts as new if it was restored or expects its data from a leader', () => {
     expect(isStillNew({ ...checkpoint, revision: 7 }, FOUNDED)).toBe(false)
     expect(isStillNew({ ...checkpoint, format: AUTH_FORMAT }, FOUNDED)).toBe(false)
     expect(isStillNew(checkpoint, { ...FOUNDED, term: 0 })).toBe(false)
   })
 })
 
-test('a process answers for its own cluster alone, and knows whom it founded that with', () => {
+test('a process reports only on its own cluster, and remembers its co-founders', () => {
   const witness = new FoundingWitness('n1')
   const question = { type: 'founding', clusterId: CLUSTER, nonce: 'n2' } as const
   const answer = { type: 'founding', nonce: 'n1' }

@@ -73,7 +73,7 @@ describe('a member in SRV records', () => {
     expect(first?.members.map(({ name }) => name)).toContain('n1.test:2380')
   })
 
-  test('finds those of its own cluster, and speaks TLS with them', async () => {
+  test('finds the members of its own cluster and uses TLS with them', async () => {
     const found = await find('secure', 'b', ['https://10.0.0.2:2380'], 'east')
     expect(membersOf(found).find(({ name }) => name === 'b')?.peerUrls).toEqual([
       'https://n2.test:2380',
@@ -81,7 +81,7 @@ describe('a member in SRV records', () => {
     expect(membersOf(found)).toHaveLength(2)
   })
 
-  test('waits for nobody whose host is not known yet', async () => {
+  test('does not wait for hosts that do not resolve yet', async () => {
     const resolve = (host: string): Promise<readonly string[]> =>
       host === 'n1.test' ? Promise.resolve(['10.0.0.1']) : new Promise(() => undefined)
     const found = await find('plain', 'a', ['http://10.0.0.1:2380'], '', resolve)
@@ -92,7 +92,7 @@ describe('a member in SRV records', () => {
     ['plain', 'http://10.0.0.3:2380', 'cannot find local etcd member "a" in SRV records: none of'],
     ['plain', 'https://10.0.0.1:2380', 'cannot find local etcd member "a" in SRV records: none of'],
     ['nowhere', 'http://10.0.0.1:2380', '_etcd-server-ssl._tcp.nowhere.test'],
-  ])('of %s is refused at %s: %s', async (domain, url, message) => {
+  ])('fails in domain %s at %s with: %s', async (domain, url, message) => {
     expect(await find(domain, 'a', [url])).toEqual({
       ok: false,
       message: expect.stringContaining(message),

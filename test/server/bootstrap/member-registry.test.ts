@@ -60,7 +60,7 @@ interface Joining {
 
 const urlOf = (name: string): string => `http://${name}.example.com:2380`
 
-/** Pauses end in the next turn. Gives up with the test. */
+/** Pauses last one turn. The join is aborted when the test ends. */
 function join(token: string, name: string, fields: Partial<RegistryPorts> = {}): Joining {
   const abort = new AbortController()
   const pausesMs: number[] = []
@@ -89,7 +89,7 @@ function namesIn(found: FoundMembers): readonly string[] | string {
 }
 
 describe('members that register under one token', () => {
-  test('are the first ones, and all of them know the same; others are told who they are', async () => {
+  test('agree on the first ones to register, and later ones are told who those are', async () => {
     await put('race/_config/size', '3')
     const names = ['a', 'b', 'c', 'd', 'e']
     const found = await Promise.all(names.map((name) => join('race', name).found))
@@ -101,7 +101,7 @@ describe('members that register under one token', () => {
     for (const refusal of refusals) expect(refusal).toMatch(/cluster is full: it has ., ., .;/)
   })
 
-  test("stand under etcd's keys, in etcd's form", async () => {
+  test("use etcd's keys and value format", async () => {
     await put('tok/_config/size', '1')
     const peerUrls = ['http://127.0.0.1:3011']
     const { signal } = new AbortController()
@@ -114,7 +114,7 @@ describe('members that register under one token', () => {
     expect(await read('tok/members/b8751e5d2128abaf')).toBe('n1=http://127.0.0.1:3011')
   })
 
-  test('come back to their places, and may have several URLs', async () => {
+  test('keep their places after a restart, and may have several URLs', async () => {
     await put('back/_config/size', '2')
     const first = join('back', 'a')
     await expect.poll(() => first.messages).toContain('found members in the discovery service')
@@ -129,7 +129,7 @@ describe('members that register under one token', () => {
     expect(await join('back', 'a').found).toEqual({ ok: true, members })
   })
 
-  test('are waited for; what is no member does not count', async () => {
+  test('wait for each other and ignore invalid entries', async () => {
     await put('wait/_config/size', '2')
     const waiting = join('wait', 'a')
     await expect.poll(() => waiting.messages).toContain('found members in the discovery service')
@@ -141,7 +141,7 @@ describe('members that register under one token', () => {
     expect(waiting.pausesMs).toEqual([])
   })
 
-  test('register again when their key has gone', async () => {
+  test('register again when their key is deleted', async () => {
     await put('gone/_config/size', '2')
     const waiting = join('gone', 'a')
     await expect.poll(() => waiting.messages).toContain('found members in the discovery service')
@@ -153,24 +153,29 @@ describe('members that register under one token', () => {
   })
 })
 
-describe('a member is refused', () => {
+describe('registration', () => {
   test.each([
     ['', 'size key not found'],
     ['0', 'size key is bad: "0"'],
     ['-1', 'size key is bad'],
     ['three', 'size key is bad'],
-  ])('when the size is %j', async (size, message) => {
+  ])('fails when the size is %j', async (size, message) => {
     if (size !== '') await put(`size${size}/_config/size`, size)
     const refusal = namesIn(await join(`size${size}`, 'a').found)
     expect(refusal).toMatch(`failed to join discovery cluster (discovery: ${message}`)
     expect(refusal).toMatch(`/_etcd/registry/size${size}/_config/size`)
   })
 
-  test.each(['a,b', 'a=b'])('with the name %s, which a list cannot have', async (name) => {
-    expect(namesIn(await join('name', name).found)).toMatch(`"${name}" is no name`)
-  })
+  test.each(['a,b', 'a=b'])(
+    'fails for the name %s, which a member list cannot contain',
+    async (name) => {
+      expect(namesIn(await join('name', name).found)).toMatch(
+        `"${name}" is not a valid member name`,
+      )
+    },
+  )
 
-  test('when it may not ask', async () => {
+  test('fails when permission is denied', async () => {
     const refusing = failing(new CallError(STATUS.PERMISSION_DENIED, 'permission denied'))
     const { found, pausesMs } = join('denied', 'a', { connect: () => refusing })
     expect(namesIn(await found)).toBe('failed to join discovery cluster (permission denied)')
@@ -189,7 +194,7 @@ function failing(error: Error): ReturnType<RegistryPorts['connect']> {
   }
 }
 
-test('a service that is not there is asked again after growing pauses', async () => {
+test('an unavailable discovery service is retried with growing pauses', async () => {
   await put('late/_config/size', '1')
   const silent = failing(new CallError(STATUS.UNAVAILABLE, 'no answer'))
   const connect = (tries: number): ReturnType<typeof failing> => (tries < 10 ? silent : newClient())
@@ -198,7 +203,7 @@ test('a service that is not there is asked again after growing pauses', async ()
   expect(pausesMs.map((ms) => ms / 1000)).toEqual([2, 4, 8, 16, 32, 64, 128, 256, 256, 256])
 })
 
-test('a lost watch is begun anew', async () => {
+test('a lost watch is reopened', async () => {
   await put('lost/_config/size', '2')
   const connect = (tries: number): ReturnType<typeof failing> => {
     const client = newClient()

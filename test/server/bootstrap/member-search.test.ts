@@ -8,9 +8,9 @@ const REGISTRY = ['--discovery-token=t', '--discovery-endpoints=127.0.0.1:1']
 
 test.each([
   ['--initial-cluster-state=existing', 'name its members with --initial-cluster'],
-  ['--discovery-cacert=/none', 'cannot speak to --discovery-endpoints: cannot read /none'],
+  ['--discovery-cacert=/none', 'cannot connect to --discovery-endpoints: cannot read /none'],
   ['--name=', 'find local name ""'],
-])('with %s nobody is asked', async (flag, message) => {
+])('with %s, discovery fails before any request', async (flag, message) => {
   const parsed = parseCommandLine([...REGISTRY, flag], {}, () => '')
   if (parsed.type !== 'run') throw new Error(JSON.stringify(parsed))
   const signal = AbortSignal.abort()
@@ -19,7 +19,7 @@ test.each([
   expect(found).toEqual({ ok: false, message: expect.stringContaining(message) })
 })
 
-test('members with one name are none: each would take itself for the other', () => {
+test('refuses members with the same name, which would mistake each other for themselves', () => {
   const members = ['http://a:1', 'http://b:1'].map((url) => ({ name: 'default', peerUrls: [url] }))
   const settings = { name: 'default', state: 'new', advertisedPeerUrls: [] } as const
   const message = 'two members have the name "default" in default=http://a:1,default=http://b:1'

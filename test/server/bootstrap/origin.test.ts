@@ -60,7 +60,7 @@ const REMOTE: RemoteCluster = {
 }
 const SILENT: ClusterAnswer = { ok: false, reason: 'connection refused' }
 
-/** Peers by URL; those not named do not answer. */
+/** Peers by URL. Unlisted ones do not respond. */
 function peers(answers: Record<string, RemoteCluster | Promise<ClusterAnswer>>): {
   readonly query: QueryCluster
   readonly asked: string[]
@@ -75,7 +75,7 @@ function peers(answers: Record<string, RemoteCluster | Promise<ClusterAnswer>>):
   return { query, asked }
 }
 
-/** n1 and n3 are known to the name service. */
+/** Only n1 and n3 resolve. */
 function ports(query: QueryCluster): OriginPorts {
   const hosts: Record<string, string[]> = { n1: ['10.0.0.1', 'fd00::1'], n3: ['10.0.0.3'] }
   return {
@@ -97,7 +97,7 @@ async function failure(
 }
 
 describe('joining', () => {
-  test('takes the ids that the cluster has given', async () => {
+  test('uses the ids that the cluster assigned', async () => {
     const { query, asked } = peers({ [URLS.b]: REMOTE })
     const origin = await resolveOrigin(joining(), ports(query))
     expect(origin).toEqual({
@@ -110,7 +110,7 @@ describe('joining', () => {
     expect(asked).toEqual([URLS.a, URLS.b])
   })
 
-  test('finds itself by all of its URLs, however they are ordered and loopback is written', async () => {
+  test('finds itself by all of its URLs, in any order and with any spelling of loopback', async () => {
     const peerUrls = ['http://localhost:3', 'http://10.0.0.3:3']
     const remote = { ...REMOTE, members: [member('a'), member('b'), member('c', { peerUrls })] }
     const origin = await resolveOrigin(
@@ -133,13 +133,13 @@ describe('joining', () => {
     expect(await resolveOrigin(elsewhere, ports(query))).toMatchObject({ ok: false })
   })
 
-  test('does not wait for who does not answer', async () => {
+  test('does not wait for a member that does not respond', async () => {
     const never = new Promise<ClusterAnswer>(() => undefined)
     const { query } = peers({ [URLS.a]: never, [URLS.b]: REMOTE })
     expect(await resolveOrigin(joining(), ports(query))).toMatchObject({ ok: true })
   })
 
-  test('waits for one who knows that it was added', async () => {
+  test('waits for a member that knows it was added', async () => {
     const stale = { ...REMOTE, members: [member('a'), member('b')] }
     let answer: (answer: ClusterAnswer) => void = () => undefined
     const late = new Promise<ClusterAnswer>((resolve) => (answer = resolve))
@@ -152,18 +152,18 @@ describe('joining', () => {
 
   test.each([
     ['nobody answers', {}],
-    ['who answers knows nobody', { [URLS.a]: { ...REMOTE, members: [] } }],
-  ])('is refused when %s', async (_when, answers) => {
+    ['the responding member knows no members', { [URLS.a]: { ...REMOTE, members: [] } }],
+  ])('fails when %s', async (_when, answers) => {
     expect(await failure(joining(), answers)).toMatch(
       /^cannot fetch cluster info from peer urls: .+; start another member .+ first, or correct/,
     )
   })
 
-  test('is refused when there is nobody to ask', async () => {
+  test('fails when there is no other member to ask', async () => {
     expect(await failure(joining(`c=${URLS.c}`))).toMatch(/^cannot fetch cluster info/)
   })
 
-  test('is refused when the lists are not equally long', async () => {
+  test('fails when the member counts differ', async () => {
     const members = [member('a'), member('b')]
     expect(await failure(joining(), { [URLS.a]: { ...REMOTE, members } })).toBe(
       'error validating peerURLs {ClusterID:00000000000000c1 Members:[' +
@@ -173,19 +173,19 @@ describe('joining', () => {
     )
   })
 
-  test('is refused when a member of the cluster is not in the list', async () => {
+  test('fails when a member of the cluster is not in the list', async () => {
     const members = [member('a'), member('b'), member('c', { peerUrls: ['http://x:1'] })]
     expect(await failure(joining(), { [URLS.a]: { ...REMOTE, members } })).toMatch(
       /: PeerURLs: no match found for existing member \(00000000000000cc, \[http:\/\/x:1\]\)$/,
     )
   })
 
-  test('is refused when the others are the whole list', async () => {
+  test('fails when no member of the cluster matches this one', async () => {
     const members = [member('a'), member('b'), member('b')]
     expect(await failure(joining(), { [URLS.a]: { ...REMOTE, members } })).toMatch(/no match found/)
   })
 
-  test('is refused when there are more learners than there may be', async () => {
+  test('fails when there are too many learners', async () => {
     const members = [member('a'), member('b'), member('c', { isLearner: true })]
     const answers = { [URLS.a]: { ...REMOTE, members } }
     expect(await failure(joining(CLUSTER, '--max-learners=0'), answers)).toBe(
@@ -196,7 +196,7 @@ describe('joining', () => {
     expect(origin).toMatchObject({ ok: true, memberId: ID.c })
   })
 
-  test('is refused with a list that cannot be', async () => {
+  test('fails with an invalid member list', async () => {
     expect(await failure(joining('a=http://a:1'))).toMatch(/couldn't find local name "c"/)
   })
 })
@@ -207,7 +207,7 @@ describe('founding', () => {
   const ids = Object.values(URLS).map((url) => memberIdOf([url], 'etcd-cluster'))
   const own = memberIdOf([URLS.c], 'etcd-cluster')
 
-  test("computes etcd's ids, whoever is there", async () => {
+  test("computes etcd's ids, whether or not the others respond", async () => {
     const { query, asked } = peers({})
     const origin = await resolveOrigin(founding(), ports(query))
     expect(origin).toMatchObject({
@@ -223,20 +223,20 @@ describe('founding', () => {
     expect(asked).toEqual([URLS.a, URLS.b])
   })
 
-  test('asks nobody when it is alone', async () => {
+  test('sends no request when it is the only member', async () => {
     const { query, asked } = peers({})
     const origin = await resolveOrigin(settings(), ports(query))
     expect(origin).toMatchObject({ ok: true, memberId: own, clusterId: clusterIdOf([own]) })
     expect(asked).toEqual([])
   })
 
-  test('goes on while the others have not seen it', async () => {
+  test('proceeds if the others have never seen it run', async () => {
     const members = [member('a'), member('c', { id: own, clientUrls: [] })]
     const { query } = peers({ [URLS.a]: { ...REMOTE, members } })
     expect(await resolveOrigin(founding(), ports(query))).toMatchObject({ ok: true })
   })
 
-  test('is refused to a member that the others have seen at work', async () => {
+  test('fails if the others have seen this member run', async () => {
     const members = [member('a'), member('c', { id: own, clientUrls: ['http://c:1'] })]
     expect(await failure(founding(), { [URLS.b]: { ...REMOTE, members } })).toMatch(
       new RegExp(`^member ${own} has already been bootstrapped: .*remove the member`),
@@ -271,13 +271,13 @@ describe('founding', () => {
     expect(await failure(founding(), { [URLS.a]: old, [URLS.b]: old })).toMatch(/given up/)
   })
 
-  test('is refused to a member that a running cluster has added and waits for', async () => {
+  test('fails for a member that a running cluster has added and is waiting for', async () => {
     expect(await failure(founding(), { [URLS.a]: REMOTE, [URLS.b]: REMOTE })).toBe(
       `a cluster runs at ${URLS.a} already: to join it, start with --initial-cluster-state existing`,
     )
   })
 
-  test('goes on where the others are founding the same cluster', async () => {
+  test('proceeds when the others are founding the same cluster', async () => {
     const same = { clusterId: clusterIdOf(ids), members: [member('a'), member('b')] }
     const { query } = peers({ [URLS.a]: same, [URLS.b]: same })
     expect(await resolveOrigin(founding(), ports(query))).toMatchObject({ ok: true })
@@ -299,13 +299,13 @@ describe('founding', () => {
     }
   })
 
-  test('is refused with a list that cannot be', async () => {
+  test('fails with an invalid member list', async () => {
     expect(await failure(settings('--initial-cluster=a=http://a:1'))).toMatch(/local name "c"/)
   })
 })
 
-describe('the identity by the settings', () => {
-  test('is that of a founding member', () => {
+describe('the identity derived from the settings', () => {
+  test("matches a founder's ids", () => {
     const own = memberIdOf([URLS.c], 't')
     expect(
       identityBySettings(settings(`--initial-cluster=c=${URLS.c}`, '--initial-cluster-token=t')),
@@ -315,8 +315,8 @@ describe('the identity by the settings', () => {
   test.each([
     ['nothing was said', settings()],
     ['the cluster gives the ids', joining()],
-    ['the list cannot be', settings('--initial-cluster=x')],
-  ])('is not known when %s', (_when, config) => {
+    ['the list is invalid', settings('--initial-cluster=x')],
+  ])('stays unknown when %s', (_when, config) => {
     expect(identityBySettings(config)).toBeUndefined()
   })
 })

@@ -1,4 +1,4 @@
-/** Members without data, which are new, or have lost what they had. */
+/** Members without data: new ones, and ones that lost it. */
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -44,17 +44,17 @@ class Processes {
     isLearner: false,
   }))
   removed: readonly string[] = []
-  /** What one says whose log ends earlier. */
+  /** The membership that a lagging member reports. */
   readonly lagging = new Map<string, readonly Member[]>()
   readonly readmissions: ReadmissionQuestion[] = []
   readmit: (request: ReadmissionQuestion) => NewcomerAnswer = () => {
     return { type: 'refused', reason: 'etcdserver: no leader' }
   }
-  /** Rounds that members have waited for. */
+  /** The number of rounds that members have waited. */
   rounds = 0
   #count = 0
 
-  /** A process that has its data, and has promised something. */
+  /** Adds a process that has data and has promised something. */
   atWork(name: Name): void {
     const witness = new FoundingWitness(`${name}${++this.#count}`)
     witness.watch(() => ({ clusterId: CLUSTER_ID, isNew: false }))
@@ -65,7 +65,7 @@ class Processes {
     this.witnesses.delete(urlOf(name))
   }
 
-  /** A start without data. It gives up after so many rounds. */
+  /** Starts a member without data. It gives up after `patience` rounds. */
   async start(name: Name, patience = 5, ...more: string[]): Promise<Origin> {
     const witness = new FoundingWitness(`${name}${++this.#count}`)
     this.witnesses.set(urlOf(name), witness)
@@ -88,7 +88,7 @@ class Processes {
         return left-- > 0
       },
     }).resolve()
-    // At worst it votes before the others have asked again.
+    // In the worst case it votes before the others poll again.
     if (origin.ok) witness.watch(() => ({ clusterId: CLUSTER_ID, isNew: false }))
     return origin
   }
@@ -104,7 +104,7 @@ class Processes {
 const GIVEN_UP = { ok: false, message: 'the start was given up' }
 
 describe('members that are all new', () => {
-  test("found the cluster together, with etcd's ids, whoever comes last", async () => {
+  test("found the cluster together with etcd's ids, in any start order", async () => {
     const processes = new Processes()
     const [a, b] = [processes.start('a'), processes.start('b')]
     await new Promise((resolve) => setImmediate(resolve))
@@ -118,7 +118,7 @@ describe('members that are all new', () => {
     }
   })
 
-  test('wait for the one that is silent: it may know of a cluster', async () => {
+  test('wait for a silent member, which may know of a cluster', async () => {
     const processes = new Processes()
     expect(await Promise.all([processes.start('a'), processes.start('b')])).toEqual([
       GIVEN_UP,
@@ -135,7 +135,7 @@ describe('a member that has lost its data', () => {
     return processes
   }
 
-  /** As the cluster does it: the old id is gone for good, the new one is a learner. */
+  /** Does what the cluster does: removes the old id and adds the new one as a learner. */
   function replaceIn(processes: Processes): NewcomerAnswer {
     const former = processes.members.find(({ name }) => name === 'c')!
     const added = { ...former, id: NEW_ID, name: '', clientUrls: [], isLearner: true }
@@ -144,7 +144,7 @@ describe('a member that has lost its data', () => {
     return { type: 'readmitted', memberId: NEW_ID }
   }
 
-  test('joins again under another id', async () => {
+  test('rejoins under a new id', async () => {
     const processes = withLoss()
     processes.readmit = () => replaceIn(processes)
     expect(await processes.start('c')).toMatchObject({ type: 'joined', memberId: NEW_ID })
@@ -161,7 +161,7 @@ describe('a member that has lost its data', () => {
     expect(processes.readmissions.length).toBeGreaterThan(2)
   })
 
-  test('asks again when it was taken out, and nobody took it in', async () => {
+  test('retries when it was removed but not added again', async () => {
     const processes = withLoss()
     processes.members = processes.members.filter(({ name }) => name !== 'c')
     processes.removed = [idOf('c')]
@@ -169,7 +169,7 @@ describe('a member that has lost its data', () => {
     expect(processes.readmissions[0]).toMatchObject({ formerId: idOf('c') })
   })
 
-  test('is replaced again when its process ended before it had any data', async () => {
+  test('gets replaced again if its process exits before it has any data', async () => {
     const processes = withLoss()
     replaceIn(processes)
     await processes.start('c')
@@ -181,7 +181,7 @@ describe('a voter that was added', () => {
   const whenAdded = ({ members }: Processes): readonly Member[] =>
     members.map((one) => (one.name === 'c' ? { ...one, name: '', clientUrls: [] } : one))
 
-  test('and never started takes its place', async () => {
+  test('takes its place if it never started', async () => {
     const processes = new Processes()
     processes.atWork('a')
     processes.atWork('b')
@@ -189,7 +189,7 @@ describe('a voter that was added', () => {
     expect(await processes.start('c')).toMatchObject({ type: 'joined', memberId: idOf('c') })
   })
 
-  test('is another one after a loss, though a member that lags has not heard of its start', async () => {
+  test('gets a new id after a loss, even if a lagging member never saw it start', async () => {
     const processes = new Processes()
     processes.atWork('a')
     processes.lagging.set(urlOf('a'), whenAdded(processes))
@@ -200,7 +200,7 @@ describe('a voter that was added', () => {
   })
 })
 
-test('a member that nobody knows is told how to add it', async () => {
+test("an unknown member's error explains how to add it", async () => {
   const processes = new Processes()
   processes.atWork('a')
   processes.members = processes.members.filter(({ name }) => name !== 'c')
@@ -212,15 +212,15 @@ test('a member that nobody knows is told how to add it', async () => {
   })
 })
 
-test('nobody joins an existing cluster by founding it', async () => {
+test('a member set to join an existing cluster never founds one', async () => {
   const processes = new Processes()
   const state = '--initial-cluster-state=existing'
   const started = NAMES.map((name) => processes.start(name, 5, state))
   expect(await Promise.all(started)).toEqual([GIVEN_UP, GIVEN_UP, GIVEN_UP])
 })
 
-/** Any of the others may come, go, and lose its data at any time; the one that has data may be away. */
-test('nobody founds a cluster while the data of one of its members is somewhere', async () => {
+/** Other members may start, stop and lose their data at any time; the one with data may be down. */
+test('no cluster is founded while any member still has data', async () => {
   const step = fc.record({ who: fc.constantFrom('a', 'b'), does: fc.constantFrom('start', 'stop') })
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 30 }), async (steps) => {
@@ -229,7 +229,7 @@ test('nobody founds a cluster while the data of one of its members is somewhere'
       const others: Promise<Origin>[] = []
       for (const { who, does } of steps as readonly { who: Name; does: 'start' | 'stop' }[]) {
         if (does === 'stop') processes.stop(who)
-        // The data of a is whole, that of b is lost as well.
+        // a has its data; b has lost its data too.
         else if (who === 'a') processes.atWork('a')
         else others.push(processes.start('b', 3))
         await new Promise((resolve) => setImmediate(resolve))

@@ -38,14 +38,14 @@ const STATE: AuthState = {
 }
 
 describe('users, roles and permissions', () => {
-  it("come back from etcd's records", () => {
+  it("survive a round trip through etcd's records", () => {
     const { users, roles } = STATE
     expect(readAuth(authRecords(STATE), users.map(userRecord), roles.map(roleRecord))).toEqual(
       STATE,
     )
   })
 
-  it('are none in a database of an etcd that never had any', () => {
+  it('come out empty from an etcd database that never had any', () => {
     expect(readAuth([], [], [])).toEqual({ enabled: false, revision: 1, users: [], roles: [] })
   })
 })

@@ -1,4 +1,4 @@
-/** Entries of etcd's log: those without state are skipped, those of a later etcd are refused. */
+/** Converting etcd's log: stateless entries are skipped, and those of a later etcd are refused. */
 
 import { expect, test } from 'vitest'
 import { encodeEtcdRequest, type EtcdRequestInput } from '../../../src/codec/etcdpb.ts'
@@ -33,6 +33,6 @@ test.each([
     'an unknown operation in a nested transaction',
     [HEADER, txn({ failure: [{ request: { case: 'requestTxn', value: { success: [{}] } } }] })],
   ],
-])('refuses %s and names the way that works', (_, parts) => {
+])('refuses %s and suggests restoring a snapshot', (_, parts) => {
   expect(() => convert(...parts)).toThrow(/^entry 9 of its log is of a kind .*"quorate restore"$/)
 })

@@ -16,7 +16,7 @@ function change(type: Change, memberId: string, fields: object = {}): WalEntry {
   return { type: 1, term: 2, index: 100, data }
 }
 
-/** The database knows A alone; `entries` are not applied to it yet. */
+/** The database lists only A; `entries` have not been applied to it yet. */
 function membersAfter(...entries: WalEntry[]): string[] {
   const database = {
     *records(): Generator<{ key: Buffer; value: Buffer }[], undefined> {

@@ -1,4 +1,4 @@
-/** A snapshot becomes data directories again, or nothing at all. */
+/** Restoring a snapshot creates a complete data directory or nothing. */
 
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ import { TestServer } from '../support/test-server.ts'
 const expected = readExpected().killed
 const MEMBERS = ['a', 'b', 'c'].map((name) => ({ name, peerUrls: [`http://${name}:2380`] }))
 
-describe('a snapshot', () => {
+describe('a restore', () => {
   let source: DiskCluster
   let restored: DiskCluster
   let file: string
@@ -46,7 +46,7 @@ describe('a snapshot', () => {
       recordingLogger(),
     )
 
-  it('restored for three members makes a cluster with the same history, keys and leases', async () => {
+  it('creates three members with the same history, keys and leases', async () => {
     for (const { name } of MEMBERS) expect(await restore(name)).toMatchObject({ ok: true })
     await restored.start(MEMBERS.map(({ name }) => join(restored.folder, name)))
     expect(await restored.contents()).toEqual([expected, expected, expected])
@@ -57,7 +57,7 @@ describe('a snapshot', () => {
     )
   })
 
-  it('restored with its log on another disk is whole', async () => {
+  it('works with the log on another disk', async () => {
     const disk = join(restored.folder, 'disk')
     const cluster = { identity: founding('a', MEMBERS.slice(0, 1), 'token'), walDirectory: disk }
     const options = { file, skipHashCheck: false, bumpRevision: 0, ...cluster }
@@ -70,10 +70,10 @@ describe('a snapshot', () => {
     expect(await restored.contents()).toEqual([expected])
   })
 
-  it('goes on at a higher revision when asked to, with all before it compacted', async () => {
+  it('can raise the revision and compact everything before it', async () => {
     const before = Number(expected.revision)
     expect(await restore('a', 1000)).toMatchObject({ ok: true, revision: before + 1000 })
-    writeFileSync(file, readFileSync(file)) // the members' files do not depend on it any more
+    writeFileSync(file, readFileSync(file)) // the members no longer depend on this file
     for (const name of ['b', 'c']) await restore(name, 1000)
     await restored.start(MEMBERS.map(({ name }) => join(restored.folder, name)))
     const [contents] = await restored.contents()
@@ -88,7 +88,7 @@ describe('a snapshot', () => {
     expect(Number(put['header'].revision)).toBe(before + 1001)
   })
 
-  it('is refused, and leaves nothing behind, when it is damaged or of another kind', async () => {
+  it('refuses a damaged or foreign file and leaves nothing behind', async () => {
     const whole = readFileSync(file)
     const isRefused = async (content: Buffer, why: RegExp, skipHashCheck = false) => {
       writeFileSync(file, content)
@@ -104,15 +104,15 @@ describe('a snapshot', () => {
     await isRefused(flipped, /it is damaged: expected sha256 \w+, got \w+; use another snapshot$/)
     await isRefused(whole.subarray(0, -32), /missing hash but --skip-hash-check=false/)
     await isRefused(half, /it was cut short/, true)
-    await isRefused(Buffer.from('{"keys": []}'), /it is no bbolt database/, true)
+    await isRefused(Buffer.from('{"keys": []}'), /it is not a bbolt database/, true)
     await isRefused(databaseOf({ other: [] }), /it is a database of another program/, true)
     const unread = { key: [['not a revision', '']] } as const
-    await isRefused(databaseOf(unread), /a record that is no revision/, true)
+    await isRefused(databaseOf(unread), /a record that is not a revision/, true)
     const user = { authUsers: [['root', '\x0a']], key: [] } as const
     await isRefused(databaseOf(user), /authUsers or authRoles has a record that cannot/, true)
   })
 
-  it('whose restore was killed keeps a server out, until it is restored again', async () => {
+  it('blocks the server after being killed, until it is repeated', async () => {
     const directory = join(restored.folder, 'a')
     mkdirSync(join(directory, 'member.restoring', 'state'), { recursive: true })
     expect(await openDataDirectory(directory, recordingLogger())).toMatchObject({
@@ -123,7 +123,7 @@ describe('a snapshot', () => {
     expect(await openDataDirectory(directory, recordingLogger())).toMatchObject({ ok: true })
   })
 
-  it('without a hash is taken when the check is skipped', async () => {
+  it('accepts a file without a hash when the check is skipped', async () => {
     writeFileSync(file, readFileSync(file).subarray(0, -32))
     expect(await restore('a', 0, true)).toMatchObject({ ok: true, keys: expected.keys.length })
   })

@@ -1,6 +1,6 @@
 /**
- * Data directories of real etcd servers, killed while they were written to, are taken over with
- * every write that etcd itself finds there. Those that cannot be are refused in a sentence.
+ * Data directories of real etcd servers, killed during writes, are taken over with every write that
+ * etcd itself finds there. Unusable ones are refused with a clear message.
  */
 
 import {
@@ -30,8 +30,8 @@ let cluster: DiskCluster
 beforeEach(() => void (cluster = new DiskCluster()))
 afterEach(() => cluster.stop())
 
-describe.each(VERSIONS)('etcd %s', (version) => {
-  it('is taken over with its history, keys and leases, and its files stay as they are', async () => {
+describe.each(VERSIONS)('a takeover of etcd %s', (version) => {
+  it("keeps the history, keys and leases, and leaves etcd's files unchanged", async () => {
     const directory = unpack('killed', cluster.folder, join(ETCD, version))
     const before = filesOf(directory)
     await cluster.start([directory])
@@ -40,7 +40,7 @@ describe.each(VERSIONS)('etcd %s', (version) => {
   })
 })
 
-describe('a directory of etcd', () => {
+describe('a takeover', () => {
   let directory: string
   let log: string
   beforeEach(() => {
@@ -52,7 +52,7 @@ describe('a directory of etcd', () => {
     return place.ok ? 'taken over' : place.message
   }
 
-  it('is taken over once, and refused when etcd has run on it since', async () => {
+  it('happens once, and refuses a directory that etcd has run on since', async () => {
     expect(await refusal()).toBe('taken over')
     expect(await refusal()).toBe('taken over')
     commitOnce(join(directory, 'member', 'snap', 'db'))
@@ -61,7 +61,7 @@ describe('a directory of etcd', () => {
     expect(await refusal()).toBe('taken over')
   })
 
-  it('is taken over with the log that it kept on another disk, which then has the new one too', async () => {
+  it("reads etcd's log from another disk and puts the new log there too", async () => {
     const disk = join(cluster.folder, 'disk')
     const names = readdirSync(dirname(log))
     renameSync(dirname(log), disk)
@@ -72,7 +72,7 @@ describe('a directory of etcd', () => {
     expect(await cluster.contents()).toEqual([readExpected<Contents>(NEWEST)])
   })
 
-  it('is taken over with a warning where the program flock is missing', async () => {
+  it('proceeds with a warning when the flock program is missing', async () => {
     vi.stubEnv('PATH', cluster.folder)
     onTestFinished(() => void vi.unstubAllEnvs())
     const logger = recordingLogger()
@@ -80,26 +80,26 @@ describe('a directory of etcd', () => {
     expect(logger.messages[0]).toMatch('cannot check whether etcd still runs in another container')
   })
 
-  it('is taken over by the next start when the first one was killed in the middle', async () => {
+  it('succeeds on the next start after being killed halfway', async () => {
     mkdirSync(join(directory, 'quorate', 'member.restoring', 'state'), { recursive: true })
     expect(await refusal()).toBe('taken over')
     expect(readdirSync(join(directory, 'quorate'))).toEqual(['member'])
   })
 
-  it("is not taken over where this server's data are: those stay the ones in use", async () => {
+  it("does not happen when the directory already has Quorate's data", async () => {
     writeFileSync(join(directory, 'member', 'format'), 'quorate data 3\n')
     expect(await findDataPlace(directory, recordingLogger())).toEqual({ ok: true, path: directory })
     expect(readdirSync(directory)).not.toContain('quorate')
   })
 
-  it("is not where a folder of the same name has another server's data", async () => {
+  it("ignores a quorate folder that holds another server's data", async () => {
     const root = join(cluster.folder, 'data')
     const other = join(root, 'quorate')
     expect(await openDataDirectory(other, recordingLogger())).toMatchObject({ ok: true })
     expect(await findDataPlace(root, recordingLogger())).toEqual({ ok: true, path: root })
   })
 
-  it('is refused when its log or its database is damaged or missing', async () => {
+  it('refuses a damaged or missing log or database', async () => {
     const whole = readFileSync(log)
     const flipped = Buffer.from(whole)
     flipped[whole.indexOf('fill/')]! ^= 1
@@ -114,7 +114,7 @@ describe('a directory of etcd', () => {
     expect(readdirSync(directory)).not.toContain('member.tmp')
   })
 
-  it('loses nothing but the write that was cut at the end of its log', async () => {
+  it('loses only the torn write at the end of the log', async () => {
     const whole = readFileSync(log)
     let end = whole.length
     while (whole[end - 1] === 0) end--
@@ -130,7 +130,7 @@ describe('a directory of etcd', () => {
   })
 })
 
-/** What etcd does to its database when it starts, and changes nothing: a transaction more. */
+/** Adds an empty transaction to the database, as etcd does when it starts. */
 function commitOnce(path: string): void {
   const database = readFileSync(path)
   const { meta } = new DatabaseReader(sourceOf(database))
@@ -139,7 +139,7 @@ function commitOnce(path: string): void {
   writeFileSync(path, database)
 }
 
-/** Names and contents. */
+/** Returns the names and contents of the files. */
 function filesOf(directory: string): string[] {
   const names = readdirSync(join(directory, 'member'), { recursive: true, encoding: 'utf8' })
   return names.toSorted().map((name) => {

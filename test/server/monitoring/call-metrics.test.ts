@@ -16,7 +16,7 @@ beforeEach(() => {
   calls.register(registry)
 })
 
-/** The samples of one metric, by what stands between the braces. */
+/** Returns the samples of one metric, keyed by their labels. */
 async function samples(name: string): Promise<Record<string, number>> {
   const text = await registry.metrics()
   const found: Record<string, number> = {}
@@ -30,7 +30,7 @@ const labels = (type: string, service: string, method: string): string =>
   `grpc_method="${method}",grpc_service="${service}",grpc_type="${type}"`
 
 describe('calls', () => {
-  test('are there with every code before anybody has called', async () => {
+  test('start at zero for every code', async () => {
     calls.expect([{ path: PUT, kind: 'unary' }])
     const handled = await samples('grpc_server_handled_total')
     expect(Object.keys(handled)).toHaveLength(Object.keys(STATUS).length)
@@ -42,7 +42,7 @@ describe('calls', () => {
     })
   })
 
-  test('are counted when they start, by kind and method', async () => {
+  test('count by kind and method when they start', async () => {
     calls.onStarted(PUT, 'unary')
     calls.onStarted(PUT, 'unary')
     calls.onStarted(STREAM, 'server-stream')
@@ -54,7 +54,7 @@ describe('calls', () => {
     })
   })
 
-  test('are counted when they end, by code as well', async () => {
+  test('count by code too when they end', async () => {
     calls.onFinished(PUT, 'unary', STATUS.OK)
     calls.onFinished(PUT, 'unary', STATUS.OK)
     calls.onFinished(PUT, 'unary', STATUS.UNAVAILABLE)
@@ -65,7 +65,7 @@ describe('calls', () => {
     })
   })
 
-  test.each(Object.entries(STATUS))('%s has the name that Go gives it', async (name, code) => {
+  test.each(Object.entries(STATUS))("with code %s use Go's name for it", async (name, code) => {
     calls.onFinished(PUT, 'unary', code)
     const [line] = Object.keys(await samples('grpc_server_handled_total'))
     const words = name.toLowerCase().split('_')
@@ -75,7 +75,7 @@ describe('calls', () => {
     )
   })
 
-  test('with a code that gRPC does not know count as Unknown', async () => {
+  test('with an unknown code count as Unknown', async () => {
     calls.onFinished(PUT, 'unary', 99)
     const [line] = Object.keys(await samples('grpc_server_handled_total'))
     expect(line).toContain('grpc_code="Unknown"')
@@ -91,7 +91,7 @@ describe('calls', () => {
     expect(await samples('etcd_network_client_grpc_sent_bytes_total')).toEqual({ '': 1010 })
   })
 
-  test('are counted by message, while a stream is still open', async () => {
+  test('count their messages while a stream is still open', async () => {
     calls.onReceived(STREAM, 'server-stream', 5)
     for (let i = 0; i < 3; i++) calls.onSent(STREAM, 'server-stream', 1)
     const stream = labels('server_stream', 'etcdserverpb.KV', 'RangeStream')
@@ -99,7 +99,7 @@ describe('calls', () => {
     expect(await samples('grpc_server_msg_sent_total')).toEqual({ [stream]: 3 })
   })
 
-  test('are counted on between two scrapes, not twice', async () => {
+  test('count once, however often they are scraped', async () => {
     calls.onStarted(PUT, 'unary')
     await registry.metrics()
     await registry.metrics()

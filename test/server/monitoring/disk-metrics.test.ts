@@ -1,4 +1,4 @@
-/** What the disk takes its time for, told by the members that it happens to. */
+/** Disk metrics are recorded by the member that does the work. */
 
 import { expect, test, vi } from 'vitest'
 import { MemoryStateStore } from '../../../src/storage/memory/memory-state-store.ts'
@@ -31,7 +31,7 @@ async function countsOf({ server }: TestMember): Promise<Counts> {
 
 const put = putRequest({ key: k('a'), value: bytes('1') })
 
-test('hashes, compactions and whole states are measured where they happen', async () => {
+test('hashes, compactions and snapshots are measured on the member that does them', async () => {
   const cluster = await TestCluster.start({
     options: { snapshotCount: 5, snapshotCatchUpEntries: 1 },
   })
@@ -44,7 +44,7 @@ test('hashes, compactions and whole states are measured where they happen', asyn
   await cluster.run(leader.test.call('KV.Compact', { revision: 11, physical: true }))
   await cluster.run(leader.test.call('Maintenance.Hash', {}))
   const before = await countsOf(leader)
-  // Of one key ten versions were written up to revision 11, and the newest of them is kept.
+  // Ten versions of the key exist up to revision 11, and the newest is kept.
   expect(before).toMatchObject({ hash: 1, snapshot: 0, compacted: 9 })
   expect(before.saved).toBe(before.checkpoint)
   expect(before.saved).toBeGreaterThan(0)
@@ -57,7 +57,7 @@ test('hashes, compactions and whole states are measured where they happen', asyn
   await cluster.stop()
 })
 
-test('a scrape looks at the size of the data once, and tells it under both names', async () => {
+test('a scrape measures the data size once and reports it under both names', async () => {
   const { metrics } = await newMemoryServer()
   const look = vi.spyOn(MemoryStateStore.prototype, 'diskBytes').mockResolvedValue(4711)
   const text = await metrics.registry.metrics()

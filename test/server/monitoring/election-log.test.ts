@@ -23,11 +23,11 @@ function newest(): object | undefined {
   return elections.last[0]
 }
 
-test('the first leader is no news', () => {
+test('the first leader has the reason "started"', () => {
   expect(newest()).toEqual({ time: 7, term: 2, leader: 'b', reason: 'started', withoutMs: 0 })
 })
 
-test('a leader that cannot be reached is the reason, also when it is back by then', () => {
+test('a leader that was unreachable is the reason, even if it is back by the election', () => {
   reachable.delete('b')
   elections.onLeader(NO_MEMBER, 2)
   reachable.add('b')
@@ -36,7 +36,7 @@ test('a leader that cannot be reached is the reason, also when it is back by the
   expect(newest()).toMatchObject({ leader: 'c', reason: 'unreachable', withoutMs: 1200 })
 })
 
-test('one that can be reached was replaced, and this member resigned', () => {
+test('a reachable leader counts as replaced, and this member as resigned', () => {
   elections.onLeader('a', 3)
   expect(newest()).toMatchObject({ leader: 'a', reason: 'replaced', withoutMs: 0 })
   elections.onLeader(NO_MEMBER, 4)
@@ -44,7 +44,7 @@ test('one that can be reached was replaced, and this member resigned', () => {
   expect(newest()).toMatchObject({ leader: 'c', reason: 'resigned' })
 })
 
-test('twenty are kept', () => {
+test('the last twenty elections are kept', () => {
   for (let term = 3; term < 100; term++) elections.onLeader(term % 2 === 0 ? 'b' : 'c', term)
   expect(elections.last.map(({ term }) => term)).toEqual(
     Array.from({ length: 20 }, (_, i) => 99 - i),

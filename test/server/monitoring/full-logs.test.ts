@@ -1,4 +1,4 @@
-/** Full log files: no line is lost or written twice, and only what is asked for stays. */
+/** Log rotation loses and repeats no line, and keeps only the configured files. */
 
 import { mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -48,8 +48,8 @@ function numbers(text: string): number[] {
   return [...text.matchAll(/"msg":"line (\d+)"/g)].map(([, number]) => Number(number))
 }
 
-describe('a log that fills files', () => {
-  it('has every line once, in order, in files of the size asked for, across restarts', () => {
+describe('a rotating log', () => {
+  it('keeps every line once, in order, in files of the configured size, across restarts', () => {
     write(30)
     write(30, 30)
     const names = readdirSync(folder).toSorted()
@@ -61,7 +61,7 @@ describe('a log that fills files', () => {
     expect(texts.flatMap(numbers)).toEqual(Array.from({ length: 60 }, (_, i) => i))
   })
 
-  it('goes on in the old file where none can be renamed', () => {
+  it('continues in the old file when renaming fails', () => {
     write(1)
     rmSync(folder, { recursive: true })
     expect(new FullLogs(path(), ROTATION).makeRoom('x'.repeat(2000))).toBe(false)
@@ -85,7 +85,7 @@ describe('a file that several logs or outputs name', () => {
   }
   const cases = Object.entries(spellings)
 
-  it.each(cases)('has every line of both logs once, in full files too: %s', (_, spelling) => {
+  it.each(cases)('gets every line of both logs once, across rotations: %s', (_, spelling) => {
     const name = spelling()
     const opened = open({ outputs: [name, path()], auditOutputs: [path(), name] })
     const [logger, audit] = [opened.logger('test'), opened.audit]
@@ -104,7 +104,7 @@ describe('a file that several logs or outputs name', () => {
   })
 })
 
-describe('of the full files', () => {
+describe('rotation', () => {
   const FULL = ['2026-05-01T00-00-00.000', '2026-05-08T00-00-00.000', '2026-05-09T00-00-00.000']
   beforeEach(() => {
     vi.useFakeTimers({ toFake: ['Date'], now: new Date('2026-05-10T00:00:00Z') })
@@ -122,20 +122,20 @@ describe('of the full files', () => {
       .toSorted()
   }
 
-  it('all stay unless told otherwise', async () => {
+  it('keeps all files by default', async () => {
     expect(await kept({})).toHaveLength(3)
   })
 
-  it('the newest stay', async () => {
+  it('keeps only the newest files when their number is limited', async () => {
     expect(await kept({ maxBackups: 1 })).toEqual([`n1-${FULL[2]}.log`])
     expect(readdirSync(folder)).toHaveLength(4)
   })
 
-  it('those of the last days stay', async () => {
+  it('keeps only recent files when their age is limited', async () => {
     expect(await kept({ maxAge: 7 })).toEqual([`n1-${FULL[1]}.log`, `n1-${FULL[2]}.log`])
   })
 
-  it('each is compressed once, also after an attempt that was cut off', async () => {
+  it('compresses each file once, even after an interrupted attempt', async () => {
     writeFileSync(join(folder, `n1-${FULL[0]}.log.gz.part`), 'half')
     const names = FULL.map((time) => `n1-${time}.log.gz`)
     for (const _ of [1, 2]) expect(await kept({ isCompressed: true })).toEqual(names)

@@ -2,7 +2,7 @@ import { expect, onTestFinished, test } from 'vitest'
 
 import { startServer } from '../../../src/embed.ts'
 
-test('extensive metrics tell how long unary calls take, from the first scrape on', async () => {
+test('extensive metrics report the duration of unary calls from the first scrape on', async () => {
   const server = await startServer({ metrics: 'extensive' })
   onTestFinished(() => server.stop())
   const [url = ''] = server.endpoints

@@ -16,7 +16,7 @@ function registered(): { histogram: Histogram; text: () => Promise<string[]> } {
 }
 
 describe('a histogram', () => {
-  test('is text for Prometheus, with counts that add up from bucket to bucket', async () => {
+  test('renders as Prometheus text with cumulative buckets', async () => {
     const { histogram, text } = registered()
     for (const value of [0.25, 0.75, 0.75, 1.5, 8]) histogram.observe(value)
     expect(await text()).toEqual([
@@ -31,7 +31,7 @@ describe('a histogram', () => {
     ])
   })
 
-  test('without observations has all its buckets, empty', async () => {
+  test('shows empty buckets before any observation', async () => {
     const { text } = registered()
     expect((await text()).slice(2)).toEqual([
       'took_seconds_bucket{le="0.5"} 0',
@@ -43,7 +43,7 @@ describe('a histogram', () => {
     ])
   })
 
-  test('counts a value at a bound in the bucket that the bound closes', async () => {
+  test('treats upper bounds as inclusive', async () => {
     const { histogram, text } = registered()
     for (const value of [0.5, 1, 2]) histogram.observe(value)
     expect((await text()).slice(2, 6).map((line) => line.split(' ')[1])).toEqual([
@@ -63,7 +63,7 @@ describe('a histogram', () => {
   })
 })
 
-test('a family of histograms is one metric, with the labels of each on its lines', async () => {
+test('a family of histograms is one metric with a label set for each', async () => {
   const registry = new Registry()
   const family = new HistogramFamily('took_seconds', 'How long it took.', [1])
   family.register(registry)

@@ -42,21 +42,24 @@ function records(): Record<string, unknown>[] {
 }
 
 describe('a JSON line', () => {
-  test("has etcd's names in etcd's order, then the fields", () => {
+  test("starts with etcd's names in etcd's order, then the fields", () => {
     open().logger('server/raft-node').info('became leader', { term: 2, 'member-id': '8e9e' })
     expect(text()).toMatch(
       /^\{"level":"info","ts":"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z","caller":"server\/raft-node","msg":"became leader","term":2,"member-id":"8e9e"\}\n$/,
     )
   })
 
-  test.each(['2026-01-02T03:04:05.006', '2031-12-31T23:59:59.999'])('tells the time %s', (time) => {
-    vi.useFakeTimers({ toFake: ['Date'], now: new Date(`${time}Z`) })
-    open().logger('a').info('m')
-    vi.useRealTimers()
-    expect(records()[0]).toMatchObject({ ts: `${time}000Z` })
-  })
+  test.each(['2026-01-02T03:04:05.006', '2031-12-31T23:59:59.999'])(
+    'prints the time %s',
+    (time) => {
+      vi.useFakeTimers({ toFake: ['Date'], now: new Date(`${time}Z`) })
+      open().logger('a').info('m')
+      vi.useRealTimers()
+      expect(records()[0]).toMatchObject({ ts: `${time}000Z` })
+    },
+  )
 
-  test('shows fields that JSON has no form for, and no bytes of clients', () => {
+  test("serializes values that JSON lacks, and hides clients' bytes", () => {
     open()
       .logger('a')
       .warn('m', { lease: 2n ** 63n, key: new Uint8Array(3), level: 'x', nothing: undefined })
@@ -68,7 +71,7 @@ describe('a JSON line', () => {
     })
   })
 
-  test('shows an error by its message and causes, with the stack at debug alone', () => {
+  test("shows an error's message and causes, and its stack only at debug level", () => {
     const error = new Error('cannot write', { cause: new Error('disk full') })
     const log = open()
     log.logger('a').error('failed', { error })
@@ -96,7 +99,7 @@ describe('levels', () => {
     expect(text() === '' ? [] : records().map((record) => record['level'])).toEqual(expected)
   })
 
-  test('a change reaches loggers that exist', () => {
+  test('a level change applies to existing loggers', () => {
     const log = open()
     const logger = log.logger('a')
     logger.debug('before')
@@ -107,7 +110,7 @@ describe('levels', () => {
 })
 
 describe('outputs', () => {
-  test('get every line each, and folders are made', () => {
+  test('each get every line, and missing folders are created', () => {
     const log = open({ outputs: ['log', 'deep/er/log'].map((file) => join(folder, file)) })
     log.logger('a').info('hello')
     expect(text('deep/er/log')).toBe(text())
@@ -123,7 +126,7 @@ describe('outputs', () => {
     expect(text()).toMatch(/^before\n\{.*"hello"\}\n$/)
   })
 
-  test('are opened again by their names, as whoever rotates files wants it', () => {
+  test('reopen by name, as log rotation tools expect', () => {
     const log = open()
     const logger = log.logger('a')
     logger.info('first')
@@ -135,16 +138,16 @@ describe('outputs', () => {
     expect(text()).toMatch(/^.*"third"\}\n$/)
   })
 
-  test('go on as they are when they cannot be opened again', () => {
+  test('keep the old file when reopening fails', () => {
     const log = open({ outputs: [join(folder, 'deep', 'log')] })
     renameSync(join(folder, 'deep'), join(folder, 'moved'))
     writeFileSync(join(folder, 'deep'), 'a file where a folder should be')
     log.reopen()
     log.logger('a').info('after')
-    expect(text('moved/log')).toMatch(/^.*cannot open a log file again.*\n.*"after"\}\n$/)
+    expect(text('moved/log')).toMatch(/^.*cannot reopen a log file.*\n.*"after"\}\n$/)
   })
 
-  test('that cannot be opened are told in a sentence', () => {
+  test('explain why they cannot be opened', () => {
     const opened = openLog({
       level: 'info',
       format: 'json',
@@ -158,7 +161,7 @@ describe('outputs', () => {
     })
   })
 
-  test('console is the readable form', () => {
+  test('use the readable form with the console format', () => {
     open({ format: 'console' }).logger('server').info('ready to serve', { address: 'a:1' })
     expect(text()).toMatch(
       /^\d\d:\d\d:\d\d\.\d{3} INFO {2}ready to serve {2}address=a:1 {2}\(server\)\n$/,
@@ -178,18 +181,18 @@ describe('the readable form', () => {
     list: ['a'],
   })
 
-  test('keeps a line a line, and quotes what could be mistaken', () => {
+  test('stays on one line and quotes ambiguous values', () => {
     expect(readableLine(line, false)).toBe(
       '03:04:05.678 WARN  m  n=1  text="two words"  escape="\\u001b[2J"  list=["a"]  (raft)\n',
     )
   })
 
-  test('is coloured on demand', () => {
+  test('uses colours on request', () => {
     expect(readableLine(line, true)).toContain('\u001b[33mWARN')
   })
 })
 
-test('an output whose disk is full holds up neither the caller nor other outputs', () => {
+test('an output on a full disk blocks neither the caller nor other outputs', () => {
   const logger = open({ outputs: ['/dev/full', join(folder, 'log')] }).logger('a')
   for (let i = 0; i < 3; i++) logger.info('hello', { i })
   expect(records().map((record) => record['i'])).toEqual([0, 1, 2])

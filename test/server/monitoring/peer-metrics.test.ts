@@ -14,7 +14,7 @@ function opened(): { metrics: PeerMetrics; scraped: () => Promise<string[]> } {
 }
 
 describe('peer metrics', () => {
-  test('names and types are etcd’s', async () => {
+  test("use etcd's names and types", async () => {
     const { scraped } = opened()
     const types = (await scraped()).filter((line) => line.startsWith('# TYPE'))
     expect(types.map((line) => line.slice('# TYPE '.length)).toSorted()).toEqual([
@@ -37,12 +37,12 @@ describe('peer metrics', () => {
     ])
   })
 
-  test('nothing has happened: no samples of a peer', async () => {
+  test('start without samples', async () => {
     const { scraped } = opened()
     expect((await scraped()).filter((line) => line.startsWith('etcd_network_'))).toEqual([])
   })
 
-  test('a peer that comes and goes', async () => {
+  test('track a peer that connects and disconnects', async () => {
     const { metrics, scraped } = opened()
     const pair = `{Local="${LOCAL}",Remote="${REMOTE}"}`
     metrics.onActive(REMOTE)
@@ -53,7 +53,7 @@ describe('peer metrics', () => {
     expect(lines).toContain(`etcd_network_disconnected_peers_total${pair} 1`)
   })
 
-  test('traffic and its failures, by peer', async () => {
+  test('count traffic and failures by peer', async () => {
     const { metrics, scraped } = opened()
     for (const _twice of [1, 2]) {
       metrics.onSent(REMOTE, 100)
@@ -69,7 +69,7 @@ describe('peer metrics', () => {
     expect(await scraped()).toEqual(lines)
   })
 
-  test('round trips in etcd’s buckets', async () => {
+  test("record round trips in etcd's buckets", async () => {
     const { metrics, scraped } = opened()
     metrics.onRoundTrip(REMOTE, 0.00015)
     metrics.onRoundTrip(REMOTE, 100)
@@ -83,7 +83,7 @@ describe('peer metrics', () => {
     expect(lines).toContain(`${name}_count{To="${REMOTE}"} 2`)
   })
 
-  test.each(['send', 'receive'] as const)('snapshots: %s', async (way) => {
+  test.each(['send', 'receive'] as const)('count snapshots that members %s', async (way) => {
     const { metrics, scraped } = opened()
     const label = way === 'send' ? `{To="${REMOTE}"}` : `{From="${REMOTE}"}`
     const start = (): void => {

@@ -7,7 +7,7 @@ async function valuesOf(registry: Registry): Promise<ReadonlyMap<string, number>
   return new Map(lines.map((line) => [line.split(' ')[0] ?? '', Number(line.split(' ')[1])]))
 }
 
-test('the process is observed from the first scrape on, and told of whole', async () => {
+test('process metrics start at the first scrape and cover the whole process lifetime', async () => {
   const registry = new Registry()
   const metrics = new ProcessMetrics(registry)
   expect(await registry.metrics()).toBe('\n')

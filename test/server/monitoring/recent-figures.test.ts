@@ -3,7 +3,7 @@ import { RecentFigures } from '../../../src/server/monitoring/recent-figures.ts'
 import { ManualClock } from '../support/doubles.ts'
 
 const TICK_MS = 100
-/** Of the wall, when the clock stands at 0. */
+/** The wall time when the monotonic clock is at 0. */
 const START_MS = 1_800_000_000_000
 
 let clock: ManualClock
@@ -26,7 +26,7 @@ beforeEach(() => {
   figures.tick(TICK_MS)
 })
 
-/** The wall's time `ticks` after the beginning. */
+/** Returns the wall time `ticks` after the start. */
 function timeAfter(ticks: number): number {
   return beginMs + ticks * TICK_MS
 }
@@ -39,7 +39,7 @@ function pass(ticks: number, each: () => void = () => undefined): void {
   }
 }
 
-test('a second has its writes, its reads, its slowest sync and its longest hold-up', () => {
+test('each second records writes, reads, the slowest sync and the longest delay', () => {
   pass(10)
   pass(10, () => {
     revision += 3
@@ -59,7 +59,7 @@ test('five minutes are kept', () => {
   expect(figures.seconds).toHaveLength(300)
 })
 
-test('the time of a revision is known if it was seen coming', () => {
+test('the time of a revision is known if this process saw it happen', () => {
   pass(5)
   revision = 12
   pass(5)
@@ -69,14 +69,14 @@ test('the time of a revision is known if it was seen coming', () => {
   expect(figures.timeOf(13)).toBeUndefined()
 })
 
-test('what came since the last heartbeat has come now', () => {
+test('a revision since the last heartbeat gets the current time', () => {
   pass(5)
   revision = 12
   expect(figures.timeOf(12)).toBe(timeAfter(5))
   expect(figures.timeOf(13)).toBeUndefined()
 })
 
-test('what came from a log or from another member has no time', () => {
+test('replayed and installed revisions have no time', () => {
   revision = 5000
   figures.forgetTimes()
   pass(11)
@@ -87,7 +87,7 @@ test('what came from a log or from another member has no time', () => {
   expect(figures.seconds[0]?.writes).toBe(0)
 })
 
-test('over days the marks thin out, and stay in order', () => {
+test('marks are thinned out over days and stay in order', () => {
   pass(50_000, () => revision++)
   let before = 0
   for (let asked = 11; asked <= revision; asked += 1000) {
@@ -95,7 +95,7 @@ test('over days the marks thin out, and stay in order', () => {
     expect(time).toBeGreaterThanOrEqual(before)
     const trueMs = timeAfter(asked - 10)
     expect(time).toBeGreaterThanOrEqual(trueMs)
-    // A twentieth of what has passed since.
+    // The error is at most a twentieth of the age.
     expect(time - trueMs).toBeLessThanOrEqual(TICK_MS * (1 + (revision - asked) / 20))
     before = time
   }

@@ -15,7 +15,7 @@ describe('the time of a write', () => {
     return found
   }
 
-  test('is told by what was waited for, in the block that has the entry', () => {
+  test('splits into stages, using the block that contains the entry', () => {
     const found = writes([4, 100, 120], [9, 140, 190], [12, 191, 195])
     expect(found.stagesOf(7, true, times)).toEqual({
       'no-leader-ms': 30,
@@ -26,12 +26,12 @@ describe('the time of a write', () => {
     })
   })
 
-  test('is the leader’s before the entry comes from another member', () => {
+  test("counts as the leader's until the entry arrives from it", () => {
     const stages = writes([9, 180, 190]).stagesOf(7, false, times)
     expect(stages).toMatchObject({ 'leader-ms': 50, 'disk-ms': 10 })
   })
 
-  test('is all there, whether or not the own disk was among the majority', () => {
+  test('adds up, whether or not the local disk was part of the majority', () => {
     for (const found of [writes(), writes([9, 150, 300]), writes([9, 250, 300])]) {
       const stages = Object.values(found.stagesOf(7, true, times))
       expect(Math.min(...stages)).toBeGreaterThanOrEqual(0)
@@ -39,37 +39,39 @@ describe('the time of a write', () => {
     }
   })
 
-  test('is forgotten with what is applied', () => {
+  test('forgets the blocks of applied entries', () => {
     const found = writes([4, 100, 120], [9, 140, 190])
     found.onApplied(4)
     expect(found.stagesOf(3, true, times)).toMatchObject({ 'disk-ms': 50 })
   })
 })
 
-test('a slow request is told with what it was about and where its time went', async () => {
+test('a slow request is logged with its key and a breakdown of its time', async () => {
   const clock = new ManualClock()
   const lines: LogFields[] = []
   const warn = (message: string, fields?: LogFields): void =>
     void lines.push({ message, ...fields })
   const logger = { ...recordingLogger(), warn }
-  // Nothing takes no time.
+  // Negative limits make every request slow.
   const limits = { warningApplyMs: -1, warningRequestMs: -1 }
   const subject = await TestServer.start(newDisks(), undefined, { clock, logger, ...limits })
   onTestFinished(() => subject.server.stop())
-  const told = async (method: string, request: object): Promise<LogFields | undefined> => {
+  const logged = async (method: string, request: object): Promise<LogFields | undefined> => {
     clock.advance(1000)
     await subject.call(method, request)
     return lines.at(-1)
   }
   const message = 'apply request took too long'
-  expect(await told('KV.Put', putRequest({ key: k('a'), value: bytes('secret') }))).toMatchObject({
-    ...{ message, request: 'put', key: 'a', 'took-ms': 0, 'queue-ms': 0, 'disk-ms': 0 },
-  })
-  expect(await told('KV.Range', rangeRequest({ key: k('a'), rangeEnd: k('z') }))).toMatchObject({
+  expect(await logged('KV.Put', putRequest({ key: k('a'), value: bytes('secret') }))).toMatchObject(
+    {
+      ...{ message, request: 'put', key: 'a', 'took-ms': 0, 'queue-ms': 0, 'disk-ms': 0 },
+    },
+  )
+  expect(await logged('KV.Range', rangeRequest({ key: k('a'), rangeEnd: k('z') }))).toMatchObject({
     ...{ message, request: 'range', key: 'a', 'range-end': 'z', keys: 1, 'read-ms': 0 },
   })
   expect(
-    await told('KV.DeleteRange', deleteRequest({ key: k('a'), rangeEnd: k('z') })),
+    await logged('KV.DeleteRange', deleteRequest({ key: k('a'), rangeEnd: k('z') })),
   ).toMatchObject({
     ...{ request: 'delete', 'range-end': 'z' },
   })

@@ -1,10 +1,10 @@
-/** What is read from the running member when somebody scrapes. */
+/** Metrics that are read from the running member during a scrape. */
 
 import { expect, test } from 'vitest'
 import { callerOf } from '../../support/direct-calls.ts'
 import { newMemoryServer } from '../../support/memory-server.ts'
 
-test('no quota is -1, and the member is among those that it knows', async () => {
+test('an unlimited quota is -1, and a member counts itself as a known peer', async () => {
   const server = await newMemoryServer({ quotaBackendBytes: Infinity })
   await server.start()
   const text = await server.metrics.registry.metrics()
@@ -17,13 +17,13 @@ test('no quota is -1, and the member is among those that it knows', async () => 
   ])
 })
 
-test('what is applied has the names that etcd gives it', async () => {
+test("applied requests use etcd's operation names", async () => {
   const { metrics } = await newMemoryServer()
   const names = ['put', 'clusterVersion', 'memberAttributes', 'userAdd', 'roleGrantPermission', '']
   for (const name of names) metrics.observeApply(name, true, 0.001)
   const text = await metrics.registry.metrics()
-  const told = [...text.matchAll(/^etcd_server_apply_duration_seconds_count\{.*op="(\w+)"/gm)]
-  expect(told.map(([, name]) => name)).toEqual([
+  const reported = [...text.matchAll(/^etcd_server_apply_duration_seconds_count\{.*op="(\w+)"/gm)]
+  expect(reported.map(([, name]) => name)).toEqual([
     'Put',
     'ClusterVersionSet',
     'ClusterMemberAttrSet',
@@ -33,23 +33,23 @@ test('what is applied has the names that etcd gives it', async () => {
   ])
 })
 
-test('alarms are told with the member that raised them, until they are over', async () => {
+test('alarms are reported with their member until they are disarmed', async () => {
   const server = await newMemoryServer()
   await server.start()
-  const told = async (): Promise<unknown> =>
+  const reported = async (): Promise<unknown> =>
     (await server.metrics.registry.metrics()).match(/^etcd_debugging_server_alarms\b.*/gm)
   const call = callerOf(server)
   const alarm = { memberID: '161', alarm: 'NOSPACE' }
   await call('Maintenance.Alarm', { action: 'ACTIVATE', ...alarm })
-  expect(await told()).toEqual([
+  expect(await reported()).toEqual([
     'etcd_debugging_server_alarms{server_id="a1",alarm_type="NOSPACE"} 1',
   ])
   await call('Maintenance.Alarm', { action: 'DEACTIVATE', ...alarm })
-  expect(await told()).toBeNull()
+  expect(await reported()).toBeNull()
   await server.stop()
 })
 
-test('a request takes the time since it was asked for', async () => {
+test('request durations are recorded by type and success', async () => {
   const { metrics } = await newMemoryServer()
   metrics.observeRequest('put', true, 0.003)
   metrics.observeRequest('put', false, 0.003)
