@@ -1,14 +1,14 @@
-/** Settings that are read once and then follow every change. */
+/** Loads settings once, then follows every change. */
 
 import { once } from 'node:events'
 import { Etcd3 } from 'etcd3'
 import { startServer } from 'quorate'
 
-/** A map of what is below `prefix`, kept up to date by `watcher`. */
+/** Returns a map of the keys under `prefix`, which `watcher` keeps up to date. */
 async function followSettings(client, prefix) {
   const { kvs, header } = await client.getAll().prefix(prefix).exec()
   const settings = new Map(kvs.map(({ key, value }) => [key.toString(), value.toString()]))
-  // The watch begins right behind what was read, so that no change is lost between the two.
+  // Start the watch right after the revision that was read, so that no change is missed.
   const next = String(BigInt(header.revision) + 1n)
   const watcher = await client.watch().prefix(prefix).startRevision(next).create()
   watcher.on('put', ({ key, value }) => settings.set(key.toString(), value.toString()))
@@ -16,7 +16,7 @@ async function followSettings(client, prefix) {
   return { settings, watcher }
 }
 
-// A server for the example; a program of yours has the endpoints of a real one.
+// An in-process server for this example. In your program, use the endpoints of a real one.
 const etcd = await startServer()
 const client = new Etcd3({ hosts: etcd.endpoints })
 await client.put('app/log-level').value('info')

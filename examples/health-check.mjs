@@ -1,14 +1,14 @@
-/** A web server that others find while it is well, and not while it is not. */
+/** A web server that is listed only while it is healthy. */
 
 import { createServer } from 'node:http'
 import { registerService, startServer, watchService } from 'quorate'
 
-// A server for the example; a program of yours has the endpoints of a real one.
+// An in-process server for this example. In your program, use the endpoints of a real one.
 const etcd = await startServer()
 const { endpoints } = etcd
 
-let isWell = true
-const web = createServer((_request, response) => response.writeHead(isWell ? 200 : 503).end())
+let isHealthy = true
+const web = createServer((_request, response) => response.writeHead(isHealthy ? 200 : 503).end())
 await new Promise((resolve) => web.listen(0, '127.0.0.1', resolve))
 const { port } = web.address()
 
@@ -24,10 +24,10 @@ async function untilListed(count) {
 }
 await untilListed(1)
 console.log('found while it is well')
-isWell = false
+isHealthy = false
 await untilListed(0)
 console.log('not found while it is not')
-isWell = true
+isHealthy = true
 await untilListed(1)
 console.log('found again')
 

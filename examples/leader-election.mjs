@@ -1,13 +1,13 @@
-/** Instances of a program that choose one of them, and the next one when that is gone. */
+/** Instances of a program elect a leader, and another one when it resigns. */
 
 import { Etcd3 } from 'etcd3'
 import { startCluster } from 'quorate'
 
-// A cluster for the example; a program of yours has the endpoints of a real one.
+// An in-process cluster for this example. In your program, use the endpoints of a real one.
 const etcd = await startCluster(3)
 const client = new Etcd3({ hosts: etcd.endpoints })
 
-/** Resolves when this instance leads. It does until it resigns, or its lease ends. */
+/** Resolves when this instance leads. It stays leader until it resigns or its lease expires. */
 async function lead(name) {
   const campaign = client.election('report-job', 10).campaign(name)
   campaign.on('error', (error) => console.error(`${name} has lost its campaign:`, error))
@@ -23,5 +23,5 @@ await (await second).resign()
 
 client.close()
 await etcd.stop()
-// The client has a timer for each lease, which would run for a whole TTL.
+// Exit now: the client's lease timers would keep the process alive for a whole TTL.
 process.exit()

@@ -1,4 +1,4 @@
-/** Workers that change a shared value one after the other, under a lock. */
+/** Workers update a shared value one at a time, under a lock. */
 
 import { setTimeout as delay } from 'node:timers/promises'
 import { Etcd3, EtcdLockFailedError } from 'etcd3'
@@ -6,7 +6,7 @@ import { startServer } from 'quorate'
 
 const RETRY_MS = 5
 
-/** Waits for the lock, runs `work`, and frees it. A holder that crashes loses it with its lease. */
+/** Acquires the lock, runs `work`, and releases it. A crashed holder's lock expires. */
 async function withLock(client, name, work) {
   for (;;) {
     try {
@@ -18,7 +18,7 @@ async function withLock(client, name, work) {
   }
 }
 
-// A server for the example; a program of yours has the endpoints of a real one.
+// An in-process server for this example. In your program, use the endpoints of a real one.
 const etcd = await startServer()
 const client = new Etcd3({ hosts: etcd.endpoints })
 await client.put('stock').value(5)
@@ -32,5 +32,5 @@ console.log('left of 5 after 3 sales:', await client.get('stock').number())
 
 client.close()
 await etcd.stop()
-// The client has a timer for each lease, which would run for a whole TTL.
+// Exit now: the client's lease timers would keep the process alive for a whole TTL.
 process.exit()

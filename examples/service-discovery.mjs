@@ -1,4 +1,4 @@
-/** Instances that register with a lease: one that crashes is gone from the list when it ends. */
+/** Instances register with a lease, so a crashed one drops off the list when its lease expires. */
 
 import { Etcd3 } from 'etcd3'
 import { startServer } from 'quorate'
@@ -18,7 +18,7 @@ async function addressesOf(client, service) {
   return keys.map((key) => key.slice(prefix.length))
 }
 
-// A server for the example; a program of yours has the endpoints of a real one.
+// An in-process server for this example. In your program, use the endpoints of a real one.
 const etcd = await startServer()
 const client = new Etcd3({ hosts: etcd.endpoints })
 
@@ -30,7 +30,7 @@ console.log('all are up:', await addressesOf(client, 'web'))
 await first.revoke()
 console.log('one has signed off:', await addressesOf(client, 'web'))
 
-// Nobody renews the third lease, as after a crash. The server's clock makes it end now.
+// The third lease is not renewed, as after a crash. Move the server's clock to expire it now.
 await etcd.advance(6000)
 await second.keepaliveOnce()
 await etcd.advance(6000)
@@ -38,5 +38,5 @@ console.log('one has crashed:', await addressesOf(client, 'web'))
 
 client.close()
 await etcd.stop()
-// The client has a timer for each lease, which would run for a whole TTL.
+// Exit now: the client's lease timers would keep the process alive for a whole TTL.
 process.exit()

@@ -1,6 +1,6 @@
 /**
- * Shops that sell from one stock at one price, and a customer who finds those that are open: service
- * discovery, settings and a lock in one program. In yours each would be a process.
+ * Shops sell from a shared stock at a shared price, and a customer finds the open ones. This shows
+ * service discovery, settings and a lock. In a real system, each shop would be its own process.
  */
 
 import { once } from 'node:events'
@@ -11,7 +11,7 @@ import { registerService, startCluster, watchService } from 'quorate'
 
 const RETRY_MS = 5
 
-/** Waits for the lock, runs `work`, and frees it. */
+/** Acquires the lock, runs `work`, and releases it. */
 async function withLock(client, name, work) {
   for (;;) {
     try {
@@ -23,7 +23,7 @@ async function withLock(client, name, work) {
   }
 }
 
-/** Sells one thing for each request. */
+/** Opens a shop that sells one item per request. */
 async function openShop(endpoints, name) {
   const client = new Etcd3({ hosts: endpoints })
   let price = await client.get('shop/price').number()
@@ -44,7 +44,7 @@ async function openShop(endpoints, name) {
   return { prices, close: () => listed.close() }
 }
 
-// A cluster for the example; a program of yours has the endpoints of a real one.
+// An in-process cluster for this example. In your program, use the endpoints of a real one.
 const etcd = await startCluster(3)
 const { endpoints } = etcd
 const office = new Etcd3({ hosts: endpoints })
@@ -70,5 +70,5 @@ await buyInEach()
 await openShops.return()
 await south.close()
 await etcd.stop()
-// The clients have timers for their leases, which would run for a whole TTL.
+// Exit now: the clients' lease timers would keep the process alive for a whole TTL.
 process.exit()

@@ -1,4 +1,4 @@
-/** A file with a server of its own, which each test finds empty, and whose clock it can move. */
+/** A test file with its own server. Each test starts with it empty and can move its clock. */
 
 import { Etcd3 } from 'etcd3'
 import { startServer } from 'quorate'
@@ -12,13 +12,13 @@ afterAll(async () => {
   await etcd.stop()
 })
 
-test('a session ends when nobody renews it', async () => {
+test('a session expires when it is not renewed', async () => {
   await client.lease(3600, { autoKeepAlive: false }).put('session').value('alive')
   expect(await client.get('session').string()).toBe('alive')
   await etcd.advance(3_600_000)
   expect(await client.get('session').string()).toBeNull()
 })
 
-test('the next test begins with nothing', async () => {
+test('the next test starts with an empty server', async () => {
   expect(await client.getAll().keys()).toEqual([])
 })

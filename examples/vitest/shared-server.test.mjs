@@ -1,4 +1,4 @@
-/** Files that share the server of the whole run, each below a prefix of its own. */
+/** Test files can share one server for the whole run, each under its own prefix. */
 
 import { Etcd3 } from 'etcd3'
 import { afterAll, expect, inject, test } from 'vitest'
@@ -7,7 +7,7 @@ const client = new Etcd3({ hosts: inject('etcdEndpoints') })
 const own = client.namespace('shared-server/')
 afterAll(() => client.close())
 
-test('a key is there when it was put', async () => {
+test('a key can be read after it is put', async () => {
   await own.put('greeting').value('hello')
   expect(await own.get('greeting').string()).toBe('hello')
 })

@@ -1,25 +1,25 @@
 /**
- * Ids of clusters and members: 16 hex digits in the program, 64-bit varints on the wire. One stands in
- * every entry of the log, two in every response, and there are few of them, so both forms are kept.
+ * Cluster and member ids: 16 hex digits in the program, 64-bit varints on the wire. Every log entry
+ * has one and every response two, but there are few distinct ids, so both forms are cached.
  */
 
 import { assert } from '../base/assert.ts'
 
-/** The most encodings that are kept: a client may make up ids without end. */
+/** Bounds the cache, because a client can send any number of ids. */
 const ENCODED_MAX = 64
 /** A power of two. */
 const DECODED_SLOTS = 16
 
 const encoded = new Map<string, Uint8Array>()
 
-/** The ids that were read last, by their lowest bits. */
+/** Recently decoded ids, indexed by their lowest bits. */
 const decoded = {
   highs: new Int32Array(DECODED_SLOTS),
   lows: new Int32Array(DECODED_SLOTS),
   ids: Array.from({ length: DECODED_SLOTS }, () => '0000000000000000'),
 }
 
-/** The id with these halves, as 32-bit integers of either sign. */
+/** Returns the id with these halves, which may be signed or unsigned 32-bit integers. */
 export function hexIdOf(high: number, low: number): string {
   const { highs, lows, ids } = decoded
   const slot = low & (DECODED_SLOTS - 1)
@@ -31,17 +31,17 @@ export function hexIdOf(high: number, low: number): string {
   return id
 }
 
-/** Whether an id is absent on the wire: '' and sixteen zeros are nobody. */
+/** Whether an id is omitted on the wire: '' or sixteen zeros. */
 export function isNoId(id: string): boolean {
   return id === '' || id === '0000000000000000'
 }
 
-/** In bytes. An id that is not 16 hex digits is an assertion, here and in `writeHexId`. */
+/** Returns the encoded size in bytes. Like `writeHexId`, asserts that the id is 16 hex digits. */
 export function sizeOfHexId(id: string): number {
   return encodedId(id).length
 }
 
-/** Before `pos`; returns where it begins. */
+/** Writes the id before `pos` and returns where it starts. */
 export function writeHexId(buffer: Buffer, pos: number, id: string): number {
   const bytes = encodedId(id)
   const start = pos - bytes.length

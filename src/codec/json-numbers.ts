@@ -1,17 +1,17 @@
 /**
- * Numbers that JSON.parse would round, put in quotes first. By hand and not by a regular expression:
- * one that knows strings goes over the rest of the text again for each quote that nothing closes, and
- * a megabyte of them, which anybody can send, took it an hour.
+ * Quotes the numbers that JSON.parse would round. This is a hand-written scan because a regular
+ * expression that skips strings is quadratic in the number of unclosed quotes: a megabyte of them,
+ * which any client can send, would take an hour.
  */
 
-/** Marks a number that was put in quotes to save it. */
+/** Marks a number that was quoted to preserve its digits. */
 export const SAVED = '\u0000'
 
 const LONG_INTEGER = /^-?\d{16,}$/
 const QUOTE = 0x22
 const BACKSLASH = 0x5c
 /** Signs, the point and exponents. */
-const OTHERS_OF_NUMBERS: ReadonlySet<number> = new Set(Buffer.from('+-.eE'))
+const NUMBER_SYMBOLS: ReadonlySet<number> = new Set(Buffer.from('+-.eE'))
 
 export function quoteLongNumbers(text: string): string {
   if (!/\d{16}/.test(text)) return text
@@ -21,10 +21,10 @@ export function quoteLongNumbers(text: string): string {
   while (at < text.length) {
     const code = text.charCodeAt(at)
     if (code === QUOTE) at = endOfString(text, at)
-    else if (!isOfNumber(code)) at++
+    else if (!isNumberCharacter(code)) at++
     else {
       const start = at
-      while (isOfNumber(text.charCodeAt(at))) at++
+      while (isNumberCharacter(text.charCodeAt(at))) at++
       const number = text.slice(start, at)
       if (!LONG_INTEGER.test(number)) continue
       quoted += `${text.slice(copied, start)}"\\u0000${number}"`
@@ -34,7 +34,7 @@ export function quoteLongNumbers(text: string): string {
   return quoted + text.slice(copied)
 }
 
-/** Behind its last quote, or the end of the text. */
+/** Returns the position after the closing quote, or the end of the text. */
 function endOfString(text: string, start: number): number {
   for (let at = start + 1; at < text.length; at++) {
     const code = text.charCodeAt(at)
@@ -44,7 +44,7 @@ function endOfString(text: string, start: number): number {
   return text.length
 }
 
-/** Also the `e` of `true` and `false`, which is no number by itself. */
-function isOfNumber(code: number): boolean {
-  return (code >= 0x30 && code <= 0x39) || OTHERS_OF_NUMBERS.has(code)
+/** Also matches the `e` of `true` and `false`, which is harmless. */
+function isNumberCharacter(code: number): boolean {
+  return (code >= 0x30 && code <= 0x39) || NUMBER_SYMBOLS.has(code)
 }

@@ -1,23 +1,23 @@
 /**
- * From a client's JSON to an encoded message. As liberal as all of etcd's versions together: both
- * spellings of a name, 64-bit numbers with or without quotes, both alphabets of base64 with or
- * without padding, enums by name or number, unknown fields. What is certainly a mistake is refused,
- * with a CodecError that names the field: an unknown name of an enum, two members of a oneof.
+ * Converts a client's JSON to an encoded message. It accepts whatever any etcd version accepts:
+ * both spellings of a name, 64-bit numbers with or without quotes, both base64 alphabets with or
+ * without padding, enums by name or number, and unknown fields. Clear mistakes, such as an unknown
+ * enum name or two members of a oneof, throw a CodecError that names the field.
  *
- * The message is written backwards, as the generated codecs do it, into a buffer of the text's size,
- * which is nearly always enough.
+ * Like the generated codecs, it writes the message backwards. The buffer starts at the size of the
+ * text, which is nearly always enough.
  */
 
 import { quoteLongNumbers, SAVED } from './json-numbers.ts'
 import type { JsonField, JsonMessage } from './json-types.ts'
 import { CodecError, NESTING_MAX, writeBigint, writeInt, writeLength, writeString } from './wire.ts'
 
-/** Tag, length or number: more than any of them takes. */
+/** An upper bound on the size of a tag, a length or a number. */
 const SMALL_BYTES = 32
 const WIRE_DELIMITED = 2
 const INTEGER = /^-?(0|[1-9]\d*)$/
 const DECIMAL = /^-?(0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?$/
-/** More than any 64-bit number has, with its sign. */
+/** Longer than any 64-bit number with its sign. */
 const INTEGER_LENGTH = 21
 
 const RANGES = {
@@ -27,7 +27,7 @@ const RANGES = {
   uint64: [0n, 2n ** 64n],
 } as const
 
-/** `text` is one JSON object, or nothing, which is the message without fields. */
+/** `text` is one JSON object. Empty text is the empty message. */
 export function encodeJson(type: JsonMessage, text: string): Buffer {
   const value = text.trim() === '' ? {} : parse(text)
   const writer = new MessageWriter(text.length + SMALL_BYTES)
@@ -142,7 +142,7 @@ class MessageWriter {
     const size = Math.floor((length * 3) / 4)
     this.#reserve(size + SMALL_BYTES)
     const start = this.#pos - size
-    // It passes over what is no base64, so that fewer bytes come out.
+    // Buffer skips invalid base64 characters, so a short result means invalid input.
     const written = size === 0 ? 0 : this.#buffer.write(text, start, size, 'base64')
     if (written !== size || length % 4 === 1) throw new CodecError(`${path} is not valid base64`)
     this.#pos = writeLength(this.#buffer, start, size)
@@ -179,7 +179,7 @@ function integerOf(value: unknown, type: keyof typeof RANGES, path: string): num
   }
   if (typeof value !== 'string') throw new CodecError(`${path} has to be a whole number`)
   const text = value.startsWith(SAVED) ? value.slice(SAVED.length) : value
-  // What is cut off is out of range without its end, too, and takes long to read when there is much.
+  // Truncate first: a longer number is out of range anyway, and would be slow to parse.
   if (INTEGER.test(text)) return inRange(BigInt(text.slice(0, INTEGER_LENGTH)), type, path)
   const number = DECIMAL.test(text) ? Number(text) : NaN
   if (!Number.isSafeInteger(number)) throw new CodecError(`${path} has to be a whole number`)

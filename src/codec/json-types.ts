@@ -1,4 +1,4 @@
-/** The generated table of messages, ready for `json-reader` and `json-writer`. */
+/** Prepares the generated message table for `json-reader` and `json-writer`. */
 
 import { assert } from '../base/assert.ts'
 import { ENUMS, MESSAGES, METHOD_TYPES, type FieldRow } from './json-schema.ts'
@@ -13,18 +13,21 @@ export interface JsonEnum {
 
 export interface JsonField {
   readonly id: number
-  /** As in the .proto, which is how answers have it. */
+  /** The name in the .proto file, which responses use. */
   readonly name: string
   readonly type: ScalarType | 'enum' | 'message'
-  /** The form of the message, where the type is one. */
+  /** The field's message type, if it has one. */
   readonly message: JsonMessage | undefined
   readonly enumeration: JsonEnum | undefined
   readonly isRepeated: boolean
   /** Fields of one oneof exclude each other. */
   readonly oneof: string | undefined
-  /** Another name in the same object may mean the same: another spelling, or a rival of the oneof. */
+  /**
+   * Whether another name in the same object can conflict: another spelling, or another oneof
+   * member.
+   */
   readonly hasOthers: boolean
-  /** What comes before the value in a message's JSON. */
+  /** The JSON text that precedes the value. */
   readonly label: string
 }
 
@@ -43,14 +46,14 @@ export interface MethodTypes {
 const enums = new Map<string, JsonEnum>()
 const messages = new Map<string, JsonMessage>()
 
-/** What the method of this path takes and gives. */
+/** Returns the request and response types of a method. */
 export function methodTypes(path: string): MethodTypes {
   const types = METHOD_TYPES[path]
   assert(types !== undefined, 'methods are in the .proto files', { path })
   return { request: messageType(types[0]), response: messageType(types[1]) }
 }
 
-/** Made when it is asked for first, once. */
+/** Builds the type on first use. */
 export function messageType(name: string): JsonMessage {
   const known = messages.get(name)
   if (known !== undefined) return known
@@ -59,7 +62,7 @@ export function messageType(name: string): JsonMessage {
   const byId: JsonField[] = []
   const byName = new Map<string, JsonField>()
   const message = { name, byId, byName }
-  messages.set(name, message) // before its fields: a transaction has transactions
+  messages.set(name, message) // before its fields, because transactions are recursive
   for (const row of rows) {
     const field = fieldOf(row)
     byId[field.id] = field

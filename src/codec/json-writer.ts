@@ -1,26 +1,26 @@
 /**
- * From an encoded message to its JSON, as proto3 has it and etcd's clients expect it: names as in
- * the .proto, 64-bit numbers as strings, bytes in base64, enums by name, and nothing that is zero,
- * false or empty.
+ * Converts an encoded message to proto3 JSON as etcd's clients expect it: names as in the .proto
+ * file, 64-bit numbers as strings, bytes in base64, enums by name, and no zero, false or empty
+ * fields.
  */
 
 import type { JsonField, JsonMessage } from './json-types.ts'
 import { Reader } from './wire.ts'
 
 const TWO_32 = 4294967296
-/** Above it the double of a 64-bit number's halves is not exact. */
+/** With a high half above this, a double cannot hold the number exactly. */
 const EXACT_HIGH = 1 << 20
 /** How much of a large message is turned into text at a time. */
 const PIECE_LENGTH = 128 * 1024
 
 interface LongNumber {
-  /** The sign is here. */
+  /** Carries the sign. */
   readonly high: number
   readonly low: number
   readonly text: string
 }
 
-/** Numbers this long are ids, and those of cluster and member are in every answer. */
+/** Caches long numbers. They are ids, and every response repeats the cluster's and the member's. */
 const ids = Array.from<LongNumber | undefined>({ length: 16 })
 
 interface NativeBase64 {
@@ -33,7 +33,7 @@ export function jsonOf(type: JsonMessage, bytes: Uint8Array): string {
   return new MessageText(type, new Reader(bytes)).whole()
 }
 
-/** The same in pieces, so that others can have their turn between them. */
+/** Like `jsonOf`, in pieces, so that the caller can yield between them. */
 export function* jsonPieces(type: JsonMessage, bytes: Uint8Array): Generator<string, void> {
   const message = new MessageText(type, new Reader(bytes))
   while (message.readField()) {
@@ -48,7 +48,7 @@ class MessageText {
   text = '{'
   readonly #type: JsonMessage
   readonly #reader: Reader
-  /** The list that is being written: its elements follow each other. */
+  /** The repeated field being written. Its elements are consecutive. */
   #list: JsonField | undefined
   #isEmpty = true
 
@@ -62,7 +62,7 @@ class MessageText {
     return this.text
   }
 
-  /** False when that was the end. */
+  /** Returns false at the end of the message. */
   readField(): boolean {
     const reader = this.#reader
     if (reader.pos >= reader.end) {

@@ -1,8 +1,8 @@
 /**
  * The protobuf wire format, as the generated codecs use it.
  *
- * Reading: a cursor over the message's bytes that never passes `end`, so a length that lies is
- * found before anything is allocated. Byte fields come out as views into the input.
+ * Reading: a cursor over the message's bytes that never passes `end`, so an invalid length is
+ * caught before anything is allocated. Byte fields come out as views into the input.
  *
  * Writing: the exact size is computed first, then the message is written backwards, last field
  * first. A nested message's length is known when its prefix is due, so nothing is moved and
@@ -16,7 +16,7 @@ import { assert } from '../base/assert.ts'
 import type { Key } from '../base/key.ts'
 import { hexIdOf } from './hex-id.ts'
 
-/** The bytes are not the message they should be. */
+/** The bytes are not a valid message of the expected type. */
 export class CodecError extends Error {
   override readonly name = 'CodecError'
 }
@@ -24,12 +24,12 @@ export class CodecError extends Error {
 /** Messages inside messages deeper than this are refused, so that no input exhausts the stack. */
 export const NESTING_MAX = 64
 
-/** For our own log entries: a request that a client nested to the limit lies inside a message. */
+/** The limit for log entries, which wrap a request that may already be nested to the limit. */
 export const LOG_NESTING_MAX = NESTING_MAX + 8
 
 export const NO_BYTES: Uint8Array = new Uint8Array(0)
 
-/** Shorter strings and arrays are copied here, longer ones by native code, which costs a call. */
+/** Shorter strings and arrays are copied in JavaScript, which is cheaper than a native call. */
 const COPY_HERE_MAX = 24
 
 const TWO_32 = 4294967296
@@ -65,7 +65,7 @@ export class Reader {
     this.#depthMax = depthMax
   }
 
-  /** Starts a nested message and returns the end to give back to `leave`. */
+  /** Starts a nested message and returns the outer end, to be passed to `leave`. */
   enter(): number {
     const outer = this.end
     const length = this.#length() // moves pos
@@ -139,8 +139,8 @@ export class Reader {
   }
 
   /**
-   * Beyond 2^53 the number is the nearest that a double can hold, but never one that its own type
-   * cannot: it has to be written again, and 2^63 would come out negative.
+   * Above 2^53 this rounds to the nearest double that still fits the type: the value may be encoded
+   * again, and 2^63 would turn negative.
    */
   int64(): number {
     this.varint()
@@ -195,7 +195,7 @@ export class Reader {
     return new Uint8Array(bytes.buffer, bytes.byteOffset + start, length)
   }
 
-  /** Passes over an unknown field. Groups, which proto3 does not have, are refused. */
+  /** Skips an unknown field. Groups, which proto3 does not have, are refused. */
   skip(tag: number): void {
     switch (tag & 7) {
       case 0:
@@ -216,7 +216,7 @@ export class Reader {
     this.pos += count
   }
 
-  /** A length that the rest of the message can hold. */
+  /** Reads a length and checks that it fits in the rest of the message. */
   #length(): number {
     const byte = this.bytes[this.pos]!
     let length = byte
@@ -231,7 +231,7 @@ export class Reader {
   }
 }
 
-/** Short and of ASCII characters alone, as names are. */
+/** Whether the bytes are short and all ASCII, as most names are. */
 function isPlain(bytes: Uint8Array, start: number, length: number): boolean {
   if (length > COPY_HERE_MAX) return false
   for (let i = 0; i < length; i++) if (bytes[start + i]! >= 0x80) return false
@@ -277,7 +277,7 @@ function utf8Length(text: string): number {
   return length
 }
 
-// Writing: each writes before `pos` and returns where it began.
+// Writers: each writes before `pos` and returns where its output starts.
 
 export function writeLength(buffer: Buffer, pos: number, value: number): number {
   if (value < 0x80) {
@@ -291,7 +291,7 @@ export function writeLength(buffer: Buffer, pos: number, value: number): number 
   return start
 }
 
-/** What stands before a nested message, or anything else with a length prefix, when that is there already. */
+/** Returns the tag and length prefix for a field whose contents are already encoded. */
 export function delimitedHead(tag: number, length: number): Buffer {
   const head = Buffer.allocUnsafe(1 + sizeOfLength(length))
   writeLength(head, head.length, length)
@@ -333,7 +333,7 @@ export function writeBytes(buffer: Buffer, pos: number, bytes: Uint8Array): numb
   return writeLength(buffer, start, length)
 }
 
-/** The end of an encoding: the size that was computed is the size that was written. */
+/** Finishes an encoding, asserting that the computed size was the size written. */
 export function finish(buffer: Buffer, pos: number): Uint8Array {
   if (pos !== 0) assert(false, 'an encoded message has the size computed for it', { pos })
   return buffer

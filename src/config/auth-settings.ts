@@ -1,4 +1,4 @@
-/** How clients show who they are, and what is written down about it. */
+/** Settings for authentication and the audit log. */
 
 import type { ReadFile } from '../tls/tls-files.ts'
 import { parseTokenSettings, type TokenSettings } from './auth-token.ts'
@@ -6,18 +6,18 @@ import type { Settings } from './flags.ts'
 
 export interface AuthSettings {
   readonly tokens: TokenSettings
-  /** How long a simple token lives that is not used. */
+  /** How long an unused simple token stays valid. */
   readonly simpleTokenTtlMs: number
   readonly bcryptCost: number
-  /** The name in a client's certificate stands for a user. */
+  /** Whether the common name in a client's certificate identifies a user. */
   readonly usesCertificateNames: boolean
-  /** As those of the log; none for no audit log. */
+  /** In the same form as the log outputs. Empty if there is no audit log. */
   readonly auditOutputs: readonly string[]
 }
 
 export type ReadAuthSettings =
   | { readonly ok: true; readonly settings: AuthSettings; readonly warnings: readonly string[] }
-  /** Why the text given for --auth-token is none. */
+  /** Explains why the value of --auth-token is invalid. */
   | { readonly ok: false; readonly reason: string }
 
 const BCRYPT_COST = { min: 4, max: 31, default: 10 } as const
@@ -36,7 +36,7 @@ export function authSettingsOf(settings: Settings, readFile: ReadFile): ReadAuth
   if (!parsed.ok) return parsed
   const warnings = [...parsed.warnings]
   let bcryptCost = settings['bcrypt-cost']
-  // As etcd, which goes on with a warning too.
+  // Like etcd, warn and use the default.
   if (bcryptCost < BCRYPT_COST.min || bcryptCost > BCRYPT_COST.max) {
     warnings.push(
       `bcrypt-cost ${bcryptCost} is not from ${BCRYPT_COST.min} to ${BCRYPT_COST.max}: ` +

@@ -1,5 +1,5 @@
 /**
- * `--auth-token`: the proof of a client's identity after login, `simple`, or `jwt` with options:
+ * Parses `--auth-token`, the kind of token issued at login: `simple`, or `jwt` with options, as in
  * `jwt,sign-method=RS256,priv-key=FILE,pub-key=FILE,ttl=10m`.
  */
 
@@ -31,7 +31,7 @@ export type JwtMethod = keyof typeof JWT_METHODS
 export interface JwtSettings {
   readonly type: 'jwt'
   readonly method: JwtMethod
-  /** Undefined where tokens are checked alone. */
+  /** Undefined if this member only verifies tokens. */
   readonly signingKey: KeyObject | undefined
   readonly checkingKey: KeyObject
   readonly ttlMs: number
@@ -41,7 +41,7 @@ export type TokenSettings = { readonly type: 'simple' } | JwtSettings
 
 export type ParsedTokenSettings =
   | { readonly ok: true; readonly settings: TokenSettings; readonly warnings: readonly string[] }
-  /** Why the text is no value of the flag. */
+  /** Explains why the value is invalid. */
   | { readonly ok: false; readonly reason: string }
 
 const DEFAULT_TTL_MS = 300_000
@@ -72,13 +72,13 @@ function unknownOptions(names: readonly string[]): string {
   return `unknown JWT options: ${shown.join(', ')}${hint}`
 }
 
-/** Quotes a text and escapes the characters that cannot be seen. */
+/** Quotes a text and escapes invisible characters. */
 function visible(text: string): string {
   const escaped = (character: string): string => `\\u{${character.codePointAt(0)?.toString(16)}}`
   return `"${text.replaceAll(/(?! )[\p{C}\p{Z}]/gu, escaped)}"`
 }
 
-/** Returns the settings, or why there are none. */
+/** Returns the settings, or an error message. */
 function jwtSettings(
   options: ReadonlyMap<string, string>,
   readFile: ReadFile,
@@ -101,7 +101,7 @@ function jwtSettings(
 
 type Keys = Pick<JwtSettings, 'signingKey' | 'checkingKey'>
 
-/** Throws one sentence if a file cannot be read or holds no key. */
+/** Throws if a file cannot be read or holds no key. */
 function readKeys(
   method: JwtMethod,
   options: ReadonlyMap<string, string>,
@@ -126,7 +126,7 @@ function readKeys(
   const signingKey = keyIn('priv-key', (file, path) => privateKeysIn(file, path)[0])
   const given = keyIn('pub-key', publicKeyIn)
   const checkingKey = signingKey === undefined ? given : createPublicKey(signingKey)
-  if (checkingKey === undefined) return `${method} needs priv-key, or pub-key to check tokens alone`
+  if (checkingKey === undefined) return `${method} needs priv-key, or pub-key to only verify tokens`
   const named = (option: string): string => `${option} ${options.get(option)}`
   if (given !== undefined && !given.equals(checkingKey)) {
     return `${named('pub-key')} and ${named('priv-key')} do not match`

@@ -16,15 +16,15 @@ const FLAGS: TlsFlags = {
   clientCertAuth: 'client-cert-auth',
 }
 
-/** `readFile` throws when it cannot. */
+/** `readFile` throws on failure. */
 export function clientTlsOf(
   settings: Settings,
   dataDirectory: string,
   readFile: ReadFile,
 ): ListeningTls {
-  const ofMonitors = settings['listen-metrics-urls'].filter(isSecure)
-  const ofClients = [...settings['listen-client-urls'], ...settings['listen-client-http-urls']]
-  const urls = [...ofClients, ...ofMonitors]
+  const metricsUrls = settings['listen-metrics-urls'].filter(isSecure)
+  const clientUrls = [...settings['listen-client-urls'], ...settings['listen-client-http-urls']]
+  const urls = [...clientUrls, ...metricsUrls]
   const tls = {
     certFile: settings['cert-file'],
     keyFile: settings['key-file'],
@@ -42,7 +42,7 @@ export function clientTlsOf(
   return listeningTlsOf(urls, tls, FLAGS, selfSigned, readFile)
 }
 
-/** Where etcd keeps it, too. */
+/** Uses the same location as etcd. */
 export function selfSignedIn(
   dataDirectory: string,
   audience: TlsFlags['audience'],

@@ -1,7 +1,7 @@
 /**
- * The words of a command line, read as Go's flag package reads them (etcd's scripts rely on it):
- * one dash or two, `--name=n1` or `--name n1`, booleans without a value, the last one wins. Only a
- * flag where a value should be is refused.
+ * Parses a command line as Go's flag package does, because scripts for etcd rely on it: one dash or
+ * two, `--name=n1` or `--name n1`, booleans without a value, and the last occurrence wins. The one
+ * difference is that a flag in the place of a value is an error.
  */
 
 import { Command, CommanderError, Option } from 'commander'
@@ -21,7 +21,7 @@ export type CommandLine =
 
 const FLAG = /^--?([^-=][^=]*)(?:=([^]*))?$/
 
-/** `words` are the arguments behind the program's name. */
+/** `words` are the arguments after the program's name. */
 export function readCommandLine(words: readonly string[]): CommandLine {
   const given = new Map<string, string>()
   let askedForVersion = false
@@ -30,7 +30,7 @@ export function readCommandLine(words: readonly string[]): CommandLine {
     const word = words[i] ?? ''
     const [, flag, value] = FLAG.exec(word) ?? []
     if (flag === undefined) {
-      // A lone -- ends the flags, as does a word that is none.
+      // A lone -- ends the flags, as does any word that is not a flag.
       const stray = word === '--' ? words[i + 1] : word
       if (stray === undefined || askedForVersion) break
       const problem = splitListProblem(`--${last}`, given.get(last) ?? '', stray)
@@ -51,7 +51,8 @@ export function readCommandLine(words: readonly string[]): CommandLine {
       i++
       const next = words[i]
       if (next === undefined) return { type: 'fail', message: `--${flag} needs a value` }
-      // Go takes it. But it is what a shell makes of `--data-dir $FOLDER --name n1` without FOLDER.
+      // Go accepts this, but it usually comes from `--data-dir $FOLDER --name n1` with FOLDER
+      // unset.
       if (isFlag(next)) {
         const message = `--${flag} needs a value, and ${next} is a flag; if it is meant: --${flag}=${next}`
         return { type: 'fail', message }
@@ -76,8 +77,8 @@ export function helpText(): string {
 }
 
 const SHORTHAND_HELP = {
-  '--port <number>': 'port for clients, in place of the URL flags; the peer port is any free one',
-  '--host <address>': 'address for clients (default 127.0.0.1)',
+  '--port <number>': 'client port, instead of the URL flags; a free port is used for peers',
+  '--host <address>': 'client address (default 127.0.0.1)',
 }
 
 function newProgram(): Command {
@@ -91,15 +92,15 @@ function newProgram(): Command {
     .configureOutput({ writeOut: ignore, writeErr: ignore, outputError: ignore })
     .configureHelp(HELP_LAYOUT)
   for (const [flags, description] of Object.entries(SHORTHAND_HELP)) {
-    program.addOption(new Option(flags, description).helpGroup('A server on its own:'))
+    program.addOption(new Option(flags, description).helpGroup('Single server:'))
   }
   for (const [group, flags] of Object.entries(FLAG_GROUPS)) {
     for (const [name, flag] of Object.entries(flags)) {
       program.addOption(optionOf(name, flag).helpGroup(`${group}:`))
     }
   }
-  program.addOption(new Option('--version', 'print the versions').helpGroup('Other:'))
-  program.addOption(new Option('-h, --help', 'print this text').helpGroup('Other:'))
+  program.addOption(new Option('--version', 'print version information').helpGroup('Other:'))
+  program.addOption(new Option('-h, --help', 'print this help').helpGroup('Other:'))
   for (const name of Object.keys(UNSUPPORTED_FLAGS)) {
     program.addOption(new Option(`--${name} <value>`).hideHelp())
   }
@@ -118,7 +119,7 @@ function hintFor(flag: string): string {
   return nearest === undefined ? 'see --help' : `did you mean --${nearest}?`
 }
 
-/** The flag whose name looks most like `name`, which is none; undefined when there is nothing near. */
+/** Returns the flag most similar to the unknown `name`, or undefined if none is close. */
 export function nearestFlag(name: string): string | undefined {
   try {
     newProgram().parse([`--${name}`], { from: 'user' })
@@ -132,12 +133,12 @@ export function nearestFlag(name: string): string | undefined {
 function ignore(): void {}
 
 const EXAMPLES = `
-A flag that shows an environment variable can be given by that instead, or as a
-key of the YAML file named by --config-file.
+A flag that lists an environment variable can also be set through that variable,
+or as a key in the YAML file named by --config-file.
 
 Examples:
   quorate                               # one node on http://localhost:2379
-  quorate --port 3000 --data-dir b.etcd # a second one beside it
+  quorate --port 3000 --data-dir b.etcd # a second one on the same machine
   quorate --name n1 --data-dir /var/lib/quorate
   quorate --listen-client-urls http://0.0.0.0:2379 \\
     --advertise-client-urls http://10.0.0.1:2379
@@ -145,7 +146,7 @@ Examples:
     --initial-advertise-peer-urls http://n1:2380 \\
     --initial-cluster n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380
 
-Then, in another terminal, or with any etcd client (each has its own --help):
+Commands for a running server (each has its own --help; etcd clients work too):
   quorate put greeting hello            # also: get, del, watch
   quorate status                        # also: health, for probes
   quorate service list                  # also: run, register, watch

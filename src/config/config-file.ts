@@ -1,7 +1,7 @@
 /**
- * The YAML (or JSON) file of settings. Its keys are the names of the flags. It is read as etcd reads
- * it: YAML 1.1, of a key that is given twice the last one counts, and an unknown key is no error.
- * Texts alone differ: they stay as they were written, so that a member named 007 is not called 7.
+ * Reads the YAML (or JSON) settings file, whose keys are flag names. It follows etcd: YAML 1.1, the
+ * last duplicate key wins, and an unknown key is not an error. Unlike in etcd, strings stay as
+ * written, so a member named 007 does not become 7.
  */
 
 import { createRequire } from 'node:module'
@@ -12,7 +12,7 @@ import { SECURITY_FLAGS } from './flags/security-flags.ts'
 import { currentName, kindOf, SHORTHAND_FLAGS } from './known-flags.ts'
 import type Yaml from 'yaml'
 
-/** For the reader of YAML, the largest package there is, which only a start with a file needs. */
+/** Loads the YAML parser on demand: it is our largest package, and most starts do not need it. */
 const require = createRequire(import.meta.url)
 
 export type ConfigFile =
@@ -25,13 +25,12 @@ export type ConfigFile =
 
 export interface GivenInFile {
   readonly value: string
-  /** The key as it stands in the file, for messages. */
+  /** The key as written in the file, for messages. */
   readonly key: string
 }
 
 /**
- * The nested sections, by their paths: what stands before the name of the flag, and keys with names of
- * their own.
+ * The nested sections by path, each with its flag name prefix and the keys that map to other names.
  */
 const SECTIONS: Readonly<Record<string, Section>> = {
   'client-transport-security': {
@@ -66,7 +65,7 @@ interface Section {
   readonly flags: Readonly<Record<string, string>>
 }
 
-/** A value, and how it was written. */
+/** A parsed value with its source text. */
 class Written {
   readonly text: string
   readonly value: unknown
@@ -77,7 +76,7 @@ class Written {
   }
 }
 
-/** `name` is for messages, `content` what is in the file. Values are not checked here. */
+/** `name` is used in messages. Values are not validated here. */
 export function readConfigFile(name: string, content: string | Buffer): ConfigFile {
   const parsed = parseYaml(content)
   if (!parsed.ok) return { ok: false, message: `${name} is not valid YAML: ${parsed.reason}` }
@@ -106,7 +105,7 @@ type ParsedYaml =
   | { readonly ok: true; readonly settings: unknown }
   | { readonly ok: false; readonly reason: string }
 
-/** The first document, as Go reads it, with every value as a `Written`. */
+/** Parses the first document, as Go does, and wraps every value in a `Written`. */
 function parseYaml(content: string | Buffer): ParsedYaml {
   const { parseAllDocuments, visit } = require('yaml') as typeof Yaml
   try {
@@ -130,12 +129,12 @@ function parseYaml(content: string | Buffer): ParsedYaml {
   }
 }
 
-/** Lines may end as on an old Mac, and text from a web page has blanks that are none to YAML. */
+/** Normalizes old Mac line endings, and the non-breaking spaces of text copied from a web page. */
 function plainLines(text: string): string {
   return text.replaceAll(/\r\n?/g, '\n').replaceAll('\u00a0', ' ')
 }
 
-/** In UTF-8, or in the encoding that a byte-order mark tells, as YAML wants it. */
+/** Decodes as UTF-8 unless a byte-order mark says otherwise, as YAML specifies. */
 function decode(content: string | Buffer): string {
   if (typeof content === 'string') return content
   const mark = content.toString('latin1', 0, 2)
@@ -179,7 +178,7 @@ function flagInSection(section: string, key: string): string {
   return Object.hasOwn(flags, key) ? (flags[key] ?? key) : prefix + key
 }
 
-/** For a key that was misspelt: the name that it should have had, in its section. */
+/** Suggests the correct name for a misspelled key, within its section. */
 function hint(section: string | undefined, key: string): string {
   const nearest = nearestFlag(section === undefined ? key : flagInSection(section, key))
   if (nearest === undefined || ['config-file', ...SHORTHAND_FLAGS].includes(nearest)) return ''
@@ -188,12 +187,12 @@ function hint(section: string | undefined, key: string): string {
   return name === key ? '' : `; did you mean ${name}?`
 }
 
-/** As on a command line. Null when nothing was given, undefined when it cannot be a value. */
+/** Converts a value to command-line text. Returns null if it is absent, undefined if invalid. */
 function textOf(flag: string, value: unknown): string | null | undefined {
   if (value === null) return null
   if (value instanceof Written) return valueText(flag, value)
   if (!Array.isArray(value)) return undefined
-  // An empty list is none. Any other is the same as its elements between commas.
+  // An empty list counts as absent. Other lists are joined with commas.
   if (value.length === 0) return null
   const parts = value.map((part) => textOf(flag, part))
   return parts.includes(undefined) ? undefined : parts.join(',')
@@ -207,7 +206,7 @@ function valueText(flag: string, { text, value }: Written): string {
     case 'integer':
       return isNumber ? String(value) : text
     case 'duration':
-      // etcd takes nothing but nanoseconds here.
+      // etcd accepts only nanoseconds here.
       return isNumber ? `${value}ns` : text
     case 'text':
       return text

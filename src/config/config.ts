@@ -1,13 +1,13 @@
 /**
- * From the three sources of settings to one checked Config.
+ * Combines the three sources of settings into one validated Config.
  *
  *     flags ─┐                        a flag and its variable together are an error;
- *     ETCD_… ├─► texts by flag ─► values ─► Config        with a config file, the file
- *     file  ─┘                        alone counts
+ *     ETCD_… ├─► texts by flag ─► values ─► Config        with a config file, only the
+ *     file  ─┘                        file counts
  *
- * Everything that can be known to be wrong before the disk or a socket is touched is found here;
- * what matters to a new data directory alone waits in Config.initialCluster until there is one.
- * Texts follow etcd's where it has one.
+ * Every error that can be found without touching the disk or a socket is reported here. Errors that
+ * affect only a new data directory are deferred in Config.initialCluster. Messages follow etcd's
+ * where it has one.
  */
 
 import type { SelfSigned } from '../tls/self-signed.ts'
@@ -46,50 +46,50 @@ import { versionText } from './version.ts'
 export interface Config {
   readonly name: string
   readonly dataDirectory: string
-  /** The disk that the log has for itself. */
+  /** A separate location for the Raft log. */
   readonly walDirectory: string | undefined
   readonly listenClientUrls: readonly ServerUrl[]
-  /** When there are any, `listenClientUrls` are for gRPC alone. */
+  /** If there are any, `listenClientUrls` serve only gRPC. */
   readonly listenClientHttpUrls: readonly ServerUrl[]
   readonly enableGrpcGateway: boolean
   readonly console: Settings['console']
   readonly listenDnsUrls: readonly ServerUrl[]
   readonly dnsZones: readonly string[]
-  /** Each is one that `parseResolver` reads. */
+  /** Each is valid input for `parseResolver`. */
   readonly dnsForwarders: readonly string[]
-  /** Empty when it has no name. */
+  /** Empty if the data centre has no name. */
   readonly datacenter: string
   /** Origins of web pages, or `*`. */
   readonly cors: readonly string[]
   /** Names without ports, or `*`. */
   readonly hostWhitelist: readonly string[]
   readonly advertiseClientUrls: readonly ServerUrl[]
-  /** For the https URLs among those; there when there is one. */
+  /** Set if any client or metrics URL uses https. */
   readonly clientTls: TlsSettings | undefined
   readonly auth: AuthSettings
   readonly listenPeerUrls: readonly ServerUrl[]
-  /** For the https URLs among those. */
+  /** For the https peer listeners. */
   readonly peerTls: TlsSettings | undefined
-  /** For the https URLs of other members. */
+  /** For connections to other members' https URLs. */
   readonly peerDialing: DialingTls
-  /** Certificates to make before anybody listens. */
+  /** Certificates to create before listening. */
   readonly selfSigned: readonly SelfSigned[]
   readonly initialAdvertisePeerUrls: readonly ServerUrl[]
-  /** For a new data directory alone: what is wrong in it does not hold up a known member. */
+  /** Used only for a new data directory, so an error in it does not stop an existing member. */
   readonly initialCluster: InitialCluster
-  /** How a new member finds the others; `initialCluster` then has nobody but this one. */
+  /** How a new member finds the others. If set, `initialCluster` lists only this member. */
   readonly discovery: Discovery | undefined
   readonly initialClusterToken: string
   readonly initialClusterState: Settings['initial-cluster-state']
-  /** A known member goes on without the others. */
+  /** An existing member removes all others and continues alone. */
   readonly forceNewCluster: boolean
-  /** A member without data asks the cluster to replace it, and for its vote when it has caught up. */
+  /** A member without data asks to be replaced, and to be promoted once it has caught up. */
   readonly rejoinAfterLoss: boolean
   readonly heartbeatIntervalMs: number
   readonly electionTimeoutMs: number
   /** Applied log entries between two checkpoints. */
   readonly snapshotCount: number
-  /** Log entries kept behind a checkpoint. */
+  /** Log entries kept from before a checkpoint, for lagging members. */
   readonly snapshotCatchUpEntries: number
   readonly preVote: boolean
   readonly unsafeNoFsync: boolean
@@ -104,7 +104,7 @@ export interface Config {
   readonly maxConnections: number
   readonly maxConcurrentStreams: number
   readonly grpcEngine: Settings['grpc-engine']
-  /** Client connections are served in a thread of their own. */
+  /** Accepted for compatibility; has no effect. */
   readonly rpcThread: boolean
   /** Undefined for the engine's default. */
   readonly grpcKeepaliveMinTimeMs: number | undefined
@@ -113,13 +113,13 @@ export interface Config {
   readonly watchProgressNotifyIntervalMs: number
   readonly logLevel: Settings['log-level']
   readonly logFormat: Settings['log-format']
-  /** `stderr`, `stdout` or paths; at least one, each once. */
+  /** `stderr`, `stdout` or paths; at least one, without duplicates. */
   readonly logOutputs: readonly string[]
-  /** Undefined when somebody else sees to full log files. */
+  /** Undefined unless the server rotates its own log files. */
   readonly logRotation: LogRotation | undefined
-  /** A request is slow when the work on the store takes longer, */
+  /** A request is logged as slow if its work on the store takes longer than this. */
   readonly warningApplyMs: number
-  /** or all of it. */
+  /** A request is logged as slow if it takes longer than this in total. */
   readonly warningRequestMs: number
   readonly metrics: Settings['metrics']
   readonly listenMetricsUrls: readonly ServerUrl[]
@@ -134,15 +134,15 @@ export type ParsedCommandLine =
 
 const DEFAULT_QUOTA_BYTES = 2 * 1024 ** 3
 const DEFAULT_SNAPSHOT_COUNT = 10_000
-/** What 0 means, as in Go. */
+/** The value that 0 stands for, as in Go. */
 const UNLIMITED_STREAMS = 4294967295
 const DEFAULT_PROGRESS_NOTIFY_MS = 600_000
 const MIN_PROGRESS_NOTIFY_MS = 100
 const DEFAULT_WARNING_REQUEST_MS = 300
 
 /**
- * `argv` are the words behind the program's name. `readFile` gives what is in a file, or throws.
- * Apart from that, and the program's own version, nothing outside the arguments is looked at.
+ * `argv` holds the arguments after the program's name. `readFile` returns a file's contents or
+ * throws. Nothing else is read, except the program's own version.
  */
 export function parseCommandLine(
   argv: readonly string[],
@@ -168,7 +168,7 @@ export function parseCommandLine(
   })
 }
 
-/** The same for texts by flag that did not come from a command line, each with its own label. */
+/** Like `parseCommandLine`, for labelled flag values from another source. */
 export function parseTexts(
   texts: ReadonlyMap<string, GivenText>,
   readFile: ReadFile,
@@ -207,14 +207,14 @@ function toSettings(given: Given, warnings: string[]): Settings {
   return Object.fromEntries(entries) as Settings
 }
 
-/** The value, or the refusal of what was given for the flag. */
+/** Returns the parsed value, or throws a Refusal that names the flag. */
 function valueOf<T>(parsed: Parsed<T>, { texts }: Given, name: keyof Settings): T {
   if (parsed.ok) return parsed.value
   const { value, label } = texts.get(name) ?? { value: FLAGS[name].default, label: `--${name}` }
   throw new Refusal(`invalid value ${quoted(value)} for ${label}: ${parsed.reason}`)
 }
 
-/** Where the flag was given, for messages. */
+/** Returns where the flag was set, for messages. */
 function labelOf({ texts }: Given, name: keyof Settings): string {
   return texts.get(name)?.label ?? `--${name}`
 }
@@ -302,17 +302,17 @@ function toConfig(
   }
 }
 
-/** As etcd: 0 and below stand for the default. */
+/** As in etcd, 0 and below mean the default. */
 function positive(durationMs: number): number | undefined {
   return durationMs > 0 ? timerMs(durationMs) : undefined
 }
 
-/** As etcd: 0 and below stand for the default, and what is too short is lengthened. */
+/** As in etcd, 0 and below mean the default, and short intervals are raised to the minimum. */
 function progressNotifyMs(settings: Settings, warnings: string[]): number {
   const given = settings['watch-progress-notify-interval']
   if (given <= 0) return DEFAULT_PROGRESS_NOTIFY_MS
   if (given >= MIN_PROGRESS_NOTIFY_MS) return timerMs(given)
-  warnings.push(`watch-progress-notify-interval ${given}ms is lengthened to 100ms, the least`)
+  warnings.push(`watch-progress-notify-interval ${given}ms is raised to the minimum, 100ms`)
   return MIN_PROGRESS_NOTIFY_MS
 }
 

@@ -1,6 +1,6 @@
 /**
- * How a new member is to find the others when --initial-cluster does not name them. Only a start with a
- * new data directory needs any of it, so files are read then, and not here.
+ * Settings for finding the other members when --initial-cluster does not list them. They apply only
+ * to a new data directory, so the files that they name are read later, if at all.
  */
 
 import type { Keepalive } from '../client/keepalive.ts'
@@ -12,7 +12,7 @@ export type Discovery = RegistryDiscovery | RecordDiscovery
 /** The members register in another cluster, as etcd's "v3 discovery" does. */
 export interface RegistryDiscovery {
   readonly type: 'registry'
-  /** What the members have in common: it is also the token of their cluster. */
+  /** Shared by the members, and also used as their cluster token. */
   readonly token: string
   readonly endpoints: readonly string[]
   readonly dialTimeoutMs: number
@@ -23,34 +23,34 @@ export interface RegistryDiscovery {
 }
 
 export interface RegistryTls {
-  /** For endpoints that do not say so by http:// or https://. */
+  /** Applies to endpoints without an http:// or https:// scheme. */
   readonly isOn: boolean
   readonly isUnchecked: boolean
-  /** Empty names stand for no file. */
+  /** An empty path means no file. */
   readonly caFile: string
   readonly certFile: string
   readonly keyFile: string
 }
 
-/** SRV records of DNS list the members. */
+/** The members are listed in DNS SRV records. */
 export interface RecordDiscovery {
   readonly type: 'records'
   readonly domain: string
-  /** Tells clusters of one domain apart; may be empty. */
+  /** Distinguishes clusters in one domain. May be empty. */
   readonly serviceName: string
 }
 
 export type DiscoverySettings =
   | {
       readonly ok: true
-      /** Undefined when the settings name the members. */
+      /** Undefined when the settings list the members. */
       readonly discovery: Discovery | undefined
       readonly warnings: readonly string[]
     }
   /** One sentence. */
   | { readonly ok: false; readonly message: string }
 
-/** Go's gRPC pings no more often, whatever it is told, because servers send such clients away. */
+/** Go's gRPC enforces this minimum, because servers disconnect clients that ping more often. */
 const MIN_PING_INTERVAL_MS = 10_000
 
 export function discoveryOf(settings: Settings, namesMembers: boolean): DiscoverySettings {
@@ -102,7 +102,7 @@ function registryOf(settings: Settings): DiscoverySettings {
   return { ok: true, discovery, warnings }
 }
 
-/** The password may stand behind the name, as in etcdctl. */
+/** The password may follow the name after a colon, as in etcdctl. */
 function userOf(settings: Settings): RegistryDiscovery['user'] {
   const user = settings['discovery-user']
   const password = settings['discovery-password']

@@ -15,7 +15,7 @@ const NANOSECONDS: Readonly<Record<string, number>> = {
 const WHOLE = /^([+-]?)((?:(?:\d+\.?\d*|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+)$/
 const PART = /(\d+\.?\d*|\.\d+)(ns|us|µs|μs|ms|s|m|h)/g
 
-/** Milliseconds, with fractions; undefined when `text` is not a duration. */
+/** Returns fractional milliseconds, or undefined if `text` is not a duration. */
 export function parseDurationMs(text: string): number | undefined {
   if (/^[+-]?0$/.test(text)) return 0
   const match = WHOLE.exec(text)
@@ -27,10 +27,10 @@ export function parseDurationMs(text: string): number | undefined {
   return (match[1] === '-' ? -nanoseconds : nanoseconds) / 1e6
 }
 
-/** About 12 days. Node fires a timer of more than twice that at once. */
+/** About 12 days. Node fires timers of more than twice this immediately. */
 export const MAX_TIMER_MS = 2 ** 30
 
-/** Shortens a timeout to the longest that a timer takes. */
+/** Caps a timeout at the longest that a timer supports. */
 export function timerMs(durationMs: number): number {
   return Math.min(durationMs, MAX_TIMER_MS)
 }

@@ -1,4 +1,4 @@
-/** Which addresses let everybody in who reaches them. */
+/** Finds the listen addresses that are open to anyone who can reach them. */
 
 import { needsClientCertificate, type TlsSettings } from '../tls/tls-settings.ts'
 import type { Config } from './config.ts'
@@ -10,7 +10,7 @@ export const EXPOSED =
   'everybody who reaches these addresses can read and change all data: ask for certificates ' +
   '(--trusted-ca-file, --peer-trusted-ca-file), enable auth for clients, or listen on loopback alone'
 
-/** URLs beyond this machine behind which neither a certificate nor, for clients, a login is needed. */
+/** Returns the non-local URLs that require neither a certificate nor, for clients, a login. */
 export function exposedUrls(config: Listening, isAuthEnabled: boolean): readonly string[] {
   const { listenClientUrls, clientTls, listenPeerUrls, peerTls } = config
   const forClients = isAuthEnabled ? [] : openAmong(listenClientUrls, clientTls)

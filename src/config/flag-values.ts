@@ -1,4 +1,4 @@
-/** The values that flags take: each function reads one kind, or tells why a text is none. */
+/** Parsers for flag values. Each returns the value, or the reason why the text is invalid. */
 
 import { opensslCipher, type TlsVersion } from '../tls/tls-settings.ts'
 import { parseDurationMs } from './durations.ts'
@@ -8,7 +8,7 @@ import { listItems, parseBoolean, parseInteger } from './texts.ts'
 
 export type Parsed<T> =
   | { readonly ok: true; readonly value: T }
-  /** Why the text is no value of this flag, to be put behind the flag's name. */
+  /** The reason follows the flag's name in the error message. */
   | { readonly ok: false; readonly reason: string }
 
 export function anyText(text: string): Parsed<string> {
@@ -42,14 +42,14 @@ export const uint32 = wholeNumber(0, 4294967295)
 
 export const milliseconds = wholeNumber(0, undefined, 'milliseconds')
 
-/** In milliseconds. */
+/** Returns milliseconds. */
 export function duration(text: string): Parsed<number> {
   const value = parseDurationMs(text)
   if (value === undefined) return { ok: false, reason: 'expected a duration, such as 1m30s' }
   return { ok: true, value }
 }
 
-/** As in etcd, an empty list is the default. */
+/** As in etcd, an empty list means the default. */
 export function urlsOr(
   fallback?: string,
   schemes?: readonly Scheme[],
@@ -95,7 +95,7 @@ export function zones(text: string): Parsed<readonly string[]> {
   const list = textList(text)
   const wrong = list.ok ? list.value.find((one) => !ZONE.test(one)) : undefined
   if (wrong === undefined) return list
-  return { ok: false, reason: `expected names of domains, not "${wrong}"` }
+  return { ok: false, reason: `expected domain names, not "${wrong}"` }
 }
 
 export function datacenter(text: string): Parsed<string> {
@@ -119,7 +119,7 @@ export function cipherSuites(text: string): Parsed<readonly string[]> {
   return { ok: false, reason: `unexpected TLS cipher suite "${unknown}"` }
 }
 
-/** As in etcd, an empty text leaves it to the server. */
+/** As in etcd, an empty value means the default. */
 export function tlsVersionOr(fallback: TlsVersion): (text: string) => Parsed<TlsVersion> {
   return (text) => {
     if (text === '') return { ok: true, value: fallback }
@@ -129,10 +129,7 @@ export function tlsVersionOr(fallback: TlsVersion): (text: string) => Parsed<Tls
   }
 }
 
-/**
- * Targets in the order given, `default` as what it stands for. Under systemd, stderr goes to the
- * journal.
- */
+/** Keeps the given order and resolves `default`. Under systemd, stderr goes to the journal. */
 export function logOutputs(text: string): Parsed<readonly string[]> {
   const outputs = listItems(text === '' ? 'default' : text)
   if (outputs.includes('')) return { ok: false, reason: 'an output is empty' }

@@ -1,6 +1,6 @@
 /**
- * The table of settings: one row for each flag, with etcd's name and default, in the groups of the
- * help text. The command line, the environment and the config file are all read off it.
+ * The table of settings: one row per flag, with etcd's name and default, grouped as in the help. It
+ * drives the command line, the environment and the config file.
  */
 
 import { CLUSTER_FLAGS } from './flags/cluster-flags.ts'

@@ -1,6 +1,6 @@
 /**
- * Where settings come from: flags and variables together, or a file alone. The outcome is a text for
- * each flag that was given, with the name under which it was.
+ * Collects settings from flags and variables, or from a file alone. The result has the text of each
+ * flag that was set, and where it was set.
  */
 
 import { reasonOf } from '../base/reason.ts'
@@ -13,17 +13,17 @@ import { isDefault, UNSUPPORTED_FLAGS } from './unsupported-flags.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
-/** Set for reasons of their own where etcd runs: container images, and ports to unusual machines. */
+/** Variables that are not flags but are common around etcd: in images, and on unusual platforms. */
 const SPECIAL_VARIABLES = ['ETCD_VERSION', 'ETCD_UNSUPPORTED_ARCH']
 
-/** A setting that cannot be. Outside of these files it is a `fail`. */
+/** An invalid setting. Outside this folder it appears as a `fail` result. */
 export class Refusal extends Error {
   override readonly name = 'Refusal'
 }
 
 export interface GivenText {
   readonly value: string
-  /** Where it was given, for messages: `--name`, `ETCD_NAME`, or `name in etcd.yml`. */
+  /** Where it was set, for messages: `--name`, `ETCD_NAME`, or `name in etcd.yml`. */
   readonly label: string
 }
 
@@ -32,7 +32,7 @@ export interface Given {
   readonly fromFile: boolean
 }
 
-/** A value that was mounted from a file, or folded over several lines, ends with a line's end. */
+/** Trims values, since one that is mounted from a file or folded in YAML ends with a newline. */
 export function trimmed({ texts, fromFile: isFromFile }: Given): Given {
   const entries = [...texts].map(([name, { value, label }]): [string, GivenText] => [
     name,
@@ -116,7 +116,7 @@ export function checkUnsupported({ texts }: Given, warnings: string[]): void {
   }
 }
 
-/** Text that was copied from a web page or a chat may have characters that nobody sees. */
+/** Text copied from a web page or a chat may contain invisible characters. */
 export function checkInvisible({ texts }: Given, warnings: string[]): void {
   for (const { value, label } of texts.values()) {
     const found = invisibleIn(value)

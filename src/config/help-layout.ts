@@ -1,8 +1,8 @@
-/** How every `--help` is laid out: for terminals of 80 columns. */
+/** The layout of every `--help`, for 80-column terminals. */
 
 import { Help, type HelpConfiguration } from 'commander'
 
-/** Texts begin behind it. A longer flag has its text on the next line. */
+/** Descriptions start after this width. A longer flag has its description on the next line. */
 const MAX_TERM_WIDTH = 29
 
 const usual = Help.prototype

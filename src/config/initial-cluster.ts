@@ -1,6 +1,6 @@
 /**
- * What --initial-cluster says, and whether a member without a data directory could start from it.
- * A member with one never looks at it, as in etcd: it may have grown old, or be left out.
+ * Parses --initial-cluster and checks whether a new member could start from it. As in etcd, a
+ * member with a data directory ignores it, so it may be outdated or missing.
  */
 
 import type { Settings } from './flags.ts'
@@ -9,42 +9,42 @@ import { comparableUrl, hasName, parseUrls, PEER_SCHEMES, type ServerUrl } from 
 
 export interface InitialMember {
   readonly name: string
-  /** Sorted, as given. */
+  /** Sorted, and spelled as given. */
   readonly peerUrls: readonly string[]
   /**
-   * Stands for the name in the entries that found the cluster, where members know no name but their own.
-   * Earlier releases need these entries to be equal on all members.
+   * Replaces the name in the founding entries when members know only their own names. Earlier
+   * releases need these entries to be identical on all members.
    */
   readonly foundingName?: string
 }
 
 export type InitialCluster =
-  /** This member is among them, once. `given` is false for the default, which names it alone. */
+  /** This member is listed exactly once. `given` is false for the default, which lists only it. */
   | {
       readonly ok: true
       readonly members: readonly InitialMember[]
       readonly given: boolean
-      /** What is wrong, unless the member's URLs lead where it is to be reached. */
+      /** A mismatch that is an error unless the URLs resolve to the same addresses. */
       readonly doubt?: UrlDoubt
     }
-  /** Why a new data directory cannot be started with it, in one sentence. */
+  /** Explains why a new data directory cannot start from it. */
   | { readonly ok: false; readonly message: string }
 
-/** The URLs of this member are others in the list than in what it advertises. */
+/** This member's URLs in the list differ from those that it advertises. */
 export interface UrlDoubt {
   readonly listed: readonly string[]
   readonly advertised: readonly string[]
   readonly message: string
 }
 
-/** What else the settings say of this member. */
+/** The other settings that describe this member. */
 export interface InitialSettings {
   readonly name: string
   readonly state: Settings['initial-cluster-state']
   readonly advertisedPeerUrls: readonly ServerUrl[]
 }
 
-/** The name that etcd looks for in the cluster when --name is empty; such a member does not start. */
+/** The name that etcd looks for when --name is empty. Such a member does not start. */
 const DEFAULT_NAME = 'default'
 
 /** `text` is the flag's value and `label` its name for messages. */
@@ -60,13 +60,13 @@ export function readInitialCluster(
   return checkMembers(parsed.members, settings, true)
 }
 
-/** The cluster of a member that was told of no other. */
+/** Returns a cluster of only this member. */
 export function loneInitialCluster(settings: InitialSettings): InitialCluster {
   const peerUrls = settings.advertisedPeerUrls.map((url) => url.href)
   return checkMembers([{ name: settings.name || DEFAULT_NAME, peerUrls }], settings, false)
 }
 
-/** The cluster of members that have found each other. */
+/** Returns the cluster of the members found by discovery. */
 export function foundCluster(
   members: readonly InitialMember[],
   settings: InitialSettings,
@@ -103,7 +103,7 @@ export type ParsedMembers =
   | { readonly ok: true; readonly members: readonly InitialMember[] }
   | { readonly ok: false; readonly reason: string }
 
-/** `a=http://10.0.0.1:2380,a=http://10.0.0.2:2380,b=…`; a name may come several times. */
+/** Parses `a=http://10.0.0.1:2380,a=http://10.0.0.2:2380,b=…`. A name may be repeated. */
 export function parseMembers(text: string): ParsedMembers {
   const urlsByName = new Map<string, string[]>()
   for (const part of listItems(text).filter((item) => item !== '')) {
@@ -122,7 +122,7 @@ export function parseMembers(text: string): ParsedMembers {
   return { ok: true, members }
 }
 
-/** A joining member's URLs are compared with what the cluster was told, not with the flag. */
+/** A joining member's URLs are compared with the cluster's records instead of the flag. */
 function doubtAbout(
   self: InitialMember,
   { state, advertisedPeerUrls }: InitialSettings,
@@ -136,7 +136,7 @@ function doubtAbout(
   }
 }
 
-/** How the URLs of `self` in the list differ from those it advertises. */
+/** Describes how the listed URLs of `self` differ from those that it advertises. */
 function findMismatch(self: InitialMember, advertised: readonly ServerUrl[]): string | undefined {
   const inCluster = new Set(self.peerUrls.map(comparableUrl))
   const inAdvertised = new Set(advertised.map((url) => comparableUrl(url.href)))

@@ -1,24 +1,24 @@
 /**
- * The names under which flags are given: every flag of etcd 3.4 to 3.7, whether it has an effect
- * here or not, and its former names.
+ * Resolves flag names: every flag of etcd 3.4 to 3.7, with or without an effect here, and its
+ * former names.
  */
 
 import { FLAGS, isBooleanFlag, isFlagName } from './flags.ts'
 import { UNSUPPORTED_FLAGS, type UnsupportedFlag } from './unsupported-flags.ts'
 
-/** Names that etcd once had for a flag, or has in a file alone. */
+/** Names that etcd used earlier, or uses only in files. */
 const OTHER_NAMES: Readonly<Record<string, string>> = {
   'log-output': 'log-outputs',
   'snapshot-catch-up-entries': 'snapshot-catchup-entries',
 }
 
-/** Flags of the command line alone: see short-address.ts. */
+/** Flags that exist only on the command line; see short-address.ts. */
 export const SHORTHAND_FLAGS: readonly string[] = ['host', 'port']
 
 const FORMER_PREFIX = 'experimental-'
 const VARIABLE_PREFIX = 'ETCD_'
 
-/** The name that the flag has today; undefined when there is no such flag. */
+/** Returns the flag's current name, or undefined if there is no such flag. */
 export function currentName(name: string): string | undefined {
   if (isFlagName(name) || Object.hasOwn(UNSUPPORTED_FLAGS, name)) return name
   if (Object.hasOwn(OTHER_NAMES, name)) return OTHER_NAMES[name]
@@ -33,7 +33,7 @@ export function flagOfVariable(variable: string): string | undefined {
     : undefined
 }
 
-/** What the value of a flag is, by its current name. */
+/** Returns the type of a flag's value, given its current name. */
 export function kindOf(name: string): UnsupportedFlag['kind'] {
   if (!isFlagName(name)) return UNSUPPORTED_FLAGS[name]?.kind ?? 'text'
   if (isBooleanFlag(name)) return 'boolean'

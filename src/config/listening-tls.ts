@@ -1,4 +1,4 @@
-/** The settings for TLS at listening addresses, checked against the URLs and the files they name. */
+/** Validates a listener's TLS settings against its URLs and the files that they name. */
 
 import { readTlsFiles, type FileSetting, type ReadFile } from '../tls/tls-files.ts'
 import type { SelfSigned } from '../tls/self-signed.ts'
@@ -11,19 +11,19 @@ export type ListeningTls =
       readonly ok: true
       /** Undefined when no URL is https. */
       readonly settings: TlsSettings | undefined
-      /** To be made before anybody listens, if it is not there. */
+      /** A certificate to create before listening, unless it exists. */
       readonly selfSigned: SelfSigned | undefined
       readonly warnings: readonly string[]
     }
-  /** One sentence, etcd's where it has one. */
+  /** The error message, which is etcd's where it has one. */
   | { readonly ok: false; readonly message: string }
 
-/** What is said of whom, by the names of the flags. */
+/** The flag names to use in messages, for clients or for peers. */
 export type TlsFlags = Readonly<Record<FileSetting | 'clientCertAuth', FlagName>> & {
   readonly audience: 'client' | 'peer'
 }
 
-/** `selfSigned` is what to use instead of files, if that is wanted. `readFile` throws when it cannot. */
+/** `selfSigned`, if set, is used when no files are given. `readFile` throws on failure. */
 export function listeningTlsOf(
   urls: readonly ServerUrl[],
   tls: TlsSettings,
@@ -54,7 +54,7 @@ export function listeningTlsOf(
   return { ok: true, settings: tls, selfSigned: undefined, warnings }
 }
 
-/** Why the files cannot be used, beginning with the flag that names the one to blame. */
+/** Returns why the files cannot be used, starting with the flag for the offending file. */
 export function problemInFiles(
   tls: TlsSettings,
   flags: TlsFlags,

@@ -1,15 +1,15 @@
-/** --log-rotation-config-json: when a log file is full, and which of the full ones stay. */
+/** Parses --log-rotation-config-json: when to rotate a log file, and which old ones to keep. */
 
 import { isCount, isFlag } from '../base/field.ts'
 import type { Parsed } from './flag-values.ts'
 
 export interface LogRotation {
   readonly maxBytes: number
-  /** In days; 0 for any. */
+  /** In days; 0 for no limit. */
   readonly maxAge: number
-  /** Of one log; 0 for all. */
+  /** Per log; 0 for no limit. */
   readonly maxBackups: number
-  /** In the names of full files. */
+  /** Whether the names of rotated files use local time. */
   readonly usesLocalTime: boolean
   readonly isCompressed: boolean
 }
@@ -19,7 +19,7 @@ const DEFAULT_MAX_SIZE = 100
 const COUNTS = ['maxsize', 'maxage', 'maxbackups'] as const
 const SWITCHES = ['localtime', 'compress'] as const
 
-/** As in etcd, names are taken in any case, and unknown ones mean nothing. */
+/** As in etcd, names are case-insensitive and unknown ones are ignored. */
 export function logRotation(text: string): Parsed<LogRotation> {
   const given = jsonObject(text)
   if (given === undefined) return refused('expected a JSON object such as {"maxsize": 100}')

@@ -1,6 +1,6 @@
 /**
- * The settings for TLS between members. A member that listens without TLS may still have to dial
- * one that listens with it: a cluster changes over one member at a time.
+ * The settings for TLS between members. A member that listens without TLS may still need to dial
+ * one that uses it, because a cluster switches over one member at a time.
  */
 
 import type { ReadFile } from '../tls/tls-files.ts'
@@ -37,7 +37,7 @@ const DIAL_FLAGS: TlsFlags = {
   keyFile: 'peer-client-key-file',
 }
 
-/** `readFile` throws when it cannot. */
+/** `readFile` throws on failure. */
 export function peerTlsOf(settings: Settings, dataDirectory: string, readFile: ReadFile): PeerTls {
   const urls = settings['listen-peer-urls']
   const tls = {
@@ -70,7 +70,7 @@ export function peerTlsOf(settings: Settings, dataDirectory: string, readFile: R
     listening: listening.settings,
     dialing: {
       settings: dialing.settings,
-      // Members that have made their certificates themselves cannot know each other.
+      // Members with self-signed certificates cannot verify each other.
       isUnchecked: selfSigned !== undefined && tls.certFile === '',
     },
     selfSigned: listening.selfSigned,
@@ -82,7 +82,7 @@ type DialSettings =
   | { readonly ok: true; readonly settings: TlsSettings }
   | { readonly ok: false; readonly message: string }
 
-/** Other members see the certificate of this one's listener, unless there is another for them. */
+/** Dialing uses the listener's certificate unless a separate one is given. */
 function dialingOf(settings: Settings, listening: TlsSettings, readFile: ReadFile): DialSettings {
   const certFile = settings['peer-client-cert-file']
   const keyFile = settings['peer-client-key-file']

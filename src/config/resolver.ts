@@ -1,4 +1,4 @@
-/** Other servers for DNS, as settings name them: `10.0.0.2`, `10.0.0.2:5353`, `[fd00::2]:53`. */
+/** Parses the address of a DNS resolver: `10.0.0.2`, `10.0.0.2:5353`, `[fd00::2]:53`. */
 
 import { isIP } from 'node:net'
 
@@ -10,7 +10,7 @@ export interface Resolver {
 const DNS_PORT = 53
 const HOST_PORT = /^(?:\[([^[\]]+)\]|([^[\]:]+))(?::(\d{1,5}))?$/
 
-/** Undefined when it is no address: a name would need another resolver. */
+/** Returns undefined unless it is an IP address; a host name would need another resolver. */
 export function parseResolver(text: string): Resolver | undefined {
   if (isIP(text) !== 0) return { host: text, port: DNS_PORT }
   const [, bracketed, plain, port = DNS_PORT] = HOST_PORT.exec(text) ?? []

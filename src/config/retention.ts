@@ -1,10 +1,10 @@
-/** How much history automatic compaction keeps, as etcd's two flags say it. */
+/** Parses etcd's two flags for how much history automatic compaction keeps. */
 
 import { parseDurationMs } from './durations.ts'
 import type { Parsed } from './flag-values.ts'
 import type { Settings } from './flags.ts'
 
-/** History to keep: a number of revisions, or the revisions of a number of milliseconds. */
+/** The history to keep: a number of revisions, or a period in milliseconds. */
 export type AutoCompaction =
   | { readonly mode: 'revision'; readonly retention: number }
   | { readonly mode: 'periodic'; readonly retentionMs: number }
@@ -13,8 +13,8 @@ const HOUR_MS = 3_600_000
 const MIN_RETENTION_MS = 1
 
 /**
- * As etcd: a number is hours or revisions, whatever the mode counts; an empty text and 0 are off,
- * and then the value is undefined.
+ * As in etcd, a plain number means hours or revisions, depending on the mode. An empty value or 0
+ * turns compaction off, and the result is undefined.
  */
 export function parseRetention(
   mode: Settings['auto-compaction-mode'],

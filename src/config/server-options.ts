@@ -1,4 +1,4 @@
-/** What a member is told when it is made. */
+/** The options for creating a member. */
 
 import type { Clock, Logger, Random } from '../base/ports.ts'
 import type { WatchLimits } from '../mvcc/watch-limits.ts'
@@ -9,7 +9,7 @@ import type { AuthSettings } from './auth-settings.ts'
 import type { Config } from './config.ts'
 import type { ServerUrl } from './server-url.ts'
 
-/** What a message may weigh beyond the request in it, as etcd allows. */
+/** How much larger than its request a message may be, as in etcd. */
 export const GRPC_OVERHEAD_BYTES = 512 * 1024
 
 /** The settings that the server reads, under the names that `Config` gives them. */
@@ -35,26 +35,26 @@ type ServerSettings = Pick<
 
 export interface ServerOptions extends ServerSettings {
   readonly advertiseClientUrls: readonly Pick<ServerUrl, 'href'>[]
-  /** As a learner it asks for a vote; it stays one when absent. */
+  /** If true, a learner asks for its own promotion. */
   readonly rejoinAfterLoss?: boolean
-  /** What watching may cost; the defaults of `mvcc/watch-limits` when absent. */
+  /** Defaults to the limits in `mvcc/watch-limits`. */
   readonly watchLimits?: WatchLimits
-  /** Instead of MANY_KEYS in `apply/many-keys`. */
+  /** Overrides MANY_KEYS in `apply/many-keys`. */
   readonly manyKeys?: number
-  /** Where the response of a watch that takes fragments is cut; a request's size when absent. */
+  /** The size at which watch responses are fragmented. Defaults to the request size limit. */
   readonly watchFragmentBytes?: number
-  /** Time between two checkpoints of what a long lease has left; 5 minutes when absent. */
+  /** The interval between checkpoints of long leases' remaining TTL. Defaults to 5 minutes. */
   readonly leaseCheckpointIntervalMs?: number
-  /** A store of fewer records is read without a saved index; the default of IndexSaver when absent. */
+  /** The number of records from which the index is saved. Defaults to IndexSaver's threshold. */
   readonly indexSavedFrom?: number
-  /** The defaults of `config/auth-settings` when absent. */
+  /** Defaults to the values in `config/auth-settings`. */
   readonly auth?: AuthSettings
-  /** Where passwords are hashed; threads of their own when absent. */
+  /** Hashes passwords. Defaults to worker threads. */
   readonly passwords?: Passwords
-  /** Logins, refusals and changes of rights; none when absent. */
+  /** Logs logins, denials and permission changes, if set. */
   readonly auditLogger?: Logger
   readonly clock: Clock
-  /** What leases and history grow old by; `clock` when absent. */
+  /** Ages leases and history. Defaults to `clock`. */
   readonly ageClock?: Clock
   /** Lets a test freeze an embedded server. */
   readonly pause?: {
@@ -62,18 +62,18 @@ export interface ServerOptions extends ServerSettings {
     readonly allowsTick: () => boolean
     readonly method: (method: Method) => Method
   }
-  /** Ticks that would find nothing to do may be left out: its clocks are those that timers go by. */
+  /** Allows skipping idle ticks. Requires clocks that advance with the timers. */
   readonly mayRest?: boolean
   readonly random: Random
   readonly logger: Logger
-  /** Wall time at start, in milliseconds: ids of leases begin with it. */
+  /** The wall time at startup in milliseconds, which seeds lease ids. */
   readonly startWallMs: number
   /** Milliseconds since 1970. */
   readonly wallMs: () => number
-  /** To the other members. Its events go to `Server.peers`. */
+  /** The transport to the other members. Its events go to `Server.peers`. */
   readonly transport: Transport
-  /** Called when the cluster has removed this member for good: it is to be stopped. */
+  /** Called when the cluster has permanently removed this member. The caller must stop it. */
   readonly onRemoved: () => void
-  /** Called while there is no leader yet, when all others turn out to be of another cluster. */
+  /** Called before there is a leader, if all other members belong to another cluster. */
   readonly onForeign: () => void
 }

@@ -1,6 +1,6 @@
 /**
- * URLs as they stand in flags. The text is kept as it was given (member ids are hashes of it), so
- * this is not the WHATWG parser, which would drop a default port or add a slash.
+ * Parses the URLs in flags. Their text is kept as given, because member ids are hashes of it; the
+ * WHATWG parser would drop a default port or add a slash.
  */
 
 import { isIP } from 'node:net'
@@ -18,7 +18,7 @@ export interface ServerUrl {
 
 export type Scheme = 'http' | 'https' | 'dns' | 'unix' | 'unixs'
 
-/** What members speak to each other. */
+/** The schemes allowed between members. */
 export const PEER_SCHEMES: readonly Scheme[] = ['http', 'https', 'unix']
 
 export type ParsedUrls =
@@ -29,7 +29,7 @@ const SOCKET_FORM = /^unixs?:/
 const URL_FORM = /^([a-z][a-z0-9+.-]*):\/\/([^/?#]*)(.*)$/i
 const HOST_PORT = /^(?:\[([^[\]]+)\]|([^[\]:@\s]*)):(\d{1,5})$/
 
-/** A comma-separated list, sorted, without repetitions, at least one. */
+/** Parses a non-empty, comma-separated list. The result is sorted and has no duplicates. */
 export function parseUrls(text: string, schemes: readonly Scheme[] = ['http']): ParsedUrls {
   const urls = new Map<string, ServerUrl>()
   for (const part of listItems(text)) {
@@ -42,14 +42,14 @@ export function parseUrls(text: string, schemes: readonly Scheme[] = ['http']): 
   return { ok: true, urls: sorted }
 }
 
-/** The URL, or why it is none, in etcd's words. */
+/** Returns the URL, or an error message in etcd's words. */
 function parseUrl(text: string, schemes: readonly Scheme[]): ServerUrl | string {
   const [, scheme = '', authority = '', rest = ''] = URL_FORM.exec(text) ?? []
   const lowerScheme = scheme.toLowerCase()
   if (!schemes.some((known) => known === lowerScheme)) {
     return `URL scheme must be ${schemes.join(' or ')}: ${text}`
   }
-  // As in Go, what looks like host:port is the name of a socket in the working directory.
+  // As in Go, something that looks like host:port names a socket in the working directory.
   if (lowerScheme === 'unix' || lowerScheme === 'unixs') {
     const path = authority + rest
     return path === ''
@@ -74,23 +74,23 @@ export function isSecure({ href }: ServerUrl): boolean {
   return href.startsWith('https:') || href.startsWith('unixs:')
 }
 
-/** The same for two ways to write this machine's loopback address. */
+/** Normalizes the two spellings of the loopback address. */
 export function comparableUrl(href: string): string {
   return SOCKET_FORM.test(href) ? href : href.replace('//localhost:', '//127.0.0.1:')
 }
 
-/** The host of a URL that `parseUrls` has given. */
+/** Returns the host of a URL from `parseUrls`. */
 export function hostOf(href: string): string {
   const match = HOST_PORT.exec(URL_FORM.exec(href)?.[2] ?? '')
   return match?.[1] ?? match?.[2] ?? ''
 }
 
-/** Whether a name service tells where it leads. */
+/** Whether the URL's host is a name that must be resolved. */
 export function hasName(href: string): boolean {
   return !SOCKET_FORM.test(href) && isIP(hostOf(comparableUrl(href))) === 0
 }
 
-/** What is listened on, whatever is spoken there. */
+/** Returns the listen address without the scheme. */
 export function addressOf(url: ServerUrl): string {
   return comparableUrl(url.href).replace(/^\w+:/, '')
 }

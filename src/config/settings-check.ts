@@ -1,6 +1,6 @@
 /**
- * Whether settings, each a value that its flag takes, go together and are wise. What cannot be is
- * refused, with etcd's text where it has one; what may not be meant is a warning.
+ * Checks individually valid settings against each other. Contradictions are refused, with etcd's
+ * text where it has one; questionable values get a warning.
  */
 
 import { opensslCipher } from '../tls/tls-settings.ts'
@@ -10,7 +10,7 @@ import { addressOf, isBindable, isSecure, type ServerUrl } from './server-url.ts
 
 const RECOMMENDED_QUOTA_BYTES = 8 * 1024 ** 3
 const RECOMMENDED_REQUEST_BYTES = 10 * 1024 ** 2
-/** A log entry has to fit into what members send each other at once. */
+/** A log entry must fit in one message between members. */
 export const MAX_REQUEST_BYTES = 32 * 1024 ** 2
 const MAX_ELECTION_TIMEOUT_MS = 50_000
 
@@ -38,12 +38,12 @@ function checkBindUrls(settings: Settings): void {
       if (!isBindable(url)) {
         throw new Refusal(
           `--${flag}: expected IP in URL for binding (${url.href}): use http://0.0.0.0:${url.port} ` +
-            'here, and the name in what is advertised',
+            'here, and the name in the advertised URL',
         )
       }
       const address = addressOf(url)
       const other = byAddress.get(address)
-      // Clients may find http and https at one address.
+      // http and https may share an address.
       const isShared = other?.flag === flag && isSecure(other.url) !== isSecure(url)
       if (other !== undefined && (url.port !== 0 || url.path !== undefined) && !isShared) {
         throw new Refusal(`--${other.flag} and --${flag} have the same address ${url.href}`)
@@ -84,7 +84,7 @@ function checkTimeouts(settings: Settings): void {
   }
 }
 
-/** etcd takes a file without the second list as advertising its default, and so must we. */
+/** etcd advertises its default when a file omits the second list, so we must too. */
 export function checkClientUrls({ texts, fromFile: inFile }: Given, warnings: string[]): void {
   if (!texts.has('listen-client-urls') || texts.has('advertise-client-urls')) return
   if (!inFile) {
@@ -98,7 +98,7 @@ export function checkClientUrls({ texts, fromFile: inFile }: Given, warnings: st
   )
 }
 
-/** What is accepted, but may not be what somebody wants. */
+/** Returns warnings about values that are accepted but may be unintended. */
 export function doubtsAbout(settings: Settings): readonly string[] {
   const doubts: string[] = []
   const quota = settings['quota-backend-bytes']
@@ -112,13 +112,13 @@ export function doubtsAbout(settings: Settings): readonly string[] {
   }
   const requestBytes = settings['max-request-bytes']
   if (requestBytes > MAX_REQUEST_BYTES) {
-    doubts.push(`max-request-bytes ${requestBytes} is lowered to ${MAX_REQUEST_BYTES}, the most`)
+    doubts.push(`max-request-bytes ${requestBytes} is lowered to the maximum, ${MAX_REQUEST_BYTES}`)
   } else if (requestBytes > RECOMMENDED_REQUEST_BYTES) {
     doubts.push(
       `max-request-bytes ${requestBytes} exceeds the recommended ${RECOMMENDED_REQUEST_BYTES}`,
     )
   }
   const missing = settings['cipher-suites'].filter((name) => opensslCipher(name) === '')
-  if (missing.length > 0) doubts.push(`cipher suites that do not exist here: ${missing.join(', ')}`)
+  if (missing.length > 0) doubts.push(`ignoring unsupported cipher suites: ${missing.join(', ')}`)
   return doubts
 }

@@ -1,6 +1,7 @@
 /**
- * `--host` and `--port`, which stand for the URL flags of a lone server, as in `startServer`. They have
- * no variables: Kubernetes sets ETCD_PORT in every pod that can see a service named etcd.
+ * `--host` and `--port`: shorthands for the URL flags of a single server, as in `startServer`. They
+ * have no variables, because Kubernetes sets ETCD_PORT in every pod that can see a service named
+ * etcd.
  */
 
 import { wholeNumber } from './flag-values.ts'
@@ -9,7 +10,7 @@ import { parseBoolean, quoted } from './texts.ts'
 
 type Texts = ReadonlyMap<string, GivenText>
 
-/** With any of these, the peer address is the user's business. */
+/** If any of these is set, the peer address is left to the user. */
 const PEER_FLAGS = [
   'discovery-endpoints',
   'discovery-srv',

@@ -1,16 +1,16 @@
-/** How the texts of settings are taken apart, and shown in messages. */
+/** Parses the text of settings, and formats it for messages. */
 
-/** A list has commas; one that is written over several lines may do without. */
+/** Splits a list at commas or line breaks. */
 export function listItems(text: string): readonly string[] {
   return text.trim().split(/\s*[,\n]\s*/)
 }
 
-/** For a sentence, which has one line. */
+/** Quotes a value for a one-line message. */
 export function quoted(text: string): string {
   return `"${visible(text.replaceAll(/(?:[ \t\n]|\r\n)+/g, ' '))}"`
 }
 
-/** Characters that a terminal hides, or shows as a plain blank. */
+/** Characters that a terminal hides, or shows as a plain space. */
 const INVISIBLE = /(?![ \t\n]|\r\n)[\p{Cc}\p{Cf}\p{Z}\p{Default_Ignorable_Code_Point}]/gu
 
 /** Writes invisible characters as `<U+200B>`. */
@@ -27,7 +27,7 @@ export function invisibleIn(text: string): string | undefined {
   return found && `an invisible character, ${visible(found[0])}, at position ${found.index + 1}`
 }
 
-/** Detects a list of addresses that the shell has split at a blank: `--endpoints a:1, b:2`. */
+/** Detects a list of addresses that the shell has split at a space: `--endpoints a:1, b:2`. */
 export function splitListProblem(flag: string, value: string, next = ''): string | undefined {
   const isSplit = value.endsWith(',') ? /^[^-].*:(?:\/\/|\d)/.test(next) : /^,(?:$|.*:)/.test(next)
   if (!isSplit || !value.includes(':')) return undefined
@@ -44,7 +44,7 @@ export function parseInteger(text: string): number | undefined {
   return sign === '-' ? 0 - size : size
 }
 
-/** The spellings that Go takes. */
+/** Accepts the same spellings as Go. */
 export function parseBoolean(value: string): boolean | undefined {
   if (/^(1|t|T|true|TRUE|True)$/.test(value)) return true
   if (/^(0|f|F|false|FALSE|False)$/.test(value)) return false

@@ -1,8 +1,8 @@
 /**
- * The flags of etcd 3.4 to 3.7 that do nothing here. Most of them tune what this server does not
- * have, or does by itself: they are accepted, and the log says once that they have no effect. Refused
- * is only what somebody relies on, such as a proxy. A default passes in silence, because a command line
- * that spells it out means no more than one that does not.
+ * The flags of etcd 3.4 to 3.7 that do nothing here. Most tune something that this server lacks or
+ * does automatically; they are accepted, and the log says once that they have no effect. Only flags
+ * whose effect users rely on, such as a proxy, are refused. A default value is accepted silently,
+ * because spelling it out changes nothing.
  */
 
 import { parseDurationMs } from './durations.ts'
@@ -10,15 +10,16 @@ import { parseBoolean, parseInteger } from './texts.ts'
 
 export interface UnsupportedFlag {
   readonly kind: 'text' | 'boolean' | 'integer' | 'duration'
-  /** What etcd does without the flag: its default, and the value that the default stands for. */
+  /** The values that mean etcd's default behaviour. */
   readonly defaults: readonly string[]
-  /** Any other value ends the start. */
+  /** Whether any other value stops the server from starting. */
   readonly isRefused?: boolean
-  /** What to do, or what happens, instead. */
+  /** The alternative or the explanation to add to the message. */
   readonly instead?: string
 }
 
-const V3_DISCOVERY = 'etcd gives up its second API; use --discovery-endpoints and --discovery-token'
+const V3_DISCOVERY =
+  'v2 discovery is not available; use --discovery-endpoints and --discovery-token'
 
 export const UNSUPPORTED_FLAGS: Readonly<Record<string, UnsupportedFlag>> = {
   'backend-batch-interval': duration('0', '100ms'),
@@ -47,11 +48,11 @@ export const UNSUPPORTED_FLAGS: Readonly<Record<string, UnsupportedFlag>> = {
   ),
   'experimental-enable-lease-checkpoint': ignored(
     boolean('false'),
-    'what a lease has left is always kept',
+    'the remaining TTL of leases is always persisted',
   ),
   'experimental-enable-lease-checkpoint-persist': ignored(
     boolean('false'),
-    'what a lease has left is always kept',
+    'the remaining TTL of leases is always persisted',
   ),
   'experimental-initial-corrupt-check': ignored(
     boolean('false'),
@@ -69,7 +70,7 @@ export const UNSUPPORTED_FLAGS: Readonly<Record<string, UnsupportedFlag>> = {
   'socket-reuse-address': boolean('false'),
   'socket-reuse-port': boolean('false'),
   'v2-deprecation': text('write-only'),
-  // Flags of etcd 3.4 that etcd 3.6 has no more.
+  // Flags of etcd 3.4 that etcd 3.6 has dropped.
   debug: boolean('false'),
   'enable-v2': ignored(boolean('false'), 'only the v3 API is served'),
   'experimental-enable-v2v3': ignored(text(''), 'only the v3 API is served'),
@@ -82,7 +83,7 @@ export const UNSUPPORTED_FLAGS: Readonly<Record<string, UnsupportedFlag>> = {
   'proxy-write-timeout': integer('5000'),
 }
 
-/** True when giving `value` changes nothing. Equal numbers and durations may be written apart. */
+/** Whether `value` is the default, however the number or duration is spelled. */
 export function isDefault(flag: UnsupportedFlag, value: string): boolean {
   const given = normalise(flag, value)
   return flag.defaults.some((known) => normalise(flag, known) === given)

@@ -1,4 +1,4 @@
-/** Which etcd this server stands for, and which Quorate it is. */
+/** The etcd version that this server reports, and Quorate's own version. */
 
 import { readFileSync } from 'node:fs'
 
@@ -15,8 +15,8 @@ export function packageVersion(): string {
 }
 
 /**
- * What `--version` prints. Tools take the version of etcd from the first line and expect the
- * following three to be there; there is no Go here, so its line says what runs instead.
+ * Returns the output of `--version`. Tools read etcd's version from the first line and expect the
+ * next three, so the Go line names Node instead.
  */
 export function versionText(): string {
   const architecture = process.arch === 'x64' ? 'amd64' : process.arch

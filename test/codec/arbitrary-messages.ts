@@ -28,10 +28,10 @@ export function messageTypes(namespace: protobuf.NamespaceBase): protobuf.Type[]
 
 // Random messages, as protobufjs takes them.
 
-/** Fields whose 64 bits all matter; of the others only what a double holds. */
+/** Fields that need all 64 bits. The others get only values that a double can hold. */
 const EXACT_FIELDS = /^(ID|lease|leader|proposer|watch_id|cluster_id|member_id|memberID|targetID)$/
 
-/** With what is not default; numbers of 64 bits are strings. */
+/** Generates only non-default fields, with 64-bit numbers as strings. */
 export function arbitraryOf(type: protobuf.Type, depth = 0): fc.Arbitrary<Fields> {
   const plain = type.fieldsArray.filter((field) => field.partOf === null)
   const record: Record<string, fc.Arbitrary<unknown>> = {}

@@ -90,7 +90,7 @@ function isDefaultShown(value: unknown): boolean {
   return value === '' || value === '0' || value === false
 }
 
-/** What was put in, in the same form. */
+/** Converts the input to the same form. */
 function expected(type: protobuf.Type, message: Fields): Fields {
   const result: Fields = {}
   for (const [name, value] of Object.entries(message)) {
@@ -127,7 +127,7 @@ describe.each(codecs.map((codec) => [codec.type.fullName.slice(1), codec] as con
       )
     })
 
-    test('passes over unknown fields', () => {
+    test('skips unknown fields', () => {
       fc.assert(
         fc.property(message, unknownFields(), unknownFields(), (fields, before, after) => {
           const bytes = encodeByOther(type, fields)
@@ -138,7 +138,7 @@ describe.each(codecs.map((codec) => [codec.type.fullName.slice(1), codec] as con
       )
     })
 
-    test('refuses cut or corrupted input with a CodecError, or reads it', () => {
+    test('either decodes truncated or corrupted input or throws a CodecError', () => {
       fc.assert(
         fc.property(message, fc.array(fc.tuple(fc.nat(), fc.nat(255))), fc.nat(), readOrRefuse),
         { numRuns: 15 * TEST_FACTOR },
@@ -173,7 +173,7 @@ function unknownFields(): fc.Arbitrary<Buffer> {
   })
 }
 
-/** TxnRequest.success[0].request_txn, so many levels deep; built from the inside. */
+/** Nests TxnRequest.success[0].request_txn `levels` deep, building from the inside out. */
 function nestedTxn(levels: number): Uint8Array {
   const pieces: Buffer[] = []
   let length = 0
@@ -229,7 +229,7 @@ describe('decoding', () => {
     }
   })
 
-  test('an unknown field that is cut short is refused', () => {
+  test('a truncated unknown field is refused', () => {
     for (const bytes of [
       [0x39, 1, 2, 3],
       [0x3d, 1, 2],
@@ -251,7 +251,7 @@ describe('decoding', () => {
     }
   })
 
-  test('a string that is not UTF-8 is refused, U+FFFD itself is not', () => {
+  test('invalid UTF-8 is refused, but a literal U+FFFD is accepted', () => {
     expect(() => authpb.decodeRole(Uint8Array.of(0x0a, 1, 0xff))).not.toThrow()
     const name = (...bytes: number[]): Uint8Array => Uint8Array.of(0x0a, bytes.length, ...bytes)
     expect(() => etcdserverpb.decodeAuthUserGetRequest(name(0xff))).toThrow(CodecError)
@@ -270,7 +270,7 @@ describe('decoding', () => {
     expect(quoratepb.decodeInternalRequest(bytes).request).toEqual({ case: 'txn', value })
   })
 
-  test('packed and unpacked lists of enums are the same', () => {
+  test('packed and unpacked enum lists decode the same', () => {
     const packed = Uint8Array.of(0x2a, 2, 0, 1)
     const unpacked = Uint8Array.of(0x28, 0, 0x28, 1)
     expect(etcdserverpb.decodeWatchCreateRequest(packed).filters).toEqual([0, 1])
@@ -284,14 +284,14 @@ describe('decoding', () => {
 })
 
 describe('encoding', () => {
-  test('a key-value is embedded as it is, empty ones included', () => {
+  test('an encoded key-value is embedded unchanged, even if empty', () => {
     const kv = mvccpb.encodeKeyValue({ version: 3 })
     const response = { kvs: [kv, new Uint8Array(0)] }
     const decoded = etcdserverpb.decodeRangeResponse(etcdserverpb.encodeRangeResponse(response))
     expect(decoded.kvs.map((bytes) => [...bytes])).toEqual([[...kv], []])
   })
 
-  test('ids of zero are absent, whichever way they are written', () => {
+  test('a zero id is omitted, however it is written', () => {
     for (const id of ['', '0'.repeat(16), undefined]) {
       expect(etcdserverpb.encodeResponseHeader({ memberId: id }).length).toBe(0)
     }

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { hexIdOf, isNoId, sizeOfHexId, writeHexId } from '../../src/codec/hex-id.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
-/** Many share their lowest bits, and so a place among the kept ones. */
+/** Many share their lowest bits, and therefore a cache slot. */
 const anyId = fc.oneof(
   fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }),
   fc.nat(3).map((n) => BigInt(n) << 62n),
@@ -22,7 +22,7 @@ function varintOf(id: bigint): number[] {
   return [...bytes, Number(rest)]
 }
 
-it('reads and writes ids, however many there are and however often', () => {
+it('reads and writes any number of ids, cached or not', () => {
   fc.assert(
     fc.property(fc.array(anyId, { maxLength: 300, size: 'max' }), (ids) => {
       for (const id of [...ids, ...ids]) {
@@ -44,7 +44,7 @@ it('reads and writes ids, however many there are and however often', () => {
 })
 
 it.each(['', 'abc', '0123456789abcdeg', '0123456789ABCDEF', '00123456789abcdef'])(
-  'takes %j for no id',
+  'rejects %j as an id',
   (text) => {
     expect(() => sizeOfHexId(text)).toThrow('an id has 16 hex digits')
   },

@@ -16,7 +16,7 @@ const VARINT_OF_UINT64_MAX = [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x
 const TAG_OF_REVISION = 0x20
 const TAG_OF_RAFT_INDEX = 0x28
 
-test('the largest int64 is still the larger one after it was written and read again', () => {
+test('the largest int64 stays positive after a round trip', () => {
   const first = decodeRangeRequest(Uint8Array.from([TAG_OF_REVISION, ...VARINT_OF_INT64_MAX]))
   const second = decodeRangeRequest(encodeRangeRequest(first))
   expect(first.revision).toBeGreaterThan(2 ** 62)

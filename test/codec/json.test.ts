@@ -1,4 +1,4 @@
-/** Clients' JSON beside protobufjs, which reads the .proto files at run time. */
+/** Compares the JSON conversion with protobufjs, which reads the .proto files at run time. */
 
 import fc from 'fast-check'
 import type protobuf from 'protobufjs'
@@ -10,11 +10,11 @@ import { jsonOf, jsonPieces } from '../../src/codec/json-writer.ts'
 import { CodecError } from '../../src/codec/wire.ts'
 import { arbitraryOf, loadRoot, messageTypes, type Fields } from './arbitrary-messages.ts'
 
-/** Those that clients send or get. */
+/** The messages that clients send or receive. */
 const types = messageTypes(loadRoot()).filter(({ fullName }) => fullName.slice(1) in MESSAGES)
 const RUNS = { numRuns: 15, seed: 1 }
 
-/** What proto3 makes of a message: 64-bit numbers as strings, bytes in base64, enums by name. */
+/** Returns proto3's JSON form: 64-bit numbers as strings, bytes in base64, enums by name. */
 function jsonOfOther(type: protobuf.Type, bytes: Uint8Array): Fields {
   return type.toObject(type.decode(bytes), { longs: String, enums: String, bytes: String })
 }
@@ -24,7 +24,7 @@ function encodedByOther(type: protobuf.Type, message: Fields): Uint8Array {
 }
 
 test.each(types.map((type) => [type.fullName.slice(1), type] as const))(
-  '%s is the same JSON, and the same message again',
+  '%s matches protobufjs and survives a round trip',
   (name, type) => {
     const known = messageType(name)
     fc.assert(
@@ -94,12 +94,12 @@ describe('a request', () => {
     expect(() => encodeJson(range, text)).toThrow(message)
   })
 
-  // They are as long as requests may be: work by the square of that takes an hour.
+  // These are as long as a request may be; a quadratic algorithm would take an hour.
   test.each([
     ['a text without an end', `{"key":"${'\\"'.repeat(700_000)} 1234567890123456`, /^invalid JSON/],
     ['a number without an end', `{"limit":${'1'.repeat(1_400_000)}}`, /limit is out of range/],
     ['a long fraction', `{"limit":${'1'.repeat(1_400_000)}.5}`, /limit has to be a whole number/],
-  ])('%s is refused soon', (_name, text, message) => {
+  ])('%s is refused quickly', (_name, text, message) => {
     expect(() => encodeJson(range, text)).toThrow(message)
   })
 
@@ -108,20 +108,20 @@ describe('a request', () => {
     expect(() => encodeJson(compare, text)).toThrow('more than one target_union')
   })
 
-  test('of any depth is refused without exhausting the stack', () => {
+  test('with extreme nesting is refused without exhausting the stack', () => {
     const txn = messageType('etcdserverpb.TxnRequest')
     const nested = `${'{"success":[{"request_txn":'.repeat(5000)}{}${'}]}'.repeat(5000)}`
     expect(() => encodeJson(txn, nested)).toThrow('nested too deeply')
   })
 
-  test('may be larger than its text: numbers below zero', () => {
+  test('may encode to more bytes than its text, with negative numbers', () => {
     const watch = messageType('etcdserverpb.WatchCreateRequest')
     const text = `{"filters":[${Array.from({ length: 5000 }, () => '-1').join()}]}`
     expect(JSON.parse(jsonOf(watch, encodeJson(watch, text)))).toEqual(JSON.parse(text))
   })
 })
 
-test('pieces of a large response are the response', () => {
+test('the pieces of a large response add up to the whole', () => {
   const kvs = Array.from({ length: 3000 }, (_, i) => ({
     key: btoa(`k${i}`),
     value: btoa('x'.repeat(200)),

@@ -1,4 +1,4 @@
-/** The settings file as people write it: whatever etcd reads there has to be read alike. */
+/** The settings file as people write it: anything that etcd reads must be read the same way. */
 
 import { describe, expect, test } from 'vitest'
 import { parseCommandLine, type Config } from '../../src/config/config.ts'
@@ -28,7 +28,7 @@ function failure(content: string): string {
   return result.message
 }
 
-describe('texts stay as they were written', () => {
+describe('strings stay as written', () => {
   test.each([
     '007',
     '1.10',
@@ -84,12 +84,12 @@ describe('values are read as YAML 1.1', () => {
     ['blanks from a web page', 'name:\u00a0b\nmax-txn-ops: 128\n'],
     ['UTF-8 with a mark', '\uFEFFname: b\n'],
     ['JSON', '{"name": "b"}'],
-  ])('%s', (_what, text) => {
+  ])('reads a file with %s', (_what, text) => {
     expect(run(text).config.name).toBe('b')
     expect(run(Buffer.from(text)).config.name).toBe('b')
   })
 
-  test('UTF-16 with a mark', () => {
+  test('reads UTF-16 with a byte-order mark', () => {
     const text = Buffer.from('\uFEFFname: b\n', 'utf16le')
     expect(run(text).config.name).toBe('b')
     expect(run(Buffer.from(text).swap16()).config.name).toBe('b')
@@ -109,12 +109,12 @@ describe('a list over several lines', () => {
     ['literal, without commas', `|\n  a=${url}\n  b=http://10.0.0.2:2380\n`],
     ['with blanks', `" a = ${url} , b = http://10.0.0.2:2380 , "`],
     ['as a list', `[a=${url}, b=http://10.0.0.2:2380]`],
-  ])('%s', (_what, cluster) => {
+  ])('parses when written %s', (_what, cluster) => {
     const { initialCluster } = run(`name: a\ninitial-cluster: ${cluster}`).config
     expect(initialCluster).toEqual({ ok: true, given: true, members })
   })
 
-  test('the same in a variable whose value was mounted from a file', () => {
+  test('parses in a variable mounted from a file', () => {
     const env = { ETCD_NAME: 'a\n', ETCD_INITIAL_CLUSTER: `a=${url}, b=http://10.0.0.2:2380\n` }
     expect(parseCommandLine([], env, () => '')).toMatchObject({
       config: { name: 'a', initialCluster: { members } },
@@ -122,7 +122,7 @@ describe('a list over several lines', () => {
   })
 })
 
-describe('a key that does not exist is ignored with a warning', () => {
+describe('an unknown key is ignored with a warning', () => {
   test.each([
     ['nmae: x', `unknown key nmae in ${FILE} is ignored; did you mean name?`],
     ['x-common: {a: 1}', `unknown key x-common in ${FILE} is ignored`],
@@ -142,7 +142,7 @@ describe('a key that does not exist is ignored with a warning', () => {
   })
 })
 
-test('what cannot be a setting is refused in one sentence', () => {
+test('an invalid file is refused in one sentence', () => {
   expect(failure('a: [')).toContain(`${FILE} is not valid YAML: `)
   expect(failure('name: n1\n\tdata-dir: x')).toMatch(/at line 2, column 1$/)
   expect(failure('[1]')).toBe(`${FILE} is not a list of key: value`)

@@ -50,7 +50,7 @@ function membersOf({ initialCluster }: Config): readonly InitialMember[] {
   return initialCluster.members
 }
 
-/** What a start without a data directory is refused with; with one, these settings do. */
+/** Returns the error that a new member gets. A member with a data directory would start. */
 function newMemberFailure(...argv: string[]): string {
   const { initialCluster } = config(...argv)
   if (initialCluster.ok) throw new Error('not refused')
@@ -61,7 +61,8 @@ function newMemberFailure(...argv: string[]): string {
 const inFile = (text: string): Config => run(['--config-file', FILE], {}, { [FILE]: text }).config
 
 describe('without any setting', () => {
-  // The default of every flag is held to docs/configuration.md, so a new flag needs no line here.
+  // Every flag's default is checked against docs/configuration.md, so a new flag needs no line
+  // here.
   test("the settings have etcd's defaults, and cause no warning", () => {
     const client = { host: 'localhost', port: 2379, href: 'http://localhost:2379' }
     const peer = { host: 'localhost', port: 2380, href: 'http://localhost:2380' }
@@ -93,7 +94,7 @@ describe('without any setting', () => {
     })
   })
 
-  test('nobody can change them afterwards', () => {
+  test('the settings are frozen', () => {
     const settings = config()
     expect(Object.isFrozen(settings)).toBe(true)
     expect(Object.isFrozen(membersOf(settings)[0]?.peerUrls)).toBe(true)
@@ -107,13 +108,13 @@ test.each([
   expect(failure([argument])).toContain(message)
 })
 
-test('a cost of hashing that bcrypt does not have is replaced, with a warning', () => {
+test('an out-of-range bcrypt cost is replaced, with a warning', () => {
   const parsed = run(['--bcrypt-cost=3', '--auth-token-ttl=0'])
   expect(parsed.config.auth).toEqual(DEFAULT_AUTH_SETTINGS)
   expect(parsed.warnings).toContainEqual(expect.stringContaining('bcrypt-cost 3'))
 })
 
-describe('what follows from other settings', () => {
+describe('derived settings', () => {
   test('the name is in the default data directory and the default initial cluster', () => {
     const settings = config('--name', 'n1', '--initial-advertise-peer-urls', 'http://10.0.0.1:1')
     expect(settings.dataDirectory).toBe('n1.etcd')
@@ -136,7 +137,7 @@ describe('what follows from other settings', () => {
     expect(config('--listen-peer-urls', '').listenPeerUrls[0]?.port).toBe(2380)
   })
 
-  test('large limits are taken with a warning', () => {
+  test('large limits are accepted with a warning', () => {
     const { warnings } = run(['--quota-backend-bytes=9000000000', '--max-request-bytes=20000000'])
     expect(warnings.map((warning) => warning.split(' ')[0])).toEqual([
       'quota-backend-bytes',
@@ -144,13 +145,13 @@ describe('what follows from other settings', () => {
     ])
   })
 
-  test('the largest request that members can send each other is the limit', () => {
+  test('the request limit is capped at what members can send each other', () => {
     const { config: settings, warnings } = run(['--max-request-bytes=67108864'])
     expect(settings.maxRequestBytes).toBe(33554432)
-    expect(warnings).toEqual(['max-request-bytes 67108864 is lowered to 33554432, the most'])
+    expect(warnings).toEqual(['max-request-bytes 67108864 is lowered to the maximum, 33554432'])
   })
 
-  test('a log that is not synced is taken with a warning', () => {
+  test('--unsafe-no-fsync is accepted with a warning', () => {
     expect(config('--unsafe-no-fsync=true').unsafeNoFsync).toBe(true)
     expect(run(['--unsafe-no-fsync=true']).warnings).toEqual([
       'unsafe-no-fsync: a crash of the machine loses writes, and the member may not start again',
@@ -159,7 +160,7 @@ describe('what follows from other settings', () => {
 })
 
 describe('URLs', () => {
-  test('a list is sorted and without repetitions, its URLs as given', () => {
+  test("a list is sorted and deduplicated, and keeps each URL's spelling", () => {
     const list = 'http://[::1]:2379, http://127.0.0.1:80,http://[::1]:2379'
     const { listenClientUrls } = config(
       `--listen-client-urls=${list}`,
@@ -197,12 +198,12 @@ describe('URLs', () => {
     (flag) => {
       expect(failure([`--${flag}=http://node.example:1`])).toBe(
         `--${flag}: expected IP in URL for binding (http://node.example:1): ` +
-          'use http://0.0.0.0:1 here, and the name in what is advertised',
+          'use http://0.0.0.0:1 here, and the name in the advertised URL',
       )
     },
   )
 
-  test('clients may come by Unix sockets, with TLS or without', () => {
+  test('clients may connect by Unix socket, with or without TLS', () => {
     const urls = 'unix:///run/etcd.sock,unix://localhost:2379'
     const { listenClientUrls } = config(
       `--listen-client-urls=${urls}`,
@@ -255,7 +256,7 @@ describe('lists', () => {
     })
   })
 
-  test('several listeners may take any free port', () => {
+  test('several listeners may each use port 0', () => {
     const url = 'http://127.0.0.1:0'
     const settings = config(
       `--listen-client-urls=${url}`,
@@ -324,7 +325,7 @@ describe('contradictions are refused in etcd’s words', () => {
   })
 })
 
-describe('what only a new data directory is refused for, in etcd’s words', () => {
+describe('errors that affect only a new data directory use etcd’s words', () => {
   const mismatch = '--initial-cluster=default=http://localhost:2399'
 
   test.each([
@@ -378,7 +379,7 @@ describe('what only a new data directory is refused for, in etcd’s words', () 
     expect(newMemberFailure(...argv)).toBe(message)
   })
 
-  test('who joins has told its URLs to the cluster already', () => {
+  test("a joining member's URLs are not compared with the flag", () => {
     expect(config(mismatch, '--initial-cluster-state=existing').initialCluster.ok).toBe(true)
   })
 
@@ -387,7 +388,7 @@ describe('what only a new data directory is refused for, in etcd’s words', () 
     expect(membersOf(settings)[0]?.peerUrls).toEqual(['http://127.0.0.1:2380'])
   })
 
-  test('a problem names where the value came from', () => {
+  test('an error names the source of the value', () => {
     const { initialCluster } = run([], { ETCD_INITIAL_CLUSTER: 'x' }).config
     expect(initialCluster).toMatchObject({
       ok: false,
@@ -412,15 +413,15 @@ describe('automatic compaction', () => {
     expect(config(...argv).autoCompaction).toEqual(autoCompaction)
   })
 
-  test('a retention of the other mode is refused by the name under which it was given', () => {
+  test('a retention for the other mode is refused, naming its source', () => {
     expect(
       failure(['--auto-compaction-mode=revision'], { ETCD_AUTO_COMPACTION_RETENTION: '1h' }),
     ).toBe('invalid value "1h" for ETCD_AUTO_COMPACTION_RETENTION: expected a number of revisions')
   })
 })
 
-describe('what a cluster is told', () => {
-  test('by flags', () => {
+describe('cluster settings', () => {
+  test('can be set by flags', () => {
     const settings = config(
       ...['--initial-cluster-state=existing', '--initial-cluster-token=t', '--force-new-cluster'],
       ...['--pre-vote=false', '--strict-reconfig-check=F', '--initial-election-tick-advance=0'],
@@ -438,7 +439,7 @@ describe('what a cluster is told', () => {
     })
   })
 
-  test('by a file', () => {
+  test('can be set in a file', () => {
     const text = 'pre-vote: false\nauto-compaction-retention: 1\nauto-compaction-mode: periodic\n'
     expect(inFile(text)).toMatchObject({
       preVote: false,
@@ -448,12 +449,12 @@ describe('what a cluster is told', () => {
 })
 
 describe('the environment', () => {
-  test('a variable is as good as its flag', () => {
+  test('a variable works like its flag', () => {
     const env = { ETCD_NAME: 'n1', ETCD_MAX_TXN_OPS: '7', HOME: '/root' }
     expect(run([], env)).toMatchObject({ warnings: [], config: { name: 'n1', maxTxnOps: 7 } })
   })
 
-  test('an empty variable is not set', () => {
+  test('an empty variable counts as unset', () => {
     expect(run([], { ETCD_NAME: '' }).config.name).toBe('default')
   })
 
@@ -475,7 +476,7 @@ describe('the environment', () => {
     )
   })
 
-  test('what is not supported is refused there too', () => {
+  test('an unsupported setting is refused as a variable too', () => {
     expect(failure([], { ETCD_PROXY: 'on' })).toBe(
       'ETCD_PROXY is not supported: this server is always a member',
     )
@@ -483,7 +484,7 @@ describe('the environment', () => {
 })
 
 describe('the config file', () => {
-  test('has the flags as keys, in YAML or JSON', () => {
+  test('uses the flag names as keys, in YAML or JSON', () => {
     const yaml = 'name: n1\nsnapshot-count: 5\nlog-outputs: [stdout, /var/log/q]\ndata-dir: ~\n'
     expect(inFile(yaml)).toMatchObject({
       name: 'n1',
@@ -495,7 +496,7 @@ describe('the config file', () => {
     expect(inFile('').name).toBe('default')
   })
 
-  test('stands alone: other flags and variables are ignored with one warning', () => {
+  test('overrides all flags and variables, with one warning', () => {
     const { config: settings, warnings } = run(
       ['--config-file', FILE, '--name=a', '--pre-vote=false'],
       { ETCD_DATA_DIR: 'd', ETCD_BAD: '1' },
@@ -515,7 +516,7 @@ describe('the config file', () => {
     })
   })
 
-  test('spelled-out defaults of what is not supported change nothing', () => {
+  test('accepts unsupported settings that have their default value', () => {
     const text = `
 client-transport-security:
   cert-file:
@@ -563,7 +564,7 @@ describe('TLS', () => {
     cipherSuites: [],
   }
 
-  test('by flags', () => {
+  test('can be set by flags', () => {
     expect(run([...urls, ...pair], {}, files)).toMatchObject({
       warnings: [],
       config: {
@@ -585,7 +586,7 @@ describe('TLS', () => {
     })
   })
 
-  test('by variables, and by the section of a config file', () => {
+  test('can be set by variables and in a section of the config file', () => {
     const env = { ETCD_CERT_FILE: 'cert.pem', ETCD_KEY_FILE: 'key.pem' }
     expect(run(urls, env, files).config.clientTls).toEqual(plain)
     const text = `
@@ -601,7 +602,7 @@ client-transport-security:
     expect(settings.clientTls).toEqual({ ...plain, clientCertAuth: true, trustedCaFile: 'ca.pem' })
   })
 
-  test('http and https may share an address; where it is http, certificates are ignored', () => {
+  test('http and https may share an address, and certificates are ignored for http', () => {
     const both = 'http://127.0.0.1:1,https://127.0.0.1:1'
     const argv = [`--listen-client-urls=${both}`, `--advertise-client-urls=${both}`, ...pair]
     const { config: settings, warnings } = run([...argv, '--client-cert-auth'], {}, files)
@@ -675,7 +676,7 @@ client-transport-security:
   ]
   const peerPair = ['--peer-cert-file=cert.pem', '--peer-key-file=key.pem']
 
-  test('members have their own, for both directions', () => {
+  test('members have separate settings for listening and dialing', () => {
     const { peerTls, peerDialing } = run(
       [
         ...[...peerUrls, ...peerPair, '--peer-trusted-ca-file=ca.pem', '--peer-client-cert-auth'],
@@ -707,7 +708,7 @@ client-transport-security:
     ])
   })
 
-  test('by the section for members in a config file', () => {
+  test('peer settings can be set in their section of the config file', () => {
     const text = `
 peer-transport-security:
   cert-file: cert.pem
@@ -722,7 +723,7 @@ peer-transport-security:
     })
   })
 
-  test('certificates of a server’s own are made where there are no others', () => {
+  test('self-signed certificates are used when no others are given', () => {
     const auto = ['--auto-tls', '--peer-auto-tls', '--data-dir=/d', '--self-signed-cert-validity=2']
     const made = (who: string) => ({
       certFile: `/d/fixtures/${who}/cert.pem`,
@@ -758,20 +759,20 @@ peer-transport-security:
       '--peer-cert-allowed-cn and --peer-cert-allowed-hostname are mutually exclusive',
     ],
     [['--peer-auto-tls', '--self-signed-cert-validity=0'], '--self-signed-cert-validity: expected'],
-  ])('of members %j is refused', (argv, message) => {
+  ])('%j is refused for peers', (argv, message) => {
     expect(failure([...peerUrls, ...argv], {}, files)).toContain(message)
   })
 
-  test('monitors have that of clients', () => {
+  test('metrics listeners use the client certificate', () => {
     const monitored = '--listen-metrics-urls=https://127.0.0.1:1'
     const { config: settings, warnings } = run([monitored, ...pair], {}, files)
     expect(settings.clientTls).toMatchObject({ certFile: 'cert.pem' })
-    expect(warnings).toHaveLength(1) // clients themselves have an http URL
+    expect(warnings).toHaveLength(1) // because the client URL uses http
     expect(failure([monitored], {}, files)).toContain('must be provided for client url https')
   })
 })
 
-describe('any words at all', () => {
+describe('arbitrary input', () => {
   const word = fc.oneof(
     fc.constantFrom(
       '--name',
@@ -788,7 +789,7 @@ describe('any words at all', () => {
       .tuple(fc.constantFrom('max-txn-ops', 'initial-cluster', 'log-outputs'), fc.string())
       .map(([flag, value]) => `--${flag}=${value}`),
   )
-  test('end in one of the three outcomes, never in an exception', () => {
+  test('on the command line gives one of three outcomes, never an exception', () => {
     fc.assert(
       fc.property(fc.array(word, { maxLength: 5 }), fc.string(), (argv, text) => {
         const result = parse(argv, { ETCD_INITIAL_CLUSTER: text }, {})
@@ -797,7 +798,7 @@ describe('any words at all', () => {
     )
   })
 
-  test('nor does any file', () => {
+  test('in a file never causes an exception', () => {
     fc.assert(
       fc.property(fc.oneof(fc.string(), fc.json()), (text) => {
         const result = parse(['--config-file', FILE], {}, { [FILE]: text })
@@ -836,7 +837,7 @@ describe('whole numbers are read as Go reads them', () => {
 })
 
 describe('--port and --host', () => {
-  test('stand for the client URLs, and leave the peer port to the system', () => {
+  test('set the client URLs and pick a free peer port', () => {
     expect(config('--port', '3000')).toMatchObject({
       listenClientUrls: [{ href: 'http://127.0.0.1:3000' }],
       advertiseClientUrls: [{ href: 'http://127.0.0.1:3000' }],
@@ -857,7 +858,7 @@ describe('--port and --host', () => {
     expect(settings.listenClientUrls).toMatchObject([{ port: 2379 }])
   })
 
-  test('are refused with a port that cannot be, or beside a list of URLs', () => {
+  test('refuse an invalid port, and conflict with --listen-client-urls', () => {
     expect(failure(['--port=70000'])).toBe(
       'invalid value "70000" for --port: expected 65535 or less',
     )
@@ -882,11 +883,11 @@ describe('blanks and invisible characters', () => {
     [['--listen-peer-urls=http://127.0.0.1\u2060:1'], 'binding (http://127.0.0.1<U+2060>:1)'],
     [['--max-txn-ops=1\u00a0000'], 'invalid value "1<U+00A0>000" for --max-txn-ops'],
     [['--name\u00a0n1'], 'unknown flag --name<U+00A0>n1'],
-  ])('%j is refused with the wrong part in sight', (words, part) => {
+  ])('%j is refused with a message that shows the mistake', (words, part) => {
     expect(failure(words)).toContain(part)
   })
 
-  test('a value that is accepted all the same gets a warning with its file', () => {
+  test('an accepted value gets a warning that names its file', () => {
     const { warnings } = run(['--config-file', FILE], {}, { [FILE]: 'name: n\u200b1' })
     expect(warnings).toEqual([
       `name in ${FILE} has an invisible character, <U+200B>, at position 2`,
@@ -895,7 +896,7 @@ describe('blanks and invisible characters', () => {
   })
 })
 
-test('timeouts of discovery are shortened to the longest that a timer takes', () => {
+test('discovery timeouts are capped at the longest that a timer supports', () => {
   const words = [
     '--discovery-token=t',
     '--discovery-endpoints=a:1',

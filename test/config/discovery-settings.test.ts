@@ -28,7 +28,7 @@ describe('members that register in another cluster', () => {
     user: undefined,
   }
 
-  test("have etcd's defaults, and are in nobody's list yet", () => {
+  test("use etcd's defaults and start with a list of only themselves", () => {
     expect(discovery(REGISTRY)).toEqual(plain)
     expect(discovery([])).toBeUndefined()
     expect(parse([...REGISTRY, '--name=a'])).toMatchObject({
@@ -36,7 +36,7 @@ describe('members that register in another cluster', () => {
     })
   })
 
-  test('have all settings in variables, too', () => {
+  test('accept every setting as a variable', () => {
     const env = {
       ETCD_DISCOVERY_TOKEN: 't',
       ETCD_DISCOVERY_ENDPOINTS: '10.0.0.1:2379,https://b.example.com:443,[fd00::1]:2379',
@@ -62,7 +62,7 @@ describe('members that register in another cluster', () => {
     })
   })
 
-  test('have them where etcd has them in a file', () => {
+  test("accept the settings in etcd's sections of a file", () => {
     const file = `
       discovery-config:
         token: t
@@ -83,11 +83,11 @@ describe('members that register in another cluster', () => {
     ['--discovery-insecure-transport=false', { isOn: true }],
     ['--discovery-insecure-skip-tls-verify', { isOn: true, isUnchecked: true }],
     ['--discovery-cacert=ca', { isOn: true, caFile: 'ca' }],
-  ])('speak TLS with %s', (flag, tls) => {
+  ])('use TLS with %s', (flag, tls) => {
     expect(discovery([...REGISTRY, flag])).toEqual({ ...plain, tls: { ...plain.tls, ...tls } })
   })
 
-  test('have a password behind the name, or none and no login', () => {
+  test('take a password after the name, and skip the login without one', () => {
     const user = { name: 'a', password: 'b:c' }
     expect(discovery([...REGISTRY, '--discovery-user=a:b:c'])).toEqual({ ...plain, user })
     expect(parse([...REGISTRY, '--discovery-user=a'])).toMatchObject({
@@ -97,7 +97,7 @@ describe('members that register in another cluster', () => {
   })
 })
 
-test('SRV records have a domain, and a name where it has several clusters', () => {
+test('SRV discovery takes a domain and an optional cluster name', () => {
   const records = { type: 'records', domain: 'example.com', serviceName: '' }
   expect(discovery(['--discovery-srv=example.com'])).toEqual(records)
   const named = ['--discovery-srv=example.com', '--discovery-srv-name=b']

@@ -1,6 +1,6 @@
 /**
- * Settings of etcd as operators have them: the keys and defaults of its sample file, and the shapes
- * in which packages, tools and guides write its flags. All of them start this server unchanged.
+ * etcd's settings as operators have them: its sample file, and the flags that packages, tools and
+ * guides generate. All of them start this server unchanged.
  */
 
 import { describe, expect, test } from 'vitest'
@@ -16,7 +16,7 @@ interface Started {
   readonly warnings: readonly string[]
 }
 
-/** `files` are those that are no certificates. */
+/** `files` holds the files other than certificates. */
 function start(
   argv: readonly string[],
   env: Record<string, string> = {},
@@ -33,7 +33,7 @@ function start(
 }
 
 describe("etcd's sample file", () => {
-  /** Its keys with their values, where it has one. */
+  /** The sample's keys and values. */
   const sample = {
     name: 'default',
     'data-dir': null,
@@ -95,7 +95,7 @@ describe("etcd's sample file", () => {
   const startFrom = (settings: object): Started =>
     start(['--config-file=sample'], {}, { sample: JSON.stringify(settings) })
 
-  test('starts as it is; what has no effect is said once', () => {
+  test('starts unchanged, with one warning for each setting that has no effect', () => {
     const { config, warnings } = startFrom(sample)
     expect(config).toMatchObject({
       name: 'default',
@@ -111,7 +111,7 @@ describe("etcd's sample file", () => {
     ])
   })
 
-  test('of version 3.4 has a second API and another name for the output, too', () => {
+  test('from version 3.4 also starts, with its v2 and logging keys', () => {
     const { config, warnings } = startFrom({
       ...sample,
       'enable-v2': true,
@@ -159,7 +159,7 @@ spec:
   test.each([
     '--experimental-initial-corrupt-check=true',
     '--feature-gates=InitialCorruptCheck=true',
-  ])('with %s', (extra) => {
+  ])('starts with %s', (extra) => {
     const { config, warnings } = start(command(extra))
     expect(config).toMatchObject({
       name: 'control-1',
@@ -173,25 +173,23 @@ spec:
   test.each([
     '--experimental-watch-progress-notify-interval=5s',
     '--watch-progress-notify-interval=5s',
-  ])('with %s', (extra) => {
+  ])('starts with %s', (extra) => {
     const { config, warnings } = start(command(extra))
     expect(config.watchProgressNotifyIntervalMs).toBe(5000)
     expect(warnings).toEqual([])
   })
 
-  test('with cipher suites that old clients want', () => {
+  test('starts with legacy cipher suites', () => {
     const names =
       'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,TLS_RSA_WITH_AES_256_GCM_SHA384,' +
       'TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA,TLS_RSA_WITH_3DES_EDE_CBC_SHA'
     const { config, warnings } = start(command(`--cipher-suites=${names}`))
     expect(config.clientTls?.cipherSuites).toHaveLength(4)
-    expect(warnings).toEqual([
-      'cipher suites that do not exist here: TLS_RSA_WITH_3DES_EDE_CBC_SHA',
-    ])
+    expect(warnings).toEqual(['ignoring unsupported cipher suites: TLS_RSA_WITH_3DES_EDE_CBC_SHA'])
   })
 })
 
-test('the file that small distributions of Kubernetes write', () => {
+test('the file that k3s writes starts the server', () => {
   const tls = '/var/lib/rancher/k3s/server/tls/etcd'
   const file = `
 name: node-1-1a2b3c4d
@@ -234,7 +232,7 @@ peer-transport-security:
   ])
 })
 
-test('the variables that a systemd unit reads, as distributions install them', () => {
+test("the variables in distributions' systemd units start the server", () => {
   const lines = `
 ETCD_NAME="default"
 ETCD_DATA_DIR="/var/lib/etcd/default.etcd"
@@ -264,7 +262,7 @@ ETCD_UNSUPPORTED_ARCH=arm64
   ])
 })
 
-test('the command of a compose file, folded over several lines', () => {
+test("a compose file's command, folded over several lines, starts the server", () => {
   const { services } = parseYaml(`
 services:
   etcd:

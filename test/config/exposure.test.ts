@@ -30,13 +30,13 @@ test.each<[string, string, TlsSettings | undefined, boolean, string[]]>([
   ['TLS for anybody', 'https://10.0.0.1:1', tls, false, ['https://10.0.0.1:1']],
   ['certificates', 'https://10.0.0.1:1', guarded, false, []],
   ['http beside it', 'https://10.0.0.1:1,http://10.0.0.1:1', guarded, false, ['http://10.0.0.1:1']],
-])('of clients: %s', (_name, listen, clientTls, isAuthEnabled, expected) => {
+])('finds exposed client URLs: %s', (_name, listen, clientTls, isAuthEnabled, expected) => {
   const peers = { listenPeerUrls: urls(LOOPBACK), peerTls: undefined }
   const config = { listenClientUrls: urls(listen), clientTls, ...peers }
   expect(exposedUrls(config, isAuthEnabled)).toEqual(expected)
 })
 
-test('of members, whether clients log in or not', () => {
+test('finds exposed peer URLs, whether or not auth is enabled', () => {
   const clients = { listenClientUrls: urls(LOOPBACK), clientTls: undefined }
   const config = { ...clients, listenPeerUrls: urls('http://10.0.0.1:2'), peerTls: undefined }
   expect(exposedUrls(config, true)).toEqual(['http://10.0.0.1:2'])

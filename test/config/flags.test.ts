@@ -16,7 +16,7 @@ function outcome(...words: string[]): ReturnType<typeof parseCommandLine> {
   return parseCommandLine(words, {}, () => '')
 }
 
-describe('words are read as Go reads them', () => {
+describe('arguments are parsed as in Go', () => {
   test.each([['--name', 'n1'], ['-name', 'n1'], ['--name=n1'], ['-name=n1']])(
     '%s %s',
     (...words) => {
@@ -24,7 +24,7 @@ describe('words are read as Go reads them', () => {
     },
   )
 
-  test('a value may start with a dash, hold = and be empty', () => {
+  test('a value may start with a dash, contain = or be empty', () => {
     expect(given('--quota-backend-bytes', '-1', '--initial-cluster=a=b', '-name=')).toEqual({
       'quota-backend-bytes': '-1',
       'initial-cluster': 'a=b',
@@ -40,7 +40,7 @@ describe('words are read as Go reads them', () => {
     expect(given('--name=a', '-name', 'b')).toEqual({ name: 'b' })
   })
 
-  test('a boolean takes a value behind = alone', () => {
+  test('a boolean takes a value only after =', () => {
     expect(given('--force-new-cluster', '-pre-vote=0', '--enable-pprof=false')).toEqual({
       'force-new-cluster': 'true',
       'pre-vote': '0',
@@ -76,7 +76,7 @@ describe('flags of etcd that have no effect here', () => {
   const isRefused = (name: string): boolean => UNSUPPORTED_FLAGS[name]?.isRefused === true
 
   test.each(names.filter((name) => !isRefused(name)))(
-    '--%s is accepted and said so once',
+    '--%s is accepted with one warning',
     (name) => {
       const result = outcome(`--${name}=77`)
       expect(result).toMatchObject({ type: 'run' })
@@ -85,12 +85,12 @@ describe('flags of etcd that have no effect here', () => {
     },
   )
 
-  test.each(names.filter(isRefused))('--%s is refused: somebody relies on it', (name) => {
+  test.each(names.filter(isRefused))('--%s is refused because users rely on its effect', (name) => {
     const message = expect.stringContaining(`--${name} is not supported`)
     expect(outcome(`--${name}=other`)).toEqual({ type: 'fail', message, exitCode: 2 })
   })
 
-  test('the first way of discovery is refused with the second', () => {
+  test('v2 discovery is refused with a pointer to v3 discovery', () => {
     const message = expect.stringMatching(/^--discovery is not supported: .* --discovery-endpoints/)
     expect(outcome('--discovery=https://example.com/token')).toMatchObject({ message })
   })
@@ -114,11 +114,11 @@ describe('flags of etcd that have no effect here', () => {
     ['--experimental-peer-skip-client-san-verification', '--peer-skip-client-san-verification'],
     ['--experimental-warning-apply-duration=0s', '--warning-apply-duration=0s'],
     ['--log-output=stdout', '--log-outputs=stdout'],
-  ])('the former name %s is as good as %s', (former, name) => {
+  ])('the former name %s works like %s', (former, name) => {
     expect(outcome(former)).toEqual(outcome(name))
   })
 
-  test('none of them is supported as well', () => {
+  test('no flag is both supported and unsupported', () => {
     expect(names.filter((name) => Object.hasOwn(FLAGS, name))).toEqual([])
   })
 
@@ -160,7 +160,7 @@ describe('--version', () => {
     ])
   })
 
-  test('comes after a wrong flag, before a missing one', () => {
+  test('reports an unknown flag first, but does not validate values', () => {
     expect(text('--version', '--nope')).toContain('unknown flag')
     expect(text('-version', '--listen-client-urls=x')).toContain('etcd Version')
   })

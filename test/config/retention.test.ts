@@ -5,7 +5,7 @@ import { parseRetention } from '../../src/config/retention.ts'
 const periodic = (text: string) => parseRetention('periodic', text)
 const revision = (text: string) => parseRetention('revision', text)
 
-test('a bare number is hours of time, and the same number of revisions', () => {
+test('a bare number means hours in periodic mode and revisions in revision mode', () => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 2 ** 31 }), fc.constantFrom('', '+', '0'), (n, sign) => {
       const retentionMs = n * 3_600_000
@@ -37,17 +37,20 @@ test.each(['', '0', '00', '0s', '0h0m', '-0s'])('%j turns it off', (text) => {
   if (!/[hms]/.test(text)) expect(revision(text)).toEqual({ ok: true, value: undefined })
 })
 
-test('no time is shorter than a timer can be', () => {
+test('a period is at least one millisecond', () => {
   expect(periodic('1ns')).toMatchObject({ value: { retentionMs: 1 } })
 })
 
 test.each(['x', '-1', '-1s', '1.5', '1d', ' 1', '1e3', '99999999999h', '99999999999999999'])(
-  '%j is no time to keep',
+  '%j is not a valid period',
   (text) => {
     expect(periodic(text).ok).toBe(false)
   },
 )
 
-test.each(['x', '-1', '1s', '1.5', '99999999999999999'])('%j is no number of revisions', (text) => {
-  expect(revision(text).ok).toBe(false)
-})
+test.each(['x', '-1', '1s', '1.5', '99999999999999999'])(
+  '%j is not a valid number of revisions',
+  (text) => {
+    expect(revision(text).ok).toBe(false)
+  },
+)

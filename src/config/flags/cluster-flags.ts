@@ -1,4 +1,4 @@
-/** What the members of a cluster have in common, and how they find each other. */
+/** Flags for forming a cluster and managing its members. */
 
 import { anyText, endpoints, oneOf, wholeNumber, type Parsed } from '../flag-values.ts'
 import { BOOLEAN, CLIENT_URLS, DURATION, PEER_URLS, type Flag } from './flag.ts'
@@ -6,52 +6,52 @@ import { BOOLEAN, CLIENT_URLS, DURATION, PEER_URLS, type Flag } from './flag.ts'
 export const CLUSTER_FLAGS = {
   'advertise-client-urls': {
     ...CLIENT_URLS,
-    description: "this member's client URLs as told to clients; needed with --listen-client-urls",
+    description: 'client URLs that this member advertises; required with --listen-client-urls',
   },
   'initial-advertise-peer-urls': {
     ...PEER_URLS,
-    description: "this member's peer URLs as told to other members",
+    description: 'peer URLs that this member advertises to other members',
   },
   'initial-cluster': {
     placeholder: 'members',
     default: '',
     shownDefault: '${name}=${initial-advertise-peer-urls}',
     description:
-      'all members, as name=url and commas; read when the data directory is new, then no more',
+      'all members, as name=url pairs separated by commas; used only for a new data directory',
     parse: anyText,
   },
   'discovery-endpoints': {
     placeholder: 'endpoints',
     default: '',
     shownDefault: 'none',
-    description: 'another cluster in which the members of a new one find each other',
+    description: 'existing cluster through which the members of a new one find each other',
     parse: endpoints,
   },
   'discovery-token': {
     placeholder: 'token',
     default: '',
-    description: 'what those members have in common; takes the place of --initial-cluster-token',
+    description: 'token shared by the members that use discovery; replaces --initial-cluster-token',
     parse: anyText,
   },
   'discovery-dial-timeout': {
     ...DURATION,
     default: '2s',
-    description: 'for a connection to --discovery-endpoints',
+    description: 'timeout for connecting to --discovery-endpoints',
   },
   'discovery-request-timeout': {
     ...DURATION,
     default: '5s',
-    description: 'for an answer from there',
+    description: 'timeout for requests to --discovery-endpoints',
   },
   'discovery-keepalive-time': {
     ...DURATION,
     default: '2s',
-    description: 'time between two pings while the member waits for others; 10s is the least',
+    description: 'time between pings to --discovery-endpoints; values below 10s are raised to 10s',
   },
   'discovery-keepalive-timeout': {
     ...DURATION,
     default: '6s',
-    description: 'how long such a ping may stay unanswered',
+    description: 'timeout for pings to --discovery-endpoints',
   },
   'discovery-srv': {
     placeholder: 'domain',
@@ -63,53 +63,55 @@ export const CLUSTER_FLAGS = {
   'discovery-srv-name': {
     placeholder: 'name',
     default: '',
-    description: 'tells clusters in one domain apart: _etcd-server-NAME._tcp.DOMAIN',
+    description: 'distinguishes clusters in one domain: _etcd-server-NAME._tcp.DOMAIN',
     parse: anyText,
   },
   'initial-cluster-state': {
     placeholder: 'state',
     default: 'new',
-    description: 'new, or existing to join a cluster that has this member already added',
+    description: 'new to found a cluster, or existing to join one that has added this member',
     parse: clusterState,
   },
   'initial-cluster-token': {
     placeholder: 'token',
     default: 'etcd-cluster',
-    description: 'what makes the ids of this cluster different from those of another',
+    description: "token that makes this cluster's ids differ from those of other clusters",
     parse: anyText,
   },
   'force-new-cluster': {
     ...BOOLEAN,
     default: 'false',
-    description: 'go on alone with the data of this member: all others are removed for good',
+    description: "continue alone with this member's data, permanently removing all other members",
   },
   'rejoin-after-loss': {
     ...BOOLEAN,
     default: 'false',
-    description: 'replace this member by a new one when its data is lost and a majority knows it',
+    description:
+      "rejoin under a new id if this member's data is lost and a majority still knows it",
   },
   'strict-reconfig-check': {
     ...BOOLEAN,
     default: 'true',
-    description: 'refuse changes of members that would cost the cluster its majority',
+    description: 'refuse membership changes that would cost the cluster its majority',
   },
   'max-learners': {
     placeholder: 'count',
     default: '1',
-    description: 'most members without a vote',
+    description: 'maximum number of non-voting members',
     parse: wholeNumber(0),
   },
   'auto-compaction-mode': {
     placeholder: 'mode',
     default: 'periodic',
-    description: 'what auto-compaction-retention counts: periodic is time, revision is revisions',
+    description:
+      'periodic to measure --auto-compaction-retention in time, or revision to count revisions',
     parse: oneOf(['periodic', 'revision']),
   },
   'auto-compaction-retention': {
     placeholder: 'length',
     default: '0',
     description:
-      'history to keep: a duration or a number of hours, or of revisions; 0 is all of it',
+      'history to keep: a duration, a number of hours, or a number of revisions; 0 keeps everything',
     parse: anyText,
   },
 } as const satisfies Readonly<Record<string, Flag<unknown>>>

@@ -1,12 +1,12 @@
-/** What a flag is, and the kinds of values that several flags take. */
+/** The Flag type, and the kinds of values that several flags share. */
 
 import { anyText, boolean, duration, urlsOr, type Parsed } from '../flag-values.ts'
 import { PEER_SCHEMES } from '../server-url.ts'
 
 export interface Flag<T> {
-  /** What stands for the value in the help text; `true|false` may be left out on a command line. */
+  /** The value's name in the help. A `true|false` value may be omitted on the command line. */
   readonly placeholder: string
-  /** In the form that `parse` takes. */
+  /** The default, as input for `parse`. */
   readonly default: string
   /** Shown in the help text instead of `default`. */
   readonly shownDefault?: string

@@ -1,4 +1,4 @@
-/** How much clients may ask for, and what serves them. */
+/** Flags for client limits and the gRPC engine. */
 
 import type { EngineName } from '../../rpc/engines.ts'
 import { oneOf, uint32, wholeNumber } from '../flag-values.ts'
@@ -8,62 +8,64 @@ export const LIMIT_FLAGS = {
   'quota-backend-bytes': {
     placeholder: 'bytes',
     default: '0',
-    description: 'size of the store at which writes stop; 0 is 2 GiB, a negative number no limit',
+    description:
+      'store size at which writes are refused; 0 means 2 GiB, and a negative number means no limit',
     parse: wholeNumber(-Number.MAX_SAFE_INTEGER, undefined, 'bytes'),
   },
   'max-request-bytes': {
     placeholder: 'bytes',
     default: '1572864',
-    description: 'largest request that is accepted',
+    description: 'maximum size of a request',
     parse: wholeNumber(0, undefined, 'bytes'),
   },
   'max-txn-ops': {
     placeholder: 'count',
     default: '128',
-    description: 'most operations in one transaction',
+    description: 'maximum number of operations in a transaction',
     parse: wholeNumber(0),
   },
   'max-connections': {
     placeholder: 'count',
     default: '10000',
-    description: 'most client connections; fewer where the system allows fewer open files',
+    description: 'maximum number of client connections; lowered to fit the open file limit',
     parse: wholeNumber(1),
   },
   'max-concurrent-streams': {
     placeholder: 'count',
     default: '4294967295',
-    description: 'most streams that one client connection may have open',
+    description: 'maximum number of open streams per client connection',
     parse: uint32,
   },
   'grpc-engine': {
     placeholder: 'engine',
     default: 'native',
-    description: 'what serves the gRPC calls: native, or grpc-js, the slower reference',
+    description: 'gRPC implementation: native, or the slower reference grpc-js',
     parse: oneOf<EngineName>(['native', 'grpc-js']),
   },
   'rpc-thread': {
     ...BOOLEAN,
     default: 'false',
-    description: 'has no effect; accepted for the command lines of earlier releases',
+    description: 'has no effect; accepted for compatibility with earlier releases',
   },
   'grpc-keepalive-min-time': {
     ...DURATION,
     default: '5s',
-    description: 'a client that pings more often is sent away (by the native engine)',
+    description:
+      'minimum time between client pings; the native engine disconnects clients that ping more often',
   },
   'grpc-keepalive-interval': {
     ...DURATION,
     default: '2h',
-    description: 'silence of a client connection after which it is pinged',
+    description: 'idle time after which the server pings a client connection',
   },
   'grpc-keepalive-timeout': {
     ...DURATION,
     default: '20s',
-    description: 'how long a client connection may leave a ping unanswered',
+    description: 'time to wait for the reply to a ping before closing the connection',
   },
   'watch-progress-notify-interval': {
     ...DURATION,
     default: '10m',
-    description: 'time between two progress notifications of a quiet watch',
+    description: 'time between progress notifications on an idle watch',
   },
 } as const satisfies Readonly<Record<string, Flag<unknown>>>

@@ -1,4 +1,4 @@
-/** The process of one member: its name, files, addresses and times. */
+/** Flags for one member: its name, files, addresses and timing. */
 
 import {
   anyText,
@@ -23,105 +23,106 @@ export const MEMBER_FLAGS = {
     placeholder: 'folder',
     default: '',
     shownDefault: '${name}.etcd',
-    description: 'where the Raft log and the store are kept',
+    description: 'directory for the Raft log and the store',
     parse: anyText,
   },
   'wal-dir': {
     placeholder: 'folder',
     default: '',
     shownDefault: 'in the data directory',
-    description: 'a folder on another disk, in which a new member keeps its Raft log',
+    description: "separate directory for a new member's Raft log, usually on another disk",
     parse: anyText,
   },
   'listen-client-urls': {
     ...CLIENT_URLS,
-    description: 'where to listen for clients; https needs --cert-file and --key-file',
+    description: 'URLs to listen on for clients; https needs --cert-file and --key-file',
   },
   'listen-client-http-urls': {
     ...HTTP_URLS,
-    description: 'where to listen for HTTP; --listen-client-urls then serves gRPC alone',
+    description: 'URLs to listen on for HTTP; --listen-client-urls then serves only gRPC',
   },
   'enable-grpc-gateway': {
     ...BOOLEAN,
     default: 'true',
-    description: 'serve the API as JSON over HTTP too',
+    description: 'also serve the API as JSON over HTTP',
   },
   console: {
     placeholder: 'on|read-only|off',
     default: 'on',
-    description: 'pages for a browser at /ui/; read-only ones change nothing',
+    description: 'web console at /ui/; read-only disables changes',
     parse: oneOf(['on', 'read-only', 'off']),
   },
   'listen-dns-urls': {
     placeholder: 'urls',
     default: '',
     shownDefault: 'none',
-    description: 'where to answer DNS from the keys below /skydns, such as dns://0.0.0.0:53',
+    description: 'URLs to serve DNS on from the keys below /skydns, such as dns://0.0.0.0:53',
     parse: urlsOr(undefined, ['dns']),
   },
   'dns-zones': {
     placeholder: 'names',
     default: 'skydns.local',
-    description: 'domains that those keys are in, such as skydns.local,10.in-addr.arpa',
+    description: 'DNS zones to answer for, such as skydns.local,10.in-addr.arpa',
     parse: zones,
   },
   'dns-forwarders': {
     placeholder: 'resolvers',
     default: '',
     shownDefault: 'none',
-    description: 'who answers for other domains; without any they are refused',
+    description: 'resolvers for other domains; without any, those queries are refused',
     parse: resolvers,
   },
   datacenter: {
     placeholder: 'name',
     default: '',
     shownDefault: 'none',
-    description: "the name by which DNS knows this data centre's services too, as it does others'",
+    description: 'name of this data centre in DNS, as in web.dc1.skydns.local',
     parse: datacenter,
   },
   'listen-peer-urls': {
     ...PEER_URLS,
-    description: 'where to listen for the other members; https needs --peer-cert-file',
+    description: 'URLs to listen on for other members; https needs --peer-cert-file',
   },
   'heartbeat-interval': {
     placeholder: 'ms',
     default: '100',
-    description: 'time between two heartbeats of the leader',
+    description: "time between the leader's heartbeats",
     parse: milliseconds,
   },
   'election-timeout': {
     placeholder: 'ms',
     default: '1000',
-    description: 'silence of the leader after which a member stands for election',
+    description: 'time without a heartbeat before a member starts an election',
     parse: milliseconds,
   },
   'snapshot-count': {
     placeholder: 'entries',
     default: '10000',
-    description: 'applied log entries between two checkpoints',
+    description: 'number of applied log entries between checkpoints',
     parse: wholeNumber(0),
   },
   'snapshot-catchup-entries': {
     placeholder: 'entries',
     default: '5000',
-    description: 'log entries kept behind a checkpoint for members that lag',
+    description: 'number of log entries kept from before a checkpoint, for lagging members',
     parse: wholeNumber(0),
   },
   'initial-election-tick-advance': {
     ...BOOLEAN,
     default: 'true',
-    description: 'shorten the wait for the first election after a start',
+    description: 'start the first election sooner after startup',
   },
   'pre-vote': {
     ...BOOLEAN,
     default: 'true',
-    description: 'ask for votes on trial first, so that a member coming back disturbs nobody',
+    description:
+      'hold a trial vote before an election, so that a returning member does not disrupt the cluster',
   },
   'unsafe-no-fsync': {
     ...BOOLEAN,
     default: 'false',
     description:
-      'do not sync the Raft log: after a crash of the machine the member may not start again',
+      'do not sync the Raft log; a machine crash can lose writes and keep the member from starting',
   },
   'config-file': {
     ...FILE,

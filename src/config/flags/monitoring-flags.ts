@@ -1,4 +1,4 @@
-/** What the server tells about itself. */
+/** Flags for logging and metrics. */
 
 import { logOutputs, oneOf, type Parsed } from '../flag-values.ts'
 import { logRotation } from '../log-rotation.ts'
@@ -16,20 +16,20 @@ export const MONITORING_FLAGS = {
   'log-outputs': {
     placeholder: 'outputs',
     default: 'default',
-    description: 'stderr, stdout or paths of files, separated by commas; default is stderr',
+    description: 'stderr, stdout or file paths, separated by commas; default means stderr',
     parse: logOutputs,
   },
   'enable-log-rotation': {
     ...BOOLEAN,
     default: 'false',
-    description: 'rename log files that are full, and begin new ones',
+    description: 'rotate log files when they reach their maximum size',
   },
   'log-rotation-config-json': {
     placeholder: 'json',
     default:
       '{"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}',
     description:
-      'the size in MiB at which that is, and the days and number of full files that stay, 0 for all',
+      'maximum file size in MiB, and the age in days and number of old files to keep (0 keeps all)',
     parse: logRotation,
   },
   'log-format': {
@@ -41,26 +41,26 @@ export const MONITORING_FLAGS = {
   'warning-apply-duration': {
     ...DURATION,
     default: '100ms',
-    description: 'requests that work on the store for longer are logged',
+    description: 'log requests whose work on the store takes longer than this',
   },
   'warning-unary-request-duration': {
     ...DURATION,
     default: '300ms',
-    description: 'requests that take longer in all are logged, with where the time went',
+    description: 'log requests that take longer than this in total, with a breakdown',
   },
   metrics: {
     placeholder: 'detail',
     default: 'basic',
-    description: 'basic, or extensive, which measures how long each call takes',
+    description: 'basic, or extensive to also measure the duration of each call',
     parse: oneOf(['basic', 'extensive']),
   },
   'listen-metrics-urls': {
     ...HTTP_URLS,
-    description: 'further places to listen for /metrics and /health alone; https needs --cert-file',
+    description: 'additional URLs that serve only /metrics and /health; https needs --cert-file',
   },
 } as const satisfies Readonly<Record<string, Flag<unknown>>>
 
-/** As Go's logger takes them: `INFO` and `warning` too. */
+/** Also accepts `INFO` and `warning`, as Go's logger does. */
 function logLevel(text: string): Parsed<(typeof LOG_LEVELS)[number]> {
   const level = text.toLowerCase()
   return oneOf(LOG_LEVELS)(level === 'warning' ? 'warn' : level)

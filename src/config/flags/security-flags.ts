@@ -1,4 +1,4 @@
-/** Certificates, passwords and tokens, and who may use the server from where. */
+/** Flags for certificates, passwords, tokens and web access. */
 
 import {
   anyText,
@@ -15,104 +15,103 @@ import { BOOLEAN, FILE, type Flag } from './flag.ts'
 export const SECURITY_FLAGS = {
   'cert-file': {
     ...FILE,
-    description: 'path to the client server TLS cert file; read again when it changes',
+    description: 'TLS certificate for serving clients; reloaded when it changes',
   },
   'key-file': {
     ...FILE,
-    description: 'path to the client server TLS key file',
+    description: 'private key for --cert-file',
   },
   'client-cert-auth': {
     ...BOOLEAN,
     default: 'false',
-    description: 'enable client cert authentication',
+    description: 'require clients to present a trusted certificate',
   },
   'client-crl-file': {
     ...FILE,
-    description: 'path to the client certificate revocation list file',
+    description: 'revocation list for client certificates',
   },
   'trusted-ca-file': {
     ...FILE,
-    description:
-      'path to the client server TLS trusted CA cert file; clients then need a certificate',
+    description: 'CA certificates for verifying clients; every client then needs a certificate',
   },
   'client-cert-allowed-hostname': {
     placeholder: 'hosts',
     default: '',
     shownDefault: 'any',
-    description: "hosts of which a client's certificate must name one",
+    description: 'accept only client certificates that name one of these hosts',
     parse: textList,
   },
   'auto-tls': {
     ...BOOLEAN,
     default: 'false',
-    description: 'without --cert-file, serve clients with a certificate that is made at the start',
+    description: 'serve clients with a self-signed certificate if --cert-file is not set',
   },
   'peer-cert-file': {
     ...FILE,
-    description: 'certificate for the other members, shown to whom this one dials as well',
+    description: 'TLS certificate for connections to and from other members',
   },
   'peer-key-file': {
     ...FILE,
-    description: 'its private key',
+    description: 'private key for --peer-cert-file',
   },
   'peer-trusted-ca-file': {
     ...FILE,
-    description: 'authorities that sign certificates of members; all then need one',
+    description: 'CA certificates for verifying members; every member then needs a certificate',
   },
   'peer-client-cert-auth': {
     ...BOOLEAN,
     default: 'false',
-    description: 'ask other members for a certificate',
+    description: 'require other members to present a trusted certificate',
   },
   'peer-client-cert-file': {
     ...FILE,
     shownDefault: '${peer-cert-file}',
-    description: 'certificate to show when this member dials another',
+    description: 'TLS certificate for connections to other members',
   },
   'peer-client-key-file': {
     ...FILE,
     shownDefault: '${peer-key-file}',
-    description: 'its private key',
+    description: 'private key for --peer-client-cert-file',
   },
   'peer-cert-allowed-cn': {
     placeholder: 'names',
     default: '',
     shownDefault: 'any',
-    description: "common names that a member's certificate may have",
+    description: 'accept only member certificates with one of these common names',
     parse: textList,
   },
   'peer-cert-allowed-hostname': {
     placeholder: 'hosts',
     default: '',
     shownDefault: 'any',
-    description: "hosts of which a member's certificate must name one",
+    description: 'accept only member certificates that name one of these hosts',
     parse: textList,
   },
   'peer-skip-client-san-verification': {
     ...BOOLEAN,
     default: 'false',
-    description: 'do not ask whether a member dials from an address that its certificate names',
+    description: 'do not check that a member connects from an address in its certificate',
   },
   'peer-crl-file': {
     ...FILE,
-    description: 'list of revoked certificates of members',
+    description: 'revocation list for member certificates',
   },
   'peer-auto-tls': {
     ...BOOLEAN,
     default: 'false',
-    description: 'without --peer-cert-file, encrypt between members without checking who they are',
+    description: 'encrypt peer traffic without verifying members if --peer-cert-file is not set',
   },
   'self-signed-cert-validity': {
     placeholder: 'years',
     default: '1',
-    description: 'how long certificates of --auto-tls and --peer-auto-tls are valid',
+    description: 'years of validity for the certificates of --auto-tls and --peer-auto-tls',
     parse: wholeNumber(0),
   },
   'cipher-suites': {
     placeholder: 'names',
     default: '',
     shownDefault: 'all that are safe',
-    description: "comma-separated list of supported TLS cipher suites, by Go's names",
+    description: 'allowed TLS cipher suites, by their Go names, separated by commas',
     parse: cipherSuites,
   },
   'tls-min-version': {
@@ -131,42 +130,42 @@ export const SECURITY_FLAGS = {
   'discovery-insecure-transport': {
     ...BOOLEAN,
     default: 'true',
-    description: 'speak to --discovery-endpoints without TLS, unless another setting asks for it',
+    description: 'connect to --discovery-endpoints without TLS, unless another flag enables it',
   },
   'discovery-insecure-skip-tls-verify': {
     ...BOOLEAN,
     default: 'false',
-    description: 'take any certificate there: for tests',
+    description: 'do not verify the certificates of --discovery-endpoints (for tests)',
   },
   'discovery-cacert': {
     ...FILE,
-    description: 'authorities that sign the certificates of --discovery-endpoints',
+    description: 'CA certificates for verifying --discovery-endpoints',
   },
   'discovery-cert': {
     ...FILE,
-    description: 'certificate to show there',
+    description: 'client certificate for --discovery-endpoints',
   },
   'discovery-key': {
     ...FILE,
-    description: 'its private key',
+    description: 'private key for --discovery-cert',
   },
   'discovery-user': {
     placeholder: 'name',
     default: '',
-    description: 'who registers there, as name or name:password',
+    description: 'user for --discovery-endpoints, as name or name:password',
     parse: anyText,
   },
   'discovery-password': {
     placeholder: 'text',
     default: '',
-    description: 'the password, when --discovery-user has none',
+    description: 'password for --discovery-user, unless that flag includes it',
     parse: anyText,
   },
   cors: {
     placeholder: 'origins',
     default: '',
     shownDefault: 'none',
-    description: 'web pages of other origins that may use the server, or * for all',
+    description: 'origins of web pages that may call the server, or * for all',
     parse: origins,
   },
   'host-whitelist': {
@@ -174,32 +173,33 @@ export const SECURITY_FLAGS = {
     default: '',
     shownDefault: 'any',
     description:
-      'names under which HTTP without TLS is served; * also admits web pages of any name',
+      'host names accepted in HTTP requests without TLS; * also accepts web pages under any name',
     parse: textList,
   },
   'auth-token': {
     placeholder: 'type',
     default: 'simple',
-    description: 'simple, or jwt,sign-method=RS256,priv-key=FILE and further options',
+    description:
+      'token type: simple, or jwt with options, such as jwt,sign-method=RS256,priv-key=FILE',
     parse: anyText,
   },
   'auth-token-ttl': {
     placeholder: 'seconds',
     default: '300',
-    description: 'how long a simple token lives that is not used, in seconds',
+    description: 'seconds that an unused simple token stays valid',
     parse: uint32,
   },
   'bcrypt-cost': {
     placeholder: 'cost',
     default: '10',
-    description: 'work that hashing a password takes: 4 to 31, each step doubles it',
+    description: 'cost of hashing a password, from 4 to 31; each step doubles the work',
     parse: uint32,
   },
   'audit-log': {
     placeholder: 'outputs',
     default: '',
     shownDefault: 'none',
-    description: 'where logins, refusals and changes of rights are written: as for --log-outputs',
+    description: 'where to log logins, denials and permission changes; same form as --log-outputs',
     parse: (text) => (text === '' ? { ok: true, value: [] } : logOutputs(text)),
   },
 } as const satisfies Readonly<Record<string, Flag<unknown>>>

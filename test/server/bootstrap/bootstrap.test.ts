@@ -284,7 +284,7 @@ describe('an existing directory', () => {
       expect(checkpoint).toMatchObject(identity)
       expect(raw.id).toBe(MEMBER_ID)
       warnings.push(
-        logger.messages.filter((message) => /another member .+ correct --data-dir/.test(message))
+        logger.messages.filter((message) => /different member .+ correct --data-dir/.test(message))
           .length,
       )
     }

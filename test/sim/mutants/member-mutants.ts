@@ -40,7 +40,7 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
     profile: 'lost-disks',
     bug: 'members without data found a cluster while another one is silent',
     file: 'server/bootstrap/rejoin.ts',
-    was: 'sights.length === count && ',
-    is: 'sights.length > 0 && ',
+    was: 'reports.length === count && ',
+    is: 'reports.length > 0 && ',
   },
 ]
