@@ -32,7 +32,10 @@ const client = new Etcd3({
 // The library's locks do not wait; its campaigns do, each under a lease that it keeps alive.
 const held = await client.election('lock', 30).campaign('holder').wait()
 let isLocked = false
-const waiter = client.election('lock', 30).campaign('waiter')
+const election = client.election('lock', 30)
+// The library reconnects when the last watch of a stream ends, with etcd too; this one stays.
+await election.namespace.watch().key('none').create()
+const waiter = election.campaign('waiter')
 const locked = waiter.wait().then(() => (isLocked = true))
 const watcher = await client.watch().prefix('load/').create()
 watcher.on('disconnected', assert.ifError)
