@@ -1,7 +1,7 @@
-/** Finds the name of a command or subcommand among flags, which may stand on either side of it. */
+/** Finds the name of a command or subcommand among flags, which may be on either side of it. */
 
 import { currentName, kindOf, SHORTHAND_FLAGS } from '../config/known-flags.ts'
-import { connectionOptions } from './client-command.ts'
+import { CONNECTION_FLAGS } from './tables/global-flags.ts'
 
 export interface NamedCommand {
   /** The first word that is neither a flag nor a flag's value; it need not be one of `names`. */
@@ -14,12 +14,15 @@ export interface NamedCommand {
  * A command's own flags are unknown until it is found, so the word after such a flag counts as its
  * value unless it is one of `names`.
  */
-export function splitCommand(words: readonly string[], names: readonly string[]): NamedCommand {
+export function splitCommand(
+  words: readonly string[],
+  names: readonly string[] | 'any',
+): NamedCommand {
   for (let at = 0; at < words.length && words[at] !== '--'; at++) {
     const word = words[at] ?? ''
     const before = words[at - 1] ?? ''
-    const isKnown = names.includes(word)
-    // The rest of a list with a blank in it is reported with its flag, later.
+    const isKnown = names === 'any' || names.includes(word)
+    // The rest of a list that contains a space is reported later, with its flag.
     const isInList = before.endsWith(',') || word.startsWith(',')
     const mayBeValue = /^-[^=]+$/.test(before) || isInList
     if (word.startsWith('-')) {
@@ -31,13 +34,13 @@ export function splitCommand(words: readonly string[], names: readonly string[])
   return { name: undefined, rest: words }
 }
 
-/** Knows the flags of the server, and those that all client commands share. */
+/** Covers the server's flags and the global flags of the commands. */
 function takesValue(flag: string): boolean {
   const name = flag.replace(/^--?/, '')
-  const ofServer = currentName(name)
-  if (ofServer !== undefined) return kindOf(ofServer) !== 'boolean'
+  const serverFlag = currentName(name)
+  if (serverFlag !== undefined) return kindOf(serverFlag) !== 'boolean'
   if (['w', 'write-out', ...SHORTHAND_FLAGS].includes(name)) return true
-  return connectionOptions().some(
-    ({ long, short, required }) => required && [long, short].includes(flag),
+  return CONNECTION_FLAGS.some(
+    ({ syntax }) => syntax.endsWith('>') && syntax.split(/,? /).includes(flag),
   )
 }

@@ -1,5 +1,5 @@
 /**
- * Reads a command's flags in every form that etcdctl takes. Commands declare plain commander options;
+ * Reads a command's flags in every form that etcdctl accepts. Commands declare plain commander options;
  * the forms that commander lacks are rewritten here, before it sees them:
  *
  *     --prefix=false, --prefix=1, -i=T     a switch with a value; also in its variable
@@ -7,29 +7,40 @@
  *     --order=descend, --order=            a choice in any case; an empty one is the default
  */
 
-import type { Command, Option } from 'commander'
+import { Option, type Command } from 'commander'
 import { parseBoolean, splitListProblem, visible } from '../config/texts.ts'
+
+export class Flag extends Option {
+  /** `--no-password` is a switch of its own, not the negation of `--password`. */
+  override negate = false
+  /** The environment variable that can set the flag. commander's own rules for them differ. */
+  variable: string | undefined
+}
 
 /** A flag as it was written. */
 interface Written {
   readonly option: Option
-  /** Undefined unless the flag's own word has it. */
+  /** Undefined unless the value is in the same word as the flag. */
   readonly value: string | undefined
 }
 
 const HELP = /^(?:--help|-h)=(.*)$/s
 
-/** Replaces `command.parse`, and fails as it does. */
-export function parseFlags(command: Command, words: readonly string[]): void {
+/**
+ * Replaces `command.parse`, and fails as it does. Returns the words after `--`, if there is one.
+ * With `rejectsConflicts`, a flag is an error if its variable is set too; otherwise the flag wins.
+ */
+export function parseFlags(
+  command: Command,
+  words: readonly string[],
+  { rejectsConflicts = false } = {},
+): readonly string[] | undefined {
   command.configureOutput({ outputError: (text, write) => write(visible(text)) })
-  readVariables(command)
   const plain: string[] = []
+  const given = new Set<Option>()
   const rest = [...words]
-  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    if (word === '--') {
-      plain.push(word, ...rest)
-      break
-    }
+  let word = rest.shift()
+  for (; word !== undefined && word !== '--'; word = rest.shift()) {
     const [, help] = HELP.exec(word) ?? []
     if (help !== undefined) {
       if (switchValue(command, '--help', help)) plain.push('--help')
@@ -37,12 +48,18 @@ export function parseFlags(command: Command, words: readonly string[]): void {
     }
     const flags = flagsIn(word, command.options)
     if (flags === undefined) plain.push(word)
-    for (const flag of flags ?? []) plain.push(...plainForm(command, flag, rest))
+    for (const flag of flags ?? []) {
+      given.add(flag.option)
+      plain.push(...plainForm(command, flag, rest))
+    }
   }
-  command.parse(plain, { from: 'user' })
+  const fromVariables = readVariables(command, given, rejectsConflicts)
+  const tail = word === undefined ? [] : [word, ...rest]
+  command.parse([...fromVariables, ...plain, ...tail], { from: 'user' })
+  return word === undefined ? undefined : rest
 }
 
-/** Undefined for an argument or an unknown flag, which are left to commander. */
+/** Returns undefined for an argument or an unknown flag, which are left to commander. */
 function flagsIn(word: string, options: readonly Option[]): readonly Written[] | undefined {
   const [, name, value] = /^(--[^=]+)(?:=(.*))?$/s.exec(word) ?? []
   const option = options.find(({ long, short }) =>
@@ -74,15 +91,19 @@ function plainForm(command: Command, { option, value }: Written, rest: string[])
   return [`${flag}=${choice ?? text}`]
 }
 
-/** As in etcdctl, an empty variable is unset. commander would take any value of a switch for true. */
-function readVariables(command: Command): void {
-  for (const option of command.options) {
-    const { envVar } = option
-    if (envVar === undefined) continue
-    const text = process.env[envVar] ?? ''
-    const isOff = text === '' || (option.isBoolean() && !switchValue(command, envVar, text))
-    if (isOff) delete process.env[envVar]
-  }
+/** Returns the flags that variables set, as words for commander. An empty variable sets nothing. */
+function readVariables(command: Command, given: Set<Option>, rejectsConflicts: boolean): string[] {
+  return command.options.flatMap((option) => {
+    const variable = option instanceof Flag ? option.variable : undefined
+    const value = variable === undefined ? undefined : process.env[variable]
+    if (variable === undefined || value === undefined) return []
+    if (given.has(option) && rejectsConflicts) {
+      command.error(`error: both ${option.long} and ${variable} are set; remove one of them`)
+    }
+    if (given.has(option) || value === '') return []
+    if (option.isBoolean()) switchValue(command, variable, value)
+    return plainForm(command, { option, value }, [])
+  })
 }
 
 function switchValue(command: Command, label: string, text: string): boolean {

@@ -1,11 +1,11 @@
-/** The metrics of a command that goes on for long, at /metrics of an address of its own. */
+/** Serves the metrics of a long-running command at /metrics. */
 
 import { createServer } from 'node:http'
 import type { Registry } from 'prom-client'
 import { parseUrls, type ServerUrl } from '../config/server-url.ts'
-import { UsageError } from './client-command.ts'
+import { UsageError } from './usage-error.ts'
 
-/** Rejects with a sentence when the address cannot be had. It keeps no process alive. */
+/** Rejects if it cannot listen at `url`. The server does not keep the process alive. */
 export async function serveMetrics(url: string, registry: Registry): Promise<void> {
   const { host, port, href } = addressIn(url)
   const server = createServer((request, response) => {

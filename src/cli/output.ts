@@ -1,48 +1,38 @@
-/** What the commands for clients print, in the forms of etcdctl: text for people, JSON for programs. */
+/** Writes a command's output, and formats the numbers in it. */
 
 import { Option } from 'commander'
-import { keyToBytes } from '../base/key.ts'
-import { jsonOf } from '../codec/json-writer.ts'
-import { methodTypes } from '../codec/json-types.ts'
-import { decodeKeyValue } from '../codec/mvccpb.ts'
+import { bytesOfText } from './raw-text.ts'
 
 export type Line = string | Uint8Array
 
 const NEWLINE = Buffer.from('\n')
-const UNITS = ['B', 'kB', 'MB', 'GB', 'TB']
+const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB']
 
-/** A new one for each command: an option belongs to one. */
-export function outputOption(...forms: readonly string[]): Option {
-  return new Option('-w, --write-out <form>', 'how to print').choices(forms).default('simple')
+/** Declares `--write-out` for a standalone command. */
+export function outputOption(...formats: readonly string[]): Option {
+  return new Option('-w, --write-out <format>', 'output format').choices(formats).default('simple')
 }
 
-/** Keys and values go out as they are: they need not be text. */
+/** Writes keys and values byte for byte: they need not be text. */
 export function print(lines: readonly Line[]): void {
   const parts = lines.flatMap((line) => [
-    typeof line === 'string' ? Buffer.from(line) : line,
+    typeof line === 'string' ? bytesOfText(line) : line,
     NEWLINE,
   ])
   process.stdout.write(Buffer.concat(parts))
 }
 
-/** The answer of the method at `path`, as etcdctl has it: 64-bit numbers are numbers. */
-export function jsonAnswer(path: string, answer: Uint8Array): string {
-  const text = jsonOf(methodTypes(path).response, answer)
-  // Bytes are base64, which may be digits alone; they have these names.
-  return text.replace(/"(?!key"|value"|name")(\w+)":"(-?\d+)"/g, '"$1":$2')
+export function warn(line: string): void {
+  process.stderr.write(`${line}\n`)
 }
 
-/** A key and its value, each on a line. */
-export function pairLines(record: Uint8Array): Line[] {
-  const { key, value } = decodeKeyValue(record)
-  return [keyToBytes(key), value]
-}
-
-/** Two digits or more, in powers of 1,000: 1.5 kB, 20 kB. */
+/** Uses powers of 1,000 and at least two digits: 1.5 kB, 20 kB. */
 export function sizeText(bytes: number): string {
-  const power = Math.min(Math.floor(Math.log10(Math.max(bytes, 1)) / 3), UNITS.length - 1)
-  const value = bytes / 1000 ** power
-  return `${power > 0 && value < 10 ? value.toFixed(1) : Math.round(value)} ${UNITS[power]}`
+  const power = Math.floor(Math.log10(Math.max(bytes, 1)) / 3)
+  // etcdctl rounds twice: to tenths, and then halves to the even number.
+  const value = Math.round((bytes / 1000 ** power) * 10) / 10
+  const whole = value % 1 === 0.5 ? 2 * Math.round(value / 2) : Math.round(value)
+  return `${power > 0 && value < 10 ? value.toFixed(1) : whole} ${UNITS[power]}`
 }
 
 /** `1 key`, `2 keys`. */

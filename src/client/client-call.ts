@@ -27,7 +27,14 @@ export class CallError extends Error {
 export interface CallOptions {
   /** Asks a member without a leader to fail the call with "no leader". */
   readonly needsLeader: boolean
-  readonly timeoutMs?: number
+  readonly timeoutMs?: number | undefined
+  readonly limits?: MessageLimits | undefined
+}
+
+/** The largest messages that a call sends and accepts. 0 is no limit. */
+export interface MessageLimits {
+  readonly sendBytes: number
+  readonly receiveBytes: number
 }
 
 interface CallParts extends CallOptions {
@@ -42,12 +49,14 @@ export class ClientCall {
   readonly #stream: ClientHttp2Stream
   readonly #deadline: NodeJS.Timeout | undefined
   readonly #onFailure: (error: CallError) => void
+  readonly #limits: MessageLimits | undefined
   #isLate = false
   #status: CallError | undefined
 
   constructor(session: ClientHttp2Session, path: string, parts: CallParts) {
     const { token, timeoutMs, needsLeader } = parts
     this.#onFailure = parts.onFailure
+    this.#limits = parts.limits
     this.#stream = openStream(session, {
       [constants.HTTP2_HEADER_METHOD]: 'POST',
       [constants.HTTP2_HEADER_PATH]: path,
@@ -75,6 +84,7 @@ export class ClientCall {
   }
 
   send(message: Uint8Array): void {
+    if (this.#exceeds('request', message, this.#limits?.sendBytes)) return
     const prefix = Buffer.alloc(MESSAGE_PREFIX_BYTES)
     prefix.writeUInt32BE(message.length, 1)
     this.#stream.write(Buffer.concat([prefix, message]))
@@ -88,7 +98,10 @@ export class ClientCall {
   async *answers(): AsyncGenerator<Uint8Array, void> {
     let failure: unknown
     try {
-      yield* messagesIn(this.#stream)
+      for await (const message of messagesIn(this.#stream)) {
+        if (this.#exceeds('response', message, this.#limits?.receiveBytes)) break
+        yield message
+      }
     } catch (error) {
       failure = error
     } finally {
@@ -101,6 +114,15 @@ export class ClientCall {
     throw error
   }
 
+  /** Fails the call if the message is larger than `limit`. */
+  #exceeds(noun: string, { length }: Uint8Array, limit = 0): boolean {
+    if (limit === 0 || length <= limit) return false
+    const text = `the ${noun} has ${length} bytes, and the client's limit is ${limit}`
+    this.#status = new CallError(STATUS.RESOURCE_EXHAUSTED, text)
+    this.#stream.destroy()
+    return true
+  }
+
   #errorWithoutStatus(failure: unknown): CallError {
     if (this.#isLate) return new CallError(STATUS.DEADLINE_EXCEEDED, 'context deadline exceeded')
     const reason = failure instanceof Error ? `: ${failure.message}` : ''
@@ -108,6 +130,7 @@ export class ClientCall {
   }
 
   #readStatus(headers: IncomingHttpHeaders): void {
+    if (this.#stream.destroyed && this.#status !== undefined) return
     const code = headers['grpc-status']
     if (code !== undefined) {
       this.#status = new CallError(Number(code), decoded(String(headers['grpc-message'] ?? '')))

@@ -16,6 +16,8 @@ export interface DialOptions {
 export interface DialTls {
   readonly secureContext?: SecureContext
   readonly rejectUnauthorized: boolean
+  /** The name that the certificate must have, if it is not the endpoint's host. */
+  readonly servername?: string
 }
 
 const DEFAULT_PORT = 2379

@@ -1,4 +1,4 @@
-/** Asking each server by itself, as `quorate status` and `quorate health` do. */
+/** Calls each server separately, as `quorate status` and `quorate health` do. */
 
 import {
   ClusterService,
@@ -8,32 +8,64 @@ import {
 import { connectionReason, DialError } from './dial.ts'
 import { EtcdClient, type ClientOptions } from './etcd-client.ts'
 
-/** What one server answered, or why it did not. */
+/** One server's response, or the reason why there is none. */
 export type Asked<Answer> =
   | { readonly ok: true; readonly endpoint: string; readonly answer: Answer }
   | { readonly ok: false; readonly endpoint: string; readonly reason: string }
 
-/** Asks the endpoints that were given, or those of all members, at once. */
+/** Runs `ask` for all endpoints in parallel. */
 export async function askEach<Answer>(
   options: ClientOptions,
   isWholeCluster: boolean,
   ask: (endpoint: string) => Promise<Answer>,
 ): Promise<readonly Asked<Answer>[]> {
-  const endpoints = isWholeCluster ? await memberEndpoints(options) : options.endpoints
-  return Promise.all(
-    endpoints.map(async (endpoint): Promise<Asked<Answer>> => {
-      try {
-        return { ok: true, endpoint, answer: await ask(endpoint) }
-      } catch (error) {
-        const reason = error instanceof DialError ? error.reason : connectionReason(error)
-        return { ok: false, endpoint, reason }
-      }
-    }),
-  )
+  const endpoints = await endpointsOf(options, isWholeCluster)
+  return Promise.all(endpoints.map((endpoint) => askOne(endpoint, ask)))
 }
 
-async function memberEndpoints(options: ClientOptions): Promise<readonly string[]> {
+export async function askOne<Answer>(
+  endpoint: string,
+  ask: (endpoint: string) => Promise<Answer>,
+): Promise<Asked<Answer>> {
+  try {
+    return { ok: true, endpoint, answer: await ask(endpoint) }
+  } catch (error) {
+    const reason = error instanceof DialError ? error.reason : connectionReason(error)
+    return { ok: false, endpoint, reason }
+  }
+}
+
+/** Returns the endpoints in `options`, or the client URLs of all members. */
+export async function endpointsOf(
+  options: ClientOptions,
+  isWholeCluster: boolean,
+): Promise<readonly string[]> {
+  if (!isWholeCluster) return options.endpoints
+  // A serializable read works without a leader, which is when these commands matter most.
   const request = encodeMemberListRequest({ linearizable: false })
-  const answer = await new EtcdClient(options).call(ClusterService.memberList.path, request)
-  return decodeMemberListResponse(answer).members.flatMap(({ clientUrls }) => clientUrls)
+  const { path } = ClusterService.memberList
+  const response = await withClient(options, (client) => client.call(path, request))
+  return decodeMemberListResponse(response).members.flatMap(({ clientUrls }) => clientUrls)
+}
+
+/** Lends `use` a client, and closes it afterwards. */
+export async function withClient<Result>(
+  options: ClientOptions,
+  use: (client: EtcdClient) => Promise<Result>,
+): Promise<Result> {
+  const client = new EtcdClient(options)
+  try {
+    return await use(client)
+  } finally {
+    await client.close()
+  }
+}
+
+/** Like `withClient`, for a client that calls only `endpoint`. */
+export function withEndpoint<Result>(
+  options: ClientOptions,
+  endpoint: string,
+  use: (client: EtcdClient) => Promise<Result>,
+): Promise<Result> {
+  return withClient({ ...options, endpoints: [endpoint] }, use)
 }

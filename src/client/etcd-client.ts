@@ -5,14 +5,16 @@
  */
 
 import { setTimeout as elapse } from 'node:timers/promises'
+import { reasonOf } from '../base/reason.ts'
 import {
   AuthService,
   decodeAuthenticateResponse,
   encodeAuthenticateRequest,
   MaintenanceService,
+  WatchService,
 } from '../codec/etcdserverpb.ts'
 import { STATUS } from '../rpc/status.ts'
-import { CallError, type CallOptions, type ClientCall } from './client-call.ts'
+import { CallError, type CallOptions, type ClientCall, type MessageLimits } from './client-call.ts'
 import { Connection } from './connection.ts'
 import { dialFirst, type DialOptions } from './dial.ts'
 import type { Keepalive } from './keepalive.ts'
@@ -31,6 +33,11 @@ export interface ClientOptions extends DialOptions {
   readonly callTimeoutMs: number
   /** A ping every 10 seconds when absent. */
   readonly keepalive?: Keepalive
+  /** Sent with every call, instead of a token from a login. */
+  readonly token?: string | undefined
+  readonly limits?: MessageLimits
+  /** Receives a line for each connection, call and failure. */
+  readonly trace?: (event: string) => void
 }
 
 interface Login {
@@ -66,7 +73,7 @@ export class EtcdClient {
    * write that fails may still have taken effect.
    */
   async call(path: string, request: Uint8Array): Promise<Uint8Array> {
-    const { callTimeoutMs, user } = this.#options
+    const { callTimeoutMs, user, limits, trace } = this.#options
     const closings = this.#closings
     const mayRepeat = isRepeatable(path)
     let mayLogIn = user !== undefined
@@ -78,7 +85,8 @@ export class EtcdClient {
       const hasChoice = this.#hasChoice(failures)
       try {
         const needsLeader = mayRepeat && hasChoice
-        return await unaryCall(connection, path, request, { timeoutMs, needsLeader })
+        trace?.(`calling ${path} with ${request.length} bytes`)
+        return await unaryCall(connection, path, request, { timeoutMs, needsLeader, limits })
       } catch (error) {
         if (isStaleLogin(error) && mayLogIn) mayLogIn = false
         else if (!(isLearnerRefusal(error) ? hasChoice : mayRepeat && isUnavailable(error))) {
@@ -93,9 +101,15 @@ export class EtcdClient {
   }
 
   /** The answers of a streaming call, until the server ends it. */
-  async *stream(path: string, request: Uint8Array): AsyncGenerator<Uint8Array, void> {
-    const call = await this.open(path)
+  async *stream(
+    path: string,
+    request: Uint8Array,
+    timeoutMs?: number,
+  ): AsyncGenerator<Uint8Array, void> {
+    const call = await this.open(path, timeoutMs)
     call.send(request)
+    // A watch stays open for more requests. For other methods, etcd waits for the end.
+    if (path !== WatchService.watch.path) call.end()
     yield* call.answers()
   }
 
@@ -103,9 +117,12 @@ export class EtcdClient {
    * Opens a stream. It fails with "no leader" on a member that is cut off, where it would fall
    * silent. Snapshots are exempt: they are needed most when the cluster has lost its majority.
    */
-  async open(path: string): Promise<ClientCall> {
+  async open(path: string, timeoutMs?: number): Promise<ClientCall> {
     const needsLeader = path !== MaintenanceService.snapshot.path
-    return (await this.#connect()).start(path, { needsLeader })
+    const { limits, trace } = this.#options
+    const connection = await this.#connect()
+    trace?.(`opening ${path}`)
+    return connection.start(path, { needsLeader, timeoutMs, limits })
   }
 
   /** Fails the open calls. A later call opens a new connection. */
@@ -138,11 +155,12 @@ export class EtcdClient {
 
   /** Dials and logs in. `onLeft` runs when the connection is to get no more calls. */
   async #open(onLeft: () => void): Promise<Connection> {
-    const { user, keepalive } = this.#options
+    const { user, keepalive, token, trace } = this.#options
     const closings = this.#closings
     for (let failures = 0; ; failures++) {
       const endpoints = this.#endpoints
       const { session, index } = await dialFirst({ ...this.#options, endpoints })
+      trace?.(`connected to ${endpoints[index]}`)
       let state: 'login' | 'current' | 'left' = 'login'
       const leave = (hasFailed: boolean): void => {
         if (state === 'left') return
@@ -153,9 +171,11 @@ export class EtcdClient {
           this.#endpoints = rotated(endpoints, index + 1)
       }
       const connection = new Connection(session, keepalive, (error) => {
+        trace?.(`call failed: ${reasonOf(error)}`)
         if (isMemberFailure(error)) leave(true)
         else if (isStaleLogin(error) && user !== undefined) leave(false)
       })
+      connection.token = token
       this.#endpoints = rotated(endpoints, index)
       this.#connections.add(connection)
       session.once('goaway', () => leave(true))

@@ -13,7 +13,7 @@ export interface Keepalive {
 }
 
 /** As in etcdctl. By default a server accepts a ping every 5 seconds. */
-const DEFAULT: Keepalive = { intervalMs: 10_000, timeoutMs: 6000 }
+export const DEFAULT_KEEPALIVE: Keepalive = { intervalMs: 10_000, timeoutMs: 6000 }
 
 /**
  * Destroys the session when nothing arrives after a ping. Pings go out only while `isInUse`: etcd
@@ -22,7 +22,7 @@ const DEFAULT: Keepalive = { intervalMs: 10_000, timeoutMs: 6000 }
 export function keepAlive(
   session: ClientHttp2Session,
   isInUse: () => boolean,
-  { intervalMs, timeoutMs }: Keepalive = DEFAULT,
+  { intervalMs, timeoutMs }: Keepalive = DEFAULT_KEEPALIVE,
 ): void {
   let silence: NodeJS.Timeout | undefined
   // Any byte counts: on a slow link the ping's answer queues behind megabytes of a download.

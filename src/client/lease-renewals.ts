@@ -7,13 +7,14 @@ import {
   decodeLeaseKeepAliveResponse,
   encodeLeaseKeepAliveRequest,
   LeaseService,
+  type LeaseKeepAliveResponse,
 } from '../codec/etcdserverpb.ts'
 import { STATUS } from '../rpc/status.ts'
 import { CallError, type ClientCall } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'
 
 interface Renewal {
-  readonly resolve: (ttl: number) => void
+  readonly resolve: (response: LeaseKeepAliveResponse) => void
   readonly reject: (error: unknown) => void
 }
 
@@ -31,11 +32,16 @@ export class LeaseRenewals {
 
   /** The lease's time to live in seconds; 0 when it has ended. */
   async renew(id: bigint): Promise<number> {
+    return (await this.request(id)).ttl
+  }
+
+  /** Like `renew`, but returns the whole response. */
+  async request(id: bigint): Promise<LeaseKeepAliveResponse> {
     this.#call ??= this.#open()
     const call = await this.#call
     const timer = setTimeout(() => call.expire(), this.#timeoutMs)
     try {
-      return await new Promise<number>((resolve, reject) => {
+      return await new Promise<LeaseKeepAliveResponse>((resolve, reject) => {
         this.#waiting.push({ resolve, reject })
         call.send(encodeLeaseKeepAliveRequest({ id }))
       })
@@ -59,7 +65,7 @@ export class LeaseRenewals {
     let reason: unknown = new CallError(STATUS.UNAVAILABLE, 'the server has ended the renewals')
     try {
       for await (const answer of call.answers()) {
-        this.#waiting.shift()?.resolve(decodeLeaseKeepAliveResponse(answer).ttl)
+        this.#waiting.shift()?.resolve(decodeLeaseKeepAliveResponse(answer))
       }
     } catch (error) {
       reason = error

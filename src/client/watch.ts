@@ -10,14 +10,15 @@ import {
 } from '../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../codec/mvccpb.ts'
 import { STATUS } from '../rpc/status.ts'
-import { CallError } from './client-call.ts'
+import { CallError, type ClientCall } from './client-call.ts'
 import { DialError } from './dial.ts'
 import type { EtcdClient } from './etcd-client.ts'
 import { isLearnerRefusal, isMemberFailure, retryPauseMs } from './retry-policy.ts'
 
 export interface WatchAnswer {
   readonly response: WatchResponse
-  readonly encoded: Uint8Array
+  /** The stream that delivered the response. It accepts progress requests. */
+  readonly call: ClientCall
 }
 
 /** Runs the watches on one stream, until it fails. A watch's id is its index. */
@@ -31,7 +32,7 @@ export async function* watchOnce(
     call.send(encodeWatchRequest({ requestUnion: { case: 'createRequest', value } }))
   }
   for await (const encoded of call.answers()) {
-    yield { response: decodeWatchResponse(encoded), encoded }
+    yield { response: decodeWatchResponse(encoded), call }
   }
   throw new CallError(STATUS.UNAVAILABLE, 'the server has ended the watch')
 }
@@ -68,6 +69,11 @@ export async function* watchAndResume(
       await elapse(retryPauseMs(++failures, client.endpointCount))
     }
   }
+}
+
+export function cancelReasonOf({ compactRevision, cancelReason }: WatchResponse): string {
+  if (compactRevision === 0) return cancelReason
+  return `the history before revision ${compactRevision} is compacted`
 }
 
 /** The first revision that a watch has not seen after this response. 0 stands for "from now". */

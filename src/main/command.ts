@@ -24,6 +24,9 @@ export async function main(): Promise<void> {
   switch (parsed.type) {
     case 'print':
       process.stdout.write(parsed.text)
+      if (parsed.text.startsWith('Usage:')) {
+        process.stdout.write((await import('../cli/command-table.ts')).commandList())
+      }
       return
     case 'fail':
       fail(parsed.message, parsed.exitCode)

@@ -5,7 +5,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { COMMAND_NAMES } from '../../src/cli/commands.ts'
+import { COMMANDS } from '../../src/cli/command-table.ts'
 import { findGoModules, goCommand } from '../support/go.ts'
 import { isMissing, suiteName } from '../support/programs.ts'
 import { configOf, membersOf, readDeployed, ROOT, yamlOf } from './files.ts'
@@ -60,7 +60,7 @@ describe('the image', () => {
     expect(bin).toHaveProperty(program)
     const [prober, command] = wordsOf('HEALTHCHECK')
     expect(prober).toBe(program)
-    expect(COMMAND_NAMES).toContain(command)
+    expect(Object.keys(COMMANDS)).toContain(command)
   })
 })
 

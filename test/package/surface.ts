@@ -60,7 +60,11 @@ export function optionsIn(help: string): string[] {
 }
 
 function optionsOf(installed: Installation, command: string): string[] {
-  return optionsIn(installed.node(installed.program, ...command.split(' '), '--help'))
+  const help = installed.node(installed.program, ...command.split(' '), '--help')
+  const shared = help.includes('quorate options')
+    ? installed.node(installed.program, 'options')
+    : ''
+  return optionsIn(help + shared)
 }
 
 /** npm runs these by itself, so they are not for users. */

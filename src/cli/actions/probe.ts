@@ -1,42 +1,28 @@
 /**
- * `quorate health`: asks /health of each server, for probes where there is no curl. It needs no user,
- * and works with the addresses of `--listen-metrics-urls` too.
+ * `health`: reads /health of each server, for probes in images without curl. It needs no login, and
+ * also works with the addresses of `--listen-metrics-urls`.
  */
 
-import { performance } from 'node:perf_hooks'
-import { clientCommand, runClientCommand } from './client-command.ts'
-import { askEach, type Asked } from '../client/endpoints.ts'
-import type { ClientOptions } from '../client/etcd-client.ts'
-import { readPage } from '../client/page.ts'
-import { outputOption, print } from './output.ts'
+import { askEach, type Asked } from '../../client/endpoints.ts'
+import type { ClientOptions } from '../../client/etcd-client.ts'
+import { readPage } from '../../client/page.ts'
+import type { Invocation } from '../command-spec.ts'
+import { print } from '../output.ts'
 
-interface Flags {
+interface ProbeFlags {
   readonly cluster?: boolean
   readonly serializable?: boolean
-  readonly writeOut: string
 }
 
-export function runHealth(words: readonly string[]): Promise<number> {
-  const command = clientCommand(
-    'health',
-    'Asks each server whether it can serve; the exit code is 1 when one cannot.',
-  )
-    .option('--cluster', 'ask all members of the cluster')
-    .option('--serializable', 'ask about the server alone, whether or not there is a leader')
-    .addOption(outputOption('simple', 'json'))
-  return runClientCommand(command, words, async (options) => {
-    const { cluster, serializable, writeOut } = command.opts<Flags>()
-    const path = serializable === true ? '/health?serializable=true' : '/health'
-    const asked = await askEach(options, cluster === true, (endpoint) =>
-      tookMs(endpoint, path, options),
-    )
-    if (writeOut === 'json') print([JSON.stringify(asked.map(jsonOf))])
-    else print(asked.map(sentenceOf))
-    return asked.every(({ ok }) => ok) ? 0 : 1
-  })
+export async function probe({ flags, options }: Invocation<[], ProbeFlags>): Promise<number> {
+  const { cluster = false, serializable, writeOut } = flags
+  const path = serializable ? '/health?serializable=true' : '/health'
+  const results = await askEach(options, cluster, (endpoint) => tookMs(endpoint, path, options))
+  print(writeOut === 'json' ? [JSON.stringify(results.map(jsonOf))] : results.map(sentenceOf))
+  return results.every(({ ok }) => ok) ? 0 : 1
 }
 
-/** Throws when the server is not well, or gives no answer. */
+/** Throws if the server is unhealthy or does not respond. */
 async function tookMs(endpoint: string, path: string, options: ClientOptions): Promise<number> {
   const startMs = performance.now()
   const { status, body } = await readPage(endpoint, path, options).catch(explainHangUp)
@@ -53,7 +39,7 @@ function explainHangUp(error: NodeJS.ErrnoException): never {
   )
 }
 
-/** What stands behind `reason` in the answer of a server that is not well. */
+/** Returns the `reason` field of an unhealthy server's response. */
 function reasonIn(body: string): string | undefined {
   try {
     const { reason } = JSON.parse(body) as { readonly reason?: string }

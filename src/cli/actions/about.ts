@@ -1,0 +1,20 @@
+/** `version` and `options`. */
+
+import { versionText } from '../../config/version.ts'
+import { clientCommand, flagOf } from '../command-builder.ts'
+import { print } from '../output.ts'
+import { CONNECTION_FLAGS, HEX_FLAG, variableOf, writeOutFlag } from '../tables/global-flags.ts'
+
+/** Scripts read the first two lines to learn which etcdctl's flags and output they can expect. */
+export async function version(): Promise<void> {
+  print(['etcdctl version: 3.7.4', 'API version: 3.7', versionText().trimEnd()])
+}
+
+export async function options(): Promise<void> {
+  const description = 'All client commands accept these flags, or their variables.'
+  const command = clientCommand('<command>', description).helpOption(false)
+  for (const flag of [...CONNECTION_FLAGS, writeOutFlag(), HEX_FLAG]) {
+    command.addOption(flagOf({ ...flag, help: `${flag.help} [${variableOf(flag)}]` }))
+  }
+  command.outputHelp()
+}

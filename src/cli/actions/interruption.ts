@@ -1,0 +1,17 @@
+/** Lets a command clean up after SIGINT or SIGTERM. */
+
+const SIGNALS = ['SIGINT', 'SIGTERM'] as const
+
+/** While `run` runs, a signal resolves `interrupted` instead of ending the process. */
+export async function withInterruption<Result>(
+  run: (interrupted: Promise<void>) => Promise<Result>,
+): Promise<Result> {
+  let onSignal = (): void => undefined
+  const interrupted = new Promise<void>((resolve) => (onSignal = () => resolve()))
+  for (const signal of SIGNALS) process.on(signal, onSignal)
+  try {
+    return await run(interrupted)
+  } finally {
+    for (const signal of SIGNALS) process.off(signal, onSignal)
+  }
+}

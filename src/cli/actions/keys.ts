@@ -1,0 +1,160 @@
+/** `put`, `get`, `del` and `compaction`. */
+
+import { keyToBytes } from '../../base/key.ts'
+import * as pb from '../../codec/etcdserverpb.ts'
+import { decodeKeyValue } from '../../codec/mvccpb.ts'
+import type { Invocation, OutputFlags } from '../command-spec.ts'
+import { printResponse } from '../formats/report.ts'
+import { print, type Line } from '../output.ts'
+import { bytesOfText, keyOfText } from '../raw-text.ts'
+import { UsageError } from '../usage-error.ts'
+import { callAndPrint, rangeOf, type RangeArgs, type RangeFlags } from './request.ts'
+
+export type PutArgs = readonly [key: string, value?: string | undefined]
+export type PutFlags = Pick<pb.PutRequestInput, 'lease' | 'prevKv' | 'ignoreValue' | 'ignoreLease'>
+
+export interface GetFlags extends RangeFlags {
+  readonly limit?: number
+  readonly rev?: number
+  readonly order?: 'ASCEND' | 'DESCEND'
+  readonly sortBy?: 'CREATE' | 'KEY' | 'MODIFY' | 'VALUE' | 'VERSION'
+  readonly consistency: string
+  readonly keysOnly?: boolean
+  readonly countOnly?: boolean
+  readonly printValueOnly?: boolean
+  readonly minCreateRev?: number
+  readonly maxCreateRev?: number
+  readonly minModRev?: number
+  readonly maxModRev?: number
+  readonly stream?: boolean
+}
+
+export interface DelFlags extends RangeFlags {
+  readonly prevKv?: boolean
+}
+
+export async function put(invocation: Invocation<PutArgs, PutFlags>): Promise<void> {
+  const { args, flags, input } = invocation
+  const piped = args[1] === undefined && !flags.ignoreValue ? await input.rest() : undefined
+  const request = pb.encodePutRequest(putRequest(args, flags, piped))
+  await callAndPrint(invocation, pb.KVService.put, request, (response) =>
+    putLines(pb.decodePutResponse(response), flags),
+  )
+}
+
+export function putRequest(
+  [key, text]: PutArgs,
+  flags: PutFlags,
+  piped?: Uint8Array,
+): pb.PutRequestInput {
+  const { lease, prevKv, ignoreValue, ignoreLease } = flags
+  if (ignoreValue && text !== undefined) throw new UsageError('--ignore-value takes no value')
+  if (!ignoreValue && text === undefined && !piped?.length) {
+    throw new UsageError('the value is missing; write "" for an empty one')
+  }
+  const value = text === undefined ? piped : bytesOfText(text)
+  return { key: keyOfText(key), value, lease, prevKv, ignoreValue, ignoreLease }
+}
+
+export function putLines({ prevKv }: pb.PutResponse, flags: OutputFlags): Line[] {
+  return ['OK', ...pairLines([prevKv], flags)]
+}
+
+export async function get(invocation: Invocation<RangeArgs, GetFlags>): Promise<void> {
+  const { args, flags, client } = invocation
+  if (flags.printValueOnly && flags.writeOut !== 'simple') {
+    throw new UsageError('--print-value-only works only with --write-out=simple')
+  }
+  const request = pb.encodeRangeRequest(getRequest(args, flags))
+  const response = flags.stream
+    ? await readStream(invocation, request)
+    : await client.call(pb.KVService.range.path, request)
+  const simple = (): Line[] => {
+    const { kvs, count } = pb.decodeRangeResponse(response)
+    if (flags.countOnly) return [String(count)]
+    return pairLines(kvs, flags).filter((_, index) => !flags.printValueOnly || index % 2 === 1)
+  }
+  printResponse(flags, pb.KVService.range, response, { simple })
+}
+
+/** Joins the pieces of a RangeStream call into one encoded RangeResponse. */
+async function readStream(
+  { client, options }: Invocation<unknown>,
+  request: Uint8Array,
+): Promise<Uint8Array> {
+  const pieces: pb.RangeResponse[] = []
+  const { path } = pb.KVService.rangeStream
+  for await (const message of client.stream(path, request, options.callTimeoutMs)) {
+    const { rangeResponse } = pb.decodeRangeStreamResponse(message)
+    if (rangeResponse !== undefined) pieces.push(rangeResponse)
+  }
+  return pb.encodeRangeResponse({ ...pieces.at(-1), kvs: pieces.flatMap(({ kvs }) => kvs) })
+}
+
+export function getRequest(args: RangeArgs, flags: GetFlags): pb.RangeRequestInput {
+  const { limit, keysOnly, countOnly, order, sortBy = 'KEY' } = flags
+  if (keysOnly && countOnly) {
+    throw new UsageError('--keys-only and --count-only cannot be used together')
+  }
+  const [minCreateRevision, maxCreateRevision] = bounds(
+    'create',
+    flags.minCreateRev,
+    flags.maxCreateRev,
+  )
+  const [minModRevision, maxModRevision] = bounds('mod', flags.minModRev, flags.maxModRev)
+  return {
+    ...rangeOf(args, flags),
+    ...{ limit, keysOnly, countOnly },
+    ...{ minCreateRevision, maxCreateRevision, minModRevision, maxModRevision },
+    revision: Math.max(flags.rev ?? 0, 0),
+    sortOrder: pb.RangeRequest_SortOrder[order ?? 'NONE'],
+    sortTarget: pb.RangeRequest_SortTarget[sortBy === 'MODIFY' ? 'MOD' : sortBy],
+    serializable: flags.consistency === 's',
+  }
+}
+
+/** A bound of 0 or less is no bound. */
+function bounds(name: string, min = 0, max = 0): [min: number, max: number] {
+  if (max > 0 && min > max) throw new UsageError(`--min-${name}-rev is above --max-${name}-rev`)
+  return [Math.max(min, 0), Math.max(max, 0)]
+}
+
+export async function del(invocation: Invocation<RangeArgs, DelFlags>): Promise<void> {
+  const { args, flags } = invocation
+  const request = pb.encodeDeleteRangeRequest(delRequest(args, flags))
+  await callAndPrint(invocation, pb.KVService.deleteRange, request, (response) =>
+    delLines(pb.decodeDeleteRangeResponse(response), flags),
+  )
+}
+
+export function delRequest(args: RangeArgs, flags: DelFlags): pb.DeleteRangeRequestInput {
+  return { ...rangeOf(args, flags), prevKv: flags.prevKv }
+}
+
+export function delLines({ deleted, prevKvs }: pb.DeleteRangeResponse, flags: OutputFlags): Line[] {
+  return [String(deleted), ...pairLines(prevKvs, flags)]
+}
+
+export async function compaction({
+  args: [revision],
+  flags: { physical },
+  client,
+}: Invocation<[number], { physical?: boolean }>): Promise<void> {
+  await client.call(pb.KVService.compact.path, pb.encodeCompactionRequest({ revision, physical }))
+  print([`compacted revision ${revision}`])
+}
+
+/** Returns a line for the key and a line for the value of each encoded KeyValue. */
+export function pairLines(
+  records: readonly (Uint8Array | undefined)[],
+  { hex }: OutputFlags,
+): Line[] {
+  return records.flatMap((record): Line[] => {
+    if (record === undefined) return []
+    const { key, value } = decodeKeyValue(record)
+    const pair = [keyToBytes(key), value]
+    return hex
+      ? pair.map((bytes) => Buffer.from(bytes).toString('hex').replaceAll(/../g, '\\x$&'))
+      : pair
+  })
+}

@@ -1,0 +1,51 @@
+/** The `alarm` and `downgrade` commands. */
+
+import type { EtcdClient } from '../../client/etcd-client.ts'
+import * as pb from '../../codec/etcdserverpb.ts'
+import type { Action, Invocation } from '../command-spec.ts'
+import { printResponse } from '../formats/report.ts'
+import { callAndPrint, EMPTY_REQUEST } from './request.ts'
+
+const { alarm } = pb.MaintenanceService
+
+export function listAlarms(invocation: Invocation): Promise<void> {
+  return callAndPrint(invocation, alarm, EMPTY_REQUEST, (response) =>
+    pb.decodeAlarmResponse(response).alarms.map(alarmText),
+  )
+}
+
+export async function disarmAlarms({ client, flags }: Invocation): Promise<void> {
+  const action = pb.AlarmRequest_AlarmAction.DEACTIVATE
+  const alarms: pb.AlarmMember[] = []
+  for (const active of await activeAlarms(client)) {
+    const response = await client.call(alarm.path, pb.encodeAlarmRequest({ ...active, action }))
+    alarms.push(...pb.decodeAlarmResponse(response).alarms)
+  }
+  printResponse(flags, alarm, pb.encodeAlarmResponse({ alarms }), {
+    simple: () => alarms.map(alarmText),
+  })
+}
+
+export async function activeAlarms(client: EtcdClient): Promise<readonly pb.AlarmMember[]> {
+  return pb.decodeAlarmResponse(await client.call(alarm.path, EMPTY_REQUEST)).alarms
+}
+
+export function alarmName(member: pb.AlarmMember): string {
+  return Object.entries(pb.AlarmType).find(([, type]) => type === member.alarm)?.[0] ?? 'UNKNOWN'
+}
+
+function alarmText(member: pb.AlarmMember): string {
+  const id = BigInt(`0x0${member.memberId}`)
+  return `${id === 0n ? '' : `memberID:${id} `}alarm:${alarmName(member)}`
+}
+
+export function downgrade(step: 'validate' | 'enable' | 'cancel'): Action {
+  const { VALIDATE, ENABLE, CANCEL } = pb.DowngradeRequest_DowngradeAction
+  const action = { validate: VALIDATE, enable: ENABLE, cancel: CANCEL }[step]
+  return (invocation: Invocation<[version?: string]>) => {
+    const request = pb.encodeDowngradeRequest({ action, version: invocation.args[0] })
+    return callAndPrint(invocation, pb.MaintenanceService.downgrade, request, (response) => [
+      `Downgrade ${step} success, cluster version ${pb.decodeDowngradeResponse(response).version}`,
+    ])
+  }
+}

@@ -1,0 +1,137 @@
+/** `make-mirror`: copies keys and their later changes to another cluster, without leases. */
+
+import type { Key } from '../../base/key.ts'
+import { EtcdClient } from '../../client/etcd-client.ts'
+import { cancelReasonOf, watchAndResume } from '../../client/watch.ts'
+import * as pb from '../../codec/etcdserverpb.ts'
+import { decodeKeyValue, Event_EventType, type Event } from '../../codec/mvccpb.ts'
+import { clientOptions, type ClientFlags } from '../client-options.ts'
+import type { Invocation } from '../command-spec.ts'
+import { print } from '../output.ts'
+import { keyOfText } from '../raw-text.ts'
+import { UsageError } from '../usage-error.ts'
+import { reportBreak } from '../watch-break.ts'
+import { rangeOf, type Range } from './request.ts'
+
+interface MirrorFlags extends ClientFlags {
+  readonly prefix?: string
+  readonly destPrefix?: string
+  readonly noDestPrefix?: boolean
+  readonly rev?: number
+  readonly maxTxnOps: number
+  readonly destCacert?: string
+  readonly destCert?: string
+  readonly destKey?: string
+  readonly destInsecureTransport: boolean
+  readonly destUser?: string
+  readonly destPassword?: string
+}
+
+const PAGE_KEYS = 1000
+const REPORT_EVERY_MS = 30_000
+
+export async function makeMirror(
+  invocation: Invocation<[destination: string], MirrorFlags>,
+): Promise<void> {
+  const { client: source, flags } = invocation
+  const { prefix = '', destPrefix = '', noDestPrefix, rev = 0 } = flags
+  if (noDestPrefix && destPrefix !== '') {
+    throw new UsageError('--dest-prefix and --no-dest-prefix cannot be used together')
+  }
+  const [from, to] = [keyOfText(prefix), keyOfText(noDestPrefix ? '' : destPrefix || prefix)]
+  const renamed = (key: Key): Key => (to + key.slice(from.length)) as Key
+  const range = rangeOf([prefix], { prefix: true })
+  const destination = await destinationOf(invocation)
+  let copied = 0
+  const reporter = setInterval(() => print([String(copied)]), REPORT_EVERY_MS)
+  try {
+    const copy = async (key: Key, value: Uint8Array): Promise<void> => {
+      await destination.call(
+        pb.KVService.put.path,
+        pb.encodePutRequest({ key: renamed(key), value }),
+      )
+      copied++
+    }
+    const startRevision = rev > 1 ? rev : (await forEachKey(source, range, copy)) + 1
+    for await (const { response } of watchAndResume(
+      source,
+      [{ ...range, startRevision }],
+      reportBreak,
+    )) {
+      if (response.canceled) throw new Error(`the watch was cancelled: ${cancelReasonOf(response)}`)
+      for (const success of transactionsOf(response.events, renamed, flags.maxTxnOps)) {
+        await destination.call(pb.KVService.txn.path, pb.encodeTxnRequest({ success }))
+        copied += success.length
+      }
+    }
+  } finally {
+    clearInterval(reporter)
+    await destination.close()
+  }
+}
+
+async function destinationOf({
+  args,
+  flags,
+  options,
+  input,
+}: Invocation<[destination: string], MirrorFlags>): Promise<EtcdClient> {
+  const own: ClientFlags = {
+    endpoints: args,
+    cacert: flags.destCacert,
+    cert: flags.destCert,
+    key: flags.destKey,
+    insecureTransport: flags.destInsecureTransport,
+    user: flags.destUser,
+    password: flags.destPassword,
+    dialTimeout: flags.dialTimeout,
+    commandTimeout: flags.commandTimeout,
+  }
+  const { endpoints, tls, user } = await clientOptions(own, input, 'Destination Password: ')
+  // The source's token must not reach another cluster.
+  return new EtcdClient({ ...options, endpoints, tls, user, token: undefined })
+}
+
+/** Reads all pages at one revision, and returns that revision. */
+async function forEachKey(
+  client: EtcdClient,
+  range: Range,
+  visit: (key: Key, value: Uint8Array) => Promise<void>,
+): Promise<number> {
+  for (let key = range.key, revision = 0; ;) {
+    const request = pb.encodeRangeRequest({ ...range, key, revision, limit: PAGE_KEYS })
+    const page = pb.decodeRangeResponse(await client.call(pb.KVService.range.path, request))
+    revision ||= page.header?.revision ?? 0
+    for (const record of page.kvs) {
+      const pair = decodeKeyValue(record)
+      await visit(pair.key, pair.value)
+      key = `${pair.key}\0` as Key
+    }
+    if (!page.more) return revision
+  }
+}
+
+/** Groups events into one transaction for each revision, split after `maxOps` operations. */
+function* transactionsOf(
+  events: readonly Event[],
+  renamed: (key: Key) => Key,
+  maxOps: number,
+): Generator<pb.RequestOpInput[]> {
+  let operations: pb.RequestOpInput[] = []
+  let revision = 0
+  for (const { type, kv = new Uint8Array(0) } of events) {
+    const { key, value, modRevision } = decodeKeyValue(kv)
+    if (operations.length > 0 && (modRevision > revision || operations.length === maxOps)) {
+      yield operations
+      operations = []
+    }
+    revision = modRevision
+    operations.push({
+      request:
+        type === Event_EventType.DELETE
+          ? { case: 'requestDeleteRange', value: { key: renamed(key) } }
+          : { case: 'requestPut', value: { key: renamed(key), value } },
+    })
+  }
+  if (operations.length > 0) yield operations
+}

@@ -1,0 +1,105 @@
+/** The `role` commands. */
+
+import { endOfPrefix } from '../../base/key-range.ts'
+import { EMPTY_KEY, ZERO_KEY } from '../../base/key.ts'
+import { Permission_Type, type Permission } from '../../codec/authpb.ts'
+import * as pb from '../../codec/etcdserverpb.ts'
+import type { Invocation } from '../command-spec.ts'
+import { textOfKey } from '../raw-text.ts'
+import { UsageError } from '../usage-error.ts'
+import {
+  callAndPrint,
+  EMPTY_REQUEST,
+  rangeOf,
+  type Range,
+  type RangeArgs,
+  type RangeFlags,
+} from './request.ts'
+
+const auth = pb.AuthService
+const { READ, WRITE, READWRITE } = Permission_Type
+/** The role root may do everything without any permission. */
+const EVERYTHING: Permission = { permType: READWRITE, key: EMPTY_KEY, rangeEnd: ZERO_KEY }
+
+export function add(invocation: Invocation<[role: string]>): Promise<void> {
+  const [name] = invocation.args
+  const request = pb.encodeAuthRoleAddRequest({ name })
+  return callAndPrint(invocation, auth.roleAdd, request, `Role ${name} created`)
+}
+
+export function remove(invocation: Invocation<[role: string]>): Promise<void> {
+  const [role] = invocation.args
+  const request = pb.encodeAuthRoleDeleteRequest({ role })
+  return callAndPrint(invocation, auth.roleDelete, request, `Role ${role} deleted`)
+}
+
+export function list(invocation: Invocation): Promise<void> {
+  return callAndPrint(
+    invocation,
+    auth.roleList,
+    EMPTY_REQUEST,
+    (response) => pb.decodeAuthRoleListResponse(response).roles,
+  )
+}
+
+export function get(invocation: Invocation<[role: string]>): Promise<void> {
+  const [role] = invocation.args
+  return callAndPrint(
+    invocation,
+    auth.roleGet,
+    pb.encodeAuthRoleGetRequest({ role }),
+    (response) => {
+      const { perm } = pb.decodeAuthRoleGetResponse(response)
+      const permissions = role === 'root' && perm.length === 0 ? [EVERYTHING] : perm
+      const allowing = (type: Permission_Type): string[] =>
+        permissions
+          .filter(({ permType }) => permType === type || permType === READWRITE)
+          .map(permissionLine)
+      return [`Role ${role}`, 'KV Read:', ...allowing(READ), 'KV Write:', ...allowing(WRITE)]
+    },
+  )
+}
+
+function permissionLine({ key, rangeEnd }: Permission): string {
+  const start = textOfKey(key)
+  if (rangeEnd === '') return `\t${start}`
+  const isPrefix = key !== '' && (endOfPrefix(key) ?? ZERO_KEY) === rangeEnd
+  return `\t${rangeText(start, rangeEnd)}${isPrefix ? ` (prefix ${start})` : ''}`
+}
+
+function rangeText(start: string, end: Range['rangeEnd']): string {
+  return `[${start}, ${end === ZERO_KEY ? '<open ended>' : `${textOfKey(end)})`}`
+}
+
+export function grantPermission(
+  invocation: Invocation<[role: string, type: string, ...RangeArgs], RangeFlags>,
+): Promise<void> {
+  const [name, type, ...range] = invocation.args
+  const permType = Object.entries(Permission_Type).find(([known]) => known === type)?.[1]
+  if (permType === undefined)
+    throw new UsageError('the permission must be read, write or readwrite')
+  const perm = { permType, ...permissionRange(range, invocation.flags) }
+  const request = pb.encodeAuthRoleGrantPermissionRequest({ name, perm })
+  return callAndPrint(invocation, auth.roleGrantPermission, request, `Role ${name} updated`)
+}
+
+export function revokePermission(
+  invocation: Invocation<[role: string, ...RangeArgs], RangeFlags>,
+): Promise<void> {
+  const [role, start, end] = invocation.args
+  const range = permissionRange([start, end], invocation.flags)
+  const request = pb.encodeAuthRoleRevokePermissionRequest({ role, ...range })
+  const keys = range.rangeEnd === '' ? `key ${start}` : `range ${rangeText(start, range.rangeEnd)}`
+  return callAndPrint(
+    invocation,
+    auth.roleRevokePermission,
+    request,
+    `Permission of ${keys} is revoked from role ${role}`,
+  )
+}
+
+/** As in etcdctl, an empty key stands for the key 0x00, and a range end after it is ignored. */
+function permissionRange(args: RangeArgs, flags: RangeFlags): Range {
+  if (args[0] !== '') return rangeOf(args, flags)
+  return { ...rangeOf([''], flags), key: ZERO_KEY }
+}

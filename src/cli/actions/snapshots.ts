@@ -1,0 +1,102 @@
+/** `snapshot save` and `snapshot status`. */
+
+import { createWriteStream } from 'node:fs'
+import { rename, rm } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { crc32c } from '../../base/crc32c.ts'
+import { reasonOf } from '../../base/reason.ts'
+import { DatabaseReader } from '../../bbolt/database-reader.ts'
+import { decodeSnapshotResponse, MaintenanceService } from '../../codec/etcdserverpb.ts'
+import { decodeKeyValue } from '../../codec/mvccpb.ts'
+import { REVISION_BYTES } from '../../mvcc/revision.ts'
+import { SnapshotFile } from '../../server/etcd-files/snapshot-file.ts'
+import { RoomWatch } from '../../storage/disk-room.ts'
+import type { Invocation } from '../command-spec.ts'
+import { fieldLines } from '../formats/fields.ts'
+import { printReport } from '../formats/report.ts'
+import { print, sizeText } from '../output.ts'
+import { textOfBytes } from '../raw-text.ts'
+import { UsageError } from '../usage-error.ts'
+import { EMPTY_REQUEST } from './request.ts'
+
+const HEADINGS = ['HASH', 'REVISION', 'TOTAL KEYS', 'TOTAL SIZE', 'VERSION']
+
+/** The file gets its name only after its hash has been verified. */
+export async function save({
+  args: [path],
+  client,
+  options,
+  command,
+}: Invocation<[file: string]>): Promise<void> {
+  if (options.endpoints.length !== 1) {
+    throw new UsageError('a snapshot comes from one server; name exactly one in --endpoints')
+  }
+  const hasLimit = command.getOptionValueSource('commandTimeout') !== 'default'
+  const timeoutMs = hasLimit ? options.callTimeoutMs : undefined
+  const partial = `${path}.part`
+  let version = ''
+  async function* blobs(): AsyncGenerator<Uint8Array> {
+    const room = new RoomWatch(dirname(path))
+    const { snapshot } = MaintenanceService
+    for await (const message of client.stream(snapshot.path, EMPTY_REQUEST, timeoutMs)) {
+      const response = decodeSnapshotResponse(message)
+      version ||= response.version
+      await room.onWrite(response.blob.length, response.remainingBytes)
+      yield response.blob
+    }
+  }
+  try {
+    await pipeline(blobs(), createWriteStream(partial, { mode: 0o600, flush: true }))
+    const problem = withSnapshot(partial, (file) => file.findHashProblem())
+    if (problem !== undefined) throw new Error(`cannot save ${path}: ${problem}`)
+    await rename(partial, path)
+  } finally {
+    await rm(partial, { force: true })
+  }
+  print([`Snapshot saved at ${path}`, ...(version === '' ? [] : [`Server version ${version}`])])
+}
+
+export async function status({ args: [path], flags }: Invocation<[file: string]>): Promise<void> {
+  const summary = withSnapshot(path, (file) => summarize(new DatabaseReader(file)))
+  const { hash, revision, totalKey, totalSize, version } = summary
+  const row = [hash.toString(16), String(revision), String(totalKey), sizeText(totalSize), version]
+  printReport(flags, {
+    table: { headings: HEADINGS, rows: [row] },
+    json: () => summary,
+    fields: () => fieldLines('SnapshotStatus', summary, false),
+  })
+}
+
+/** Computes etcdutl's figures. The hash covers every bucket's name, keys and values. */
+function summarize(database: DatabaseReader) {
+  const liveKeys = new Set<string>()
+  let [hash, revision, version] = [0, 0n, '']
+  for (const bucket of database.bucketNames) {
+    hash = crc32c(Buffer.from(bucket, 'latin1'), hash)
+    for (const records of database.records(bucket)) {
+      for (const { key, value } of records) {
+        hash = crc32c(value, crc32c(key, hash))
+        if (bucket === 'meta' && textOfBytes(key) === 'storageVersion') version = textOfBytes(value)
+        if (bucket !== 'key') continue
+        revision = Buffer.from(key).readBigInt64BE()
+        // A tombstone has a mark after its revision.
+        liveKeys[key.length > REVISION_BYTES ? 'delete' : 'add'](decodeKeyValue(value).key)
+      }
+    }
+  }
+  const totalSize = database.meta.pageCount * database.meta.pageBytes
+  return { hash: hash >>> 0, revision, totalKey: liveKeys.size, totalSize, version }
+}
+
+function withSnapshot<Result>(path: string, read: (file: SnapshotFile) => Result): Result {
+  let file: SnapshotFile | undefined
+  try {
+    file = new SnapshotFile(path)
+    return read(file)
+  } catch (error) {
+    throw new Error(`cannot read ${path}: ${reasonOf(error)}`, { cause: error })
+  } finally {
+    file?.close()
+  }
+}

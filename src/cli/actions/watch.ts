@@ -1,0 +1,153 @@
+/** `watch`: prints events until it is interrupted. */
+
+import type { ClientCall } from '../../client/client-call.ts'
+import { cancelReasonOf, watchAndResume } from '../../client/watch.ts'
+import { reasonOf } from '../../base/reason.ts'
+import * as pb from '../../codec/etcdserverpb.ts'
+import { decodeKeyValue, Event_EventType, type Event } from '../../codec/mvccpb.ts'
+import { bareCommandOf } from '../command-builder.ts'
+import type { Invocation, OutputFlags } from '../command-spec.ts'
+import { parseFlags } from '../flag-forms.ts'
+import { quote, splitWords } from '../formats/go-text.ts'
+import { printResponse } from '../formats/report.ts'
+import { print, warn } from '../output.ts'
+import { textOfBytes, textOfKey } from '../raw-text.ts'
+import { KEY_COMMANDS } from '../tables/keys.ts'
+import { UsageError } from '../usage-error.ts'
+import { reportBreak } from '../watch-break.ts'
+import { pairLines } from './keys.ts'
+import { runProgram } from './program.ts'
+import { rangeOf, type RangeFlags } from './request.ts'
+
+interface WatchFlags extends RangeFlags {
+  readonly rev?: number
+  readonly prevKv?: boolean
+  readonly progressNotify?: boolean
+  readonly interactive?: boolean
+}
+
+interface Watch {
+  readonly request: pb.WatchCreateRequestInput
+  /** Runs for each event, unless it is empty. */
+  readonly program: readonly string[]
+}
+
+const PROGRESS_REQUEST = pb.encodeWatchRequest({
+  requestUnion: { case: 'progressRequest', value: {} },
+})
+
+export async function watch(invocation: Invocation<unknown, WatchFlags>): Promise<void> {
+  const { command, flags, afterDashes } = invocation
+  if (flags.interactive) return watchInteractively(invocation)
+  throw new Error(await follow(invocation, watchOf(command.args, afterDashes, flags)))
+}
+
+/** `words` are all arguments, including those after `--`. */
+function watchOf(
+  words: readonly string[],
+  afterDashes: readonly string[] | undefined,
+  flags: WatchFlags,
+): Watch {
+  if (afterDashes?.length === 0) throw new UsageError('a program must follow --')
+  const { ETCDCTL_WATCH_KEY: key = '', ETCDCTL_WATCH_RANGE_END: end = '' } = process.env
+  if (key === '' && end !== '') {
+    throw new UsageError('ETCDCTL_WATCH_RANGE_END is set without ETCDCTL_WATCH_KEY')
+  }
+  const given = words.slice(0, words.length - (afterDashes?.length ?? 0))
+  if (key !== '' && given.length > 0) {
+    throw new UsageError('both a key and ETCDCTL_WATCH_KEY are set; remove one of them')
+  }
+  const named = key === '' ? given : [key, ...(end === '' ? [] : [end])]
+  // Without a key before it, `--` protects a key that starts with a dash.
+  const [range, program] = named.length === 0 ? [words, []] : [named, afterDashes ?? []]
+  if (range[0] === undefined) throw new UsageError('the key to watch is missing')
+  if (range.length > 2) throw new UsageError('too many arguments; put -- before a program')
+  const { rev: startRevision, prevKv, progressNotify } = flags
+  return {
+    request: { ...rangeOf([range[0], range[1]], flags), startRevision, prevKv, progressNotify },
+    program,
+  }
+}
+
+/** Prints the responses of one watch. If the server cancels it, returns a message that says why. */
+async function follow(
+  { client, flags }: Invocation<unknown>,
+  { request, program }: Watch,
+  onCreated?: (call: ClientCall) => void,
+): Promise<string> {
+  for await (const { response, call } of watchAndResume(client, [request], reportBreak)) {
+    const { created, canceled, events, header } = response
+    if (created) onCreated?.(call)
+    if (created && !canceled) continue
+    if (!canceled && events.length === 0) print([`progress notify: ${header?.revision ?? 0}`])
+    printEvents(response, flags)
+    if (canceled) return `the watch was cancelled: ${cancelReasonOf(response)}`
+    if (program.length === 0) continue
+    for (const event of events) await runForEvent(program, event, header?.revision ?? 0)
+  }
+  return 'the server closed the watch'
+}
+
+function printEvents(response: pb.WatchResponse, flags: OutputFlags): void {
+  const { header, events, canceled, compactRevision, created } = response
+  // Go's client reports a refused watch without the server's response.
+  const shown = created ? { canceled } : { header, events, canceled, compactRevision }
+  printResponse(flags, pb.WatchService.watch, pb.encodeWatchResponse(shown), {
+    simple: () => events.flatMap((one) => [typeOf(one), ...pairLines([one.prevKv, one.kv], flags)]),
+  })
+}
+
+async function runForEvent(
+  program: readonly string[],
+  event: Event,
+  revision: number,
+): Promise<void> {
+  const { key, value } = decodeKeyValue(event.kv ?? new Uint8Array(0))
+  const code = await runProgram(program, {
+    ETCD_WATCH_REVISION: String(revision),
+    ETCD_WATCH_EVENT_TYPE: quote(typeOf(event)),
+    ETCD_WATCH_KEY: quote(textOfKey(key)),
+    ETCD_WATCH_VALUE: quote(textOfBytes(value)),
+  })
+  if (code !== 0) throw new Error(`${program[0]} exited with code ${code}`)
+}
+
+function typeOf({ type }: Event): string {
+  return type === Event_EventType.DELETE ? 'DELETE' : 'PUT'
+}
+
+/** Starts a watch for each `watch` line. As in etcdctl, the end of the input is an error. */
+function watchInteractively(invocation: Invocation<unknown>): Promise<never> {
+  const calls = new Map<Watch, ClientCall>()
+  return new Promise((_, fail) => {
+    const start = (words: readonly string[]): Promise<void> => {
+      const command = bareCommandOf('watch', KEY_COMMANDS.watch).helpOption(false)
+      const afterDashes = parseFlags(command, words)
+      const one = watchOf(command.args, afterDashes, command.opts())
+      return new Promise((created) => {
+        const following = follow(invocation, one, (call) => created(void calls.set(one, call)))
+        following
+          .then(warn, fail)
+          .finally(() => calls.delete(one))
+          .catch(fail)
+      })
+    }
+    const readCommands = async (): Promise<never> => {
+      for (;;) {
+        const line = await invocation.input.line()
+        if (!line.endsWith('\n')) throw new Error('standard input was closed')
+        const [name, ...words] = splitWords(line)
+        try {
+          if (name === 'watch') await start(words)
+          else if (name === 'progress')
+            for (const call of calls.values()) call.send(PROGRESS_REQUEST)
+          else throw new UsageError('enter "watch <key>" or "progress"')
+        } catch (error) {
+          if (!(error instanceof UsageError)) throw error
+          warn(`Invalid command: ${reasonOf(error)}`)
+        }
+      }
+    }
+    readCommands().catch(fail)
+  })
+}

@@ -1,0 +1,107 @@
+/** Turns the connection flags into the options of a client. */
+
+import type { DialTls } from '../client/dial.ts'
+import type { ClientOptions } from '../client/etcd-client.ts'
+import { DEFAULT_KEEPALIVE } from '../client/keepalive.ts'
+import { Input } from './input.ts'
+import { warn } from './output.ts'
+import { UsageError } from './usage-error.ts'
+
+export interface ClientFlags {
+  readonly endpoints: readonly string[]
+  readonly discoverySrv?: string
+  readonly discoverySrvName?: string
+  readonly insecureDiscovery?: boolean
+  readonly cacert?: string | undefined
+  readonly cert?: string | undefined
+  readonly key?: string | undefined
+  readonly insecureTransport?: boolean
+  readonly insecureSkipTlsVerify?: boolean
+  readonly user?: string | undefined
+  readonly password?: string | undefined
+  readonly authJwtToken?: string
+  readonly dialTimeout: number
+  readonly commandTimeout: number
+  readonly keepaliveTime?: number
+  readonly keepaliveTimeout?: number
+  readonly maxRequestBytes?: number
+  readonly maxRecvBytes?: number
+  readonly debug?: boolean
+}
+
+/** For commands that call no server. */
+export const OFFLINE: ClientOptions = {
+  endpoints: [],
+  tls: undefined,
+  user: undefined,
+  dialTimeoutMs: 0,
+  callTimeoutMs: 0,
+}
+
+/** Prompts for the password if the flags name a user without one. */
+export async function clientOptions(
+  flags: ClientFlags,
+  input = new Input(),
+  prompt = 'Password: ',
+): Promise<ClientOptions> {
+  const { authJwtToken: token = '', keepaliveTime = 0 } = flags
+  return {
+    endpoints: await endpointsOf(flags),
+    tls: await tlsOf(flags),
+    ...(token === '' ? { user: await loginOf(flags, input, prompt) } : { user: undefined, token }),
+    dialTimeoutMs: flags.dialTimeout,
+    callTimeoutMs: flags.commandTimeout,
+    keepalive: {
+      // gRPC for Go never pings more often either: servers disconnect a client that does.
+      intervalMs: Math.max(keepaliveTime, DEFAULT_KEEPALIVE.intervalMs),
+      timeoutMs: flags.keepaliveTimeout ?? DEFAULT_KEEPALIVE.timeoutMs,
+    },
+    limits: { sendBytes: flags.maxRequestBytes ?? 0, receiveBytes: flags.maxRecvBytes ?? 0 },
+    ...(flags.debug === true && { trace: (event: string) => warn(`debug: ${event}`) }),
+  }
+}
+
+async function endpointsOf(flags: ClientFlags): Promise<readonly string[]> {
+  const { discoverySrv = '', discoverySrvName = '', insecureDiscovery = true } = flags
+  if (discoverySrv === '') return flags.endpoints
+  const { discoverEndpoints } = await import('./srv-endpoints.ts')
+  return discoverEndpoints(discoverySrv, discoverySrvName, insecureDiscovery)
+}
+
+async function tlsOf(flags: ClientFlags): Promise<DialTls | undefined> {
+  const { cacert = '', cert = '', key = '', discoverySrv = '' } = flags
+  if ((cert === '') !== (key === '')) throw new UsageError('--cert and --key must be used together')
+  // DNS answers are not authenticated, so the certificate must be valid for the domain itself.
+  const checksDomain = discoverySrv !== '' && flags.insecureDiscovery === false
+  const tls = {
+    rejectUnauthorized: flags.insecureSkipTlsVerify !== true,
+    ...(checksDomain && { servername: discoverySrv }),
+  }
+  if (cacert === '' && cert === '') {
+    const isPlain = tls.rejectUnauthorized && !checksDomain && flags.insecureTransport !== false
+    return isPlain ? undefined : tls
+  }
+  const { clientContext } = await import('../client/client-tls.ts')
+  return { ...tls, secureContext: clientContext(cacert, cert, key) }
+}
+
+async function loginOf(
+  { user = '', password = '' }: ClientFlags,
+  input: Input,
+  prompt: string,
+): Promise<ClientOptions['user']> {
+  if (user === '') return undefined
+  if (password !== '') return { name: user, password }
+  const [name, given] = splitLogin(user)
+  const secret = given ?? (await input.password(prompt))
+  if (secret === undefined) {
+    throw new UsageError('the password is missing: use --user name:password, or --password')
+  }
+  // As in etcdctl, an empty password means no login: a client certificate may name the user.
+  return secret === '' ? undefined : { name, password: secret }
+}
+
+export function splitLogin(text: string): [name: string, password?: string] {
+  const colon = text.indexOf(':')
+  return colon < 0 ? [text] : [text.slice(0, colon), text.slice(colon + 1)]
+}

@@ -1,0 +1,86 @@
+/**
+ * The types of the command tables. A table is plain data, so help, completion and the manual can
+ * read it without loading any command's code.
+ */
+
+import type { Command } from 'commander'
+import type { ClientOptions, EtcdClient } from '../client/etcd-client.ts'
+import type { Input } from './input.ts'
+
+export const FORMATS = ['simple', 'json', 'table', 'fields', 'protobuf'] as const
+export type Format = (typeof FORMATS)[number]
+
+/** The sort of thing that an argument or a flag's value names. */
+export type ValueKind =
+  'key' | 'lease' | 'member' | 'user' | 'role' | 'endpoint' | 'file' | 'folder' | 'program'
+
+export interface ValueSpec {
+  /** In commander's syntax: `<key>`, `[value]`, `[args...]`, `-i, --interactive`, `--rev <n>`. */
+  readonly syntax: string
+  readonly help: string
+  readonly kind?: ValueKind
+  readonly choices?: readonly string[]
+  /** Throws an InvalidArgumentError. `earlier` is the value so far, for a repeated flag. */
+  readonly parse?: (text: string, earlier: never) => unknown
+}
+
+export interface FlagSpec extends ValueSpec {
+  readonly default?: unknown
+  /** Replaces `default` in the help. */
+  readonly shownDefault?: string
+  readonly isRequired?: boolean
+}
+
+interface Described {
+  /** One line for lists of commands: an imperative without a full stop. */
+  readonly summary: string
+  /** Follows the summary in the command's own help. Indented lines are not wrapped. */
+  readonly details?: string
+  /** Marks a command that etcdctl lacks: it has no abbreviations, and a flag beats its variable. */
+  readonly isExtension?: boolean
+}
+
+export interface CommandSpec extends Described {
+  readonly args?: readonly ValueSpec[]
+  readonly flags?: readonly FlagSpec[]
+  /** The values of `--write-out`. Without them, the command accepts any and ignores it. */
+  readonly formats?: readonly Format[]
+  /** etcdctl ignores surplus arguments of this command, so they only cause a warning. */
+  readonly ignoresExtraArgs?: boolean
+  /** The command calls no server: it accepts the connection flags and ignores them. */
+  readonly isOffline?: boolean
+  readonly load: () => Promise<Action>
+}
+
+export interface GroupSpec extends Described {
+  readonly subcommands: CommandTable
+}
+
+/** A command that declares and parses its own flags, with `clientCommand`. */
+export interface StandaloneSpec extends Described {
+  readonly loadStandalone: () => Promise<(words: readonly string[]) => Promise<number>>
+}
+
+export type CommandEntry = CommandSpec | GroupSpec | StandaloneSpec
+export type CommandTable = Readonly<Record<string, CommandEntry>>
+
+export interface OutputFlags {
+  readonly writeOut: Format
+  readonly hex?: boolean
+}
+
+/** One run of a command. `Args` and `Flags` are the results of the parsers in its table. */
+export interface Invocation<Args = readonly [], Flags = object> {
+  readonly args: Args
+  readonly flags: Flags & OutputFlags
+  /** The words after `--`, which `args` includes too; undefined without `--`. */
+  readonly afterDashes: readonly string[] | undefined
+  readonly command: Command
+  readonly options: ClientOptions
+  /** Connects on its first call, and is closed when the action returns. */
+  readonly client: EtcdClient
+  readonly input: Input
+}
+
+/** Resolves with the exit code, or with nothing for 0. An error's message is shown to the user. */
+export type Action = (invocation: Invocation<never, never>) => Promise<number | void>

@@ -1,0 +1,41 @@
+/** All commands, by the sections in which help and the manual list them. */
+
+import type { CommandEntry, CommandTable } from './command-spec.ts'
+import { AUTH_COMMANDS } from './tables/auth.ts'
+import { CLUSTER_COMMANDS } from './tables/cluster.ts'
+import { COORDINATION_COMMANDS } from './tables/coordination.ts'
+import { DATA_COMMANDS } from './tables/data.ts'
+import { KEY_COMMANDS } from './tables/keys.ts'
+import { TOOL_COMMANDS } from './tables/tools.ts'
+
+export const SECTIONS: Readonly<Record<string, CommandTable>> = {
+  Keys: KEY_COMMANDS,
+  Coordination: COORDINATION_COMMANDS,
+  Cluster: CLUSTER_COMMANDS,
+  Access: AUTH_COMMANDS,
+  Data: DATA_COMMANDS,
+  Other: TOOL_COMMANDS,
+}
+
+export const COMMANDS: CommandTable = Object.fromEntries(
+  Object.values(SECTIONS).flatMap((table) => Object.entries(table)),
+)
+
+/** The end of `quorate --help`. */
+export function commandList(): string {
+  const sections = Object.entries(SECTIONS).map(([title, table]) => {
+    const rows = Object.entries(table).map(
+      ([name, { summary }]) => `    ${name.padEnd(13)}${summary}`,
+    )
+    return `  ${title}\n${rows.join('\n')}\n`
+  })
+  return `\nCommands, with the flags of etcdctl; each has its own --help:\n${sections.join('')}`
+}
+
+/** Lists every command and subcommand by its full name, such as `lease grant`. */
+export function allCommands(table = COMMANDS, prefix = ''): [name: string, CommandEntry][] {
+  return Object.entries(table).flatMap(([name, entry]): [string, CommandEntry][] => [
+    [prefix + name, entry],
+    ...('subcommands' in entry ? allCommands(entry.subcommands, `${prefix}${name} `) : []),
+  ])
+}

@@ -1,0 +1,90 @@
+/** Finds a command in the tables and runs it. */
+
+import { Command, CommanderError } from 'commander'
+import { EtcdClient } from '../client/etcd-client.ts'
+import { visible } from '../config/texts.ts'
+import { exitCodeOf } from './client-command.ts'
+import { clientOptions, OFFLINE } from './client-options.ts'
+import { commandOf, groupOf } from './command-builder.ts'
+import { splitCommand } from './command-name.ts'
+import type { CommandEntry, CommandSpec, CommandTable, GroupSpec } from './command-spec.ts'
+import { COMMANDS } from './command-table.ts'
+import { parseFlags } from './flag-forms.ts'
+import { Input } from './input.ts'
+import { warn } from './output.ts'
+import { withRawBytes } from './raw-text.ts'
+
+/** Other servers are started with these words. */
+const START_WORDS = 'agent daemon dev etcd listen run serve server start up'.split(' ')
+
+/** Returns the exit code, or undefined if `words` name no command. */
+export async function dispatch(words: readonly string[]): Promise<number | undefined> {
+  const { name, rest } = splitCommand(withRawBytes(words), Object.keys(COMMANDS))
+  if (name === undefined) return undefined
+  const found = lookUp(COMMANDS, name)
+  if (found !== undefined) return run(...found, rest)
+  warn(`there is no command ${visible(name)}; ${hintFor(name)}`)
+  return 2
+}
+
+/** As in etcdctl, a prefix that fits only one name is enough: `compact`, `mem list`. */
+function lookUp(table: CommandTable, word: string): [string, CommandEntry] | undefined {
+  const entries = Object.entries(table)
+  const longer = entries.filter(([name, entry]) => !entry.isExtension && name.startsWith(word))
+  return entries.find(([name]) => name === word) ?? (longer.length === 1 ? longer[0] : undefined)
+}
+
+async function run(name: string, entry: CommandEntry, words: readonly string[]): Promise<number> {
+  if ('subcommands' in entry) return runGroup(name, entry, words)
+  if ('loadStandalone' in entry) return (await entry.loadStandalone())(words)
+  return runAction(name, entry, words)
+}
+
+async function runGroup(name: string, group: GroupSpec, words: readonly string[]): Promise<number> {
+  const { subcommands } = group
+  const { name: word, rest } = splitCommand(words, Object.keys(subcommands))
+  if (word === undefined) {
+    groupOf(name, group).outputHelp()
+    return 0
+  }
+  const found = lookUp(subcommands, word)
+  if (found !== undefined) return run(`${name} ${found[0]}`, found[1], rest)
+  const known = Object.keys(subcommands).join(', ')
+  warn(`there is no command ${name} ${visible(word)}; use one of ${known}`)
+  return 2
+}
+
+function runAction(name: string, spec: CommandSpec, words: readonly string[]): Promise<number> {
+  const command = commandOf(name, spec)
+  return exitCodeOf(command, async () => {
+    const afterDashes = parseFlags(command, words, { rejectsConflicts: !spec.isExtension })
+    const { args = [] } = spec
+    const extra = args.at(-1)?.syntax.includes('...') ? [] : command.args.slice(args.length)
+    if (extra.length > 0) warn(`quorate: ignoring extra arguments: ${visible(extra.join(' '))}`)
+    const input = new Input()
+    const options = spec.isOffline ? OFFLINE : await clientOptions(command.opts(), input)
+    const client = new EtcdClient(options)
+    const parsed = { args: command.processedArgs as never, flags: command.opts<never>() }
+    try {
+      const action = await spec.load()
+      return (await action({ ...parsed, afterDashes, command, options, client, input })) ?? 0
+    } finally {
+      await client.close()
+    }
+  })
+}
+
+function hintFor(name: string): string {
+  if (START_WORDS.includes(name.toLowerCase())) return '"quorate" alone starts the server'
+  if (/^\d+$/.test(name)) return `did you mean --port ${name}?`
+  const program = new Command().exitOverride().configureOutput({ writeErr: () => undefined })
+  for (const known of Object.keys(COMMANDS)) program.command(known)
+  try {
+    program.parse([name], { from: 'user' })
+  } catch (error) {
+    if (!(error instanceof CommanderError)) throw error
+    const [, nearest] = /Did you mean (?:one of )?([a-z-]+)/.exec(error.message) ?? []
+    if (nearest !== undefined) return `did you mean ${nearest}?`
+  }
+  return 'see --help'
+}

@@ -1,0 +1,135 @@
+/** The commands for authentication, users and roles. */
+
+import type { CommandTable, FlagSpec, ValueSpec } from '../command-spec.ts'
+import { BASIC, KEY, RANGE_END, RANGE_FLAGS, WITH_FIELDS } from './shared.ts'
+
+const users = () => import('../actions/users.ts')
+const roles = () => import('../actions/roles.ts')
+
+const USER: ValueSpec = { syntax: '<user>', help: 'name of the user', kind: 'user' }
+const ROLE: ValueSpec = { syntax: '<role>', help: 'name of the role', kind: 'role' }
+const PERMISSION: ValueSpec = {
+  syntax: '<type>',
+  help: 'the access to grant',
+  choices: ['read', 'write', 'readwrite'],
+}
+const INTERACTIVE: FlagSpec = {
+  syntax: '--interactive',
+  help: 'prompt for the password twice; with =false, read it once from standard input',
+  default: true,
+}
+
+export const AUTH_COMMANDS: CommandTable = {
+  auth: {
+    summary: 'Turn authentication on or off',
+    subcommands: {
+      enable: {
+        summary: 'Require clients to log in',
+        details: 'The user root must exist. It is granted the role root if it lacks it.',
+        load: async () => (await users()).enableAuth,
+      },
+      disable: {
+        summary: 'Stop requiring clients to log in',
+        load: async () => (await users()).disableAuth,
+      },
+      status: {
+        summary: 'Print whether authentication is on',
+        formats: BASIC,
+        load: async () => (await users()).authStatus,
+      },
+    },
+  },
+  user: {
+    summary: 'Manage users',
+    subcommands: {
+      add: {
+        summary: 'Create a user',
+        args: [{ syntax: '<user>', help: 'a name, or name:password' }],
+        flags: [
+          INTERACTIVE,
+          { syntax: '--new-user-password <text>', help: 'password of the new user' },
+          { syntax: '--no-password', help: 'allow logins by client certificate only' },
+        ],
+        formats: WITH_FIELDS,
+        load: async () => (await users()).add,
+      },
+      delete: {
+        summary: 'Delete a user',
+        args: [USER],
+        formats: WITH_FIELDS,
+        load: async () => (await users()).remove,
+      },
+      get: {
+        summary: "Print a user's roles",
+        args: [USER],
+        flags: [{ syntax: '--detail', help: 'print the permissions of each role' }],
+        formats: WITH_FIELDS,
+        load: async () => (await users()).get,
+      },
+      list: { summary: 'List all users', formats: BASIC, load: async () => (await users()).list },
+      passwd: {
+        summary: "Change a user's password",
+        args: [USER],
+        flags: [INTERACTIVE],
+        formats: WITH_FIELDS,
+        load: async () => (await users()).changePassword,
+      },
+      'grant-role': {
+        summary: 'Give a role to a user',
+        args: [USER, ROLE],
+        formats: WITH_FIELDS,
+        load: async () => (await users()).grantRole,
+      },
+      'revoke-role': {
+        summary: 'Take a role from a user',
+        args: [USER, ROLE],
+        formats: WITH_FIELDS,
+        load: async () => (await users()).revokeRole,
+      },
+    },
+  },
+  role: {
+    summary: 'Manage roles and their permissions',
+    subcommands: {
+      add: {
+        summary: 'Create a role',
+        args: [{ syntax: '<role>', help: 'name of the new role' }],
+        formats: WITH_FIELDS,
+        load: async () => (await roles()).add,
+      },
+      delete: {
+        summary: 'Delete a role',
+        args: [ROLE],
+        formats: WITH_FIELDS,
+        load: async () => (await roles()).remove,
+      },
+      get: {
+        summary: "Print a role's permissions",
+        args: [ROLE],
+        formats: WITH_FIELDS,
+        load: async () => (await roles()).get,
+      },
+      list: {
+        summary: 'List all roles',
+        formats: WITH_FIELDS,
+        load: async () => (await roles()).list,
+      },
+      'grant-permission': {
+        summary: 'Give a role access to a key or a range',
+        args: [ROLE, { ...PERMISSION, parse: (text) => text.toUpperCase() }, KEY, RANGE_END],
+        flags: RANGE_FLAGS,
+        formats: WITH_FIELDS,
+        ignoresExtraArgs: true,
+        load: async () => (await roles()).grantPermission,
+      },
+      'revoke-permission': {
+        summary: "Remove a role's access to a key or a range",
+        args: [ROLE, KEY, RANGE_END],
+        flags: RANGE_FLAGS,
+        formats: WITH_FIELDS,
+        ignoresExtraArgs: true,
+        load: async () => (await roles()).revokePermission,
+      },
+    },
+  },
+}

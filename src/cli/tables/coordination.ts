@@ -1,0 +1,90 @@
+/** The commands for leases, locks, elections and services. */
+
+import type { CommandTable, ValueSpec } from '../command-spec.ts'
+import { parseDecimal, parseInt64, parseLeaseId } from '../value-parsers.ts'
+import { WITH_FIELDS } from './shared.ts'
+
+const leases = () => import('../actions/leases.ts')
+const locks = () => import('../actions/locks.ts')
+
+const LEASE: ValueSpec = {
+  syntax: '<id>',
+  help: 'lease ID in hexadecimal',
+  kind: 'lease',
+  parse: parseLeaseId,
+}
+
+export const COORDINATION_COMMANDS: CommandTable = {
+  lease: {
+    summary: 'Manage leases, which delete their keys when they expire',
+    subcommands: {
+      grant: {
+        summary: 'Create a lease',
+        args: [{ syntax: '<ttl>', help: 'time to live in seconds', parse: parseDecimal }],
+        formats: WITH_FIELDS,
+        load: async () => (await leases()).grant,
+      },
+      revoke: {
+        summary: 'End a lease and delete its keys',
+        args: [LEASE],
+        formats: ['simple', 'json', 'fields'],
+        load: async () => (await leases()).revoke,
+      },
+      timetolive: {
+        summary: 'Print the remaining time of a lease',
+        args: [LEASE],
+        flags: [{ syntax: '--keys', help: 'print its keys too' }],
+        formats: WITH_FIELDS,
+        load: async () => (await leases()).timeToLive,
+      },
+      list: {
+        summary: 'List all leases',
+        formats: WITH_FIELDS,
+        ignoresExtraArgs: true,
+        load: async () => (await leases()).list,
+      },
+      'keep-alive': {
+        summary: 'Renew a lease until interrupted',
+        args: [LEASE],
+        flags: [{ syntax: '--once', help: 'renew it once and exit' }],
+        formats: WITH_FIELDS,
+        load: async () => (await leases()).keepAlive,
+      },
+    },
+  },
+  lock: {
+    summary: 'Hold a lock until interrupted, or while a program runs',
+    details:
+      'The program gets ETCD_LOCK_KEY and ETCD_LOCK_REV in its environment, and its exit code ' +
+      'becomes the exit code of this command. Put -- before a program that has flags.',
+    args: [
+      { syntax: '<name>', help: 'name of the lock', kind: 'key' },
+      { syntax: '[program...]', help: 'a program and its arguments', kind: 'program' },
+    ],
+    flags: [
+      {
+        syntax: '--ttl <seconds>',
+        help: 'how long the lock outlives a crash of this command',
+        parse: parseInt64,
+        default: 10,
+      },
+    ],
+    formats: WITH_FIELDS,
+    load: async () => (await locks()).lock,
+  },
+  elect: {
+    summary: 'Campaign in an election, or follow its leaders',
+    args: [
+      { syntax: '<name>', help: 'name of the election', kind: 'key' },
+      { syntax: '[proposal]', help: 'the value to publish as leader' },
+    ],
+    flags: [{ syntax: '-l, --listen', help: 'print each leader instead of campaigning' }],
+    formats: WITH_FIELDS,
+    load: async () => (await locks()).elect,
+  },
+  service: {
+    summary: 'Register services and find them',
+    isExtension: true,
+    loadStandalone: async () => (await import('../service/service-command.ts')).runService,
+  },
+}

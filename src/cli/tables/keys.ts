@@ -1,0 +1,118 @@
+/** The commands for keys and their history. */
+
+import type { CommandSpec } from '../command-spec.ts'
+import { parseDecimal, parseInt64, parseLeaseId } from '../value-parsers.ts'
+import { CONSISTENCY, KEY, RANGE_END, RANGE_FLAGS, WITH_FIELDS } from './shared.ts'
+
+const keys = () => import('../actions/keys.ts')
+
+const REVISION_FILTERS = Object.entries({
+  'min-create-rev': 'created before',
+  'max-create-rev': 'created after',
+  'min-mod-rev': 'last changed before',
+  'max-mod-rev': 'last changed after',
+}).map(([name, when]) => {
+  return {
+    syntax: `--${name} <revision>`,
+    help: `skip keys ${when} this revision`,
+    parse: parseInt64,
+  }
+})
+
+export const KEY_COMMANDS = {
+  put: {
+    summary: 'Write a key',
+    details: 'Put -- before a key or value that starts with a dash.',
+    args: [
+      { ...KEY, help: 'the key to write' },
+      { syntax: '[value]', help: 'read from standard input if omitted' },
+    ],
+    flags: [
+      { syntax: '--lease <id>', help: 'attach this lease', kind: 'lease', parse: parseLeaseId },
+      { syntax: '--prev-kv', help: 'print the previous key and value' },
+      { syntax: '--ignore-value', help: 'keep the current value' },
+      { syntax: '--ignore-lease', help: 'keep the current lease' },
+    ],
+    formats: WITH_FIELDS,
+    ignoresExtraArgs: true,
+    load: async () => (await keys()).put,
+  },
+  get: {
+    summary: 'Print a key or a range of keys, with their values',
+    args: [KEY, RANGE_END],
+    flags: [
+      ...RANGE_FLAGS,
+      { syntax: '--limit <count>', help: 'print at most this many keys', parse: parseInt64 },
+      { syntax: '--rev <revision>', help: 'read at this revision', parse: parseInt64 },
+      { syntax: '--order <order>', help: 'sort order', choices: ['ASCEND', 'DESCEND'] },
+      {
+        syntax: '--sort-by <field>',
+        help: 'field to sort by',
+        choices: ['CREATE', 'KEY', 'MODIFY', 'VALUE', 'VERSION'],
+      },
+      CONSISTENCY,
+      { syntax: '--keys-only', help: 'omit the values' },
+      { syntax: '--count-only', help: 'print only the number of keys' },
+      { syntax: '--print-value-only', help: 'omit the keys' },
+      ...REVISION_FILTERS,
+      { syntax: '--stream', help: 'receive the result in pieces' },
+    ],
+    formats: WITH_FIELDS,
+    ignoresExtraArgs: true,
+    load: async () => (await keys()).get,
+  },
+  del: {
+    summary: 'Delete a key or a range of keys, and print their number',
+    args: [KEY, RANGE_END],
+    flags: [
+      ...RANGE_FLAGS,
+      { syntax: '--prev-kv', help: 'print the deleted keys and values' },
+      { syntax: '--range', help: 'no effect; etcdctl pauses without it' },
+    ],
+    formats: WITH_FIELDS,
+    load: async () => (await keys()).del,
+  },
+  txn: {
+    summary: 'Run a transaction from standard input',
+    details: `The input has three sections, and each ends with an empty line: comparisons,
+requests to run if all of them hold, and requests to run otherwise.
+
+  value("color") = "blue"
+
+  put color green
+
+  get color
+
+A comparison tests value, version, create, mod or lease with =, !=, < or >.
+A request is a put, get or del, with the flags of that command.`,
+    flags: [{ syntax: '-i, --interactive', help: 'prompt for each section' }],
+    formats: WITH_FIELDS,
+    load: async () => (await import('../actions/txn.ts')).txn,
+  },
+  watch: {
+    summary: 'Print changes to a key or a range of keys as they happen',
+    details:
+      'A program after -- runs once for each event, with ETCD_WATCH_REVISION, ' +
+      'ETCD_WATCH_EVENT_TYPE, ETCD_WATCH_KEY and ETCD_WATCH_VALUE in its environment.',
+    args: [
+      { ...KEY, syntax: '[key]' },
+      RANGE_END,
+      { syntax: '[program...]', help: 'a program and its arguments, after --', kind: 'program' },
+    ],
+    flags: [
+      ...RANGE_FLAGS,
+      { syntax: '--rev <revision>', help: 'start at this revision', parse: parseInt64 },
+      { syntax: '--prev-kv', help: 'print the previous key and value too' },
+      { syntax: '--progress-notify', help: 'print the current revision periodically' },
+      { syntax: '-i, --interactive', help: 'read "watch <key>" and "progress" lines' },
+    ],
+    formats: WITH_FIELDS,
+    load: async () => (await import('../actions/watch.ts')).watch,
+  },
+  compaction: {
+    summary: 'Discard the history before a revision',
+    args: [{ syntax: '<revision>', help: 'the oldest revision to keep', parse: parseDecimal }],
+    flags: [{ syntax: '--physical', help: 'wait until the history is removed from disk' }],
+    load: async () => (await keys()).compaction,
+  },
+} satisfies Record<string, CommandSpec>

@@ -1,0 +1,31 @@
+/** Arguments, flags and lists of formats that several tables use. */
+
+import type { FlagSpec, Format, ValueSpec } from '../command-spec.ts'
+
+/** Every response can be printed in these formats. */
+export const BASIC: readonly Format[] = ['simple', 'json', 'protobuf']
+export const WITH_FIELDS: readonly Format[] = [...BASIC, 'fields']
+/** For rows that are collected from several responses. */
+export const TABULAR: readonly Format[] = ['simple', 'json', 'table', 'fields']
+
+export const KEY: ValueSpec = {
+  syntax: '<key>',
+  help: 'the key, or the start of a range',
+  kind: 'key',
+}
+export const RANGE_END: ValueSpec = {
+  syntax: '[range_end]',
+  help: 'the first key after the range',
+  kind: 'key',
+}
+export const RANGE_FLAGS: readonly FlagSpec[] = [
+  { syntax: '--prefix', help: 'all keys that start with the key' },
+  { syntax: '--from-key', help: 'the key and all keys after it' },
+]
+
+export const CONSISTENCY: FlagSpec = {
+  syntax: '--consistency <level>',
+  help: "l is linearizable; s reads the member's own copy",
+  choices: ['l', 's'],
+  default: 'l',
+}

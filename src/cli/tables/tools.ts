@@ -1,0 +1,53 @@
+/** The commands that measure a cluster or describe this program. */
+
+import type { CommandTable, FlagSpec } from '../command-spec.ts'
+
+const checks = () => import('../actions/checks.ts')
+const about = () => import('../actions/about.ts')
+
+function checkFlags(prefix: string): readonly FlagSpec[] {
+  return [
+    {
+      syntax: '--load <size>',
+      help: 'size of the workload',
+      choices: ['s', 'm', 'l', 'xl', 'small', 'medium', 'large', 'xLarge'],
+      default: 's',
+    },
+    { syntax: '--prefix <text>', help: 'prefix of the test keys', default: prefix },
+    { syntax: '--auto-compact', help: "compact the cluster's whole history afterwards" },
+    { syntax: '--auto-defrag', help: 'defragment the endpoints afterwards' },
+  ]
+}
+
+export const TOOL_COMMANDS: CommandTable = {
+  check: {
+    summary: 'Measure a cluster under load',
+    subcommands: {
+      perf: {
+        summary: 'Write for a minute, and judge throughput and latency',
+        details: 'The loads are 150, 1,000, 8,000 and 15,000 writes per second.',
+        flags: checkFlags('/etcdctl-check-perf/'),
+        ignoresExtraArgs: true,
+        load: async () => (await checks()).perf,
+      },
+      datascale: {
+        summary: 'Write many keys, and print the memory that they use',
+        details: 'The loads are 10,000, 100,000, 1,000,000 and 3,000,000 keys of 1 KiB each.',
+        flags: checkFlags('/etcdctl-check-datascale/'),
+        ignoresExtraArgs: true,
+        load: async () => (await checks()).datascale,
+      },
+    },
+  },
+  options: {
+    summary: 'List the flags that all commands share',
+    isOffline: true,
+    load: async () => (await about()).options,
+  },
+  version: {
+    summary: 'Print the version',
+    isOffline: true,
+    ignoresExtraArgs: true,
+    load: async () => (await about()).version,
+  },
+}

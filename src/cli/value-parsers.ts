@@ -1,0 +1,72 @@
+/** Parsers for arguments and flag values. commander prints their errors after the rejected text. */
+
+import { InvalidArgumentError } from 'commander'
+import { MAX_TIMER_MS, parseDurationMs, timerMs } from '../config/durations.ts'
+import { invisibleIn, listItems, parseInteger } from '../config/texts.ts'
+
+export const DEFAULT_ENDPOINTS: readonly string[] = ['127.0.0.1:2379']
+
+/** As in etcdctl, a repeated flag adds to the list. */
+export function parseEndpoints(text: string, earlier: readonly string[] = []): readonly string[] {
+  const endpoints = listItems(text)
+  const found = endpoints.map(invisibleIn).find((one) => one !== undefined)
+  if (found !== undefined) throw new InvalidArgumentError(`An endpoint has ${found}.`)
+  return earlier === DEFAULT_ENDPOINTS ? endpoints : [...earlier, ...endpoints]
+}
+
+/** Returns milliseconds. */
+export function parseDuration(text: string): number {
+  const value = parseDurationMs(text)
+  if (value !== undefined && value > 0) return Math.ceil(value)
+  throw new InvalidArgumentError('It is not a duration, such as 5s.')
+}
+
+/** Like `parseDuration`, but within the range of a timer. */
+export function parseTimeout(text: string): number {
+  return timerMs(parseDuration(text))
+}
+
+/** Like `parseTimeout`, but 0 means never. */
+export function parseOptionalTimeout(text: string): number {
+  return parseDurationMs(text) === 0 ? MAX_TIMER_MS : parseTimeout(text)
+}
+
+/** Accepts zero and above. */
+export function parseWholeNumber(text: string): number {
+  const value = parseInteger(text)
+  if (value !== undefined && value >= 0 && Number.isSafeInteger(value)) return value
+  throw new InvalidArgumentError('It is not a whole number.')
+}
+
+/** For limits and revisions, which may be negative. Values beyond 2^53 act like 2^53. */
+export function parseInt64(text: string): number {
+  const value = parseInteger(text)
+  if (value === undefined || Math.abs(value) > 2 ** 63) {
+    throw new InvalidArgumentError('It is not a whole number.')
+  }
+  return Math.sign(value) * Math.min(Math.abs(value), Number.MAX_SAFE_INTEGER)
+}
+
+/** etcdctl reads arguments in base 10 only, unlike flags: `010` is ten. */
+export function parseDecimal(text: string): number {
+  if (/^[+-]?\d+$/.test(text)) return parseInt64(text.replace(/(?<!\d)0+(?=\d)/, ''))
+  throw new InvalidArgumentError('It is not a decimal number.')
+}
+
+export function parseLeaseId(text: string): bigint {
+  const [, sign, digits] = /^([+-]?)0*([0-9a-f]{1,16})$/i.exec(text) ?? []
+  if (digits !== undefined) return BigInt(`0x${digits}`) * (sign === '-' ? -1n : 1n)
+  throw new InvalidArgumentError('It is not a lease ID in hexadecimal.')
+}
+
+/** Returns 16 hex digits, the form that the codecs use. */
+export function parseMemberId(text: string): string {
+  const [, digits] = /^0*([0-9a-f]{1,16})$/i.exec(text) ?? []
+  if (digits !== undefined) return digits.toLowerCase().padStart(16, '0')
+  throw new InvalidArgumentError('It is not a member ID in hexadecimal; see "quorate member list".')
+}
+
+export function parseNonEmpty(text: string): string {
+  if (text !== '') return text
+  throw new InvalidArgumentError('It is empty.')
+}

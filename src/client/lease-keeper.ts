@@ -1,0 +1,52 @@
+/** Keeps one lease alive, across failures of members. */
+
+import { setTimeout as elapse } from 'node:timers/promises'
+import type { LeaseKeepAliveResponse } from '../codec/etcdserverpb.ts'
+import type { EtcdClient } from './etcd-client.ts'
+import { LeaseRenewals } from './lease-renewals.ts'
+import { isMemberFailure, retryPauseMs } from './retry-policy.ts'
+import { DialError } from './dial.ts'
+
+/** A lease may last for centuries, which no timer can. */
+const MAX_PAUSE_MS = 3_600_000
+
+export interface KeeperOptions {
+  /** For one renewal. */
+  readonly timeoutMs: number
+  /** In seconds. If it is unknown, the first renewal must succeed. */
+  readonly ttl?: number
+  readonly signal?: AbortSignal
+  readonly onRenewed?: (response: LeaseKeepAliveResponse) => void
+}
+
+/**
+ * Renews the lease after each third of its TTL. Resolves when the server reports it gone. Rejects
+ * when no renewal has succeeded for a whole TTL, or when `signal` aborts.
+ */
+export async function keepLeaseAlive(
+  client: EtcdClient,
+  id: bigint,
+  { timeoutMs, ttl = 0, signal, onRenewed }: KeeperOptions,
+): Promise<void> {
+  // A frozen member must leave time to try another one before the lease expires.
+  const limitMs = ttl > 0 ? Math.min(timeoutMs, (ttl * 1000) / 3) : timeoutMs
+  const renewals = new LeaseRenewals(client, limitMs)
+  let expiresMs = performance.now() + ttl * 1000
+  for (let failures = 0; ;) {
+    const sentMs = performance.now()
+    let pauseMs: number
+    try {
+      const response = await renewals.request(id)
+      if (response.ttl <= 0) return
+      onRenewed?.(response)
+      failures = 0
+      expiresMs = sentMs + response.ttl * 1000
+      pauseMs = Math.min((response.ttl * 1000) / 3, MAX_PAUSE_MS)
+    } catch (error) {
+      const mayRetry = error instanceof DialError || isMemberFailure(error)
+      if (!mayRetry || performance.now() >= expiresMs) throw error
+      pauseMs = retryPauseMs(++failures, client.endpointCount)
+    }
+    await elapse(pauseMs, undefined, signal && { signal })
+  }
+}
