@@ -22,7 +22,7 @@ export interface GatewayOptions extends CallOptions {
   /** The largest message, in protobuf. */
   readonly maxReceiveBytes: number
   /** As an engine has it. */
-  readonly maxUntakenBytes?: number
+  readonly maxUnreadBytes?: number
 }
 
 /** Begins the header of a token in requests that are HTTP alone. */

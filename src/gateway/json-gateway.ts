@@ -4,7 +4,7 @@
  */
 
 import { methodTypes } from '../codec/json-types.ts'
-import { AnswerRooms } from '../rpc/answer-room.ts'
+import { ResponseBudgets } from '../rpc/response-budget.ts'
 import { ENGINE_DEFAULTS, type Method } from '../rpc/engine.ts'
 import {
   readBody,
@@ -31,13 +31,13 @@ export class JsonGateway {
   readonly #methods = new Map<string, Method | undefined>()
   /** By path. They are made when they are first called. */
   readonly #routes = new Map<string, Route>()
-  readonly #rooms: AnswerRooms
+  readonly #budgets: ResponseBudgets
 
   /** `methods` as they are served, behind their guards. */
   constructor(methods: readonly Method[], options: GatewayOptions) {
     const maxBodyBytes = Math.ceil((options.maxReceiveBytes * 4) / 3) + JSON_OVERHEAD_BYTES
     this.#options = { ...options, maxBodyBytes }
-    this.#rooms = new AnswerRooms(options.maxUntakenBytes ?? ENGINE_DEFAULTS.maxUntakenBytes)
+    this.#budgets = new ResponseBudgets(options.maxUnreadBytes ?? ENGINE_DEFAULTS.maxUnreadBytes)
     const served = new Map(methods.map((method) => [method.path, method]))
     for (const [name, path] of GATEWAY_PATHS) this.#methods.set(name, served.get(path))
   }
@@ -77,7 +77,7 @@ export class JsonGateway {
     }
     readBody(request, body, maxBodyBytes, (bytes) => {
       if (bytes === undefined) sendReply(response, errorReply(tooLarge(maxBodyBytes)))
-      else new UnaryCall(route, request, response, this.#options, this.#rooms).run(method, bytes)
+      else new UnaryCall(route, request, response, this.#options, this.#budgets).run(method, bytes)
     })
   }
 }

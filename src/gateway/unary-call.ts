@@ -2,7 +2,11 @@
 
 import { listenTo, type PendingListener } from '../base/pending.ts'
 import { jsonOf, jsonPieces } from '../codec/json-writer.ts'
-import { LARGE_ANSWER_BYTES, type AnswerRooms, type WaitingCall } from '../rpc/answer-room.ts'
+import {
+  LARGE_RESPONSE_BYTES,
+  type ResponseBudgets,
+  type WaitingCall,
+} from '../rpc/response-budget.ts'
 import { isLargeWrite, isRead, type Method } from '../rpc/engine.ts'
 import { sendReply, type HttpRequest, type HttpResponse } from '../rpc/http-exchange.ts'
 import { STATUS } from '../rpc/status.ts'
@@ -20,7 +24,7 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
   readonly #response: HttpResponse
   readonly #options: GatewayOptions
   readonly #context: GatewayContext
-  readonly #rooms: AnswerRooms
+  readonly #budgets: ResponseBudgets
   #isLargeWrite = false
   /** Runs the handler of a call that may have to wait for room. */
   #again: (() => void) | undefined
@@ -30,9 +34,9 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
     request: HttpRequest,
     response: HttpResponse,
     options: GatewayOptions,
-    rooms: AnswerRooms,
+    budgets: ResponseBudgets,
   ) {
-    this.#rooms = rooms
+    this.#budgets = budgets
     this.#route = route
     this.#response = response
     this.#options = options
@@ -86,7 +90,7 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
       return
     }
     const isCounted = this.#isCounted(bytes)
-    if (this.#isLargeWrite) this.#rooms.settle(this.#context.peerAddress, this, bytes.length)
+    if (this.#isLargeWrite) this.#budgets.settle(this.#context.peerAddress, this, bytes.length)
     else if (isCounted && !this.#enter(bytes.length)) return
     state.onSent(bytes)
     this.#context.finish()
@@ -106,7 +110,7 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
   }
 
   #isCounted({ length }: Buffer): boolean {
-    return length >= LARGE_BYTES || (this.#response.isCrowded ?? length >= LARGE_ANSWER_BYTES)
+    return length >= LARGE_BYTES || (this.#response.isCrowded ?? length >= LARGE_RESPONSE_BYTES)
   }
 
   /** Without room on the connection, a read drops its answer and a write does not start yet. */
@@ -116,11 +120,11 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
       this.#leave()
       this.#response.end()
     })
-    return this.#rooms.enter(this.#context.peerAddress, this, length)
+    return this.#budgets.enter(this.#context.peerAddress, this, length)
   }
 
   #leave(): void {
-    this.#rooms.leave(this.#context.peerAddress, this)
+    this.#budgets.leave(this.#context.peerAddress, this)
   }
 
   onFailure(thrown: unknown): void {

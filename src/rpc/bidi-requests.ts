@@ -1,6 +1,6 @@
 /**
- * The request stream that the handler of a bidirectional call gets. While it is paused messages
- * wait here, and the client is given no more room to send.
+ * The request stream passed to the handler of a bidirectional call. While it is paused, messages
+ * are buffered here and the client gets no flow-control credit.
  */
 
 import type { RequestStream } from './engine.ts'
@@ -9,10 +9,13 @@ import type { RequestStream } from './engine.ts'
 export interface BidiHost {
   readonly isOver: boolean
   decode(bytes: Buffer): unknown
-  /** A listener, or decoding, threw: the call ends. */
+  /** Ends the call because a listener or the decoder threw. */
   onThrown(thrown: unknown): void
   credit(flowBytes: number): void
-  /** Memory for messages that wait, or given back: false when it is too much, and the call over. */
+  /**
+   * Accounts for buffered bytes (negative to release). Over the limit: ends the call, returns
+   * false.
+   */
   hold(bytes: number): boolean
 }
 
@@ -21,7 +24,7 @@ export class BidiRequests implements RequestStream<unknown> {
   #messageListener: ((request: unknown) => void) | undefined
   #endListener: (() => void) | undefined
   #isPaused = false
-  #isPlanned = false
+  #isScheduled = false
   #waiting: Buffer[] = []
   /** How many of the waiting messages have been delivered. */
   #delivered = 0
@@ -34,12 +37,12 @@ export class BidiRequests implements RequestStream<unknown> {
 
   onMessage(listener: (request: unknown) => void): void {
     this.#messageListener = listener
-    this.#plan()
+    this.#schedule()
   }
 
   onEnd(listener: () => void): void {
     this.#endListener = listener
-    this.#plan()
+    this.#schedule()
   }
 
   pause(): void {
@@ -48,10 +51,10 @@ export class BidiRequests implements RequestStream<unknown> {
 
   resume(): void {
     this.#isPaused = false
-    this.#plan()
+    this.#schedule()
   }
 
-  // From the call.
+  // Called by the host for each incoming message.
 
   add(bytes: Buffer): void {
     if (this.#isFlowing) {
@@ -59,13 +62,13 @@ export class BidiRequests implements RequestStream<unknown> {
       return
     }
     if (!this.#host.hold(bytes.length)) return
-    // A copy: the view would keep all that was read with it.
+    // Copy, because a view would retain the whole chunk it was read from.
     this.#waiting.push(Buffer.from(bytes))
   }
 
   /**
-   * `flowBytes` came in; they are credited when nothing waits any more. A handler may have paused at
-   * the last message there is, so that it is the credit alone that waits.
+   * Credits `flowBytes` to the client once nothing is buffered. If the handler paused on the last
+   * message, only the credit is pending.
    */
   account(flowBytes: number): void {
     if (this.#isFlowing) this.#host.credit(flowBytes)
@@ -83,7 +86,7 @@ export class BidiRequests implements RequestStream<unknown> {
     this.#delivered = 0
   }
 
-  /** Messages need not wait. */
+  /** Whether messages can be delivered immediately. */
   get #isFlowing(): boolean {
     return !this.#isPaused && this.#messageListener !== undefined && this.#waiting.length === 0
   }
@@ -109,13 +112,13 @@ export class BidiRequests implements RequestStream<unknown> {
     }
   }
 
-  /** Never inside of `resume`: its caller is in the middle of something. */
-  #plan(): void {
+  /** Delivers in a microtask, so that listeners never run inside the caller of `resume`. */
+  #schedule(): void {
     const isIdle = this.#waiting.length === 0 && this.#waitingCredit === 0 && !this.#hasEnded
-    if (this.#isPlanned || isIdle) return
-    this.#isPlanned = true
+    if (this.#isScheduled || isIdle) return
+    this.#isScheduled = true
     queueMicrotask(() => {
-      this.#isPlanned = false
+      this.#isScheduled = false
       this.#deliverWaiting()
     })
   }

@@ -1,8 +1,8 @@
 /**
- * One call as every engine sees it, whatever its kind and transport: decoding and encoding, what
- * a failure becomes, which listeners hear of a cancellation, and what the observer is told.
+ * The state of one call, shared by all engines and call kinds: decoding and encoding, mapping
+ * failures to a status, cancel listeners, and notifying the observer.
  *
- * Invariant: a call finishes exactly once. What comes after that has no effect.
+ * Invariant: a call finishes exactly once. Later events have no effect.
  */
 
 import { AssertionError } from '../base/assert.ts'
@@ -11,7 +11,6 @@ import type { EngineOptions, Method } from './engine.ts'
 import type { Message } from './message-parts.ts'
 import { STATUS, StatusError, type StatusCode } from './status.ts'
 
-/** What a call needs of its engine's options. */
 export type CallOptions = Pick<EngineOptions, 'logger' | 'observer'>
 
 export class CallState {
@@ -40,7 +39,7 @@ export class CallState {
     else if (!this.#isFinished) this.#cancelListeners.push(listener)
   }
 
-  /** True for the first end of the call, which alone is to be sent. */
+  /** Returns true only the first time; only that status may be sent. */
   finish(code: StatusCode): boolean {
     if (this.#isFinished) return false
     this.#isFinished = true
@@ -50,7 +49,7 @@ export class CallState {
     return true
   }
 
-  /** The client went away, or its time is over: nothing can be sent any more. */
+  /** Ends the call because the client left or the deadline passed. Nothing more can be sent. */
   cancel(code: StatusCode): void {
     const listeners = this.#cancelListeners
     if (!this.finish(code)) return
@@ -59,8 +58,8 @@ export class CallState {
   }
 
   /**
-   * The engine ends the call by itself, by `end`: a malformed message, a handler that threw. To
-   * the service this is a cancel like any other.
+   * Ends the call from the engine's side by running `end`, for example after a malformed message or
+   * a handler that threw. The service sees an ordinary cancellation.
    */
   abort(end: () => void): void {
     const listeners = this.#cancelListeners
@@ -83,21 +82,21 @@ export class CallState {
     }
   }
 
-  /** What is about to be sent, and counts as such. */
+  /** Encodes a response and counts it as sent. */
   encode(response: unknown): Buffer {
     const bytes = this.draft(response)
     this.onSent(bytes)
     return bytes
   }
 
-  /** What may be sent, if there is room for it. */
+  /** Encodes a response without counting it, since the response budget may discard it. */
   draft(response: unknown): Buffer {
     const bytes = this.method.codec.encode(response)
     if (Buffer.isBuffer(bytes)) return bytes
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   }
 
-  /** The same, for an engine that can send a message in parts. */
+  /** Like `draft`, for an engine that can send a message in parts. */
   draftInParts(response: unknown): Message {
     return this.method.codec.encodeInParts?.(response) ?? this.draft(response)
   }
@@ -108,8 +107,8 @@ export class CallState {
   }
 
   /**
-   * What a handler's failure is to the client. Anything but a StatusError is a bug: logged, and
-   * UNKNOWN outside. A broken invariant goes on to end the process.
+   * Maps a handler's failure to a status. Anything but a StatusError is a bug: it is logged, and
+   * the client gets UNKNOWN. A failed assertion also stops the process.
    */
   statusOf(thrown: unknown): StatusError {
     if (thrown instanceof StatusError) return thrown
@@ -130,7 +129,7 @@ export class CallState {
   }
 }
 
-/** Outside of everything that might catch it. */
+/** Throws from a microtask, where nothing can catch the error. */
 function rethrowLater(error: Error): void {
   queueMicrotask(() => {
     throw error

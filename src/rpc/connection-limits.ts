@@ -1,4 +1,4 @@
-/** The limits over which a client's connection is closed. docs/limits.md has their values. */
+/** The limits that close a client connection when exceeded. docs/limits.md lists their values. */
 
 import { ClosedConnections } from '../base/closed-connections.ts'
 import type { Logger } from '../base/ports.ts'

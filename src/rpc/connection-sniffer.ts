@@ -1,7 +1,6 @@
 /**
- * Tells by a connection's first bytes what it speaks. HTTP/2 without TLS begins with a fixed
- * preface, TLS with the type of a handshake record; whatever else begins like a method name is taken
- * for HTTP/1.
+ * Detects a connection's protocol from its first bytes. Plaintext HTTP/2 starts with a fixed
+ * preface, and TLS with a handshake record. Anything else that looks like a method name is HTTP/1.
  */
 
 import type { Socket } from 'node:net'
@@ -12,8 +11,8 @@ const TLS_HANDSHAKE = 0x16
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1')
 
 /**
- * Calls `onKnown` once, with the bytes read so far put back and the socket paused. A connection
- * that says nothing telling for `timeoutMs`, or what no HTTP client would say, is destroyed.
+ * Calls `onKnown` once, with the socket paused and the bytes read so far put back. Destroys the
+ * socket if the protocol is unknown, or still undecided after `timeoutMs`.
  */
 export function sniffProtocol(
   socket: Socket,

@@ -1,7 +1,6 @@
 /**
- * The engine interface: what a gRPC service looks like from inside, and what an engine must offer.
- * Services are plain handlers over decoded messages and never see a gRPC library, so that several
- * engines can serve the same methods.
+ * The interface between gRPC services and engines. Services are plain handlers over decoded
+ * messages and never see a gRPC library, so several engines can serve the same methods.
  */
 
 import type { Duplex } from 'node:stream'
@@ -12,29 +11,29 @@ import type { HttpHandler } from './http-exchange.ts'
 import type { MessageParts } from './message-parts.ts'
 import type { StatusError } from './status.ts'
 
-/** One call's surroundings, for every kind of method. */
+/** The context of one call, for every kind of method. */
 export interface CallContext {
-  /** A request metadata value by lowercase name; the first one when it is repeated. */
+  /** Returns a request metadata value by lowercase name; the first one if it is repeated. */
   metadata(name: string): string | undefined
   /** Remote address as host:port, for logs. */
   readonly peerAddress: string
   /**
-   * The common name in the certificate that the client has shown and that was verified, maybe empty.
-   * Undefined without such a certificate, and always for what comes by HTTP: it names no user there.
+   * The common name in the verified client certificate; may be empty. Undefined without such a
+   * certificate, and for all HTTP requests, where a certificate does not identify a user.
    */
   readonly certificateName?: string | undefined
   readonly cancelled: boolean
-  /** Runs once when the client goes away or its deadline passes; at once if that has happened. */
+  /** Runs once when the client leaves or its deadline passes; immediately if that has happened. */
   onCancel(listener: () => void): void
 }
 
 /** The sending half of a streaming call. */
 export interface ResponseStream<Response> {
-  /** Queues one message. False means the peer reads slowly: wait for `onDrain` before more. */
+  /** Queues one message. Returns false on backpressure: wait for `onDrain` before sending more. */
   send(response: Response): boolean
   /**
-   * Runs whenever the queue has emptied after a false; a listener set later replaces it. It never
-   * runs once the call is cancelled.
+   * Runs whenever the queue empties after `send` returned false, but never after cancellation. A
+   * later listener replaces an earlier one.
    */
   onDrain(listener: () => void): void
   /** Ends the call with status OK. */
@@ -46,23 +45,23 @@ export interface ResponseStream<Response> {
 /** The receiving half of a client-streaming or bidirectional call. */
 export interface RequestStream<Request> {
   onMessage(listener: (request: Request) => void): void
-  /** The client has sent all it will send (half-close). */
+  /** Runs when the client has finished sending (half-close). */
   onEnd(listener: () => void): void
   pause(): void
   resume(): void
 }
 
 export interface Codec<Request, Response> {
-  /** May throw on malformed bytes; the engine answers INTERNAL and the connection lives on. */
+  /** May throw on malformed bytes; the call fails with INTERNAL and the connection stays open. */
   decode(bytes: Uint8Array): Request
   encode(response: Response): Uint8Array
-  /** The same bytes as they lie in memory, where putting them together would take long. */
+  /** Encodes to the same bytes without concatenating them, for large responses. */
   encodeInParts?(response: Response): MessageParts | undefined
 }
 
 /**
- * A method as an engine serves it. The types of its messages are erased by the `define…` functions.
- * `Context` is what it takes beside them; an engine gives a `CallContext`.
+ * A method as an engine serves it. The `define…` functions erase its message types. `Context` is
+ * the handler's last argument; an engine passes a `CallContext`.
  */
 export type Method<Context = CallContext> =
   | {
@@ -70,15 +69,15 @@ export type Method<Context = CallContext> =
       readonly path: string
       readonly codec: Codec<unknown, unknown>
       /**
-       * It changes nothing, or not with this request: while a client does not take its answers it may
-       * be handled anew.
+       * Whether the request is read-only, so that it can be run again when the client is slow to
+       * read its responses.
        */
       readonly isRead?: boolean | ((request: unknown) => boolean)
-      /** Tells the writes whose answers may be large: they wait while a client does not take its answers. */
+      /** Identifies writes whose response may be large. They wait while the client is slow. */
       readonly returnsRecords?: (request: unknown) => boolean
       /**
-       * The response, or a Promise or Pending of it. Throws or fails with a StatusError for expected
-       * failures; anything else is a bug.
+       * Returns the response, or a Promise or Pending of it. Expected failures are StatusErrors;
+       * anything else is a bug.
        */
       handle(request: unknown, context: Context): unknown
     }
@@ -99,7 +98,7 @@ export type Method<Context = CallContext> =
       ): void
     }
 
-/** A method, without what serves it. */
+/** Identifies a method without its handler. */
 export type MethodName = Pick<Method, 'kind' | 'path'>
 
 export function isRead(method: Method, request: unknown): boolean {
@@ -131,7 +130,7 @@ export function defineUnary<Request, Response, Context = CallContext>(
   return { kind: 'unary', path, codec, handle }
 }
 
-/** As `defineUnary`, for a method that changes nothing, at least with some requests. */
+/** Like `defineUnary`, for a method that is read-only for some or all requests. */
 export function defineRead<Request, Response, Context = CallContext>(
   path: string,
   codec: Codec<Request, Response>,
@@ -167,7 +166,7 @@ export function defineBidi<Request, Response, Context = CallContext>(
   return { kind: 'bidi', path, codec, handle }
 }
 
-/** Sees every call, for metrics. `code` is the numeric gRPC status, `bytes` those of one message. */
+/** Observes every call, for metrics. `code` is the gRPC status, `bytes` the size of one message. */
 export interface CallObserver {
   onStarted(path: string, kind: Method['kind']): void
   onReceived(path: string, kind: Method['kind'], bytes: number): void
@@ -177,54 +176,57 @@ export interface CallObserver {
 
 export interface EngineOptions {
   readonly logger: Logger
-  /** Counts the connections that are closed over a limit. */
+  /** Counts the connections that were closed for exceeding a limit. */
   readonly closed?: ClosedClients | undefined
   readonly observer?: CallObserver
   /** The largest request message. Responses are not limited. */
   readonly maxReceiveBytes: number
-  /** Calls in flight on one connection; what comes above that waits or is refused. */
+  /** Maximum calls in flight on one connection; further calls wait or are refused. */
   readonly maxConcurrentStreams?: number
-  /** Request headers of one call, names and values together. */
+  /** Maximum size of one call's request headers, names and values together. */
   readonly maxHeaderBytes?: number
   readonly maxHeaderPairs?: number
-  /** Large answers of reads that the client of one connection has not taken; more are made later. */
-  readonly maxUntakenBytes?: number
-  /** Requests of one connection that are incomplete or wait for a handler. Native engine only. */
+  /** Maximum bytes of large responses that one connection has not read yet; further calls wait. */
+  readonly maxUnreadBytes?: number
+  /** Maximum bytes of incomplete or undelivered requests per connection. Native engine only. */
   readonly maxHeldBytes?: number
-  /** A connection on which nothing moved for this long is pinged. */
+  /** A connection that is idle for this long is pinged. */
   readonly keepaliveMs?: number
   /** A connection that leaves a ping unanswered for this long is closed. */
   readonly keepaliveTimeoutMs?: number
-  /** A client that pings more often than this is sent away. Not every engine looks at it. */
+  /** A client that pings more often than this is disconnected. Native engine only. */
   readonly keepaliveMinTimeMs?: number
-  /** Services that the API has though no method of them is served: their methods are "unknown". */
+  /**
+   * Services of the API that have no method here. Calls get "unknown method", not "unknown
+   * service".
+   */
   readonly services?: readonly string[]
 }
 
 export const ENGINE_DEFAULTS = {
   maxConcurrentStreams: 1000,
-  /** Service meshes add fields of their own: 70 of them and 20 kB have been met. */
+  /** Service meshes add their own headers: 70 fields and 20 kB have been seen. */
   maxHeaderBytes: 64 * 1024,
   maxHeaderPairs: 512,
-  /** Enough to keep every line full; beyond it reads are done twice. */
-  maxUntakenBytes: 64 * 1024 * 1024,
-  /** grpc-go interleaves the requests of all its callers: this is 170 of the largest. */
+  /** Enough to saturate any link; beyond it, reads run twice. */
+  maxUnreadBytes: 64 * 1024 * 1024,
+  /** grpc-go interleaves the requests of all its callers; this fits 170 of the maximum size. */
   maxHeldBytes: 256 * 1024 * 1024,
   keepaliveMs: 2 * 60 * 60 * 1000,
   keepaliveTimeoutMs: 20_000,
   keepaliveMinTimeMs: 5000,
 } as const
 
-/** A gRPC server over connections that something else accepted and recognised as HTTP/2. */
+/** A gRPC server for connections that a listener has accepted and recognised as HTTP/2. */
 export interface Engine {
   /**
-   * Takes a connection whose already-read bytes have been put back with `unshift`, and destroys
-   * it in the end. The caller keeps an error listener on it. Requests that are no gRPC calls go to
-   * `onHttp`; without it they are refused.
+   * Takes ownership of a connection whose already-read bytes were put back with `unshift`. The
+   * caller keeps an error listener on it. Non-gRPC requests go to `onHttp`, or are refused without
+   * it.
    */
   handleConnection(socket: Duplex, onHttp?: HttpHandler): void
-  /** GOAWAY: no new calls; resolves when the calls in flight have ended. */
+  /** Sends GOAWAY to stop new calls; resolves when the calls in flight have ended. */
   drain(): Promise<void>
-  /** Ends what is left at once. */
+  /** Closes all remaining connections immediately. */
   close(): void
 }

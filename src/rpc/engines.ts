@@ -1,4 +1,4 @@
-/** Which engines there are, and what one is made from, as plain values. */
+/** Creates an engine by name. */
 
 import type { Engine, EngineOptions, Method } from './engine.ts'
 import { NativeEngine } from './native/native-engine.ts'
@@ -7,7 +7,7 @@ export type EngineName = 'native' | 'grpc-js'
 
 export type EngineSettings = Omit<EngineOptions, 'logger' | 'closed' | 'observer'>
 
-/** grpc-js is loaded when it is asked for: 30 ms of a start, and 4 MiB. */
+/** Loads grpc-js only on demand, because it costs 30 ms of startup time and 4 MiB. */
 export async function newEngine(
   name: EngineName,
   methods: readonly Method[],

@@ -1,6 +1,6 @@
 /**
- * Bytes that come in pieces, put together as they come. A list of the pieces would take a hundred
- * times what they hold when a client sends its body byte by byte.
+ * A growing buffer for bytes that arrive in chunks. A list of chunks would take a hundred times
+ * their size if a client sent its body byte by byte.
  */
 
 const NOTHING = Buffer.alloc(0)
@@ -13,12 +13,12 @@ export class GatheredBytes {
     return this.#size
   }
 
-  /** All that has come. */
+  /** All bytes so far. */
   get whole(): Buffer {
     return this.#bytes.subarray(0, this.#size)
   }
 
-  /** All that has come, which is forgotten here. */
+  /** Returns all bytes so far and empties the buffer. */
   take(): Buffer {
     const { whole } = this
     this.#bytes = NOTHING
@@ -26,7 +26,7 @@ export class GatheredBytes {
     return whole
   }
 
-  /** The first piece is kept as it is: most bodies have no other. */
+  /** Keeps the first chunk without copying, since most bodies have only one. */
   add(piece: Buffer): void {
     const start = this.#size
     this.#size += piece.length

@@ -1,4 +1,4 @@
-/** The engine interface's contexts and streams over the call objects of @grpc/grpc-js. */
+/** Implements the engine's contexts and streams on top of the call objects of @grpc/grpc-js. */
 
 import type {
   Deadline,
@@ -19,7 +19,7 @@ export type DuplexCall = ServerDuplexStream<Buffer, Buffer>
 
 type AuthContext = ReturnType<UnaryCall['getAuthContext']>
 
-/** What calls of all kinds have in common. */
+/** The members common to all kinds of call. */
 interface AnyCall {
   readonly metadata: Metadata
   getPeer(): string
@@ -28,7 +28,7 @@ interface AnyCall {
   on(event: 'cancelled', listener: () => void): unknown
 }
 
-/** Bytes that wait to be sent before `send` says false. */
+/** `send` returns false once this many bytes are queued. */
 const SEND_QUEUE_BYTES = 64 * 1024
 
 export class GrpcJsContext implements CallContext {
@@ -38,7 +38,7 @@ export class GrpcJsContext implements CallContext {
   constructor(call: AnyCall, method: Method, options: EngineOptions) {
     this.state = new CallState(method, options)
     this.#call = call
-    // Also emitted after every normal end, when it means nothing.
+    // grpc-js also emits this after a normal end, when it has no effect.
     call.on('cancelled', () => this.state.cancel(this.#cancelCode()))
   }
 
@@ -91,7 +91,7 @@ export class GrpcJsResponseStream implements ResponseStream<unknown> {
       this.#abort(thrown)
       return false
     }
-    // An empty message too takes part in the count, by its frame.
+    // Include the message prefix, so that empty messages count too.
     const queued = bytes.length + 5
     this.#queuedBytes += queued
     this.#call.write(bytes, () => this.#onSent(queued))
@@ -107,7 +107,7 @@ export class GrpcJsResponseStream implements ResponseStream<unknown> {
     if (this.#state.finish(STATUS.OK)) this.#call.end()
   }
 
-  /** What was sent before still arrives before the status. */
+  /** Messages that were already sent still arrive before the status. */
   fail(error: StatusError): void {
     if (!this.#state.finish(error.code)) return
     this.#call.emit('error', { code: error.code, details: error.message })

@@ -1,8 +1,8 @@
 /**
- * The reference engine: gRPC by @grpc/grpc-js, over connections that the listener accepted.
+ * The reference engine: serves gRPC with @grpc/grpc-js on connections that the listener accepted.
  *
- * Messages pass through grpc-js as bytes; decoding and encoding happen here, so that malformed
- * ones get a clear status and every byte is counted.
+ * Messages pass through grpc-js as bytes. They are decoded and encoded here, so that malformed ones
+ * get a clear status and every byte is counted.
  */
 
 import {
@@ -22,7 +22,7 @@ import {
 import type { Duplex } from 'node:stream'
 import { unreachable } from '../base/assert.ts'
 import { listenTo } from '../base/pending.ts'
-import { AnswerRooms, LARGE_ANSWER_BYTES } from './answer-room.ts'
+import { ResponseBudgets, LARGE_RESPONSE_BYTES } from './response-budget.ts'
 import {
   ENGINE_DEFAULTS,
   isLargeWrite,
@@ -44,19 +44,19 @@ import { servicesOf, unknownMethod } from './unknown-method.ts'
 
 type MethodOf<Kind extends Method['kind']> = Extract<Method, { kind: Kind }>
 
-/** `drain` ends sessions gracefully; this engine's caller decides when it has waited enough. */
+/** `drain` closes sessions gracefully; the engine's caller decides how long to wait. */
 const NO_GRACE_LIMIT_MS = 2 ** 31 - 1
 
-/** Where the socket of a connection keeps what answers its requests that are no gRPC calls. */
+/** The socket property that holds the connection's handler for non-gRPC requests. */
 const ON_HTTP = Symbol('onHttp')
 
 type HttpSocket = Duplex & { [ON_HTTP]?: NodeListener }
 
-/** What grpc-js has no public way to set. A test fails when these are not there any more. */
+/** Private grpc-js members with no public equivalent. A test fails if they disappear. */
 interface ServerInternals {
   commonServerOptions: ServerOptions
   _retrieveHandler(path: string): object | null
-  /** False when the stream is answered. */
+  /** Returns false if it has responded to the stream. */
   _verifyContentType(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): boolean
 }
 
@@ -65,14 +65,14 @@ export class GrpcJsEngine implements Engine {
   readonly #services: ReadonlySet<string>
   readonly #injector: ReturnType<Server['createConnectionInjector']>
   readonly #sockets = new Set<Duplex>()
-  readonly #answerRooms: AnswerRooms
+  readonly #responseBudgets: ResponseBudgets
   #isDraining = false
   #drainWaiters: (() => void)[] = []
 
   constructor(methods: readonly Method[], options: EngineOptions) {
     this.#options = options
-    const { maxUntakenBytes = ENGINE_DEFAULTS.maxUntakenBytes } = options
-    this.#answerRooms = new AnswerRooms(maxUntakenBytes)
+    const { maxUnreadBytes = ENGINE_DEFAULTS.maxUnreadBytes } = options
+    this.#responseBudgets = new ResponseBudgets(maxUnreadBytes)
     const paths = methods.map(({ path }) => path)
     this.#services = new Set([...servicesOf(paths), ...(options.services ?? [])])
     const server = new Server(serverOptions(options))
@@ -146,8 +146,8 @@ export class GrpcJsEngine implements Engine {
         if (state.isFinished) return
         try {
           const bytes = state.draft(response)
-          if (isWaitingWrite) this.#answerRooms.settle(peer, read, bytes.length)
-          const isLargeRead = mayBeAgain && bytes.length >= LARGE_ANSWER_BYTES
+          if (isWaitingWrite) this.#responseBudgets.settle(peer, read, bytes.length)
+          const isLargeRead = isRetryable && bytes.length >= LARGE_RESPONSE_BYTES
           if (isLargeRead && !enter(bytes.length)) return
           state.onSent(bytes)
           if (state.finish(STATUS.OK)) callback(null, bytes)
@@ -167,15 +167,15 @@ export class GrpcJsEngine implements Engine {
       let peer = ''
       const enter = (bytes?: number): boolean => {
         peer = call.getPeer()
-        // Emitted after every end, too, when the client has taken all.
-        call.once('cancelled', () => this.#answerRooms.leave(peer, read))
-        return this.#answerRooms.enter(peer, read, bytes)
+        // Also emitted after a normal end, once the client has read everything.
+        call.once('cancelled', () => this.#responseBudgets.leave(peer, read))
+        return this.#responseBudgets.enter(peer, read, bytes)
       }
-      let mayBeAgain = false
+      let isRetryable = false
       let isWaitingWrite = false
       try {
         const request = state.decode(call.request)
-        mayBeAgain = isRead(method, request)
+        isRetryable = isRead(method, request)
         isWaitingWrite = isLargeWrite(method, request)
         if (!isWaitingWrite || enter()) handle(request)
       } catch (thrown) {
@@ -230,7 +230,9 @@ export class GrpcJsEngine implements Engine {
     }
   }
 
-  /** A handler for one call of a method that is not served. Bidi, because that starts at once. */
+  /**
+   * Returns a handler that rejects an unknown method. It is bidi because those start immediately.
+   */
   #unknown(path: string): object {
     const func = (call: DuplexCall): void => {
       const { code, message } = unknownMethod(path, this.#services)

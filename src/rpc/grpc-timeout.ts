@@ -1,6 +1,6 @@
-/** The time that a client gives a call, as gRPC writes it: digits and a unit. */
+/** Parses and formats the grpc-timeout header: digits followed by a unit. */
 
-/** gRPC over HTTP/2. */
+/** Set by the gRPC over HTTP/2 specification. */
 const TIMEOUT_DIGITS_MAX = 8
 const MS_BY_UNIT: Readonly<Record<string, number>> = {
   H: 3_600_000,
@@ -11,7 +11,7 @@ const MS_BY_UNIT: Readonly<Record<string, number>> = {
   n: 1e-6,
 }
 
-/** Milliseconds with fractions, or undefined when the text cannot be understood. */
+/** Returns fractional milliseconds, or undefined if the text is malformed. */
 export function timeoutMsOf(text: string): number | undefined {
   const digits = text.length - 1
   const unitMs = MS_BY_UNIT[text.slice(digits)]

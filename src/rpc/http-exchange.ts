@@ -1,5 +1,5 @@
 /**
- * HTTP requests and their answers as a handler sees them, whatever brought them: HTTP/1.1, a
+ * HTTP requests and responses as a handler sees them, independent of the transport: HTTP/1.1, a
  * WebSocket, or HTTP/2 beside gRPC calls.
  *
  *     plain requests of HTTP/1.1 ── http1/exchange ───────┐
@@ -13,73 +13,73 @@ import { GatheredBytes } from './gathered-bytes.ts'
 
 export type HttpHeaders = Readonly<Record<string, string | undefined>>
 
-/** The status that accepts a WebSocket. */
+/** The status that accepts a WebSocket upgrade. */
 export const SWITCHING_PROTOCOLS = 101
 
 export interface HttpRequest {
   readonly method: string
-  /** As it stands in the request, which may be anything; usually a path and a query. */
+  /** The raw request target: usually a path and a query, but not validated. */
   readonly target: string
-  /** By lowercase name. `host` is there for HTTP/2 too. */
+  /** Keyed by lowercase name. `host` is set for HTTP/2 too. */
   readonly headers: HttpHeaders
   /** Remote address as host:port, for logs. */
   readonly peerAddress: string
-  /** The connection is encrypted. */
+  /** Whether the connection uses TLS. */
   readonly isSecure: boolean
   /**
-   * It asks for a WebSocket, which SWITCHING_PROTOCOLS accepts. Then pieces of both bodies are
-   * messages, and the request's has no end.
+   * Whether this is a WebSocket upgrade, which SWITCHING_PROTOCOLS accepts. Each chunk of either
+   * body is then one message, and the request body never ends.
    */
   readonly isWebSocket?: boolean
-  /** As a call's context has it. It names no user here. */
+  /** The common name in the verified client certificate. It does not identify a user here. */
   readonly certificateName?: string | undefined
 }
 
-/** The request's body in pieces, which the handler may keep. The client waits while it is paused. */
+/** The request body in chunks, which the handler may keep. Pausing it applies backpressure. */
 export type HttpBody = RequestStream<Buffer>
 
 /**
- * What is sent back. Invariant: a handler ends every response, also one whose client has gone, for
- * a client may have only so many at work.
+ * Invariant: a handler ends every response, even after the client has left, because the number of
+ * running handlers per client is limited.
  */
 export interface HttpResponse {
-  /** The client went away before the end. What is written from then on goes nowhere. */
+  /** Whether the client left before the response ended. Later writes are discarded. */
   readonly isGone: boolean
   /**
-   * So many answers wait for the client that further ones need room, however small they are. Undefined
-   * where that is not known.
+   * Whether so many responses are pending that even small ones count against the response budget.
+   * Undefined if the transport cannot tell.
    */
   readonly isCrowded?: boolean | undefined
-  /** Runs once when the client goes away before the end; at once if it has. */
+  /** Runs once if the client leaves before the response ends; immediately if it already has. */
   onGone(listener: () => void): void
-  /** Status and headers: before all else, and once. */
+  /** Sets the status and headers. Call it once, before anything else. */
   start(status: number, headers: HttpHeaders): void
   /**
-   * Queues a piece of the body; an empty one sends the headers alone. False means the client reads
-   * slowly: wait for `onDrain`.
+   * Queues a chunk of the body; an empty one flushes the headers. Returns false on backpressure:
+   * wait for `onDrain`.
    */
   write(bytes: Uint8Array): boolean
-  /** Runs whenever there is room again after a false; a listener set later replaces it. */
+  /** Runs when writing can resume after a false. A later listener replaces an earlier one. */
   onDrain(listener: () => void): void
-  /** The end, behind a last piece of the body. */
+  /** Ends the response, optionally with a last chunk. */
   end(bytes?: Uint8Array): void
-  /** A whole answer at once, where that takes less than its parts do. `sendReply` is for callers. */
+  /** An optional fast path for a complete response. Callers use `sendReply`. */
   reply?(reply: HttpReply): void
-  /** Ends a response that has started and cannot be completed, so that the client notices. */
+  /** Aborts a response that has started and cannot be completed, so that the client notices. */
   cut(): void
 }
 
-/** Has to catch what it throws. */
+/** A handler must catch its own exceptions. */
 export type HttpHandler = (request: HttpRequest, body: HttpBody, response: HttpResponse) => void
 
 export interface HttpReply {
   readonly status: number
-  /** Without the length. */
+  /** Excludes content-length. */
   readonly headers: HttpHeaders
   readonly body: string | Uint8Array
 }
 
-/** Sends a whole answer. To HEAD the transport leaves out the body. */
+/** Sends a complete response. The transport omits the body for HEAD. */
 export function sendReply(response: HttpResponse, reply: HttpReply): void {
   if (response.reply !== undefined) {
     response.reply(reply)
@@ -92,8 +92,8 @@ export function sendReply(response: HttpResponse, reply: HttpReply): void {
 }
 
 /**
- * Gathers the body and hands it over once. `undefined` says that it has more than `maxBytes`, by
- * its own account or as it came; what is still to come is then left to the transport.
+ * Reads the whole body and calls `onRead` once. Passes `undefined` if the declared or actual size
+ * exceeds `maxBytes`; the transport then deals with the rest of the body.
  */
 export function readBody(
   { headers }: HttpRequest,

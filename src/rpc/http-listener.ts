@@ -1,4 +1,4 @@
-/** Requests of node:http, and of node:http2's classes that look like it, for an HttpHandler. */
+/** Adapts requests of node:http, and of node:http2's compatibility API, to an HttpHandler. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Http2ServerRequest, Http2ServerResponse } from 'node:http2'
@@ -14,7 +14,9 @@ import type {
   HttpResponse,
 } from './http-exchange.ts'
 
-/** RFC 9113 §7. The constants of node:http2 would load all of it, for servers that never use it. */
+/**
+ * RFC 9113 §7. Importing this constant would load all of node:http2, which most servers never use.
+ */
 const INTERNAL_ERROR = 2
 
 type NodeRequest = IncomingMessage | Http2ServerRequest
@@ -25,13 +27,13 @@ export type NodeListener = (request: NodeRequest, response: NodeResponse) => voi
 export function httpListener(handler: HttpHandler): NodeListener {
   return (request, response) => {
     const answer = new NodeHttpResponse(response)
-    // A client that goes away in the middle of its body; the response hears of it.
+    // Emitted when the client leaves in the middle of its body; the response handles that.
     request.on('error', () => undefined)
     handler(requestOf(request), new NodeHttpBody(request), answer)
   }
 }
 
-/** For the `checkContinue` event: the client sends its body when the handler wants to read it. */
+/** Handles `checkContinue`: asks the client for the body only when the handler reads it. */
 export function continuingListener(handler: HttpHandler): NodeListener {
   return (request, response) => {
     let isAsked = false
@@ -40,7 +42,7 @@ export function continuingListener(handler: HttpHandler): NodeListener {
       isAsked = true
       response.writeContinue()
     }
-    // Without the body nobody knows where the next request begins.
+    // If the body is never requested, the start of the next request is unknown.
     const answer = new NodeHttpResponse(response, () => isAsked)
     request.on('error', () => undefined)
     handler(requestOf(request), new NodeHttpBody(request, ask), answer)
@@ -61,7 +63,7 @@ export function requestOf(request: NodeRequest): HttpRequest {
   }
 }
 
-/** Reading a certificate takes longer than many a request. */
+/** Caches certificate names, because reading a certificate takes longer than many requests. */
 const CERTIFICATES = new WeakMap<Socket, string | undefined>()
 
 function certificateOf(socket: Socket): string | undefined {
@@ -73,7 +75,7 @@ class NodeHttpBody implements HttpBody {
   readonly #request: NodeRequest
   readonly #onRead: (() => void) | undefined
 
-  /** `onRead` runs before the first piece is waited for. */
+  /** `onRead` runs when the handler starts to read. */
   constructor(request: NodeRequest, onRead?: () => void) {
     this.#request = request
     this.#onRead = onRead
@@ -126,7 +128,7 @@ class NodeHttpResponse implements HttpResponse {
     if (this.#knowsNextRequest?.() === false && 'shouldKeepAlive' in this.#response) {
       this.#response.shouldKeepAlive = false
     }
-    // The same for both, which TypeScript cannot call on their union.
+    // Both types have this method, but TypeScript cannot call it on their union.
     const response = this.#response as ServerResponse
     response.writeHead(status, headers as Record<string, string>)
   }

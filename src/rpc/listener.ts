@@ -1,16 +1,15 @@
 /**
- * The one way in for clients: a listening address whose connections are told apart by their first
- * bytes and handed to the gRPC engine or to what reads HTTP/1.1. Requests that are no gRPC calls have
- * one handler, whatever they came by.
+ * Accepts client connections on one address, detects their protocol from the first bytes, and
+ * passes them to the gRPC engine or the HTTP/1.1 server. All non-gRPC requests go to one handler,
+ * whatever their transport.
  *
  *     socket ─┬───────┬─ sniff ─┬─ HTTP/2 ── engine
  *             └─ TLS ─┘         ├─ HTTP/1 ── Http1Connections ── http.Server, if it has to be
  *                               └─ garbage, silence ── closed
  *
- * Where plain and encrypted connections share an address, the first bytes tell these apart too.
+ * If plaintext and TLS share an address, the first bytes distinguish those too.
  *
- * Every socket has an error listener from its first moment, so that what one client does never
- * reaches another.
+ * Every socket has an error listener from the start, so one client's errors never affect another.
  */
 
 import type { Server as HttpServer } from 'node:http'
@@ -31,36 +30,36 @@ import type { TlsSettings } from '../tls/tls-settings.ts'
 export interface ListenAddress {
   /** A name or an address; an IPv6 address without brackets. Empty for every interface. */
   readonly host: string
-  /** 0 for any free port. */
+  /** 0 picks a free port. */
   readonly port: number
-  /** The path of a Unix socket; host and port count for nothing then. */
+  /** The path of a Unix socket. If set, host and port are ignored. */
   readonly path?: string | undefined
-  /** Clients speak TLS here. */
+  /** Enables TLS. */
   readonly tls?: TlsSettings
-  /** They may also do without. */
+  /** Also accepts plaintext connections. */
   readonly isTlsOptional?: boolean
-  /** Other requests of HTTP are served elsewhere. */
+  /** Serves only gRPC; other HTTP requests have their own address. */
   readonly isGrpcAlone?: boolean
-  /** The process may end although this is open. */
+  /** Does not keep the process alive. */
   readonly isUnref?: boolean
-  /** Listens there already; the listener takes its place, without a moment between the two. */
+  /** A server that already listens on the address. The listener replaces it without a gap. */
   readonly taken?: Server | undefined
 }
 
 export interface ListenerLimits {
   readonly maxConnections: number
-  /** How long a new connection may take to tell its protocol, and for its TLS handshake before. */
+  /** How long a new connection may take for its TLS handshake, and again to reveal its protocol. */
   readonly sniffTimeoutMs: number
   readonly maxHeaderBytes: number
   /** How long an HTTP/1 request's headers may take to arrive. */
   readonly headersTimeoutMs: number
-  /** How long its body may stall before the answer has begun. Its duration has no limit. */
+  /** How long its body may stall before the response starts. The total duration is unlimited. */
   readonly bodyTimeoutMs: number
   /** How long an HTTP/1 connection may be idle between requests. */
   readonly keepAliveTimeoutMs: number
   /**
-   * How long a client that has ended its side of an HTTP/1 connection may wait for an answer: `nc` does
-   * so behind its request, and one that has gone looks the same.
+   * How long a half-closed HTTP/1 connection may wait for a response. `nc` half-closes after its
+   * request, and a client that has left looks the same.
    */
   readonly halfClosedTimeoutMs: number
 }
@@ -77,28 +76,30 @@ export const LISTENER_DEFAULTS: ListenerLimits = {
 }
 
 const CLOCK = { nowMs: () => performance.now() }
-/** Between two lines about what clients can cause as often as they like. */
+/** The minimum interval between repeats of a warning that clients can trigger at will. */
 const WARNING_INTERVAL_MS = 1000
 
-/** The first one that a client knows is spoken. Proxies that hand on gRPC calls offer both. */
+/** ALPN protocols in order of preference. Proxies that forward gRPC calls offer both. */
 const PROTOCOLS = ['h2', 'http/1.1']
 
-/** Connections that wait to be accepted. As in Go, the system's limit decides: 4096 on Linux. */
+/** The accept backlog. As in Go, the system's limit applies: 4096 on Linux. */
 export const BACKLOG = 65_535
 
-/** Beside the system's codes for why an address cannot be listened on. */
+/** A listen error code in addition to the system's. */
 export const BAD_TLS_FILES = 'BAD_TLS_FILES'
 
 export interface ListenerOptions {
   /** May be shared by several listeners. */
   readonly engine: Engine
-  /** Answers what is no gRPC call, over HTTP/1.1 and HTTP/2. */
+  /** Handles non-gRPC requests, over both HTTP/1.1 and HTTP/2. */
   readonly onHttp: HttpHandler
   readonly logger: Logger
-  /** Counts the connections that are closed over a limit. */
+  /** Counts the connections that were closed for exceeding a limit. */
   readonly closed?: ClosedClients | undefined
   readonly limits?: Partial<ListenerLimits>
-  /** Lets connections wait until `open`, so that an address is taken before there is a server. */
+  /**
+   * Holds connections until `open`, so that the address can be bound before the server is ready.
+   */
   readonly isHeld?: boolean
 }
 
@@ -119,7 +120,7 @@ export class Listener {
   readonly #sockets = new Set<Duplex>()
   readonly #undecided = new Set<Duplex>()
   readonly #http1: Http1Connections
-  /** Connections that came before `open`; undefined from then on. */
+  /** Connections that arrived before `open`; undefined afterwards. */
   #held: Socket[] | undefined
   #tls: TlsAcceptor | undefined
   #isTlsOptional = false
@@ -178,20 +179,22 @@ export class Listener {
         if (address.isUnref === true) server.unref()
         else server.ref()
         server.removeAllListeners('error')
-        server.on('error', (error) => listener.#logger.error('accepting failed', { error }))
+        server.on('error', (error) =>
+          listener.#logger.error('failed to accept a connection', { error }),
+        )
         resolve({ ok: true, listener })
       })
     })
   }
 
-  /** Serves, from now on, also the connections that have waited. */
+  /** Starts serving, beginning with the held connections. */
   open(): void {
     const held = this.#held ?? []
     this.#held = undefined
     for (const socket of held) this.#begin(socket)
   }
 
-  /** The port that was bound, also when 0 was asked for. */
+  /** The bound port, which is useful when port 0 was requested. */
   get port(): number {
     return (this.#server.address() as AddressInfo).port
   }
@@ -201,14 +204,14 @@ export class Listener {
   }
 
   /**
-   * Takes no more connections, lets calls and requests in flight end, and after `graceMs` ends
-   * what is left. The engine takes no new calls from then on.
+   * Stops accepting connections and lets calls and requests in flight finish. Closes the remaining
+   * connections after `graceMs`. The engine accepts no new calls afterwards.
    */
   async close(graceMs: number): Promise<void> {
     if (this.#isClosing) return
     this.#isClosing = true
     this.#server.close()
-    this.#httpServer.close() // ends idle connections too
+    this.#httpServer.close() // also closes idle connections
     for (const socket of [...this.#undecided, ...(this.#held ?? [])]) socket.destroy()
     this.#http1.close()
     void this.#engine.drain() // its connections are among our sockets
@@ -227,7 +230,7 @@ export class Listener {
     })
   }
 
-  /** A sentence when the settings are of no use. */
+  /** Sets up TLS. Returns an error message if the settings are unusable. */
   #secure(settings: TlsSettings): string | undefined {
     const created = TlsAcceptor.create({
       settings,
@@ -247,7 +250,7 @@ export class Listener {
     return undefined
   }
 
-  /** As long as there are any: an idle server is not to wake up for nothing. */
+  /** Ticks only while warnings are pending, so that an idle server does not wake up. */
   #tickWarnings(): void {
     const ticker = setInterval(() => {
       if (!this.#isClosing) this.#warnings.tick()
@@ -259,7 +262,7 @@ export class Listener {
   #accept(socket: Socket): void {
     this.#sockets.add(socket)
     this.#undecided.add(socket)
-    // Resets and broken pipes are the client's business. The engine sees the socket close.
+    // Ignore resets and broken pipes: the engine sees the socket close.
     socket.on('error', () => undefined)
     socket.once('close', () => this.#forget(socket))
     if (this.#held === undefined) this.#begin(socket)
@@ -272,7 +275,7 @@ export class Listener {
     else this.#tls.accept(socket)
   }
 
-  /** `accepted` is the socket itself, or the one below its TLS. */
+  /** `accepted` is the raw socket: `socket` itself, or the one under its TLS layer. */
   #sniff(socket: Socket, accepted: Socket): void {
     const onKnown = (protocol: Protocol): void => {
       if (protocol === 'tls') {
@@ -297,7 +300,7 @@ export class Listener {
     this.#http1.add(socket)
   }
 
-  /** Gives a client up when there is nothing for it. */
+  /** Closes a half-closed connection once nothing is being sent on it. */
   #watchHalfClosed(socket: Socket): void {
     let { bytesWritten } = socket
     const timer = setInterval(() => {
@@ -317,6 +320,6 @@ export class Listener {
 
 const refuseHttp: HttpHandler = (_request, _body, response) => {
   const headers = { 'content-type': 'text/plain; charset=utf-8' }
-  const body = 'gRPC alone is served here: see --listen-client-http-urls\n'
+  const body = 'this address serves only gRPC; see --listen-client-http-urls\n'
   sendReply(response, { status: 404, headers, body })
 }

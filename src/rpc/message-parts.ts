@@ -1,6 +1,6 @@
 /**
- * A message whose bytes lie in several places, so that a large answer need not be put together:
- * megabytes of fresh memory for each cost as much as sending them. It is read front to back, once.
+ * A message made of several buffers, so that a large response need not be concatenated: allocating
+ * megabytes costs as much as sending them. It is read once, from front to back.
  */
 
 import { assert } from '../base/assert.ts'
@@ -10,11 +10,11 @@ export type Message = Uint8Array | MessageParts
 export class MessageParts {
   readonly length: number
   readonly #parts: readonly Uint8Array[]
-  /** The part that is read next, and where it begins in the message. */
+  /** The next part to read, and its offset in the message. */
   #next = 0
   #nextStart = 0
 
-  /** The parts must not change any more. */
+  /** The parts must not be modified afterwards. */
   constructor(parts: readonly Uint8Array[]) {
     this.#parts = parts
     this.length = parts.reduce((sum, part) => sum + part.length, 0)
@@ -24,7 +24,7 @@ export class MessageParts {
     return Buffer.concat(this.#parts, this.length)
   }
 
-  /** Gives `take` the bytes [start, end) in pieces. They follow on those that were read last. */
+  /** Passes bytes [start, end) to `take` in pieces. Each read must follow the previous one. */
   read(start: number, end: number, take: (piece: Uint8Array) => void): void {
     assert(start >= this.#nextStart && end <= this.length, 'a message is read front to back')
     for (let at = start; at < end;) {

@@ -1,4 +1,4 @@
-/** node:http as the server for the HTTP/1 connections that `http1/` hands over, with their limits. */
+/** Serves the HTTP/1 connections that `http1/` hands over with node:http, under the same limits. */
 
 import {
   createServer,
@@ -16,7 +16,7 @@ import type { Http1Options } from './http1/connections.ts'
 import { isForWebSocket, putBack } from './upgrade-offer.ts'
 import { webSocketListener } from './websocket-listener.ts'
 
-/** By the code of Node's error. Everything else is a malformed request. */
+/** Keyed by Node's error code. Any other error is a malformed request. */
 const LIMIT_ERRORS: Readonly<Record<string, { status: number; limit: ConnectionLimit }>> = {
   ERR_HTTP_REQUEST_TIMEOUT: { status: 408, limit: 'header-timeout' },
   HPE_HEADER_OVERFLOW: { status: 431, limit: 'header-size' },
@@ -31,20 +31,20 @@ export function createNodeHttpServer(
   const settings = {
     maxHeaderSize: options.maxHeaderBytes,
     headersTimeout: headersTimeoutMs,
-    requestTimeout: 0, // the request of a watch may stay open for ever
+    requestTimeout: 0, // a watch request may stay open forever
     keepAliveTimeout: options.keepAliveTimeoutMs,
     connectionsCheckingInterval: Math.min(headersTimeoutMs, 5000),
     shouldUpgradeCallback: isForWebSocket,
   }
   const server = Object.assign(createServer(settings), { httpAllowHalfOpen: true })
-  /** The answer to the latest request of each connection. */
+  /** The response to the latest request on each connection. */
   const latest = new WeakMap<Duplex, ServerResponse>()
 
   const close = (socket: Duplex, status: number | undefined, limit?: ConnectionLimit): void => {
     const address = remoteAddressOf(socket as Partial<Socket>)
     if (limit !== undefined) closed.record(limit, { 'remote-addr': address })
     const response = latest.get(socket)
-    // A status line must not end up inside an answer that has begun.
+    // Never write a status line into a response that has already started.
     const isAnswering = response?.headersSent === true && !response.writableEnded
     if (status === undefined || isAnswering || !socket.writable) socket.destroy()
     else {

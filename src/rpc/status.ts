@@ -1,4 +1,4 @@
-/** gRPC status codes, and the error by which a handler ends a call with one of them. */
+/** gRPC status codes, and the error that a handler throws to end a call with one of them. */
 
 export const STATUS = {
   OK: 0,
@@ -22,7 +22,7 @@ export const STATUS = {
 
 export type StatusCode = (typeof STATUS)[keyof typeof STATUS]
 
-/** An expected outcome of a call, on its way to the client. It has no stack: it is not a fault. */
+/** An expected failure that is sent to the client. It has no stack trace, since it is not a bug. */
 export class StatusError extends Error {
   override readonly name = 'StatusError'
   readonly code: StatusCode

@@ -1,8 +1,8 @@
-/** Calls of methods that are not served, answered in the words of Go's gRPC server. */
+/** Rejects calls to unknown methods with the same messages as Go's gRPC server. */
 
 import { STATUS, StatusError } from './status.ts'
 
-/** "/etcdserverpb.KV/Put" is ["etcdserverpb.KV", "Put"]. */
+/** Splits "/etcdserverpb.KV/Put" into ["etcdserverpb.KV", "Put"]. */
 function splitPath(path: string): readonly [service: string, method: string] | undefined {
   const slash = path.lastIndexOf('/')
   const start = path.startsWith('/') ? 1 : 0

@@ -1,7 +1,7 @@
 /**
- * Requests on their way through node:http that offer another protocol. WebSockets are taken up, and HTTP/2
- * is not. Node 22 and later ask which; Node 20 takes a connection off its parser for any offer, so that
- * such a request is put back without it.
+ * Handles Upgrade headers in node:http: WebSocket is accepted, and h2c is ignored. Node 22 and
+ * later ask whether to upgrade. Node 20 detaches the parser for any Upgrade header, so such a
+ * request is put back without that header.
  */
 
 import type { IncomingMessage } from 'node:http'
@@ -11,7 +11,7 @@ export function isForWebSocket({ headers }: IncomingMessage): boolean {
   return headers.upgrade?.toLowerCase() === 'websocket'
 }
 
-/** `head` is what came behind the request's headers. */
+/** `head` holds the bytes that followed the request's headers. */
 export function putBack(request: IncomingMessage, socket: Duplex, head: Buffer): void {
   const { method, url, httpVersion, rawHeaders } = request
   let text = `${method} ${url} HTTP/${httpVersion}\r\n`

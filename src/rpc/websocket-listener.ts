@@ -1,7 +1,7 @@
 /**
- * WebSockets as streams of an HttpHandler: each message of the client is a piece of the body, each
- * piece that is written one message of text. The handler accepts with status 101; any other answer
- * refuses the upgrade.
+ * Adapts WebSockets to an HttpHandler. Each client message is one chunk of the body, and each
+ * written chunk is one text message. The handler accepts the upgrade with status 101; any other
+ * status refuses it.
  */
 
 import { STATUS_CODES, type IncomingMessage } from 'node:http'
@@ -18,17 +18,17 @@ import {
 } from './http-exchange.ts'
 import { requestOf } from './http-listener.ts'
 
-/** The largest message: requests of watches are small. */
+/** The maximum message size. Watch requests are small. */
 const MESSAGE_MAX = 1024 * 1024
-/** What may wait to be sent before the handler is held up. */
+/** The handler gets backpressure once this much is queued. */
 const QUEUE_BYTES = 64 * 1024
-/** Browsers cannot give a WebSocket headers, but names of protocols: "Bearer", and the token. */
+/** Browsers cannot set WebSocket headers, so they pass "Bearer" and the token as subprotocols. */
 const BEARER_PROTOCOL = /^Bearer, *(\S+)$/
 const TOKEN_COOKIE = /(?:^|; *)token=([^;]+)/
 
 type UpgradeListener = (request: IncomingMessage, socket: Duplex, head: Buffer) => void
 
-/** For the `upgrade` event. The library is loaded for the first WebSocket. */
+/** Handles the `upgrade` event. Loads the `ws` library on first use. */
 export function webSocketListener(
   handler: HttpHandler,
   logger: Logger,
@@ -87,7 +87,7 @@ class WebSocketExchange implements HttpBody, HttpResponse {
     socket.on('close', () => this.#onClose())
   }
 
-  // The body. It has no end but that of the connection.
+  // HttpBody. The body ends only when the connection does.
 
   onMessage(listener: (bytes: Buffer) => void): void {
     this.#messageListener = listener
@@ -105,7 +105,7 @@ class WebSocketExchange implements HttpBody, HttpResponse {
     this.#webSocket?.resume()
   }
 
-  // The response.
+  // HttpResponse
 
   get isGone(): boolean {
     return this.#isGone

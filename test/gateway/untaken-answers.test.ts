@@ -73,7 +73,7 @@ const SMALL = { kvs: [Buffer.concat([Buffer.of(0x2a, 0x80, 0x80, 0x08), Buffer.a
 /** Each connection has room for eight answers. */
 function gatewayOf(answer: () => RangeResponseInput | Promise<RangeResponseInput>): JsonGateway {
   const { path, codec } = KVService.range
-  const options = { logger: recordingLogger(), maxReceiveBytes: 1000, maxUntakenBytes: 1 }
+  const options = { logger: recordingLogger(), maxReceiveBytes: 1000, maxUnreadBytes: 1 }
   return new JsonGateway([defineRead(path, codec, answer)], options)
 }
 
@@ -129,7 +129,7 @@ test('clients of a Unix socket, which have no address, do not wait for each othe
 })
 
 test('small answers are made later when a client of HTTP/2 takes none of very many', async () => {
-  const maxUntakenBytes = 8 * 1024 * 1024
+  const maxUnreadBytes = 8 * 1024 * 1024
   let answered = 0
   const { path, codec } = KVService.range
   const read = defineRead(path, codec, () => SMALL)
@@ -139,7 +139,7 @@ test('small answers are made later when a client of HTTP/2 takes none of very ma
     onSent: () => void answered++,
     onFinished: () => undefined,
   }
-  const options = { logger: recordingLogger(), maxReceiveBytes: 1000, maxUntakenBytes, observer }
+  const options = { logger: recordingLogger(), maxReceiveBytes: 1000, maxUnreadBytes, observer }
   const gateway = new JsonGateway([read], options)
   const handler: HttpHandler = (request, body, response) =>
     void gateway.handle(request.target, request, body, response)
@@ -161,7 +161,7 @@ test('small answers are made later when a client of HTTP/2 takes none of very ma
   client.write(frame(FRAME.PING, 0, 0, Buffer.alloc(8)))
   await client.frame(({ type, flags }) => type === FRAME.PING && flags === FLAG.ACK)
   expect(answered).toBeGreaterThan(8)
-  expect(answered * 2 ** 17).toBeLessThan(2 * maxUntakenBytes)
+  expect(answered * 2 ** 17).toBeLessThan(2 * maxUnreadBytes)
   client.write(
     frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(2 ** 31 - 1 - 65_535)),
     settings([SETTING.INITIAL_WINDOW_SIZE, 2 ** 31 - 1]),

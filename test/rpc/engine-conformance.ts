@@ -540,7 +540,7 @@ export function engineConformance(
           (text) => text !== 'w',
         )
         const { client, finished } = bind(
-          await serve([read, write, unary((text) => text)], { maxUntakenBytes: ROOM * LENGTH }),
+          await serve([read, write, unary((text) => text)], { maxUnreadBytes: ROOM * LENGTH }),
         )
         const session = harness!.session()
         const ask = (text: string, path = PATH): ClientHttp2Stream => {

@@ -44,7 +44,7 @@ test.each([
       return { prevKv: RECORD }
     }),
   )
-  const options = { logger: recordingLogger([]), maxReceiveBytes: 1000, maxUntakenBytes: 1 }
+  const options = { logger: recordingLogger([]), maxReceiveBytes: 1000, maxUnreadBytes: 1 }
   const gateway = new JsonGateway([put], options)
   harness = await EngineHarness.start(
     (methods, given) => new Engine(methods, given),

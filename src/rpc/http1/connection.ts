@@ -1,10 +1,10 @@
 /**
- * A client's connection that speaks HTTP/1.1. As long as plain requests come, the connection answers
- * them itself, one after the other, in a third of the time that node:http takes. At the first that is
- * different node:http takes over, for the rest of it.
+ * One HTTP/1.1 client connection. It serves plain requests itself, one at a time, in a third of the
+ * time that node:http takes. At the first other request, node:http takes over the connection for
+ * good.
  *
  *     socket ─► unread ─► request ─► exchange ─► text ─► socket
- *                 └ waits while an answer is made, or the client does not take those before
+ *                 └ waits while a request is served, or the client is slow to read
  */
 
 import type { Socket } from 'node:net'
@@ -21,12 +21,12 @@ import { Exchange, type ExchangeHost } from './exchange.ts'
 import { withCrlf } from './line-ends.ts'
 import { readPlainRequest } from './plain-request.ts'
 
-/** What a client may send before it has its answer. */
+/** Reading pauses once this many bytes are buffered behind an unanswered request. */
 const UNREAD_BYTES_MAX = 64 * 1024
-/** Answers of one turn leave together, up to this. */
+/** Responses from one turn are written together, up to this length. */
 const TEXT_LENGTH_MAX = 64 * 1024
 
-/** How long a connection may wait for each thing that only the client can send. */
+/** Limits on how long a connection waits for the client. */
 export interface Timeouts {
   readonly headersTimeoutMs: number
   readonly bodyTimeoutMs: number
@@ -37,9 +37,9 @@ export interface ConnectionParts extends Timeouts {
   readonly handler: HttpHandler
   readonly logger: Logger
   readonly maxHeaderBytes: number
-  /** Shared by many connections, whose answers leave together. */
+  /** Shared by many connections, so that their responses are flushed together. */
   readonly flushes: FlushQueue
-  /** Takes over: the bytes are put back, and the socket is paused. */
+  /** Takes over the socket, which is paused and has its unread bytes put back. */
   readonly onOther: (socket: Socket | EndedSocket) => void
 }
 
@@ -51,32 +51,32 @@ export class Http1Connection implements ExchangeHost, Flushable {
   readonly #parts: ConnectionParts
   #exchange: Exchange | undefined
   readonly #unread = new GatheredBytes()
-  /** The rest of the request that begins `#unread` is waited for. */
+  /** Whether `#unread` starts with an incomplete request. */
   #hasBegun = false
-  /** Whole answers that have not left yet. */
+  /** Complete responses that have not been written yet. */
   #text = ''
-  #isPlanned = false
+  #isScheduled = false
   #isCorked = false
   #isServing = false
   #isPaused = false
-  /** No more requests are answered. */
+  /** No more requests will be served. */
   #isLeaving = false
-  /** No more requests will come. */
+  /** The client has half-closed the connection. */
   #hasEnded = false
-  /** The socket is being closed, or somebody else's. */
+  /** The socket is closing, or was handed over to node:http. */
   #isOver = false
-  /** The beginning of a head is in `#unread`. Further pieces do not extend its time. */
+  /** `#unread` holds an incomplete head. Further chunks do not extend its timeout. */
   #awaitsHead = false
   #waitedMs = 0
   readonly #onData = (chunk: Buffer): void => this.#read(chunk)
   readonly #onDrain = (): void => {
-    if (this.#exchange === undefined) this.#goOn()
+    if (this.#exchange === undefined) this.#proceed()
     else this.#exchange.onDrained()
   }
   readonly #onClose = (): void => this.#exchange?.onClosed()
   readonly #onEnd = (): void => {
     this.#hasEnded = true
-    this.#goOn()
+    this.#proceed()
   }
 
   constructor(socket: Socket, parts: ConnectionParts) {
@@ -92,7 +92,7 @@ export class Http1Connection implements ExchangeHost, Flushable {
     socket.resume()
   }
 
-  /** The request that is being answered, or has begun to come, is the last. */
+  /** Closes the connection after the request that is being served or received. */
   close(): void {
     this.#isLeaving = true
     if (this.#exchange === undefined && this.#unread.size === 0) this.#finish()
@@ -100,7 +100,7 @@ export class Http1Connection implements ExchangeHost, Flushable {
 
   /** Call every `intervalMs`. Returns the limit that the client has exceeded, if any. */
   tick(intervalMs: number): 'idle-timeout' | 'header-timeout' | 'body-timeout' | undefined {
-    // A client may look at the beginning of an answer for long before it takes the rest.
+    // A client may pause for a long time in the middle of reading a response.
     if (this.#exchange !== undefined || this.#socket.writableLength > 0) this.#waitedMs = 0
     const waitedMs = this.#waitedMs
     this.#waitedMs += intervalMs
@@ -114,7 +114,7 @@ export class Http1Connection implements ExchangeHost, Flushable {
     this.#socket.destroy()
   }
 
-  // From the exchange.
+  // ExchangeHost
 
   get logger(): Logger {
     return this.#parts.logger
@@ -128,7 +128,7 @@ export class Http1Connection implements ExchangeHost, Flushable {
   }
 
   send(bytes: Buffer): boolean {
-    this.#plan()
+    this.#schedule()
     if (!this.#isCorked) {
       this.#isCorked = true
       this.#socket.cork()
@@ -138,7 +138,7 @@ export class Http1Connection implements ExchangeHost, Flushable {
   }
 
   sendText(text: string): void {
-    this.#plan()
+    this.#schedule()
     this.#text += text
     if (this.#isCorked || this.#text.length > TEXT_LENGTH_MAX) this.#writeText()
   }
@@ -147,22 +147,22 @@ export class Http1Connection implements ExchangeHost, Flushable {
     this.#exchange = undefined
     this.#waitedMs = 0
     if (this.#isLeaving) this.#finish()
-    else if (!this.#isServing) this.#goOn()
+    else if (!this.#isServing) this.#proceed()
   }
 
-  // From the queue of flushes.
+  // Flushable
 
   flush(): void {
-    this.#isPlanned = false
+    this.#isScheduled = false
     this.#writeText()
     if (!this.#isCorked) return
     this.#isCorked = false
     this.#socket.uncork()
   }
 
-  #plan(): void {
-    if (this.#isPlanned) return
-    this.#isPlanned = true
+  #schedule(): void {
+    if (this.#isScheduled) return
+    this.#isScheduled = true
     if (this.#isServing) this.#parts.flushes.afterReading(this)
     else this.#parts.flushes.add(this)
   }
@@ -174,7 +174,7 @@ export class Http1Connection implements ExchangeHost, Flushable {
     this.#socket.write(text, 'latin1')
   }
 
-  /** Nothing is read now: an answer is being made, or the client does not take those before. */
+  /** Whether parsing must wait: a request is being served, or the client is slow to read. */
   get #isBusy(): boolean {
     return this.#exchange !== undefined || this.#isOver || this.#socket.writableNeedDrain
   }
@@ -187,15 +187,15 @@ export class Http1Connection implements ExchangeHost, Flushable {
       return
     }
     this.#unread.add(chunk)
-    this.#goOn()
+    this.#proceed()
   }
 
-  #goOn(): void {
+  #proceed(): void {
     if (!this.#isBusy) {
       if (this.#unread.size > 0) this.#serve(this.#unread.take())
       else if (this.#hasEnded) this.#finish()
     }
-    // A connection that is not busy waits for the rest of a request, which may be long.
+    // Never pause unless busy: the rest of a request may be longer than the limit.
     const isPaused = this.#isBusy && this.#unread.size > UNREAD_BYTES_MAX
     if (isPaused === this.#isPaused || this.#isOver) return
     this.#isPaused = isPaused
@@ -203,7 +203,7 @@ export class Http1Connection implements ExchangeHost, Flushable {
     else this.#socket.resume()
   }
 
-  /** Answers what is there, until one answer takes longer. */
+  /** Serves the requests in `bytes` until one does not complete synchronously. */
   #serve(bytes: Buffer): void {
     let left = bytes
     this.#isServing = true
@@ -226,20 +226,20 @@ export class Http1Connection implements ExchangeHost, Flushable {
       left = this.#unread.take()
     } while (left.length > 0)
     this.#isServing = false
-    if (this.#hasEnded) this.#goOn()
+    if (this.#hasEnded) this.#proceed()
   }
 
-  /** Clients that send many requests at once cut them anywhere. */
+  /** Pipelining clients may split a request at any byte. */
   #waitOrHandOver(
     what: 'begun' | 'cut' | 'incomplete' | undefined,
     bytes: Buffer,
     isBehindOthers: boolean,
   ): void {
-    const isWorthIt =
+    const shouldWait =
       what === 'begun'
         ? !this.#hasBegun
         : what === 'incomplete' || (what === 'cut' && isBehindOthers)
-    if (isWorthIt && !this.#hasEnded) {
+    if (shouldWait && !this.#hasEnded) {
       this.#hasBegun = true
       this.#awaitsHead = what !== 'begun'
       this.#unread.add(bytes)
@@ -247,8 +247,8 @@ export class Http1Connection implements ExchangeHost, Flushable {
   }
 
   /**
-   * What the client still sends is read and forgotten: a socket that is closed before it was read takes
-   * back answers that are on their way.
+   * Reads and discards further input: closing a socket with unread data resets the connection,
+   * which loses the responses in flight.
    */
   #finish(): void {
     this.#isOver = true

@@ -1,4 +1,4 @@
-/** All connections of a listener that speak HTTP/1.1, as far as this server reads it by itself. */
+/** A listener's HTTP/1.1 connections, except those handed over to node:http. */
 
 import type { Socket } from 'node:net'
 import type { Logger } from '../../base/ports.ts'
@@ -8,7 +8,7 @@ import { FlushQueue } from '../native/flush-queue.ts'
 import { Http1Connection, type Timeouts } from './connection.ts'
 import type { EndedSocket } from './ended-socket.ts'
 
-/** Checks within the shortest timeout. A timer for each connection would cost as much as a read. */
+/** Checks per shortest timeout. A timer for each connection would cost as much as a read. */
 const TICKS = 4
 
 export interface Http1Options extends Timeouts {
@@ -16,7 +16,7 @@ export interface Http1Options extends Timeouts {
   readonly logger: Logger
   readonly maxHeaderBytes: number
   readonly closed: ClosedClients
-  /** Goes on with a connection on which something else than plain requests comes. */
+  /** Takes over a connection that sends anything other than plain requests. */
   readonly onOther: (socket: Socket | EndedSocket) => void
 }
 
@@ -48,7 +48,7 @@ export class Http1Connections {
     this.#ticker.unref()
   }
 
-  /** The requests that have begun to come are the last. */
+  /** Closes each connection after its current request. */
   close(): void {
     for (const connection of this.#connections) connection.close()
   }

@@ -1,7 +1,7 @@
 let line = ''
 let lineSecond = 0
 
-/** The header that tells when an answer was made, which is to the second. */
+/** Returns the Date header line, cached for one second. */
 export function dateLine(): string {
   const second = Math.floor(Date.now() / 1000)
   if (second !== lineSecond) {

@@ -1,6 +1,6 @@
 /**
- * The socket of a client that has ended its side, with the bytes that nobody has read yet. Node's own
- * sockets take nothing back behind their end.
+ * Wraps a half-closed socket together with its unread bytes. Node's own sockets do not allow
+ * `unshift` after their end.
  */
 
 import type { Socket } from 'node:net'

@@ -1,4 +1,4 @@
-/** One request of a connection that speaks HTTP/1.1, and its response. */
+/** One HTTP/1.1 request and its response. */
 
 import { STATUS_CODES } from 'node:http'
 import { AssertionError } from '../../base/assert.ts'
@@ -15,17 +15,17 @@ import type {
 import { headerLines } from './header-lines.ts'
 import type { PlainRequest } from './plain-request.ts'
 
-/** What the connection is to it. */
+/** The connection, as an exchange sees it. */
 export interface ExchangeHost {
   readonly logger: Logger
   readonly peerAddress: string
   readonly isSecure: boolean
   readonly certificateName: string | undefined
-  /** What headers say of the connection itself. */
+  /** The header lines that describe the connection itself. */
   readonly connectionHeaders: string
-  /** False when the client reads slowly. */
+  /** Returns false on backpressure. */
   send(bytes: Buffer): boolean
-  /** Of characters that are a byte each. */
+  /** Sends Latin-1 text. */
   sendText(text: string): void
   onExchangeEnd(): void
   destroy(): void
@@ -35,11 +35,11 @@ const NOTHING = Buffer.alloc(0)
 const LAST_CHUNK = '0\r\n\r\n'
 
 export class Exchange implements HttpResponse, BidiHost {
-  /** The connection has one answer at a time. */
+  /** The connection serves one request at a time. */
   readonly isCrowded = false
   readonly #host: ExchangeHost
   readonly #body = new BidiRequests(this)
-  /** Leaves with the first piece of the body. */
+  /** The response head, which is sent with the first chunk of the body. */
   #head = ''
   #isChunked = false
   #isBodiless = false
@@ -66,7 +66,7 @@ export class Exchange implements HttpResponse, BidiHost {
     this.#body.end()
   }
 
-  // The response.
+  // HttpResponse
 
   get isGone(): boolean {
     return this.#isGone
@@ -85,7 +85,7 @@ export class Exchange implements HttpResponse, BidiHost {
     this.#head = this.#headOf(status, headers, encoding)
   }
 
-  /** Text leaves as it is, which takes a third of the time that a copy of its bytes does. */
+  /** Sends ASCII text as a string, which takes a third of the time of copying it to a buffer. */
   reply({ status, headers, body }: HttpReply): void {
     if (this.isOver) return
     const size = Buffer.byteLength(body)
@@ -121,7 +121,7 @@ export class Exchange implements HttpResponse, BidiHost {
     this.#host.destroy()
   }
 
-  // From the connection.
+  // Events from the connection
 
   onDrained(): void {
     if (!this.isOver) this.#drainListener?.()
@@ -135,7 +135,7 @@ export class Exchange implements HttpResponse, BidiHost {
     for (const listener of listeners) listener()
   }
 
-  // From the body, which is there as a whole.
+  // BidiHost. The body is already complete, so there is no flow control.
 
   get isOver(): boolean {
     return this.#isGone || this.#isEnded
@@ -168,7 +168,7 @@ export class Exchange implements HttpResponse, BidiHost {
     return `${first}${headerLines(headers)}${more}${this.#host.connectionHeaders}\r\n`
   }
 
-  /** All in one write: the head if it has not left yet, and the bytes as a chunk if need be. */
+  /** Sends the head, if still unsent, and the bytes, chunked if necessary, in a single write. */
   #send(bytes: Uint8Array, last: string): boolean {
     const size = this.#isBodiless ? 0 : bytes.length
     const isChunk = this.#isChunked && size > 0

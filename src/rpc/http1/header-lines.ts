@@ -1,17 +1,17 @@
 import type { HttpHeaders } from '../http-exchange.ts'
 
-const NO_VALUE = /[^\t -~\u0080-\u00ff]/
-/** Most answers have the headers of others, the same object. */
+const INVALID_VALUE_CHAR = /[^\t -~\u0080-\u00ff]/
+/** Most responses share a few header objects. */
 const known = new WeakMap<HttpHeaders, string>()
 
-/** Headers as they stand in an answer, which never changes for the same object. */
+/** Serializes response headers. The result is cached, so the object must not change. */
 export function headerLines(headers: HttpHeaders): string {
   const kept = known.get(headers)
   if (kept !== undefined) return kept
   let lines = ''
   for (const [name, value] of Object.entries(headers)) {
     if (value === undefined) continue
-    if (NO_VALUE.test(value)) throw new TypeError(`${name} has a value that no header has`)
+    if (INVALID_VALUE_CHAR.test(value)) throw new TypeError(`${name} has an invalid header value`)
     lines += `${name}: ${value}\r\n`
   }
   known.set(headers, lines)

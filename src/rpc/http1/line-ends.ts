@@ -3,7 +3,7 @@
  * RFC 9112 §2.2 lets a server accept them and Go does, but node:http does not.
  */
 
-/** Such a head is short, and this bounds the work of searching it again after every piece. */
+/** Such heads are short. The limit bounds the cost of searching again after every chunk. */
 const HEAD_BYTES_MAX = 8 * 1024
 const REQUEST_LINE = /^[A-Z]+ \S+ HTTP\/1\.[01]\r?\n/
 const HEAD_END = /\n\r?\n/

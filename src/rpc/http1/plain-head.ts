@@ -1,6 +1,6 @@
 /**
- * The head of a plain request of HTTP/1.1. Clients send the same few again and again, so that what one
- * says is kept beside its text.
+ * Parses the head of a plain HTTP/1.1 request. Clients repeat the same few heads, so the results
+ * are cached by text.
  */
 
 import type { HttpHeaders } from '../http-exchange.ts'
@@ -12,26 +12,29 @@ export interface PlainHead {
   readonly bodyBytes: number
 }
 
-/** Method, a path and perhaps a query, and lines of a name and a value each. */
+/** Matches the method, a path with an optional query, and the header lines. */
 const HEAD = /^(GET|POST) (\/[!"$-~]*) HTTP\/1\.1\r\n((?:[\w!#$%&'*+.^`|~-]+:[ -~]*\r\n)+)$/
 const LENGTH = /^\d{1,9}$/
-/** These change how the connection goes on, or where the body ends. Node makes a list of `set-cookie`. */
+/**
+ * Headers left to node:http: they change how the connection continues or where the body ends, and
+ * Node turns `set-cookie` into an array.
+ */
 const SPECIAL: ReadonlySet<string> = new Set([
   'expect',
   'proxy-connection',
   'set-cookie',
   'transfer-encoding',
 ])
-/** Java's client and curl offer HTTP/2 with every first request, and are content with HTTP/1.1. */
-const LASTING = /^(?:(?:keep-alive|upgrade|http2-settings)(?: *, *|$))+$/i
+/** Java's client and curl offer HTTP/2 on every first request, but accept HTTP/1.1. */
+const KEEP_ALIVE = /^(?:(?:keep-alive|upgrade|http2-settings)(?: *, *|$))+$/i
 
-/** One for each length of a body, as far as clients differ in nothing else. */
+/** Otherwise identical requests need one cache entry for each body length. */
 const KNOWN_MAX = 1024
-/** Longer ones have tokens or cookies, and would fill the memory. */
+/** Longer heads carry tokens or cookies, and would fill memory. */
 const KNOWN_LENGTH_MAX = 1024
 const known = new Map<string, PlainHead>()
 
-/** `text` is the first line and those of the headers. Undefined is for node:http to decide about. */
+/** `text` is the request line and the header lines. Returns undefined to defer to node:http. */
 export function plainHeadOf(text: string): PlainHead | undefined {
   const kept = known.get(text)
   if (kept !== undefined) return kept
@@ -58,9 +61,9 @@ function readHeaders(lines: string): HttpHeaders | undefined {
     const end = lines.indexOf('\r', colon)
     const name = lines.slice(at, colon).toLowerCase()
     const value = lines.slice(colon + 1, end).trim()
-    // How several of a name are joined depends on the name.
+    // The rule for joining repeated headers depends on the name.
     if (headers[name] !== undefined || SPECIAL.has(name)) return undefined
-    if (name === 'connection' && !LASTING.test(value)) return undefined
+    if (name === 'connection' && !KEEP_ALIVE.test(value)) return undefined
     if (name === 'upgrade' && value.toLowerCase() !== 'h2c') return undefined
     headers[name] = value
     at = end + 2

@@ -1,6 +1,6 @@
 /**
- * A request of HTTP/1.1 in the form that nearly all have: a short body measured by its length. For all
- * else, malformed requests too, the answer is "no", and node:http decides what they are.
+ * Parses the common form of an HTTP/1.1 request: a short body with a Content-Length. Everything
+ * else, including malformed requests, is left to node:http.
  */
 
 import { plainHeadOf, type PlainHead } from './plain-head.ts'
@@ -8,15 +8,15 @@ import { plainHeadOf, type PlainHead } from './plain-head.ts'
 export interface PlainRequest {
   readonly head: PlainHead
   readonly body: Buffer
-  /** Where the next request begins. */
+  /** The offset of the next request. */
   readonly end: number
 }
 
-/** Of a body that is waited for. */
+/** The largest incomplete body that this parser waits for. */
 const SHORT_BYTES = 64 * 1024
 const LF = 0x0a
 const CR = 0x0d
-/** An empty line behind another one. */
+/** The length of CRLF CRLF. */
 const HEAD_END_BYTES = 4
 
 interface NativeStrings {
@@ -26,8 +26,8 @@ interface NativeStrings {
 const { latin1Slice } = Buffer.prototype as unknown as NativeStrings
 
 /**
- * The first request of `bytes`. 'begun' when its head is there and the body is not, which many clients
- * send by itself; 'cut' when not even the head is there.
+ * Parses the first request in `bytes`. Returns 'begun' if the head is complete but the body is not
+ * (many clients send it separately), and 'cut' if the head is incomplete.
  */
 export function readPlainRequest(
   bytes: Buffer,
@@ -43,7 +43,9 @@ export function readPlainRequest(
   return head.bodyBytes > SHORT_BYTES ? undefined : 'begun'
 }
 
-/** Behind the first empty line, or -1. A native search takes longer to call than this to run. */
+/**
+ * Returns the offset after the first empty line, or -1. This loop beats calling a native search.
+ */
 function bodyStart(bytes: Buffer): number {
   const { length } = bytes
   let at = HEAD_END_BYTES - 1

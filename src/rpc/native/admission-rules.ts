@@ -1,4 +1,4 @@
-/** Tells whether a request's headers make a gRPC call that is served here. */
+/** Decides from a request's headers whether it is a gRPC call that this server can serve. */
 
 import type { Method } from '../engine.ts'
 import { STATUS, type StatusCode } from '../status.ts'
@@ -13,7 +13,7 @@ export class AdmissionRules {
   readonly #methods: ReadonlyMap<string, Method>
   readonly #services: ReadonlySet<string>
 
-  /** `services` have no method here, and are known all the same. */
+  /** `services` lists known services that have no method here. */
   constructor(methods: readonly Method[], services: readonly string[]) {
     this.#methods = new Map(methods.map((method) => [method.path, method]))
     this.#services = new Set([...servicesOf(this.#methods.keys()), ...services])
@@ -54,7 +54,7 @@ function refused(code: StatusCode, text: string): Extract<Admission, { ok: false
   return { ok: false, error: 'refused', httpStatus: 200, code, text }
 }
 
-/** The status is for where nobody answers such requests. */
+/** The status applies only if the connection has no HTTP handler. */
 function http(httpStatus: number, text: string): Admission {
   return notGrpc('http', httpStatus, text)
 }

@@ -1,4 +1,4 @@
-/** What a request's headers lead to: a call, or an answer that refuses it. */
+/** The verdict on a request's headers: a call to run, or a refusal. */
 
 import type { Method } from '../engine.ts'
 import type { StatusCode } from '../status.ts'
@@ -7,7 +7,7 @@ export type Admission =
   | { readonly ok: true; readonly method: Method; readonly timeoutMs: number }
   | {
       readonly ok: false
-      /** 'http' is a request that is no gRPC call, but may be one of HTTP. */
+      /** 'http' means not a gRPC call, but possibly a valid HTTP request. */
       readonly error: 'http' | 'not-grpc' | 'unsupported-encoding' | 'refused'
       readonly httpStatus: number
       readonly code: StatusCode

@@ -1,10 +1,10 @@
 /**
- * One gRPC call on one HTTP/2 stream: the request's messages in, the handler, its messages and
- * the status out. It is the context and the response stream that the handler gets.
+ * One gRPC call on one HTTP/2 stream. Feeds request messages to the handler, and sends its
+ * responses and the status. It also serves as the handler's context and response stream.
  */
 
 import { Pending, type PendingListener } from '../../base/pending.ts'
-import { LARGE_ANSWER_BYTES, type AnswerRoom, type WaitingCall } from '../answer-room.ts'
+import { LARGE_RESPONSE_BYTES, type ResponseBudget, type WaitingCall } from '../response-budget.ts'
 import { CallState } from '../call-state.ts'
 import {
   isLargeWrite,
@@ -17,25 +17,25 @@ import {
 import type { Message } from '../message-parts.ts'
 import { STATUS, StatusError } from '../status.ts'
 import { BidiRequests, type BidiHost } from '../bidi-requests.ts'
-import type { Unpacker } from './compression.ts'
+import type { Decompressor } from './compression.ts'
 import { NO_SLOT, type DeadlineWheel, type Timed } from './deadline-wheel.ts'
 import { NO_TIMEOUT, type RequestHead } from './request-head.ts'
 import { RequestMessages, type MessageSink } from './request-messages.ts'
 import type { Stream, StreamListener } from './stream.ts'
 
-/** What the call's connection is to it. */
+/** The connection, as a call sees it. */
 export interface CallHost {
   readonly options: EngineOptions
   readonly deadlines: DeadlineWheel
-  readonly unpacker: Unpacker
-  readonly answerRoom: AnswerRoom
-  /** So many wait for the client that further ones need room like large ones. */
-  readonly hasManySmallAnswers: boolean
+  readonly decompressor: Decompressor
+  readonly responseBudget: ResponseBudget
+  /** Whether so many responses are pending that small ones also count against the budget. */
+  readonly hasManySmallResponses: boolean
   readonly peerAddress: string
   readonly certificateName: string | undefined
-  /** Memory for requests that are not handled yet: false when the connection has too much. */
+  /** Accounts for unhandled request bytes. Returns false if the connection is over its limit. */
   hold(bytes: number): boolean
-  /** By +1 and -1: handlers at work whose streams are gone. */
+  /** Counts (+1 or -1) handlers that are still running after their stream has closed. */
   countOrphans(change: number): void
 }
 
@@ -57,9 +57,9 @@ export class Call
   readonly #state: CallState
   readonly #messages: RequestMessages
   readonly #requests: BidiRequests | undefined
-  /** The one request of a call that has one, until the client has ended it. */
+  /** The request of a unary or server-streaming call, held until the client half-closes. */
   #request: Buffer | undefined
-  /** The handler has promised an answer. */
+  /** The handler returned a promise that has not settled yet. */
   #isAwaited = false
   #isOrphan = false
   #isLargeWrite = false
@@ -76,12 +76,12 @@ export class Call
     this.#head = head
     this.#method = method
     this.#state = new CallState(method, host.options)
-    const { options, unpacker } = host
-    this.#messages = new RequestMessages(this, options.maxReceiveBytes, head.encoding, unpacker)
+    const { options, decompressor } = host
+    this.#messages = new RequestMessages(this, options.maxReceiveBytes, head.encoding, decompressor)
     this.#requests = method.kind === 'bidi' ? new BidiRequests(this) : undefined
   }
 
-  /** Once the stream tells its events to the call. `timeoutMs` may be NO_TIMEOUT. */
+  /** Call after registering as the stream's listener. `timeoutMs` may be NO_TIMEOUT. */
   start(timeoutMs: number): void {
     if (timeoutMs !== NO_TIMEOUT) this.#host.deadlines.set(this, timeoutMs)
     const method = this.#method
@@ -93,7 +93,7 @@ export class Call
     }
   }
 
-  // The context.
+  // CallContext
 
   metadata(name: string): string | undefined {
     return this.#head.value(name)
@@ -115,7 +115,7 @@ export class Call
     this.#state.onCancel(listener)
   }
 
-  // The response stream.
+  // ResponseStream
 
   send(response: unknown): boolean {
     if (this.#state.isFinished) return false
@@ -139,14 +139,14 @@ export class Call
     this.#stream.end(undefined)
   }
 
-  /** What was sent before still arrives before the status. */
+  /** Messages that were already sent still arrive before the status. */
   fail(error: StatusError): void {
     if (!this.#state.finish(error.code)) return
     this.#release()
     this.#stream.end(error)
   }
 
-  // From the stream.
+  // StreamListener
 
   onRequestData(bytes: Buffer, start: number, end: number, flowBytes: number): void {
     this.#messages.push(bytes, start, end)
@@ -173,7 +173,7 @@ export class Call
     }
   }
 
-  // From the wheel.
+  // Timed
 
   onDeadline(): void {
     if (this.#state.isFinished) return
@@ -183,7 +183,7 @@ export class Call
     this.#stream.endNow(new StatusError(STATUS.DEADLINE_EXCEEDED, 'context deadline exceeded'))
   }
 
-  // From the request's messages.
+  // MessageSink
 
   get isOver(): boolean {
     return this.#state.isFinished
@@ -193,7 +193,7 @@ export class Call
     if (this.#requests !== undefined) this.#requests.add(bytes)
     else if (this.#request === undefined) {
       this.#request = bytes
-      // The client may never end it.
+      // Count it, because the client may never half-close.
       this.hold(bytes.length)
     } else {
       const text = 'grpc: a second message on a call that takes one'
@@ -219,7 +219,7 @@ export class Call
     return false
   }
 
-  // From the bidirectional request stream.
+  // BidiHost
 
   decode(bytes: Buffer): unknown {
     return this.#state.decode(bytes)
@@ -233,13 +233,13 @@ export class Call
     this.#stream.credit(flowBytes)
   }
 
-  /** `isAgain`: it was decoded, and counted, before. */
-  #handleOne(bytes: Buffer, isAgain = false): void {
+  /** `isRetry` means that the request was already decoded and counted once. */
+  #handleOne(bytes: Buffer, isRetry = false): void {
     const method = this.#method
     try {
-      const request = isAgain ? method.codec.decode(bytes) : this.#state.decode(bytes)
-      if (!isAgain && isLargeWrite(method, request) && !this.#mayWrite()) return
-      // It is kept for a read, which may have to be done again.
+      const request = isRetry ? method.codec.decode(bytes) : this.#state.decode(bytes)
+      if (!isRetry && isLargeWrite(method, request) && !this.#mayWrite()) return
+      // A read keeps its request, because it may have to run again.
       if (!isRead(method, request)) this.#dropRequest()
       if (method.kind === 'unary') this.#answer(method.handle(request, this))
       else if (method.kind === 'server-stream') method.handle(request, this, this)
@@ -258,10 +258,10 @@ export class Call
         (response: unknown) => this.onValue(response),
         (thrown: unknown) => this.onFailure(thrown),
       )
-    } else this.#succeed(result) // a plain value is answered in this turn
+    } else this.#succeed(result) // respond to a plain value in this turn
   }
 
-  // From the handler's answer.
+  // PendingListener
 
   onValue(response: unknown): void {
     this.#onSettled()
@@ -282,26 +282,26 @@ export class Call
       this.fail(this.#state.statusOf(thrown))
       return
     }
-    const isCounted = message.length >= LARGE_ANSWER_BYTES || this.#host.hasManySmallAnswers
-    if (this.#isLargeWrite) this.#host.answerRoom.settle(this, message.length)
-    else if (isCounted && !this.#hasRoomFor(message)) return
+    const isCounted = message.length >= LARGE_RESPONSE_BYTES || this.#host.hasManySmallResponses
+    if (this.#isLargeWrite) this.#host.responseBudget.settle(this, message.length)
+    else if (isCounted && !this.#fitsBudget(message)) return
     this.#state.onSent(message)
     if (!this.#state.finish(STATUS.OK)) return
     this.#release()
     this.#stream.respond(message)
   }
 
-  /** The answer of a read that finds no room is forgotten. */
-  #hasRoomFor({ length }: Message): boolean {
+  /** Returns false if a read's response exceeds the budget and must be discarded. */
+  #fitsBudget({ length }: Message): boolean {
     if (this.#request === undefined) return true
-    this.#stream.roomHolder = this
-    return this.#host.answerRoom.enter(this, length)
+    this.#stream.budgetHolder = this
+    return this.#host.responseBudget.enter(this, length)
   }
 
   #mayWrite(): boolean {
     this.#isLargeWrite = true
-    this.#stream.roomHolder = this
-    return this.#host.answerRoom.enter(this)
+    this.#stream.budgetHolder = this
+    return this.#host.responseBudget.enter(this)
   }
 
   onAdmitted(): void {
@@ -319,7 +319,7 @@ export class Call
     this.#host.countOrphans(1)
   }
 
-  /** The call is over: what it held for the request is not needed any more. */
+  /** Releases the deadline and the request buffers of a finished call. */
   #release(): void {
     if (this.deadlineSlot !== NO_SLOT) this.#host.deadlines.clear(this)
     this.#messages.drop()

@@ -1,6 +1,6 @@
 /**
- * Compressed requests. As in etcd gzip is known, and no other encoding. Answers go out as they are:
- * a client may ask for compressed ones, and has to take both.
+ * Decompresses requests. As in etcd, only gzip is supported. Responses are never compressed: a
+ * client may ask for compression, but must accept both forms.
  */
 
 import { gunzip, gunzipSync } from 'node:zlib'
@@ -8,60 +8,61 @@ import { reasonOf } from '../../base/reason.ts'
 import { STATUS, StatusError } from '../status.ts'
 
 export const GZIP = 'gzip'
-/** For clients that have sent another. */
+/** Sent to clients that use an unsupported encoding. */
 export const ACCEPTED_ENCODINGS = `${GZIP},identity`
 
-/** So much is unpacked in 0.1 ms. 2 MiB would hold up everybody for 10 ms. */
-const HERE_BYTES_MAX = 32 * 1024
-/** Of a large message, before another thread's work has its turn. */
+/** This much takes 0.1 ms to decompress. 2 MiB would block the event loop for 10 ms. */
+const SYNC_BYTES_MAX = 32 * 1024
+/** A large message yields its pool thread to other work after this many bytes. */
 const PIECE_BYTES = 128 * 1024
 
-/** The message, or why there is none. However small it came, it takes no more than was allowed. */
-export type Unpacked = Buffer | StatusError
+/** The decompressed message, which never exceeds the size limit, or an error. */
+export type Decompressed = Buffer | StatusError
 
-/** Unpacks a small message at once; undefined when it is a large one. */
-export function unpackSmall(bytes: Buffer, maxBytes: number): Unpacked | undefined {
-  if (bytes.length > HERE_BYTES_MAX) return undefined
+/** Decompresses a small message synchronously. Returns undefined for a large one. */
+export function decompressSmall(bytes: Buffer, maxBytes: number): Decompressed | undefined {
+  if (bytes.length > SYNC_BYTES_MAX) return undefined
   try {
-    return gunzipSync(bytes, { maxOutputLength: Math.min(maxBytes, HERE_BYTES_MAX) })
+    return gunzipSync(bytes, { maxOutputLength: Math.min(maxBytes, SYNC_BYTES_MAX) })
   } catch (error) {
-    if (error instanceof RangeError && maxBytes > HERE_BYTES_MAX) return undefined
+    if (error instanceof RangeError && maxBytes > SYNC_BYTES_MAX) return undefined
     return problemWith(error, maxBytes)
   }
 }
 
-export interface Packed {
+export interface Compressed {
   readonly bytes: Buffer
   readonly maxBytes: number
-  /** Whoever has sent it still waits. */
+  /** Whether the call is still waiting for the result. */
   readonly isWanted: boolean
-  /** Once; undefined when nobody wanted it any more. */
-  onUnpacked(unpacked: Unpacked | undefined): void
+  /** Called once, with undefined if the result was no longer wanted. */
+  onDecompressed(decompressed: Decompressed | undefined): void
 }
 
 /**
- * Unpacks large messages on another thread, one after the other: the log is written by the same few
- * threads, and must not wait for a client that sends many.
+ * Decompresses large messages on the thread pool, one at a time. The same few threads write the
+ * Raft log, which must not wait for a client that sends many such messages.
  */
-export class Unpacker {
-  readonly #line: Packed[] = []
+export class Decompressor {
+  readonly #queue: Compressed[] = []
   #isWorking = false
 
-  unpack(packed: Packed): void {
-    this.#line.push(packed)
+  decompress(compressed: Compressed): void {
+    this.#queue.push(compressed)
     if (!this.#isWorking) this.#next()
   }
 
   #next(): void {
-    let packed = this.#line.shift()
-    for (; packed?.isWanted === false; packed = this.#line.shift()) packed.onUnpacked(undefined)
-    this.#isWorking = packed !== undefined
-    if (packed === undefined) return
-    const { bytes, maxBytes } = packed
+    let compressed = this.#queue.shift()
+    for (; compressed?.isWanted === false; compressed = this.#queue.shift())
+      compressed.onDecompressed(undefined)
+    this.#isWorking = compressed !== undefined
+    if (compressed === undefined) return
+    const { bytes, maxBytes } = compressed
     const options = { maxOutputLength: maxBytes, chunkSize: PIECE_BYTES }
     gunzip(bytes, options, (error, message) => {
       this.#next()
-      packed.onUnpacked(error === null ? message : problemWith(error, maxBytes))
+      compressed.onDecompressed(error === null ? message : problemWith(error, maxBytes))
     })
   }
 }

@@ -1,11 +1,10 @@
 /**
- * One client's connection: bytes in and out of its socket, and its course from the first byte to
- * the last.
+ * One client's HTTP/2 connection: socket I/O, and the lifecycle from handshake to close.
  *
  *     socket ─ FrameReader ─ Session ─ FrameWriter ─ socket
  *
- * Whatever a client sends ends at worst in a GOAWAY for it: a ConnectionError that is thrown while
- * a chunk is read is caught in `#onChunk`.
+ * The worst that a client's input can cause is a GOAWAY on its own connection: `#onChunk` catches
+ * every ConnectionError that is thrown while parsing.
  */
 
 import type { Socket } from 'node:net'
@@ -29,9 +28,9 @@ import {
 } from './protocol.ts'
 import { Session, type SessionHost } from './session.ts'
 
-/** From here on even acknowledgements are too much for the socket: nothing more is read. */
+/** Reading stops at this write backlog, because even acknowledgements would add to it. */
 const BACKLOG_BYTES_MAX = 1024 * 1024
-/** How long a client may take for its preface and settings; to take note of a GOAWAY; to close. */
+/** How long a client may take to send its preface and settings, acknowledge a GOAWAY, and close. */
 const HANDSHAKE_MS = 20_000
 const GOAWAY_MS = 1000
 const LINGER_MS = 1000
@@ -40,9 +39,9 @@ const KEEPALIVE_PING = Buffer.from('keepaliv', 'latin1')
 const DRAIN_PING = Buffer.from('goaway!!', 'latin1')
 
 /**
- * - 'draining': the client was asked to go, but what it has just sent is still served
- * - 'leaving': the calls in flight are the last
- * - 'closing': everything is said; waits for the client to close
+ * - 'draining': GOAWAY was sent, but calls that the client has just started are still served
+ * - 'leaving': no new calls are accepted
+ * - 'closing': everything has been sent; waiting for the client to close
  */
 type Stage = 'open' | 'draining' | 'leaving' | 'closing' | 'closed'
 
@@ -86,7 +85,7 @@ export class Connection implements SessionHost {
     socket.on('drain', () => this.#onSocketDrain())
     socket.on('end', () => socket.destroy())
     socket.on('close', () => this.#onSocketClosed())
-    socket.resume() // it may come paused
+    socket.resume() // the socket may arrive paused
   }
 
   get peerAddress(): string {
@@ -100,18 +99,18 @@ export class Connection implements SessionHost {
 
   flush(): void {
     this.#writer.flush()
-    if (this.#isPaused || !this.#takesNothing) return
+    if (this.#isPaused || !this.#isBackedUp) return
     this.#isPaused = true
     this.#socket.pause()
   }
 
-  /** The client is not read any more until it has taken what there is. */
-  get #takesNothing(): boolean {
+  /** Whether to stop reading until the client has consumed the pending output. */
+  get #isBackedUp(): boolean {
     if (this.#writer.backlogBytes >= BACKLOG_BYTES_MAX) return true
     return !this.#writer.hasRoom && this.#session.flow.isCrowded()
   }
 
-  /** To be called every now and then: what depends on time. */
+  /** Runs periodically: enforces timeouts and keepalive. */
   tick(nowMs: number): void {
     const stageMs = nowMs - this.#stageMs
     if (this.#stage === 'closing') {
@@ -120,7 +119,7 @@ export class Connection implements SessionHost {
     }
     if (!this.#session.hasSettings && stageMs >= HANDSHAKE_MS) {
       this.#record('handshake-timeout')
-      this.#fail(ERROR.SETTINGS_TIMEOUT, 'no settings came')
+      this.#fail(ERROR.SETTINGS_TIMEOUT, 'no SETTINGS frame received')
       return
     }
     if (this.#stage === 'draining' && stageMs >= GOAWAY_MS) this.#leave()
@@ -132,11 +131,11 @@ export class Connection implements SessionHost {
     else if (this.#session.streamCount === 0) this.#writer.trim()
   }
 
-  /** Asks the client to go; ends the connection when the calls in flight have ended. */
+  /** Sends GOAWAY, and closes the connection once the calls in flight have ended. */
   drain(): void {
     if (this.#stage !== 'open') return
     this.#enter('draining')
-    // Calls on their way are still taken: the client answers the ping after it knows.
+    // Keep accepting calls until the ping is acknowledged: the client has then seen the GOAWAY.
     this.#writer.goAway(MAX_STREAM_ID, ERROR.NO_ERROR, '')
     this.#writer.ping(DRAIN_PING, 0, false)
   }
@@ -145,7 +144,7 @@ export class Connection implements SessionHost {
     this.#socket.destroy()
   }
 
-  // From the session.
+  // SessionHost
 
   get isLeaving(): boolean {
     return this.#stage === 'leaving'
@@ -160,7 +159,7 @@ export class Connection implements SessionHost {
     if (isDrained && this.#stage === 'draining') this.#leave()
   }
 
-  // The connection's course.
+  // Connection lifecycle
 
   #onChunk(chunk: Buffer): void {
     this.#keepalive.onActivity()
@@ -173,7 +172,7 @@ export class Connection implements SessionHost {
       this.#onError(error)
     }
     this.#isReading = false
-    // A client that sends without a pause has to take the answers meanwhile.
+    // Flush now, so that a client that sends nonstop gets backpressure.
     if (!this.#writer.hasRoom) this.flush()
   }
 
@@ -183,7 +182,7 @@ export class Connection implements SessionHost {
       this.#fail(error.code, error.message)
       return
     }
-    // A fault of ours: it must not reach other clients, unless it is a broken invariant.
+    // A bug in the server. It must not affect other clients, unless an assertion failed.
     this.#parts.options.logger.error('serving a client connection failed', { error })
     this.#fail(ERROR.INTERNAL_ERROR, '')
     if (error instanceof AssertionError) throw error
@@ -218,10 +217,10 @@ export class Connection implements SessionHost {
     if (this.#session.streamCount === 0) this.#finish()
   }
 
-  /** The client broke the protocol: it is told so, and all its calls end. */
+  /** Reports a connection error to the client with GOAWAY, and cancels all its calls. */
   #fail(code: ErrorCode, text: string): void {
     if (this.#stage === 'closing' || this.#stage === 'closed') return
-    this.#parts.options.logger.debug('a client connection was ended', {
+    this.#parts.options.logger.debug('closed a client connection', {
       'remote-addr': this.peerAddress,
       'error-code': code,
       reason: text,

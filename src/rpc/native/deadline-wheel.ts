@@ -1,14 +1,14 @@
 /**
- * The deadlines of all calls of an engine, in a wheel of coarse slots: setting and clearing one is
- * a few assignments, and there is one timer in all.
+ * A timer wheel for the deadlines of all calls of an engine. Setting or clearing a deadline takes a
+ * few assignments, and all of them share one timer.
  *
  *     slot:  0   1   2   3 ...  511      a deadline further away than one turn of the wheel
  *            │       └ a ⇄ b             waits in its slot until its time has come
  *
- * A deadline passes up to one slot late, never early.
+ * A deadline fires up to one slot late, never early.
  */
 
-/** What has a deadline. The wheel owns these fields while it is set. */
+/** An object with a deadline. The wheel owns these fields while the deadline is set. */
 export interface Timed {
   deadlineMs: number
   deadlineSlot: number
@@ -34,9 +34,9 @@ export class DeadlineWheel {
   readonly #heads = Array.from<Timed | undefined>({ length: SLOT_COUNT })
   readonly #onTimer = (): void => this.#advance()
   #count = 0
-  /** Slots before this tick are done. A tick is a slot of endless time. */
+  /** All ticks before this one have been processed. A tick is a slot number that never wraps. */
   #doneTick: number
-  /** The tick that the timer is set for; Infinity when it is not. */
+  /** The tick that the timer is set for; Infinity if it is not set. */
   #timerTick = Infinity
 
   constructor(timer: WheelTimer) {
@@ -51,7 +51,7 @@ export class DeadlineWheel {
   set(timed: Timed, delayMs: number): void {
     const nowMs = this.#timer.nowMs()
     timed.deadlineMs = nowMs + delayMs
-    // The first tick that begins at the deadline or after it.
+    // The first tick that starts at or after the deadline.
     const tick = Math.max(this.#doneTick, Math.ceil(timed.deadlineMs / SLOT_MS))
     this.#link(timed, tick % SLOT_COUNT)
     if (tick < this.#timerTick) this.#setTimer(tick, nowMs)
@@ -97,7 +97,7 @@ export class DeadlineWheel {
       if (timed.deadlineMs <= nowMs) due.push(timed)
     }
     for (const one of due) {
-      if (one.deadlineSlot !== slot) continue // cleared by one before it
+      if (one.deadlineSlot !== slot) continue // cleared by an earlier callback
       this.clear(one)
       one.onDeadline()
     }
@@ -114,12 +114,12 @@ export class DeadlineWheel {
 
   #setTimer(tick: number, nowMs: number): void {
     this.#timerTick = tick
-    // Timers may come a little early: a millisecond more spares an empty turn.
+    // Timers can fire slightly early; an extra millisecond avoids a useless wakeup.
     this.#timer.schedule(Math.max(1, Math.ceil(tick * SLOT_MS - nowMs) + 1), this.#onTimer)
   }
 }
 
-/** A wheel timer over the event loop, which it does not keep alive. */
+/** Returns a wheel timer based on `setTimeout` that does not keep the process alive. */
 export function loopTimer(): WheelTimer {
   let timeout: NodeJS.Timeout | undefined
   return {

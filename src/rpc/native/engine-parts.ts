@@ -1,8 +1,8 @@
-/** What all connections of a native engine share. */
+/** The state shared by all connections of a native engine. */
 
 import type { ENGINE_DEFAULTS, EngineOptions } from '../engine.ts'
 import type { AdmissionRules } from './admission-rules.ts'
-import type { Unpacker } from './compression.ts'
+import type { Decompressor } from './compression.ts'
 import type { DeadlineWheel } from './deadline-wheel.ts'
 import type { FlushQueue } from './flush-queue.ts'
 import type { HeaderField } from './header-field.ts'
@@ -20,6 +20,6 @@ export interface EngineParts {
   readonly staticFields: readonly HeaderField[]
   readonly huffman: HuffmanDecoder
   readonly slabs: SlabPool
-  readonly unpacker: Unpacker
+  readonly decompressor: Decompressor
   nowMs(): number
 }

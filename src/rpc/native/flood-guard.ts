@@ -1,10 +1,10 @@
 /**
  * Rate limits for frames that cost the client nothing and get no work done.
  *
- * Honest clients send such frames in proportion to what they receive: a window update or a new
- * setting after an answer, a late reset after a stream has ended. So every response frame earns the
- * client more of them, at any speed. Only the excess is taken from a token bucket, and a client that
- * empties one is disconnected.
+ * Well-behaved clients send such frames in proportion to what they receive: a window update or a
+ * new setting after a response, a late reset after a stream has ended. So every response frame
+ * earns the client more of them, at any speed. Only the excess is taken from a token bucket, and a
+ * client that empties one is disconnected.
  */
 
 interface Budget {
@@ -45,7 +45,7 @@ export class FloodGuard {
     this.#nowMs = nowMs
   }
 
-  /** Counts one frame. `responseFrames` is the number that the connection has sent in all. */
+  /** Counts one frame. `responseFrames` is the total that the connection has sent. */
   allows(kind: FloodKind, responseFrames: number): boolean {
     const budget = BUDGETS[kind]
     const bucket = this.#bucketOf(kind)
@@ -59,7 +59,7 @@ export class FloodGuard {
     return true
   }
 
-  /** Allows one extra frame, which the server has caused. */
+  /** Allows one extra frame that the server itself caused. */
   excuse(kind: FloodKind): void {
     this.#bucketOf(kind).covered--
   }

@@ -1,10 +1,9 @@
 /**
- * Connections with something to send. Everything that a connection writes meanwhile leaves in one
- * write:
+ * Batches each connection's output into one socket write. There are two flush points:
  *
- *   add            at the end of this callback, when all promises that it has settled have had their say
- *   afterReading   when what has come in on all sockets is read: what is answered while it is read
- *                  leaves for all clients together, and does not wake one of them between two reads
+ *   add            at the end of this callback, after the promises that it settled have run
+ *   afterReading   after all sockets have been read, so that responses go out to all clients
+ *                  together and no client is woken between two reads
  */
 
 export interface Flushable {
@@ -15,7 +14,9 @@ export class FlushQueue {
   #waiting: Flushable[] = []
   #afterReading: Flushable[] = []
   readonly #onCallbackEnd = (): void => this.#flush()
-  /** Why both: a tick comes before the promises of this callback, but after those of a microtask. */
+  /**
+   * nextTick alone would run before this callback's promises. From a microtask it runs after them.
+   */
   readonly #onMicrotask = (): void => process.nextTick(this.#onCallbackEnd)
   readonly #onRead = (): void => this.#flushAfterReading()
 

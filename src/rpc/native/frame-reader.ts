@@ -1,6 +1,6 @@
 /**
- * Frames out of a byte stream (RFC 9113 §4.1), whatever the borders of its chunks. A frame that
- * lies in one chunk is handed on as a view; one that does not is put together first.
+ * Splits a byte stream into frames (RFC 9113 §4.1), wherever the chunk boundaries fall. A frame
+ * within one chunk is emitted as a view; one that spans chunks is reassembled first.
  *
  *     chunk:  ...rest of a frame | frame | frame | frame | beginning of a fra...
  *             └── into #partial ─┘ └───── views ───────┘ └── into #partial ───┘
@@ -9,7 +9,7 @@
 import { ConnectionError, ERROR, FRAME_HEADER_BYTES, PREFACE } from './protocol.ts'
 
 export interface FrameListener {
-  /** The payload is bytes [start, end) of `bytes`. */
+  /** The payload is `bytes` [start, end). */
   onFrame(
     type: number,
     flags: number,
@@ -21,7 +21,7 @@ export interface FrameListener {
 }
 
 const NOTHING = Buffer.alloc(0)
-/** What is set aside at first for a frame that has only begun: it may never go on. */
+/** The initial buffer for a partial frame. It is small because the rest may never arrive. */
 const PARTIAL_BYTES = 512
 
 export class FrameReader {
@@ -38,7 +38,7 @@ export class FrameReader {
     this.#maxFrameBytes = maxFrameBytes
   }
 
-  /** No frame is handed on any more, not even from the chunk that is being read. */
+  /** Stops emitting frames, even from the current chunk. */
   stop(): void {
     this.#isStopped = true
     this.#partial = NOTHING
@@ -70,7 +70,7 @@ export class FrameReader {
     this.#listener.onFrame(bytes[at + 3]!, bytes[at + 4]!, streamId, bytes, start, end)
   }
 
-  /** The whole frame's length, by its header. */
+  /** Returns the frame's total length, read from its header. */
   #frameBytes(bytes: Buffer, at: number): number {
     const length = (bytes[at]! << 16) | (bytes[at + 1]! << 8) | bytes[at + 2]!
     if (length > this.#maxFrameBytes) {
@@ -83,13 +83,13 @@ export class FrameReader {
     const length = Math.min(chunk.length, PREFACE.length - this.#prefaceBytes)
     for (let at = 0; at < length; at++) {
       if (chunk[at] === PREFACE[this.#prefaceBytes + at]) continue
-      throw new ConnectionError(ERROR.PROTOCOL_ERROR, 'not the preface of HTTP/2')
+      throw new ConnectionError(ERROR.PROTOCOL_ERROR, 'invalid HTTP/2 preface')
     }
     this.#prefaceBytes += length
     return length
   }
 
-  /** Takes from the chunk what the frame that began before it lacks; returns where that ends. */
+  /** Continues the partial frame with bytes from the chunk. Returns the offset after them. */
   #completePartial(chunk: Buffer, start: number): number {
     let at = start
     if (this.#partialBytes < FRAME_HEADER_BYTES) {
@@ -109,7 +109,7 @@ export class FrameReader {
     return end
   }
 
-  /** Grows by doubling, so that what is held is in proportion to what has come. */
+  /** Grows by doubling, so memory use is proportional to the bytes actually received. */
   #keep(chunk: Buffer, start: number, end: number, wantedBytes = PARTIAL_BYTES): void {
     const needed = this.#partialBytes + end - start
     if (needed > this.#partial.length) {

@@ -1,6 +1,6 @@
 /**
- * The frames that one connection sends. What is written in one turn leaves together, in one write
- * to the socket; small payloads are copied into one slab, large ones go along as they are.
+ * Writes one connection's frames. All frames of one turn go out in a single socket write. Small
+ * payloads are copied into a slab; large ones are passed on without a copy.
  */
 
 import type { Duplex } from 'node:stream'
@@ -14,13 +14,13 @@ import {
 } from './protocol.ts'
 import type { SlabPool } from './slab-pool.ts'
 
-/** What a socket may hold back before messages have to wait on their streams. */
+/** Once the socket buffers this much, messages are queued on their streams. */
 const ROOM_BYTES = 256 * 1024
-/** Payloads from here on are not copied. */
+/** Payloads of at least this size are not copied. */
 const LARGE_BYTES = 8 * 1024
-/** Shorter payloads are copied here, longer ones by native code, which costs a call. */
-const COPY_HERE_MAX = 32
-/** What must be left of a slab that is partly still being sent for it to be used on. */
+/** Up to this size, a loop copies faster than a call into native code. */
+const LOOP_COPY_MAX = 32
+/** A slab that is still partly being sent stays in use only if this much of it is free. */
 const WORTHWHILE_BYTES = 2 * 1024
 const NOTHING = Buffer.alloc(0)
 
@@ -29,12 +29,12 @@ export class FrameWriter {
   readonly #slabs: SlabPool
   readonly #onDirty: () => void
   #slab: Buffer = NOTHING
-  /** The part of the slab that is not flushed yet. */
+  /** The unflushed part of the slab. */
   #start = 0
   #end = 0
-  /** All that was written from this slab so far is out. */
+  /** Whether the socket has released everything that was written from this slab. */
   #isSlabClean = true
-  /** What comes before the slab's part, and the slabs that it lies in. */
+  /** Output that precedes the current slab's part, and the slabs that hold it. */
   #chunks: Uint8Array[] = []
   #fullSlabs: Buffer[] = []
   #chunkBytes = 0
@@ -43,7 +43,7 @@ export class FrameWriter {
   #isSocketFull = false
   #isClosed = false
 
-  /** `onDirty` is told once that there is something to flush. */
+  /** `onDirty` is called once each time there is something new to flush. */
   constructor(socket: Duplex, slabs: SlabPool, onDirty: () => void) {
     this.#socket = socket
     this.#slabs = slabs
@@ -51,20 +51,19 @@ export class FrameWriter {
   }
 
   /**
-   * Whether messages may go on: the socket keeps up. Other frames are written all the same, so
-   * a connection stops reading when even those get too many.
+   * Whether the socket can take more messages. Control frames are written regardless, so the
+   * connection stops reading when those pile up too.
    */
   get hasRoom(): boolean {
     if (this.#chunkBytes + this.#end - this.#start >= ROOM_BYTES) this.flush()
     return !this.#isSocketFull
   }
 
-  /** What was given to the socket and is not yet with the system. */
+  /** Bytes written to the socket but not yet passed to the kernel. */
   get backlogBytes(): number {
     return this.#socket.writableLength
   }
 
-  /** The socket has passed on everything. */
   onSocketDrain(): void {
     this.#isSocketFull = false
   }
@@ -82,8 +81,8 @@ export class FrameWriter {
   }
 
   /**
-   * Bytes [start, end) of a message with its prefix in front, as one DATA frame: the first
-   * `prefixBytes` are the prefix, which is gRPC's or none.
+   * Writes bytes [start, end) of a prefixed message as one DATA frame. The offsets include the
+   * `prefixBytes` of the gRPC prefix, which is 0 for HTTP bodies.
    */
   message(
     streamId: number,
@@ -108,12 +107,11 @@ export class FrameWriter {
     else this.#copy(bytes, from, to, at)
   }
 
-  /** The end of a stream without trailers. */
+  /** Ends a stream without trailers. */
   endData(streamId: number): void {
     this.#frame(FRAME.DATA, FLAG.END_STREAM, streamId, 0, 0)
   }
 
-  /** Settings of ours, as pairs of id and value. */
   settings(settings: readonly (readonly [id: number, value: number])[]): void {
     const length = settings.length * 6
     let at = this.#frame(FRAME.SETTINGS, 0, 0, length, length)
@@ -128,7 +126,7 @@ export class FrameWriter {
     this.#frame(FRAME.SETTINGS, FLAG.ACK, 0, 0, 0)
   }
 
-  /** Eight bytes from `start` on. */
+  /** The payload is the eight bytes at `start`. */
   ping(bytes: Uint8Array, start: number, isAck: boolean): void {
     const at = this.#frame(FRAME.PING, isAck ? FLAG.ACK : 0, 0, 8, 8)
     this.#copy(bytes, start, start + 8, at)
@@ -171,13 +169,13 @@ export class FrameWriter {
     this.#releaseSlabs()
   }
 
-  /** Gives up what an idle connection does not need. */
+  /** Releases the slab of an idle connection. */
   trim(): void {
     if (this.#start === this.#end) this.#slab = NOTHING
     if (this.#slab === NOTHING) this.#start = this.#end = 0
   }
 
-  /** Nothing is written any more. */
+  /** Discards pending output and stops scheduling flushes. */
   close(): void {
     this.#isClosed = true
     this.#chunks = []
@@ -186,7 +184,7 @@ export class FrameWriter {
     this.#start = this.#end
   }
 
-  // Why: a socket that could pass on everything at once has let go of the bytes.
+  // Slabs can be reused only if the socket wrote everything synchronously.
   #releaseSlabs(): void {
     const isOut = this.#socket.writableLength === 0
     if (this.#fullSlabs.length > 0) {
@@ -206,7 +204,7 @@ export class FrameWriter {
     this.#isSlabClean = true
   }
 
-  /** Writes a frame's header and returns where the `copied` bytes of its payload go. */
+  /** Writes a frame header. Returns the offset for the `copied` bytes of its payload. */
   #frame(type: number, flags: number, streamId: number, length: number, copied: number): number {
     if (this.#end + FRAME_HEADER_BYTES + copied > this.#slab.length) {
       this.#nextSlab(FRAME_HEADER_BYTES + copied)
@@ -251,7 +249,7 @@ export class FrameWriter {
     this.#end += length
   }
 
-  /** After all that was written so far, without a copy. */
+  /** Appends bytes to the output without copying them. */
   #append(bytes: Uint8Array): void {
     if (this.#end > this.#start) {
       this.#chunks.push(this.#slab.subarray(this.#start, this.#end))
@@ -264,7 +262,7 @@ export class FrameWriter {
 
   #copy(bytes: Uint8Array, start: number, end: number, at: number): void {
     const slab = this.#slab
-    if (end - start <= COPY_HERE_MAX) {
+    if (end - start <= LOOP_COPY_MAX) {
       for (let from = start; from < end; from++) slab[at++] = bytes[from]!
     } else if (start === 0 && end === bytes.length) slab.set(bytes, at)
     else slab.set(bytes.subarray(start, end), at)

@@ -1,8 +1,8 @@
 /**
- * Header blocks of one connection, from their fragments to request heads (RFC 9113 §4.3, §6.10).
+ * Turns one connection's header block fragments into request heads (RFC 9113 §4.3, §6.10).
  *
- * Most requests of a connection repeat a block of an earlier one. A block that leaves the dynamic
- * table as it is means the same as long as the table does not change, so its head is kept.
+ * Most requests repeat an earlier block. A block that does not modify the dynamic table decodes to
+ * the same head while the table is unchanged, so its head is cached.
  */
 
 import type { HeaderField } from './header-field.ts'
@@ -12,15 +12,15 @@ import type { HuffmanDecoder } from './huffman.ts'
 import { ConnectionError, DEFAULT_TABLE_BYTES, ERROR } from './protocol.ts'
 import { HeadBuilder, type HeadLimits, type RequestHead } from './request-head.ts'
 
-/** Slots of the memory of blocks; a power of two. */
+/** Slots in the block cache; a power of two. */
 const KEPT_COUNT = 8
-/** Longer blocks are not worth remembering. */
+/** Longer blocks are not worth caching. */
 const KEPT_BYTES_MAX = 512
-/** Longer blocks are compared by native code, which costs a call. */
-const COMPARED_HERE_MAX = 80
-/** A block larger than this is no mistake: it could not be within any limit on headers. */
+/** Up to this size, a loop compares faster than a call into native code. */
+const LOOP_COMPARE_MAX = 80
+/** A larger block exceeds every header limit, so it is treated as abuse. */
 const BLOCK_BYTES_MAX = 128 * 1024
-/** Frames of one block: enough for any that is within the limits. */
+/** Frames per block; enough for any block within the limits. */
 const FRAGMENT_COUNT_MAX = 32
 
 interface KeptBlock {
@@ -43,7 +43,7 @@ export class HeaderBlocks {
     this.#builder = new HeadBuilder(limits)
   }
 
-  /** A part of a block that is not its last. Throws a ConnectionError when there are too many. */
+  /** Buffers a fragment other than the last. Throws a ConnectionError if there are too many. */
   addFragment(bytes: Buffer, start: number, end: number): void {
     this.#fragmentBytes += end - start
     this.#fragments.push(Buffer.from(bytes.subarray(start, end)))
@@ -52,7 +52,7 @@ export class HeaderBlocks {
     throw new ConnectionError(ERROR.ENHANCE_YOUR_CALM, 'a header block is too long', 'header-size')
   }
 
-  /** The block's last or only part. Throws a ConnectionError. */
+  /** Decodes the block, given its last or only fragment. Throws a ConnectionError. */
   finish(bytes: Buffer, start: number, end: number): RequestHead {
     if (this.#fragments.length === 0) return this.#read(bytes, start, end)
     this.addFragment(bytes, start, end)
@@ -87,7 +87,7 @@ export class HeaderBlocks {
 
 function isSame(kept: Buffer, bytes: Buffer, start: number, end: number): boolean {
   if (kept.length !== end - start) return false
-  if (kept.length > COMPARED_HERE_MAX) return kept.compare(bytes, start, end) === 0
+  if (kept.length > LOOP_COMPARE_MAX) return kept.compare(bytes, start, end) === 0
   for (let at = 0; at < kept.length; at++) {
     if (kept[at] !== bytes[start + at]) return false
   }

@@ -1,10 +1,10 @@
-/** One header field of a request, and what the engine does with fields of its name. */
+/** A request header field, classified by how the engine treats it. */
 
-/** HPACK's own cost of a table entry, also used for header list sizes (RFC 7541 §4.1). */
+/** HPACK's overhead per table entry, also used for header list sizes (RFC 7541 §4.1). */
 const FIELD_OVERHEAD_BYTES = 32
 
 export const FIELD = {
-  /** Not for the engine: a call's metadata. */
+  /** Passed to the handler as call metadata. */
   METADATA: 0,
   METHOD: 1,
   PATH: 2,
@@ -14,7 +14,7 @@ export const FIELD = {
   TIMEOUT: 6,
   ENCODING: 7,
   CONTENT_LENGTH: 8,
-  /** Known to mean nothing here. */
+  /** Known, and irrelevant to this server. */
   IGNORED: 9,
   /** A request with this field is malformed (RFC 9113 §8.2). */
   MALFORMED: 10,
@@ -22,7 +22,7 @@ export const FIELD = {
 
 export type FieldKind = (typeof FIELD)[keyof typeof FIELD]
 
-/** What never reaches a handler. */
+/** Fields that the engine consumes, so they never become metadata. */
 const KINDS: ReadonlyMap<string, FieldKind> = new Map([
   [':method', FIELD.METHOD],
   [':path', FIELD.PATH],
@@ -34,7 +34,7 @@ const KINDS: ReadonlyMap<string, FieldKind> = new Map([
   ['content-length', FIELD.CONTENT_LENGTH],
   ['grpc-accept-encoding', FIELD.IGNORED],
   ['accept-encoding', FIELD.IGNORED],
-  // Fields about one HTTP/1 connection (RFC 9113 §8.2.2).
+  // Connection-specific HTTP/1 fields (RFC 9113 §8.2.2).
   ['connection', FIELD.MALFORMED],
   ['proxy-connection', FIELD.MALFORMED],
   ['keep-alive', FIELD.MALFORMED],
@@ -47,7 +47,7 @@ export class HeaderField {
   readonly name: string
   /** One char per byte. */
   readonly value: string
-  /** As a table and a header list count it. */
+  /** The size that counts towards the table and header list limits. */
   readonly sizeBytes: number
   readonly kind: FieldKind
 
@@ -67,7 +67,7 @@ function kindOf(name: string, value: string): FieldKind {
   return isName(name) ? FIELD.METADATA : FIELD.MALFORMED
 }
 
-/** RFC 9113 §8.2.1, and no colon: pseudo fields are known ones only. */
+/** Checks RFC 9113 §8.2.1. Colons are rejected, because only known pseudo-headers are valid. */
 function isName(name: string): boolean {
   for (let at = 0; at < name.length; at++) {
     const code = name.charCodeAt(at)

@@ -1,6 +1,6 @@
 /**
- * HPACK's two tables in their one index space (RFC 7541 §2.3): 1–61 are static, 62 is the dynamic
- * entry that was added last.
+ * HPACK's two tables in their shared index space (RFC 7541 §2.3): 1–61 are static, and 62 is the
+ * newest dynamic entry.
  *
  * The dynamic table is a ring. No entry is smaller than 32 bytes, so its number of slots is fixed.
  */
@@ -22,7 +22,7 @@ const STATIC_FIELDS =
 export const STATIC_COUNT = 61
 const ENTRY_BYTES_MIN = 32
 
-/** One for all connections. */
+/** Builds the static table, which all connections share. */
 export function staticTable(): readonly HeaderField[] {
   return STATIC_FIELDS.split('|').map((field) => {
     const equals = field.indexOf('=')
@@ -35,12 +35,12 @@ export class HeaderTable {
   readonly #static: readonly HeaderField[]
   readonly #allowedBytes: number
   readonly #ring: (HeaderField | undefined)[]
-  /** Where the next entry goes; counts on, the slot is the remainder. */
+  /** The position of the next entry. It only grows; the slot is this modulo the ring size. */
   #next = 0
   #count = 0
   #usedBytes = 0
   #maxBytes: number
-  /** Changes with every change of what an index means. */
+  /** Increases whenever an index may refer to a different entry. */
   generation = 0
 
   /** `allowedBytes` is the SETTINGS_HEADER_TABLE_SIZE announced to the peer. */
@@ -59,7 +59,7 @@ export class HeaderTable {
     return this.#usedBytes
   }
 
-  /** Undefined for an index that is in neither table. */
+  /** Returns undefined for an index that is in neither table. */
   at(index: number): HeaderField | undefined {
     if (index <= STATIC_COUNT) return this.#static[index - 1]
     const age = index - STATIC_COUNT
@@ -77,7 +77,7 @@ export class HeaderTable {
     this.#usedBytes += field.sizeBytes
   }
 
-  /** False when the peer may not make the table that large. */
+  /** Returns false if the size exceeds the announced limit. */
   resize(maxBytes: number): boolean {
     if (maxBytes > this.#allowedBytes) return false
     this.generation++

@@ -1,6 +1,6 @@
 /**
- * HPACK for what a client sends (RFC 7541). Every block is decoded in full, also one that will be
- * refused: a skipped insertion would shift all later indices of the connection.
+ * Decodes a client's HPACK blocks (RFC 7541). Every block is decoded in full, even if the request
+ * will be refused: a skipped insertion would shift all later indices of the connection.
  */
 
 import { HeaderField } from './header-field.ts'
@@ -12,7 +12,7 @@ export interface FieldListener {
   onField(field: HeaderField): void
 }
 
-/** Continuation octets of an integer, in bits: beyond that none of our limits would allow it. */
+/** Limits an integer's continuation octets. Larger values would exceed all our limits. */
 const INTEGER_SHIFT_MAX = 21
 
 const NOTHING = Buffer.alloc(0)
@@ -48,7 +48,7 @@ export class HpackDecoder {
       } else listener.onField(this.#literal(4))
       isBeginning = false
     }
-    this.#bytes = NOTHING // else an idle connection keeps all that was read with it
+    this.#bytes = NOTHING // or an idle connection would retain the whole chunk
   }
 
   #indexed(first: number): HeaderField {
@@ -75,7 +75,7 @@ export class HpackDecoder {
     if (!this.#table.resize(maxBytes)) throw broken('the table size is above the setting')
   }
 
-  /** RFC 7541 §5.1. The first octet's high bits, beyond the prefix, are the caller's. */
+  /** RFC 7541 §5.1. Ignores the first octet's bits above the prefix. */
   #integer(prefixBits: number): number {
     const prefixMax = (1 << prefixBits) - 1
     let value = this.#octet() & prefixMax
@@ -89,7 +89,7 @@ export class HpackDecoder {
   }
 
   #string(): string {
-    if (this.#at >= this.#end) throw broken('the block is cut short')
+    if (this.#at >= this.#end) throw broken('the block is truncated')
     const isHuffman = this.#bytes[this.#at]! >= 0x80
     const length = this.#integer(7)
     const start = this.#at
@@ -102,7 +102,7 @@ export class HpackDecoder {
   }
 
   #octet(): number {
-    if (this.#at >= this.#end) throw broken('the block is cut short')
+    if (this.#at >= this.#end) throw broken('the block is truncated')
     return this.#bytes[this.#at++]!
   }
 }

@@ -1,4 +1,4 @@
-/** One HTTP request that is no gRPC call, on one HTTP/2 stream. */
+/** One non-gRPC request on one HTTP/2 stream. */
 
 import { AssertionError } from '../../base/assert.ts'
 import type { Logger } from '../../base/ports.ts'
@@ -10,18 +10,18 @@ import type { RequestHead } from './request-head.ts'
 import type { ResponseHeaders } from './response-headers.ts'
 import type { Stream, StreamListener } from './stream.ts'
 
-/** What the request's connection is to it. */
+/** The connection, as a request sees it. */
 export interface HttpCallHost {
   readonly options: { readonly logger: Logger }
   readonly responseHeaders: ResponseHeaders
   readonly peerAddress: string
   readonly isSecure: boolean
   readonly certificateName: string | undefined
-  /** So many wait for the client that further ones need room like large ones. */
-  readonly hasManySmallAnswers: boolean
-  /** Memory for a body that waits to be read: false when the connection has too much. */
+  /** Whether so many responses are pending that small ones also count against the budget. */
+  readonly hasManySmallResponses: boolean
+  /** Accounts for unread body bytes. Returns false if the connection is over its limit. */
   hold(bytes: number): boolean
-  /** By +1 and -1: handlers at work whose streams are gone. */
+  /** Counts (+1 or -1) handlers that are still running after their stream has closed. */
   countOrphans(change: number): void
 }
 
@@ -41,7 +41,7 @@ export class HttpCall implements HttpResponse, StreamListener, BidiHost {
     this.#head = head
   }
 
-  /** Once the stream tells its events to the call. */
+  /** Call after registering as the stream's listener. */
   run(handler: HttpHandler): void {
     const { method, path } = this.#head
     const { peerAddress, isSecure, certificateName } = this.#host
@@ -54,14 +54,14 @@ export class HttpCall implements HttpResponse, StreamListener, BidiHost {
     }
   }
 
-  // The response.
+  // HttpResponse
 
   get isGone(): boolean {
     return this.#isGone
   }
 
   get isCrowded(): boolean {
-    return this.#host.hasManySmallAnswers
+    return this.#host.hasManySmallResponses
   }
 
   onGone(listener: () => void): void {
@@ -92,7 +92,7 @@ export class HttpCall implements HttpResponse, StreamListener, BidiHost {
     if (this.#finish()) this.#stream.reset(ERROR.INTERNAL_ERROR)
   }
 
-  // From the stream.
+  // StreamListener
 
   onRequestData(bytes: Buffer, start: number, end: number, flowBytes: number): void {
     this.#body.add(bytes.subarray(start, end))
@@ -117,7 +117,7 @@ export class HttpCall implements HttpResponse, StreamListener, BidiHost {
     if (!this.isOver) this.#drainListener?.()
   }
 
-  // From the body.
+  // BidiHost
 
   get isOver(): boolean {
     return this.#isGone || this.#isEnded
@@ -143,7 +143,7 @@ export class HttpCall implements HttpResponse, StreamListener, BidiHost {
     if (thrown instanceof AssertionError) throw thrown
   }
 
-  /** True for the first end, which alone is to be sent. */
+  /** Returns true if the end must be sent: this is the first end, and the client is still there. */
   #finish(): boolean {
     if (this.#isEnded) return false
     this.#isEnded = true

@@ -1,10 +1,10 @@
 /**
- * The Huffman code of HPACK (RFC 7541 appendix B), for decoding. The code is canonical: within one
- * length the codes count upwards in symbol order, and the first code of a length follows from the
- * shorter ones. So the lengths alone define it.
+ * Decodes HPACK's Huffman code (RFC 7541 appendix B). The code is canonical: codes of one length
+ * count upwards in symbol order, and the first code of each length follows from the shorter ones.
+ * So the lengths alone define it.
  *
- * Decoding walks the code's tree four bits at a time. A code is at least five bits long, so no step
- * brings more than one symbol.
+ * Decoding walks the code tree four bits at a time. A code is at least five bits long, so no step
+ * produces more than one symbol.
  */
 
 /** Code length in bits of every octet 0–255, then of the end-of-string symbol. */
@@ -41,7 +41,7 @@ const HAS_SYMBOL = 1 << 17
 const INVALID = -1
 
 export class HuffmanDecoder {
-  /** By state × 16 + the next four bits. */
+  /** Indexed by state × 16 + the next four bits. */
   readonly #steps: Int32Array
   /** 1 for states in which a string may end: nothing, or only padding, since the last symbol. */
   readonly #isEnd: Uint8Array
@@ -53,7 +53,7 @@ export class HuffmanDecoder {
     this.#steps = stepTable(children)
   }
 
-  /** Decodes bytes [start, end) to a latin1 string; undefined when they are not valid code. */
+  /** Decodes bytes [start, end) to a latin1 string. Returns undefined for invalid input. */
   decode(bytes: Uint8Array, start: number, end: number): string | undefined {
     const textMax = Math.floor(((end - start) * 8) / 5)
     if (this.#scratch.length < textMax) this.#scratch = Buffer.allocUnsafeSlow(textMax)

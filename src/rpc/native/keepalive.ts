@@ -1,4 +1,4 @@
-/** Whether a silent client is still there: pinged after a while, given up when it does not answer. */
+/** Detects dead clients: pings an idle one, and gives up if it does not respond. */
 
 export class Keepalive {
   readonly #intervalMs: number
@@ -18,7 +18,7 @@ export class Keepalive {
     this.#isActive = true
   }
 
-  /** To be asked every now and then. After 'ping' a ping is taken to be sent. */
+  /** Call periodically. If it returns 'ping', the caller must send one. */
   check(nowMs: number): 'alive' | 'ping' | 'dead' {
     if (this.#isActive) {
       this.#isActive = false

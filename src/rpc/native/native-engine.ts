@@ -1,13 +1,13 @@
 /**
- * The fast engine: gRPC over our own HTTP/2, for connections that the listener accepted. It serves
- * a small part of HTTP/2 only, that which gRPC calls of a server need.
+ * The fast engine: serves gRPC over our own HTTP/2 on connections that the listener accepted. It
+ * implements only the part of HTTP/2 that a gRPC server needs.
  */
 
 import type { Duplex } from 'node:stream'
 import { ENGINE_DEFAULTS, type Engine, type EngineOptions, type Method } from '../engine.ts'
 import type { HttpHandler } from '../http-exchange.ts'
 import { AdmissionRules } from './admission-rules.ts'
-import { Unpacker } from './compression.ts'
+import { Decompressor } from './compression.ts'
 import { Connection } from './connection.ts'
 import { DeadlineWheel, loopTimer } from './deadline-wheel.ts'
 import type { EngineParts } from './engine-parts.ts'
@@ -17,7 +17,7 @@ import { HuffmanDecoder } from './huffman.ts'
 import { SendTurns } from './send-turns.ts'
 import { SlabPool } from './slab-pool.ts'
 
-/** How often connections are looked after, and how many times within the shortest time of theirs. */
+/** Connections are checked at least every second, and four times per shortest timeout. */
 const TICK_MS_MAX = 1000
 const TICKS_PER_TIMEOUT = 4
 
@@ -40,7 +40,7 @@ export class NativeEngine implements Engine {
       staticFields: staticTable(),
       huffman: new HuffmanDecoder(),
       slabs: new SlabPool(),
-      unpacker: new Unpacker(),
+      decompressor: new Decompressor(),
       nowMs: () => performance.now(),
     }
   }

@@ -1,9 +1,9 @@
-/** A gRPC message that comes in pieces: its prefix, then its bytes, however DATA frames cut them. */
+/** Reassembles a gRPC message, prefix and body, that spans several DATA frames. */
 
 import { MESSAGE_PREFIX_BYTES } from './protocol.ts'
 
 const NOTHING = Buffer.alloc(0)
-/** What is set aside at first for a message that has only been announced. */
+/** The initial buffer is capped at this size, whatever length the prefix announces. */
 const FIRST_BYTES = 16 * 1024
 
 export class PartialMessage {
@@ -28,17 +28,17 @@ export class PartialMessage {
     return this.hasPrefix && this.#bodyBytes === this.messageBytes
   }
 
-  /** Complete: the message. */
+  /** Valid once `isComplete` is true. */
   get message(): Buffer {
     return this.#body.subarray(0, this.#bodyBytes)
   }
 
-  /** The memory that is taken. */
+  /** The allocated size of the buffer. */
   get heldBytes(): number {
     return this.#body.length
   }
 
-  /** Takes what belongs to the prefix from bytes [at, end); returns where that stops. */
+  /** Consumes prefix bytes from [at, end). Returns the offset after them. */
   takePrefix(bytes: Buffer, at: number, end: number): number {
     while (at < end && this.#prefixBytes < MESSAGE_PREFIX_BYTES) {
       this.#prefix[this.#prefixBytes++] = bytes[at++]!
@@ -46,7 +46,7 @@ export class PartialMessage {
     return at
   }
 
-  /** The same for the message itself. Grows by doubling, never beyond the announced length. */
+  /** Like `takePrefix`, for the body. The buffer doubles, but never beyond the announced length. */
   takeBody(bytes: Buffer, at: number, end: number): number {
     const messageBytes = this.messageBytes
     const stop = Math.min(end, at + messageBytes - this.#bodyBytes)

@@ -17,7 +17,7 @@ export class PingPolicy {
     this.#minTimeMs = minTimeMs
   }
 
-  /** Forgets the pings so far, because data has moved since. */
+  /** Forgets earlier pings, because data has flowed since. */
   reset(): void {
     this.#lastMs = -Infinity
   }

@@ -1,4 +1,4 @@
-/** The numbers of HTTP/2 (RFC 9113) that the native engine uses. */
+/** The HTTP/2 constants (RFC 9113) that the native engine uses. */
 
 import type { ConnectionLimit } from '../connection-limits.ts'
 
@@ -51,30 +51,30 @@ export const ERROR = {
 
 export type ErrorCode = (typeof ERROR)[keyof typeof ERROR]
 
-/** What a client sends before its first frame (RFC 9113 §3.4). */
+/** The bytes that a client sends before its first frame (RFC 9113 §3.4). */
 export const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', 'latin1')
 
 export const FRAME_HEADER_BYTES = 9
-/** SETTINGS_MAX_FRAME_SIZE when none was announced; the smallest that may be. */
+/** The default and minimum SETTINGS_MAX_FRAME_SIZE. */
 export const MIN_MAX_FRAME_BYTES = 16_384
 export const MAX_MAX_FRAME_BYTES = 2 ** 24 - 1
-/** SETTINGS_INITIAL_WINDOW_SIZE when none was announced; also a connection's first window. */
+/** The default SETTINGS_INITIAL_WINDOW_SIZE, and the initial connection window. */
 export const DEFAULT_WINDOW_BYTES = 65_535
 export const MAX_WINDOW_BYTES = 2 ** 31 - 1
 export const MAX_STREAM_ID = 2 ** 31 - 1
-/** SETTINGS_HEADER_TABLE_SIZE when none was announced. */
+/** The default SETTINGS_HEADER_TABLE_SIZE. */
 export const DEFAULT_TABLE_BYTES = 4096
 /** gRPC's message prefix: the compressed flag and 4 bytes of length. */
 export const MESSAGE_PREFIX_BYTES = 5
 
 /**
- * The client broke the protocol so that the connection can not go on. Thrown while its bytes are
- * read and caught where they came in; it becomes a GOAWAY.
+ * A client error that is fatal to the connection. It is thrown while parsing a chunk, caught by the
+ * connection, and sent as a GOAWAY.
  */
 export class ConnectionError extends Error {
   override readonly name = 'ConnectionError'
   readonly code: ErrorCode
-  /** Set when the client exceeded a limit of ours and broke no rule of the protocol. */
+  /** Set if the client exceeded one of our limits rather than violating the protocol. */
   readonly limit: ConnectionLimit | undefined
 
   constructor(code: ErrorCode, text: string, limit?: ConnectionLimit) {

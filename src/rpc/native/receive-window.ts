@@ -1,6 +1,6 @@
 /**
- * What the client may still send on a stream (RFC 9113 §6.9). Room is given back in
- * portions of half a window, so that small messages cost no frames.
+ * A stream's receive window (RFC 9113 §6.9). Credit is returned half a window at a time, so small
+ * messages cause no WINDOW_UPDATE frames.
  */
 
 export class ReceiveWindow {
@@ -13,13 +13,13 @@ export class ReceiveWindow {
     this.#portionBytes = bytes >> 1
   }
 
-  /** False when the client sent more than it may. */
+  /** Returns false if the client exceeded the window. */
   take(bytes: number): boolean {
     this.#availableBytes -= bytes
     return this.#availableBytes >= 0
   }
 
-  /** What was taken is dealt with. Returns the increment to announce now, mostly 0. */
+  /** Marks bytes as consumed. Returns the increment to announce now, usually 0. */
   credit(bytes: number): number {
     this.#creditBytes += bytes
     if (this.#creditBytes < this.#portionBytes) return 0

@@ -1,6 +1,6 @@
 /**
- * A request's headers as the engine needs them: what decides about the call is picked out, the
- * rest is metadata. Requests with the same header block share one.
+ * A request's parsed headers: the fields that the engine needs, and the rest as metadata. Requests
+ * with the same header block share one object.
  */
 
 import { timeoutMsOf } from '../grpc-timeout.ts'
@@ -13,9 +13,9 @@ export interface HeadLimits {
   readonly maxHeaderPairs: number
 }
 
-/** No timeout was asked for. */
+/** The request has no grpc-timeout. */
 export const NO_TIMEOUT = -1
-/** No content-length was sent. */
+/** The request has no content-length. */
 export const NO_LENGTH = -1
 const NO_FIELDS: readonly HeaderField[] = []
 
@@ -28,11 +28,11 @@ export class RequestHead {
   timeout: string | undefined
   encoding: string | undefined
   contentLength: string | undefined
-  /** The request may not be (RFC 9113 §8.1.1). */
+  /** See RFC 9113 §8.1.1. */
   isMalformed = false
-  /** Above the limits, so that some of it is missing here. */
+  /** The headers exceed the limits, so some metadata was dropped. */
   isTooLarge = false
-  /** Found once for all requests that share the head. */
+  /** Cached for all requests that share the head. */
   admission: Admission | undefined
   #metadata: HeaderField[] | undefined
 
@@ -40,7 +40,7 @@ export class RequestHead {
     return this.#metadata ?? NO_FIELDS
   }
 
-  /** A value by lowercase name, the first when it is repeated; that of a "-bin" name decoded. */
+  /** Returns the first value for a lowercase name. Values of "-bin" names are base64-decoded. */
   value(name: string): string | undefined {
     for (const field of this.metadata) {
       if (field.name === name)
@@ -49,7 +49,7 @@ export class RequestHead {
     return undefined
   }
 
-  /** What a request must have; trailers have none of it. */
+  /** Whether the pseudo-headers that a request requires are present. Trailers have none. */
   get isRequest(): boolean {
     return this.method !== '' && this.path !== '' && this.scheme !== ''
   }
@@ -65,13 +65,13 @@ export class RequestHead {
     return next === undefined || next === '+' || next === ';'
   }
 
-  /** What content-length says; NO_LENGTH, or undefined when it is no number. */
+  /** The content-length as a number: NO_LENGTH if absent, undefined if malformed. */
   get contentBytes(): number | undefined {
     if (this.contentLength === undefined) return NO_LENGTH
     return /^\d{1,15}$/.test(this.contentLength) ? Number(this.contentLength) : undefined
   }
 
-  /** Milliseconds with fractions, NO_TIMEOUT, or undefined when it can not be understood. */
+  /** The timeout in fractional milliseconds: NO_TIMEOUT if absent, undefined if malformed. */
   get timeoutMs(): number | undefined {
     return this.timeout === undefined ? NO_TIMEOUT : timeoutMsOf(this.timeout)
   }
@@ -82,7 +82,7 @@ export class RequestHead {
   }
 }
 
-/** Fills heads with the fields of one block after the other. */
+/** Builds a head from the fields of each block in turn. */
 export class HeadBuilder {
   readonly #limits: HeadLimits
   #head = new RequestHead()
@@ -119,7 +119,7 @@ export class HeadBuilder {
     }
   }
 
-  /** Each once, and before all others (RFC 9113 §8.3). */
+  /** Pseudo-headers must appear once each, before all other fields (RFC 9113 §8.3). */
   #onPseudo(head: RequestHead, field: HeaderField): void {
     const { kind, value } = field
     let previous: string

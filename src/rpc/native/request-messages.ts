@@ -1,25 +1,30 @@
-/** The messages of one call's request, out of its DATA, with the checks that gRPC asks for. */
+/** Splits a call's DATA frames into request messages, and applies the checks that gRPC requires. */
 
 import { STATUS, StatusError } from '../status.ts'
-import { GZIP, unpackSmall, type Packed, type Unpacked, type Unpacker } from './compression.ts'
+import {
+  GZIP,
+  decompressSmall,
+  type Compressed,
+  type Decompressed,
+  type Decompressor,
+} from './compression.ts'
 import { PartialMessage } from './partial-message.ts'
 import { MESSAGE_PREFIX_BYTES } from './protocol.ts'
 
-/** The receiver of the messages. */
 export interface MessageSink {
-  /** Takes no more messages. */
+  /** True once no more messages are accepted. */
   readonly isOver: boolean
-  /** A view into what was read, or a buffer of its own. */
+  /** `bytes` may be a view into the chunk that was read. */
   onRequestMessage(bytes: Buffer): void
-  /** There are no more, after `end`. */
+  /** Called after `end`, once all messages have been delivered. */
   onLastRequestMessage(): void
   onBadMessage(error: StatusError): void
-  /** Memory for a message that is not complete yet, or given back; ends the call when too much. */
+  /** Accounts for buffered bytes (negative to release). Ends the call if over the limit. */
   hold(bytes: number): boolean
 }
 
-/** What came while a large message is being unpacked, and has to wait behind it. */
-interface Behind {
+/** Input that must wait until a large message has been decompressed. */
+interface Backlog {
   readonly pieces: Buffer[]
   bytes: number
   hasEnd: boolean
@@ -29,27 +34,24 @@ export class RequestMessages {
   readonly #sink: MessageSink
   readonly #maxBytes: number
   readonly #encoding: string | undefined
-  readonly #unpacker: Unpacker | undefined
+  readonly #decompressor: Decompressor | undefined
   #partial: PartialMessage | undefined
   #heldBytes = 0
-  /** While a large message is being unpacked. */
-  #behind: Behind | undefined
+  /** Set while a large message is being decompressed. */
+  #backlog: Backlog | undefined
 
-  /**
-   * `encoding` is what the request's headers say of messages that are marked as compressed. Those
-   * need the unpacker.
-   */
-  constructor(sink: MessageSink, maxBytes: number, encoding?: string, unpacker?: Unpacker) {
+  /** `encoding` is the request's grpc-encoding. Large compressed messages need the decompressor. */
+  constructor(sink: MessageSink, maxBytes: number, encoding?: string, decompressor?: Decompressor) {
     this.#sink = sink
     this.#maxBytes = maxBytes
     this.#encoding = encoding
-    this.#unpacker = unpacker
+    this.#decompressor = decompressor
   }
 
   push(bytes: Buffer, start: number, end: number): void {
     let at = start
     while (at < end && !this.#sink.isOver) {
-      if (this.#behind !== undefined) return this.#wait(this.#behind, bytes.subarray(at, end))
+      if (this.#backlog !== undefined) return this.#wait(this.#backlog, bytes.subarray(at, end))
       if (this.#partial === undefined && end - at >= MESSAGE_PREFIX_BYTES) {
         const messageEnd = at + MESSAGE_PREFIX_BYTES + bytes.readUInt32BE(at + 1)
         if (messageEnd <= end) {
@@ -64,10 +66,10 @@ export class RequestMessages {
     }
   }
 
-  /** The client has sent all. */
+  /** Called when the client half-closes. */
   end(): void {
     if (this.#sink.isOver) return
-    if (this.#behind !== undefined) this.#behind.hasEnd = true
+    if (this.#backlog !== undefined) this.#backlog.hasEnd = true
     else if (this.#partial === undefined) this.#sink.onLastRequestMessage()
     else {
       const text = 'grpc: unexpected end of a message'
@@ -75,11 +77,11 @@ export class RequestMessages {
     }
   }
 
-  /** What has come and was not passed on is not needed any more. */
+  /** Discards all undelivered input. */
   drop(): void {
     this.#dropPartial()
-    if (this.#behind !== undefined) this.#sink.hold(-this.#behind.bytes)
-    this.#behind = undefined
+    if (this.#backlog !== undefined) this.#sink.hold(-this.#backlog.bytes)
+    this.#backlog = undefined
   }
 
   #dropPartial(): void {
@@ -105,46 +107,46 @@ export class RequestMessages {
   }
 
   #pass(bytes: Buffer, isCompressed: boolean): void {
-    const message = isCompressed ? unpackSmall(bytes, this.#maxBytes) : bytes
-    if (message === undefined) this.#unpackLarge(bytes)
-    else this.#passUnpacked(message)
+    const message = isCompressed ? decompressSmall(bytes, this.#maxBytes) : bytes
+    if (message === undefined) this.#decompressLarge(bytes)
+    else this.#passDecompressed(message)
   }
 
-  #passUnpacked(message: Unpacked): void {
+  #passDecompressed(message: Decompressed): void {
     if (message instanceof StatusError) this.#sink.onBadMessage(message)
     else this.#sink.onRequestMessage(message)
   }
 
-  #unpackLarge(bytes: Buffer): void {
+  #decompressLarge(bytes: Buffer): void {
     const sink = this.#sink
-    this.#behind = { pieces: [], bytes: 0, hasEnd: false }
-    // Until it is out of the unpacker's line, which a call that has ended does not change.
+    this.#backlog = { pieces: [], bytes: 0, hasEnd: false }
+    // The bytes count until they leave the decompressor's queue, even if the call ends first.
     sink.hold(bytes.length)
-    const packed: Packed = {
+    const compressed: Compressed = {
       bytes,
       maxBytes: this.#maxBytes,
       get isWanted() {
         return !sink.isOver
       },
-      onUnpacked: (message) => {
+      onDecompressed: (message) => {
         sink.hold(-bytes.length)
-        if (message !== undefined && !sink.isOver) this.#goOn(message)
+        if (message !== undefined && !sink.isOver) this.#proceed(message)
       },
     }
-    this.#unpacker?.unpack(packed)
+    this.#decompressor?.decompress(compressed)
   }
 
-  #goOn(message: Unpacked): void {
-    const { pieces = [], hasEnd = false } = this.#behind ?? {}
+  #proceed(message: Decompressed): void {
+    const { pieces = [], hasEnd = false } = this.#backlog ?? {}
     this.drop()
-    this.#passUnpacked(message)
+    this.#passDecompressed(message)
     for (const piece of pieces) this.push(piece, 0, piece.length)
     if (hasEnd) this.end()
   }
 
-  #wait(behind: Behind, bytes: Buffer): void {
-    behind.pieces.push(bytes)
-    behind.bytes += bytes.length
+  #wait(backlog: Backlog, bytes: Buffer): void {
+    backlog.pieces.push(bytes)
+    backlog.bytes += bytes.length
     this.#sink.hold(bytes.length)
   }
 

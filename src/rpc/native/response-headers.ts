@@ -1,11 +1,11 @@
 /**
- * The few header blocks that a gRPC server sends, encoded for one connection (RFC 7541).
+ * Encodes the few header blocks that a gRPC server sends, for one connection (RFC 7541).
  *
- * The two fields that nearly every call needs, its content type and the status 0, go into the
- * client's dynamic table when they are first sent; from then on they are one byte each. Nothing
- * else is ever inserted, so an entry's index follows from how many came after it.
+ * Nearly every call needs two fields: the content type and status 0. They enter the client's
+ * dynamic table when first sent, and take one byte each afterwards. Nothing else is ever inserted,
+ * so an entry's index follows from the number of later insertions.
  *
- * Invariant: a block that was asked for is sent, and in that order.
+ * Invariant: every block that this class returns is sent, in order.
  */
 
 import type { HttpHeaders } from '../http-exchange.ts'
@@ -14,7 +14,7 @@ import { ACCEPTED_ENCODINGS } from './compression.ts'
 import { STATIC_COUNT } from './header-table.ts'
 import { DEFAULT_TABLE_BYTES } from './protocol.ts'
 
-// The forms of a field (RFC 7541 §6): their first bits, and how many are left for an index.
+// Field representations (RFC 7541 §6): the leading bits, and the bits left for an index.
 const INDEXED = 0x80
 const INSERTED = { bits: 0x40, indexBits: 6 } as const
 const LITERAL = { bits: 0, indexBits: 4 } as const
@@ -31,14 +31,16 @@ export class ResponseHeaders {
   #usesTable = true
   #mustEmptyTable = false
   #insertedCount = 0
-  /** An entry's number in the order of insertions, from 1; 0 while it is not in the table. */
+  /** Each entry's insertion number, starting at 1; 0 while it is not in the table. */
   #contentTypeEntry = 0
   #okEntry = 0
-  /** The usual blocks, once they do not change any more. */
+  /** The common blocks, cached once their encoding is stable. */
   #headers: Buffer | undefined
   #okTrailers: Buffer | undefined
 
-  /** The client's SETTINGS_HEADER_TABLE_SIZE: a table smaller than the usual one is not used. */
+  /**
+   * Applies the client's SETTINGS_HEADER_TABLE_SIZE. A table smaller than the default is not used.
+   */
   setTableBytes(bytes: number): void {
     if (bytes >= DEFAULT_TABLE_BYTES || !this.#usesTable) return
     this.#usesTable = false
@@ -55,7 +57,7 @@ export class ResponseHeaders {
     return block
   }
 
-  /** After the messages, with status OK. */
+  /** The trailers for status OK. */
   okTrailers(): Buffer {
     if (this.#okTrailers !== undefined) return this.#okTrailers
     const block = this.#finish([this.#ok()])
@@ -63,17 +65,16 @@ export class ResponseHeaders {
     return block
   }
 
-  /** After the messages. */
   trailers(code: number, message: string): Buffer {
     return this.#finish([statusFields(code, message)])
   }
 
-  /** All of a response without messages. */
+  /** A complete response without messages. */
   trailersOnly(code: number, message: string): Buffer {
     return this.#finish([STATUS_200, this.#contentType(), statusFields(code, message)])
   }
 
-  /** To a request that is refused by its headers. */
+  /** The response to a request that was refused because of its headers. */
   refusal({ error, httpStatus, code, text }: Extract<Admission, { ok: false }>): Buffer {
     if (error === 'refused') return this.trailersOnly(code, text)
     const isHttp = error === 'http' || error === 'not-grpc'
@@ -85,7 +86,7 @@ export class ResponseHeaders {
     return this.#finish(fields)
   }
 
-  /** The headers of an answer to a request that is no gRPC call. */
+  /** The response headers for a non-gRPC request. */
   http(status: number, headers: HttpHeaders): Buffer {
     const fields = [httpStatusField(status)]
     for (const [name, value] of Object.entries(headers)) {
@@ -157,7 +158,9 @@ function integer(firstBits: number, prefixBits: number, value: number): Buffer {
   return Buffer.from(octets)
 }
 
-/** As gRPC wants it in grpc-message: printable ASCII but "%", the rest as UTF-8 octets in hex. */
+/**
+ * Encodes a grpc-message: printable ASCII except "%" is kept, the rest becomes %XX of its UTF-8.
+ */
 export function percentEncoded(message: string): string {
   if (/^[ -$&-~]*$/.test(message)) return message
   let text = ''

@@ -1,43 +1,43 @@
 /**
- * What a connection may send and in which order (RFC 9113 §5.2). A message goes straight to the
- * writer when the windows and the socket have room; otherwise it waits in its stream's queue, and
- * the queues take turns, a frame each.
+ * Flow control and scheduling for a connection's output (RFC 9113 §5.2). A message goes straight to
+ * the writer if the windows and the socket have room. Otherwise it waits in its stream's queue, and
+ * the queues are served round-robin, one frame each.
  */
 
 import type { FrameWriter } from './frame-writer.ts'
 import { DEFAULT_WINDOW_BYTES, MAX_WINDOW_BYTES, MIN_MAX_FRAME_BYTES } from './protocol.ts'
 import type { LongSender, SendTurns } from './send-turns.ts'
 
-/** Frames of more than this help nobody: other streams wait behind them. */
+/** Larger frames gain nothing, and delay other streams. */
 const FRAME_BYTES_MAX = 64 * 1024
 
-/** What may wait on all streams of a connection before senders are held. */
+/** Senders get backpressure once this much is queued across all streams of a connection. */
 const QUEUED_BYTES_MAX = 4 * 1024 * 1024
 
 /**
- * What a connection sends of long messages before it takes turns with the others: a page of 500 large
- * objects. If such pages wait, they leave the processor's caches, and take a fifth more of its time.
+ * A connection sends this much of its large messages before it yields to others: enough for a page
+ * of 500 large objects. Delayed pages fall out of the CPU caches and cost 20% more CPU time.
  */
 export const AT_ONCE_BYTES = 8 * 1024 * 1024
 
-/** What waits for room on one stream. */
+/** The queued output of one stream. */
 export interface WaitingQueue {
-  /** Sends one frame if there is room; false when there is not, or nothing to send. */
+  /** Sends one frame. Returns false if there is no room or nothing to send. */
   sendFrame(): boolean
 }
 
 export class SendFlow implements LongSender {
   readonly writer: FrameWriter
   readonly #turns: SendTurns
-  /** The connection's window, then that of a new stream. */
+  /** The connection's window, and the initial window of a new stream. */
   window = DEFAULT_WINDOW_BYTES
   initialWindow = DEFAULT_WINDOW_BYTES
   maxFrameBytes = MIN_MAX_FRAME_BYTES
-  /** In all queues. */
+  /** The total across all queues. */
   queuedBytes = 0
   readonly #queues = new Set<WaitingQueue>()
   #mayHaveRoom = false
-  /** Sent of long messages since none waited. */
+  /** Bytes of large messages sent since the queues were last empty. */
   #longBytes = 0
 
   constructor(writer: FrameWriter, turns: SendTurns) {
@@ -45,12 +45,12 @@ export class SendFlow implements LongSender {
     this.#turns = turns
   }
 
-  /** The client takes less than is made for it, even without these bytes. */
+  /** Whether output is piling up faster than the client reads it, not counting `besideBytes`. */
   isCrowded(besideBytes = 0): boolean {
     return this.queuedBytes - besideBytes >= QUEUED_BYTES_MAX
   }
 
-  /** Takes room for a frame that can be sent as a whole now. */
+  /** Reserves window for a whole frame. Returns false if it cannot be sent now. */
   take(bytes: number, streamWindow: number): boolean {
     if (bytes > this.window || bytes > streamWindow || bytes > this.maxFrameBytes) return false
     if (!this.writer.hasRoom) return false
@@ -58,7 +58,7 @@ export class SendFlow implements LongSender {
     return true
   }
 
-  /** The part of `bytes` that a frame may carry now; 0 for none. */
+  /** Reserves window for as much of `bytes` as one frame may carry now, and returns that size. */
   takePart(bytes: number, streamWindow: number): number {
     if (!this.#hasRoomForLong) return 0
     const part = Math.max(0, Math.min(bytes, this.window, streamWindow, this.maxFrameBytes))
@@ -72,7 +72,7 @@ export class SendFlow implements LongSender {
     this.maxFrameBytes = Math.min(bytes, FRAME_BYTES_MAX)
   }
 
-  /** False when the peer gives more than a window can hold. */
+  /** Returns false if the increment overflows the window. */
   widen(increment: number): boolean {
     this.window += increment
     this.#mayHaveRoom = true
@@ -83,13 +83,13 @@ export class SendFlow implements LongSender {
     this.#mayHaveRoom = true
   }
 
-  /** Lets queues go on, when something has changed that they may have waited for. */
+  /** Resumes the queues if room may have become available. */
   pump(): void {
     if (!this.#mayHaveRoom) return
     this.#mayHaveRoom = false
     for (const queue of this.#queues) {
       if (this.window <= 0 || !this.#hasRoomForLong) return
-      // Behind the others, where it comes again: the next time begins with who has waited longest.
+      // Move the queue to the back, so that the longest waiter always goes next.
       if (queue.sendFrame() && this.#queues.delete(queue)) this.#queues.add(queue)
     }
   }

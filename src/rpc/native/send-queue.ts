@@ -1,20 +1,20 @@
-/** Messages of one stream that wait for room, and the end of the stream behind them. */
+/** One stream's messages that are waiting for room, followed by the end of the stream. */
 
 import type { Message } from '../message-parts.ts'
 import type { StatusError } from '../status.ts'
 import type { SendFlow } from './send-flow.ts'
 
-/** Bytes that wait on a stream before its sender is held. */
+/** The sender gets backpressure once this much is queued on its stream. */
 const QUEUE_BYTES_MAX = 64 * 1024
 
 export interface QueueOwner {
   readonly id: number
   sendWindow: number
-  /** What comes before each message. */
+  /** The length of the prefix before each message. */
   readonly prefixBytes: number
-  /** All has been sent; `wasFull` when `checkRoom` has said false. */
+  /** Called when everything has been sent. `wasFull` is true if `checkRoom` returned false. */
   onQueueEmpty(wasFull: boolean): void
-  /** All has been sent and the end is due; undefined for OK. */
+  /** Called when everything has been sent and the status is due. `error` is undefined for OK. */
   onQueueEnded(error: StatusError | undefined): void
 }
 
@@ -42,7 +42,7 @@ export class SendQueue {
     this.#flow.onQueued(this, bytes)
   }
 
-  /** After a false, the owner's `onQueueEmpty(true)` runs when there is room. */
+  /** If this returns false, the owner gets `onQueueEmpty(true)` when the queue has drained. */
   checkRoom(): boolean {
     this.#isFull ||= this.#queuedBytes >= QUEUE_BYTES_MAX || this.#flow.isCrowded()
     return !this.#isFull
@@ -53,12 +53,12 @@ export class SendQueue {
     this.#error = error
   }
 
-  /** Sends until there is no room any more. */
+  /** Sends as much as there is room for. */
   sendAll(): void {
     while (this.sendFrame());
   }
 
-  /** One frame, if there is room; false when there is not, or nothing to send. */
+  /** Sends one frame. Returns false if there is no room or nothing to send. */
   sendFrame(): boolean {
     const message = this.#messages[this.#next]
     if (message === undefined) return false
@@ -76,7 +76,7 @@ export class SendQueue {
     return true
   }
 
-  /** What is left will not be sent. */
+  /** Discards the unsent messages. */
   abandon(): void {
     this.#flow.onDequeued(this.#queuedBytes)
     this.#queuedBytes = 0

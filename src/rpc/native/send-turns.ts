@@ -1,15 +1,15 @@
 /**
- * How much of their long messages all connections send in one turn of the event loop. A client that takes
- * an answer as fast as it comes would else be sent all of it at once, and 50 MB hold up everybody for
- * 30 ms. Each connection begins at once (AT_ONCE_BYTES in send-flow.ts); who finds no room then goes on in
- * a later turn, behind those that have waited longer.
+ * Limits the bytes of large messages that all connections send in one event-loop turn. Otherwise a
+ * fast client would get a whole response at once, and 50 MB would block everyone for 30 ms. Each
+ * connection starts immediately (AT_ONCE_BYTES in send-flow.ts). If the turn's budget is then
+ * spent, it continues in a later turn, after the connections that have waited longer.
  */
 
-/** About two milliseconds of the system's work. */
+/** About two milliseconds of kernel time. */
 export const TURN_BYTES = 4 * 1024 * 1024
 
 export interface LongSender {
-  /** There is room again. */
+  /** Called when the sender may continue. */
   onTurn(): void
 }
 
@@ -18,7 +18,7 @@ export class SendTurns {
   readonly #onNextTurn = (): void => this.#nextTurn()
   #sentBytes = 0
 
-  /** If not, the sender's `onTurn` is called when there is. */
+  /** If this returns false, the sender's `onTurn` is called in a later turn. */
   hasRoom(sender: LongSender): boolean {
     if (this.#sentBytes < TURN_BYTES) return true
     this.#waiting.add(sender)

@@ -1,20 +1,20 @@
 /**
- * HTTP/2 between one client and its calls: what each frame means, which streams there are, and
- * what a client may not do.
+ * The HTTP/2 state machine of one connection: interprets frames, tracks streams, and enforces the
+ * protocol and the limits.
  *
  *     FrameReader ─ onFrame ─┬─ HEADERS, CONTINUATION ─ HeaderBlocks ─ Stream + Call
  *                            ├─ DATA, RST_STREAM, WINDOW_UPDATE ─ Stream ─ Call
  *                            └─ SETTINGS, PING, GOAWAY, PRIORITY
  *
- * Whatever is wrong with the connection as a whole is thrown as a ConnectionError; what is wrong
- * with a stream resets it (RFC 9113 §5.4).
+ * Connection errors are thrown as a ConnectionError; stream errors reset the stream (RFC 9113
+ * §5.4).
  */
 
-import { AnswerRoom } from '../answer-room.ts'
+import { ResponseBudget } from '../response-budget.ts'
 import type { EngineOptions } from '../engine.ts'
 import type { HttpHandler } from '../http-exchange.ts'
 import { Call, type CallHost } from './call.ts'
-import type { Unpacker } from './compression.ts'
+import type { Decompressor } from './compression.ts'
 import type { DeadlineWheel } from './deadline-wheel.ts'
 import type { EngineParts } from './engine-parts.ts'
 import { FloodGuard, type FloodKind } from './flood-guard.ts'
@@ -40,12 +40,12 @@ import { readSettings, type SettingsListener } from './settings.ts'
 import { StreamTable } from './stream-table.ts'
 import { Stream, type StreamHost } from './stream.ts'
 
-/** What a client may have sent that is not looked at yet, in all and on one stream. */
+/** Receive windows: the unprocessed bytes allowed per connection and per stream. */
 const CONNECTION_WINDOW_BYTES = 16 * 1024 * 1024
 const STREAM_WINDOW_BYTES = 1024 * 1024
-/** A call that is cancelled later than this has timed out or lost its caller: it is no flood. */
+/** A later cancellation is a timeout or a caller that gave up, not a rapid-reset flood. */
 const RAPID_RESET_MS = 10
-/** Late DATA of this size is an upload in flight, and costs its sender more than it costs us. */
+/** Late DATA of this size is an upload in flight, and costs the sender more than it costs us. */
 const UPLOAD_FRAME_BYTES = 1024
 
 /** The connection that the session runs on. */
@@ -53,13 +53,13 @@ export interface SessionHost {
   readonly peerAddress: string
   readonly certificateName: string | undefined
   readonly isSecure: boolean
-  /** Answers requests that are no gRPC calls. */
+  /** Handles non-gRPC requests. */
   readonly onHttp: HttpHandler | undefined
-  /** The client was told that no more calls are taken. */
+  /** Whether the final GOAWAY was sent, so that no new calls are accepted. */
   readonly isLeaving: boolean
   /** The last stream has closed. */
   onIdle(): void
-  /** The client has answered a ping that brought it these bytes. */
+  /** Called with the payload of a PING acknowledgement. */
   onPong(bytes: Buffer, start: number): void
 }
 
@@ -75,17 +75,17 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
   readonly responseHeaders = new ResponseHeaders()
   readonly receiveWindowBytes = STREAM_WINDOW_BYTES
   #hasSettings = false
-  /** The stream whose header block is being gathered, or 0. */
+  /** The stream whose header block is incomplete, or 0. */
   #blockStreamId = 0
   #blockEndsStream = false
-  /** DATA that came since the connection's window was widened last. */
-  #usedRoomBytes = 0
+  /** DATA bytes received since the last connection-level WINDOW_UPDATE. */
+  #uncreditedBytes = 0
   #requestFrames = 0
   /** Request and response frames up to the last ping. */
   #framesAtPing = 0
   #heldBytes = 0
   #orphanCount = 0
-  #answerRoom: AnswerRoom | undefined
+  #responseBudget: ResponseBudget | undefined
 
   constructor(host: SessionHost, parts: EngineParts, writer: FrameWriter) {
     this.#host = host
@@ -105,18 +105,18 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     return this.#parts.deadlines
   }
 
-  /** Made for the first answer that needs it: most connections have none. */
-  get answerRoom(): AnswerRoom {
-    this.#answerRoom ??= new AnswerRoom(this.#parts.limits.maxUntakenBytes)
-    return this.#answerRoom
+  /** Created lazily, because most connections never need it. */
+  get responseBudget(): ResponseBudget {
+    this.#responseBudget ??= new ResponseBudget(this.#parts.limits.maxUnreadBytes)
+    return this.#responseBudget
   }
 
-  get hasManySmallAnswers(): boolean {
-    return this.flow.isCrowded(this.#answerRoom?.insideBytes)
+  get hasManySmallResponses(): boolean {
+    return this.flow.isCrowded(this.#responseBudget?.usedBytes)
   }
 
-  get unpacker(): Unpacker {
-    return this.#parts.unpacker
+  get decompressor(): Decompressor {
+    return this.#parts.decompressor
   }
 
   get peerAddress(): string {
@@ -131,7 +131,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     return this.#host.isSecure
   }
 
-  /** The client's settings have come, so that it speaks HTTP/2 indeed. */
+  /** Whether the client's first SETTINGS frame has arrived, which completes the handshake. */
   get hasSettings(): boolean {
     return this.#hasSettings
   }
@@ -144,7 +144,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     return this.#streams.lastId
   }
 
-  /** The server's side of the preface (RFC 9113 §3.4). */
+  /** Sends the server's connection preface (RFC 9113 §3.4). */
   greet(): void {
     const { maxConcurrentStreams, maxHeaderBytes } = this.#parts.limits
     this.#writer.settings([
@@ -155,12 +155,11 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     this.#writer.windowUpdate(0, CONNECTION_WINDOW_BYTES - DEFAULT_WINDOW_BYTES)
   }
 
-  /** The connection is over for all calls. */
   cancelAll(): void {
     for (const stream of this.#streams.all()) stream.onReset()
   }
 
-  // From the frame reader.
+  // FrameListener
 
   onFrame(
     type: number,
@@ -199,7 +198,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     }
   }
 
-  /** A header block comes in one piece, and the settings come first. */
+  /** SETTINGS must come first, and no other frame may interrupt a header block. */
   #checkOrder(type: number, flags: number, streamId: number): void {
     if (!this.#hasSettings) {
       const isSettings = type === FRAME.SETTINGS && (flags & FLAG.ACK) === 0
@@ -211,7 +210,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
 
   #onData(flags: number, streamId: number, bytes: Buffer, start: number, end: number): void {
     const flowBytes = end - start
-    this.#giveRoom(flowBytes)
+    this.#creditConnection(flowBytes)
     let to = end
     let from = start
     if ((flags & FLAG.PADDED) !== 0) {
@@ -226,18 +225,18 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
   }
 
   /**
-   * The connection's window is for throughput alone, so room is given back as soon as it is used:
-   * streams hold back each for itself, and what waits is counted by `hold`.
+   * Returns connection credit immediately, since that window exists only for throughput. Each
+   * stream applies its own backpressure, and `hold` limits the buffered bytes.
    */
-  #giveRoom(bytes: number): void {
-    this.#usedRoomBytes += bytes
-    if (this.#usedRoomBytes < CONNECTION_WINDOW_BYTES / 2) return
-    this.#writer.windowUpdate(0, this.#usedRoomBytes)
-    this.#usedRoomBytes = 0
+  #creditConnection(bytes: number): void {
+    this.#uncreditedBytes += bytes
+    if (this.#uncreditedBytes < CONNECTION_WINDOW_BYTES / 2) return
+    this.#writer.windowUpdate(0, this.#uncreditedBytes)
+    this.#uncreditedBytes = 0
   }
 
   #onHeaders(flags: number, streamId: number, bytes: Buffer, start: number, end: number): void {
-    if (streamId % 2 === 0) throw protocolError('HEADERS on a stream that a client can not open')
+    if (streamId % 2 === 0) throw protocolError('HEADERS on a stream that a client cannot open')
     let from = start
     let to = end
     if ((flags & FLAG.PADDED) !== 0) {
@@ -245,7 +244,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
       from++
     }
     if ((flags & FLAG.PRIORITY) !== 0) from += 5
-    if (from > to) throw protocolError('HEADERS are cut short')
+    if (from > to) throw protocolError('HEADERS frame is truncated')
     const isLast = (flags & FLAG.END_STREAM) !== 0
     if ((flags & FLAG.END_HEADERS) !== 0) {
       this.#onBlock(streamId, isLast, this.#blocks.finish(bytes, from, to))
@@ -263,7 +262,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     start: number,
     end: number,
   ): void {
-    if (this.#blockStreamId === 0) throw protocolError('CONTINUATION of nothing')
+    if (this.#blockStreamId === 0) throw protocolError('CONTINUATION without HEADERS')
     if ((flags & FLAG.END_HEADERS) === 0) {
       this.#blocks.addFragment(bytes, start, end)
       return
@@ -283,7 +282,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
   #open(streamId: number, isLast: boolean, head: RequestHead): void {
     const streams = this.#streams
     streams.lastId = streamId
-    // The client was told that this stream would not be looked at.
+    // The GOAWAY told the client that this stream would be ignored.
     if (this.#host.isLeaving) return
     const contentLength = head.contentBytes
     if (head.isMalformed || !head.isRequest || contentLength === undefined) {
@@ -296,7 +295,8 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
       return this.#refuseStream(streamId, ERROR.REFUSED_STREAM)
     }
     if (this.#orphanCount >= maxConcurrentStreams) {
-      // The client cannot know that its cancelled calls still run, so its request is on its way.
+      // The client cannot know that its cancelled calls still run, so its DATA is already in
+      // flight.
       this.#guard.excuse('noise')
       return this.#refuseStream(streamId, ERROR.REFUSED_STREAM)
     }
@@ -332,9 +332,10 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     if (streamId !== 0) {
       const stream = this.#streams.get(streamId)
       if (stream !== undefined) stream.onWindowUpdate(increment)
-      else if (this.#streams.isIdle(streamId)) throw protocolError('WINDOW_UPDATE of no stream')
+      else if (this.#streams.isIdle(streamId))
+        throw protocolError('WINDOW_UPDATE on an idle stream')
       else this.onNoise()
-    } else if (increment === 0) throw protocolError('WINDOW_UPDATE by nothing')
+    } else if (increment === 0) throw protocolError('WINDOW_UPDATE with a zero increment')
     else if (!this.flow.widen(increment)) {
       throw new ConnectionError(ERROR.FLOW_CONTROL_ERROR, 'the window is too large')
     }
@@ -344,7 +345,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     if (length !== 4) throw sizeError('RST_STREAM')
     const stream = this.#streams.get(streamId)
     if (stream === undefined) {
-      if (this.#streams.isIdle(streamId)) throw protocolError('RST_STREAM of no stream')
+      if (this.#streams.isIdle(streamId)) throw protocolError('RST_STREAM on an idle stream')
       this.onNoise()
       return
     }
@@ -376,7 +377,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     this.#writer.ping(bytes, start, true)
   }
 
-  /** Clients measure the bandwidth with a ping after each answer, so a ping after data is free. */
+  /** Clients estimate bandwidth with a ping after each response, so a ping after data is free. */
   #checkPing(): void {
     const frames = this.#requestFrames + this.#writer.responseFrames
     if (frames === this.#framesAtPing) this.#check('ping')
@@ -388,12 +389,12 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
   }
 
   #onPriority(streamId: number, length: number): void {
-    if (streamId === 0) throw protocolError('PRIORITY of the connection')
+    if (streamId === 0) throw protocolError('PRIORITY on stream 0')
     if (length !== 5) throw sizeError('PRIORITY')
     this.onNoise()
   }
 
-  /** Only for a stream that was reset from here can they be a matter of chance. */
+  /** Late HEADERS are a harmless race only if the server reset the stream. */
   #onLateHeaders(streamId: number): void {
     this.onNoise()
     if (this.#streams.wasReset(streamId)) return
@@ -401,7 +402,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     throw new ConnectionError(code, 'HEADERS on a closed stream')
   }
 
-  /** DATA on a stream that has no object. */
+  /** Handles DATA on an idle or closed stream. */
   #onLateData(streamId: number, bytes: number): void {
     if (this.#streams.isIdle(streamId)) throw protocolError('DATA on a stream that was not opened')
     if (bytes < UPLOAD_FRAME_BYTES) this.onNoise()
@@ -410,7 +411,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     this.#streams.noteReset(streamId)
   }
 
-  // From the settings.
+  // SettingsListener
 
   onHeaderTableBytes(bytes: number): void {
     this.responseHeaders.setTableBytes(bytes)
@@ -434,11 +435,11 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     this.flow.setMaxFrameBytes(bytes)
   }
 
-  // From streams.
+  // StreamHost
 
   onStreamClosed(stream: Stream, isReset: boolean): void {
     this.#streams.remove(stream, isReset)
-    if (stream.roomHolder !== undefined) this.answerRoom.leave(stream.roomHolder)
+    if (stream.budgetHolder !== undefined) this.responseBudget.leave(stream.budgetHolder)
     if (this.#streams.size === 0) this.#host.onIdle()
   }
 
@@ -451,7 +452,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     this.#check('noise')
   }
 
-  // From calls.
+  // CallHost
 
   hold(bytes: number): boolean {
     this.#heldBytes += bytes
@@ -482,5 +483,5 @@ function protocolError(text: string): ConnectionError {
 }
 
 function sizeError(name: string): ConnectionError {
-  return new ConnectionError(ERROR.FRAME_SIZE_ERROR, `${name} of a wrong size`)
+  return new ConnectionError(ERROR.FRAME_SIZE_ERROR, `${name} has the wrong size`)
 }

@@ -1,4 +1,4 @@
-/** SETTINGS frames of a client (RFC 9113 §6.5). */
+/** Parses a client's SETTINGS frames (RFC 9113 §6.5). */
 
 import {
   ConnectionError,
@@ -11,14 +11,16 @@ import {
 
 const SETTING_BYTES = 6
 
-/** What of it concerns a server that pushes nothing. */
+/** The settings that matter to a server that never pushes. */
 export interface SettingsListener {
   onHeaderTableBytes(bytes: number): void
   onInitialWindow(bytes: number): void
   onMaxFrameBytes(bytes: number): void
 }
 
-/** Tells the listener the settings in bytes [start, end), in order. Throws a ConnectionError. */
+/**
+ * Passes the settings in bytes [start, end) to the listener, in order. Throws a ConnectionError.
+ */
 export function readSettings(
   bytes: Buffer,
   start: number,
@@ -26,7 +28,7 @@ export function readSettings(
   listener: SettingsListener,
 ): void {
   if ((end - start) % SETTING_BYTES !== 0) {
-    throw new ConnectionError(ERROR.FRAME_SIZE_ERROR, 'SETTINGS of a wrong size')
+    throw new ConnectionError(ERROR.FRAME_SIZE_ERROR, 'SETTINGS has the wrong size')
   }
   for (let at = start; at < end; at += SETTING_BYTES) {
     readSetting(bytes.readUInt16BE(at), bytes.readUInt32BE(at + 2), listener)
@@ -55,5 +57,5 @@ function readSetting(id: number, value: number, listener: SettingsListener): voi
 }
 
 function invalid(name: string, value: number): ConnectionError {
-  return new ConnectionError(ERROR.PROTOCOL_ERROR, `setting ${name} can not be ${value}`)
+  return new ConnectionError(ERROR.PROTOCOL_ERROR, `setting ${name} cannot be ${value}`)
 }

@@ -1,19 +1,19 @@
 /**
- * The streams of one connection that have an object, and what is known of those that have none
- * (RFC 9113 §5.1.1): above the highest id they are idle, below it closed.
+ * One connection's open streams, and the state of the others (RFC 9113 §5.1.1): ids above the
+ * highest opened one are idle, and the rest are closed.
  */
 
 import { NumberMap } from '../../base/number-map.ts'
 import type { Stream } from './stream.ts'
 
-/** Ids of closed streams that are remembered; a power of two. */
+/** The number of closed stream ids to remember; a power of two. */
 const REMEMBERED_COUNT = 256
 
 export class StreamTable {
   readonly #streams = new NumberMap<Stream>()
-  /** The one that was asked for last: frames of a request mostly come together. */
+  /** Caches the last lookup, because a request's frames usually arrive together. */
   #recent: Stream | undefined
-  /** The ids that were closed last; negative for those reset from here. */
+  /** Recently closed ids; negative if the server reset the stream. */
   readonly #closedIds: number[] = []
   #nextClosed = 0
   /** The highest id that was opened. */
@@ -36,24 +36,26 @@ export class StreamTable {
     this.#recent = stream
   }
 
-  /** `isReset`: the client may not know yet, and what it still sends is to be ignored. */
+  /**
+   * `isReset` means that the server reset the stream, so frames still in flight must be ignored.
+   */
   remove(stream: Stream, isReset: boolean): void {
     this.#streams.delete(stream.id)
     if (this.#recent === stream) this.#recent = undefined
     this.#note(isReset ? -stream.id : stream.id)
   }
 
-  /** A stream that never had an object was reset. */
+  /** Records the reset of a stream that is not in the table. */
   noteReset(id: number): void {
     this.#note(-id)
   }
 
-  /** True only for streams that were reset from here, not very long ago. */
+  /** Whether the server reset this stream recently. */
   wasReset(id: number): boolean {
     return this.#closedIds.includes(-id)
   }
 
-  /** True only for streams that were open, not very long ago. */
+  /** Whether this stream was open recently. */
   wasOpen(id: number): boolean {
     return this.#closedIds.includes(id) || this.#closedIds.includes(-id)
   }
@@ -62,7 +64,7 @@ export class StreamTable {
     return id > this.lastId || id % 2 === 0
   }
 
-  /** The streams there are now; they may go while they are looked at. */
+  /** Returns a copy, so streams may close during iteration. */
   all(): Stream[] {
     return this.#streams.values()
   }

@@ -1,14 +1,14 @@
 /**
- * One HTTP/2 stream on the server's side (RFC 9113 §5.1), between its connection and its call.
+ * The server's side of one HTTP/2 stream (RFC 9113 §5.1), between the session and the call.
  *
  *     HEADERS ─> open ── END_STREAM ──> half-closed (remote) ── our END_STREAM ──> closed
  *                 └──── our END_STREAM and RST_STREAM, or a RST_STREAM from anyone ──┘
  *
- * Idle and closed streams have no object. Invariant: once closed, nothing is sent and the call is
- * told nothing any more.
+ * Idle and closed streams have no object. Invariant: a closed stream sends nothing and no longer
+ * notifies its call.
  */
 
-import type { WaitingCall } from '../answer-room.ts'
+import type { WaitingCall } from '../response-budget.ts'
 import type { Message } from '../message-parts.ts'
 import type { StatusError } from '../status.ts'
 import { ERROR, MAX_WINDOW_BYTES, MESSAGE_PREFIX_BYTES, type ErrorCode } from './protocol.ts'
@@ -17,37 +17,37 @@ import type { ResponseHeaders } from './response-headers.ts'
 import type { SendFlow } from './send-flow.ts'
 import { SendQueue, type QueueOwner } from './send-queue.ts'
 
-/** What the stream's connection is to it. */
+/** The connection, as a stream sees it. */
 export interface StreamHost {
   readonly flow: SendFlow
   readonly responseHeaders: ResponseHeaders
   /** SETTINGS_INITIAL_WINDOW_SIZE as announced. */
   readonly receiveWindowBytes: number
-  /** The stream is closed. `isReset` when it was reset from here. */
+  /** `isReset` is true if the server reset the stream. */
   onStreamClosed(stream: Stream, isReset: boolean): void
-  /** The client did on the stream what it must not. */
+  /** Called when the client violates the protocol on this stream. */
   onStreamError(stream: Stream, code: ErrorCode): void
-  /** A frame came that changes nothing. */
+  /** Called for a frame that has no effect. */
   onNoise(): void
 }
 
 /** The call on the stream. */
 export interface StreamListener {
-  /** A piece of the request, bytes [start, end); `flowBytes` are to be credited. */
+  /** Delivers request bytes [start, end). The listener must credit `flowBytes`. */
   onRequestData(bytes: Buffer, start: number, end: number, flowBytes: number): void
   /** The request is complete. */
   onRequestEnd(): void
-  /** The client, or the connection's end, has closed the stream. */
+  /** Called when the stream is reset or the connection closes. */
   onStreamGone(): void
-  /** All that was sent has gone on, after a `send` that said false. */
+  /** Called when the queue has drained after `send` returned false. */
   onRoom(): void
 }
 
 export class Stream implements QueueOwner {
   readonly id: number
   readonly openedMs: number
-  /** Whose answer takes room on the connection until the stream is closed. */
-  roomHolder: WaitingCall | undefined
+  /** The call whose response counts against the response budget until the stream closes. */
+  budgetHolder: WaitingCall | undefined
   readonly #host: StreamHost
   #listener: StreamListener | undefined
   sendWindow: number
@@ -56,9 +56,9 @@ export class Stream implements QueueOwner {
   #isRemoteClosed: boolean
   #isClosed = false
   #hasSentHeaders = false
-  /** What gRPC puts before each message; 0 for the body of an HTTP answer. */
+  /** The length of gRPC's message prefix; 0 for the body of an HTTP response. */
   prefixBytes = MESSAGE_PREFIX_BYTES
-  /** What content-length promised and has not come yet; -1 when nothing was promised. */
+  /** Bytes of the content-length that have not arrived yet; -1 without that header. */
   #expectedBytes: number
 
   constructor(
@@ -76,12 +76,12 @@ export class Stream implements QueueOwner {
     this.#expectedBytes = contentLength
   }
 
-  /** Every stream gets its listener before anything else. */
+  /** Must be called before any other method. */
   listen(listener: StreamListener): void {
     this.#listener = listener
   }
 
-  /** Something of the response went out. */
+  /** Whether any part of the response has been sent. */
   get hasAnswered(): boolean {
     return this.#hasSentHeaders
   }
@@ -90,7 +90,7 @@ export class Stream implements QueueOwner {
     return this.#isClosed
   }
 
-  // From the connection.
+  // Events from the session
 
   onData(bytes: Buffer, start: number, end: number, flowBytes: number, isLast: boolean): void {
     if (this.#isRemoteClosed) return this.#host.onStreamError(this, ERROR.STREAM_CLOSED)
@@ -109,13 +109,15 @@ export class Stream implements QueueOwner {
     if (isLast) this.onRemoteEnd()
   }
 
-  /** A header block behind the request's first. On a stream that has ended, it matters no more what is in it. */
+  /**
+   * Handles a second header block. If the request has already ended, its contents are irrelevant.
+   */
   onTrailers(isFine: boolean): void {
     if (isFine || this.#isRemoteClosed) this.onRemoteEnd()
     else this.#host.onStreamError(this, ERROR.PROTOCOL_ERROR)
   }
 
-  /** END_STREAM, by whatever frame. */
+  /** Handles END_STREAM on DATA or trailers. */
   onRemoteEnd(): void {
     if (this.#isClosed) return
     if (this.#isRemoteClosed) return this.#host.onStreamError(this, ERROR.STREAM_CLOSED)
@@ -123,7 +125,7 @@ export class Stream implements QueueOwner {
     this.onRemoteEndAtOnce()
   }
 
-  /** END_STREAM came with the request's headers. */
+  /** Ends the request. The session calls this directly if the first HEADERS had END_STREAM. */
   onRemoteEndAtOnce(): void {
     if (this.#isClosed) return
     if (this.#expectedBytes > 0) return this.#host.onStreamError(this, ERROR.PROTOCOL_ERROR)
@@ -146,7 +148,7 @@ export class Stream implements QueueOwner {
     this.#listener?.onStreamGone()
   }
 
-  // From the queue.
+  // QueueOwner
 
   onQueueEmpty(wasFull: boolean): void {
     this.#queue = undefined
@@ -158,22 +160,22 @@ export class Stream implements QueueOwner {
     this.#sendEnd(error)
   }
 
-  // From the call.
+  // Methods for the call
 
-  /** What `onData` brought is dealt with: the client may send that much more. */
+  /** Marks bytes from `onData` as consumed, so the client may send that much more. */
   credit(bytes: number): void {
     if (this.#isRemoteClosed || this.#isClosed) return
     const increment = this.#window?.credit(bytes) ?? 0
     if (increment > 0) this.#host.flow.writer.windowUpdate(this.id, increment)
   }
 
-  /** A whole response: headers, one message, status OK. */
+  /** Sends a complete response: headers, one message and status OK. */
   respond(message: Message): void {
     this.send(message)
     this.end(undefined)
   }
 
-  /** Begins an HTTP answer: what is sent from now on is its body. `isLast` when it has none. */
+  /** Starts an HTTP response; later messages are its body. `isLast` means that it has no body. */
   startHttp(block: Buffer, isLast: boolean): void {
     if (this.#isClosed) return
     this.#hasSentHeaders = true
@@ -182,7 +184,7 @@ export class Stream implements QueueOwner {
     if (isLast) this.#closeAfterEnd()
   }
 
-  /** False when the client is slow: `onRoom` tells when it has caught up. */
+  /** Returns false on backpressure; `onRoom` is called when the client has caught up. */
   send(message: Message): boolean {
     if (this.#isClosed) return false
     const { flow, responseHeaders } = this.#host
@@ -199,28 +201,28 @@ export class Stream implements QueueOwner {
     return this.#enqueue(message)
   }
 
-  /** The status, behind all messages; undefined for OK. */
+  /** Sends the status after all queued messages. `error` is undefined for OK. */
   end(error: StatusError | undefined): void {
     if (this.#isClosed) return
     if (this.#queue === undefined) this.#sendEnd(error)
     else this.#queue.endAfterwards(error)
   }
 
-  /** The status at once: messages that wait are not sent. */
+  /** Sends the status immediately and discards queued messages. */
   endNow(error: StatusError): void {
     if (this.#isClosed) return
     this.#abandonQueue()
     this.#sendEnd(error)
   }
 
-  /** Ends a request that is refused by its headers, with a block made for it. */
+  /** Refuses the request by sending `block` as the whole response. */
   refuse(block: Buffer): void {
     this.#hasSentHeaders = true
     this.#host.flow.writer.headers(this.id, block, true)
     this.#closeAfterEnd()
   }
 
-  /** Resets the stream; its call hears that it is cancelled. */
+  /** Resets the stream and cancels its call. */
   reset(code: ErrorCode): void {
     if (this.#isClosed) return
     this.#host.flow.writer.resetStream(this.id, code)
@@ -232,7 +234,7 @@ export class Stream implements QueueOwner {
     if (this.#queue === undefined) {
       this.#queue = new SendQueue(this.#host.flow, this)
       this.#queue.push(message)
-      this.#queue.sendAll() // as far as there is room
+      this.#queue.sendAll() // as much as there is room for
     } else this.#queue.push(message)
     return this.#queue?.checkRoom() ?? true
   }
@@ -256,7 +258,7 @@ export class Stream implements QueueOwner {
     this.#closeAfterEnd()
   }
 
-  /** A client that has not ended its request need not go on with it (RFC 9113 §8.1). */
+  /** Tells a client that is still sending its request to stop (RFC 9113 §8.1). */
   #closeAfterEnd(): void {
     if (!this.#isRemoteClosed) this.#host.flow.writer.resetStream(this.id, ERROR.NO_ERROR)
     this.#close(!this.#isRemoteClosed)
@@ -274,7 +276,7 @@ export class Stream implements QueueOwner {
   }
 
   #take(bytes: number, isLast: boolean): boolean {
-    // Most requests are one frame: they need no account.
+    // Most requests fit in one frame and need no window.
     if (this.#window === undefined && isLast) return bytes <= this.#host.receiveWindowBytes
     this.#window ??= new ReceiveWindow(this.#host.receiveWindowBytes)
     return this.#window.take(bytes)

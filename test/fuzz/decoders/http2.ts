@@ -8,7 +8,7 @@ import {
   ENGINE_DEFAULTS,
 } from '../../../src/rpc/engine.ts'
 import { AdmissionRules } from '../../../src/rpc/native/admission-rules.ts'
-import { Unpacker } from '../../../src/rpc/native/compression.ts'
+import { Decompressor } from '../../../src/rpc/native/compression.ts'
 import { Connection } from '../../../src/rpc/native/connection.ts'
 import { DeadlineWheel } from '../../../src/rpc/native/deadline-wheel.ts'
 import { FlushQueue } from '../../../src/rpc/native/flush-queue.ts'
@@ -357,7 +357,7 @@ function converse(chunks: readonly Buffer[]): { socket: FakeSocket; isEnded: boo
       staticFields: STATIC_FIELDS,
       huffman: HUFFMAN,
       slabs: SLABS,
-      unpacker: new Unpacker(),
+      decompressor: new Decompressor(),
       nowMs: clock,
     },
     ignore,

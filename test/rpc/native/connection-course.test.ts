@@ -4,7 +4,7 @@ import { Duplex } from 'node:stream'
 import { expect, test } from 'vitest'
 import { defineUnary, ENGINE_DEFAULTS } from '../../../src/rpc/engine.ts'
 import { AdmissionRules } from '../../../src/rpc/native/admission-rules.ts'
-import { Unpacker } from '../../../src/rpc/native/compression.ts'
+import { Decompressor } from '../../../src/rpc/native/compression.ts'
 import { Connection } from '../../../src/rpc/native/connection.ts'
 import { DeadlineWheel } from '../../../src/rpc/native/deadline-wheel.ts'
 import { FlushQueue } from '../../../src/rpc/native/flush-queue.ts'
@@ -70,7 +70,7 @@ function connect(nowMs = (): number => 0): {
       staticFields: staticTable(),
       huffman: new HuffmanDecoder(),
       slabs: new SlabPool(),
-      unpacker: new Unpacker(),
+      decompressor: new Decompressor(),
       nowMs,
     },
     () => {

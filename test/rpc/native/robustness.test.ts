@@ -68,7 +68,7 @@ beforeEach(async () => {
   ]
   harness = await EngineHarness.start((all, given) => new NativeEngine(all, given), methods, {
     keepaliveTimeoutMs: 10_000,
-    maxUntakenBytes: UNTAKEN_MAX,
+    maxUnreadBytes: UNTAKEN_MAX,
     maxHeldBytes: 64 * 1024 * 1024,
   })
 })
