@@ -153,7 +153,8 @@ export async function startServer(options: ServerOptions = {}): Promise<Server> 
  * starting there.
  */
 export async function startCluster(size = 3, options: ClusterOptions = {}): Promise<Cluster> {
-  if (!Number.isInteger(size) || size < 1) throw new RangeError(`no cluster has ${size} members`)
+  if (!Number.isInteger(size) || size < 1)
+    throw new RangeError(`the cluster size must be a positive integer, not ${size}`)
   const world = new World()
   const settings = Array.from({ length: size }, (_, i) => memberSettings(i, size, options))
   const embedded = settings.map((one) => new EmbeddedMember(one, world))

@@ -170,7 +170,7 @@ describe('the options', () => {
       message: 'invalid value "many" for maxTxnOps: expected a whole number',
     })
     const unknown = { maxTxnOpps: 1 } as ServerOptions
-    await expect(startServer(unknown)).rejects.toThrow('there is no option maxTxnOpps')
+    await expect(startServer(unknown)).rejects.toThrow('unknown option maxTxnOpps')
   })
 
   test('may set a port, which is free again after a failed start', async () => {

@@ -4,7 +4,7 @@
  * checks what etcd's tools check: that each page has the right type and one parent, and that keys
  * ascend within pages, across pages and in agreement with the branches.
  *
- * source ─► newer of two metas ─► root page: the buckets ─► branches ─► leaves ─► records
+ *     source ─► newer of two metas ─► root page: the buckets ─► branches ─► leaves ─► records
  */
 
 import { decodeMetaPage, META_END, PAGE_BYTES_MAX, PAGE_BYTES_MIN, type Meta } from './meta.ts'

@@ -3,7 +3,7 @@
  * and contain the root page and the page count. The result is an upper bound, within 0.1% for large
  * runs; the unused pages become the overflow of one page.
  *
- * 2 meta pages │ per bucket: leaf runs, branch pages above them │ … │ the root page, last
+ *     2 meta pages │ per bucket: leaf runs, branch pages above them │ … │ the root page, last
  */
 
 import { ELEMENT_BYTES, PAGE_HEADER_BYTES } from './page.ts'

@@ -128,7 +128,7 @@ function reportOf(proof: Proof): readonly string[] {
   const { revision, keys, leases, users, roles, isAuthEnabled, losses } = proof
   return [
     `equal: ${keysText(keys)} on both sides, at revision ${revision} of the source`,
-    `leases, each with its whole time to live: ${grouped(leases)}`,
+    `leases, each with its full TTL: ${grouped(leases)}`,
     ...(users + roles > 0 ? [`users: ${users}, roles: ${roles}`] : []),
     ...(isAuthEnabled
       ? ['authentication is enabled on the new cluster; clients log in as before']

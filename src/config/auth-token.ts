@@ -68,7 +68,7 @@ export function parseTokenSettings(text: string, readFile: ReadFile): ParsedToke
 
 function unknownOptions(names: readonly string[]): string {
   const shown = names.map((name) => (/^[!-~]+$/.test(name) ? name : visible(name)))
-  const hint = names.some((name) => /\s/.test(name)) ? ' (remove the blanks)' : ''
+  const hint = names.some((name) => /\s/.test(name)) ? ' (remove the spaces)' : ''
   return `unknown JWT options: ${shown.join(', ')}${hint}`
 }
 

@@ -54,7 +54,7 @@ export function readCommandLine(words: readonly string[]): CommandLine {
       // Go accepts this, but it usually comes from `--data-dir $FOLDER --name n1` with FOLDER
       // unset.
       if (isFlag(next)) {
-        const message = `--${flag} needs a value, and ${next} is a flag; if it is meant: --${flag}=${next}`
+        const message = `--${flag} needs a value, and ${next} is a flag; to use it as the value, write --${flag}=${next}`
         return { type: 'fail', message }
       }
       given.set(name, next)
@@ -78,7 +78,7 @@ export function helpText(): string {
 
 const SHORTHAND_HELP = {
   '--port <number>': 'client port, instead of the URL flags; a free port is used for peers',
-  '--host <address>': 'client address (default 127.0.0.1)',
+  '--host <address>': 'client address (default: 127.0.0.1)',
 }
 
 function newProgram(): Command {
@@ -109,7 +109,7 @@ function newProgram(): Command {
 
 function optionOf(name: string, flag: Flag<unknown>): Option {
   const shown = flag.shownDefault ?? flag.default
-  const facts = [...(shown === '' ? [] : [`default ${shown}`]), environmentNameOf(name)]
+  const facts = [...(shown === '' ? [] : [`default: ${shown}`]), `env: ${environmentNameOf(name)}`]
   const description = `${flag.description} (${facts.join(', ')})`
   return new Option(`--${name} <${flag.placeholder}>`, description)
 }
@@ -146,7 +146,7 @@ Examples:
     --initial-advertise-peer-urls http://n1:2380 \\
     --initial-cluster n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380
 
-Commands for a running server (each has its own --help; etcd clients work too):
+Other commands (each has its own --help; etcd clients work too):
   quorate put greeting hello            # also: get, del, watch
   quorate status                        # also: health, for probes
   quorate service list                  # also: run, register, watch

@@ -82,7 +82,7 @@ export function readConfigFile(name: string, content: string | Buffer): ConfigFi
   if (!parsed.ok) return { ok: false, message: `${name} is not valid YAML: ${parsed.reason}` }
   const { settings } = parsed
   if (settings === null) return { ok: true, given: new Map(), warnings: [] }
-  if (!isMapping(settings)) return { ok: false, message: `${name} is not a list of key: value` }
+  if (!isMapping(settings)) return { ok: false, message: `${name} must contain key: value pairs` }
   const given = new Map<string, GivenInFile>()
   const warnings: string[] = []
   for (const [section, key, value] of flatten(settings)) {

@@ -7,8 +7,8 @@ import { isSecure, type ServerUrl } from './server-url.ts'
 type Listening = Pick<Config, 'listenClientUrls' | 'clientTls' | 'listenPeerUrls' | 'peerTls'>
 
 export const EXPOSED =
-  'everybody who reaches these addresses can read and change all data: ask for certificates ' +
-  '(--trusted-ca-file, --peer-trusted-ca-file), enable auth for clients, or listen on loopback alone'
+  'anyone who can reach these addresses can read and change all data: require certificates ' +
+  '(--trusted-ca-file, --peer-trusted-ca-file), enable auth for clients, or listen only on loopback'
 
 /** Returns the non-local URLs that require neither a certificate nor, for clients, a login. */
 export function exposedUrls(config: Listening, isAuthEnabled: boolean): readonly string[] {

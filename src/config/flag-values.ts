@@ -132,7 +132,7 @@ export function tlsVersionOr(fallback: TlsVersion): (text: string) => Parsed<Tls
 /** Keeps the given order and resolves `default`. Under systemd, stderr goes to the journal. */
 export function logOutputs(text: string): Parsed<readonly string[]> {
   const outputs = listItems(text === '' ? 'default' : text)
-  if (outputs.includes('')) return { ok: false, reason: 'an output is empty' }
+  if (outputs.includes('')) return { ok: false, reason: 'an output name is empty' }
   if (outputs.length > 1 && outputs.includes('default')) {
     return { ok: false, reason: 'default cannot be combined with other outputs' }
   }

@@ -83,7 +83,7 @@ export function fromFile(
       .filter((variable) => variable !== 'ETCD_CONFIG_FILE'),
   ]
   if (ignored.length > 0) {
-    warnings.push(`settings are read from ${path} alone; ignored: ${ignored.join(', ')}`)
+    warnings.push(`settings are read from ${path} only; ignored: ${ignored.join(', ')}`)
   }
   const texts = new Map<string, GivenText>()
   for (const [flag, { value, key }] of file.given) {

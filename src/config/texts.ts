@@ -31,7 +31,7 @@ export function invisibleIn(text: string): string | undefined {
 export function splitListProblem(flag: string, value: string, next = ''): string | undefined {
   const isSplit = value.endsWith(',') ? /^[^-].*:(?:\/\/|\d)/.test(next) : /^,(?:$|.*:)/.test(next)
   if (!isSplit || !value.includes(':')) return undefined
-  return `the list of ${flag} has a blank between ${quoted(value)} and ${quoted(next)}: remove it`
+  return `the list of ${flag} has a space between ${quoted(value)} and ${quoted(next)}: remove it`
 }
 
 const INTEGER = /^([+-]?)(0x(?:_?[\da-f])+|0b(?:_?[01])+|0o?(?:_?[0-7])+|\d(?:_?\d)*)$/i

@@ -56,7 +56,7 @@ export const UNSUPPORTED_FLAGS: Readonly<Record<string, UnsupportedFlag>> = {
   ),
   'experimental-initial-corrupt-check': ignored(
     boolean('false'),
-    'every start looks for damage, and members compare their data every second',
+    'every start checks for damage, and members compare their data every second',
   ),
   'experimental-stop-grpc-service-on-defrag': boolean('false'),
   'experimental-txn-mode-write-with-shared-buffer': boolean('true'),

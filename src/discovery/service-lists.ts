@@ -209,6 +209,6 @@ function targetsOf({ instances }: Listing): object {
 }
 
 function badQuery(): StatusError {
-  const text = 'revision has to be a whole number, and wait a duration, such as 30s'
+  const text = 'revision must be a whole number, and wait must be a duration, such as 30s'
   return new StatusError(STATUS.INVALID_ARGUMENT, text)
 }

@@ -62,7 +62,7 @@ export function parseOptions(options: ServerOptions, defaults: Defaults): Parsed
   for (const [option, value] of Object.entries(flags)) {
     const flag = option.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)
     if (!isFlagName(flag) || option.includes('-')) {
-      throw new StartError('ERR_OPTION', `there is no option ${option}`)
+      throw new StartError('ERR_OPTION', `unknown option ${option}`)
     }
     if (value !== undefined) texts.set(flag, { value: textOf(value), label: option })
   }

@@ -68,13 +68,13 @@ const DATA_CODES = {
   foreign: 'ERR_DATA_FOREIGN',
 } as const
 
-const STOPPED = 'the server was stopped as it started'
+const STOPPED = 'the server was stopped during startup'
 const REMOVED = 'a member that was removed from its cluster cannot start'
 const FOREIGN =
-  'the data directory belongs to another cluster than the members that answer for its peers'
+  'the data directory belongs to a different cluster than the members at its peer URLs'
 const FOREIGN_FOUNDERS =
   'the other members have founded another cluster: --initial-cluster-token and the URLs in ' +
-  '--initial-cluster have to be the same for all, letter by letter; when they are, remove the new data ' +
+  '--initial-cluster must be identical on all members; correct them, remove the new data ' +
   'directory of this member, and start it again'
 
 export class RunningServer {

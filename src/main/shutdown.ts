@@ -44,7 +44,7 @@ export class Shutdown {
 
   #reopen(signal: NodeJS.Signals): void {
     this.#log.reopen()
-    this.#logger.info('received signal; opened the log files again', { signal })
+    this.#logger.info('received signal; reopened the log files', { signal })
   }
 
   #stop(signal: NodeJS.Signals): void {

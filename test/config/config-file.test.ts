@@ -145,7 +145,7 @@ describe('an unknown key is ignored with a warning', () => {
 test('an invalid file is refused in one sentence', () => {
   expect(failure('a: [')).toContain(`${FILE} is not valid YAML: `)
   expect(failure('name: n1\n\tdata-dir: x')).toMatch(/at line 2, column 1$/)
-  expect(failure('[1]')).toBe(`${FILE} is not a list of key: value`)
+  expect(failure('[1]')).toBe(`${FILE} must contain key: value pairs`)
   expect(failure('name: {a: 1}')).toBe(`invalid value for name in ${FILE}: expected plain text`)
   expect(failure('proxy: on')).toBe(
     `proxy in ${FILE} is not supported: this server is always a member`,

@@ -504,7 +504,7 @@ describe('the config file', () => {
     )
     expect(settings).toMatchObject({ name: 'default', dataDirectory: 'default.etcd', maxTxnOps: 9 })
     expect(warnings).toEqual([
-      `settings are read from ${FILE} alone; ignored: --name, --pre-vote, ETCD_DATA_DIR, ETCD_BAD`,
+      `settings are read from ${FILE} only; ignored: --name, --pre-vote, ETCD_DATA_DIR, ETCD_BAD`,
     ])
   })
 
@@ -872,11 +872,11 @@ describe('blanks and invisible characters', () => {
   test.each([
     [
       ['--listen-peer-urls', 'http://a:1,', 'http://b:2'],
-      'the list of --listen-peer-urls has a blank between "http://a:1," and "http://b:2"',
+      'the list of --listen-peer-urls has a space between "http://a:1," and "http://b:2"',
     ],
     [
       ['--initial-cluster=a=http://a:1', ',b=http://b:2'],
-      'the list of --initial-cluster has a blank',
+      'the list of --initial-cluster has a space',
     ],
     [['--listen-peer-urls=http://127.0.0.1:1,'], 'a comma is left over'],
     [['--listen-peer-urls=\u200bhttp://127.0.0.1:1'], 'or unix: <U+200B>http://127.0.0.1:1'],

@@ -56,7 +56,7 @@ describe('arguments are parsed as in Go', () => {
     [['--name'], '--name needs a value'],
     [
       ['--data-dir', '--name=n1'],
-      '--data-dir needs a value, and --name=n1 is a flag; if it is meant: --data-dir=--name=n1',
+      '--data-dir needs a value, and --name=n1 is a flag; to use it as the value, write --data-dir=--name=n1',
     ],
     [['--nmae=x'], 'unknown flag --nmae; did you mean --name?'],
     [
@@ -178,7 +178,7 @@ describe('--help', () => {
       expect(flat).toContain(`--${name} <`)
       expect(flat).toContain(`${environmentNameOf(name)})`)
     }
-    expect(flat).toContain('(default 10000, ETCD_SNAPSHOT_COUNT)')
+    expect(flat).toContain('(default: 10000, env: ETCD_SNAPSHOT_COUNT)')
     expect(text.split('\n').filter((line) => line.length > 80)).toEqual([])
     expect(text).not.toContain('max-snapshots')
   })

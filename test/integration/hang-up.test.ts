@@ -43,7 +43,7 @@ test('a reload by systemd does not stop a server that logs to the journal', asyn
   const { child } = await bed.startQuorate({ env: { NOTIFY_SOCKET: '/nonexistent/notify' } })
   child.signal('SIGHUP')
   await child.waitForOutput(/received signal/)
-  expect(child.output).toContain('opened the log files again')
+  expect(child.output).toContain('reopened the log files')
 })
 
 test.skipIf(!hasScript)('closing its terminal stops a server (needs `script`)', async () => {
@@ -56,5 +56,5 @@ test.skipIf(!hasScript)('a server under nohup outlives its terminal (needs `scri
   const { terminal, log } = await startInTerminal('nohup', (file) => `> ${file} 2>&1`)
   await terminal.kill9()
   await expect.poll(log).toContain('received signal')
-  expect(log()).toContain('opened the log files again')
+  expect(log()).toContain('reopened the log files')
 })

@@ -18,7 +18,7 @@ beforeEach(async () => {
 afterEach(() => server.stop())
 
 describe('an alarm without a member id', () => {
-  it('is stored for member 0, shown, saved and disarmed', async () => {
+  it('belongs to member 0, and can be listed, saved and disarmed', async () => {
     const alarms = [{ memberID: '0', alarm: 'NOSPACE' }]
     await ok('KV.Put', { key: KEY })
     await ok('Maintenance.Alarm', { action: 'ACTIVATE', alarm: 'NOSPACE' })

@@ -1,7 +1,7 @@
 /**
  * Makes backups, once or repeatedly:
  *
- * snapshot ─► *.part ─► verify ─► rename ─► prune older backups
+ *     snapshot ─► *.part ─► verify ─► rename ─► prune older backups
  *
  * A failure at any step leaves the existing backups in place.
  */

@@ -2,7 +2,7 @@
  * Shows the progress, rate and remaining time of a copy. A terminal gets one line that updates in
  * place; a log gets a new line every ten seconds.
  *
- * ███████████▌ 35 % 350,000 of 1,000,000 keys, 48,000/s, 14 s left
+ *     ███████████▌ 35 % 350,000 of 1,000,000 keys, 48,000/s, 14 s left
  */
 
 const BAR_WIDTH = 30

@@ -118,7 +118,7 @@ export class Session {
       if (!lag.isInStep) continue
       if (!cutsOver) {
         if (!wasInStep) {
-          report('in step: from now on every change is copied as it comes')
+          report('in sync: now copying changes as they happen')
           await marker.renew(revision)
         }
         wasInStep = true

@@ -37,7 +37,7 @@ export async function standAlone(
   }
   const forced = entriesToStandAlone(memberId, atEnd, last)
   if (!forced.ok) {
-    const message = `member ${memberId} has not been in its cluster yet: it has nothing to start a new one from`
+    const message = `member ${memberId} has not been in its cluster yet, so it has no state to start a new one from`
     return { ok: false, message }
   }
   const others = atEnd.members.filter(({ id }) => id !== memberId)

@@ -107,7 +107,7 @@ export class MemberRegistry {
         await client.close()
       }
     }
-    return { ok: false, message: 'the start was given up' }
+    return { ok: false, message: 'startup was aborted' }
   }
 
   async #join(client: Client, id: MemberId, self: InitialMember): Promise<InitialMember[]> {

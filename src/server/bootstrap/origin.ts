@@ -125,7 +125,7 @@ async function resolveFounding(
       const message = waitingMessage(name, members, namesakes[0]?.id)
       ports.logger.warn(message, { members: elsewhere.map((member) => member.name), urls })
     }
-    if (!(await ports.pause())) return { ok: false, message: 'the start was given up' }
+    if (!(await ports.pause())) return { ok: false, message: 'startup was aborted' }
   }
 }
 

@@ -93,7 +93,7 @@ export class Rejoin {
       const origin = await this.#returnTo(running, founded)
       if (origin !== undefined) return origin
       if (round % LOG_ROUNDS === 1) this.#logWait(others, reports)
-      if (!(await this.#ports.pause())) return { ok: false, message: 'the start was given up' }
+      if (!(await this.#ports.pause())) return { ok: false, message: 'startup was aborted' }
     }
   }
 

@@ -2,7 +2,7 @@
  * Creates a data directory from a snapshot, with the identity of a new cluster. Each founder is
  * restored separately from the same file, and all end up identical.
  *
- * file ─► hash ─► records, checked ─► tables ─► checkpoint after entries 1..n ─► rename
+ *     file ─► hash ─► records, checked ─► tables ─► checkpoint after entries 1..n ─► rename
  *
  * The log stays empty and the checkpoint is marked as installed. The first start therefore begins
  * the log after entry n, and members that join later get a snapshot instead of entries from 1.

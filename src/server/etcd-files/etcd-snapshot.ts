@@ -2,7 +2,7 @@
  * Streams the whole state as an etcd database file. Each batch of records is encoded and handed out
  * before the next is read.
  *
- * applied index ─► checkpoint + view of all records ─► buckets ─► bbolt pages ─► chunks
+ *     applied index ─► checkpoint + view of all records ─► buckets ─► bbolt pages ─► chunks
  *
  * Concurrent writes do not affect the snapshot.
  */

@@ -45,7 +45,7 @@ export async function readEtcdState(
   add: (records: readonly BackendRecord[], compactedRevision: number) => Promise<void>,
 ): Promise<EtcdState> {
   if (!database.bucketNames.includes(KEY_BUCKET)) {
-    throw new EtcdStateError('it is a database of another program: it has no bucket "key"')
+    throw new EtcdStateError('it is not an etcd database: it has no bucket "key"')
   }
   const meta = new Map(all(database, 'meta').map(({ key, value }) => [textOf(key), value]))
   const scheduled = markOf(meta.get('scheduledCompactRev'))

@@ -2,7 +2,7 @@
  * Reads etcd's write-ahead log: a sequence of files, each named by its number and the index of its
  * first entry, that consist of frames:
  *
- * length u64, little-endian │ record │ padding to 8 bytes
+ *     length u64, little-endian │ record │ padding to 8 bytes
  *
  * The low 56 bits are the record's length. If the highest bit is set, bits 56 to 58 give the
  * padding. Each record has a CRC-32C that continues over the data of all earlier records. Files are

@@ -119,7 +119,7 @@ describe('members that register under one token', () => {
     const first = join('back', 'a')
     await expect.poll(() => first.messages).toContain('found members in the discovery service')
     first.abort()
-    expect(namesIn(await first.found)).toBe('the start was given up')
+    expect(namesIn(await first.found)).toBe('startup was aborted')
     await put('back/members/0', 'b=http://b:1,b=http://b:2')
     await put('back/members/1', 'c=http://c:1')
     const members = [

@@ -268,7 +268,9 @@ describe('founding', () => {
       ),
       { members: ['a', 'b'], urls: [URLS.a, URLS.b] },
     )
-    expect(await failure(founding(), { [URLS.a]: old, [URLS.b]: old })).toMatch(/given up/)
+    expect(await failure(founding(), { [URLS.a]: old, [URLS.b]: old })).toMatch(
+      /startup was aborted/,
+    )
   })
 
   test('fails for a member that a running cluster has added and is waiting for', async () => {

@@ -101,7 +101,7 @@ class Processes {
   }
 }
 
-const GIVEN_UP = { ok: false, message: 'the start was given up' }
+const GIVEN_UP = { ok: false, message: 'startup was aborted' }
 
 describe('members that are all new', () => {
   test("found the cluster together with etcd's ids, in any start order", async () => {

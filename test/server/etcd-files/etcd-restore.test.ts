@@ -105,7 +105,7 @@ describe('a restore', () => {
     await isRefused(whole.subarray(0, -32), /missing hash but --skip-hash-check=false/)
     await isRefused(half, /it was cut short/, true)
     await isRefused(Buffer.from('{"keys": []}'), /it is not a bbolt database/, true)
-    await isRefused(databaseOf({ other: [] }), /it is a database of another program/, true)
+    await isRefused(databaseOf({ other: [] }), /it is not an etcd database/, true)
     const unread = { key: [['not a revision', '']] } as const
     await isRefused(databaseOf(unread), /a record that is not a revision/, true)
     const user = { authUsers: [['root', '\x0a']], key: [] } as const

@@ -246,11 +246,11 @@ test.each([
   ['jwt,sign-method=HS256,priv-key=empty', 'priv-key: empty is empty'],
   [
     'jwt, sign-method=HS256,priv-key=secret',
-    'unknown JWT options: " sign-method" (remove the blanks)',
+    'unknown JWT options: " sign-method" (remove the spaces)',
   ],
   [
     'jwt,sign-method=HS256,priv-key =secret',
-    'unknown JWT options: "priv-key " (remove the blanks)',
+    'unknown JWT options: "priv-key " (remove the spaces)',
   ],
   ['jwt,sign-method=HS256 ,priv-key=secret', 'EdDSA, not "HS256 "'],
   ['jwt,sign-method=HS256\u200b,priv-key=secret', 'not "HS256\\u{200b}"'],
