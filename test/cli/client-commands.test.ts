@@ -352,8 +352,8 @@ describe('forms of flags', () => {
     [['get', 'a', '--prefix=yes'], 'invalid value "yes" for --prefix: expected true or false'],
     [['get', 'a', '--limit=1\r'], "'1<U+000D>' is invalid"],
     [['get', 'a', '--endpoints=a:1,b\u200b:2'], 'an invisible character, <U+200B>'],
-    [['get', 'a', '--endpoints', 'a:1,', 'b:2'], 'the list of --endpoints has a blank'],
-    [['--endpoints=a:1,', 'b:2', 'get', 'a'], 'the list of --endpoints has a blank'],
+    [['get', 'a', '--endpoints', 'a:1,', 'b:2'], 'the list of --endpoints has a space'],
+    [['--endpoints=a:1,', 'b:2', 'get', 'a'], 'the list of --endpoints has a space'],
   ])('%j is refused with the wrong part in sight', async (words, part) => {
     expect(await run(...words)).toMatchObject({ code: 2, stderr: expect.stringContaining(part) })
   })
