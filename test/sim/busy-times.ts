@@ -1,6 +1,6 @@
 /**
- * When there is much to do in a schedule. A long one is idle for the most part: what happens in the
- * long run happens, and it costs little.
+ * The busy periods of a schedule. A long schedule is mostly idle, so it reaches slow events
+ * cheaply.
  *
  *     0 ████──────────██──███████──────────────────────────────█──────── duration
  */
@@ -17,7 +17,7 @@ const SHORT_MS = 30_000
 const TOTALS_MS = [6000, 12_000, 20_000, 30_000]
 const LENGTHS_MS = [500, 2000, 5000, 10_000]
 
-/** In order of time, the first at the begin, none overlapping. */
+/** Returns periods that are sorted and do not overlap. The first starts at 0. */
 export function busyTimes(seed: number, durationMs: number): Period[] {
   if (durationMs <= SHORT_MS) return [{ fromMs: 0, toMs: durationMs }]
   const draws = new SeededRandom(seed, 'busy')
@@ -29,7 +29,7 @@ export function busyTimes(seed: number, durationMs: number): Period[] {
     left -= length
   }
   const idleMs = durationMs - lengths.reduce((sum, length) => sum + length, 0)
-  // Cubes: some pauses are much longer than others.
+  // Cubing makes some pauses much longer than others.
   const shares = lengths.map(() => draws.fraction() ** 3 + 0.001)
   const total = shares.reduce((sum, share) => sum + share, 0)
   let at = 0
@@ -44,7 +44,7 @@ export function isBusy(busy: readonly Period[], atMs: number): boolean {
   return busy.some(({ fromMs, toMs }) => atMs >= fromMs && atMs < toMs)
 }
 
-/** Infinity when none begins any more. */
+/** Returns Infinity if no further period starts. */
 export function nextBusy(busy: readonly Period[], afterMs: number): number {
   return busy.find(({ fromMs }) => fromMs > afterMs)?.fromMs ?? Infinity
 }
@@ -53,7 +53,7 @@ export function busyMs(busy: readonly Period[]): number {
   return busy.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0)
 }
 
-/** The time when this share of all busy time is over. */
+/** Returns the time at which this share of the total busy time has passed. */
 export function timeOf(busy: readonly Period[], share: number): number {
   let left = share * busyMs(busy)
   for (const { fromMs, toMs } of busy) {

@@ -1,6 +1,6 @@
-/** How often what makes it hard has happened. */
+/** Counts how often each hard situation occurred. */
 
-/** A run of many seeds in which one of these never happened has not tested what it says. */
+/** A run of many seeds must reach each of these, or it has not tested what it claims. */
 export const RARE = [
   'two candidates in one term',
   'leader change',
@@ -86,7 +86,7 @@ export const RARE = [
   'tick after a rest',
 ] as const
 
-/** Of the profile that no seed draws by itself. */
+/** Events of the `lost-disks` profile, which runs only when it is chosen by name. */
 const OF_LOST_DISKS = [
   'several disks lost at once',
   'member that rejoined without its disk',
@@ -102,7 +102,7 @@ export class Census {
     this.#add(what, by)
   }
 
-  /** What need not happen. */
+  /** Counts an event that a run is not required to reach. */
   tally(what: string, by = 1): void {
     this.#add(what, by)
   }

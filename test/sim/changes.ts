@@ -1,4 +1,4 @@
-/** Members that are added, promoted, removed, replaced, and asked to lead, as an operator does it. */
+/** Adds, promotes, removes and replaces members and transfers leadership, like an operator. */
 
 import type { MemberListResponseInput } from '../../src/codec/etcdserverpb.ts'
 import type { Member as ClusterMember } from '../../src/server/apply/membership.ts'
@@ -16,7 +16,7 @@ export const LOSE_ALL: PowerCut = { keeps: 0, keepInFlight: false, loseUnsynced:
 const MEMBERS_MAX = 7
 const ADMIN_TIMEOUT_MS = 3000
 const RETRY_MS = 1000
-/** As the server has it. */
+/** The same threshold as in the server. */
 const READY_SHARE = 0.9
 
 export class Changes {
@@ -24,11 +24,11 @@ export class Changes {
   readonly #draws: SeededRandom
   readonly #isOver: () => boolean
   #numbers: number
-  /** Changes that nobody has heard of yet. */
+  /** The number of changes that have no response yet. */
   #underWay = 0
-  /** One may come to pass long after its operator gave up. */
+  /** A change with unknown outcome may take effect long after the operator gave up. */
   #hasUnknown = false
-  /** Its disk is damaged, and it has not been replaced. */
+  /** The member with a damaged disk that has not been replaced yet. */
   #broken: SimMember | undefined
 
   constructor(commons: Commons, isOver: () => boolean) {
@@ -38,7 +38,7 @@ export class Changes {
     this.#numbers = commons.members.length
   }
 
-  /** Starts what was added though nobody heard so, and goes for good what was removed. */
+  /** Starts or retires members whose addition or removal took effect without a response. */
   async reconcile(): Promise<void> {
     const { members } = this.#commons
     for (const member of members.slice()) {
@@ -51,7 +51,7 @@ export class Changes {
     }
   }
 
-  /** One that starts may need the vote of another that nobody has started. */
+  /** A starting member may need the vote of another one that has not been started. */
   async #membersAt(member: SimMember): Promise<readonly ClusterMember[]> {
     if (member.state === 'starting') return member.peekMembers()
     const answer = await this.#ask(member, 'Cluster.MemberList', { linearizable: false })
@@ -79,7 +79,7 @@ export class Changes {
     if (to !== undefined) await this.transfer(to)
   }
 
-  /** The member that runs now, if it does. */
+  /** Returns the new member if it was started. */
   async add(isLearner: boolean): Promise<SimMember | undefined> {
     const { members, around } = this.#commons
     if (members.filter(({ state }) => state !== 'gone').length >= MEMBERS_MAX) return undefined
@@ -103,7 +103,7 @@ export class Changes {
     }
   }
 
-  /** Addresses say nothing here, but they are part of the members' records. */
+  /** Addresses have no effect in the simulator, but they are part of the member records. */
   async #readdress({ id, number }: SimMember): Promise<void> {
     const at = this.#anyone()
     const request = { id, peerUrls: [peerUrlOf(number), `http://q:${number}`] }
@@ -112,29 +112,29 @@ export class Changes {
     if (problem !== undefined) this.#commons.around.report('members-disagree', problem)
   }
 
-  /** It has to have had nine tenths of what was committed when that was asked for. */
+  /** A promoted learner must have had 90% of the entries that were committed at the request. */
   #onPromoted({ name, status }: SimMember, committed: number): void {
     const { around } = this.#commons
     around.census.count('learner promoted')
     if (status === undefined || status.lastIndex >= committed * READY_SHARE) return
-    const sentence = `${name} got a vote with a log up to ${status.lastIndex}, when ${committed} was committed`
+    const sentence = `${name} was promoted with a log up to ${status.lastIndex}, when ${committed} was committed`
     around.report('unready-promoted', sentence)
   }
 
-  /** Whether that was acknowledged. */
+  /** Returns whether the removal was acknowledged. */
   async remove(member: SimMember): Promise<boolean> {
     const { members, around } = this.#commons
     if (members.filter(({ state }) => state !== 'gone').length < 2) return false
     const wasLeader = member.isLeader
     const answer = await this.#change('Cluster.MemberRemove', { id: member.id }, member)
-    // An earlier attempt of which nobody heard may have done it.
+    // An earlier attempt whose response was lost may have removed it.
     if (answer?.type === 'refused' && answer.message.includes('member not found')) return true
     if (answer?.type !== 'answered') return false
     if (wasLeader) around.census.count('leader removed')
     return true
   }
 
-  /** It is removed while it is down, and comes back with its disk. */
+  /** Removes a member while it is down, then restarts it with its old disk. */
   async removeDead(member: SimMember, downMs: number): Promise<void> {
     member.crash({ keeps: downMs, keepInFlight: false, loseUnsynced: false })
     const isRemoved = await this.remove(member)
@@ -153,9 +153,9 @@ export class Changes {
   }
 
   /**
-   * Whether a member may lose its disk before it is removed. One at a time, of at least three
-   * voters that are all well, and no change of members in flight that may make of the others too
-   * few: then every committed entry has a good copy, and the others can replace it.
+   * Returns whether a member may lose its disk before it is removed. That needs at least three
+   * voters, all healthy, and no pending membership change that could leave too few others. Then
+   * every committed entry has a good copy, and the others can replace the member.
    */
   mayDamage(member: SimMember): boolean {
     if (this.#broken !== undefined || this.#underWay > 0 || this.#hasUnknown) return false
@@ -169,7 +169,7 @@ export class Changes {
     return voters.length >= 3 && voters.includes(member.id) && voters.every((id) => isWell(id))
   }
 
-  /** `damage` tells whether there was anything to damage. */
+  /** The `damage` callback returns whether there was anything to damage. */
   async damage(member: SimMember, downMs: number, damage: () => boolean): Promise<void> {
     member.kill()
     if (!damage()) return member.start()
@@ -178,7 +178,7 @@ export class Changes {
     await this.#wait(downMs)
     member.start()
     while (member.isRunning) await this.#commons.around.world.sleep(100)
-    // Whatever else is healed: a disk is not.
+    // Healing does not repair a disk, so retry until the member is removed.
     while (!(await this.remove(member))) await this.#commons.around.world.sleep(RETRY_MS)
     this.#broken = undefined
     this.#commons.around.census.count('member with a damaged disk replaced')
@@ -217,7 +217,7 @@ export class Changes {
     return member
   }
 
-  /** Undefined: not now. */
+  /** Returns undefined if the change cannot be made now. */
   async #change(method: string, request: object, of?: SimMember): Promise<Answer | undefined> {
     if (this.#broken !== undefined && this.#broken !== of) return undefined
     this.#underWay++

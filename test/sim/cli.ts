@@ -1,4 +1,4 @@
-/** `npm run sim`: schedules of the simulator, from seeds or from a file. `--help` has the options. */
+/** `npm run sim`: runs schedules from seeds or from a file. See `--help` for the options. */
 
 import { writeFileSync } from 'node:fs'
 import { minimise } from './minimise.ts'
@@ -9,7 +9,7 @@ import { runPlan, type RunResult } from './run.ts'
 import { loadPlan, savePlan } from './saved-plan.ts'
 import { Totals } from './totals.ts'
 
-/** From so many schedules on, everything rare must have happened: the rarest is one in 450. */
+/** A run of this many schedules must reach every rare event. The rarest occurs once in 450. */
 const WHOLE = 3000
 const EXPLAINED = 3
 const TOLD_EVERY = 500
@@ -18,7 +18,7 @@ function print(line: string): void {
   process.stdout.write(`${line}\n`)
 }
 
-/** The seed, what is wrong, the smallest schedule found and what happened in it. */
+/** Prints the seed, the problem, the smallest failing schedule and its timeline. */
 async function explain(result: RunResult, options: Options): Promise<void> {
   const [problem] = result.problems
   const { seed } = result.plan
@@ -35,8 +35,8 @@ async function explain(result: RunResult, options: Options): Promise<void> {
   print(JSON.stringify(plan))
   for (const { sentence, kind } of smallest.problems.slice(0, 10)) print(`  ${kind}: ${sentence}`)
   if (smallest.story !== '') print(`\n${smallest.story}`)
-  print(`\nwhat happened last, at each member:\n${smallest.timeline.join('\n')}`)
-  print(`\nrepeat the small one with: npm run sim -- --plan ${file}`)
+  print(`\nthe last events at each member:\n${smallest.timeline.join('\n')}`)
+  print(`\nrerun the smallest schedule with: npm run sim -- --plan ${file}`)
 }
 
 function sizeOf({ plan, history }: RunResult): string {
@@ -93,7 +93,7 @@ async function runMany(options: Options): Promise<boolean> {
   let isInterrupted = false
   const interrupt = (): void => {
     isInterrupted = true
-    print('interrupted: this is what there is so far')
+    print('interrupted: the results so far follow')
     pool.stop()
   }
   process.once('SIGINT', interrupt)
@@ -133,7 +133,7 @@ function note(ending: Ending, totals: Totals, { plan: options, failures }: Optio
   print(`seed ${job.seed} (${plan.profile}) ${what}`)
 }
 
-/** Those that end the process are not run in this one. */
+/** Skips failures that crash the process, since they would crash this one too. */
 async function explainFirst(totals: Totals, options: Options): Promise<void> {
   const explicable = totals.failures.filter(({ kind }) => kind !== 'process-ended')
   for (const { seed } of explicable.slice(0, EXPLAINED)) {

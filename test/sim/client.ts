@@ -1,4 +1,4 @@
-/** A client's way to a member and back, and the record of what it asked and was told. */
+/** Carries a client's calls to a member and back, and records the requests and responses. */
 
 import type { LeaseKeepAliveResponseInput } from '../../src/codec/etcdserverpb.ts'
 import { StatusError } from '../../src/rpc/status.ts'
@@ -12,7 +12,7 @@ import { wireCall } from './wire.ts'
 
 const LATENCY_MS = 0.3
 
-/** Asks one member one thing; cancels it when that takes too long. Without `user` as the others do. */
+/** Sends one request and cancels it on timeout. Without `user`, it uses the common credentials. */
 export function ask(
   { world, report }: Surroundings,
   draws: SeededRandom,
@@ -35,7 +35,7 @@ export function ask(
       resolve(answer)
     }
     const home = (answer: Answer): void => {
-      // Nothing is drawn for it any more.
+      // A call that is over draws no more random numbers.
       if (isOver) return
       world.after(outside, draws.exponential(LATENCY_MS), 'answer', () => finish(answer))
     }
@@ -77,7 +77,7 @@ export class Recorder {
     this.#around = around
   }
 
-  /** What was called and not answered when the run ended. */
+  /** Calls that were still pending when the run ended. */
   get unanswered(): Operation[] {
     const returnedAt = this.#around.world.nowMs
     return [...this.#pending.values()].map((one) => ({

@@ -1,4 +1,4 @@
-/** What the Raft log of one member holds for good, read from its blocks as they become durable. */
+/** The durable content of one member's Raft log, read from its blocks as they are synced. */
 
 import { EMPTY_HARD_STATE } from '../../src/raft/types.ts'
 import type { Entry, HardState } from '../../src/raft/types.ts'
@@ -13,14 +13,14 @@ export class DurableLog {
 
   get state(): {
     readonly hardState: HardState
-    /** The first is `compacted` + 1. */
+    /** The first entry has index `compacted` + 1. */
     readonly entries: readonly Entry[]
     readonly compacted: number
   } {
     return { hardState: this.#hardState, entries: this.#entries, compacted: this.#compacted }
   }
 
-  /** As a start finds it. */
+  /** Loads the log as a starting member finds it. */
   load(records: ReadonlyMap<string, Buffer>): void {
     const anchor = decodeAnchor(records.get(ANCHOR_KEY) ?? Buffer.alloc(0))
     this.#hardState = EMPTY_HARD_STATE
@@ -32,7 +32,7 @@ export class DurableLog {
     }
   }
 
-  /** A block is durable. */
+  /** Adds a block that has become durable. */
   add(bytes: Buffer): void {
     const block = decodeBlock(bytes)
     if (typeof block !== 'string') this.#add(block)

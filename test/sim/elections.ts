@@ -1,4 +1,4 @@
-/** What one client does in elections: it stands for office, asks who leads, or has itself told. */
+/** One client's election calls: it campaigns, asks for the leader, or observes. */
 
 import type { Observation, Outcome, Request } from './check/history.ts'
 import type { SeededRandom } from '../support/seeded-random.ts'
@@ -10,10 +10,10 @@ const ELECTIONS = ['election-a', 'election-b'] as const
 const CAMPAIGN_MS = 6000
 const ASK_MS = 2000
 const LATENCY_MS = 0.3
-/** How late an observer may be told when nothing is wrong. */
+/** The longest delay allowed for an observer while there are no faults. */
 const LATE_MS = 3000
 
-/** The client's way to ask; its own member when none is named. */
+/** Sends a request as the client, by default to its own member. */
 export type Ask = (request: Request, timeoutMs: number, member?: SimMember) => Promise<Outcome>
 
 export class Elections {
@@ -29,7 +29,7 @@ export class Elections {
     this.#ask = ask
   }
 
-  /** Its own lease, the campaign, some time in office, and mostly the end of it. */
+  /** Grants a lease, campaigns, leads for a while, and usually resigns. */
   async campaign(lease: bigint, value: () => string): Promise<Outcome> {
     const { world, census } = this.#commons.around
     const draws = this.#draws
@@ -53,12 +53,12 @@ export class Elections {
     }
     if (draws.chance(0.3)) return won
     const resigned = await this.#ask({ type: 'unlock', key, revision }, ASK_MS)
-    // Nobody heeds who has resigned.
+    // A leader that has resigned must be ignored.
     if (draws.chance(0.3)) await this.#govern({ key, revision, value: value(), lease })
     return resigned
   }
 
-  /** Who leads, asked of anybody. */
+  /** Asks any member for the election's leader. */
   leader(member: SimMember): Promise<Outcome> {
     return this.#ask({ type: 'leader', name: this.#draws.pick(ELECTIONS) }, ASK_MS, member)
   }
@@ -84,7 +84,7 @@ export class Elections {
     return { type: 'unknown' }
   }
 
-  /** Its lease renewed, or a new value proclaimed. False: another one leads by now. */
+  /** Renews the lease or proclaims a new value. Returns false if another client leads by now. */
   async #govern(office: {
     readonly key: string
     readonly revision: number
@@ -101,7 +101,7 @@ export class Elections {
     return false
   }
 
-  /** Nothing is wrong: whoever leads now has to be heard of. */
+  /** Without faults, the observer must be notified of the current leader. */
   async #beTold(observation: SimObservation, member: SimMember): Promise<void> {
     const { world, report } = this.#commons.around
     const { record } = observation
@@ -110,8 +110,8 @@ export class Elections {
     const { modRevision, key } = asked.result.kv
     await world.sleep(LATE_MS)
     if (observation.isOver || newestOf(record) >= modRevision) return
-    const what = `an observer of ${record.name} at ${member.name} was not told of ${key} at ${modRevision}`
-    report('not-live', `${what}, though nothing was wrong any more`)
+    const what = `an observer of ${record.name} at ${member.name} was not notified of ${key} at ${modRevision}`
+    report('not-live', `${what}, although all faults were healed`)
   }
 }
 

@@ -1,4 +1,4 @@
-/** Which faults a schedule has, drawn from its seed and its profile. */
+/** Draws the faults of a schedule from its seed and profile. */
 
 import { busyMs, timeOf, type Period } from './busy-times.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
@@ -20,12 +20,12 @@ export function faultsOf(
   const faults: Fault[] = learnerOf(seed)
   for (const [kind, perMinute] of Object.entries(profile.perMinute) as [FaultKind, number][]) {
     const draws = new SeededRandom(seed, `faults ${kind}`)
-    // Many seeds do without a kind, so that others are seen alone.
+    // Many seeds omit a kind of fault, so that other kinds also occur in isolation.
     const factor = draws.pick([0, 0, 0.5, 1, 2])
     const mean = (perMinute * factor * busyMs(busy)) / MINUTE
     const count = Math.floor(mean + draws.fraction())
     for (let i = 0; i < count; i++) {
-      // Some happen while nobody does much.
+      // Some faults happen while the cluster is idle.
       const isQuiet = draws.chance(QUIET)
       const share = draws.fraction()
       const atMs = Math.round(isQuiet ? share * durationMs : timeOf(busy, share))
@@ -35,7 +35,7 @@ export function faultsOf(
   return faults.sort((a, b) => a.atMs - b.atMs)
 }
 
-/** Some clusters have a learner from the begin to the end. */
+/** Some clusters have a learner for the whole run. */
 function learnerOf(seed: number): Fault[] {
   const draws = new SeededRandom(seed, 'learner')
   if (!draws.chance(0.2)) return []
@@ -256,7 +256,7 @@ function faultOf(
   }
 }
 
-/** With these in a schedule it depends on it who a majority is. */
+/** These faults change which members form a majority. */
 const CHANGES: ReadonlySet<FaultKind> = new Set<FaultKind>([
   'add-learner',
   'add-voter',

@@ -1,9 +1,9 @@
-/** Kinds of schedules: how much of each fault they have, and among which members. */
+/** Profiles set how often each fault occurs in a schedule, and among which members. */
 
 import type { FaultKind } from './fault.ts'
 import type { DiskPoint } from './files.ts'
 
-/** How much of each fault, on average in a minute; each seed switches many of them off. */
+/** The mean number of each fault per minute. Each seed switches many of them off. */
 export interface Profile {
   readonly share: number
   readonly members: readonly number[]
@@ -12,15 +12,15 @@ export interface Profile {
   readonly losses: readonly number[]
   readonly latenciesMs: readonly number[]
   readonly diskMs: readonly number[]
-  /** Where the power is cut; anywhere, when left out. */
+  /** The points at which power may be cut. Defaults to all. */
   readonly cutPoints?: readonly DiskPoint[]
-  /** How often members ask around before they campaign; mostly, when left out. */
+  /** The probability that members use pre-vote. By default most do. */
   readonly preVote?: number
-  /** Limits of one message of entries; that of production when left out or undefined. */
+  /** Size limits for one message of entries. Omitted or undefined means the production limit. */
   readonly messageBytes?: readonly (number | undefined)[]
 }
 
-/** Everything is on the table in each, but each goes for something. */
+/** Each profile has its own focus, but does not rule out other faults. */
 export const PROFILES = {
   mixed: {
     share: 5,
@@ -108,7 +108,7 @@ export const PROFILES = {
     latenciesMs: [1, 10, 60],
     diskMs: [0.1, 5],
   },
-  /** Raft is safe whatever becomes of its messages. */
+  /** Raft must be safe whatever happens to its messages. */
   'hostile-network': {
     share: 1,
     members: [2, 3, 3, 5, 5],
@@ -195,7 +195,7 @@ export const PROFILES = {
     latenciesMs: [0.5, 5, 30],
     diskMs: [0.1, 5],
   },
-  /** Terms are short, and leaders fall over what they have just begun. */
+  /** Terms are short, and leaders fail in the middle of their work. */
   elections: {
     share: 2,
     members: [3, 3, 5, 5],
@@ -238,7 +238,7 @@ export const PROFILES = {
     latenciesMs: [0.5, 10, 40],
     diskMs: [0.5, 10],
   },
-  /** With authentication on. It is drawn apart, so that the other seeds keep their profiles. */
+  /** Enables authentication. It has a separate draw, so that other seeds keep their profiles. */
   rights: {
     share: 0,
     members: [1, 3, 3, 5],
@@ -261,7 +261,7 @@ export const PROFILES = {
     latenciesMs: [0.5, 10, 40],
     diskMs: [0.1, 5],
   },
-  /** Drawn by name alone: what a seed is without a profile stays as it was. */
+  /** Only chosen by name, so that a seed without a profile keeps its schedule. */
   'lost-disks': {
     share: 0,
     members: [2, 3, 3, 3, 4, 5],

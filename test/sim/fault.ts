@@ -1,16 +1,16 @@
-/** What can go wrong, as data: every kind of fault with what it needs to be carried out. */
+/** Every kind of fault as data, with its parameters. */
 
 import type { DiskPart, DiskPoint, Phase } from './files.ts'
 import type { DiskFailure } from './level.ts'
 import type { Moment } from './moments.ts'
 import type { Traffic } from './network.ts'
 
-/** A member by its place in the list of those that run, or whoever leads. */
+/** An index into the list of running members, or the current leader. */
 export type Target = number | 'leader'
 
 export const STRIKES = ['crash', 'crash-all', 'pause', 'isolate', 'silence', 'deafen'] as const
 
-/** What an ambush does. */
+/** The action that an ambush takes. */
 export type Strike = (typeof STRIKES)[number]
 
 export type Fault = { readonly atMs: number } & (
@@ -18,21 +18,23 @@ export type Fault = { readonly atMs: number } & (
       readonly kind: 'crash'
       readonly target: Target
       readonly downMs: number
-      /** What was being written reached the disk. */
+      /** The write in flight reached the disk. */
       readonly keepInFlight: boolean
-      /** Nothing unsynced did. */
+      /** No unsynced write reached the disk. */
       readonly loseUnsynced: boolean
-      /** Draws which of the unsynced writes did. */
+      /** Selects which unsynced writes reached the disk. */
       readonly keeps: number
     }
   | {
       readonly kind: 'crash-all'
       readonly downMs: number
       readonly keeps: number
-      /** Whose append in flight reached the disk, as bits. */
+      /** A bit mask of the members whose append in flight reached the disk. */
       readonly keepsInFlight: number
     }
-  /** For a while, who comes to that moment is struck, by chance and soon after, a few times. */
+  /**
+   * For a while, a member that reaches this moment may be struck soon after, a few times in all.
+   */
   | {
       readonly kind: 'ambush'
       readonly moment: Moment
@@ -42,10 +44,10 @@ export type Fault = { readonly atMs: number } & (
       readonly forMs: number
       readonly strike: Strike
       readonly strikeMs: number
-      /** Patterns of bits, as in a crash. */
+      /** Bit masks, as in a crash. */
       readonly keeps: number
     }
-  /** Who comes to lead is cut off, and whoever was before comes back. */
+  /** Each new leader is cut off, and the previous one is reconnected. */
   | { readonly kind: 'short-reigns'; readonly forMs: number }
   | { readonly kind: 'stop'; readonly target: Target; readonly downMs: number }
   | { readonly kind: 'pause'; readonly target: Target; readonly forMs: number }
@@ -55,7 +57,7 @@ export type Fault = { readonly atMs: number } & (
       readonly way: 'both' | 'in' | 'out'
       readonly forMs: number
     }
-  /** The members whose bits are set reach the others no more; one way only if it says so. */
+  /** Cuts off the members whose bits are set, optionally in one direction only. */
   | {
       readonly kind: 'partition'
       readonly sides: number
@@ -83,7 +85,7 @@ export type Fault = { readonly atMs: number } & (
       readonly meanMs: number
       readonly forMs: number
     }
-  /** Power is cut when the disk gets to that point the next time. */
+  /** Power is cut the next time that the disk reaches this point. */
   | {
       readonly kind: 'power-cut-at'
       readonly target: Target
@@ -92,7 +94,7 @@ export type Fault = { readonly atMs: number } & (
       readonly keeps: number
       readonly downMs: number
     }
-  /** Writes fail; where the process ends of it, it is started again when there is room. */
+  /** Writes fail. If that stops the process, it is restarted once there is free space. */
   | {
       readonly kind: 'disk-error'
       readonly target: Target
@@ -100,7 +102,7 @@ export type Fault = { readonly atMs: number } & (
       readonly failure: DiskFailure
       readonly forMs: number
     }
-  /** While it is down; what cannot be mended is replaced by a new member. */
+  /** Damages the disk of a stopped member. A member that cannot recover is replaced. */
   | {
       readonly kind: 'damage'
       readonly target: Target
@@ -108,16 +110,16 @@ export type Fault = { readonly atMs: number } & (
       readonly keeps: number
       readonly downMs: number
     }
-  /** The process ends, what it wrote remains. */
+  /** The process is killed, and its writes survive. */
   | { readonly kind: 'kill'; readonly target: Target; readonly downMs: number }
-  /** Worse than any transport of ours: messages come twice, and long after later ones. */
+  /** Messages arrive twice or far out of order, which is worse than any of our transports. */
   | {
       readonly kind: 'hostile-network'
       readonly duplicates: number
       readonly overtakings: number
       readonly forMs: number
     }
-  /** Who comes to lead, and who asks for a read, hears once more what it was told long before. */
+  /** New leaders and members that request a read receive old responses again. */
   | { readonly kind: 'old-news'; readonly forMs: number }
   | {
       readonly kind: 'delay-spike'
@@ -125,13 +127,13 @@ export type Fault = { readonly atMs: number } & (
       readonly delayMs: number
       readonly forMs: number
     }
-  /** Links stop one after another, and go on in another order. */
+  /** Links are clogged one after another, and reopened in a different order. */
   | { readonly kind: 'swizzle'; readonly keeps: number; readonly forMs: number }
-  /** What is on its way between the two is lost. */
+  /** Messages in flight between the two members are lost. */
   | { readonly kind: 'reset-link'; readonly from: Target; readonly to: Target }
   /**
-   * Those whose bits are set are told that its process has ended, each at a time of its own. By then
-   * another one may lead, or the same one again.
+   * Notifies the members whose bits are set that the target's process has exited, each at a
+   * different time. By then another member may lead, or the same one again.
    */
   | {
       readonly kind: 'false-evidence'
@@ -146,9 +148,9 @@ export type Fault = { readonly atMs: number } & (
       readonly forMs: number
     }
   | { readonly kind: 'clock-rate'; readonly target: Target; readonly rate: number }
-  /** The monotonic clock only ever goes forward. */
+  /** The monotonic clock only jumps forward. */
   | { readonly kind: 'clock-jump'; readonly target: Target; readonly ms: number }
-  /** Undefined: as on a machine without a battery, every start is at the same wall time. */
+  /** Undefined means that every start has the same wall time, as on a machine with no battery. */
   | {
       readonly kind: 'wall-clock'
       readonly target: Target
@@ -158,12 +160,12 @@ export type Fault = { readonly atMs: number } & (
   /** A member starts an election without waiting for its timeout. */
   | { readonly kind: 'campaign'; readonly target: Target }
   | { readonly kind: 'transfer'; readonly to: number }
-  /** Who hands over is cut off until the next leader is at work (old-office.ts). */
+  /** A leader that transfers leadership is cut off until its successor leads (old-office.ts). */
   | { readonly kind: 'old-office'; readonly forMs: number }
   | { readonly kind: 'add-learner'; readonly promoteAfterMs: number }
   | { readonly kind: 'add-voter' }
   | { readonly kind: 'remove'; readonly target: Target }
-  /** A change of members begins, and all of them lose power. */
+  /** A membership change starts, and then all members lose power. */
   | {
       readonly kind: 'crash-in-change'
       readonly change: 'add-learner' | 'add-voter' | 'remove' | 'promote'
@@ -173,8 +175,8 @@ export type Fault = { readonly atMs: number } & (
       readonly keeps: number
     }
   /**
-   * Somebody hears nothing from the moment on when a change of members begins: the learner that gets a
-   * vote; or a voter while another one is added, which is asked to lead.
+   * Cuts off one member when a membership change starts: either the learner being promoted, or a
+   * voter while another voter is added and made leader.
    */
   | {
       readonly kind: 'cut-in-change'
@@ -182,19 +184,19 @@ export type Fault = { readonly atMs: number } & (
       readonly target: number
       readonly forMs: number
     }
-  /** It is promoted by several at once, or removed meanwhile. */
+  /** A learner is promoted by several callers at once, or removed at the same time. */
   | { readonly kind: 'promote-race'; readonly removes: boolean; readonly afterMs: number }
-  /** It is removed while it is down, and comes back with its disk. */
+  /** A member is removed while it is down, and restarts with its old disk. */
   | { readonly kind: 'remove-dead'; readonly target: Target; readonly downMs: number }
-  /** Its disk is lost: it is removed, and a new member takes its place. */
+  /** A member loses its disk, and is removed and replaced. */
   | { readonly kind: 'wipe'; readonly target: Target }
-  /** Those whose bits are set lose their disks at once, and ask to be taken in again (lost-disks.ts). */
+  /** The members whose bits are set lose their disks at once and ask to rejoin (lost-disks.ts). */
   | { readonly kind: 'lose-disks'; readonly targets: number; readonly forMs: number }
 )
 
 export type FaultKind = Fault['kind']
 
-/** Those that never come back: a majority must do without them. */
+/** Members that never come back, so a majority must form without them. */
 export interface Lost {
   readonly members: readonly number[]
   readonly how: 'down' | 'isolated'

@@ -1,4 +1,4 @@
-/** Carries out what a plan has against the cluster, and undoes it all in the end. */
+/** Injects the faults of a plan into the cluster, and heals them at the end. */
 
 import { Changes } from './changes.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
@@ -10,9 +10,9 @@ import { handOverUnheard } from './old-office.ts'
 import { ShortReigns } from './short-reigns.ts'
 import type { Commons } from './workload.ts'
 
-/** How long who joins has to catch up. */
+/** The time that a joining member gets to catch up. */
 const NEWCOMER_MS = 1500
-/** How many of those who ask for a read hear old answers. */
+/** The share of read requests that trigger a replay of old responses. */
 const ASKS_RETOLD = 0.5
 
 type Link = readonly [SimMember, SimMember]
@@ -30,7 +30,7 @@ export class Faults {
     this.#lostDisks = new LostDisks(commons, this.#changes, () => this.#isOver)
   }
 
-  /** Changes of the membership and such that have not come to their end. */
+  /** The number of unfinished membership changes and similar operations. */
   get underWay(): number {
     return this.#underWay
   }
@@ -44,7 +44,7 @@ export class Faults {
     }
   }
 
-  /** From now on nothing is wrong, though not everything is well yet. */
+  /** Ends all faults. The cluster may still need time to recover. */
   heal(): void {
     this.#isOver = true
     const { network } = this.#commons.around
@@ -58,7 +58,7 @@ export class Faults {
     }
   }
 
-  /** A minority is left behind. */
+  /** Leaves a minority unhealed. */
   #leaveBehind(): void {
     const { plan, network, census } = this.#commons.around
     const { members } = this.#commons
@@ -78,7 +78,7 @@ export class Faults {
     }
   }
 
-  /** Starts what was added though nobody heard so, and goes for good what was removed. */
+  /** Starts or retires members whose addition or removal took effect without a response. */
   reconcile(): Promise<void> {
     return this.#changes.reconcile()
   }
@@ -294,7 +294,7 @@ export class Faults {
     reigns.end(!this.#isOver)
   }
 
-  /** Those that may run again. */
+  /** Returns the members that may run again. */
   #present(): SimMember[] {
     return this.#commons.members.filter(({ state }) => state !== 'gone')
   }
@@ -309,7 +309,7 @@ export class Faults {
     return candidates[(target === 'leader' ? 0 : target) % candidates.length]!
   }
 
-  /** The append in flight of each reaches the disk as its bit says. */
+  /** Each member's bit decides whether its append in flight reaches the disk. */
   #crash(
     members: readonly SimMember[],
     cut: Omit<PowerCut, 'keepInFlight'>,
@@ -485,7 +485,7 @@ export class Faults {
     if (!this.#isOver) network.setSlowness(1)
   }
 
-  /** Another voter leads soon, if there is one. */
+  /** Transfers leadership to another voter, if there is one. */
   transferAway(): Promise<void> {
     return this.#changes.transferAway()
   }
@@ -512,7 +512,7 @@ export class Faults {
     network.overtakings = 0
   }
 
-  /** Until then, or until everything is healed. */
+  /** Waits for `ms`, or until everything is healed. */
   async #wait(ms: number): Promise<void> {
     const { world } = this.#commons.around
     const endMs = world.nowMs + ms

@@ -1,4 +1,4 @@
-/** What every member answers in the end: all that it has, hashed, and who it says is in the cluster. */
+/** Collects each member's final state: all its keys, their hash, and its member list. */
 
 import type { RangeResponseInput } from '../../src/codec/etcdserverpb.ts'
 import type { Member } from '../../src/server/apply/membership.ts'
@@ -22,7 +22,7 @@ export class FinalStates {
     this.#draws = new SeededRandom(around.plan.seed, 'end')
   }
 
-  /** One after the other. Reports who does not answer, or says that something is wrong. */
+  /** Queries the members in turn, and reports any that fails to respond or has a problem. */
   async collect(members: readonly SimMember[]): Promise<FinalState[]> {
     const finals: FinalState[] = []
     for (const member of members) {

@@ -1,6 +1,6 @@
 /**
- * The fixed part of what `npm run sim` does: the first seed of each profile, five minutes long.
- * QUORATE_TEST_FACTOR gives it so many.
+ * The fixed subset of `npm run sim`: the first seed of each profile, five minutes long.
+ * QUORATE_TEST_FACTOR sets the number of seeds.
  */
 
 import { expect, test } from 'vitest'
@@ -11,15 +11,15 @@ import { planOf } from './plan.ts'
 import { runPlan, type RunResult } from './run.ts'
 
 const PER_PROFILE = TEST_FACTOR
-/** After so many, everything that is rare must have happened. */
+/** A run of this many schedules must reach every rare event. */
 const WHOLE = 6
 const DURATION_MS = 300_000
 
-/** `reached` is what has to happen in them, so that they are not idle. */
+/** `reached` lists events that must occur, which shows that the schedules are not idle. */
 export function testProfile(profile: ProfileName, reached: readonly Rare[]): void {
   const census = new Census()
 
-  test(`a cluster keeps its promises under faults of the profile ${profile}`, async () => {
+  test(`a cluster keeps its guarantees under the faults of profile ${profile}`, async () => {
     for (let seed = 1; seed <= PER_PROFILE; seed++) {
       const result = await runPlan(planOf(seed, { profile, durationMs: DURATION_MS }))
       census.add(result.census)
@@ -27,13 +27,13 @@ export function testProfile(profile: ProfileName, reached: readonly Rare[]): voi
     }
   })
 
-  test(`and what is rare happens under the profile ${profile}`, () => {
+  test(`the schedules of profile ${profile} reach their rare events`, () => {
     const missing = reached.filter((what) => !census.counts.has(what))
     expect(PER_PROFILE < WHOLE ? [] : missing).toEqual([])
   })
 }
 
-/** Nothing, or what a person needs to repeat it. */
+/** Describes a failure and how to reproduce it. Empty if the run passed. */
 export function failure({ problems, plan, timeline, story }: RunResult): string {
   if (problems.length === 0) return ''
   const sentences = problems.map(({ kind, sentence }) => `${kind}: ${sentence}`)

@@ -1,6 +1,6 @@
 /**
- * Each invariant is seen to fail: a member hands out what a correct one never does. What the mutants
- * trip (mutants/) is not here again.
+ * Shows that each invariant can fail, using a fake member that does what a correct one never does.
+ * Invariants that the mutants trip (mutants/) are not repeated here.
  */
 
 import { describe, expect, test } from 'vitest'
@@ -40,7 +40,7 @@ class Bench {
     this.invariants = new Invariants(this.#world, new Census(), report, () => false)
   }
 
-  /** A life of the member `id` that hands out what it is given. */
+  /** A fake process of member `id` that emits whatever the test gives it. */
   member(id: string, log: readonly Entry[] = []): Puppet {
     const puppet = new Puppet(id, log)
     const owner = new Owner(this.#world, `${id}#${++this.#lives}`, 1)
@@ -104,7 +104,7 @@ const vote = (from: string, to: string, term: number): Message => ({
 
 const leads = { softState: { role: 'leader', leader: 'a' } } as const
 
-describe('it is reported that', () => {
+describe('the invariants report a violation when', () => {
   test('two members lead in one term', () => {
     const bench = new Bench()
     bench.member('a').hands(leads, 2)
@@ -121,20 +121,20 @@ describe('it is reported that', () => {
     expect(bench.kinds).toContain('leader-by-minority')
   })
 
-  test('who is no voter leads', () => {
+  test('a non-voter leads', () => {
     const bench = new Bench()
     bench.member('d').hands(leads, 2)
     expect(bench.kinds).toContain('leader-without-vote')
   })
 
-  test('a leader lacks what was committed', () => {
+  test('a leader lacks a committed entry', () => {
     const bench = new Bench()
     bench.member('a').hands({ committedEntries: [entry(1, 1)] })
     bench.member('b', [entry(1, 2)]).hands(leads, 3)
     expect(bench.kinds).toContain('leader-incomplete')
   })
 
-  test('a member votes for two, in two lives', () => {
+  test('a member votes for two candidates across a restart', () => {
     const bench = new Bench()
     bench.member('a').hands({ messages: [vote('a', 'b', 2)] }, 2)
     bench.member('a').hands({ messages: [vote('a', 'c', 2)] }, 2)
@@ -148,7 +148,7 @@ describe('it is reported that', () => {
     expect(bench.kinds).toContain('term-went-back')
   })
 
-  test('what is committed goes back', () => {
+  test('the commit index decreases', () => {
     const bench = new Bench()
     const member = bench.member('a', [entry(1, 1), entry(2, 1)])
     member.committed = 2
@@ -158,7 +158,7 @@ describe('it is reported that', () => {
     expect(bench.kinds).toContain('commit-went-back')
   })
 
-  test('entries of equal index and term differ, or follow different ones', () => {
+  test('entries with the same index and term differ, or have different predecessors', () => {
     const differing = new Bench()
     const append = (member: string, term: number, data: string): void =>
       differing.member(member).hands({ append: { entries: [entry(1, term, data)] } })
@@ -181,7 +181,7 @@ describe('it is reported that', () => {
     expect(bench.kinds).toContain('committed-differs')
   })
 
-  test('a start lacks what was written to the end', async () => {
+  test('a restarted member lacks a completed write', async () => {
     const bench = new Bench()
     const store = {
       append: async () => undefined,

@@ -1,10 +1,15 @@
 /**
- * What must hold at every step, whatever clients see: one leader in a term, and a leader is a voter
- * that a majority has voted for, and has all that was committed; entries of equal index and term are equal,
- * but for those that founders write, and so are those before them; what was committed at an index stays;
- * nobody votes twice or forgets a term that it acted in; one membership change at a time; equal state at
- * equal applied index; a revision is made of the same changes wherever and however often it is applied.
- * What must be on disk: promises.ts.
+ * Invariants that must hold at every step, whatever clients see:
+ * - A term has one leader. It is a voter, was elected by a majority, and has every committed entry.
+ * - Entries with the same index and term are equal, except for founding entries, and so are their
+ *   predecessors.
+ * - A committed entry never changes.
+ * - No member votes twice or forgets a term that it acted in.
+ * - Only one membership change is pending at a time.
+ * - Members with the same applied index have the same state.
+ * - A revision consists of the same changes wherever and however often it is applied.
+ *
+ * promises.ts checks durability.
  */
 
 import { crc32c } from '../../src/base/crc32c.ts'
@@ -41,13 +46,13 @@ export class Invariants {
   readonly #leaders = new Map<number, MemberId>()
   readonly #candidates = new Map<number, Set<MemberId>>()
   readonly #entries = new Map<string, Fingerprint>()
-  /** By index and term, the term of the entry before. */
+  /** The term of each entry's predecessor, by index and term. */
   readonly #before = new Map<string, number>()
   readonly #committed = new Map<number, Fingerprint>()
   readonly #states = new Map<number, Fingerprint>()
   readonly #revisions = new Map<number, { readonly hash: number; readonly by: string }>()
   readonly #logs = new Map<string, GrowingLog[]>()
-  /** The highest term in which a member has done what it may only do once that term is durable. */
+  /** The highest term in which each member did something that requires the term to be durable. */
   readonly #promised = new Map<MemberId, number>()
   readonly #votes = new Map<string, MemberId>()
   readonly #isSnapshotUnderWay: () => boolean
@@ -55,7 +60,7 @@ export class Invariants {
   readonly rules: RaftRules
   readonly moments = new Moments()
   #committedIndex = 0
-  /** By the term of a member that knew it as committed, up to which index. */
+  /** The highest commit index that any member knew in each term. */
   readonly #committedIn = new Map<number, number>()
 
   constructor(
@@ -84,7 +89,7 @@ export class Invariants {
     return [...this.#logs.values()].flat()
   }
 
-  /** Checks everything that Raft hands out. Without `delaysCommits`, followers learn of commits at once. */
+  /** Checks all of Raft's output. Without `delaysCommits`, followers learn of commits at once. */
   watch(raw: RawNode, owner: Owner, disk: DurableLog, delaysCommits = false): void {
     const ready = raw.ready.bind(raw)
     const reads = new ReadBounds(this.#report, () => this.#committedIndex)
@@ -165,13 +170,13 @@ export class Invariants {
     } else if (other !== id) {
       this.#report('two-leaders', `${owner.name} and ${other} both lead in term ${term}`)
     }
-    // Leader completeness (Raft §5.4.3). Late votes may make a leader of a term that is long over.
+    // Leader completeness (Raft §5.4.3). Late votes can elect a leader for a long-gone term.
     const earlier = [...this.#committedIn].filter(([committedIn]) => committedIn < term)
     const index = Math.max(0, ...earlier.map(([, upTo]) => upTo))
     const committed = this.#committed.get(index)
     const { firstIndex, lastIndex, voters } = raw.status()
     if (!voters.includes(id)) {
-      this.#report('leader-without-vote', `${owner.name} leads in term ${term} and is no voter`)
+      this.#report('leader-without-vote', `${owner.name} leads in term ${term} but is not a voter`)
     }
     this.#electedBy(voters, raw, owner)
     const isMissing = lastIndex < index
@@ -179,17 +184,17 @@ export class Invariants {
     if (committed === undefined || (!isMissing && found === committed.term)) return
     this.#report(
       'leader-incomplete',
-      `${owner.name} leads in term ${term} without entry ${index} of term ${committed.term}, which ${committed.by} had as committed`,
+      `${owner.name} leads in term ${term} without entry ${index} of term ${committed.term}, which ${committed.by} saw committed`,
     )
   }
 
-  /** More than half of them have voted for it, whatever it has counted. */
+  /** A majority must really have voted for the leader, whatever it counted. */
   #electedBy(voters: readonly MemberId[], { id, term }: RawNode, owner: Owner): void {
     const votes = voters.filter((one) => one === id || this.#votes.get(`${one}/${term}`) === id)
     if (voters.length === 0 || votes.length > voters.length / 2) return
     this.#report(
       'leader-by-minority',
-      `${owner.name} leads in term ${term} by ${votes.length} votes of ${voters.length}`,
+      `${owner.name} leads in term ${term} with ${votes.length} of ${voters.length} votes`,
     )
   }
 
@@ -208,7 +213,7 @@ export class Invariants {
     )
   }
 
-  /** Log matching (Raft §5.3): who has this entry has the same one before it. */
+  /** Log matching (Raft §5.3): every log with this entry has the same entry before it. */
   #follows(name: string, before: number | undefined, owner: Owner): void {
     if (before === undefined) return
     const known = this.#before.get(name)
@@ -221,7 +226,7 @@ export class Invariants {
     }
   }
 
-  /** A leader changes the membership one by one, and after its own term has begun. */
+  /** A leader changes membership one step at a time, and only after a commit in its own term. */
   #onConfChange(raw: RawNode, entry: Entry, owner: Owner): void {
     const { role, term, applied, commit } = raw.status()
     if (role !== 'leader' || entry.term !== term) return
@@ -267,7 +272,7 @@ export class Invariants {
     else if (other.term !== term || other.hash !== hash) {
       this.#report(
         kind,
-        `${what} is another one at ${owner.name} (term ${term}) than at ${other.by} (term ${other.term})`,
+        `${what} differs between ${owner.name} (term ${term}) and ${other.by} (term ${other.term})`,
       )
     }
   }
@@ -279,7 +284,7 @@ export class Invariants {
     else if (known.hash !== hash || known.term !== term) {
       this.#report(
         'state-hash-differs',
-        `the state of ${owner.name} at index ${index} is not that of ${known.by}`,
+        `the state of ${owner.name} at index ${index} differs from that of ${known.by}`,
       )
     }
   }
@@ -293,7 +298,7 @@ export class Invariants {
     else if (known.hash !== hash) {
       this.#report(
         'revision-differs',
-        `${owner.name} made other changes at revision ${revision} than ${known.by}`,
+        `${owner.name} made different changes at revision ${revision} than ${known.by}`,
       )
     }
     this.#log(owner.name.replace(/#.*/, ''), revision, changes)
@@ -310,7 +315,7 @@ export class Invariants {
     this.#logs.set(member, logs)
     let log = logs.at(-1)
     const last = log?.changes.at(-1)?.revision
-    // Replayed after a crash: it was compared above.
+    // The revision is being replayed after a crash, and was compared above.
     if (last !== undefined && revision <= last) return
     if (log === undefined || last === undefined || revision > last + 1) {
       log = { member, changes: [] }
@@ -330,10 +335,10 @@ export function eventOf({ type, record }: Commit['changes'][number]): KvEvent {
   return { type, kv: lease === 0n ? kv : { ...kv, lease } }
 }
 
-/** Has every member's state hash tell what it is given. Returns how it was. */
+/** Hooks every member's state hash to observe its input. Returns a function that undoes this. */
 export function observeStateHashes(world: World, invariants: () => Invariants): () => void {
   const { endEntry, reset, beginCommit, addChanges } = StateHash.prototype
-  /** What is known so far of the transaction that each of them takes in. */
+  /** The partial transaction that each hash is consuming. */
   const begun = new WeakMap<StateHash, { revision: number; count: number; changes: Change[] }>()
   StateHash.prototype.endEntry = function (this: StateHash, ...args): void {
     endEntry.apply(this, args)

@@ -1,4 +1,4 @@
-/** A lease that leaders come and go over has to end all the same: what is left of it goes with it. */
+/** A lease must expire despite repeated leader changes, because its remaining TTL carries over. */
 
 import type { Outcome, Request } from './check/history.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
@@ -8,19 +8,19 @@ const LEASE = 7n
 const TTL_S = 20
 const CHANGES = 3
 const BETWEEN_MS = 5000
-/** Until the last checkpoint, rounded up, until it leads, and an election timeout. */
+/** Seconds gained per change: time since the last checkpoint, rounding, and the election. */
 const GAIN_S = 4
 const TIMEOUT_MS = 9000
 
-/** What the changes may add to the life of any lease. */
+/** The most that the leader changes may add to the life of any lease. */
 export const GAIN_MS = CHANGES * GAIN_S * 1000
 
-/** Where checkpoints of leases are frequent, now and then. */
+/** Selects some of the plans that checkpoint leases often. */
 export function isForEndurance({ seed, members, limits }: Commons['around']['plan']): boolean {
   return seed % 3 === 0 && members > 1 && limits.leaseCheckpointMs === 1000
 }
 
-/** Nothing else is wrong meanwhile; `transfer` lets another member lead. */
+/** Runs without other faults. `transfer` moves leadership to another member. */
 export async function outliveLeaders(
   commons: Commons,
   transfer: () => Promise<void>,
@@ -49,7 +49,7 @@ export async function outliveLeaders(
     census.count('lease that outlived leaders')
     const { ttl } = answer.result
     if (ttl > TTL_S - tookS + CHANGES * GAIN_S) {
-      const sentence = `lease ${LEASE} of ${TTL_S} s has ${ttl} s left, ${tookS.toFixed(1)} s after its grant and ${CHANGES} changes of the leader`
+      const sentence = `lease ${LEASE} of ${TTL_S} s has ${ttl} s left, ${tookS.toFixed(1)} s and ${CHANGES} leader changes after its grant`
       report('lease-late', sentence)
     }
   }

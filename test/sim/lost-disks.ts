@@ -1,9 +1,9 @@
 /**
- * Members whose disks are lost, several at once if need be: their processes begin again without
- * data, and ask the others to be taken out and in again. Who is not taken in while the fault lasts
- * finds its disk again, and goes on as the member that it was.
+ * Members lose their disks, possibly several at once. They restart without data and ask the others
+ * to remove and re-add them. A member that is not admitted while the fault lasts gets its disk back
+ * and continues under its old identity.
  *
- * Nobody sees to it that enough disks remain: that is what the cluster has to do.
+ * The simulator does not ensure that enough disks remain. That is the cluster's job.
  */
 
 import type { NewcomerAnswer, NewcomerQuestion } from '../../src/peer/newcomer-codec.ts'
@@ -18,14 +18,14 @@ import type { SimMember } from './member.ts'
 import type { Commons } from './workload.ts'
 
 const PAUSE_MS = 250
-/** Answers that get lost: what was asked for has happened all the same. */
+/** The share of responses that are lost although the request took effect. */
 const UNHEARD = 0.15
 
 export class LostDisks {
   readonly #commons: Commons
   readonly #changes: Changes
   readonly #isOver: () => boolean
-  /** Processes without data, by their peer URLs. */
+  /** Processes without data, by peer URL. */
   readonly #lobby = new Map<string, FoundingWitness>()
 
   constructor(commons: Commons, changes: Changes, isOver: () => boolean) {
@@ -41,7 +41,7 @@ export class LostDisks {
     await Promise.all(lost.map((member) => this.#rejoin(member, forMs)))
   }
 
-  /** With the data of all, the cluster would be gone, and whoever comes may found another. */
+  /** If every disk were lost, the cluster would be gone and any member could found a new one. */
   #isNotLast(member: SimMember): boolean {
     const { members } = this.#commons
     if (!members.some((one) => one !== member && one.hasDisk && one.state !== 'gone')) return false
@@ -132,7 +132,7 @@ export class LostDisks {
 
   async #query(draws: SeededRandom, url: string, timeoutMs: number): Promise<ClusterAnswer> {
     const running = this.#runningAt(url)
-    if (running === undefined) return { ok: false, reason: 'nobody runs there' }
+    if (running === undefined) return { ok: false, reason: 'no process runs at this address' }
     const answer = await ask(this.#commons.around, draws, running, timeoutMs, async (test) => {
       return test.server.peers.describeCluster() ?? { members: [] }
     })

@@ -1,4 +1,4 @@
-/** Who is in the cluster, as each member says, against the configuration that it votes with. */
+/** Compares each member's member list with its Raft configuration. */
 
 import type { Member } from '../../src/server/apply/membership.ts'
 import type { SimMember } from './member.ts'
@@ -7,7 +7,7 @@ import type { Answer } from './outcome.ts'
 export class MemberLists {
   #first: { readonly of: string; readonly text: string } | undefined
 
-  /** What is wrong with a member's list, when nothing changes any more. */
+  /** Describes what is wrong with a member's list once the cluster has settled. */
   problemWith(member: SimMember, listed: readonly Member[]): string | undefined {
     const { status, name } = member
     if (status === undefined) return undefined
@@ -26,7 +26,7 @@ export class MemberLists {
   }
 }
 
-/** Whether an answer lists a learner as a voter: a vote is not lost without the member. */
+/** Detects a response that lists a learner as a voter. Voters are never demoted. */
 export function voteProblem({ name, status }: SimMember, answer: Answer): string | undefined {
   if (answer.type !== 'answered') return undefined
   const { members = [] } = answer.response as { readonly members?: readonly Member[] }

@@ -1,10 +1,10 @@
 /**
- * Makes a failing schedule smaller while it fails in the same way. What is left out changes nothing
- * that others draw (see SeededRandom), so most of what did not matter can go:
+ * Shrinks a failing schedule while it still fails in the same way. Removing one part does not
+ * change the random draws of the others (see SeededRandom), so most irrelevant parts can go:
  *
- *     what comes after the failure ─► kinds of faults ─► faults ─► watchers ─► clients ─► operations
- *            ▲                                                                                │
- *            └──────── again, until nothing goes any more ◄─ members ◄─ simpler parameters ◄──┘
+ *     steps after the failure ─► kinds of faults ─► faults ─► watchers ─► clients ─► operations
+ *            ▲                                                                           │
+ *            └──────── repeat until nothing shrinks ◄─ members ◄─ simpler parameters ◄───┘
  */
 
 import type { FaultKind } from './fault.ts'
@@ -27,7 +27,7 @@ export async function minimise(failing: RunResult, limits: MinimiseLimits): Prom
   return { result: minimiser.best, runs: minimiser.runs }
 }
 
-/** An operation is a round of a client. */
+/** One operation, which is one round of a client. */
 interface Round {
   readonly client: number
   readonly round: number
@@ -75,7 +75,7 @@ class Minimiser {
     return sum + durationMs / 1e9
   }
 
-  /** Whether it still fails like that: then it is the best so far. */
+  /** Keeps the plan as the best so far if it still fails in the same way. */
   async #try(plan: Plan): Promise<boolean> {
     if (this.#isOver) return false
     this.runs++
@@ -85,7 +85,7 @@ class Minimiser {
     return true
   }
 
-  /** What has been done is all that is done; what came later than the failure goes. */
+  /** Limits the plan to the operations that ran, and drops everything after the failure. */
   async #shorten(): Promise<void> {
     const { virtualMs } = this.best
     const faults = this.#plan.faults.filter(({ atMs }) => atMs <= virtualMs)
@@ -152,7 +152,7 @@ class Minimiser {
     }
   }
 
-  /** Ever smaller parts of a list are left out. */
+  /** Tries to drop smaller and smaller parts of a list. */
   async #dropEach<T>(all: readonly T[], planWith: (rest: readonly T[]) => Plan): Promise<void> {
     let list = all
     for (let size = Math.ceil(list.length / 2); size >= 1; size = Math.floor(size / 2)) {

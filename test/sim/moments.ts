@@ -1,27 +1,27 @@
-/** Moments in the life of a member at which something may be made to go wrong. */
+/** Moments in a member's life at which a fault can be triggered. */
 
 import type { RawNode } from '../../src/raft/raw-node.ts'
 import type { MemberId, Ready } from '../../src/raft/types.ts'
 
 export const MOMENTS = [
-  /** A vote for another member leaves. */
+  /** A vote for another member is sent. */
   'votes',
   'campaigns',
   'leads',
   /** A write to the log begins. */
   'writes',
-  /** Entries are accepted: the answer leaves. */
+  /** The response that accepts entries is sent. */
   'accepts',
-  /** A leader has committed something; nobody else knows. */
+  /** A leader has committed an entry, and no other member knows yet. */
   'commits',
   'changes members',
-  /** A snapshot is about to be put in place. */
+  /** A snapshot is about to be installed. */
   'installs',
-  /** Old history is gone, and may come back in a crash. */
+  /** Old history was deleted, but a crash may bring it back. */
   'has cut history',
 ] as const
 
-/** Too frequent for an ambush: a member asks its leader whether it may read. */
+/** `asks` is a read index request, which is too frequent for an ambush. */
 export type Moment = (typeof MOMENTS)[number] | 'asks'
 
 type Listener = (moment: Moment, id: MemberId) => void
@@ -30,7 +30,7 @@ export class Moments {
   readonly #listeners = new Set<Listener>()
   readonly #commits = new WeakMap<RawNode, number>()
 
-  /** The returned function ends it. */
+  /** Returns a function that removes the listener. */
   listen(listener: Listener): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)

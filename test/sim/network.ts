@@ -1,7 +1,7 @@
 /**
- * The memory network under a schedule: every message takes its time and may get lost, and what a
- * member is told is a step of its own loop, so that it waits while the member is paused and never
- * arrives at one that is gone.
+ * The in-memory network under a schedule. Every message is delayed and may be lost. Delivery is a
+ * step of the receiver's event loop, so it waits while the member is paused and never reaches a
+ * dead process.
  */
 
 import type { BackendRecord } from '../../src/base/ports.ts'
@@ -18,7 +18,7 @@ import type { Census } from './census.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 import type { Owner, Step, World } from './world.ts'
 
-/** Kinds of traffic that may be lost by themselves. */
+/** Kinds of traffic that can be dropped separately. */
 export type Traffic = 'snapshots' | 'entries' | 'control'
 
 interface Receiver {
@@ -26,12 +26,12 @@ interface Receiver {
   readonly events: TransportEvents
 }
 
-/** These must come once, whatever else does: a transport promises that, and Raft does not see to it. */
+/** These are never duplicated: transports guarantee that, and Raft does not check it. */
 const ONCE: ReadonlySet<Message['type']> = new Set(['MsgProp', 'MsgPropRefused'])
-/** How late what is sent twice or overtaken comes, on average: within an election, or far behind. */
+/** Mean delays of duplicated or reordered messages, from within an election to long after it. */
 const LATE_MS = [2, 30, 400] as const
 
-/** So many answers of each kind, old and new, may come to a member once more, or at last. */
+/** The number of responses of each type, old and new, that are kept for replay to a member. */
 const NEWS_MAX = 40
 const NEWS: ReadonlySet<Message['type']> = new Set([
   'MsgAppResp',
@@ -42,11 +42,11 @@ const NEWS: ReadonlySet<Message['type']> = new Set([
 ])
 const RETOLD_LATENCIES = 2
 
-/** How often the end of a process is known to a member, and how often late. */
+/** The probabilities that a member learns of a process exit, and that it learns late. */
 const EVIDENCE = 0.7
 const LATE_EVIDENCE = 0.2
 
-/** The longest that anything is on its way, in mean times and in milliseconds. */
+/** The longest delay of a message, as a multiple of the mean and in milliseconds. */
 const LONGEST = 20
 const LONGEST_MS = 6000
 
@@ -54,12 +54,12 @@ export class SimNetwork {
   readonly inner: MemoryNetwork
   loss: number
   slowness = 1
-  /** How often messages come twice, or long after later ones: no transport of ours does that. */
+  /** The probabilities of duplication and reordering. Our real transports do neither. */
   duplicates = 0
   overtakings = 0
-  /** What members are told is kept, to be told again. */
+  /** Keeps delivered messages for replay. */
   keepsNews = false
-  /** Snapshots on their way now. */
+  /** The number of snapshots in flight. */
   snapshots = 0
   readonly #world: World
   readonly #latencyMs: number
@@ -67,16 +67,16 @@ export class SimNetwork {
   readonly #losses: SeededRandom
   readonly #hostility: SeededRandom
   readonly #evidence: SeededRandom
-  /** By whom they are for, and their type. */
+  /** Keyed by recipient and message type. */
   readonly #news = new Map<string, Message[]>()
   readonly #receivers = new Map<MemberId, Receiver>()
-  /** By how much more messages from and to a member take. */
+  /** The extra delay of messages from and to each member. */
   readonly #spikes = new Map<MemberId, number>()
-  /** What waits on links that are clogged. */
+  /** Deliveries that wait on clogged links. */
   readonly #clogged = new Map<string, (() => void)[]>()
   readonly #dropped = new Map<MemberId, Set<Traffic>>()
   readonly #census: Census
-  /** How many reasons there are for a link to be cut. */
+  /** The number of active cuts on each link. */
   readonly #cuts = new Map<string, number>()
   readonly #underWay = new Map<Step, { run: () => void; way: Way | undefined }>()
 
@@ -130,7 +130,7 @@ export class SimNetwork {
     this.setSlowness(1)
   }
 
-  /** What is on its way goes on at the new speed. */
+  /** Messages in flight continue at the new speed. */
   setSlowness(slowness: number): void {
     this.slowness = slowness
     const late = [...this.#underWay]
@@ -141,19 +141,19 @@ export class SimNetwork {
     }
   }
 
-  /** The connections break and are there again: what was on its way is lost. */
+  /** Resets the connections, which loses the messages in flight. */
   reset(from: MemberId, to: MemberId): void {
     this.cut(from, to)
     this.mend(from, to)
   }
 
-  /** Everything from and to this member takes so much longer from now on. */
+  /** Adds this delay to all further messages from and to the member. */
   setSpike(id: MemberId, delayMs: number): void {
     if (delayMs === 0) this.#spikes.delete(id)
     else this.#spikes.set(id, delayMs)
   }
 
-  /** Nothing arrives, nothing is lost. */
+  /** Holds back messages without losing them. */
   clog(from: MemberId, to: MemberId): void {
     const link = `${from}>${to}`
     if (!this.#clogged.has(link)) this.#clogged.set(link, [])
@@ -210,7 +210,7 @@ export class SimNetwork {
     return Math.min(this.#delays.exponential(mean), mean * LONGEST, LONGEST_MS) + spike + 0.01
   }
 
-  /** Whether it is overtaken; it may come once more as well. */
+  /** Decides whether the message is reordered. May also schedule a duplicate. */
   #isLate(message: Message): boolean {
     if (this.duplicates === 0 && this.overtakings === 0) return false
     const { type } = message
@@ -224,7 +224,7 @@ export class SimNetwork {
     return true
   }
 
-  /** Answers of earlier terms, and to earlier lives, come to the member once more, in any order. */
+  /** Replays responses from earlier terms and earlier processes to the member, in random order. */
   retell(id: MemberId, ofReads: boolean): void {
     const meanMs = RETOLD_LATENCIES * this.#latencyMs
     for (const type of NEWS) {
@@ -250,14 +250,14 @@ export class SimNetwork {
     }
   }
 
-  /** The member is told that the process of another one has ended, whether it has or not. */
+  /** Notifies a member that another one's process has exited, whether or not that is true. */
   tellAbsent(id: MemberId, absent: MemberId): void {
     const receiver = this.#receivers.get(id)
     if (receiver === undefined || receiver.owner.isDead) return
     this.#world.soon(receiver.owner, 'absent', () => receiver.events.onAbsent(absent))
   }
 
-  /** Some learn it late, and some never: a machine may be gone with its process. */
+  /** Some members learn of the exit late and some never, as when the whole machine fails. */
   #noteEnd(id: MemberId, ended: MemberId): void {
     if (!this.#evidence.chance(EVIDENCE)) return
     this.#census.count('end of a process noticed')
@@ -266,7 +266,7 @@ export class SimNetwork {
     this.#world.after(this.#world.outside, delayMs, 'evidence', () => this.tellAbsent(id, ended))
   }
 
-  /** To whoever this member is by then, whatever became of the connection. */
+  /** Delivers to the member's current process, whatever happened to the connection. */
   #deliverLater(message: Message, meanMs: number = this.#hostility.pick(LATE_MS)): void {
     const { outside } = this.#world
     this.#world.after(outside, this.#hostility.exponential(meanMs), 'late message', () => {
@@ -307,12 +307,12 @@ export class SimNetwork {
   }
 }
 
-/** As decoding makes it: nothing in it is shared. */
+/** Makes a deep copy, as decoding would. */
 function copyOf(message: Message): Message {
   return message.type === 'MsgApp' ? { ...message, entries: [...message.entries] } : { ...message }
 }
 
-/** Runs it in a step of the owner; what it comes to is passed on in a step of the world. */
+/** Runs the work in a step of the owner, and passes on the result in a step of the world. */
 function within<Result>(
   world: World,
   owner: Owner,
@@ -338,7 +338,7 @@ function within<Result>(
 
 const END = { done: true, value: undefined } as const
 
-/** Who was to do it does not live any more. */
+/** The process that should have done the work has died. */
 class GoneError extends Error {}
 
 class OwnedTransport implements Transport {
@@ -386,7 +386,7 @@ class OwnedTransport implements Transport {
   activeSinceMs(id: MemberId): number | undefined {
     const sinceMs = this.#inner.activeSinceMs(id)
     if (sinceMs === undefined) return undefined
-    // The network counts in the world's time, the member in its own.
+    // The network uses the world's clock, and the member uses its own.
     return this.#owner.nowMs() - (this.#world.nowMs - sinceMs) * this.#owner.rate
   }
 
@@ -398,7 +398,7 @@ class OwnedTransport implements Transport {
     return this.#inner.stop()
   }
 
-  /** What the network says arrives in a step of the member. */
+  /** Delivers the network's result in a step of the member. */
   #home<Result>(promise: Promise<Result>): Promise<Result> {
     return new Promise((resolve, reject) => {
       promise.then(
@@ -408,7 +408,7 @@ class OwnedTransport implements Transport {
     })
   }
 
-  /** The sender reads its records in steps of its own. */
+  /** The sender reads its records in its own steps. */
   #read(
     records: AsyncIterable<readonly BackendRecord[]>,
     way: Way,
@@ -435,7 +435,7 @@ class OwnedTransport implements Transport {
   }
 }
 
-/** The receiver decides in a step of its own whether it takes the snapshot. */
+/** The receiver decides in its own step whether to accept the snapshot. */
 class OwnedSink implements SnapshotSink {
   readonly #world: World
   readonly #owner: Owner
@@ -445,7 +445,7 @@ class OwnedSink implements SnapshotSink {
     this.#world = world
     this.#owner = owner
     this.#opened = within(world, owner, 'snapshot', async () => open())
-    // Whoever uses it hears of it; perhaps nobody does, when both members go.
+    // Users of the promise see the error, but there may be none if both members die.
     this.#opened.catch(() => undefined)
   }
 

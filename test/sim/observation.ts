@@ -1,4 +1,4 @@
-/** A call of Observe from the client's side: what it is told, read at once or slowly. */
+/** The client side of an Observe call. It reads responses at once or slowly. */
 
 import type { LeaderResponseInput } from '../../src/codec/v3electionpb.ts'
 import type { ResponseStream } from '../../src/rpc/engine.ts'
@@ -10,7 +10,7 @@ import type { SimMember } from './member.ts'
 import { kvOf } from './wire.ts'
 import type { World } from './world.ts'
 
-/** Responses that wait for a slow reader before the member is told that there is no room. */
+/** The number of unread responses at which the member sees backpressure. */
 const WINDOW = 2
 
 export interface ObservationPlan {
@@ -18,7 +18,7 @@ export interface ObservationPlan {
   readonly client: string
   readonly name: string
   readonly member: SimMember
-  /** How long a response takes on its way, and how long its reader takes over it. */
+  /** The network delay of a response, and the time that the reader spends on it. */
   readonly latencyMs: number
   readonly readMs: number
 }
@@ -28,7 +28,7 @@ export class SimObservation extends Caller implements ResponseStream<LeaderRespo
   readonly #world: World
   readonly #plan: ObservationPlan
   readonly #told: ToldLeader[] = []
-  /** Sent and not read yet. */
+  /** Responses that were sent but not yet read. */
   #unread = 0
   #wasFull = false
   #readAtMs = 0
@@ -61,7 +61,7 @@ export class SimObservation extends Caller implements ResponseStream<LeaderRespo
     return this.#isOver
   }
 
-  /** Its client has heard enough. */
+  /** Cancels the call from the client side. */
   close(): void {
     if (this.#isOver) return
     this.#isOver = true

@@ -1,8 +1,8 @@
 /**
- * A leader hands over and is not reached for a moment: what it had to say about a lease comes when
- * the next one has been asked to renew it. And soon another member leads.
+ * A leader transfers leadership and is briefly cut off, so its messages about a lease arrive after
+ * its successor was asked to renew that lease. Then leadership moves again.
  *
- *     grant ──── transfer, cut off ── renewal ── comes back ── transfer ──── what is left?
+ *     grant ──── transfer, cut off ── renewal ── reconnect ── transfer ──── check the TTL
  */
 
 import type { Changes } from './changes.ts'

@@ -1,4 +1,4 @@
-/** What the command was asked to do. */
+/** The command-line options of `npm run sim`. */
 
 import { availableParallelism, tmpdir } from 'node:os'
 import path from 'node:path'
@@ -10,7 +10,7 @@ export interface Options {
   readonly what: 'help' | 'one' | 'many' | 'plan'
   readonly from: number
   readonly count: number
-  /** 0: in this process. */
+  /** 0 runs the schedules in this process. */
   readonly workers: number
   readonly plan: PlanOptions
   readonly planFile: string
@@ -57,7 +57,7 @@ export function parseOptions(args: readonly string[]): Parsed {
   } catch (error) {
     if (!(error instanceof Refused || isUsageError(error))) throw error
     const [sentence] = error.message.split(/\.? *\n|\. /)
-    return { ok: false, message: `${sentence}; --help says what there is` }
+    return { ok: false, message: `${sentence}; see --help` }
   }
 }
 
@@ -86,7 +86,7 @@ function read(args: readonly string[]): Options {
     if (text === undefined) return absent
     const value = Number(text)
     if (typeof text === 'string' && /^\d+$/.test(text) && value >= least) return value
-    throw new Refused(`--${name} takes a whole number from ${least} on, not ${String(text)}`)
+    throw new Refused(`--${name} takes a whole number of at least ${least}, not ${String(text)}`)
   }
   const kinds = (['seed', 'seeds', 'plan'] as const).filter((name) => values[name] !== undefined)
   if (kinds.length > 1) throw new Refused(`--${kinds[0]} and --${kinds[1]} exclude each other`)

@@ -1,4 +1,4 @@
-/** How members come to their cluster: as its founders, or by joining it. Their names, ids and addresses. */
+/** Names, IDs and addresses of members, and whether they found the cluster or join it. */
 
 import type { MemberId } from '../../src/raft/types.ts'
 import type { FoundingMember, Origin } from '../../src/server/bootstrap/origin.ts'
@@ -18,8 +18,8 @@ export function founders(count: number): FoundingMember[] {
 }
 
 /**
- * The founders as one of them was told of them: it has names of its own for the others. Where messages
- * are short, a founder's entries stay as it wrote them, so there the names are equal.
+ * Returns the founders as one of them is configured, with its own names for the others. With a
+ * small message limit, a founder keeps the entries that it wrote, so the names must be equal.
  */
 export function foundersBy(
   id: MemberId,

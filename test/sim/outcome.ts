@@ -1,4 +1,4 @@
-/** What became of a call, and what a history may say of it. */
+/** The outcome of a call, and how a history records it. */
 
 import type { Outcome, Request } from './check/history.ts'
 import { answerOf, failureOf } from './wire.ts'
@@ -6,7 +6,7 @@ import { answerOf, failureOf } from './wire.ts'
 export type Answer =
   | { readonly type: 'answered'; readonly response: object }
   | { readonly type: 'refused'; readonly message: string }
-  /** Nobody was there to hear it. */
+  /** The request reached no member. */
   | { readonly type: 'unreachable' }
   | { readonly type: 'broken' }
   | { readonly type: 'timeout' }
@@ -19,7 +19,7 @@ export function outcomeOf(request: Request, answer: Answer): Outcome {
       return { type: 'failed', error: 'refused' }
     case 'refused': {
       const { message } = answer
-      // A lock is several requests: one of them may have taken effect.
+      // A lock takes several requests, and one of them may have taken effect.
       const error = request.type === 'lock' ? undefined : failureOf(message)
       if (error !== undefined) return { type: 'failed', error }
       return { type: 'unknown', error: message }

@@ -1,6 +1,6 @@
 /**
- * What a schedule consists of, as data: the seed draws it, and what is left out of it changes
- * nothing else, so that a failing schedule can be made smaller and kept.
+ * A schedule as data, drawn from a seed. Removing one part changes no other part, so a failing
+ * schedule can be shrunk and saved.
  */
 
 import type { WatchLimits } from '../../src/mvcc/watch-limits.ts'
@@ -10,7 +10,7 @@ import type { Fault, Lost } from './fault.ts'
 import { faultsOf, lostOf } from './fault-plan.ts'
 import { PROFILES, type Profile, type ProfileName } from './fault-profiles.ts'
 
-/** How often a client does what. */
+/** The actions that a client chooses from, by weight. */
 export const ACTIONS = [
   'put',
   'delete',
@@ -44,40 +44,40 @@ export type Action = (typeof ACTIONS)[number]
 
 export interface ClientPlan {
   readonly number: number
-  /** Mean time between two calls in busy times, and at other times. */
+  /** Mean time between two calls, in busy periods and outside them. */
   readonly thinkMs: number
   readonly idleMs: number
   readonly timeoutMs: number
   readonly weights: Readonly<Record<Action, number>>
-  /** Goes to another member when its own fails. */
+  /** Switches to another member when its own fails. */
   readonly wanders: boolean
-  /** The numbers of what it does, all others are left out; absent: everything. */
+  /** The rounds to run. All rounds run if this is absent. */
   readonly only?: readonly number[]
 }
 
 export interface WatcherPlan {
   readonly number: number
-  /** Undefined: all keys. */
+  /** Undefined watches all keys. */
   readonly key: string | undefined
   readonly prevKv: boolean
-  /** How long it takes over a response; most take no time at all. */
+  /** The time spent on each response. Most watchers take none. */
   readonly readMs: number
-  /** Starts so far before what it knows, when it begins anew; undefined: where it was. */
+  /** How many revisions to go back on a restart. Undefined resumes where it stopped. */
   readonly rewind: number | undefined
   readonly fragment: boolean
-  /** Gives up and begins anew after so long. */
+  /** The time after which it gives up and restarts. */
   readonly patienceMs: number
   readonly filter: 'none' | 'no-put' | 'no-delete'
-  /** How likely it does something beside its main watch, ten times a second. */
+  /** The probability of an action besides the main watch, drawn ten times a second. */
   readonly bustle: number
 }
 
-/** How much a member holds; small enough to be reached. */
+/** A member's limits, small enough to be reached. */
 export interface LimitsPlan {
   readonly watch: WatchLimits
   readonly fragmentBytes: number
   readonly leaseCheckpointMs: number
-  /** Of every other member; for the others, and for all when absent, no number of keys is large. */
+  /** The key count from which a deletion is large, on every second member. Otherwise no limit. */
   readonly manyKeys?: number
 }
 
@@ -86,14 +86,14 @@ export interface Plan {
   readonly profile: ProfileName
   readonly members: number
   readonly durationMs: number
-  /** When clients have much to do, and most faults happen. Otherwise little does. */
+  /** The periods with heavy client load and most of the faults. */
   readonly busy: readonly Period[]
   readonly snapshotCount: number
   readonly catchUpEntries: number
   readonly preVote: boolean
-  /** Limit of one message of entries: one entry in each, when it is small. */
+  /** The size limit of a message of entries. A small one allows one entry per message. */
   readonly messageBytes?: number | undefined
-  /** Messages of entries on their way to one member. */
+  /** The limit on messages of entries in flight to one member. */
   readonly inflightMessages?: number | undefined
   /** Small limits of Raft. Leaders then also delay the commit index, as they do in production. */
   readonly tightLimits?: { readonly maxInflightBytes: number; readonly maxUncommittedBytes: number }
@@ -103,17 +103,17 @@ export interface Plan {
   readonly logMs: number
   readonly stateMs: number
   readonly limits: LimitsPlan
-  /** 0: none. */
+  /** 0 means no quota. */
   readonly quotaBytes: number
   readonly keys: number
   readonly clients: readonly ClientPlan[]
   readonly watchers: readonly WatcherPlan[]
   readonly faults: readonly Fault[]
-  /** Who is not healed when the others are. */
+  /** Members that are not healed with the others. */
   readonly lost?: Lost | undefined
-  /** Authentication is switched on, and users come and go. */
+  /** Enables authentication, and adds and removes users. */
   readonly hasUsers: boolean
-  /** Judged by a search for an order as well, which takes its time. */
+  /** Also runs the search for a linearization, which is slow. */
   readonly search: boolean
 }
 
@@ -122,17 +122,17 @@ export interface PlanOptions {
   readonly profile?: ProfileName
 }
 
-/** Most are long: what takes minutes (leases, logs that grow, compactions) needs them. */
+/** Most schedules are long, because leases, log growth and compactions take minutes. */
 const DURATIONS_MS = [20_000, 60_000, 300_000, 300_000, 420_000, 600_000]
-/** One schedule in so many is searched for an order. */
+/** One in this many schedules is searched for a linearization. */
 const SEARCHED = 8
-/** So many schedules have users with rights. */
+/** The share of schedules that have users and permissions. */
 const RIGHTS_SHARE = 0.04
-/** Mostly that of production. */
+/** Most schedules use the production limit. */
 const MESSAGE_BYTES = [undefined, undefined, undefined, 1] as const
 const INFLIGHT_MESSAGES = [undefined, undefined, 1, 8] as const
 
-/** One message of one entry at a time would be slower than the clients. */
+/** One single-entry message at a time could not keep up with the clients. */
 function messagesOf(
   draws: SeededRandom,
   profile: Profile,
@@ -239,14 +239,14 @@ const WEIGHTS: Readonly<Record<Action, number>> = {
   'make-room': 0,
 }
 
-/** So many schedules have little room, and somebody who looks after it. */
+/** The share of schedules with a small quota and an operator who frees space. */
 const CRAMPED = 0.15
 const MAKE_ROOM = 6
-/** What a key takes, and how many there are beside those of the plan. */
+/** The size of a key, and the number of keys besides those of the plan. */
 const KEY_BYTES = 70
 const OTHER_KEYS = 10
 
-/** There is always room for all keys and a put, once what is old is compacted. */
+/** After a compaction, the quota always fits all keys and one more put. */
 function quotaOf(seed: number, keys: number): number {
   const draws = new SeededRandom(seed, 'quota')
   if (!draws.chance(CRAMPED)) return 0
@@ -256,7 +256,7 @@ function quotaOf(seed: number, keys: number): number {
 function clientsOf(seed: number, count: number, quotaBytes: number): ClientPlan[] {
   return Array.from({ length: count }, (_, i) => {
     const draws = new SeededRandom(seed, `client plan ${i}`)
-    // A swarm: not every client does everything.
+    // Swarm testing: not every client uses every action.
     const weights = Object.fromEntries(
       ACTIONS.map((name) => [name, draws.chance(0.75) ? WEIGHTS[name] : 0]),
     ) as Record<Action, number>

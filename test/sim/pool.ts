@@ -1,11 +1,11 @@
-/** Processes that run schedules, one each at a time. One that ends or hangs fails its schedule. */
+/** Worker processes that each run one schedule at a time. A crash or hang fails the schedule. */
 
 import { fork, type ChildProcess } from 'node:child_process'
 import { runJob, type Job, type JobResult } from './worker.ts'
 
-/** A schedule that takes so long, instead of seconds, does not end, however busy the machine is. */
+/** A schedule normally takes seconds, so one that takes this long hangs, even on a busy machine. */
 const PATIENCE_MS = 1_800_000
-/** Less time goes into collecting what is young and dead. */
+/** A larger young generation reduces GC time. */
 const NODE_ARGS = ['--max-semi-space-size=32', '--enable-source-maps']
 
 export type Ending =
@@ -35,7 +35,7 @@ export class Pool {
     await Promise.all(Array.from({ length: workers }, () => this.#work()))
   }
 
-  /** What is under way is given up. */
+  /** Abandons the running jobs. */
   stop(): void {
     this.#isStopped = true
     for (const child of this.#children) child.kill('SIGKILL')
@@ -74,7 +74,7 @@ export class Pool {
     const child = fork(new URL('./worker.js', import.meta.url), {
       serialization: 'advanced',
       execArgv: NODE_ARGS,
-      // The terminal's interrupt is for the parent, which tells what there is so far.
+      // Only the parent should get the terminal's interrupt. It then prints the results so far.
       detached: true,
     })
     this.#children.add(child)
@@ -94,7 +94,7 @@ function runIn(child: ChildProcess, job: Job): Promise<Ending> {
     const onMessage = (result: JobResult): void => end({ type: 'done', result })
     const onExit = (code: number | null, signal: string | null): void =>
       lose(`the process ended with ${signal ?? `exit code ${code}`}`)
-    const timer = setTimeout(() => lose('the schedule has no end'), PATIENCE_MS)
+    const timer = setTimeout(() => lose('the schedule did not finish'), PATIENCE_MS)
     child.on('message', onMessage)
     child.on('exit', onExit)
     child.send(job)

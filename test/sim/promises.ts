@@ -1,9 +1,13 @@
 /**
- * What members tell each other rests on their disks. A vote, an accepted entry and a term are on
- * the disk of who speaks of them before the message leaves, and a leader's own vote before it leads; what is committed is on the disks of a
- * majority of voters; what is applied is on the disk of who applies it; a vote that was written
- * stays as long as its term does. And a read is never answered below what was committed, anywhere,
- * when it was asked for.
+ * Checks that members act only on durable state:
+ * - A vote, an accepted entry or a term is on the sender's disk before the message is sent.
+ * - A leader's own vote is on its disk before it leads.
+ * - A committed entry is on the disks of a majority of voters.
+ * - An applied entry is on the disk of the member that applies it.
+ * - A written vote lasts as long as its term.
+ *
+ * Also checks that a read index is never below any member's commit index at the time of the
+ * request.
  */
 
 import type { RawNode } from '../../src/raft/raw-node.ts'
@@ -18,9 +22,9 @@ export class Promises {
   readonly #report: Report
   readonly #written = new WrittenLogs()
   readonly #disks = new Map<MemberId, DurableLog>()
-  /** Their disks have been damaged: they no longer hold what they once did. */
+  /** Members with damaged disks, which may have lost durable data. */
   readonly #damaged = new Set<MemberId>()
-  /** What each member has last begun to write. */
+  /** The hard state that each member last started to write. */
   readonly #hardStates = new Map<MemberId, HardState>()
   #committed = 0
 
@@ -28,7 +32,7 @@ export class Promises {
     this.#report = report
   }
 
-  /** A life has opened its log. */
+  /** Called when a process has opened its log. */
   onStart(id: MemberId, name: string, store: RaftLogStore, recovered: RecoveredLog): void {
     const missing = this.#written.onStart(id, store, recovered)
     if (missing === undefined || this.#damaged.has(id)) return
@@ -40,7 +44,7 @@ export class Promises {
     this.#hardStates.set(id, disk.state.hardState)
   }
 
-  /** From now on it is not counted on. */
+  /** Stops relying on this member's disk. */
   onDamage(id: MemberId): void {
     this.#damaged.add(id)
   }
@@ -86,7 +90,7 @@ export class Promises {
     )
   }
 
-  /** Nobody has known so much to be committed before. */
+  /** Called when the cluster's highest commit index increases. */
   #onCommit(raw: RawNode, name: string): void {
     this.#committed = raw.committed
     const entry = raw.entry(raw.committed)
@@ -96,7 +100,7 @@ export class Promises {
     if (holders.length > voters.length / 2) return
     this.#report(
       'committed-too-early',
-      `${name} has entry ${entry.index} as committed, and ${holders.length} of ${voters.length} voters have it on disk`,
+      `${name} considers entry ${entry.index} committed, but only ${holders.length} of ${voters.length} voters have it on disk`,
     )
   }
 
@@ -116,13 +120,13 @@ function holds(disk: DurableLog, { index, term }: Entry): boolean {
   return index <= compacted || entries[index - compacted - 1]?.term === term
 }
 
-/** What the message speaks of and the disk does not have. */
+/** Returns the state that the message relies on but the disk lacks. */
 function notOnDisk(raw: RawNode, message: Message, { state }: DurableLog): string | undefined {
   const { type, term, to } = message
   const { hardState, entries, compacted } = state
   switch (type) {
     case 'MsgVote':
-      // Who follows the leader of that term by now may have another log, and counts no votes.
+      // A member that now follows this term's leader may have another log, and counts no votes.
       if (raw.role !== 'candidate' || raw.term !== term) return undefined
       return compacted + entries.length < message.index ? 'the end of its log' : undefined
     case 'MsgApp':
@@ -140,11 +144,11 @@ function notOnDisk(raw: RawNode, message: Message, { state }: DurableLog): strin
   }
 }
 
-/** Reads of one life of a member, which outlives none of its own. */
+/** Checks the reads of one process. Reads do not survive a restart. */
 export class ReadBounds {
   readonly #report: Report
   readonly #committed: () => number
-  /** What was committed when each read was asked for. */
+  /** The commit index at the time that each read was requested. */
   readonly #asked = new Map<string, number>()
 
   constructor(report: Report, committed: () => number) {

@@ -1,4 +1,4 @@
-/** Whether a cluster is well again: one leads, all are up and follow, and in the end all have the same. */
+/** Waits for a cluster to recover: one leader, all others following, and finally equal state. */
 
 import type { Faults } from './faults.ts'
 import type { SimMember } from './member.ts'
@@ -7,7 +7,7 @@ import type { Commons } from './workload.ts'
 
 const SETTLE_MS = 60_000
 const POLL_MS = 100
-/** How long nothing changes before the cluster is taken to be well. */
+/** The cluster counts as recovered after this long without a change. */
 const STABLE_MS = 3000
 
 export class Recovery {
@@ -21,7 +21,7 @@ export class Recovery {
     this.#watchers = watchers
   }
 
-  /** A leader, everybody up and following, and that for a while. */
+  /** Waits until there has been one leader, with all others up and following, for a while. */
   async settle(): Promise<boolean> {
     const world = this.#commons.around.world
     const deadlineMs = world.nowMs + SETTLE_MS
@@ -40,7 +40,7 @@ export class Recovery {
     return false
   }
 
-  /** How far everybody is, for who reads a failure. */
+  /** Describes each member's progress for a failure message. */
   #standings(): string[] {
     const members = this.inPlay()
     const leader = members.find(({ isLeader }) => isLeader)
@@ -55,14 +55,14 @@ export class Recovery {
     return this.inPlay().find(({ isLeader }) => isLeader)?.status?.term
   }
 
-  /** Who is or will be a member. */
+  /** Returns the current and future members. */
   inPlay(): SimMember[] {
     return this.#commons.members.filter(({ state }) => state !== 'gone')
   }
 
-  /** What is still missing. */
+  /** Returns the reason why the cluster has not recovered yet. */
   #unwell(): string | undefined {
-    if (this.#faults.underWay > 0) return 'a change is under way'
+    if (this.#faults.underWay > 0) return 'a membership change is pending'
     const members = this.inPlay()
     const down = members.find(({ state }) => state !== 'up')
     if (down !== undefined) return `${down.name} is ${down.state}`
@@ -72,9 +72,9 @@ export class Recovery {
     if (leaders.length !== 1 || status === undefined) return `${leaders.length} members lead`
     const known = new Set([...status.voters, ...status.learners])
     const stranger = members.find(({ id }) => !known.has(id))
-    if (stranger !== undefined) return `${stranger.name} has been removed and does not know`
+    if (stranger !== undefined) return `${stranger.name} has not learned of its removal`
     const { length: lost } = this.#commons.members.filter(({ isAbandoned }) => isAbandoned)
-    if (known.size !== members.length + lost) return 'a member of the cluster does not run'
+    if (known.size !== members.length + lost) return 'a member of the cluster is not running'
     const late = members.find(
       (member) =>
         member.status?.leader !== leader?.id || (member.status?.applied ?? 0) + 50 < status.commit,
@@ -82,7 +82,7 @@ export class Recovery {
     return late === undefined ? undefined : `${late.name} has not caught up`
   }
 
-  /** All have applied the same, and watches were told. */
+  /** Waits until all members have applied the same entries and notified their watches. */
   async converge(): Promise<boolean> {
     const world = this.#commons.around.world
     const deadlineMs = world.nowMs + SETTLE_MS
@@ -101,7 +101,7 @@ export class Recovery {
     const applied = new Set(statuses.map((status) => status?.applied))
     if (applied.size > 1) return `members have applied up to ${[...applied].join(', ')}`
     const [first] = statuses
-    if (first?.commit !== first?.applied) return 'something is not applied'
+    if (first?.commit !== first?.applied) return 'some entries are not applied'
     const closed = this.#watchers.find((watcher) => !watcher.isOpen && watcher.mayOpen)
     if (closed !== undefined) return 'a watch is not open'
     return this.#watchers.map(({ owed }) => owed).find((owed) => owed !== undefined)

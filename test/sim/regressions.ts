@@ -1,6 +1,6 @@
 /**
- * Schedules that once failed, made small: `npm test` runs each of them again. One file of
- * regressions/ each, as `npm run sim` saves it: `what` it showed, and the `plan`.
+ * Shrunk schedules that once failed, which `npm test` reruns. Each file in regressions/ is as `npm
+ * run sim` saves it: `what` describes the bug, and `plan` is the schedule.
  */
 
 import { readdirSync } from 'node:fs'

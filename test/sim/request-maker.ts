@@ -1,18 +1,18 @@
-/** What one client asks for, one request after another. No value is ever put twice. */
+/** Generates one client's requests. No value is ever put twice. */
 
 import type { Compare, PutRequest, RangeRequest, Request, TxnOperation } from './check/history.ts'
 import type { SeededRandom } from '../support/seeded-random.ts'
 import type { Action } from './plan.ts'
 
-/** What clients know of each other's doings. */
+/** Knowledge that all clients share. */
 export interface CommonKnowledge {
   readonly highestRevision: number
-  /** The highest revision that was compacted for certain. */
+  /** The highest revision that is known to be compacted. */
   readonly compacted?: number
   readonly leases: readonly bigint[]
 }
 
-/** What takes several requests is not made here. */
+/** Excludes actions that take several requests. */
 export type SingleAction = Exclude<
   Action,
   | 'lock'
@@ -36,7 +36,7 @@ export class RequestMaker {
   #round = 0
   #values = 0
 
-  /** `client` is a letter and a number, and nobody else's; `keys` is how many there are. */
+  /** `client` is a unique name of a letter and a number. `keys` is the number of keys. */
   constructor(client: string, draws: SeededRandom, shared: CommonKnowledge, keys: number) {
     this.#client = client
     this.#draws = draws
@@ -44,13 +44,13 @@ export class RequestMaker {
     this.#keys = keys
   }
 
-  /** What is made from here on depends on the round alone, not on earlier ones. */
+  /** Makes the following requests depend only on this round, not on earlier ones. */
   begin(round: number): void {
     this.#round = round
     this.#values = 0
   }
 
-  /** As much as can be. */
+  /** Compacts as much as possible. */
   compactAll(): Request {
     const revision = Math.max(1, this.#shared.highestRevision)
     return { type: 'compact', revision, physical: true }
@@ -139,7 +139,7 @@ export class RequestMaker {
     return { type: 'txn', compares: [], success, failure: [] }
   }
 
-  /** Mostly of what is old; now and then of everything, or of more than there is. */
+  /** Usually compacts old revisions, but sometimes all of them, or a future one. */
   #compaction(): Request {
     const draws = this.#draws
     const { highestRevision } = this.#shared
@@ -149,7 +149,7 @@ export class RequestMaker {
     return { type: 'compact', revision: Math.max(1, highestRevision + above), ...physical }
   }
 
-  /** A range with whatever a range can be asked for. */
+  /** A range with any combination of options. */
   #oddRange(key: string): RangeRequest {
     const draws = this.#draws
     const { highestRevision } = this.#shared
@@ -172,7 +172,7 @@ export class RequestMaker {
     }
   }
 
-  /** Branches in branches, compares of intervals, and ranges of revisions that may be gone. */
+  /** Nested transactions, compares over key ranges, and reads of possibly compacted revisions. */
   #oddTxn(key: string): Request {
     const draws = this.#draws
     const other = this.#key()
@@ -196,7 +196,7 @@ export class RequestMaker {
     return { type: 'txn', compares, success: branch(), failure: branch() }
   }
 
-  /** Around the oldest revision that can be read, the newest, or anywhere between. */
+  /** Reads near the oldest readable revision, near the newest, or anywhere between. */
   #oldRange(): RangeRequest {
     const draws = this.#draws
     const { highestRevision, compacted = 0 } = this.#shared
@@ -222,7 +222,7 @@ export class RequestMaker {
     ] as const)
   }
 
-  /** Keys from one lease to another, and off it. */
+  /** Moves keys between leases, or detaches them. */
   #moveLeases(): Request {
     const draws = this.#draws
     const count = Math.min(this.#keys, 4)
@@ -248,7 +248,7 @@ export class RequestMaker {
     return recent.length === 0 ? 0n : this.#draws.pick(recent)
   }
 
-  /** Never the same twice. */
+  /** Returns a unique value. */
   value(): string {
     const more = this.#values++ === 0 ? '' : `.${this.#values}`
     return `${this.#client}.${this.#round}${more}`

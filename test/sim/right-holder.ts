@@ -1,4 +1,4 @@
-/** A user whose rights change while it works, and the judge of what it gets. */
+/** A user whose permissions change while it works, and the checks on its responses. */
 
 import type { WatchResponse } from '../../src/codec/etcdserverpb.ts'
 import { k } from '../server/support/requests.ts'
@@ -10,14 +10,14 @@ import { SimWatchStream, type StreamReader } from './watch-stream.ts'
 import { watchResponseOf } from './wire.ts'
 import type { Commons } from './workload.ts'
 
-/** What it may do with the keys below "p/". */
+/** The user's permission on the keys under "p/". */
 export type Level = 'none' | 'read' | 'write' | 'both'
 
-/** It has a key that no user may write. */
+/** This lease has a key that no user may write. */
 export const FOREIGN_LEASE = 77n
 
 const TIMEOUT_MS = 2000
-/** In busy times, and at others. */
+/** In busy periods and outside them. */
 const THINK_MS = 60
 const IDLE_MS = 2000
 const KEYS = ['p/1', 'p/2'] as const
@@ -25,14 +25,16 @@ const ALL = { key: 'p/', rangeEnd: 'p0' } as const
 const LATENCY_MS = 0.5
 
 interface Deed {
-  /** Undefined: whatever it may do with its keys is not enough. */
+  /** Undefined if no permission on the user's own keys is enough. */
   readonly needs: Exclude<Level, 'none'> | undefined
   readonly request: Request
 }
 
 interface GuardedWatch {
   readonly stream: SimWatchStream
-  /** Written when it might not be read any more: to hear of it is wrong. */
+  /**
+   * The first revision written after read permission was revoked. The watch must not deliver it.
+   */
   forbiddenFrom: number
 }
 
@@ -42,15 +44,15 @@ export class RightHolder implements StreamReader {
   readonly #name: string
   readonly #since: number
   readonly #draws: SeededRandom
-  /** Undefined while it is not known. */
+  /** Undefined while the permission is unknown. */
   #level: Level | undefined
-  /** Grows with each change that is asked for. */
+  /** Increases with each requested permission change. */
   #changes = 0
   #values = 0
   #isOver = false
   #watches: GuardedWatch[] = []
 
-  /** `since`: a revision at which authentication was on. */
+  /** `since` is a revision at which authentication was enabled. */
   constructor(commons: Commons, name: string, since: number) {
     this.#commons = commons
     this.#since = since
@@ -66,14 +68,14 @@ export class RightHolder implements StreamReader {
     return this.#draws.exponential(LATENCY_MS)
   }
 
-  /** Another right was asked for: from now on it may have either. */
+  /** A permission change was requested, so either the old or the new permission may apply. */
   onChanging(): void {
     this.#level = undefined
     this.#changes++
     for (const watch of this.#watches) watch.forbiddenFrom = Infinity
   }
 
-  /** The change was acknowledged. Resolves when there is something that may not be heard of. */
+  /** The change was acknowledged. Resolves once a write exists that the user must not see. */
   async onChanged(level: Level): Promise<void> {
     this.#level = level
     if (level === 'read' || level === 'both') return
@@ -85,7 +87,7 @@ export class RightHolder implements StreamReader {
     for (const watch of open) watch.forbiddenFrom = outcome.revision
   }
 
-  /** Resolves when it was stopped and has ended. */
+  /** Resolves once the user has been stopped and has finished. */
   async work(): Promise<void> {
     const { world, plan } = this.#commons.around
     while (!this.#isOver) {
@@ -113,7 +115,7 @@ export class RightHolder implements StreamReader {
     }
     const isAllowed = needs !== undefined && (level === 'both' || level === needs)
     if (isAllowed) census.count('done with a right')
-    else report('right-ignored', `${this.#name} may do "${level}" and did ${describe(request)}`)
+    else report('right-ignored', `${this.#name} has permission "${level}" but was allowed ${describe(request)}`)
   }
 
   #deed(): Deed {
@@ -137,7 +139,7 @@ export class RightHolder implements StreamReader {
     }
   }
 
-  /** What needs the right is in a branch of a branch. */
+  /** Puts the operation that needs the permission in a nested transaction. */
   #nested(key: string): Deed {
     const put = { type: 'put', key, value: this.#value() } as const
     const [needs, inner] = this.#draws.pick<[Exclude<Level, 'none'>, TxnOperation]>([
@@ -160,7 +162,7 @@ export class RightHolder implements StreamReader {
     ])
   }
 
-  /** Of its keys, or of more than it may ever see. */
+  /** Watches the user's keys, or a wider range than it may ever read. */
   #watch(): void {
     const member = this.#anyone()
     if (member === undefined || this.#watches.length > 3) return
@@ -184,7 +186,7 @@ export class RightHolder implements StreamReader {
     for (const { kv } of watchResponseOf(response, this.nowMs).events ?? []) {
       const isForeign = kv.key >= ALL.rangeEnd
       if (kv.modRevision < (isForeign ? this.#since : watch.forbiddenFrom)) continue
-      const what = `${this.#name} was told by ${stream.member.name} of ${kv.key} at ${kv.modRevision}`
+      const what = `${this.#name} was notified by ${stream.member.name} of ${kv.key} at ${kv.modRevision}`
       report('right-ignored', `${what}, which it may not read`)
     }
     if (!response.canceled) return
@@ -218,7 +220,7 @@ export class RightHolder implements StreamReader {
     return up.length === 0 ? undefined : this.#draws.pick(up)
   }
 
-  /** Never the same twice. */
+  /** Returns a unique value. */
   #value(): string {
     return `${this.#name}.${++this.#values}`
   }

@@ -1,10 +1,10 @@
 /**
- * Authentication is switched on while everything else goes on, and one user after another gets and
- * loses rights while it works. All other clients are administrators.
+ * Enables authentication during the run, then grants and revokes the permissions of one working
+ * user after another. All other clients are administrators.
  *
- * Whenever a change has been acknowledged and no other one was asked for, it is known what the user
- * may do: then nothing else may succeed, whatever member is asked. After a change of unknown outcome
- * nothing is known of that user for good, and another one takes its place.
+ * While the last change is acknowledged and no other is pending, the user's permission is known,
+ * and nothing beyond it may succeed on any member. After a change with unknown outcome, the
+ * permission stays unknown, so a new user replaces that one.
  */
 
 import { Permission_Type as PermissionType } from '../../src/codec/authpb.ts'
@@ -20,10 +20,10 @@ import type { Commons } from './workload.ts'
 
 const TIMEOUT_MS = 3000
 const ROUNDS = 8
-/** Between two changes, in busy times and at others. */
+/** The time between two changes, in busy periods and outside them. */
 const CALM_MS = 400
 const IDLE_MS = 6000
-/** Longer than every schedule. */
+/** Longer than any schedule. */
 const FOREIGN_TTL = 10_000
 const INTERVAL = { key: k('p/'), rangeEnd: k('p0') } as const
 
@@ -38,7 +38,7 @@ type ChangeOutcome = 'done' | 'not-done' | 'unknown'
 export class Rights {
   readonly #commons: Commons
   readonly #draws: SeededRandom
-  /** Of a write that was made when authentication was on. */
+  /** The revision of a write that was made with authentication enabled. */
   #since = Infinity
 
   constructor(commons: Commons) {
@@ -54,7 +54,7 @@ export class Rights {
     for (let number = 1; !this.#commons.isOver; number++) await this.#follow(number)
   }
 
-  /** All of it again until it is done: each step may have been made by an earlier attempt. */
+  /** Repeats all steps until they succeed. An earlier attempt may have done any of them. */
   async #enable(): Promise<boolean> {
     while (!this.#commons.isOver) {
       await this.#change('UserAdd', newUser('root'))
@@ -65,7 +65,7 @@ export class Rights {
     return false
   }
 
-  /** Until it is known to be done; its revision. */
+  /** Retries until the write is acknowledged, and returns its revision. */
   async #insistOn(make: (value: string) => Request): Promise<number> {
     const { recorder } = this.#commons
     for (let attempt = 1; !this.#commons.isOver; attempt++) {
@@ -104,15 +104,15 @@ export class Rights {
     await work
   }
 
-  /** False when it is not known what came of it. */
+  /** Returns false if the outcome is unknown. */
   async #allow(name: string, level: Level): Promise<boolean> {
-    // There is always something to take away.
+    // Always grants something, so that there is a permission to revoke.
     const perm = { permType: level === 'none' ? TYPES.both : TYPES[level], ...INTERVAL }
     if (!(await this.#insist('RoleGrantPermission', { name, perm }))) return false
     return level !== 'none' || this.#insist('RoleRevokePermission', { role: name, ...INTERVAL })
   }
 
-  /** Again and again, as long as it was certainly not done. */
+  /** Retries while the request is known to have had no effect. */
   async #insist(method: string, request: object): Promise<boolean> {
     while (!this.#commons.isOver) {
       const outcome = await this.#change(method, request)

@@ -1,4 +1,4 @@
-/** A cluster that ran out of space takes writes again once there is room and the alarms are disarmed. */
+/** Checks that a full cluster accepts writes again once space is freed and alarms are disarmed. */
 
 import type { Outcome, Request } from './check/history.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
@@ -8,7 +8,7 @@ const ATTEMPTS = 3
 const BETWEEN_MS = 2000
 const TIMEOUT_MS = 9000
 
-/** Nothing else is done meanwhile, and nothing is wrong. */
+/** Runs without other clients or faults. */
 export async function findRoom({ around, recorder, members }: Commons): Promise<void> {
   const { world, plan, report } = around
   if (plan.quotaBytes === 0) return
@@ -31,5 +31,5 @@ export async function findRoom({ around, recorder, members }: Commons): Promise<
     if (last.type === 'ok') return
     await world.sleep(BETWEEN_MS)
   }
-  report('not-live', `a put is not taken, though there is room: ${JSON.stringify(last)}`)
+  report('not-live', `a put is rejected although there is free space: ${JSON.stringify(last)}`)
 }

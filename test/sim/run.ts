@@ -1,8 +1,8 @@
 /**
- * One schedule from its plan to its verdict.
+ * Runs one schedule, from its plan to its verdict.
  *
  *     0            duration                settled              +5 s        +14 s
- *     ├─ safety: faults ─┤─ everything is healed ─┤─ calls must be answered ─┤─ leases end ─┤ judged
+ *     ├─ safety: faults ─┤─ everything is healed ─┤─ calls must be answered ─┤─ leases end ─┤ checks
  */
 
 import { Census } from './census.ts'
@@ -32,11 +32,11 @@ import { World, type Owner } from './world.ts'
 
 const HEALTHY_MS = 5000
 const UNDER_WAY_MS = 2500
-/** Longer than any lease, and an election. */
+/** Longer than any lease plus an election. */
 const LEASES_MS = 14_000
-/** How late a lease may end. */
+/** How late a lease may expire. */
 const LEASES_LATE_MS = 3500
-/** Configurations that the search may enter before it gives up. */
+/** The number of configurations that the search may visit before it gives up. */
 const SEARCH_MAX = 20_000
 
 export interface Problem {
@@ -51,12 +51,12 @@ export interface RunResult {
   readonly virtualMs: number
   readonly problems: readonly Problem[]
   readonly census: ReadonlyMap<string, number>
-  /** What happened last, for each member. */
+  /** The last events at each member. */
   readonly timeline: readonly string[]
   /** The operations around the first violations. */
   readonly story: string
   readonly history: History
-  /** What the clients have done, by number. */
+  /** The rounds that each client ran. */
   readonly rounds: readonly { readonly client: number; readonly rounds: readonly number[] }[]
 }
 
@@ -160,7 +160,7 @@ class Run {
       filter: 'none',
       bustle: 0,
     } as const
-    // One beside each founder sees everything.
+    // Each founder has one watcher that sees every event.
     const observers = members.map(
       (member, i) => new SimWatcher(this.#commons, { ...plain, number: 100 + i }, member, nextId),
     )
@@ -184,7 +184,7 @@ class Run {
     this.#faults.heal()
     const recovery = new Recovery(this.#commons, this.#faults, this.#watchers)
     if (!(await recovery.settle())) return
-    this.#timeline.add('world', 'everything is well')
+    this.#timeline.add('world', 'the cluster has recovered')
     this.#healthyFrom = world.nowMs
     this.#commons.isHealthy = true
     await world.sleep(HEALTHY_MS)
@@ -196,7 +196,7 @@ class Run {
     this.#commons.isOver = false
     for (const watcher of this.#watchers) void watcher.run()
     if (!(await recovery.converge())) return
-    // Watches get what is under way to them.
+    // Lets the watches receive the events in flight.
     await world.sleep(UNDER_WAY_MS)
     this.#commons.isOver = true
     this.#finals = await new FinalStates(this.#around).collect(recovery.inPlay())
@@ -254,7 +254,7 @@ class Run {
     }
   }
 
-  /** What only the history tells. */
+  /** Counts the rare events that only the history shows. */
   #countEffects({ operations, logs }: History): void {
     const values = new Set(
       logs.flatMap(({ changes }) =>

@@ -1,11 +1,11 @@
-/** A schedule in a file: what failed is kept as such, and what once failed is run again from one. */
+/** Saves a failing schedule to a file, and loads it to run it again. */
 
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { planOf, type Plan } from './plan.ts'
 
 export interface SavedPlan {
-  /** What went wrong, for people. */
+  /** A human-readable description of the failure. */
   readonly what: string
   readonly traceHash?: string
   readonly plan: Plan
@@ -18,7 +18,10 @@ export function savePlan(folder: string, name: string, saved: SavedPlan): string
   return file
 }
 
-/** A plan alone will do. What plans did not have yet when it was saved is drawn. Throws on what is neither. */
+/**
+ * Accepts a saved plan or a bare plan, and throws on anything else. Fields that are newer than the
+ * file are drawn from the seed.
+ */
 export function loadPlan(file: string): SavedPlan {
   const value = JSON.parse(readFileSync(file, 'utf8')) as SavedPlan | Plan
   const saved = 'plan' in value ? value : { what: path.basename(file, '.json'), plan: value }

@@ -1,8 +1,9 @@
 /**
- * For a while, who comes to lead is cut off: at once, when it has committed something, or a few round
- * trips later. Whoever was cut off before comes back then.
+ * For a while, cuts off each new leader: at once, after its first commit, or a few round trips
+ * later. The previous victim is reconnected at the same time.
  *
- * What leaders have just begun stays with few, and old entries meet newer ones: Raft paper, figure 8.
+ * New entries then reach only a few members, and old entries meet newer ones, as in figure 8 of the
+ * Raft paper.
  */
 
 import type { MemberId } from '../../src/raft/types.ts'
@@ -20,10 +21,10 @@ export class ShortReigns {
   readonly #isHealed: () => boolean
   #isOver = false
   #cut: readonly (readonly [MemberId, MemberId])[] = []
-  /** It goes when it has committed something. */
+  /** The leader to cut off after its first commit. */
   #waitsFor: MemberId | undefined
 
-  /** `isHealed`: from then on nobody is cut off. */
+  /** No member is cut off once `isHealed` returns true. */
   constructor(
     around: Surroundings,
     members: readonly SimMember[],
@@ -37,7 +38,7 @@ export class ShortReigns {
     this.#stop = around.invariants.moments.listen((moment, id) => this.#on(moment, id))
   }
 
-  /** Nobody is cut off any more. `heals`: the last one comes back too. */
+  /** Stops cutting off leaders. With `heals`, also reconnects the last one. */
   end(heals: boolean): void {
     this.#isOver = true
     this.#stop()

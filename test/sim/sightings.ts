@@ -1,4 +1,4 @@
-/** Rare things that only the inside of a member shows, counted in the census. */
+/** Counts rare events that are visible only inside a member. */
 
 import { CatchUpRound } from '../../src/mvcc/catch-up-round.ts'
 import { WatchHub } from '../../src/mvcc/watch-hub.ts'
@@ -10,7 +10,7 @@ import { ReadIndex } from '../../src/server/consensus/read-index.ts'
 import { REST_MS } from '../../src/server/pulse.ts'
 import type { Census } from './census.ts'
 
-/** Has every member's reads, watches and ticks tell. Returns how it was. */
+/** Hooks every member's reads, watches and ticks. Returns a function that undoes this. */
 export function observeInside(census: Census): () => void {
   const { expire } = ReadIndex.prototype
   const { end } = CatchUpRound.prototype
@@ -49,12 +49,12 @@ export function observeInside(census: Census): () => void {
   }
 }
 
-/** What one life of a member does with its log and as a leader. */
+/** Observes the log and leadership of one process. */
 export class LogSightings {
   readonly #census: Census
-  /** Changes of members that it has appended and not committed. */
+  /** Membership changes that are appended but not committed. */
   readonly #changes: number[] = []
-  /** The index of the first entry of its term, as a leader. */
+  /** The index of the first entry of its term as leader. */
   #leadsFrom: number | undefined
   #appended = 0
 

@@ -1,6 +1,6 @@
 /**
- * The simulator itself: schedules that failed once, that a schedule repeats exactly, wherever it
- * runs, and that a failing one is made small. The schedules of each profile are in profiles/.
+ * Tests the simulator itself: past failures, exact repeatability, and shrinking. The schedules of
+ * each profile are in profiles/.
  */
 
 import { spawnSync } from 'node:child_process'
@@ -24,12 +24,12 @@ const BUILD = path.join(ROOT, 'dist-bench/sim/test/sim/cli.js')
 const OPTIONS = { profile: 'mixed', durationMs: 4000 } as const
 
 for (const { what, plan } of regressions()) {
-  test(`what failed once is well: ${what}`, async () => {
+  test(`a schedule that once failed now passes: ${what}`, async () => {
     expect(failure(await runPlan(plan))).toBe('')
   })
 }
 
-test('every profile has its schedules in npm test', () => {
+test('npm test runs schedules of every profile', () => {
   const files = readdirSync(new URL('./profiles/', import.meta.url)).sort()
   const wanted = Object.keys(PROFILES).map((name) => `${name}.test.ts`)
   expect(files).toEqual(wanted.sort())
@@ -46,7 +46,7 @@ function inOwnProcess(nodeArgs: readonly string[]): string {
 describe('a schedule', () => {
   const plan = planOf(7, OPTIONS)
 
-  test('does the same again for the same seed, and something else for another one', async () => {
+  test('repeats for the same seed, and differs for another seed', async () => {
     const first = await runPlan(plan)
     const other = await runPlan(planOf(8, OPTIONS))
     const again = await runPlan(planOf(7, OPTIONS))
@@ -56,7 +56,7 @@ describe('a schedule', () => {
     expect(other.traceHash).not.toBe(first.traceHash)
   })
 
-  test('does the same in other processes, whatever the order of their hash tables', async () => {
+  test('repeats in other processes, whatever the order of their hash tables', async () => {
     const { status, stdout } = spawnSync(process.execPath, ['scripts/sim.mjs', '--help'], {
       cwd: ROOT,
       encoding: 'utf8',
@@ -68,7 +68,7 @@ describe('a schedule', () => {
     expect(inOwnProcess(['--hash-seed=77', '--max-semi-space-size=1'])).toBe(traceHash)
   })
 
-  test('does the same when real time passes differently, and leaves the timers as they were', async () => {
+  test('repeats when real time passes differently, and restores the global timers', async () => {
     const { setTimeout: before } = globalThis
     const first = await runPlan(plan)
     expect(globalThis.setTimeout).toBe(before)
@@ -81,12 +81,12 @@ describe('a schedule', () => {
     expect(again.traceHash).toBe(first.traceHash)
   })
 
-  test('is drawn from the seed alone', () => {
+  test('depends only on the seed', () => {
     expect(planOf(5)).toEqual(planOf(5))
     expect(planOf(6)).not.toEqual({ ...planOf(5), seed: 6 })
   })
 
-  test('of many minutes is busy for less than one', () => {
+  test('stays busy for less than a minute, even if it lasts many minutes', () => {
     for (let seed = 1; seed < 100; seed++) {
       const { busy } = planOf(seed, { durationMs: 600_000 })
       expect(busyMs(busy)).toBeLessThan(60_000)
@@ -96,7 +96,7 @@ describe('a schedule', () => {
     }
   })
 
-  test('goes the same way when what its clients did is all that they may do', async () => {
+  test('repeats when its clients are limited to the rounds that they ran', async () => {
     const first = await runPlan(plan)
     const only = new Map(first.rounds.map(({ client, rounds }) => [client, rounds]))
     const clients = plan.clients.map((one) => ({ ...one, only: only.get(one.number) ?? [] }))
@@ -104,7 +104,7 @@ describe('a schedule', () => {
     expect(again.traceHash).toBe(first.traceHash)
   })
 
-  test('goes the same way after it was saved', async () => {
+  test('repeats after it is saved and loaded', async () => {
     const folder = mkdtempSync(path.join(tmpdir(), 'quorate-sim-'))
     const { traceHash } = await runPlan(plan)
     const loaded = loadPlan(savePlan(folder, 'seed-7', { what: 'a test', plan }))
@@ -112,8 +112,8 @@ describe('a schedule', () => {
     expect((await runPlan(loaded.plan)).traceHash).toBe(traceHash)
   })
 
-  test('that fails is made smaller while it fails in the same way', async () => {
-    // Nobody can be well when calls have to be answered before anybody leads.
+  test('shrinks on failure, and still fails in the same way', async () => {
+    // This plan must fail: it demands responses before there is a leader.
     const broken: Plan = { ...plan, clients: plan.clients.slice(0, 2), logMs: 100_000 }
     const result = await runPlan(broken)
     expect(result.problems[0]?.kind).toBe('not-live')
@@ -128,7 +128,7 @@ describe('a schedule', () => {
   })
 })
 
-describe('the command', () => {
+describe('the sim command', () => {
   test.each([
     ['--nope'],
     ['--seed', 'x'],
@@ -144,7 +144,7 @@ describe('the command', () => {
     expect(message).toMatch(/^[^\n]+; --help says what there is$/)
   })
 
-  test('takes what is said about seeds, and has defaults for the rest', () => {
+  test('parses the seed options, and uses defaults for the rest', () => {
     const parsed = parseOptions(['--seeds', '20', '--from', '7', '--workers', '0'])
     const options = parsed.ok ? parsed.options : undefined
     expect(options).toMatchObject({ what: 'many', count: 20, from: 7, workers: 0, plan: {} })

@@ -1,4 +1,4 @@
-/** What an ambush does, as a fault of its own. */
+/** Converts an ambush's strike into an ordinary fault. */
 
 import type { Fault } from './fault.ts'
 

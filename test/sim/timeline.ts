@@ -1,4 +1,4 @@
-/** The last things that happened at each member and to the world, for who reads a failure. */
+/** Keeps the last events of each member and of the world, for failure reports. */
 
 import type { LogFields, Logger } from '../../src/base/ports.ts'
 import type { Census } from './census.ts'
@@ -22,7 +22,7 @@ export class Timeline {
     if (this.#lines.length > 2 * KEPT) this.#lines = this.#lines.slice(-KEPT)
   }
 
-  /** The last lines of each, in the order of time. */
+  /** Returns the last lines of each source, sorted by time. */
   last(count: number): string[] {
     const left = new Map<string, number>()
     const chosen = this.#lines.toReversed().filter(({ who }) => {
@@ -33,7 +33,7 @@ export class Timeline {
     return chosen.toReversed().map(({ text }) => text)
   }
 
-  /** `onMessage` is told of each. */
+  /** Calls `onMessage` for each log line. */
   logger(name: string, onMessage: (message: string, fields: LogFields) => void): Logger {
     const record = (message: string, fields: LogFields = {}): void => {
       this.#observe(message)

@@ -1,4 +1,4 @@
-/** What many schedules come to. */
+/** Totals over many schedules. */
 
 import { Census } from './census.ts'
 import type { Problem } from './run.ts'
@@ -19,7 +19,7 @@ export class Totals {
   schedules = 0
   steps = 0
   virtualMs = 0
-  /** Of all workers together. */
+  /** The sum over all workers. */
   cpuMs = 0
   #traces = 0
   readonly #startMs = performance.now()
@@ -40,7 +40,7 @@ export class Totals {
     return failure
   }
 
-  /** Equal for equal runs of the same schedules, in whatever order. */
+  /** A hash that is equal for identical runs of the same schedules, in any order. */
   get traces(): string {
     return (this.#traces >>> 0).toString(16).padStart(8, '0')
   }
@@ -52,7 +52,7 @@ export class Totals {
     const busy = Math.max(0.001, cpuMs / 1000)
     return [
       `${schedules} schedules, ${failures.length} failed, ${hours} virtual hours, ${steps} steps in ${seconds.toFixed(0)} s with ${workers} workers, traces ${this.traces}`,
-      `in an hour of one core: ${Math.round((schedules / busy) * 3600)} schedules, at ${Math.round(steps / busy)} steps/s`,
+      `per core: ${Math.round((schedules / busy) * 3600)} schedules an hour, at ${Math.round(steps / busy)} steps/s`,
     ]
   }
 

@@ -1,6 +1,7 @@
 /**
- * What an operator does while clients work: hashes compared, space given back, members looked at
- * and told new addresses. None of it is part of a history; what is wrong is reported at once.
+ * Maintenance that an operator does while clients work: comparing hashes, defragmenting, and
+ * querying and updating members. These calls are not in the history, and problems are reported at
+ * once.
  */
 
 import type { HashKVResponseInput } from '../../src/codec/etcdserverpb.ts'
@@ -33,7 +34,7 @@ export class Upkeep {
     return { type: 'unknown' }
   }
 
-  /** Of the same history everybody has the same hash, whenever and how often it is asked for. */
+  /** The same history must have the same hash on every member, whenever it is requested. */
   async #compareHashes(): Promise<void> {
     const { members, highestRevision } = this.#commons
     const revision = Math.max(0, highestRevision - this.#draws.below(6))
@@ -58,7 +59,7 @@ export class Upkeep {
     }
   }
 
-  /** Addresses say nothing here, but they are part of the members' records. */
+  /** Addresses have no effect in the simulator, but they are part of the member records. */
   async #update(member: SimMember): Promise<void> {
     const running = this.#commons.members.filter(({ state }) => state !== 'gone')
     const learners = running.filter((one) => one.status?.learners.includes(one.id) === true)
@@ -88,7 +89,7 @@ export class Upkeep {
   }
 }
 
-/** Behind the first one in the order of addresses. */
+/** Returns a URL that sorts after the member's first one. */
 function otherUrlOf(number: number): string {
   return `http://q:${number}`
 }

@@ -1,6 +1,6 @@
 /**
- * Puts a world's time in place of the global timers, and catches what its steps throw. The product
- * looks the globals up when it calls them, so it need not know.
+ * Replaces the global timers with a world's virtual ones, and catches errors thrown by its steps.
+ * The product looks up the globals on each call, so it needs no changes.
  */
 
 import type { Owner, Step, World } from './world.ts'
@@ -48,7 +48,7 @@ class VirtualTimer {
 
 type Callback = (...args: unknown[]) => void
 
-/** Returns how it was. */
+/** Returns a function that restores the globals. */
 export function installGlobals(world: World): () => void {
   const names = [
     'setTimeout',

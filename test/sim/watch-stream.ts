@@ -1,4 +1,4 @@
-/** One stream of watches from the client's side: requests go in order, responses are read slowly. */
+/** The client side of a watch stream. Requests are sent in order, and responses are read slowly. */
 
 import {
   decodeWatchResponse,
@@ -11,15 +11,14 @@ import { StatusError } from '../../src/rpc/status.ts'
 import { Caller } from '../server/support/recipe-bench.ts'
 import type { SimMember } from './member.ts'
 
-/** Responses that wait for a slow reader before the member is told that there is no room. */
+/** The number of unread responses at which the member sees backpressure. */
 const WINDOW = 2
 
-/** Who reads a stream. */
 export interface StreamReader {
   readonly nowMs: number
-  /** How long a message takes. */
+  /** The network delay of a message. */
   readonly latencyMs: number
-  /** How long it takes over a response; 0 for a reader that never falls behind. */
+  /** The time spent on each response, or 0 for a reader that never falls behind. */
   readonly readMs: number
   later(delayMs: number, run: () => void): void
   onResponse(stream: SimWatchStream, response: WatchResponse): void
@@ -33,9 +32,9 @@ export class SimWatchStream
   readonly member: SimMember
   isOver = false
   readonly #reader: StreamReader
-  /** Requests that the member does not read yet. */
+  /** Requests that the member is not reading yet. */
   readonly #held: Uint8Array[] = []
-  /** Sent and not read yet. */
+  /** Responses that were sent but not yet read. */
   readonly #inbox: WatchResponse[] = []
   #wasFull = false
   #readAtMs = 0
@@ -50,7 +49,7 @@ export class SimWatchStream
     this.member = member
   }
 
-  /** Calls the member; the reader hears when that fails. */
+  /** Calls the member, and notifies the reader if that fails. */
   open(): void {
     this.member.enter(
       'watch',
@@ -66,7 +65,7 @@ export class SimWatchStream
     )
   }
 
-  /** Asks for something, behind what was asked for before. */
+  /** Sends a request after all earlier ones. */
   ask(requestUnion: NonNullable<WatchRequestInput['requestUnion']>): void {
     const bytes = encodeWatchRequest({ requestUnion })
     const { nowMs, latencyMs } = this.#reader
@@ -135,7 +134,7 @@ export class SimWatchStream
     this.#reader.later(this.#readAtMs - this.#reader.nowMs, () => this.#read())
   }
 
-  /** What waits is read by and by, and at once by a reader that has begun to hurry. */
+  /** Reads pending responses one by one, or all at once if the reader has started to hurry. */
   #read(): void {
     const { readMs } = this.#reader
     do {

@@ -1,6 +1,6 @@
 /**
- * A client with one stream of watches. The main watch goes on where it was, on another member when
- * its own is gone; others come and go beside it, with starts, filters and ids of all kinds.
+ * A client with one watch stream. Its main watch resumes where it stopped, on another member if its
+ * own is gone. Side watches come and go, with varied start revisions, filters and IDs.
  */
 
 import {
@@ -19,17 +19,16 @@ import type { Commons } from './workload.ts'
 
 const LATENCY_MS = 0.5
 const SIDE_WATCHES_MAX = 4
-/** An id of the main watch that no other gets. */
+/** An ID that is reserved for the main watch. */
 const MAIN_ID = 1_000_000n
 const OF_ALL = -1n
-/** How often it looks around while there is not much to do. */
+/** The polling interval outside busy periods. */
 const LOOK_MS = 1000
 
 type Recorded = Watch & { readonly responses: WatchResponse[]; end?: Watch['end'] }
 
-/** A watch of the stream. */
 interface OpenWatch {
-  /** Undefined for one that has to be refused. */
+  /** Undefined for a watch that must be rejected. */
   readonly record: Recorded | undefined
   readonly isMain: boolean
   isCancelling: boolean
@@ -48,13 +47,13 @@ export class SimWatcher implements StreamReader {
   #streamSinceMs = 0
   #isSlowed = true
   #wasSlow = false
-  /** What it wanted was compacted: it goes on from there. */
+  /** The next revision was compacted, so the watch resumes at the compact revision. */
   #wasCompacted = false
-  /** Asked for and not answered, in order. */
+  /** Pending create requests, in order. */
   readonly #creating: OpenWatch[] = []
   readonly #open = new Map<bigint, OpenWatch>()
   #awaitsProgress = false
-  /** The ids of its watches on this stream are its own choice, and come again. */
+  /** The client chooses the watch IDs on this stream, and reuses them. */
   #picksIds = false
   #onEnd: () => void = () => undefined
 
@@ -83,7 +82,7 @@ export class SimWatcher implements StreamReader {
     return this.#isSlowed ? this.#plan.readMs : 0
   }
 
-  /** Reads at full speed from now on, and lets its watches be. */
+  /** Reads at full speed from now on, and stops changing its watches. */
   hurry(): void {
     this.#isSlowed = false
   }
@@ -107,7 +106,7 @@ export class SimWatcher implements StreamReader {
     }
   }
 
-  /** Its stream has ended, or that time has passed. */
+  /** Resolves when the stream ends or the time has passed. */
   #disturbed(ms: number): Promise<void> {
     const { world } = this.#commons.around
     return new Promise((resolve) => {
@@ -129,7 +128,7 @@ export class SimWatcher implements StreamReader {
     return this.#stream !== undefined
   }
 
-  /** What its member has not answered yet. */
+  /** Describes a request that the member has not answered yet. */
   get owed(): string | undefined {
     if (this.#stream === undefined) return undefined
     if (this.#creating.length > 0) return 'a watch is not created'
@@ -138,7 +137,7 @@ export class SimWatcher implements StreamReader {
     const { highestRevision } = this.#commons
     const begins = all.map(({ record }) => record?.request.startRevision ?? 0)
     if (!this.#awaitsProgress || Math.max(...begins) > highestRevision) return undefined
-    return 'a request for progress is not answered'
+    return 'a progress request is not answered'
   }
 
   #begin(): void {
@@ -174,7 +173,7 @@ export class SimWatcher implements StreamReader {
     }
   }
 
-  /** Something beside the main watch: another one, the end of one, or a question. */
+  /** Creates or cancels a side watch, or requests progress. */
   #bustle(stream: SimWatchStream): void {
     const draws = this.#draws
     const side = [...this.#open].filter(([, one]) => !one.isMain && !one.isCancelling)
@@ -187,7 +186,7 @@ export class SimWatcher implements StreamReader {
       this.#commons.around.census.tally('watch cancelled by its client')
       stream.ask({ case: 'cancelRequest', value: { watchId } })
     } else {
-      // Why none in use: a cancellation that crosses the watch's end would hit the next one.
+      // Avoids IDs in use: a cancellation that races with a watch's end would hit the next watch.
       const id = this.#picksIds ? BigInt(draws.between(1, 3)) : 0n
       const isTaken = id !== 0n && (this.#open.has(id) || this.#creating.length > 0)
       if (!isTaken) this.#create(stream, this.#sideRequest(), id, false)
@@ -214,7 +213,7 @@ export class SimWatcher implements StreamReader {
     }
   }
 
-  /** Undefined: from now on. A negative start has to be refused. */
+  /** Undefined starts at the current revision. A negative start must be rejected. */
   #sideStart(): number | undefined {
     const draws = this.#draws
     const { highestRevision, compacted } = this.#commons
@@ -242,7 +241,7 @@ export class SimWatcher implements StreamReader {
     }
   }
 
-  /** Records the watch and asks for it; id 0n: the member picks one. */
+  /** Records and requests a watch. With ID 0n, the member picks the ID. */
   #create(stream: SimWatchStream, request: WatchRequest, watchId: bigint, isMain: boolean): void {
     const { rangeEnd = '', startRevision = 0, prevKv = false, fragment = false } = request
     const isRefused = startRevision < 0
@@ -292,7 +291,6 @@ export class SimWatcher implements StreamReader {
     this.onEnd(stream)
   }
 
-  /** The stream is no more. */
   onEnd(stream: SimWatchStream): void {
     if (stream.isOver) return
     stream.isOver = true
@@ -328,7 +326,7 @@ export class SimWatcher implements StreamReader {
   #onCreated(stream: SimWatchStream, response: WireResponse, seen: WatchResponse): void {
     const watch = this.#creating.shift()
     if (watch === undefined) {
-      const what = `${stream.member.name} created a watch that nobody asked for`
+      const what = `${stream.member.name} created a watch that was not requested`
       return this.#commons.around.report('watch-protocol', what)
     }
     if (watch.record === undefined && !response.canceled) {
@@ -361,7 +359,7 @@ export class SimWatcher implements StreamReader {
       watch.record.end = { at: this.nowMs, reason }
     }
     if (!watch.isMain && !watch.isCancelling && compactRevision === 0) {
-      const what = `${stream.member.name} cancelled a watch that nobody wanted to end`
+      const what = `${stream.member.name} cancelled a watch without a request`
       this.#commons.around.report('watch-protocol', what)
     }
     if (!watch.isMain) return
@@ -370,7 +368,7 @@ export class SimWatcher implements StreamReader {
     this.#giveUp(stream)
   }
 
-  /** How far the main watch has come. */
+  /** Tracks the progress of the main watch. */
   #follow(seen: WatchResponse): void {
     for (const { kv } of seen.events ?? []) {
       if (seen.fragment !== true) this.next = Math.max(this.next ?? 0, kv.modRevision + 1)

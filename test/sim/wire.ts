@@ -1,4 +1,4 @@
-/** Requests of a history as the API's messages, and the answers back. */
+/** Converts a history's requests to API messages, and converts the responses back. */
 
 import { decodeKeyValue } from '../../src/mvcc/kv.ts'
 import {
@@ -211,9 +211,9 @@ interface Answered {
   readonly header?: { readonly revision?: number | undefined } | undefined
   readonly ttl?: number | undefined
   readonly key?: string | undefined
-  /** Of a campaign. */
+  /** Set in a Campaign response. */
   readonly leader?: { readonly key: string; readonly rev: number } | undefined
-  /** Who leads. */
+  /** The election's leader. */
   readonly kv?: Uint8Array | undefined
 }
 
@@ -245,7 +245,7 @@ export function answerOf(
   }
 }
 
-/** Large answers are bytes already. */
+/** Large responses arrive already encoded. */
 function decoded({ type }: TxnOperation, response: object): object {
   const { parts } = response as Encodable<object>
   if (parts === undefined) return response
@@ -297,7 +297,7 @@ function withoutSpace({ alarms = [] }: AlarmResponseInput): string[] {
   )
 }
 
-/** What a refusal says; undefined when it leaves open whether the request took effect. */
+/** Classifies an error. Returns undefined if the request may have taken effect. */
 export function failureOf(message: string): Failure | undefined {
   if (message.includes('has been compacted')) return 'compacted'
   if (message.includes('future revision')) return 'future-revision'

@@ -1,4 +1,4 @@
-/** Runs the schedules that it is given, one after another, in a process of its own. */
+/** A worker process that runs the schedules it is sent, one at a time. */
 
 import { planOf, type PlanOptions } from './plan.ts'
 import { runPlan, type RunResult } from './run.ts'
@@ -8,7 +8,7 @@ export interface Job {
   readonly options: PlanOptions
 }
 
-/** `cpuMs` is this process's, so that it says the same on a busy machine. */
+/** `cpuMs` is this process's CPU time, which does not depend on the machine's load. */
 export type JobResult = Omit<RunResult, 'history'> & { readonly cpuMs: number }
 
 if (process.send !== undefined) {

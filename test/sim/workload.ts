@@ -1,4 +1,4 @@
-/** Clients that put, read, compare, lease and lock, each one thing after another. */
+/** Clients that put, read, compare, lease and lock, each with one operation at a time. */
 
 import { isBusy, nextBusy } from './busy-times.ts'
 import type { Observation, Outcome, Request } from './check/history.ts'
@@ -15,19 +15,19 @@ export interface HashSeen {
   readonly member: string
 }
 
-/** What clients share: which members there are, and what one knows of the others' doings. */
+/** State that all clients share: the members, and what is known of other clients' work. */
 export interface Commons {
   readonly around: Surroundings
   readonly recorder: Recorder
   readonly members: SimMember[]
   isOver: boolean
-  /** Everything works again: calls have to be answered. */
+  /** The cluster has recovered, so every call must be answered. */
   isHealthy: boolean
   highestRevision: number
-  /** The highest revision that was compacted for certain. */
+  /** The highest revision that is known to be compacted. */
   compacted: number
   readonly leases: bigint[]
-  /** HashKV of any member, by what it is over. */
+  /** HashKV results from any member, keyed by the revisions that they cover. */
   readonly hashes: Map<string, HashSeen>
   readonly observations: Observation[]
 }
@@ -45,7 +45,7 @@ export class SimClient {
   readonly #elections: Elections
   #member: SimMember
   #hadNoSpace = false
-  /** The numbers of what it has done. */
+  /** The rounds that it has run. */
   readonly done: number[] = []
 
   constructor(commons: Commons, plan: ClientPlan) {
@@ -75,7 +75,7 @@ export class SimClient {
     for (let round = 1; !this.#commons.isOver; round++) {
       this.#draws.turnTo(round)
       dueMs = this.#next(dueMs)
-      // Its time has passed while another one took long.
+      // Skips a round whose time passed during a slow call.
       if (dueMs < world.nowMs) continue
       await world.sleep(dueMs - world.nowMs)
       if (this.#commons.isOver) return
@@ -90,18 +90,18 @@ export class SimClient {
     }
   }
 
-  /** When the one after is due, whatever happens meanwhile. */
+  /** Returns when the next round is due, regardless of what happens until then. */
   #next(dueMs: number): number {
     const { busy, durationMs } = this.#commons.around.plan
     const { thinkMs, idleMs } = this.#plan
     const pauseMs = this.#draws.exponential(1)
     const soonMs = dueMs + pauseMs * thinkMs
-    // In the end everything has to be answered.
+    // The final phase checks that every call is answered, so it has no idle gaps.
     if (isBusy(busy, dueMs) || soonMs > durationMs) return soonMs
     return Math.min(dueMs + pauseMs * idleMs, nextBusy(busy, dueMs) + pauseMs * thinkMs, durationMs)
   }
 
-  /** `part` tells those of one round apart. */
+  /** `part` distinguishes the leases of one round. */
   #newLease(part = 0): bigint {
     return BigInt(1000 + this.#plan.number * 100_000 + part * 50_000 + this.done.at(-1)!)
   }
@@ -128,7 +128,7 @@ export class SimClient {
     return this.#ask(this.#requests.make(action))
   }
 
-  /** A key that is deleted, and compacted at that very revision or close to it. */
+  /** Deletes a key, then compacts at or near that revision. */
   async #bury(): Promise<Outcome> {
     const draws = this.#draws
     const key = `g${draws.below(3)}`
@@ -142,14 +142,14 @@ export class SimClient {
     return this.#ask({ type: 'compact', revision, ...physical })
   }
 
-  /** What an operator does when there is no space: all but the newest goes, and the alarms. */
+  /** Recovers from a full quota like an operator: compacts the history and disarms the alarms. */
   async #makeRoom(): Promise<Outcome> {
     const { census } = this.#commons.around
     const looked = await this.#ask({ type: 'alarm' })
     if (looked.type !== 'ok' || looked.result.type !== 'alarm') return looked
     const { withoutSpace } = looked.result
     if (withoutSpace.length === 0) return looked
-    // Without it the next put raises the alarm again.
+    // Without a compaction, the next put raises the alarm again.
     if (this.#draws.chance(0.8)) await this.#ask(this.#requests.compactAll())
     let last: Outcome = looked
     for (const member of withoutSpace) {
@@ -159,7 +159,7 @@ export class SimClient {
     return last
   }
 
-  /** What every member has, one after the other. */
+  /** Reads from every member in turn. */
   async #tour(): Promise<Outcome> {
     let last: Outcome = { type: 'unknown' }
     for (const member of this.#commons.members.slice()) {
@@ -170,7 +170,7 @@ export class SimClient {
     return last
   }
 
-  /** Some ids come again, when the lease that had it is gone. */
+  /** Reuses some IDs after their leases are gone. */
   async #grant(): Promise<Outcome> {
     const { leases } = this.#commons
     const isOld = leases.length > 0 && this.#draws.chance(0.15)
@@ -188,8 +188,8 @@ export class SimClient {
   }
 
   /**
-   * A short lease of its own that is renewed about when it ends, here and there, until it does; now
-   * and then its id is granted anew at once.
+   * Renews a short lease close to its expiry, on varying members, until it expires. Sometimes
+   * grants the same ID again at once.
    */
   async #nurse(): Promise<Outcome> {
     const { world } = this.#commons.around
@@ -214,13 +214,13 @@ export class SimClient {
     return last
   }
 
-  /** A lock that comes free about when the lease of the one who waits for it ends. */
+  /** Releases a lock at about the time when the waiter's lease expires. */
   async #handOver(): Promise<Outcome> {
     const { world } = this.#commons.around
     const draws = this.#draws
     const name = `lock-${this.#name}`
     const [holder, waiter] = [this.#newLease(), this.#newLease(1)]
-    // Or an office, in an election.
+    // Half of the time, uses an election in place of a lock.
     const isElection = draws.chance(0.5)
     const valued = (): { value?: string } => (isElection ? { value: this.#requests.value() } : {})
     const held = await this.#ask({ type: 'lease-grant', lease: holder, ttl: 5 })
@@ -242,7 +242,7 @@ export class SimClient {
     return up.length === 0 ? this.#member : this.#draws.pick(up)
   }
 
-  /** Its own lease, the lock, some time with it, and back. */
+  /** Grants a lease, takes the lock, holds it for a while, and unlocks. */
   async #lock(): Promise<Outcome> {
     const { world } = this.#commons.around
     const draws = this.#draws
@@ -283,12 +283,12 @@ export class SimClient {
       request,
     )
     this.#learn(request, outcome)
-    // What a snapshot brought is applied, and its answer not known to the member that was asked.
+    // If a snapshot contained the entry, the member never learns the result of the request.
     const isPassedOver = member.installs > installs
     const isExcused = !wasUp || isPassedOver || request.type === 'lock'
     if (isHealthy && !isExcused && outcome.type === 'unknown') {
       const what = `${request.type} at ${member.name} was not answered (${outcome.error})`
-      around.report('not-live', `${what}, though nothing was wrong any more`)
+      around.report('not-live', `${what}, although all faults were healed`)
     }
     return outcome
   }

@@ -1,28 +1,28 @@
 /**
- * Virtual time: one agenda of everything that will happen, in the order of its time.
+ * Virtual time: one agenda of all future steps, ordered by time.
  *
  *     setTimeout, setInterval, setImmediate, disks, network, clients ─► agenda ─► one step
  *                                            ▲                                     │
- *                                            └────────── microtasks, all ◄─────────┘
+ *                                            └────────── all microtasks ◄──────────┘
  *
- * A step is one turn of a real event loop, so that promises run between two steps as they do in
- * production, and nothing else does. Each step belongs to an owner: a life of a member, or the
- * world outside. What a member sets up while its step runs is its own; it waits while the member
- * is paused, runs at the member's clock rate, and is gone with the member.
+ * A step is one turn of a real event loop, so promises run between steps as in production, and
+ * nothing else does. Each step has an owner: a member's process, or the outside world. A step
+ * inherits the owner of the step that scheduled it. It waits while that member is paused, follows
+ * the member's clock rate, and is dropped when the member dies.
  *
- * The order depends on the seed alone. The trace hash covers every step, so equal hashes mean equal
+ * The order depends only on the seed. The trace hash covers every step, so equal hashes mean equal
  * runs.
  */
 
 import type { Clock } from '../../src/base/ports.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 
-/** One life of a member, or the world outside. */
+/** One process of a member, or the outside world. */
 export class Owner implements Clock {
   readonly name: string
   readonly number: number
   isDead = false
-  /** Its process is about to end: what it throws now is heard by nobody. */
+  /** The process is about to exit, so its errors are ignored. */
   isDoomed = false
   readonly #world: World
   #rate = 1
@@ -41,7 +41,7 @@ export class Owner implements Clock {
     this.#jitter = new SeededRandom(world.seed, `turns ${name}`)
   }
 
-  /** How long until its loop comes round. */
+  /** Returns the delay until its next event-loop turn. */
   turnMs(): number {
     return 0.002 + 0.05 * this.#jitter.fraction()
   }
@@ -54,14 +54,14 @@ export class Owner implements Clock {
     return this.#rate
   }
 
-  /** How fast its clock goes, from now on. Timers that are already set keep their end. */
+  /** Sets the speed of its clock. Existing timers keep their deadlines. */
   setRate(rate: number): void {
     this.#localMs = this.nowMs()
     this.#sinceMs = this.#world.nowMs
     this.#rate = rate
   }
 
-  /** Forward or back. Timers that are set keep their end. */
+  /** Moves its clock forward or back. Existing timers keep their deadlines. */
   jump(ms: number): void {
     this.#localMs += ms
   }
@@ -74,7 +74,7 @@ export class Owner implements Clock {
     this.#waiting ??= []
   }
 
-  /** What was due meanwhile happens now, in its order. */
+  /** Runs the steps that became due during the pause, in order. */
   resume(): void {
     const waiting = this.#waiting ?? []
     this.#waiting = undefined
@@ -92,7 +92,7 @@ export class Owner implements Clock {
     this.#mourners.clear()
   }
 
-  /** The returned function forgets it. */
+  /** Returns a function that removes the listener. */
   onDeath(mourner: () => void): () => void {
     this.#mourners.add(mourner)
     return () => this.#mourners.delete(mourner)
@@ -108,7 +108,7 @@ export interface Step {
   isForgotten: boolean
 }
 
-/** Steps taken between two looks at real input and output. */
+/** The number of steps between two polls of real I/O. */
 const STEPS_PER_TURN = 100
 const STEPS_MAX = 10_000_000
 
@@ -119,9 +119,9 @@ export class World {
   nowMs = 0
   steps = 0
   readonly outside: Owner
-  /** Whose step runs, or ran last. */
+  /** The owner of the running step, or of the last one. */
   current: Owner
-  /** Called after each step with what was thrown by it or by the promises it left behind. */
+  /** Called after each step with any error from the step or its promises. */
   onError: (owner: Owner, error: unknown) => void = () => undefined
   readonly #agenda: Step[] = []
   #order = 0
@@ -137,7 +137,7 @@ export class World {
     return (this.#hash >>> 0).toString(16).padStart(8, '0')
   }
 
-  /** Makes what was seen part of the trace. */
+  /** Adds an observed value to the trace. */
   note(value: number): void {
     this.#hash = Math.imul(this.#hash ^ (value | 0), 0x01000193)
     this.#hash ^= this.#hash >>> 15
@@ -147,7 +147,7 @@ export class World {
     for (let i = 0; i < text.length; i++) this.note(text.charCodeAt(i))
   }
 
-  /** Any value without cycles. */
+  /** Accepts any value without cycles. */
   noteValue(value: unknown): void {
     switch (typeof value) {
       case 'number':
@@ -175,12 +175,12 @@ export class World {
     return step
   }
 
-  /** As soon as the owner's loop comes round: other things may come first. */
+  /** Schedules a step for the owner's next turn. Other steps may run first. */
   soon(owner: Owner, kind: string, run: () => void): Step {
     return this.after(owner, owner.turnMs(), kind, run)
   }
 
-  /** The rest of the step that runs is the owner's. */
+  /** Hands the rest of the current step to the owner. */
   hand(owner: Owner, kind: string, run: () => void): void {
     if (owner.isDead) return
     if (owner.isPaused) {
@@ -203,7 +203,7 @@ export class World {
     await new Promise<void>((resolve, reject) => {
       let left = 0
       const turn = (): void => {
-        // One step in each callback: the microtasks of a step run before the next callback.
+        // Runs one step per callback, so that its microtasks finish before the next step.
         if (!isOver) this.#step(reject)
         if (--left > 0) return
         if (isOver) resolve()
@@ -221,7 +221,7 @@ export class World {
   #step(reject: (error: Error) => void): void {
     for (;;) {
       const step = pop(this.#agenda)
-      if (step === undefined) return reject(new Error('nothing is left to happen'))
+      if (step === undefined) return reject(new Error('no steps are left, but the run has not finished'))
       const { owner, atMs, run, isForgotten } = step
       if (isForgotten || owner.isDead) continue
       this.nowMs = Math.max(this.nowMs, atMs)
@@ -229,7 +229,7 @@ export class World {
         owner.hold(step)
         continue
       }
-      if (this.steps++ > STEPS_MAX) return reject(new Error('it takes too many steps'))
+      if (this.steps++ > STEPS_MAX) return reject(new Error('the run takes too many steps'))
       this.current = owner
       this.note(Math.round(atMs * 1000))
       this.note(owner.number * 31 + step.kind.charCodeAt(0))

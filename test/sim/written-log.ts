@@ -1,6 +1,6 @@
 /**
- * What each member has written to its log to the end, to be there at its next start. Promises.ts
- * looks at the disks themselves; this is about what a start makes of them.
+ * Tracks each member's completed log writes, which must be there at its next start. promises.ts
+ * checks the disks themselves, while this file checks what a start recovers from them.
  */
 
 import type { Entry, HardState, MemberId } from '../../src/raft/types.ts'
@@ -10,16 +10,16 @@ interface WrittenLog {
   hardState: HardState
   entries: Entry[]
   compacted: number
-  /** A reset of the log that has begun and not ended, to behind this index. */
+  /** The index of an unfinished log reset. */
   resetting: number | undefined
-  /** From here on an append that has begun and not ended replaces the log. */
+  /** The index from which an unfinished append replaces the log. */
   replacing: number | undefined
 }
 
 export class WrittenLogs {
   readonly #logs = new Map<MemberId, WrittenLog>()
 
-  /** A life begins. Returns what its log lacks, and follows what it writes there from now on. */
+  /** Called when a process starts. Returns what its log lacks, and tracks its further writes. */
   onStart(id: MemberId, store: RaftLogStore, recovered: RecoveredLog): string | undefined {
     const before = this.#logs.get(id)
     const { hardState, entries, compacted } = recovered
@@ -36,7 +36,7 @@ export class WrittenLogs {
   }
 }
 
-/** Has what is written to the end become part of `log`. */
+/** Records each completed write in `log`. */
 function follow(store: RaftLogStore, log: WrittenLog): void {
   const append = store.append.bind(store)
   const compact = store.compact.bind(store)
@@ -63,12 +63,12 @@ function onAppended(log: WrittenLog, { entries, hardState }: LogBlock): void {
   if (hardState !== undefined) log.hardState = hardState
   const first = entries[0]
   if (first === undefined) return
-  // A compaction may have ended while the append was on its way.
+  // A compaction may have finished while the append was in flight.
   log.entries.length = Math.min(log.entries.length, Math.max(0, first.index - log.compacted - 1))
   for (const entry of entries) if (entry.index > log.compacted) log.entries.push(entry)
 }
 
-/** More than was written to the end may be there: the append that was on its way in the crash. */
+/** The log may also contain an append that was in flight during the crash. */
 function missingFrom(found: RecoveredLog, log: WrittenLog): string | undefined {
   const { term, vote } = log.hardState
   if (found.hardState.term < term) return `term ${term}`
@@ -79,10 +79,10 @@ function missingFrom(found: RecoveredLog, log: WrittenLog): string | undefined {
   for (const { index, term: written } of log.entries) {
     if (index <= found.compacted) continue
     const there = found.entries[index - found.compacted - 1]
-    // The entries of a later leader may be of older terms.
+    // A later leader's entries may have older terms.
     if (log.replacing !== undefined && index >= log.replacing) return undefined
     if (there === undefined || there.term < written) return `entry ${index} of term ${written}`
-    // A later leader has replaced it, and all behind it.
+    // A later leader has replaced this entry and all after it.
     if (there.term > written) return undefined
   }
   return undefined
