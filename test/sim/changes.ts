@@ -192,7 +192,7 @@ export class Changes {
     const { census } = this.#commons.around
     const second = removes ? this.remove(learner) : this.promote(learner)
     await Promise.all([this.promote(learner), second])
-    census.count('learner promoted by several, or removed meanwhile')
+    census.count('learner promotion raced with another change')
   }
 
   async #replace(member: SimMember): Promise<void> {

@@ -79,8 +79,8 @@ export class Elections {
     if (isCertain && !observation.isOver) await this.#beTold(observation, member)
     observation.close()
     const leaders = new Set(record.told.map(({ kv }) => kv.key))
-    if (leaders.size > 1) census.count('next leader heard by an observer')
-    if (record.told.length > leaders.size) census.count('proclamation heard by an observer')
+    if (leaders.size > 1) census.count('next leader seen by an observer')
+    if (record.told.length > leaders.size) census.count('proclamation seen by an observer')
     return { type: 'unknown' }
   }
 
@@ -97,7 +97,7 @@ export class Elections {
     }
     const proclaimed = await this.#ask({ type: 'proclaim', ...office }, ASK_MS)
     if (proclaimed.type !== 'failed' || proclaimed.error !== 'not-leader') return true
-    this.#commons.around.census.count('proclaimed by who led no more')
+    this.#commons.around.census.count('proclaim by a former leader')
     return false
   }
 

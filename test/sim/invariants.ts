@@ -165,7 +165,7 @@ export class Invariants {
       this.#leaders.set(term, id)
       if (this.#leaders.size > 1) this.#census.count('leader change')
       if (this.#isSnapshotUnderWay()) {
-        this.#census.count('leader change while a snapshot is on its way')
+        this.#census.count('leader change with a snapshot in flight')
       }
     } else if (other !== id) {
       this.#report('two-leaders', `${owner.name} and ${other} both lead in term ${term}`)

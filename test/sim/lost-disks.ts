@@ -54,7 +54,7 @@ export class LostDisks {
     const origin = await new Rejoin(this.#configOf(member), this.#portsOf(member, forMs)).resolve()
     this.#lobby.delete(member.peerUrl)
     if (!origin.ok) {
-      census.count('lost disk found again')
+      census.count('lost disk restored')
       timeline.add(member.name, `finds its disk again: ${origin.message}`)
       member.findDisk()
     } else if (origin.type === 'founded') {

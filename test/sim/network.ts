@@ -231,7 +231,7 @@ export class SimNetwork {
       if ((type === 'MsgReadIndexResp') !== ofReads) continue
       for (const message of this.#news.get(`${id} ${type}`) ?? []) {
         if (!this.#hostility.chance(0.5)) continue
-        this.#census.count('answer of long ago delivered again')
+        this.#census.count('old response delivered again')
         this.#deliverLater(message, meanMs)
       }
     }
@@ -260,7 +260,7 @@ export class SimNetwork {
   /** Some members learn of the exit late and some never, as when the whole machine fails. */
   #noteEnd(id: MemberId, ended: MemberId): void {
     if (!this.#evidence.chance(EVIDENCE)) return
-    this.#census.count('end of a process noticed')
+    this.#census.count('process exit noticed')
     const meanMs = this.#evidence.chance(LATE_EVIDENCE) ? this.#evidence.pick(LATE_MS) : 0
     const delayMs = this.#evidence.exponential(meanMs)
     this.#world.after(this.#world.outside, delayMs, 'evidence', () => this.tellAbsent(id, ended))

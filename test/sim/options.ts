@@ -26,27 +26,27 @@ export type Parsed =
   | { readonly ok: true; readonly options: Options }
   | { readonly ok: false; readonly message: string }
 
-export const USAGE = `npm run sim -- [options]       schedules of the simulator
+export const USAGE = `npm run sim -- [options]       run schedules in the simulator
 
-  --seed N                one schedule; when it fails: the smallest one, and a timeline
-  --seeds N               so many schedules (500), each with the next seed
+  --seed N                run one schedule; on failure, shrink it and print a timeline
+  --seeds N               run N schedules with consecutive seeds (500)
   --from N                the first seed (1)
-  --plan FILE             the schedule in this file, as --failures saves it
-  --workers N             processes (one less than there are cores); 0: all in this one
+  --plan FILE             run a schedule that --failures saved
+  --workers N             worker processes (cores minus one); 0 runs in this process
 
   --profile P             ${Object.keys(PROFILES).join(', ')}
-  --duration-ms N         virtual time of faults; drawn for each seed when absent
-  --stop-at N             ends after so many failures
-  --minimise-runs N       tries to make a failing schedule smaller (400)
-  --minimise-seconds N    and not longer than this (300)
+  --duration-ms N         virtual time with faults (default: drawn from the seed)
+  --stop-at N             stop after N failures
+  --minimise-runs N       the most runs to spend on shrinking a failure (400)
+  --minimise-seconds N    the most time to spend on shrinking a failure (300)
 
-  --census                prints for one schedule what happened in it
-  --json FILE             writes the totals to this file
-  --failures DIR          saves failing schedules here (${path.join(tmpdir(), 'quorate-sim')})
-  --help                  prints this
+  --census                print the event counts of a single schedule
+  --json FILE             write the totals to this file
+  --failures DIR          save failing schedules here (${path.join(tmpdir(), 'quorate-sim')})
+  --help                  print this help
 
-Exit code 0: all is well. 1: a schedule failed, or of 500 and more none reached a state that has to be
-reached. 2: the command was not understood.
+Exit code 0: all schedules passed. 1: a schedule failed, or a large run missed a required rare
+event. 2: invalid arguments.
 `
 
 class Refused extends Error {}

@@ -77,7 +77,7 @@ export interface LimitsPlan {
   readonly watch: WatchLimits
   readonly fragmentBytes: number
   readonly leaseCheckpointMs: number
-  /** The key count from which a deletion is large, on every second member. Otherwise no limit. */
+  /** The key count that makes a deletion large on odd-numbered members. Unlimited if absent. */
   readonly manyKeys?: number
 }
 

@@ -110,12 +110,16 @@ export class RightHolder implements StreamReader {
     const { type } = await this.#ask(this.#name, request)
     const { census, report } = this.#commons.around
     if (type !== 'ok' || level === undefined || changes !== this.#changes) {
-      if (type === 'failed' && level === 'none') census.count('refused for want of a right')
+      if (type === 'failed' && level === 'none') census.count('refused for lack of permission')
       return
     }
     const isAllowed = needs !== undefined && (level === 'both' || level === needs)
-    if (isAllowed) census.count('done with a right')
-    else report('right-ignored', `${this.#name} has permission "${level}" but was allowed ${describe(request)}`)
+    if (isAllowed) census.count('allowed by a permission')
+    else
+      report(
+        'right-ignored',
+        `${this.#name} has permission "${level}" but was allowed ${describe(request)}`,
+      )
   }
 
   #deed(): Deed {
@@ -190,7 +194,7 @@ export class RightHolder implements StreamReader {
       report('right-ignored', `${what}, which it may not read`)
     }
     if (!response.canceled) return
-    if (!response.created) census.count('watch ended with its right')
+    if (!response.created) census.count('watch ended by a revoked permission')
     this.#leave(stream)
   }
 

@@ -21,7 +21,7 @@ export function observeInside(census: Census): () => void {
   ReadIndex.prototype.expire = function (this: ReadIndex): void {
     const before = this.slowCount
     expire.call(this)
-    if (this.slowCount > before) census.count('read index asked again')
+    if (this.slowCount > before) census.count('read index retried')
   }
   CatchUpRound.prototype.end = function (this: CatchUpRound): readonly Watcher[] {
     const watchers = end.call(this)
@@ -38,7 +38,7 @@ export function observeInside(census: Census): () => void {
     }
   }
   Consensus.prototype.tick = function (this: Consensus, afterMs): void {
-    if (afterMs > REST_MS / 2) census.count('tick after a rest')
+    if (afterMs > REST_MS / 2) census.count('tick after an idle period')
     tick.call(this, afterMs)
   }
   return () => {

@@ -141,7 +141,7 @@ describe('the sim command', () => {
   ])('refuses %s %s with one sentence', (...args) => {
     const parsed = parseOptions(args)
     const message = parsed.ok ? '' : parsed.message
-    expect(message).toMatch(/^[^\n]+; --help says what there is$/)
+    expect(message).toMatch(/^[^\n]+; see --help$/)
   })
 
   test('parses the seed options, and uses defaults for the rest', () => {

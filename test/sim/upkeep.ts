@@ -52,7 +52,7 @@ export class Upkeep {
     const name = `revision ${hashRevision}, compacted at ${compactRevision}`
     const other = hashes.get(name)
     if (other === undefined) hashes.set(name, { hash, member: member.name })
-    else if (other.hash === hash) around.census.count('hash of a history found again')
+    else if (other.hash === hash) around.census.count('history hash compared')
     else {
       const sentence = `HashKV at ${name} is ${other.hash} on ${other.member} and ${hash} on ${member.name}`
       around.report('hash-kv-differs', sentence)

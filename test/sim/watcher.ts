@@ -341,7 +341,7 @@ export class SimWatcher implements StreamReader {
 
   #onProgressOfAll(seen: WatchResponse): void {
     this.#awaitsProgress = false
-    this.#commons.around.census.count('progress asked for and told')
+    this.#commons.around.census.count('progress request answered')
     for (const { record } of this.#open.values()) record?.responses.push(seen)
   }
 

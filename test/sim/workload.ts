@@ -154,7 +154,7 @@ export class SimClient {
     let last: Outcome = looked
     for (const member of withoutSpace) {
       last = await this.#ask({ type: 'alarm', disarms: member })
-      if (last.type === 'ok') census.count('alarm for want of space disarmed')
+      if (last.type === 'ok') census.count('NOSPACE alarm disarmed')
     }
     return last
   }
@@ -295,7 +295,7 @@ export class SimClient {
 
   #onNoSpace(): void {
     const { census, plan, report } = this.#commons.around
-    census.count('refused for want of space')
+    census.count('refused for lack of space')
     this.#hadNoSpace = true
     if (plan.quotaBytes === 0) report('no-space', 'there is no quota')
   }

@@ -221,7 +221,8 @@ export class World {
   #step(reject: (error: Error) => void): void {
     for (;;) {
       const step = pop(this.#agenda)
-      if (step === undefined) return reject(new Error('no steps are left, but the run has not finished'))
+      if (step === undefined)
+        return reject(new Error('no steps are left, but the run has not finished'))
       const { owner, atMs, run, isForgotten } = step
       if (isForgotten || owner.isDead) continue
       this.nowMs = Math.max(this.nowMs, atMs)

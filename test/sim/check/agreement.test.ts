@@ -1,7 +1,7 @@
 /**
- * The order of revisions, the search and the trial of all orders decide the same question, so they
- * have to give the same answer: on tiny histories all three, on longer ones the first two.
- * QUORATE_TEST_FACTOR multiplies the number of histories.
+ * The revision-order check, the search and brute force decide the same question, so they must
+ * agree: all three on tiny histories, and the first two on longer ones. QUORATE_TEST_FACTOR
+ * multiplies the number of histories.
  */
 
 import { expect, test } from 'vitest'
@@ -16,7 +16,7 @@ import { randomHistory } from './support/random-history.ts'
 import { TEST_FACTOR } from '../../support/test-factor.ts'
 import { TEST_SEED } from '../../support/test-seed.ts'
 
-/** Without what only one of them looks at. */
+/** Drops the parts of a history that only one of the checkers reads. */
 function callsOf({ operations }: History): History {
   return { ...EMPTY_HISTORY, operations: operations.filter((one) => !isSerializable(one.request)) }
 }
@@ -27,7 +27,7 @@ function byOrder(history: History): 'linearizable' | 'violated' | 'unknown' {
   return unknowns.length > 0 ? 'unknown' : 'linearizable'
 }
 
-test('on tiny histories all three agree', () => {
+test('all three checkers agree on tiny histories', () => {
   const counts = { linearizable: 0, violated: 0, unknown: 0 }
   for (let seed = TEST_SEED; seed < TEST_SEED + 1500 * TEST_FACTOR; seed++) {
     const history = callsOf(tiny(seed))
@@ -39,13 +39,13 @@ test('on tiny histories all three agree', () => {
     counts[order]++
     if (order !== 'unknown') expect(order, describe(seed, history)).toBe(expected)
   }
-  // A test of one answer only would prove nothing.
+  // The test proves nothing unless both verdicts occur.
   expect(counts.linearizable).toBeGreaterThan(200)
   expect(counts.violated).toBeGreaterThan(200)
   expect(counts.unknown).toBeLessThan(counts.violated)
 })
 
-test('on longer histories the order and the search agree', () => {
+test('the revision order and the search agree on longer histories', () => {
   const counts = { linearizable: 0, violated: 0, unknown: 0 }
   for (let seed = TEST_SEED; seed < TEST_SEED + 200 * TEST_FACTOR; seed++) {
     const random = new SeededRandom(seed)
@@ -61,7 +61,7 @@ test('on longer histories the order and the search agree', () => {
   expect(counts.violated).toBeGreaterThan(20)
 })
 
-test('of values alone the search says what all orders say, with cuts and without', () => {
+test('the value-only search agrees with brute force, with and without cuts', () => {
   const counts = { right: 0, wrong: 0, cut: 0, severalParts: 0 }
   for (let seed = TEST_SEED; seed < TEST_SEED + 1500 * TEST_FACTOR; seed++) {
     const history = callsOf(wrongAnswers(seed))
@@ -73,7 +73,7 @@ test('of values alone the search says what all orders say, with cuts and without
       const verdict = searchLinearization(history, { segmentSteps, ...order })
       if (verdict.segments > verdict.parts) counts.cut++
       if (verdict.parts > 1) counts.severalParts++
-      // Ranges over several parts are judged part by part, so more may seem right.
+      // A range over several components is checked per component, so more histories may pass.
       if (!isRight && verdict.type === 'linearizable' && hasWideRange(history)) continue
       expect(verdict.type, `${segmentSteps} ${describe(seed, history)}`).toBe(expected)
     }
@@ -84,7 +84,7 @@ test('of values alone the search says what all orders say, with cuts and without
   expect(counts.severalParts).toBeGreaterThan(200)
 })
 
-test('what no order of the values allows, no order of the revisions does', () => {
+test('a history that fails the value-only search also fails the revision-order check', () => {
   const counts = { linearizable: 0, violated: 0, unknown: 0 }
   for (let seed = TEST_SEED; seed < TEST_SEED + 200 * TEST_FACTOR; seed++) {
     const random = new SeededRandom(seed)

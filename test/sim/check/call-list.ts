@@ -1,8 +1,9 @@
 /**
- * Calls and returns in the order of their times, as a linked list from which calls can be taken out
- * and put back in the opposite order. What may be placed next is called before the first return.
+ * A linked list of calls and returns, sorted by time. Calls can be removed, and restored in reverse
+ * order. A call may be placed next if it precedes the first return.
  *
- * Entry 2i is the call of step i, 2i + 1 its return; a step that never returned has only the first.
+ * Entry 2i is the call of step i, and 2i + 1 its return. A step that never returned has only a
+ * call.
  */
 
 interface Times {
@@ -24,7 +25,7 @@ export class CallList {
     this.#link(sortedEntries(steps))
   }
 
-  /** Steps that were called before anything that is still in the list returned. */
+  /** Yields the steps that were called before the first remaining return. */
   *callable(): Generator<number> {
     for (let entry = this.#after[this.#head]!; entry !== this.#head; entry = this.#after[entry]!) {
       if (entry % 2 === 1) return
@@ -37,7 +38,7 @@ export class CallList {
     if (this.#hasReturn[i] === 1) this.#unlink(2 * i + 1)
   }
 
-  /** Only what was taken out last and is not back yet. */
+  /** Restores a step. It must be the most recently removed one. */
   putBack(i: number): void {
     if (this.#hasReturn[i] === 1) this.#relink(2 * i + 1)
     this.#relink(2 * i)
@@ -65,7 +66,7 @@ export class CallList {
   }
 }
 
-/** At the same time calls come before returns: those two calls are concurrent. */
+/** On a tie, calls sort before returns, so the two operations count as concurrent. */
 function sortedEntries(steps: readonly Times[]): number[] {
   const entries: number[] = []
   for (const [i, { returnedAt }] of steps.entries()) {

@@ -1,4 +1,4 @@
-/** All checks of a history. */
+/** Runs all checks on a history. */
 
 import { checkElections } from './election-checks.ts'
 import type { History } from './history.ts'
@@ -14,19 +14,19 @@ import { missingFromWriteLog } from './write-log.ts'
 
 export interface CheckOptions {
   readonly leases?: LeaseCheckOptions
-  /** In the end the cluster was whole: members have everything, and open watches were told it. */
+  /** The cluster converged at the end, so members and open watches must have everything. */
   readonly converged?: boolean
   /**
-   * Every revision has to be in the write log, which is a member's log or what a watch of everything
-   * was told: what neither shows is undecided. For runs on real processes, which have no other
-   * witness of a write that was acknowledged and that nobody reads.
+   * Requires every revision to be in the write log: a member's log or a watch of all keys. Any
+   * other revision is undecided. Runs on real processes need this, because they have no other
+   * witness of an acknowledged write that is never read.
    */
   readonly requireWriteLog?: boolean
 }
 
 export interface Verdict {
   readonly violations: readonly Violation[]
-  /** What could not be decided. No violations and no unknowns: the history is correct. */
+  /** Undecided questions. A history is correct if it has no violations and no unknowns. */
   readonly unknowns: readonly string[]
 }
 

@@ -1,4 +1,4 @@
-/** `npm run sim -- check FILE…`: judges histories that were saved as JSON lines. */
+/** `npm run sim -- check FILE…`: checks histories that were saved as JSON lines. */
 
 import { parseArgs } from 'node:util'
 import { readHistoryFile } from './history-file.ts'
@@ -6,14 +6,14 @@ import { judge, type Judgement, type JudgeOptions } from './judge.ts'
 import { report } from './report.ts'
 
 const USAGE = `usage: check [options] FILE…
-  --converged              in the end the cluster was whole
-  --require-write-log      what no watch of everything saw is undecided
+  --converged              the cluster converged at the end of the run
+  --require-write-log      treat revisions that no watch of all keys saw as undecided
   --clock-rate-error X     how much a member's clock may be off (0.01)
-  --late-ms MS             how long after its end a lease may still be there
-  --healthy-from MS        since when nothing disturbed the cluster
-  --no-search              the order of revisions alone
-  --max-visited N          configurations the search may enter
-Options that the file names hold where none is given.
+  --late-ms MS             how long a lease may outlive its TTL
+  --healthy-from MS        the time from which there were no faults
+  --no-search              check only the revision order
+  --max-visited N          the most configurations that the search may visit
+Options that are not given default to those saved in the file.
 Exit code: 0 correct, 1 violated, 2 undecided, 64 wrong usage.`
 
 const EXIT = { correct: 0, violated: 1, unknown: 2 } as const

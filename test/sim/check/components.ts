@@ -1,8 +1,7 @@
 /**
- * Parts of a history that have nothing to do with each other, so that each can be searched by
- * itself: keys and leases are joined by every call that writes several of them or decides one by
- * another. A range is a read of each part that it reaches: that its parts were read at one moment
- * is then not judged.
+ * Splits a history into independent components that can be searched separately. A call joins keys
+ * and leases if it writes several of them, or if one decides what happens to another. A range
+ * counts as one read per component, so its atomicity across components is not checked.
  */
 
 import { within, type Interval, type KeyValue, type RangeRequest } from './history.ts'
@@ -10,7 +9,7 @@ import type { StoreRequest } from './kv-model.ts'
 import type { SearchStep } from './search-steps.ts'
 import { kvsOf, leavesOf } from './steps.ts'
 
-/** The smallest first. */
+/** Returns the smallest component first. */
 export function componentsOf(steps: readonly SearchStep[]): SearchStep[][] {
   const partition = new Partition(steps)
   const byRoot = new Map<string, SearchStep[]>()
@@ -29,7 +28,7 @@ export function componentsOf(steps: readonly SearchStep[]): SearchStep[][] {
 
 class Partition {
   readonly #parent = new Map<string, string>()
-  /** Every key that is named or shown, in order. */
+  /** Every key in a request or response, sorted. */
   readonly #keys: readonly string[]
   readonly #keysOfInterval = new Map<string, readonly string[]>()
 
@@ -43,7 +42,7 @@ class Partition {
     return this.#find(first ?? 'nothing')
   }
 
-  /** The step as each part sees it. */
+  /** Yields the step as each component sees it. */
   *partsOf(step: SearchStep, request: RangeRequest): Generator<[string, SearchStep]> {
     const roots = new Set(this.#keysIn(request).map((key) => this.#find(keyNode(key))))
     const [only] = roots

@@ -1,6 +1,6 @@
 /**
- * Correct histories are not found fault with, whatever happens in them. QUORATE_TEST_FACTOR
- * multiplies their number: with 20, six hundred of each kind.
+ * The checkers must accept correct histories, whatever happens in them. QUORATE_TEST_FACTOR
+ * multiplies their number: 20 gives 600 of each kind.
  */
 
 import { describe, expect, test } from 'vitest'
@@ -19,17 +19,17 @@ const OPTIONS = { converged: true, leases: { lateMs: 20 } }
 type Shape = Omit<RandomHistoryOptions, 'seed'>
 
 const SHAPES: Readonly<Record<string, Shape>> = {
-  'with a watch of everything': { compactions: true, unknown: 0.1 },
-  'as real processes are seen': { unknown: 0.1, observers: 3 },
+  'with a watch of all keys': { compactions: true, unknown: 0.1 },
+  'as recorded from real processes': { unknown: 0.1, observers: 3 },
   'with logs': { compactions: true, logs: true, unknown: 0.1, watches: 6 },
-  'about single keys': { simple: true, unknown: 0.1, clients: 8 },
+  'of single-key operations': { simple: true, unknown: 0.1, clients: 8 },
   'with leases': { leases: true, unknown: 0.1, operations: 90 },
   'with leases, compactions and logs': { leases: true, compactions: true, logs: true },
-  'without space now and then': { space: true, leases: true, unknown: 0.1, logs: true },
+  'with a quota that is sometimes full': { space: true, leases: true, unknown: 0.1, logs: true },
   crowded: { clients: 20, keys: 2, unknown: 0.15 },
 }
 
-describe('neither check nor search finds fault with histories', () => {
+describe('the checks and the search accept correct histories', () => {
   test.each(Object.entries(SHAPES))('%s', (_, shape) => {
     for (let seed = TEST_SEED; seed < TEST_SEED + HISTORIES; seed++) {
       const history = randomHistory({ ...shape, seed })
@@ -45,7 +45,7 @@ describe('neither check nor search finds fault with histories', () => {
 test.each([
   ['locks', { locks: true, leases: true }],
   ['elections', { locks: true, elections: true }],
-])('with %s no fault is found either, though the search may give up', (_, shape) => {
+])('histories with %s are accepted too, though the search may give up', (_, shape) => {
   let undecided = 0
   for (let seed = TEST_SEED; seed < TEST_SEED + HISTORIES; seed++) {
     const history = randomHistory({ seed, ...shape, operations: 90, logs: true })
@@ -58,7 +58,7 @@ test.each([
   expect(undecided).toBeLessThan(HISTORIES / 4)
 })
 
-test('where little is known the check says so instead of guessing', () => {
+test('the check reports unknowns instead of guessing when it has too little evidence', () => {
   let undecided = 0
   for (let seed = TEST_SEED; seed < TEST_SEED + HISTORIES; seed++) {
     const history = randomHistory({ seed, blind: true, unknown: 0.2, leases: true })
@@ -70,7 +70,7 @@ test('where little is known the check says so instead of guessing', () => {
   expect(undecided).toBeLessThan(HISTORIES)
 })
 
-test('the histories have what can go wrong in them', () => {
+test('the generated histories contain the hard cases', () => {
   const counts = new Map<string, number>()
   for (let seed = 1; seed <= 60; seed++) {
     const shape = {
@@ -91,7 +91,7 @@ test('the histories have what can go wrong in them', () => {
   expect(wanted.filter((name) => (counts.get(name) ?? 0) < 3)).toEqual(['lease-exists'])
 })
 
-test('a history that went through lines is the same', () => {
+test('a history survives a round trip through JSON lines', () => {
   for (let seed = 1; seed <= 20; seed++) {
     const elections = seed % 3 === 0
     const shape = { leases: true, locks: true, elections, compactions: true, logs: seed % 2 === 0 }

@@ -1,4 +1,4 @@
-/** Whether two answers are equal, field by field, and where they are not. */
+/** Compares two responses field by field, and describes the difference. */
 
 import type { KeyValue, KvEvent, Result } from './history.ts'
 
@@ -14,9 +14,9 @@ export function sameKv(a: KeyValue, b: KeyValue): boolean {
   )
 }
 
-/** What differs, in a few words; undefined when nothing does. */
+/** Describes the difference in a few words, or returns undefined if there is none. */
 export function difference(actual: Result, expected: Result): string | undefined {
-  if (actual.type !== expected.type) return `a ${actual.type} answered instead of ${expected.type}`
+  if (actual.type !== expected.type) return `a ${actual.type} response instead of ${expected.type}`
   if (actual.type === 'put' && expected.type === 'put') {
     return optionalDifference('prev_kv', actual.prevKv, expected.prevKv)
   }
@@ -34,7 +34,7 @@ export function difference(actual: Result, expected: Result): string | undefined
   if (actual.type === 'txn' && expected.type === 'txn') {
     const { succeeded, responses } = expected
     if (actual.succeeded !== succeeded) return `succeeded is ${!succeeded} instead of ${succeeded}`
-    if (actual.responses.length !== responses.length) return 'another number of responses'
+    if (actual.responses.length !== responses.length) return 'a different number of responses'
     for (const [i, response] of responses.entries()) {
       const inner = difference(actual.responses[i]!, response)
       if (inner !== undefined) return `in response ${i}: ${inner}`
@@ -43,7 +43,7 @@ export function difference(actual: Result, expected: Result): string | undefined
   return undefined
 }
 
-/** Whether two answers are equal but for their revisions; TTLs, but for whether there is one. */
+/** Compares two responses, ignoring revisions. TTLs only have to agree on whether there is one. */
 export function sameValues(actual: Result, expected: Result): boolean {
   if (actual.type === 'put' && expected.type === 'put') {
     return sameValue(actual.prevKv, expected.prevKv)
@@ -113,7 +113,7 @@ export function kvText(kv: KeyValue | undefined): string {
   return `${key}=${JSON.stringify(value)}@${modRevision} (created ${createRevision}, version ${version}${attached})`
 }
 
-/** The change alone, without what was there before. */
+/** Describes the change without its previous value. */
 export function eventText({ type, kv }: KvEvent): string {
   return type === 'put' ? `put ${kvText(kv)}` : `delete ${kv.key}@${kv.modRevision}`
 }

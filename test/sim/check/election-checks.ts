@@ -1,8 +1,8 @@
 /**
- * Who leads an election: the candidate with the oldest key. What Leader and Observe say is held
- * against the keys that were there at the revision that they name; an observation misses no leader
- * and no value of one (but what was compacted before it was told), and never goes back, nor does
- * the next one of the same client. That a campaign was won, lock-checks.ts judges.
+ * Checks elections, whose leader is the candidate with the oldest key. Responses of Leader and
+ * Observe must match the keys at the revision that they name. An observer misses no leader and no
+ * proclaimed value, unless it was compacted first. It never goes back, even across one client's
+ * calls. lock-checks.ts checks that a campaign was really won.
  */
 
 import { kvText, sameKv } from './differences.ts'
@@ -11,7 +11,7 @@ import type { RevisionOrder } from './revision-order.ts'
 import { contendersOf, describeOperation } from './steps.ts'
 import type { Violation, ViolationKind } from './violation.ts'
 
-/** From this revision on, until the next one. */
+/** The leader from this revision until the next reign. */
 interface Reign {
   readonly revision: number
   readonly kv: KeyValue | undefined
@@ -51,11 +51,11 @@ class ElectionCheck {
     if (outcome.type !== 'failed') return []
     const isTrueAt = this.#truthOf(operation)
     if (isTrueAt === undefined || this.#mayBe(operation, isTrueAt)) return []
-    const sentence = `${describeOperation(operation)} was refused (${outcome.error}), which was never so`
+    const sentence = `${describeOperation(operation)} was refused (${outcome.error}), but that error was never true`
     return [{ kind: 'election-wrong-error', sentence, operations: [id] }]
   }
 
-  /** At which revisions an error is right; undefined when it is not about elections. */
+  /** Returns a test for the revisions at which the error is correct, if it is an election error. */
   #truthOf({ request, outcome }: Operation): ((revision: number) => boolean) | undefined {
     if (outcome.type !== 'failed') return undefined
     if (request.type === 'leader' && outcome.error === 'no-leader') {
@@ -69,7 +69,7 @@ class ElectionCheck {
     return undefined
   }
 
-  /** Whether it is so at one of the revisions that the call can have met. */
+  /** Returns whether the condition holds at any revision that the call could have seen. */
   #mayBe(operation: Operation, isTrueAt: (revision: number) => boolean): boolean {
     const { model, madeBy, highestSeen, unknowns } = this.#order
     const from = Math.max(1, highestSeen.before(operation.calledAt))
@@ -79,7 +79,7 @@ class ElectionCheck {
       if (revision > from && isLater) return false
       if (isTrueAt(revision)) return true
     }
-    // Where the order is not known to its end, it may be so there.
+    // The condition may hold in the unknown rest of the order.
     return unknowns.length > 0
   }
 
@@ -91,7 +91,7 @@ class ElectionCheck {
       problems.push(...this.#leaderProblem(name, revision, kv, { what, operations: [] }))
       const missed = last === undefined ? undefined : this.#missed(name, last, revision, at)
       if (missed !== undefined) {
-        const sentence = `${what} was not told of ${kvText(missed.kv)}, which led ${name} from revision ${missed.revision} on, between ${last} and ${revision}`
+        const sentence = `${what} was not notified of ${kvText(missed.kv)}, which led ${name} from revision ${missed.revision} on, between ${last} and ${revision}`
         problems.push(found('election-missed-leader', sentence, [], missed.revision))
       }
       last = revision
@@ -100,7 +100,7 @@ class ElectionCheck {
   }
 
   #missed(name: string, after: number, before: number, at: number): Reign | undefined {
-    // Where anything that was not heard may be compacted, it goes on with the present.
+    // If the missed revisions may be compacted, the observer may skip to the present.
     if (this.#order.compactions.possibleAt(at) > after) return undefined
     return this.#reignsOf(name).find(
       ({ revision, kv }) => kv !== undefined && revision > after && revision < before,
@@ -120,14 +120,14 @@ class ElectionCheck {
     return [found('election-wrong-leader', sentence, operations, revision)]
   }
 
-  /** Each call of Observe begins with what is so by then, and goes on from there. */
+  /** Each Observe call starts from the current state and only moves forward. */
   #wentBack(): Violation[] {
     const { highestSeen } = this.#order
     return this.#history.observations.flatMap(({ id, client, calledAt, told }): Violation[] => {
       let before = highestSeen.before(calledAt)
       for (const { revision } of told) {
         if (revision < before) {
-          const sentence = `observation ${id} of ${client} was told of revision ${revision} after ${before}`
+          const sentence = `observation ${id} of ${client} received revision ${revision} after ${before}`
           return [found('election-went-back', sentence, [], revision)]
         }
         before = revision + 1

@@ -1,9 +1,9 @@
 /**
- * What is known of revisions that no answered call explains: from members' logs, from watches, and
- * from the kvs that reads and final states show.
+ * Collects evidence about revisions that no acknowledged call explains: from members' logs, from
+ * watches, and from the kvs in reads and final states.
  *
- * Why only those: where an answer says what was written, the answer is the better witness, and the
- * others are judged by it.
+ * Other revisions need none. A response that says what was written is the better witness, and the
+ * other sources are checked against it.
  */
 
 import {
@@ -21,14 +21,14 @@ import { isOfEverything, toldRevisions } from './write-log.ts'
 export type Evidence =
   /** All changes of the revision, in order. */
   | { readonly type: 'full'; readonly events: readonly KvEvent[] }
-  /** Some of them; perhaps none. */
+  /** Some of the changes, possibly none. */
   | { readonly type: 'partial'; readonly events: readonly KvEvent[] }
 
 const NONE: Evidence = { type: 'partial', events: [] }
 
 export class EvidenceOfGaps {
   readonly #isGap: (revision: number) => boolean
-  /** How often each list of events was told. */
+  /** How often each list of events was reported. */
   readonly #full = new Map<number, Map<string, { events: readonly KvEvent[]; votes: number }>>()
   readonly #partial = new Map<number, Map<string, KvEvent>>()
 
@@ -89,7 +89,7 @@ export class EvidenceOfGaps {
   }
 }
 
-/** Whether its answer may have kvs without their values. */
+/** Returns whether the response may contain kvs without their values. */
 function hidesValues(request: Request): boolean {
   if (request.type === 'range') return request.keysOnly === true
   return request.type === 'txn' && [...request.success, ...request.failure].some(hidesValues)

@@ -1,7 +1,7 @@
 /**
- * A short name of a state, kept up to date as calls are applied and taken back: two sums of hashes
- * of its pairs and leases, so the order in which it came about does not matter. Equal states have
- * equal names; two different ones out of a million share one with probability 10⁻⁷.
+ * A fingerprint of a state, updated as calls are applied and undone. It is two sums of hashes over
+ * the pairs and leases, so it does not depend on the order of the calls. Equal states have equal
+ * fingerprints. Among a million states, the probability of a collision is 10⁻⁷.
  */
 
 import type { KeyValue } from './history.ts'
@@ -71,7 +71,7 @@ export class Fingerprint {
   }
 }
 
-/** FNV-1a, and a finish that spreads every bit, as sums need it. */
+/** FNV-1a with a finalizer that spreads every bit, which the sums need. */
 function hash(text: string, seed: number): number {
   let h = seed
   for (let i = 0; i < text.length; i++) h = Math.imul(h ^ text.charCodeAt(i), 0x01000193)

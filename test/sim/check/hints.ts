@@ -1,6 +1,6 @@
 /**
- * Where in an order a step probably is, for a search that has to begin somewhere: by the revision it
- * was answered with, or the one it seems to have made. A wrong hint costs time and nothing else.
+ * Guesses each step's position for the search, from the revision in its response or the one that it
+ * seems to have made. A wrong hint only costs time.
  */
 
 import type { KvEvent } from './history.ts'
@@ -8,7 +8,7 @@ import type { RevisionOrder } from './revision-order.ts'
 import type { SearchStep } from './search-steps.ts'
 import { isOk, leavesOf, wrote, type Step } from './steps.ts'
 
-/** Without one nothing is known of those that were not answered. */
+/** Without an order, there are no hints for calls with unknown outcome. */
 export type HintedOrder = Pick<RevisionOrder, 'madeBy' | 'log'>
 
 export class Hints {
@@ -22,7 +22,7 @@ export class Hints {
     }
   }
 
-  /** Infinity: not at all. What failed changes nothing, so it comes as soon as it can. */
+  /** Infinity means never. A failed call changes nothing, so it comes as early as possible. */
   of(step: SearchStep): number {
     if (step.outcome.type === 'failed') return -1
     if (isOk(step) && wrote(step) === true) return 2 * step.outcome.revision
@@ -31,7 +31,7 @@ export class Hints {
     return isOk(step) ? 2 * step.outcome.revision + 1 : Infinity
   }
 
-  /** Of several that the call may have been, the one with the changes that were made. */
+  /** Among a call's alternatives, selects the one that matches the revision's changes. */
   #isMadeBy({ oneOf, request }: SearchStep, revision: number): boolean {
     if (oneOf === undefined) return true
     const changes = this.#log[revision] ?? []
@@ -49,7 +49,7 @@ function countOfPuts(changes: readonly KvEvent[]): number {
   return changes.filter(({ type }) => type === 'put').length
 }
 
-/** A call may be several steps. */
+/** One call may become several steps. */
 function nameOf({ id, what }: Step): string {
   return `${id} ${what}`
 }

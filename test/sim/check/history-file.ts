@@ -1,4 +1,4 @@
-/** Files of history lines: written as things happen, read when all is over or has crashed. */
+/** History files. They are written as events happen, and read after the run ends or crashes. */
 
 import { createReadStream } from 'node:fs'
 import { createInterface } from 'node:readline'
@@ -8,13 +8,13 @@ import type { JudgeOptions } from './judge.ts'
 
 export interface HistoryFile {
   readonly history: History
-  /** What the recorder knew of how to judge it. */
+  /** The check options that the recorder saved. */
   readonly options: JudgeOptions
-  /** 1, when the last line was cut off while it was written. */
+  /** 1 if the last line was only partly written. */
   readonly tornLines: number
 }
 
-/** Throws on a line that is none, but for the last one, which may be torn. */
+/** Throws on an invalid line, except for the last one, which may be torn. */
 export async function readHistoryFile(path: string): Promise<HistoryFile> {
   const reader = new HistoryReader()
   let held: string | undefined

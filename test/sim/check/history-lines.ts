@@ -1,7 +1,7 @@
 /**
- * A history as JSON lines, so that a run can be judged again. Every line stands for itself, and a
- * watch is spread over several, so that a recorder writes as things happen and what a crashed run
- * has left can be read:
+ * Stores a history as JSON lines, so that a run can be checked again. Each line is self-contained
+ * and a watch spans several, so a recorder can write as events happen, and the file of a crashed
+ * run is still readable:
  *
  *     {"line":"operation","op":{"id":7,"client":"c1","member":"m2","from":12.5,"to":14,
  *       "q":{"t":"put","k":"a","v":"x","l":"42"},"o":{"t":"ok","r":9,"a":{"t":"put"}}}}
@@ -10,10 +10,10 @@
  *     {"line":"observation","observation":{"id":1,…}}  {"line":"leader","observation":1,"told":{…}}
  *     {"line":"options","options":{"converged":true,"leases":{"clockRateError":0.01}}}
  *
- * The fields are those of `history.ts`, shortened as SHORT below says. JSON has no 64-bit numbers,
- * so a lease id is decimal text, and becomes a bigint again because of its field's name; keys and
- * values are latin1 text, which JSON keeps byte for byte. An operation is written once, when its
- * outcome is known; one that is still open when the run ends is written as unknown.
+ * The fields are those of `history.ts`, abbreviated by SHORT below. JSON has no 64-bit numbers, so
+ * lease IDs are decimal strings, which the reader recognizes by field name. Keys and values are
+ * latin1 text, which JSON preserves byte for byte. An operation is written once, when its outcome
+ * is known. One that is still open at the end of the run is written as unknown.
  */
 
 import type {
@@ -39,7 +39,7 @@ export type HistoryLine =
   | { readonly line: 'leader'; readonly observation: number; readonly told: ToldLeader }
   | { readonly line: 'final'; readonly final: FinalState }
   | { readonly line: 'log'; readonly member: string; readonly changes: RevisionChanges }
-  /** How the run wants to be judged; the last one holds. */
+  /** The options for checking the run. The last such line wins. */
   | { readonly line: 'options'; readonly options: JudgeOptions }
 
 const SHORT: Readonly<Record<string, string>> = {
@@ -62,12 +62,12 @@ const SHORT: Readonly<Record<string, string>> = {
 }
 const LONG = new Map(Object.entries(SHORT).map(([long, short]) => [short, long]))
 
-/** One line, without its newline. */
+/** Encodes one line, without the newline. */
 export function encodeLine(line: HistoryLine): string {
   return JSON.stringify(shortened(line))
 }
 
-/** Throws on what is no line. */
+/** Throws if the text is not a valid line. */
 export function decodeLine(text: string): HistoryLine {
   return lengthened(JSON.parse(text)) as HistoryLine
 }
@@ -115,7 +115,7 @@ export function* linesOf(history: History): Generator<string> {
 
 type Growing<T> = { -readonly [Field in keyof T]: T[Field] }
 
-/** Puts a history together from lines, in whatever order the recorders wrote them. */
+/** Assembles a history from lines, in whatever order the recorders wrote them. */
 export class HistoryReader {
   readonly #operations: Operation[] = []
   readonly #watches = new Map<number, Growing<Watch> & { responses: WatchResponse[] }>()

@@ -1,14 +1,14 @@
 /**
- * What was seen of a cluster, from outside, in one run: the calls of its clients with their times
- * and outcomes, what watches were told, and what the members had in the end. The simulator and the
- * runs on real processes record the same form; the checkers in this folder judge it.
+ * A history is the outside view of a cluster during one run: client calls with their times and
+ * outcomes, watch responses, and the members' final states. The simulator and the runs on real
+ * processes record the same format, and the checkers in this folder read it.
  *
- * Times are milliseconds of one clock that all recorders share: the simulator's virtual time, or
- * the monotonic clock of the one machine that drives all clients. Keys and values are latin1 text,
- * one character per byte. A field that has its default (no range end, no lease, false, 0) is left
- * out.
+ * Times are in milliseconds on a clock that all recorders share: the simulator's virtual time, or
+ * the monotonic clock of the machine that drives the clients. Keys and values are latin1 text, one
+ * character per byte. Fields with default values (no range end, no lease, false, 0) are omitted.
  *
- * A history begins with an empty store, at revision 1, and has every call that may have changed it.
+ * A history starts with an empty store at revision 1, and contains every call that may have changed
+ * it.
  */
 
 export interface History {
@@ -33,21 +33,21 @@ export interface Operation {
   readonly client: string
   readonly member: string
   readonly calledAt: number
-  /** When the answer came, or when the client gave up. */
+  /** When the response arrived or the client gave up. */
   readonly returnedAt: number
   readonly request: Request
   readonly outcome: Outcome
 }
 
 export type Outcome =
-  /** `revision` is the header's. */
+  /** `revision` comes from the response header. */
   | { readonly type: 'ok'; readonly revision: number; readonly result: Result }
   /** Certainly not applied. */
   | { readonly type: 'failed'; readonly error: Failure }
   /** It may take effect at any time after the call, or never. */
   | { readonly type: 'unknown'; readonly error?: string }
 
-/** All but 'refused' say something about the state; 'refused' only that nothing was done. */
+/** 'refused' only says that nothing was done. The others say something about the state. */
 export type Failure =
   | 'compacted'
   | 'future-revision'
@@ -55,7 +55,7 @@ export type Failure =
   | 'lease-exists'
   | 'key-not-found'
   | 'no-space'
-  /** Of an election. */
+  /** Election errors. */
   | 'no-leader'
   | 'not-leader'
   | 'refused'
@@ -76,23 +76,23 @@ export interface KeyValue {
 
 export type Request =
   | TxnOperation
-  /** `physical`: answered when what is compacted is gone. */
+  /** With `physical`, the response waits until the compacted history is deleted. */
   | { readonly type: 'compact'; readonly revision: number; readonly physical?: boolean }
-  /** TTLs are seconds. Lease 0n lets the server choose. */
+  /** TTLs are in seconds. Lease 0n lets the server choose the ID. */
   | { readonly type: 'lease-grant'; readonly lease: bigint; readonly ttl: number }
   | { readonly type: 'lease-revoke'; readonly lease: bigint }
   | { readonly type: 'lease-keep-alive'; readonly lease: bigint }
   | { readonly type: 'lease-time-to-live'; readonly lease: bigint }
-  /** With a value: a candidate's campaign in an election, which ends as a lock does. */
+  /** With a value, this is a campaign in an election, which completes like a lock. */
   | {
       readonly type: 'lock'
       readonly name: string
       readonly lease: bigint
       readonly value?: string
     }
-  /** Or a leader that resigns: then with the revision that created its key. */
+  /** With `revision`, the key's create revision, this is a leader's resignation. */
   | { readonly type: 'unlock'; readonly key: string; readonly revision?: number }
-  /** A candidate's new value, as long as its key is the one that was created at the revision. */
+  /** Sets a candidate's value, if its key still has this create revision. */
   | {
       readonly type: 'proclaim'
       readonly key: string
@@ -100,9 +100,9 @@ export type Request =
       readonly value: string
       readonly lease: bigint
     }
-  /** Who leads an election. */
+  /** Asks for an election's leader. */
   | { readonly type: 'leader'; readonly name: string }
-  /** Which members have run out of space; or that one of them has not, any more. */
+  /** Lists the members with a NOSPACE alarm, or disarms the alarm of one. */
   | { readonly type: 'alarm'; readonly disarms?: string }
 
 export type TxnOperation = PutRequest | RangeRequest | DeleteRequest | TxnRequest
@@ -155,19 +155,19 @@ export type Compare = Interval & {
 export type Result =
   | TxnOperationResult
   | { readonly type: 'compact' }
-  /** Of a lease that the server chose. */
+  /** Includes the lease ID if the server chose it. */
   | { readonly type: 'lease-grant'; readonly ttl: number; readonly lease?: bigint }
   | { readonly type: 'lease-revoke' }
-  /** 0: there is no such lease. */
+  /** A TTL of 0 means that the lease does not exist. */
   | { readonly type: 'lease-keep-alive'; readonly ttl: number }
-  /** -1: there is no such lease. */
+  /** A TTL of -1 means that the lease does not exist. */
   | { readonly type: 'lease-time-to-live'; readonly ttl: number }
-  /** The key that stands for the ownership; of a campaign, with the revision that created it. */
+  /** The ownership key. A campaign also returns the key's create revision. */
   | { readonly type: 'lock'; readonly key: string; readonly createRevision?: number }
   | { readonly type: 'unlock' }
   | { readonly type: 'proclaim' }
   | { readonly type: 'leader'; readonly kv: KeyValue }
-  /** The members; of a disarming, those that had an alarm until then. */
+  /** The members with an alarm. After a disarm, those that had one until then. */
   | { readonly type: 'alarm'; readonly withoutSpace: readonly string[] }
 
 export type TxnOperationResult =
@@ -189,7 +189,7 @@ export interface TxnResult {
   readonly responses: readonly TxnOperationResult[]
 }
 
-/** A change of one key. A delete's kv has its key and modRevision, the rest empty. */
+/** A change to one key. A delete's kv has only its key and modRevision. */
 export interface KvEvent {
   readonly type: 'put' | 'delete'
   readonly kv: KeyValue
@@ -204,7 +204,7 @@ export interface Watch {
   readonly calledAt: number
   readonly request: WatchRequest
   readonly responses: readonly WatchResponse[]
-  /** Absent: it was open to the end of the run. */
+  /** Absent if the watch stayed open until the end of the run. */
   readonly end?: WatchEnd
 }
 
@@ -214,7 +214,7 @@ export interface WatchEnd {
 }
 
 export interface WatchRequest extends Interval {
-  /** Absent: from the next revision on. */
+  /** If absent, the watch starts at the next revision. */
   readonly startRevision?: number
   readonly prevKv?: boolean
   readonly noPut?: boolean
@@ -224,16 +224,16 @@ export interface WatchRequest extends Interval {
 
 export interface WatchResponse {
   readonly at: number
-  /** The header's. */
+  /** The revision in the response header. */
   readonly revision: number
   readonly type: 'created' | 'events' | 'progress' | 'canceled'
   readonly events?: readonly KvEvent[]
-  /** More of the same events follow. */
+  /** More fragments of this response follow. */
   readonly fragment?: boolean
   readonly compactRevision?: number
 }
 
-/** One call of Observe: who leads an election, from then on. */
+/** One Observe call, which streams an election's leaders. */
 export interface Observation {
   readonly id: number
   readonly client: string
@@ -245,12 +245,12 @@ export interface Observation {
 
 export interface ToldLeader {
   readonly at: number
-  /** The header's. */
+  /** The revision in the response header. */
   readonly revision: number
   readonly kv: KeyValue
 }
 
-/** What a member answers when a run has ended. */
+/** The state that a member reports at the end of a run. */
 export interface FinalState {
   readonly member: string
   readonly at: number
@@ -267,7 +267,7 @@ export interface HashKv {
   readonly hash: number
 }
 
-/** The changes of each revision, in order, as a member keeps them. May begin late and end early. */
+/** Each revision's changes, in order, as a member stores them. May start late and end early. */
 export interface MemberLog {
   readonly member: string
   readonly changes: readonly RevisionChanges[]
@@ -278,7 +278,7 @@ export interface RevisionChanges {
   readonly events: readonly KvEvent[]
 }
 
-/** Every range in it may be answered by a member alone, so it need not be recent. */
+/** Returns whether all its ranges are serializable, so that the response may be stale. */
 export function isSerializable(request: Request): boolean {
   if (request.type === 'range') return request.serializable === true
   if (request.type !== 'txn') return false
@@ -291,7 +291,7 @@ export function within({ key: start, rangeEnd }: Interval, key: string): boolean
   return key >= start && (rangeEnd === '\0' || key < rangeEnd)
 }
 
-/** Whether no key is outside. */
+/** Returns whether the interval covers all keys. */
 export function isEverything({ key, rangeEnd }: Interval): boolean {
   return rangeEnd === '\0' && (key === '' || key === '\0')
 }

@@ -1,8 +1,8 @@
 /**
- * The search against the logs that Jepsen recorded of an early etcd, with the verdicts that
- * porcupine's tests expect of them. The logs are not ours to hand on, so they are read from the
- * folder QUORATE_TEST_JEPSEN_LOGS (`test_data/jepsen` of the Go module
- * github.com/anishathalye/porcupine); without it the test is skipped.
+ * Runs the search on Jepsen's logs of an early etcd, and expects the verdicts from porcupine's
+ * tests. We cannot redistribute the logs, so they are read from the folder in
+ * QUORATE_TEST_JEPSEN_LOGS (`test_data/jepsen` in the Go module github.com/anishathalye/porcupine).
+ * The test is skipped without it.
  */
 
 import { existsSync, readFileSync } from 'node:fs'
@@ -16,11 +16,11 @@ const LOGS = Array.from({ length: 103 }, (_, i) => i).filter((i) => i !== 95)
 const LINEARIZABLE = new Set([
   2, 5, 7, 18, 25, 31, 38, 45, 48, 49, 51, 53, 56, 67, 75, 76, 80, 87, 92, 98, 100, 101, 102,
 ])
-/** No order is told, so the revisions, which these logs do not have, are no hint either. */
+/** These logs have no revisions, so the search gets no hints. */
 const NO_ORDER = { madeBy: new Map(), log: [] }
 
-describe.skipIf(FOLDER === undefined)('of 102 logs of Jepsen', () => {
-  test.each(LOGS)('log %i has the verdict that porcupine gives it', (number) => {
+describe.skipIf(FOLDER === undefined)('Jepsen’s 102 etcd logs', () => {
+  test.each(LOGS)('log %i gets the same verdict as from porcupine', (number) => {
     const file = path.join(FOLDER!, `etcd_${String(number).padStart(3, '0')}.log`)
     expect(existsSync(file), file).toBe(true)
     const history = jepsenHistory(readFileSync(file, 'utf8'))
@@ -34,7 +34,7 @@ describe.skipIf(FOLDER === undefined)('of 102 logs of Jepsen', () => {
   })
 })
 
-test('a log of Jepsen becomes calls with their times', () => {
+test('a Jepsen log is parsed into calls with their times', () => {
   const log = [
     'INFO  jepsen.util - 0\t:invoke\t:read\tnil',
     'INFO  jepsen.util - 1\t:invoke\t:write\t4',

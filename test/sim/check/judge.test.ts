@@ -12,7 +12,7 @@ import { randomHistory } from './support/random-history.ts'
 
 const SHAPE = { seed: 5, unknown: 0.1, leases: true, observers: 3 }
 
-test('a correct history is correct, and what was in it is counted', () => {
+test('a correct history passes, and its content is counted', () => {
   const history = randomHistory(SHAPE)
   const { type, counts, violations, unknowns, search } = judge(history, { converged: true })
   expect([type, violations, unknowns, search?.type]).toEqual(['correct', [], [], 'linearizable'])
@@ -26,7 +26,7 @@ test('a search that gives up leaves the history undecided, never correct', () =>
   expect(judge(randomHistory(SHAPE), { search: 'none' }).search).toBeUndefined()
 })
 
-test('a stale read is a violation, by the check and by the search', () => {
+test('the check and the search both report a stale read', () => {
   const draft = draftOf(randomHistory({ seed: 1, unknown: 0.05 }), new SeededRandom(1))
   const { type, violations } = judge(
     VALUE_MUTATIONS['a value that was overwritten before']!.mutate(draft)!,
@@ -36,7 +36,7 @@ test('a stale read is a violation, by the check and by the search', () => {
   expect(kinds).toEqual(expect.arrayContaining(['real-time-order', 'not-linearizable']))
 })
 
-test('a saved history says how it wants to be judged, and a torn last line is no harm', async () => {
+test('a saved history keeps its check options, and tolerates a torn last line', async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'history-'))
   try {
     const file = path.join(folder, 'history.jsonl')

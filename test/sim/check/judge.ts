@@ -1,7 +1,7 @@
 /**
- * All that can be said of a history: every check, the search, and what was in it. A run is proven
- * right only by a verdict without violations and without unknowns: what could not be decided is
- * told and counted, never passed over.
+ * The full verdict on a history: every check, the search, and statistics. A run counts as correct
+ * only without violations and without unknowns. Undecided questions are always reported and
+ * counted.
  */
 
 import { checkHistory, type CheckOptions } from './check-history.ts'
@@ -11,16 +11,16 @@ import { searchLinearization, type SearchOptions, type SearchVerdict } from './s
 import type { Violation } from './violation.ts'
 
 export interface JudgeOptions extends CheckOptions {
-  /** 'none' leaves the search out. */
+  /** 'none' skips the search. */
   readonly search?: 'none' | Omit<SearchOptions, 'converged' | 'order'>
 }
 
 export interface Judgement {
   readonly type: 'correct' | 'violated' | 'unknown'
   readonly violations: readonly Violation[]
-  /** A sentence for each thing that could not be decided. */
+  /** One sentence for each undecided question. */
   readonly unknowns: readonly string[]
-  /** Absent: not searched. */
+  /** Absent if the search was skipped. */
   readonly search?: SearchVerdict
   readonly counts: HistoryCounts
 }

@@ -42,8 +42,8 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ type: as('compact'), revision: arbitraryCompaction }) },
 )
 
-describe('against the model of the server’s tests', () => {
-  test('every answer is the same, tried first or not, and can be taken back', () => {
+describe('the checker’s model, compared with the model of the server tests', () => {
+  test('gives the same responses, with or without a prior attempt, and can undo every call', () => {
     fc.assert(
       fc.property(fc.array(operation, { minLength: 5, maxLength: 50 }), (operations) => {
         const reference = new Model(LEASES)
@@ -73,7 +73,7 @@ function runBoth(reference: Model, model: KvModel, symbolic: Operation): void {
     expect(actual).toEqual({ ok: false, error: NAMES[expected.error] ?? expected.error })
     return
   }
-  if (!actual.ok) expect.fail(`${actual.error} instead of an answer`)
+  if (!actual.ok) expect.fail(`${actual.error} instead of a response`)
   expect(actual.revision).toBe(expected.revision)
   expect(actual.result).toEqual(expected.result)
 }
@@ -111,7 +111,7 @@ function outcomeOf(reference: Model, one: Operation): Expected {
         : outcome
     }
     case 'compact': {
-      // The server's model has nothing compacted at -1, this one at 0.
+      // For "nothing compacted", the server's model uses -1 and this one uses 0.
       if (one.revision <= 0) return { ok: false, error: 'compacted' }
       const outcome = reference.compact(one.revision)
       return outcome.ok ? { ...outcome, result: { type: 'compact' } } : outcome
@@ -136,7 +136,7 @@ function resultOf(response: ModelResponse): TxnOperationResult {
       return { type: 'txn', succeeded, responses: responses.map(resultOf) }
     }
     case 'none':
-      throw new Error('an operation that is none is refused before')
+      throw new Error('an empty operation is rejected earlier')
   }
 }
 
@@ -145,7 +145,7 @@ function kvOf({ key, value, create, mod, version, lease }: ModelKv): KeyValue {
   return lease === 0n ? kv : { ...kv, lease }
 }
 
-/** Back to the beginning, step by step, with the state of each revision on the way. */
+/** Undoes every call, and checks the state at each revision on the way. */
 function takeBack(reference: Model, model: KvModel): void {
   const stateAt = (revision: number): KeyValue[] => {
     const everything = rangeRequest({ key: k('\0'), rangeEnd: k('\0') })
@@ -210,7 +210,7 @@ function operationOf({ request }: wire.RequestOp): TxnOperation {
     case 'requestTxn':
       return txnOf(request.value)
     case undefined:
-      throw new Error('an operation that is none is refused before')
+      throw new Error('an empty operation is rejected earlier')
   }
 }
 
@@ -229,7 +229,7 @@ function compareOf({ key, rangeEnd, result, target, targetUnion }: wire.Compare)
   return { ...common, target: name, operand: Number(given ?? 0) }
 }
 
-/** What a history has no words for: numbers outside of etcd's enumerations. */
+/** Detects requests that a history cannot express: values outside etcd's enums. */
 function isOdd({ compare, success, failure }: wire.TxnRequest): boolean {
   if (compare.some(({ result, target }) => !RESULTS[result] || !TARGETS[target])) return true
   return [...success, ...failure].some(({ request }) => {
@@ -238,7 +238,7 @@ function isOdd({ compare, success, failure }: wire.TxnRequest): boolean {
   })
 }
 
-/** An order by key needs no target, and a target that comes without an order is ascending. */
+/** Sorting by key needs no target, and a target without an order means ascending. */
 function isOddRange({ revision }: wire.RangeRequest): boolean {
   return revision < 0
 }

@@ -1,8 +1,8 @@
 /**
- * etcd's key-value store as its answers define it: one call at a time, every version kept, and the
- * last calls undoable, so that a checker can try one and take it back.
+ * A sequential model of etcd's key-value store. It keeps every version and can undo calls, so that
+ * a checker can try a call and backtrack.
  *
- * Invariant: a call that fails, or changes nothing, leaves the revision; every other one makes
+ * Invariant: a call that fails or changes nothing keeps the revision. Every other call creates
  * exactly one.
  */
 
@@ -25,7 +25,7 @@ import { VersionedKeys } from './versioned-keys.ts'
 
 export const EVERYTHING = { key: '\0', rangeEnd: '\0' } as const
 
-/** The requests that a store by itself can answer. */
+/** The requests that the store alone can answer. */
 export type StoreRequest = Exclude<
   Request,
   { readonly type: 'lock' | 'unlock' | 'proclaim' | 'leader' | 'alarm' | 'lease-time-to-live' }
@@ -34,10 +34,10 @@ export type StoreRequest = Exclude<
 export type Applied =
   | {
       readonly ok: true
-      /** The header's. */
+      /** The revision in the response header. */
       readonly revision: number
       readonly result: Result
-      /** In the order in which they were made; none when it wrote nothing. */
+      /** The changes in order. Empty if the call wrote nothing. */
       readonly events: readonly KvEvent[]
     }
   | { readonly ok: false; readonly error: Failure }
@@ -46,7 +46,7 @@ interface Undo {
   readonly mark: number
   readonly revision: number
   readonly compacted: number
-  /** A lease to be put back, or taken away when its ttl is undefined. */
+  /** A lease to restore, or to remove if its ttl is undefined. */
   readonly lease?: { readonly id: bigint; readonly ttl: number | undefined }
 }
 
@@ -59,7 +59,7 @@ export class KvModel {
   revision = 1
   compacted = 0
 
-  /** Without `checksLeases` every lease exists, for a replay that cannot know when one ended. */
+  /** Without `checksLeases`, every lease exists. A replay cannot know when a lease expired. */
   constructor({ checksLeases = true } = {}) {
     this.#checksLeases = checksLeases
   }
@@ -79,7 +79,7 @@ export class KvModel {
     return { ok: true, revision: this.revision, result, events: this.#events }
   }
 
-  /** Takes the last successful call back. */
+  /** Undoes the last successful call. */
   undo(): void {
     const undo = this.#undos.pop()
     if (undo === undefined) throw new Error('nothing to undo')
@@ -92,14 +92,14 @@ export class KvModel {
     else this.#leases.set(id, ttl)
   }
 
-  /** What the call would come to now. */
+  /** Returns the result that the call would have now, without keeping its effects. */
   attempt(request: StoreRequest): Applied {
     const applied = this.apply(request)
     if (applied.ok) this.undo()
     return applied
   }
 
-  /** The next revision, whatever made it. */
+  /** Applies these events as the next revision, whichever call made them. */
   force(events: readonly KvEvent[]): void {
     this.#undos.push({
       mark: this.#keys.mark,
@@ -120,7 +120,7 @@ export class KvModel {
     return this.#keys.live(interval, revision)
   }
 
-  /** A range or a transaction of ranges, as it is answered when the store is at `revision`. */
+  /** Answers a range or a read-only transaction as if the store were at `revision`. */
   readAt(request: RangeRequest | TxnRequest, revision: number): Result {
     if (request.type === 'range') return this.#range(request, revision)
     const succeeded = request.compares.every((compare) => this.#holds(compare, revision))
@@ -175,7 +175,7 @@ export class KvModel {
     return { id: request.lease, ttl }
   }
 
-  /** The revision a range inside a transaction sees: its own one once something is written. */
+  /** A range inside a transaction reads the new revision once the transaction has written. */
   get #readRevision(): number {
     return this.#events.length > 0 ? this.revision + 1 : this.revision
   }
@@ -240,7 +240,7 @@ export class KvModel {
     return { type: 'txn', succeeded, responses }
   }
 
-  /** Every compare of the tree sees the state before the transaction. */
+  /** Every compare, including nested ones, sees the state before the transaction. */
   #choose(request: TxnRequest, choices: Map<TxnRequest, boolean>): void {
     choices.set(
       request,
@@ -321,7 +321,7 @@ function hasFilters(request: RangeRequest): boolean {
   return Boolean(minModRevision || maxModRevision || minCreateRevision || maxCreateRevision)
 }
 
-/** Without an order and filters etcd fetches one key more than the limit, and sorts only those. */
+/** Without an order or filters, etcd fetches one key more than the limit, and sorts only those. */
 function fetched(request: RangeRequest, kvs: KeyValue[]): KeyValue[] {
   const { order, limit = 0 } = request
   if (order !== undefined || limit <= 0 || hasFilters(request)) return kvs
@@ -346,7 +346,7 @@ const FIELD = {
   value: 'value',
 } as const
 
-/** Equal ones stay in key order, whichever way the order goes. */
+/** Ties stay in key order, in both directions. */
 function sorted(request: RangeRequest, kvs: KeyValue[]): KeyValue[] {
   const { order, target } = request
   if (target === undefined && order !== 'descend') return kvs

@@ -14,7 +14,7 @@ function operation(id: number, calledAt: number, request: Request, outcome: Outc
   return { id, client: 'c1', member: 'm1', calledAt, returnedAt: calledAt + 1, request, outcome }
 }
 
-/** Granted in the first millisecond, found gone or still there at the time. */
+/** A lease that is granted in the first millisecond, and has TTL `ttlThen` at time `at`. */
 function granted(at: number, ttlThen: number): History {
   const grant = operation(
     1,
@@ -35,14 +35,14 @@ function kindsOf(history: History, leases: object): string[] {
   return checkHistory(history, { leases }).violations.map(({ kind }) => kind)
 }
 
-test('a lease lives for its TTL, or as much less as a clock may be fast', () => {
+test('a lease must live for its TTL, minus the allowance for a fast clock', () => {
   expect(kindsOf(granted(9_990, -1), {})).toEqual(['lease-early'])
   expect(kindsOf(granted(10_010, -1), {})).toEqual([])
   expect(kindsOf(granted(5_010, -1), { clockRateError: 0.5 })).toEqual([])
   expect(kindsOf(granted(4_990, -1), { clockRateError: 0.5 })).toEqual(['lease-early'])
 })
 
-test('a lease is gone after its TTL, as much more as a clock may be slow, and the delay', () => {
+test('a lease must be gone after its TTL, plus the allowances for a slow clock and delay', () => {
   const lateMs = 500
   expect(kindsOf(granted(10_400, 1), { lateMs })).toEqual([])
   expect(kindsOf(granted(10_600, 1), { lateMs })).toEqual(['lease-late'])

@@ -1,6 +1,6 @@
 /**
- * A lease lives as long as was promised, ends soon after, and never comes back. Nor is it said to
- * have less left than that.
+ * Checks that a lease lives as long as promised, expires soon after, and never comes back. Its
+ * reported TTL must not be below the promise either.
  *
  *     renewed at some time in [called, returned]
  *          called ├──────── TTL · (1 − error) ────────┤ must live up to here
@@ -14,15 +14,15 @@ import type { RevisionOrder } from './revision-order.ts'
 import type { Violation, ViolationKind } from './violation.ts'
 
 export interface LeaseCheckOptions {
-  /** How much faster or slower than the recorders' clock a member's may go: 0.1 is ten percent. */
+  /** How far a member's clock rate may differ from the recorders'. 0.1 is ten percent. */
   readonly clockRateError?: number
-  /** How far a member's clock may have jumped forward, in all. */
+  /** The total by which a member's clock may have jumped forward. */
   readonly clockJumpMs?: number
-  /** How long after its end a lease may still be there; absent, it may for ever. */
+  /** How long a lease may outlive its TTL. Unlimited if absent. */
   readonly lateMs?: number
   /**
-   * Since when nothing disturbs the cluster, and what was not answered before has happened or never
-   * will. Before, nothing has to end in time.
+   * The time from which the cluster is healthy, and earlier unanswered calls can no longer take
+   * effect. Before it, leases need not expire on time.
    */
   readonly healthyFrom?: number
 }
@@ -45,7 +45,7 @@ export function checkLeases(
   return [...missing, ...problems]
 }
 
-/** Answered puts with a lease that nobody had asked for yet. */
+/** Finds acknowledged puts with a lease that had not been requested yet. */
 function missingLeases({ operations }: History): Violation[] {
   const grantedFrom = new Map<bigint, number>()
   for (const operation of operations) {
@@ -53,24 +53,24 @@ function missingLeases({ operations }: History): Violation[] {
     const id = grantedId(operation)
     grantedFrom.set(id, Math.min(grantedFrom.get(id) ?? Infinity, operation.calledAt))
   }
-  // A grant whose answer is lost may have been of any id.
+  // A grant whose response was lost may have had any ID.
   if (grantedFrom.has(0n)) return []
   return operations.flatMap(({ id, request, outcome, returnedAt }): Violation[] => {
     if (request.type !== 'put' || outcome.type !== 'ok' || !request.lease) return []
     if ((grantedFrom.get(request.lease) ?? Infinity) <= returnedAt) return []
-    const sentence = `lease ${request.lease}: operation ${id} put a key with it, but nobody had asked for it`
+    const sentence = `lease ${request.lease}: operation ${id} put a key with it, but no client had requested it`
     return [{ kind: 'lease-missing', sentence, operations: [id] }]
   })
 }
 
-/** The time up to which its clients can rely on a lease: its end is not before. */
+/** Returns the time until which clients can rely on a lease. */
 export function reliableUntil(life: LeaseLife, options: LeaseCheckOptions): number {
   const promisedMs = promiseOf(life, options)
   const ends = life.renewals.map(({ calledAt }) => calledAt + promisedMs)
   return Math.min(life.revokeCalledAt, Math.max(-Infinity, ...ends))
 }
 
-/** How long a renewal is good for, whatever clocks do. */
+/** Returns how long a renewal is guaranteed to last, given the clock errors. */
 function promiseOf(
   { ttl }: LeaseLife,
   { clockRateError = 0, clockJumpMs = 0 }: LeaseCheckOptions,
@@ -91,14 +91,14 @@ function earlyEnds(life: LeaseLife, options: LeaseCheckOptions): Violation[] {
     })
 }
 
-/** Nobody is told that a lease has less left than it was promised; the answer is in whole seconds. */
+/** A reported TTL must not be below the promised time. Responses are in whole seconds. */
 function lowTtls(life: LeaseLife, options: LeaseCheckOptions): Violation[] {
   const promisedMs = promiseOf(life, options)
   return life.remaining.flatMap(({ at, calledAt, ttl, what, operations }): Violation[] => {
     const renewals = life.renewals.filter(({ returnedAt }) => returnedAt < calledAt)
     const until = Math.max(-Infinity, ...renewals.map((one) => one.calledAt + promisedMs))
     if (life.revokeCalledAt <= at || until - at <= (ttl + 1) * 1000) return []
-    const text = `${what} at ${at} gives it ${ttl} s, but it was to last until ${until}`
+    const text = `${what} at ${at} reports a TTL of ${ttl} s, but it had to last until ${until}`
     return [found('lease-early', life, text, operations)]
   })
 }
@@ -118,7 +118,7 @@ function revivals(life: LeaseLife): Violation[] {
     })
 }
 
-/** What shows that a lease is gone does so only once it has been granted. */
+/** Evidence that a lease is gone counts only after its grant. */
 function isAfter({ calledAt }: LeaseSight, { grant }: LeaseLife): boolean {
   return grant.outcome.type === 'ok' && calledAt > grant.returnedAt
 }
@@ -137,12 +137,12 @@ function lateEnds(
   return sights
     .filter(({ calledAt }) => calledAt > deadline)
     .map(({ what, calledAt, operations }) => {
-      const text = `${what}, asked at ${calledAt}, shows it alive, but it had to end by ${deadline}`
+      const text = `${what}, called at ${calledAt}, shows it alive, but it had to expire by ${deadline}`
       return found('lease-late', life, text, operations)
     })
 }
 
-/** Its keys were there up to a revision, and somebody was answered before that revision. */
+/** A lease was alive for any call answered at a revision at which its keys still existed. */
 function aliveByState(
   life: LeaseLife,
   history: History,
@@ -159,13 +159,13 @@ function aliveByState(
   const last = life.endRevision === undefined ? (live() ? model.revision : 0) : life.endRevision - 1
   const calledAt = latestCall[last]
   if (calledAt !== undefined && calledAt > -Infinity) {
-    const what = `an answer at revision ${last} or before`
+    const what = `a response at revision ${last} or earlier`
     sights.push({ at: calledAt, calledAt, what, operations: [] })
   }
   return sights
 }
 
-/** By revision, the latest call that was answered at it or before it. */
+/** Returns, for each revision, the latest call that was answered at or before it. */
 function latestCalls({ steps, model }: RevisionOrder): number[] {
   const latest = Array.from({ length: model.revision + 1 }, () => -Infinity)
   for (const { calledAt, outcome } of steps.known) {

@@ -1,7 +1,7 @@
 /**
- * What a history says about each lease: when it certainly lived, and when it was certainly gone.
- * Of an id that was granted more than once only the last life is looked at, and only where it is
- * certain that every other grant was over before.
+ * Derives from a history when each lease was certainly alive and when it was certainly gone. If an
+ * ID was granted more than once, only its last lifetime counts, and only if every other grant is
+ * known to have finished earlier.
  */
 
 import type { History, Operation } from './history.ts'
@@ -17,24 +17,24 @@ export interface LeaseSight {
 
 export interface LeaseLife {
   readonly id: bigint
-  /** Seconds, as granted. */
+  /** The granted TTL in seconds. */
   readonly ttl: number
   readonly grant: Operation
-  /** Certain ones, the grant too. */
+  /** Acknowledged renewals, including the grant. */
   readonly renewals: readonly Operation[]
   /** Keep-alives that may have renewed it. */
   readonly maybeRenewals: readonly Operation[]
-  /** The earliest call of a client that may have ended it; Infinity when there is none. */
+  /** The time of the earliest call that may have revoked it, or Infinity. */
   readonly revokeCalledAt: number
-  /** It did not exist in the table. */
+  /** Evidence that the lease did not exist. */
   readonly gone: readonly LeaseSight[]
-  /** It was expired, though perhaps still there. */
+  /** Evidence that it had expired, though it may not have been revoked yet. */
   readonly expired: readonly LeaseSight[]
-  /** It existed. */
+  /** Evidence that it existed. */
   readonly alive: readonly LeaseSight[]
-  /** How many seconds it was said to have left. */
+  /** The reported TTLs, in seconds. */
   readonly remaining: readonly (LeaseSight & { readonly ttl: number })[]
-  /** The revision that its end made, if it had keys. */
+  /** The revision that deleted its keys, if it had any. */
   readonly endRevision: number | undefined
 }
 
@@ -65,7 +65,7 @@ export function leaseLives(history: History, order: RevisionOrder): LeaseLife[] 
   return [...collectors.values()].map((one) => one.life())
 }
 
-/** The grant after which there was no other. */
+/** Returns the grant that is known to be the last one. */
 function lastLife(grants: readonly Operation[]): Operation | undefined {
   const last = grants.reduce((a, b) => (b.calledAt > a.calledAt ? b : a))
   if (grants.length === 1) return last
@@ -74,7 +74,7 @@ function lastLife(grants: readonly Operation[]): Operation | undefined {
   return isCertain && isApart ? last : undefined
 }
 
-/** 0: the server chose it, and the answer is lost. */
+/** Returns 0 if the server chose the ID and the response was lost. */
 export function grantedId({ request, outcome }: Operation): bigint {
   if (outcome.type === 'ok' && outcome.result.type === 'lease-grant') {
     const { lease } = outcome.result
@@ -105,7 +105,7 @@ function leasesOf({ request }: Operation): bigint[] {
 
 class Collector {
   readonly id: bigint
-  /** What was called before it was granted may be about an earlier lease of the same id. */
+  /** Calls from before the grant may refer to an earlier lease with the same ID. */
   readonly #askedAt: number
   readonly #grantedAt: number
   readonly #grant: Operation
@@ -119,7 +119,7 @@ class Collector {
   #revokeCalledAt = Infinity
   #endRevision: number | undefined
 
-  /** `isAgain`: the id had a life before. */
+  /** `isAgain` means that the ID was granted before. */
   constructor(id: bigint, grant: Operation, isAgain: boolean) {
     this.id = id
     this.#askedAt = isAgain ? grant.calledAt : -Infinity
@@ -134,7 +134,7 @@ class Collector {
 
   add(operation: Operation): void {
     const { request, outcome, calledAt, returnedAt, id } = operation
-    // What is over cannot have touched this life; a call under way may have.
+    // A call that finished earlier cannot affect this lease, but a pending one can.
     if (outcome.type !== 'unknown' && returnedAt < this.#askedAt) return
     if (calledAt < this.#grantedAt && request.type !== 'lease-revoke') {
       if (request.type === 'lease-keep-alive') this.#maybeRenewals.push(operation)
@@ -143,7 +143,7 @@ class Collector {
     const sight: LeaseSight = {
       at: returnedAt,
       calledAt,
-      what: `the answer to operation ${id}`,
+      what: `the response to operation ${id}`,
       operations: [id],
     }
     if (request.type === 'lease-revoke') {

@@ -1,12 +1,12 @@
 /**
- * Wing and Gong's search with Lowe's memory of configurations: try a call that nothing unfinished
- * returned before, go on, take it back when stuck; a configuration (which calls were placed, and the
- * state) that was left once is not entered again.
+ * Wing and Gong's search with Lowe's memoization. It places a call that no unplaced call must
+ * precede, continues, and backtracks when stuck. It never revisits a configuration, which is a set
+ * of placed calls plus the state.
  *
- * Calls of unknown outcome are optional: placed at any time after their call, or never. They are
- * tried last. A call that changes nothing and can come next comes next: moved here from where it was
- * in any order, it leaves the others where they were. Of those that write, the one with the lowest
- * hint is tried first; which orders are right is not decided by that.
+ * Calls with unknown outcome are optional: they can be placed at any time after their start, or
+ * never, and are tried last. A call that changes nothing is placed as soon as it fits, since moving
+ * it there does not affect the others. Writes are tried in the order of their hints, which affects
+ * only the speed.
  */
 
 import { CallList } from './call-list.ts'
@@ -18,12 +18,12 @@ import type { SearchRules } from './search-rules.ts'
 import type { SearchStep } from './search-steps.ts'
 import { isOk, leavesOf, wrote, type Step } from './steps.ts'
 
-/** A state that calls can lead to, and which of the optional ones were among them. */
+/** A reachable state, and the optional calls that led to it. */
 export interface Configuration {
   readonly kvs: readonly KeyValue[]
   readonly leases: ReadonlyMap<bigint, number>
   readonly happened: ReadonlySet<SearchStep>
-  /** Equal for equal states. */
+  /** A fingerprint of the state. */
   readonly state: string
 }
 
@@ -35,17 +35,17 @@ export const INITIAL: Configuration = {
 }
 
 export type LinearizerVerdict =
-  /** With 'all': every configuration at the end. */
+  /** In mode 'all', `ends` holds every final configuration. */
   | { readonly type: 'linearizable'; readonly ends: readonly Configuration[] }
   | { readonly type: 'stuck'; readonly placed: number; readonly stuck: readonly SearchStep[] }
   | { readonly type: 'exhausted' }
 
 interface Frame {
-  /** The likely ones; once none of them led on, the others too. */
+  /** The likely calls at first. The others are added if none of those works. */
   candidates: readonly number[]
   hasUnlikely: boolean
   next: number
-  /** The call placed from here, while it is. */
+  /** The call that is currently placed from this frame. */
   placed: number
   readonly name: number
 }
@@ -53,31 +53,31 @@ interface Frame {
 const NONE = -1
 
 export class Linearizer {
-  /** By call. */
+  /** Sorted by call time. */
   readonly #steps: readonly SearchStep[]
   readonly #rules: SearchRules
   readonly #calls: CallList
   readonly #isPlaced: Uint8Array
   readonly #isRequired: Uint8Array
-  /** Steps that have to be placed, by call. */
+  /** Steps that must be placed, sorted by call time. */
   readonly #required: readonly number[]
-  /** The same, by the revision they wait for. */
+  /** The same steps, sorted by the revision that they wait for. */
   readonly #byCeiling: readonly number[]
   readonly #ceilings: Float64Array
   readonly #rankByCall: Int32Array
   readonly #rankByCeiling: Int32Array
   readonly #optionalPlaced: number[] = []
   readonly #hints: Float64Array
-  /** What to try first. */
+  /** The order in which to try the steps. */
   readonly #ranks: Float64Array
-  /** Calls of which one step is placed. */
+  /** Calls that have one of their steps placed. */
   readonly #decided = new Set<Step>()
   readonly #seen = new Set<string>()
   readonly #names = new Map<string, number>()
   readonly #fingerprint: Fingerprint
   #model = new KvModel()
   #remaining: number
-  /** Where to look for the first required one that is not placed. */
+  /** Where to start looking for the first unplaced required step. */
   #firstOpen = 0
   #lowest = 0
   #best = -1
@@ -103,12 +103,12 @@ export class Linearizer {
     this.#fingerprint = new Fingerprint(rules.sameState === 'values-and-versions')
   }
 
-  /** Configurations that were entered. */
+  /** The number of configurations visited. */
   get visited(): number {
     return this.#seen.size
   }
 
-  /** `mode` 'all' goes on after the first end, for all that the start can lead to. */
+  /** Mode 'all' continues after the first solution, and finds every reachable final state. */
   run(
     starts: readonly Configuration[],
     mode: 'first' | 'all',
@@ -127,7 +127,7 @@ export class Linearizer {
     return { type: 'stuck', placed: Math.max(0, this.#best), stuck }
   }
 
-  /** Gives what ends it again. */
+  /** Loads a configuration, and returns a function that undoes this. */
   #begin({ kvs, leases, happened }: Configuration): () => void {
     this.#model = new KvModel()
     this.#fingerprint.clear()
@@ -146,7 +146,7 @@ export class Linearizer {
     }
   }
 
-  /** False when the budget is used up. */
+  /** Returns false if the budget runs out. */
   #search(mode: 'first' | 'all', maxVisited: number, ends: Map<string, Configuration>): boolean {
     if (this.#remaining === 0) {
       this.#addEnd(ends)
@@ -190,7 +190,7 @@ export class Linearizer {
     return { candidates, hasUnlikely: false, next: 0, placed: NONE, name }
   }
 
-  /** Those with an answer, and those without that probably were among them, in their order. */
+  /** Returns the answered calls and the unanswered ones that probably happened, in hint order. */
   #likely(): number[] {
     const calls = [...this.#calls.callable()].filter((i) => !this.#isExcluded(i))
     let last = -Infinity
@@ -201,7 +201,7 @@ export class Linearizer {
     return likely.sort((a, b) => this.#ranks[a]! - this.#ranks[b]!)
   }
 
-  /** The others; first what a likely one may be waiting for. */
+  /** Returns the other calls, starting with those that a likely call may depend on. */
   #unlikely(likely: readonly number[]): number[] {
     const calls = [...this.#calls.callable()].filter((i) => !this.#isExcluded(i))
     const rest = calls.filter((i) => !likely.includes(i))
@@ -216,7 +216,7 @@ export class Linearizer {
     return oneOf !== undefined && this.#decided.has(oneOf)
   }
 
-  /** Places the next call that can come here; the name of where that leads, if one can. */
+  /** Places the next call that fits here. Returns the name of the resulting path, if any. */
   #placeNext(frame: Frame): number | undefined {
     while (this.#hasNext(frame)) {
       const i = frame.candidates[frame.next++]!
@@ -254,18 +254,18 @@ export class Linearizer {
     if (!applied.ok) return false
     if (isOk(step)) return this.#rules.fits(step, applied)
     if (applied.events.length > 0) return !this.#rules.claims(applied.revision)
-    // What writes nothing can wait until somebody needs it.
+    // A call that writes nothing can wait until another call needs it.
     return candidates.some((other) => isNeededBy(step, this.#steps[other]!))
   }
 
-  /** No call that is still to come was answered at a lower revision than there is now. */
+  /** Checks that no unplaced call was answered at a revision below the current one. */
   #isWithinReach(): boolean {
     if (this.#remaining === 0) return true
     while (this.#isPlaced[this.#byCeiling[this.#lowest]!] === 1) this.#lowest++
     return this.#model.revision <= this.#ceilings[this.#byCeiling[this.#lowest]!]!
   }
 
-  /** Whether the configuration is new. */
+  /** Returns whether the configuration is new. */
   #enter(name: number): boolean {
     const state =
       this.#rules.sameState === 'path'
@@ -277,7 +277,7 @@ export class Linearizer {
     return true
   }
 
-  /** All required ones up to the first open one are placed, and few behind it. */
+  /** Compact, because all required steps before the first open one are placed, and few after it. */
   #placedText(): string {
     const required = this.#required
     const isPlaced = this.#isPlaced
@@ -296,7 +296,7 @@ export class Linearizer {
     return this.#optionalPlaced.toSorted((a, b) => a - b).join()
   }
 
-  /** The calls that wrote something, in their order, as a number. */
+  /** Returns a number that identifies the sequence of writes so far. */
   #name(before: number, i: number): number {
     if (this.#rules.sameState !== 'path') return 0
     const path = `${before},${i}`
@@ -342,7 +342,7 @@ export class Linearizer {
   }
 }
 
-/** No other call has to be tried. */
+/** Marks that no other call needs to be tried in this frame. */
 function settle(frame: Frame): void {
   frame.next = frame.candidates.length
   frame.hasUnlikely = true
@@ -354,7 +354,7 @@ function changesNothing({ request: { type } }: Step, applied: Applied): boolean 
   return applied.events.length === 0
 }
 
-/** What changes nothing comes as soon as it can. */
+/** A call that changes nothing comes as early as possible. */
 function rankOf(step: Step, hint: number): number {
   if (hint === Infinity) return Number.MAX_VALUE
   if (!isOk(step)) return hint
@@ -369,7 +369,7 @@ function ranks(items: readonly number[], count: number): Int32Array {
   return rankOf
 }
 
-/** Whether a call that writes nothing may be what another one's answer depends on. */
+/** Returns whether another call's response may depend on this call, which writes nothing. */
 function isNeededBy({ request }: Step, other: Step): boolean {
   const { outcome } = other
   const error = outcome.type === 'failed' ? outcome.error : undefined

@@ -1,6 +1,6 @@
 /**
- * What single members' reads can be held to without any revision: a serializable read may be old, but
- * every value in it was put by a call that had begun before the read was answered.
+ * Checks serializable reads without using revisions. Such a read may be stale, but each value in it
+ * must come from a put that started before the read returned.
  */
 
 import type { History } from './history.ts'
@@ -14,7 +14,7 @@ export function unwrittenValues(history: History): Violation[] {
   return steps.serializable.flatMap((step) => unwrittenValue(step, firstPut))
 }
 
-/** When each value was first asked for. */
+/** Returns the time of the first put of each value. */
 function firstPuts({ known, unknown }: Steps): ReadonlyMap<string, number> {
   const first = new Map<string, number>()
   for (const { request, calledAt } of [...known, ...unknown]) {
@@ -34,7 +34,7 @@ function unwrittenValue(step: OkStep, firstPut: ReadonlyMap<string, number>): Vi
   for (const kv of kvsOf(outcome.result)) {
     if ((firstPut.get(nameOf(kv)) ?? Infinity) <= returnedAt) continue
     const value = JSON.stringify(kv.value)
-    const sentence = `${what} shows ${kv.key}=${value} at ${returnedAt}, which nobody had asked to put`
+    const sentence = `${what} shows ${kv.key}=${value} at ${returnedAt}, but no client had put that value`
     return [{ kind: 'not-linearizable', sentence, operations: [id] }]
   }
   return []

@@ -1,7 +1,8 @@
 /**
- * A lock has one owner. By time: two owners never rely on it at once, where an owner relies on it
- * from the answer until it unlocks or its lease may end. By revision: when a lock was answered, the
- * owner's key was there and older than every other contender's. So it is with campaigns.
+ * Checks that a lock or an election has one owner. By time: two owners never rely on it at once,
+ * and an owner relies on it from the response until it unlocks or its lease may expire. By
+ * revision: when the lock was acquired, the owner's key existed and was older than every other
+ * contender's.
  */
 
 import { within, type History, type Operation } from './history.ts'
@@ -58,7 +59,7 @@ function deletionsOf({ operations }: History): Operation[] {
   )
 }
 
-/** What was over before the lock was asked for cannot have ended this hold. */
+/** A call that finished before the lock was requested cannot have ended this hold. */
 function mayEnd({ request, outcome, returnedAt }: Operation, key: string, from: number): boolean {
   if (outcome.type === 'ok' && returnedAt < from) return false
   if (request.type === 'unlock') return request.key === key
@@ -78,7 +79,7 @@ function ownerProblem(hold: Hold, order: RevisionOrder): Violation[] {
   return [{ kind: 'lock-not-owner', sentence, operations: [operation.id], revision }]
 }
 
-/** A campaign's answer names the revision of its key; that it led comes with a later one. */
+/** A campaign's response names its key's revision, but it may win only at a later one. */
 function campaignProblem(hold: Hold, { model, madeBy, unknowns }: RevisionOrder): Violation[] {
   const { name, key, revision, operation } = hold
   let why: string | undefined

@@ -1,7 +1,7 @@
 /**
- * Whether a revision that was answered to one write shows up with what another one put: then the
- * first was acknowledged and lost. The other checks see only that answers do not fit; this names
- * the cause, so it is asked when they have found something.
+ * Detects acknowledged writes that were lost: their revision later shows another call's data. The
+ * other checks only see that responses do not fit. This one names the cause, so it runs after they
+ * have found a violation.
  */
 
 import { eventsText, kvText } from './differences.ts'
@@ -20,7 +20,7 @@ export function lostWrites(history: History, order: RevisionOrder): Violation[] 
     if (maker?.outcome.type !== 'ok' || found.has(revision)) continue
     const other = writers.get(nameOf(kv))
     if (other === undefined || other === maker || puts(maker, kv)) continue
-    const sentence = `revision ${revision} was answered to ${maker.what}, but it is ${kvText(kv)}, by ${other.what}`
+    const sentence = `revision ${revision} was returned to ${maker.what}, but it is ${kvText(kv)}, by ${other.what}`
     found.set(revision, {
       kind: 'lost-write',
       sentence,
@@ -34,7 +34,7 @@ export function lostWrites(history: History, order: RevisionOrder): Violation[] 
   return [...found.values()]
 }
 
-/** Revisions of which a watch of everything was told other changes alone. */
+/** Yields revisions for which a watch of all keys received only other changes. */
 function* unseenWrites(
   { watches }: History,
   { log, madeBy }: RevisionOrder,
@@ -46,7 +46,7 @@ function* unseenWrites(
       if (maker?.outcome.type !== 'ok') continue
       const keys = new Set(log[revision]?.map(({ kv }) => kv.key))
       if (events.some(({ kv }) => keys.has(kv.key))) continue
-      const sentence = `revision ${revision} was answered to ${maker.what}, but watch ${watch.id} was told ${eventsText(events)}`
+      const sentence = `revision ${revision} was returned to ${maker.what}, but watch ${watch.id} received ${eventsText(events)}`
       yield { kind: 'lost-write', sentence, operations: [maker.id], watch: watch.id, revision }
     }
   }

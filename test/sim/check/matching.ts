@@ -1,6 +1,6 @@
 /** Maximum matching of revisions and the calls that may have made them, by augmenting paths. */
 
-/** `edges[i]` are the right-hand sides that fit left-hand side i. Undefined where none is left. */
+/** `edges[i]` lists the right nodes that fit left node i. Unmatched nodes get undefined. */
 export function maximumMatching<Right>(
   edges: readonly (readonly Right[])[],
 ): (Right | undefined)[] {

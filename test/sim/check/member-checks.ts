@@ -1,4 +1,4 @@
-/** What single members say: their own reads, logs, final states and hashes. */
+/** Checks individual members: their local reads, logs, final states and hashes. */
 
 import { difference, eventsText, kvText, sameEvents, sameKv } from './differences.ts'
 import type { FinalState, History, KeyValue, MemberLog } from './history.ts'
@@ -22,7 +22,9 @@ export function checkMembers(
   ]
 }
 
-/** A serializable read may be old, but it is of one revision. That it exists, the order checks. */
+/**
+ * A serializable read may be stale, but must match one revision. The order checks that it exists.
+ */
 function localReadProblem({ model }: RevisionOrder, step: OkStep): Violation[] {
   const { request, outcome } = step
   const { revision, result } = outcome
@@ -36,7 +38,7 @@ function localReadProblem({ model }: RevisionOrder, step: OkStep): Violation[] {
 
 const LOCAL = new Set(['put', 'range', 'delete', 'txn'])
 
-/** What a member has once answered of its own state, it does not forget. */
+/** A member's local reads never go back to an earlier revision. */
 function backwardReads({ operations }: History): Violation[] {
   const sights = new Map<string, Sight[]>()
   for (const { id, member, returnedAt, request, outcome } of operations) {

@@ -1,7 +1,6 @@
 /**
- * The checkers against histories with one known flaw each: every one is found, by the check that is
- * there for it. QUORATE_TEST_FACTOR multiplies the number of histories: with 10, six hundred of
- * each kind.
+ * Runs the checkers on histories with one known flaw each. The intended check must find every flaw.
+ * QUORATE_TEST_FACTOR multiplies the number of histories: 10 gives 600 of each kind.
  */
 
 import { describe, expect, test } from 'vitest'
@@ -21,7 +20,7 @@ import { TEST_FACTOR } from '../../support/test-factor.ts'
 import { TEST_SEED } from '../../support/test-seed.ts'
 
 const HISTORIES = 12 * TEST_FACTOR
-/** Flaws that are put into one correct history, each by itself. */
+/** The number of flaws that are injected separately into each correct history. */
 const FLAWS_EACH = 5
 const OPTIONS = { converged: true, leases: { lateMs: 20 } }
 /** Not every history has a place for every flaw. */
@@ -35,10 +34,10 @@ const MUTATIONS: Readonly<Record<string, Mutation>> = {
   ...OFFICE_MUTATIONS,
 }
 
-/** Correct histories are made once for all flaws that need the same. */
+/** Flaws with the same needs share their correct histories. */
 const drafts = new Map<string, Draft>()
 
-describe('flaws that are found', () => {
+describe('the checkers find', () => {
   test.each(Object.entries(MUTATIONS))('%s', (_, mutation) => {
     let found = 0
     for (let seed = TEST_SEED; found < HISTORIES; seed++) {

@@ -1,4 +1,4 @@
-/** Whether an error that a call was refused with can be true, as far as the order of revisions tells. */
+/** Checks a call's error against the revision order. */
 
 import type { RevisionOrder } from './revision-order.ts'
 import { leavesOf, type Step } from './steps.ts'
@@ -7,11 +7,11 @@ export interface KnownOrder extends Pick<
   RevisionOrder,
   'model' | 'madeBy' | 'compactions' | 'highestSeen'
 > {
-  /** The order is known to its end. */
+  /** The whole order is known. */
   readonly isWhole: boolean
 }
 
-/** Undefined: it can. */
+/** Returns undefined if the error can be true. */
 export function problemOfError(step: Step, known: KnownOrder): string | undefined {
   if (step.outcome.type !== 'failed') return undefined
   switch (step.outcome.error) {
@@ -59,12 +59,12 @@ function problemOfMissing(step: Step, known: KnownOrder): string | undefined {
     }
     if (lacksKey(step, revision, known)) return undefined
   }
-  // Where the order is not known to its end, the key may be missing there.
+  // The key may be missing in the unknown rest of the order.
   if (isUnknownFurther) return undefined
-  return 'the key is said to be missing, but it was there all the time'
+  return 'the key is reported missing, but it existed the whole time'
 }
 
-/** Whether a put that keeps something of its key had nothing to keep. */
+/** Returns whether a put that keeps its key's value or lease found no key. */
 function lacksKey({ request }: Step, revision: number, { model }: KnownOrder): boolean {
   for (const leaf of leavesOf(request)) {
     if (leaf.type !== 'put' || !(leaf.ignoreValue || leaf.ignoreLease)) continue

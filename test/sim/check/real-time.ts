@@ -1,8 +1,8 @@
 /**
- * Whether the positions that revisions give to calls respect time: nobody was answered before
- * somebody in front of him had called. Swept by position, with the latest call of all before:
+ * Checks that the revision order respects real time: no call returned before an earlier-positioned
+ * call started. It scans the positions and tracks the latest start so far:
  *
- *     position   2·r  the write of revision r        2·r + 1  whoever was answered at r
+ *     position   2·r  the write of revision r        2·r + 1  calls answered at r
  */
 
 import { wrote, type OkStep, type Step, type Steps } from './steps.ts'
@@ -37,7 +37,7 @@ export function realTimeProblems(
 
 function sweep(items: readonly Placed[]): Violation[] {
   const violations: Violation[] = []
-  /** Of the calls at lower positions, the latest. */
+  /** The call with the latest start among all lower positions. */
   let latest: Placed | undefined
   let pending: Placed | undefined
   let position = 0
@@ -79,7 +79,7 @@ function* placedUnknowns(madeBy: Makers): Generator<Placed> {
   }
 }
 
-/** What a member answers of its own state may be old, so nobody has to wait for it. */
+/** A serializable read may be stale, so it need not follow earlier calls. */
 function placedLocally({ id, what, returnedAt, outcome }: OkStep): Placed {
   const position = 2 * outcome.revision + 1
   return { id, what, calledAt: -Infinity, returnedAt, position, isSerializable: true }

@@ -27,7 +27,7 @@ function withOperations(...operations: Operation[]): History {
   return { ...EMPTY_HISTORY, operations }
 }
 
-test('a stale read is told with the write it missed, and both on a timeline', () => {
+test('a stale read is reported with the write that it missed, and both appear on a timeline', () => {
   const history = withOperations(
     operation(0, [0, 5], put('x'), ok(2)),
     operation(1, [6, 9], READ, NOTHING),
@@ -54,7 +54,7 @@ test('a read that overlaps the write may miss it', () => {
   expect(checkHistory(history)).toEqual({ violations: [], unknowns: [] })
 })
 
-test('a write of unknown outcome is placed by what a read shows of it', () => {
+test('a write with unknown outcome is placed by a read that shows it', () => {
   const kv = { key: 'a', value: 'x', createRevision: 2, modRevision: 2, version: 1 }
   const seen: Outcome = { type: 'ok', revision: 2, result: { type: 'range', kvs: [kv], count: 1 } }
   const early = operation(1, [1, 3], READ, seen)

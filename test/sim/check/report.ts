@@ -1,4 +1,4 @@
-/** Violations for people: a sentence each, and the calls around the first ones in time. */
+/** Formats violations for people: one sentence each, and a timeline around the first few. */
 
 import type { History, Operation, Outcome, Result } from './history.ts'
 import { kvText } from './differences.ts'
@@ -6,7 +6,7 @@ import { describeOperation } from './steps.ts'
 import type { Violation } from './violation.ts'
 
 export interface ReportOptions {
-  /** Sentences, and lines of the timeline. 10 and 20 when absent. */
+  /** The maximum numbers of sentences and timeline lines. They default to 10 and 20. */
   readonly violations?: number
   readonly lines?: number
 }

@@ -31,7 +31,7 @@ function deleteEvent(revision: number): KvEvent {
   return { type: 'delete', kv }
 }
 
-/** Each list of events as one watch of everything was told it, all at once and at the end. */
+/** Each list of events goes to its own watch of all keys, in one response at the end. */
 function told(operations: Operation[], ...lists: KvEvent[][]): History {
   const watches = lists.map((events, id) => ({
     id,
@@ -52,7 +52,7 @@ function told(operations: Operation[], ...lists: KvEvent[][]): History {
 
 const TWICE_DELETED = [putEvent('x', 2), deleteEvent(3), putEvent('y', 4), deleteEvent(5)]
 
-test('a delete of unknown outcome explains one revision, not two', () => {
+test('a delete with unknown outcome explains one revision, not two', () => {
   const puts = [put(1, 'x', 2), put(2, 'y', 4)]
   const two = told([...puts, lostDelete(3), lostDelete(4)], TWICE_DELETED)
   expect(checkRevisionOrder(two).violations).toEqual([])
@@ -63,7 +63,7 @@ test('a delete of unknown outcome explains one revision, not two', () => {
   ])
 })
 
-test('of what watches say about a revision nobody was answered, most are believed', () => {
+test('the majority of watches decides the content of an unacknowledged revision', () => {
   const unknown = { type: 'unknown' } as const
   const lost: Operation = { ...put(1, 'x', 0), outcome: unknown }
   const wrong = [putEvent('z', 2)]

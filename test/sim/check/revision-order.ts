@@ -1,15 +1,15 @@
 /**
- * Linearizability by the order of revisions. Every write has a revision of its own and every answer
- * tells at which revision it was made, so the order is known and only has to be confirmed:
+ * Checks linearizability by revision order. Every write has its own revision, and every response
+ * names its revision, so the order is known and only needs to be confirmed:
  *
- *     position   2·r  the write of revision r        2·r + 1  whoever was answered at r
+ *     position   2·r  the write of revision r        2·r + 1  calls answered at r
  *
- *     1. each revision has one write: the answered one, or one of unknown outcome that fits
- *     2. nobody was answered before somebody in front of him had called
- *     3. replayed in this order, a store gives every answer
+ *     1. each revision has one write: an acknowledged one, or one with unknown outcome that fits
+ *     2. no call returned before a call at an earlier position started
+ *     3. a store that replays the calls in this order gives every response
  *
- * 2 is complete: an order that respects time exists exactly when no later position returned before
- * an earlier one was called, because within a position the calls can be sorted by time.
+ * Rule 2 is both necessary and sufficient for an order that respects real time, because the calls
+ * within one position can be sorted by time.
  */
 
 import { difference, eventsText, sameEvent, sameEvents } from './differences.ts'
@@ -34,17 +34,17 @@ import { Writers } from './writers.ts'
 /** The order that was found, for the checks that build on it. */
 export interface RevisionOrder {
   readonly violations: readonly Violation[]
-  /** What could not be decided. */
+  /** Undecided questions. */
   readonly unknowns: readonly string[]
-  /** The store after the last revision that is known; every earlier state can be read from it. */
+  /** The store after the last known revision. It can also read every earlier state. */
   readonly model: KvModel
-  /** Changes by revision, up to the model's. */
+  /** The changes of each revision, up to the model's revision. */
   readonly log: readonly (readonly KvEvent[])[]
-  /** Who made a revision. */
+  /** The step that made each revision. */
   readonly madeBy: ReadonlyMap<number, Step>
-  /** All who may have made a revision, where more than one may have. */
+  /** All candidates for a revision, if it has more than one. */
   readonly alternatives: ReadonlyMap<number, readonly Step[]>
-  /** When a revision was first seen by anybody. */
+  /** The time at which each revision was first seen. */
   readonly seen: Float64Array
   readonly highestSeen: Growth
   readonly compactions: Compactions
@@ -71,11 +71,11 @@ class OrderCheck {
   readonly #model = new KvModel({ checksLeases: false })
   readonly #log: (readonly KvEvent[])[] = [[], []]
   readonly #madeBy = new Map<number, Step>()
-  /** Which revision a step was taken for. */
+  /** The revision that each step was assigned to. */
   readonly #usedFor = new Map<Step, number>()
   readonly #alternatives = new Map<number, readonly Step[]>()
   readonly #claims = new Map<number, OkStep>()
-  /** Answered at a revision without having made it, or without telling. */
+  /** Steps that were answered at a revision but are not known to have made it. */
   readonly #readers = new Map<number, OkStep[]>()
   readonly #deciders = new Map<number, OkStep[]>()
   readonly #writers: Writers
@@ -85,7 +85,7 @@ class OrderCheck {
   readonly #highestSeen: Growth
   readonly #compactions: Compactions
   readonly #last: number
-  /** By what was answered at revisions below. */
+  /** The compact revision, according to calls answered at lower revisions. */
   #compacted = 0
 
   constructor(history: History) {
@@ -124,7 +124,7 @@ class OrderCheck {
     }
   }
 
-  /** The highest revision anybody saw; nothing absurd, because all up to it are gone through. */
+  /** Returns the highest revision seen. It must be plausible, since all lower ones are visited. */
   #lastRevision(sights: readonly Sight[]): number {
     let highest = 1
     for (const { revision } of sights) if (revision > highest) highest = revision
@@ -135,7 +135,7 @@ class OrderCheck {
     const witness = sights.find(({ revision }) => revision > possible)
     this.#found(
       'unexplained-write',
-      `${witness?.what} shows revision ${highest}, but only ${asked} writes were asked for`,
+      `${witness?.what} shows revision ${highest}, but only ${asked} writes were requested`,
       [],
       highest,
     )
@@ -169,7 +169,7 @@ class OrderCheck {
     )
   }
 
-  /** Applies what made the revision; false when that cannot be known. */
+  /** Applies the write that made the revision. Returns false if it cannot be determined. */
   #make(revision: number): boolean {
     const step = this.#claims.get(revision)
     if (step === undefined) return this.#makeGap(revision)
@@ -187,7 +187,7 @@ class OrderCheck {
     this.#usedFor.set(step, revision)
   }
 
-  /** A revision that is not the model's: whatever is known of it is taken as it is. */
+  /** Accepts the known events of a revision that the model cannot reproduce. */
   #skip(revision: number, step: Step | undefined, events: readonly KvEvent[]): void {
     this.#model.force(events)
     this.#record(revision, step, events)
@@ -202,7 +202,7 @@ class OrderCheck {
     if (evidence.type === 'partial' && this.#effects(options).size > 1) {
       const some = options.map(({ what }) => what).slice(0, 3)
       this.#unknowns.push(
-        `too little shows what made revision ${revision}: ${options.length} calls of unknown outcome may have (${some.join('; ')}), so nothing is checked from there on`,
+        `too little evidence for revision ${revision}: ${options.length} calls with unknown outcome may have made it (${some.join('; ')}), so later revisions are not checked`,
       )
       return false
     }
@@ -214,14 +214,14 @@ class OrderCheck {
     }
     const equal = inTime.filter((step) => this.#effects([step, chosen]).size === 1)
     const applied = this.#model.apply(chosen.request)
-    if (!applied.ok) throw new Error('what was tried before fails now')
+    if (!applied.ok) throw new Error('a call that succeeded as an attempt fails now')
     this.#record(revision, chosen, applied.events)
     if (equal.length > 1) this.#alternatives.set(revision, equal)
     this.#gaps.push({ revision, evidence, candidates: equal })
     return true
   }
 
-  /** Who may have made a revision, the likeliest first: by what it put, or by what it deleted. */
+  /** Returns the calls that may have made a revision, by their puts or deletes, likeliest first. */
   #candidates(revision: number, evidence: Evidence): readonly Step[] {
     const deciders = this.#deciders.get(revision) ?? NO_STEPS
     const leaseOf = (key: string): bigint | undefined =>
@@ -230,13 +230,13 @@ class OrderCheck {
     return isByPut ? candidates : [...deciders, ...candidates]
   }
 
-  /** Not yet needed for another revision, or perhaps not needed there. */
+  /** Returns whether the step is unassigned, or another step could take its place. */
   #isFree(step: Step): boolean {
     const revision = this.#usedFor.get(step)
     return revision === undefined || this.#alternatives.has(revision)
   }
 
-  /** The different things that the steps would do. */
+  /** Returns the distinct effects that the steps would have. */
   #effects(steps: readonly Step[]): Set<string> {
     const texts = steps.map((step) => {
       const applied = this.#model.attempt(step.request)
@@ -258,7 +258,7 @@ class OrderCheck {
     if (late !== undefined) {
       this.#found(
         'real-time-order',
-        `revision ${revision} (${shown}) was seen at ${this.#seen[revision]}, but ${late.what}, which alone can have made it, was called at ${late.calledAt}`,
+        `revision ${revision} (${shown}) was seen at ${this.#seen[revision]}, but ${late.what}, the only call that can have made it, started at ${late.calledAt}`,
         [late.id],
         revision,
       )
@@ -284,7 +284,7 @@ class OrderCheck {
     )
   }
 
-  /** A lease's end takes all its keys in one revision. */
+  /** The end of a lease deletes all its keys in one revision. */
   #partOfLease(events: readonly KvEvent[]): string | undefined {
     const leases = new Set(
       events.map(({ type, kv }) =>
@@ -295,10 +295,10 @@ class OrderCheck {
     if (leases.size !== 1 || lease === undefined) return undefined
     const applied = this.#model.attempt({ type: 'lease-revoke', lease })
     if (!applied.ok || applied.events.length <= events.length) return undefined
-    return `of lease ${lease}'s ${applied.events.length} keys only ${events.length} ended together: ${eventsText(events)}`
+    return `only ${events.length} of the ${applied.events.length} keys of lease ${lease} were deleted together: ${eventsText(events)}`
   }
 
-  /** Answers made at this revision without making it. */
+  /** Checks the calls that were answered at this revision without making it. */
   #read(revision: number): void {
     const readers = this.#readers.get(revision) ?? []
     for (const step of readers) {
@@ -334,7 +334,7 @@ class OrderCheck {
     const { revision, result } = step.outcome
     const problem = applied.ok
       ? result && difference(result, applied.result)
-      : `it was answered, but had to fail: ${applied.error}`
+      : `it succeeded, but had to fail: ${applied.error}`
     if (problem === undefined) return
     this.#found(
       'wrong-response',
@@ -344,7 +344,7 @@ class OrderCheck {
     )
   }
 
-  /** One call may explain several revisions: whether each revision can have its own. */
+  /** One call may fit several revisions, so this checks that each revision can have its own. */
   #matchGaps(): void {
     const matched = maximumMatching(this.#gaps.map(({ candidates }) => candidates))
     for (const [i, { revision, evidence, candidates }] of this.#gaps.entries()) {

@@ -1,4 +1,4 @@
-/** What a search asks of each step: with revisions, or of values alone. */
+/** The rules that a search applies to each step, with revisions or with values only. */
 
 import { difference, sameValues } from './differences.ts'
 import type { Applied } from './kv-model.ts'
@@ -6,15 +6,16 @@ import type { Step } from './steps.ts'
 import { leavesOf, wrote, isOk, type OkStep } from './steps.ts'
 
 export interface SearchRules {
-  /** Whether a call that was answered may have been answered so. */
+  /** Returns whether an acknowledged call's response fits the model's result. */
   fits(step: OkStep, applied: Extract<Applied, { ok: true }>): boolean
-  /** The highest revision that the state may have while the step is still to come. */
+  /** Returns the highest revision that the state may reach before this step is placed. */
   ceiling(step: Step): number
-  /** Whether an answered call is known to have made the revision. */
+  /** Returns whether an acknowledged call is known to have made the revision. */
   claims(revision: number): boolean
   /**
-   * 'path': states are the same only with the same history, as a range may ask for an old revision.
-   * Else they are when their values are, and their versions where somebody can see those.
+   * With 'path', states are equal only if their histories are, since a range may read an old
+   * revision. Otherwise they are equal if their values are, and their versions if those are
+   * visible.
    */
   readonly sameState: 'path' | 'values' | 'values-and-versions'
 }
@@ -51,7 +52,7 @@ function seesVersions({ request, outcome }: Step): boolean {
     if (leaf.type === 'range' && !leaf.countOnly) return true
     if ((leaf.type === 'put' || leaf.type === 'delete') && leaf.prevKv) return true
   }
-  // A nested transaction may compare versions too: rare, so all that have one count.
+  // A nested transaction may compare versions too. Nesting is rare, so assume that it does.
   return outcome.type !== 'failed' && request.type === 'txn' && isNested(request)
 }
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import { EMPTY_HISTORY, type Operation, type TxnRequest } from './history.ts'
 import { searchLinearization } from './search.ts'
 
-test('a transaction without an answer may have done nothing in one that it holds', () => {
+test('a nested transaction with unknown outcome may have done nothing', () => {
   const inner: TxnRequest = {
     type: 'txn',
     compares: [{ key: 'a', target: 'mod', result: 'equal', operand: 9 }],

@@ -1,15 +1,14 @@
 /**
- * The calls of a history as the search places them, without revisions: what an answer says of values,
- * versions, leases and what exists is kept; what it says of revisions, and what was asked about
- * them, is left out.
+ * Converts a history's calls to steps for the search without revisions. It keeps what responses say
+ * about values, versions, leases and existence, and drops everything about revisions.
  *
- *     range at an old revision, or bounded by revisions, compact     left out
- *     range that was cut by its limit                                up to its last key, whole
- *     txn that compares revisions                                    the branch is taken as answered;
- *                                                                    without an answer either may be
- *     keep-alive, time to live                                       whether the lease is there
+ *     range at an old revision, or bounded by revisions, compact     dropped
+ *     range that was cut by its limit                                complete up to its last key
+ *     txn that compares revisions                                    takes the reported branch, or
+ *                                                                    either one without a response
+ *     keep-alive, time to live                                       whether the lease exists
  *
- * Whatever is left out can only make a wrong history look right, never a right one wrong.
+ * Dropping information can hide a violation, but never invents one.
  */
 
 import {
@@ -29,17 +28,17 @@ import { EVERYTHING, type StoreRequest } from './kv-model.ts'
 import { describeOperation, stepsOf, type Step, type StepOutcome } from './steps.ts'
 
 export interface SearchStep extends Step {
-  /** Of several steps of one call, of which at most one happens: the call's. */
+  /** The call that this step is one alternative of. At most one alternative happens. */
   readonly oneOf?: Step
 }
 
-/** A request without revisions, and what has to be answered; no result: anything. */
+/** A request without revisions, and its required result. Without a result, any one fits. */
 interface Form<Request = StoreRequest> {
   readonly request: Request
   readonly result?: Result
 }
 
-/** All steps with their revisions, for a search of the whole that judges those too. */
+/** Returns all steps with their revisions, for a search that checks those too. */
 export function exactSteps(history: History, converged: boolean): Step[] {
   const { known, failed, unknown } = stepsOf(history)
   const refused = failed.filter(({ request }) => !isSerializable(request))
@@ -64,14 +63,14 @@ function finalRead({ member, at, revision, kvs }: FinalState, id: number): Step 
   }
 }
 
-/** Who renews a lease or asks for it sees whether it is there. */
+/** A renewal or a TTL query shows whether the lease exists. */
 function leaseSight(operation: Operation): SearchStep[] {
   const { id, request, outcome, calledAt, returnedAt } = operation
   if (outcome.type !== 'ok') return []
   const { revision, result } = outcome
   const isRenewal = request.type === 'lease-keep-alive' && result.type === 'lease-keep-alive'
   const isLook = request.type === 'lease-time-to-live' && result.type === 'lease-time-to-live'
-  // A lease whose time is over has none to live, though it may still be there.
+  // An expired lease has no TTL left, but may still exist.
   if (!isRenewal && !(isLook && result.ttl > 0)) return []
   const { lease } = request
   const ttl = result.ttl > 0 ? 1 : 0
@@ -117,7 +116,7 @@ function isOfRevisions(error: string): boolean {
   return error === 'compacted' || error === 'future-revision'
 }
 
-/** A transaction that asks for nothing but ranges is as many reads. */
+/** Splits a transaction that contains only ranges into separate reads. */
 function readsOf(form: Form): Form[] {
   const { request, result } = form
   if (request.type !== 'txn' || result?.type !== 'txn' || request.compares.length > 0) return [form]
@@ -126,7 +125,7 @@ function readsOf(form: Form): Form[] {
   return ops.map((op, i) => ({ request: op, result: result.responses[i]! }))
 }
 
-/** Undefined: nothing is left of it. */
+/** Returns undefined if nothing is left to check. */
 function answeredForm(request: StoreRequest, result: Result | undefined): Form | undefined {
   switch (request.type) {
     case 'compact':
@@ -151,7 +150,7 @@ function rangeForm(request: RangeRequest, result: RangeResult): Form<RangeReques
   const isPoint = rangeEnd === undefined || rangeEnd === ''
   const end = more && !isPoint && last !== undefined ? `${last.key}\0` : rangeEnd
   const inOrder = order === undefined && target === undefined ? kvs : kvs.toSorted(byKey)
-  // Of what was not cut the count is known too.
+  // The count is known only if the range was not cut.
   const isComplete = !more && (request.limit ?? 0) === 0
   return {
     request: { type: 'range', ...interval(key, end), ...(keysOnly && { keysOnly }) },
@@ -181,7 +180,7 @@ function txnForm(request: TxnRequest, result: TxnResultOf): Form<TxnRequest> | u
     ops.push(form.request as TxnOperation)
     answers.push(form.result as TxnOperationResult)
   }
-  // Why it failed cannot be told where one of the compares cannot.
+  // If one compare cannot be checked, the reason for a failure is unknown.
   const compares = succeeded || isJudged ? judged : []
   if (compares.length === 0 && ops.length === 0) return undefined
   const isThen = compares.length === 0 || succeeded
@@ -196,7 +195,7 @@ function txnForm(request: TxnRequest, result: TxnResultOf): Form<TxnRequest> | u
   }
 }
 
-/** What a call without an answer may have been; reads are left out. */
+/** Returns the possible forms of a call without a response, ignoring reads. */
 function formsWithoutAnswer(request: StoreRequest): StoreRequest[] {
   if (request.type === 'compact' || request.type === 'range') return []
   return request.type === 'txn' ? txnForms(request) : [request]
@@ -217,7 +216,7 @@ function txnForms(request: TxnRequest): TxnRequest[] {
   return [...ifTrue, ...ifFalse]
 }
 
-/** Left out it says the same; inside another one it is needed, as one that may do nothing. */
+/** An empty request can be dropped at the top level, but is needed as a nested alternative. */
 function isNothing(request: StoreRequest): boolean {
   if (request.type !== 'txn') return false
   return request.compares.length === 0 && request.success.length === 0
@@ -233,7 +232,7 @@ function branchForms(ops: readonly TxnOperation[]): TxnOperation[][] {
   return forms
 }
 
-/** Of revisions only whether there is one at all may be asked. */
+/** The only allowed compare of a revision is whether the key exists. */
 function comparesRevision(compare: Compare): boolean {
   if (compare.target !== 'create' && compare.target !== 'mod') return false
   return compare.operand !== 0 || compare.result === 'less'

@@ -1,12 +1,11 @@
 /**
- * Linearizability by search: is there any order of the calls, each between its call and its return,
- * in which a store gives every answer? It is told of no order and, but where `revisions` says so,
- * of no revision either, so it also finds what is wrong when the revisions themselves are.
+ * Checks linearizability by search: it looks for an order of the calls, each between its start and
+ * its return, in which a store gives every response. It assumes no order, and ignores revisions
+ * unless `revisions` says otherwise, so it also works when the revisions are wrong.
  *
- * The history is taken apart where that changes no verdict, so that long ones stay cheap: into parts
- * that have nothing to do with each other (`components.ts`), and each part at the moments at which
- * no call is open (`segments.ts`). What a range says about parts that are otherwise unconnected is
- * judged part by part.
+ * To keep long histories cheap, it splits them into independent components (`components.ts`), and
+ * cuts each component at the moments when no call is open (`segments.ts`). A range over otherwise
+ * unconnected components is checked per component.
  */
 
 import { componentsOf } from './components.ts'
@@ -20,11 +19,11 @@ import { searchSegments, type PartVerdict, type SegmentOptions } from './segment
 import type { Violation } from './violation.ts'
 
 export interface SearchOptions extends Partial<SegmentOptions> {
-  /** The final states are the cluster's, so each is one more read. */
+  /** The cluster converged, so each final state counts as one more read. */
   readonly converged?: boolean
-  /** 'judged': all calls are one search, in which every revision has to fit too. */
+  /** With 'judged', all calls form one search, in which every revision must fit too. */
   readonly revisions?: 'ignored' | 'judged'
-  /** Which order to try first, where it was looked for already. */
+  /** An order to try first, if one has been computed. */
   readonly order?: HintedOrder
 }
 
@@ -32,13 +31,13 @@ export type SearchVerdict = SearchCounts &
   (
     | { readonly type: 'linearizable' }
     | { readonly type: 'violated'; readonly violation: Violation }
-    /** The budget was used up, and what was searched is right. */
+    /** The budget ran out without finding a violation. */
     | { readonly type: 'unknown'; readonly undecided: number }
   )
 
 export interface SearchCounts {
   readonly visited: number
-  /** Into how much the history was taken apart. */
+  /** The number of pieces that the history was split into. */
   readonly parts: number
   readonly segments: number
 }

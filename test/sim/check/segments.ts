@@ -1,13 +1,12 @@
 /**
- * The search of one part of a history, cut at its quiet moments:
+ * Searches one component of a history, cut into segments at its quiet moments:
  *
- *     a ├──┤   ├────┤ c  │  d ├───┤          no answered call is open at the cut, so all before it
- *       b ├──────┤       │      ├─────┤ e    come before all after it
+ *     a ├──┤   ├────┤ c  │  d ├───┤          no answered call is open at the cut, so all calls
+ *       b ├──────┤       │      ├─────┤ e    before it precede all calls after it
  *
- * What came before matters only by the states it can have led to, and by the calls of unknown
- * outcome that may be still to come: both are carried over a cut, as a set of configurations. Of two
- * with the same state the one with more still to come can do all that the other can, so only it is
- * kept.
+ * Earlier calls matter only through the states that they can reach, and the calls with unknown
+ * outcome that may still happen. Both cross a cut as a set of configurations. If two have the same
+ * state, the one with more pending calls subsumes the other, so only it is kept.
  */
 
 import type { Hints } from './hints.ts'
@@ -22,20 +21,20 @@ export type PartVerdict = { readonly visited: number; readonly segments: number 
 )
 
 export interface SegmentOptions {
-  /** Configurations to enter before giving up; in a search of several parts, in all together. */
+  /** The number of configurations to visit before giving up, in total over all components. */
   readonly maxVisited: number
   /**
-   * Fewer steps are not worth a cut, nor are fewer than the pairs that have to be carried over it; 16
-   * when absent, and with Infinity nothing is cut.
+   * The minimum number of steps per segment, 16 by default. A segment also needs at least as many
+   * steps as it carries pairs over the cut. Infinity disables cuts.
    */
   readonly segmentSteps?: number
 }
 
 const SEGMENT_STEPS = 16
-/** With more calls of unknown outcome pending there are too many states to carry. */
+/** With more pending calls of unknown outcome, there are too many states to carry over. */
 const PENDING_MAX = 4
 const CARRIED_MAX = 16
-/** To find all states at a cut; then the cut is given up. */
+/** The budget for finding all states at a cut. Beyond it, the cut is abandoned. */
 const SEGMENT_VISITED_MAX = 2000
 
 export function searchSegments(
@@ -52,9 +51,9 @@ class PartSearch {
   readonly #hints: Hints
   readonly #maxVisited: number
   readonly #segmentSteps: number
-  /** By call. */
+  /** Sorted by call time. */
   readonly #required: readonly SearchStep[]
-  /** Those that may be still to come. */
+  /** Steps with unknown outcome that may still happen. */
   #optional: readonly SearchStep[]
   #starts: readonly Configuration[] = [INITIAL]
   #visited = 0
@@ -90,7 +89,7 @@ class PartSearch {
     return { visited: this.#visited, segments: this.#segments }
   }
 
-  /** The first step behind the next cut; the number of steps when there is none. */
+  /** Returns the first step after the next cut, or the number of steps if there is no cut. */
   #nextCut(from: number): number {
     const { length } = this.#required
     if (this.#rules.sameState === 'path') return length
@@ -146,14 +145,14 @@ class PartSearch {
 
   #violated(placed: number, stuck: readonly SearchStep[]): PartVerdict {
     const some = stuck.slice(0, 5).map(({ what }) => what)
-    const sentence = `no order of the calls gives all answers: after ${placed} of ${this.#required.length} none of ${stuck.length} can come next (${some.join('; ')})`
+    const sentence = `no order of the calls gives all responses: after ${placed} of ${this.#required.length}, none of ${stuck.length} can come next (${some.join('; ')})`
     const operations = stuck.map(({ id }) => id).filter((id) => id >= 0)
     const violation: Violation = { kind: 'not-linearizable', sentence, operations }
     return { ...this.#counts, type: 'violated', violation }
   }
 }
 
-/** Whether it has happened, or another one of which only one can. */
+/** Returns whether the step or one of its alternatives has happened. */
 function isOver(step: SearchStep, { happened }: Configuration): boolean {
   if (happened.has(step)) return true
   if (step.oneOf === undefined) return false

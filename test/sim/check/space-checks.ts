@@ -1,8 +1,8 @@
 /**
- * The quota of space: once somebody was told that there is no space, nothing that needs any is
- * acknowledged until an alarm was disarmed, and what needs none is never refused for it.
+ * Checks the space quota. After a NOSPACE error, no request that needs space succeeds until an
+ * alarm is disarmed. Requests that need no space never get that error.
  *
- *     put ├──── no space ┤         ├ put ┤ ok: wrong, unless a disarming overlaps the time between
+ *     put ├──── no space ┤         ├ put ┤ ok: wrong, unless a disarm overlaps the time between
  */
 
 import type { History, Operation, Request } from './history.ts'
@@ -11,13 +11,13 @@ import { Growth } from './timeline.ts'
 import type { Violation } from './violation.ts'
 
 export function checkSpace({ operations }: History): Violation[] {
-  // By when it was answered: the latest call that met the alarm.
+  // By return time: the latest start of a call that hit the alarm.
   const alarms = new Growth(
     operations
       .filter(metAlarm)
       .map(({ calledAt, returnedAt }) => ({ at: returnedAt, revision: calledAt })),
   )
-  // By when it was called: how long a disarming may have lasted.
+  // By start time: the latest time at which a disarm may have taken effect.
   const disarmings = new Growth(
     operations.filter(mayDisarm).map(({ calledAt, returnedAt, outcome }) => ({
       at: calledAt,
@@ -27,7 +27,7 @@ export function checkSpace({ operations }: History): Violation[] {
   return operations.flatMap((operation): Violation[] => {
     const { id, request, outcome, calledAt, returnedAt } = operation
     if (outcome.type === 'failed' && outcome.error === 'no-space' && !needsSpace(request)) {
-      const sentence = `${describeOperation(operation)} was refused for want of space, though it needs none`
+      const sentence = `${describeOperation(operation)} was refused for lack of space, though it needs none`
       return [{ kind: 'space-not-needed', sentence, operations: [id] }]
     }
     if (outcome.type !== 'ok' || !needsSpace(request)) return []
@@ -38,7 +38,7 @@ export function checkSpace({ operations }: History): Violation[] {
   })
 }
 
-/** A put in either branch counts. A lock may have found its place before there was an alarm. */
+/** A put in either branch counts. A lock may have written its key before the alarm. */
 export function needsSpace(request: Request): boolean {
   switch (request.type) {
     case 'put':

@@ -1,6 +1,6 @@
 /**
- * How fast histories are checked. With QUORATE_TEST_FACTOR above 1 also long ones, and the rates are
- * printed.
+ * Measures how fast histories are checked. With QUORATE_TEST_FACTOR above 1, it adds long histories
+ * and prints the rates.
  */
 
 import { expect, test } from 'vitest'
@@ -12,7 +12,7 @@ import { TEST_FACTOR } from '../../support/test-factor.ts'
 const SIZES = TEST_FACTOR > 1 ? [2000, 10_000, 100_000] : [2000]
 const SHAPE = { seed: 1, clients: 16, keys: 30, watches: 4, unknown: 0.01 }
 
-test.each(SIZES)('all checks of %i operations', (operations) => {
+test.each(SIZES)('the checks handle %i operations', (operations) => {
   const history = randomHistory({ ...SHAPE, operations, leases: true })
   const startedAt = performance.now()
   const verdict = checkHistory(history, { converged: true })
@@ -20,10 +20,10 @@ test.each(SIZES)('all checks of %i operations', (operations) => {
   expect(verdict).toEqual({ violations: [], unknowns: [] })
 })
 
-// A hundred thousand would use up its budget.
+// 100,000 operations would exceed the search's budget.
 const SEARCHED = SIZES.filter((size) => size <= 10_000)
 
-test.each(SEARCHED)('the search of %i operations', (operations) => {
+test.each(SEARCHED)('the search handles %i operations', (operations) => {
   const history = randomHistory({ ...SHAPE, operations })
   const startedAt = performance.now()
   const verdict = searchLinearization(history, { converged: true })
@@ -31,7 +31,7 @@ test.each(SEARCHED)('the search of %i operations', (operations) => {
   expect(verdict.type).toBe('linearizable')
 })
 
-test('a search that would take too long says that it does not know', () => {
+test('a search that would take too long returns unknown', () => {
   const history = randomHistory({ ...SHAPE, operations: 200, clients: 8, unknown: 0.3 })
   expect(searchLinearization(history, { maxVisited: 20 }).type).toBe('unknown')
 })

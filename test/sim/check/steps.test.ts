@@ -14,7 +14,7 @@ const REQUESTS: readonly Request[] = [
   { type: 'unlock', key: 'l/1' },
 ]
 
-test.each(REQUESTS)('a $type that was refused is no step of the store', (request) => {
+test.each(REQUESTS)('a refused $type produces no step', (request) => {
   const outcome = { type: 'failed', error: 'refused' } as const
   const call = { id: 1, client: 'c', member: 'm', calledAt: 0, returnedAt: 1 }
   const operation: Operation = { ...call, request, outcome }

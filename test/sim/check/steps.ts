@@ -1,7 +1,7 @@
 /**
- * The calls of a history as steps of the store: what the linearizability checkers place. A lock is
- * the write and the deletion of a key, and every lease that was granted may end by itself; what
- * says nothing about the store is left out.
+ * Converts a history's calls to the store steps that the linearizability checkers place. A lock is
+ * a write and a deletion of a key, and every granted lease may expire. Calls that say nothing about
+ * the store are dropped.
  */
 
 import {
@@ -18,7 +18,7 @@ import {
 import type { StoreRequest } from './kv-model.ts'
 
 export interface Step {
-  /** Of the operation that it comes from. */
+  /** The ID of the operation that the step comes from. */
   readonly id: number
   readonly what: string
   readonly request: StoreRequest
@@ -29,7 +29,7 @@ export interface Step {
 }
 
 export type StepOutcome =
-  /** `result` is absent where the answer does not tell it. */
+  /** `result` is absent if the response does not reveal it. */
   | { readonly type: 'ok'; readonly revision: number; readonly result?: Result }
   | { readonly type: 'failed'; readonly error: string }
   | { readonly type: 'unknown' }
@@ -37,12 +37,12 @@ export type StepOutcome =
 export type OkStep = Step & { readonly outcome: Extract<StepOutcome, { type: 'ok' }> }
 
 export interface Steps {
-  /** Answered, by a state of the whole cluster. */
+  /** Linearizable steps with a response. */
   readonly known: readonly OkStep[]
   readonly failed: readonly Step[]
-  /** May have happened. */
+  /** Steps that may have happened. */
   readonly unknown: readonly Step[]
-  /** Answered by one member's state: serializable reads. */
+  /** Serializable reads, answered from one member's state. */
   readonly serializable: readonly OkStep[]
 }
 
@@ -104,7 +104,7 @@ function unknownStep({ id, calledAt }: Operation, what: string, request: StoreRe
   return { id, what, request, calledAt, returnedAt: Infinity, outcome: { type: 'unknown' } }
 }
 
-/** What the error tells is not about keys (space-checks.ts), or about more than one (election-checks.ts). */
+/** These errors concern no key (space-checks.ts) or several keys (election-checks.ts). */
 const WITHOUT_STEPS: ReadonlySet<string> = new Set([
   'refused',
   'no-space',
@@ -136,7 +136,7 @@ function proclaimStep(
   return { ...step, outcome: { ...step.outcome, result } }
 }
 
-/** A read of which election-checks.ts judges the answer. */
+/** A read whose response election-checks.ts checks. */
 function leaderSteps(operation: Operation, name: string): Step[] {
   if (isRefused(operation)) return []
   const step = plainStep(operation, { type: 'range', ...contendersOf(name) })
@@ -144,7 +144,7 @@ function leaderSteps(operation: Operation, name: string): Step[] {
   return [{ ...step, outcome: { type: 'ok', revision: step.outcome.revision } }]
 }
 
-/** What a server does for one who wants a lock: it puts a key if it is not there, and cleans up. */
+/** The server's steps for a lock request: put the key if it is missing, and clean up. */
 function lockSteps(operation: Operation, request: Extract<Request, { type: 'lock' }>): Step[] {
   if (isRefused(operation)) return []
   const { outcome } = operation
@@ -167,12 +167,12 @@ function lockSteps(operation: Operation, request: Extract<Request, { type: 'lock
   ]
 }
 
-/** All keys of a lock, or of an election. */
+/** Returns the range of all keys of a lock or an election. */
 export function contendersOf(name: string): { readonly key: string; readonly rangeEnd: string } {
   return { key: `${name}/`, rangeEnd: `${name}0` }
 }
 
-/** The key below a lock's name that stands for a contender. */
+/** Returns a contender's key under the lock's name. */
 export function lockKey(name: string, lease: bigint): string {
   return `${name}/${lease.toString(16)}`
 }
@@ -200,7 +200,7 @@ function canWrite(request: StoreRequest): boolean {
   return [...request.success, ...request.failure].some((op) => canWrite(op))
 }
 
-/** Whether an answer says that something was written; undefined where it does not tell. */
+/** Returns whether the response shows a write, or undefined if it cannot tell. */
 export function wrote({ request, outcome }: OkStep): boolean | undefined {
   if (request.type === 'lease-revoke') return undefined
   if (outcome.result === undefined) return undefined
@@ -213,7 +213,7 @@ function resultWrote(result: Result): boolean {
   return result.type === 'txn' && result.responses.some((one) => resultWrote(one))
 }
 
-/** All requests of a tree, both branches, without the transactions themselves. */
+/** Yields the requests of both branches, recursively, without the transactions themselves. */
 export function* leavesOf(
   request: StoreRequest,
 ): Generator<Exclude<StoreRequest, { type: 'txn' }>> {
@@ -273,7 +273,7 @@ export function intervalText({ key, rangeEnd }: { key: string; rangeEnd?: string
     : `[${JSON.stringify(key)}, ${JSON.stringify(rangeEnd)})`
 }
 
-/** All kvs that an answer shows, old ones of `prev_kv` too. */
+/** Yields all kvs in a response, including those from `prev_kv`. */
 export function* kvsOf(result: Result | TxnOperationResult): Generator<KeyValue> {
   switch (result.type) {
     case 'put':

@@ -1,6 +1,6 @@
 /**
- * What was known when. Revisions only grow, so whoever has shown a revision has shown that all up
- * to it exist.
+ * Tracks which revisions were known at each time. Revisions only increase, so seeing one proves
+ * that all lower ones exist.
  */
 
 import type { History } from './history.ts'
@@ -11,7 +11,7 @@ export interface Sight {
   readonly what: string
 }
 
-/** Everything that shows that a revision exists, but the calls of clients. */
+/** Returns the evidence of revisions from all sources except client calls. */
 export function sightsBesideCalls(history: History): Sight[] {
   const sights: Sight[] = []
   for (const { id, responses } of history.watches) {
@@ -39,7 +39,7 @@ export function sightsOfCalls(history: History): Sight[] {
   return sights
 }
 
-/** A number that only grows, by time. */
+/** A number that only increases over time. */
 export class Growth {
   readonly #times: number[] = []
   readonly #highest: number[] = []
@@ -54,12 +54,12 @@ export class Growth {
     }
   }
 
-  /** The highest that was reached before the time; 0 when nothing was. */
+  /** Returns the highest value before this time, or 0. */
   before(time: number): number {
     return this.#at((at) => at < time)
   }
 
-  /** The same, at the time itself too. */
+  /** Like `before`, but includes the time itself. */
   until(time: number): number {
     return this.#at((at) => at <= time)
   }
@@ -76,7 +76,7 @@ export class Growth {
   }
 }
 
-/** For each revision up to `last`, when something first showed it or a later one. */
+/** Returns, for each revision up to `last`, when it or a later one was first seen. */
 export function firstSeen(sights: readonly Sight[], last: number): Float64Array {
   const seen = new Float64Array(last + 2).fill(Infinity)
   for (const { at, revision } of sights) {
@@ -87,7 +87,7 @@ export function firstSeen(sights: readonly Sight[], last: number): Float64Array 
   return seen
 }
 
-/** Which compactions were certainly done, and which may have been. */
+/** Tracks which compactions certainly happened, and which may have. */
 export class Compactions {
   readonly #done: Growth
   readonly #requested: Growth
@@ -110,12 +110,12 @@ export class Compactions {
     this.#requested = new Growth(requested)
   }
 
-  /** Up to where was compacted for certain before the time; 0 when nothing was. */
+  /** Returns the highest revision that was certainly compacted before this time, or 0. */
   doneBefore(time: number): number {
     return this.#done.before(time)
   }
 
-  /** The highest that may be compacted at the time; 0 when none may. */
+  /** Returns the highest revision that may be compacted at this time, or 0. */
   possibleAt(time: number): number {
     return this.#requested.until(time)
   }

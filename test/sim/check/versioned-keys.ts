@@ -1,11 +1,11 @@
 /**
- * Every version that every key ever had, in memory, with the last writes undoable. Keys stay in
- * the sorted list when they are deleted or undone; they then have no live version.
+ * Stores every version of every key in memory, and can undo the latest writes. Deleted and undone
+ * keys stay in the sorted list without a live version.
  */
 
 import type { Interval, KeyValue } from './history.ts'
 
-/** Undefined `kv`: the key was deleted at the revision. */
+/** An undefined `kv` means that the key was deleted at this revision. */
 interface Version {
   readonly revision: number
   readonly kv: KeyValue | undefined
@@ -16,12 +16,12 @@ export class VersionedKeys {
   readonly #versions = new Map<string, Version[]>()
   readonly #journal: Version[][] = []
 
-  /** How much has been written: what `undoTo` goes back to. */
+  /** The current write position, for use with `undoTo`. */
   get mark(): number {
     return this.#journal.length
   }
 
-  /** Revisions of a key must not go down. */
+  /** A key's revisions must not decrease. */
   write(key: string, revision: number, kv: KeyValue | undefined): void {
     let versions = this.#versions.get(key)
     if (versions === undefined) {
@@ -53,7 +53,7 @@ export class VersionedKeys {
     return versions[low - 1]?.kv
   }
 
-  /** What lives in the interval at the revision, in byte order. */
+  /** Returns the live keys in the interval at this revision, in byte order. */
   live({ key, rangeEnd }: Interval, revision: number): KeyValue[] {
     if (rangeEnd === undefined || rangeEnd === '') {
       const kv = this.at(key, revision)
@@ -69,7 +69,7 @@ export class VersionedKeys {
     return kvs
   }
 
-  /** The first position whose key is not below. */
+  /** Returns the first position whose key is not less than `key`. */
   #slot(key: string): number {
     let low = 0
     let high = this.#keys.length

@@ -1,4 +1,4 @@
-/** What a checker has found: a value, so that tests can name what they expect. */
+/** A checker's finding as a value, so that tests can name the kind that they expect. */
 
 export type ViolationKind =
   // The order of revisions
@@ -52,9 +52,9 @@ export type ViolationKind =
 
 export interface Violation {
   readonly kind: ViolationKind
-  /** One sentence for people. */
+  /** A human-readable description in one sentence. */
   readonly sentence: string
-  /** Ids of the operations it is about. */
+  /** The IDs of the operations involved. */
   readonly operations: readonly number[]
   readonly watch?: number
   readonly revision?: number

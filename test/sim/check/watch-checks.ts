@@ -1,12 +1,12 @@
 /**
- * What each watch was told, against the changes that were made:
+ * Checks each watch's responses against the changes that were made:
  *
- *     filter     only what was asked for                 order      revisions ascend
- *     duplicate  nothing twice                           split      a revision comes whole
- *     gap        nothing left out on the way             resume     nor at the start
- *     progress   all up to it was told, nothing after    prev-kv    what was there before
- *     event-differs, phantom   as it was made            below-start, compacted, protocol
- *     behind     in the end it has everything (only where that is asked for)
+ *     filter     only requested events                   order      revisions ascend
+ *     duplicate  no event twice                          split      a revision arrives whole
+ *     gap        no event is skipped                     resume     none is skipped at the start
+ *     progress   follows all events up to it, no more    prev-kv    the previous value is right
+ *     event-differs, phantom   events match the writes   below-start, compacted, protocol
+ *     behind     has every event at the end (optional)
  */
 
 import { optionalDifference, sameEvent, eventText } from './differences.ts'
@@ -16,7 +16,7 @@ import type { RevisionOrder } from './revision-order.ts'
 import type { Violation, ViolationKind } from './violation.ts'
 
 export interface WatchCheckOptions {
-  /** Every watch that is still open has to have been told everything. */
+  /** Every watch that is still open must have received all events. */
   readonly isComplete?: boolean
 }
 
@@ -33,17 +33,17 @@ class WatchCheck {
   readonly #order: RevisionOrder
   readonly #options: WatchCheckOptions
   readonly #violations: Violation[] = []
-  /** Revision and key of what was told. */
+  /** The revision and key of each delivered event. */
   readonly #told = new Set<string>()
   #start: number
   #state: 'asked' | 'open' | 'ended' = 'asked'
-  /** The revision and place of the last event. */
+  /** The last event's revision, and its position in that revision. */
   #last = { revision: 0, place: -1 }
   #firstTold = Infinity
   #progress = 0
-  /** A response that may not go on with the revision of the one before it. */
+  /** The next response must not continue the revision of the previous one. */
   #isNewList = true
-  /** Up to where what is missing was already looked for. */
+  /** The revision up to which gaps have been checked. */
   #searched: number
 
   constructor(watch: Watch, order: RevisionOrder, options: WatchCheckOptions) {
@@ -56,7 +56,7 @@ class WatchCheck {
 
   run(): Violation[] {
     for (const response of this.#watch.responses) this.#on(response)
-    // Of the last revision more may have been under way when the watch broke off.
+    // More events of the last revision may have been in flight when the watch broke.
     const whole = this.#isNewList ? this.#last.revision : this.#last.revision - 1
     if (this.#state !== 'asked') this.#searchGaps(whole, undefined)
     const isOpen = this.#state === 'open' && this.#watch.end === undefined
@@ -64,12 +64,12 @@ class WatchCheck {
     return this.#violations
   }
 
-  /** The last revision of which the changes are known. */
+  /** The last revision whose changes are known. */
   get #known(): number {
     return this.#order.log.length - 1
   }
 
-  /** The next revision that the server has to tell, as far as the client knows. */
+  /** The next revision that the server must send, as far as the client knows. */
   get #next(): number {
     return Math.max(this.#start, this.#last.revision + 1, this.#progress + 1)
   }
@@ -116,7 +116,11 @@ class WatchCheck {
     if (isTold) return this.#found('watch-duplicate', `${eventText(event)} came twice`, modRevision)
     if (!this.#isWanted(event)) {
       const asked = intervalText(this.#watch.request)
-      this.#found('watch-filter', `${eventText(event)} is not of ${asked} as asked`, modRevision)
+      this.#found(
+        'watch-filter',
+        `${eventText(event)} does not match the requested ${asked}`,
+        modRevision,
+      )
     }
     if (modRevision < this.#start) {
       const text = `${eventText(event)} is below the start ${this.#start}`
@@ -132,7 +136,7 @@ class WatchCheck {
       return this.#found('watch-order', text, modRevision)
     }
     if (modRevision === before && this.#isNewList) {
-      const text = `${eventText(event)} came in another response than the rest of its revision`
+      const text = `${eventText(event)} came in a different response than the rest of its revision`
       this.#found('watch-split', text, modRevision)
     }
     this.#last = { revision: modRevision, place: place ?? this.#last.place }
@@ -149,7 +153,7 @@ class WatchCheck {
     return place !== undefined && place < this.#last.place
   }
 
-  /** Which change of its revision it is; says so when it is none, or another one. */
+  /** Returns the event's position in its revision, and reports a phantom or altered event. */
   #compare(event: KvEvent): number | undefined {
     const { key, modRevision } = event.kv
     const changes = this.#order.log[modRevision]
@@ -204,7 +208,7 @@ class WatchCheck {
       !compactions.wasRequested(compactRevision) ||
       compactions.possibleAt(at) < compactRevision
     ) {
-      const text = `it was ended by a compaction at ${compactRevision}, which there was not`
+      const text = `it was ended by a compaction at ${compactRevision} that never happened`
       this.#found('watch-compacted', text, compactRevision)
     } else if (compactRevision <= this.#next) {
       const text = `it was ended by the compaction at ${compactRevision}, but needed only ${this.#next} and later`
@@ -212,7 +216,7 @@ class WatchCheck {
     }
   }
 
-  /** What should have come up to a revision. Without a kind it depends on where it is missing. */
+  /** Reports events that are missing up to a revision. The default kind depends on the position. */
   #searchGaps(revision: number, kind: ViolationKind | undefined): void {
     const { log } = this.#order
     for (let r = Math.max(this.#searched + 1, this.#start); r <= revision; r++) {

@@ -22,7 +22,7 @@ function watched(...watches: Watch[]): History {
   return { ...EMPTY_HISTORY, watches }
 }
 
-test('what a watch of everything was told is the write log, but for a fragment cut off', () => {
+test('a watch of all keys serves as the write log, except for a cut-off fragment', () => {
   const watch = watchOf(EVERYTHING, told(2, ['a']), told(3, ['a', 'b'], true), told(3, ['c'], true))
   expect(toldRevisions(watch).map(({ revision, isWhole }) => [revision, isWhole])).toEqual([
     [2, true],
@@ -33,13 +33,13 @@ test('what a watch of everything was told is the write log, but for a fragment c
   expect(missingFromWriteLog(watched(watch, rest), 3)).toBeUndefined()
 })
 
-test('a watch of some keys or some changes is no write log', () => {
+test('a watch of only some keys or event types is not a write log', () => {
   const narrow = watchOf({ key: 'a', rangeEnd: 'b' }, told(2, ['a']))
   const filtered = watchOf({ ...EVERYTHING, noDelete: true }, told(2, ['a']))
   expect(missingFromWriteLog(watched(narrow, filtered), 2)).toContain('lacks 1')
 })
 
-test('watches that break and resume are enough of a log where one was open at any time', () => {
+test('watches that break and resume form a write log if one was open at all times', () => {
   const options = { converged: true, requireWriteLog: true }
   for (let seed = 1; seed <= 30; seed++) {
     const history = randomHistory({ seed, observers: 3, unknown: 0.1, operations: 80 })
@@ -47,7 +47,7 @@ test('watches that break and resume are enough of a log where one was open at an
   }
 })
 
-test('a write that no log shows leaves the history undecided where a log is required', () => {
+test('a write that no log shows leaves the history undecided if a log is required', () => {
   const history = randomHistory({ seed: 3, blind: true, unknown: 0, watches: 0 })
   expect(checkHistory(history)).toEqual({ violations: [], unknowns: [] })
   const { unknowns } = checkHistory(history, { requireWriteLog: true })

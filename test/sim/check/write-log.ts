@@ -1,8 +1,8 @@
 /**
- * The write log of a history: what each revision changed, from witnesses that tell all of it. Those
- * are the members' own logs, where a simulator can look into them, and the watches of everything: a
- * recorder of real processes opens one or more of them at revision 1, unfiltered, and resumes each
- * on another member when it breaks.
+ * The write log of a history: the changes of each revision, from witnesses that report all of them.
+ * In the simulator, these are the members' own logs. On real processes, the recorder opens one or
+ * more unfiltered watches of all keys at revision 1, and resumes each on another member when it
+ * breaks.
  */
 
 import {
@@ -13,17 +13,17 @@ import {
   type Watch,
 } from './history.ts'
 
-/** Whether the watch is told every change, as long as it is open. */
+/** Returns whether the watch receives every change while it is open. */
 export function isOfEverything({ request }: Watch): boolean {
   return isEverything(request) && !request.noPut && !request.noDelete
 }
 
 export interface ToldRevision extends RevisionChanges {
-  /** False: more of it may have been on its way when the watch broke. */
+  /** False if more events may have been in flight when the watch broke. */
   readonly isWhole: boolean
 }
 
-/** A watch's events by revision, each key once; of the wanted revisions alone. */
+/** Groups a watch's events by revision, with each key once. Returns only the wanted revisions. */
 export function toldRevisions(
   { responses }: Watch,
   isWanted: (revision: number) => boolean = () => true,
@@ -46,13 +46,13 @@ export function toldRevisions(
   }))
 }
 
-/** The revision whose events end in a fragment that nothing followed. */
+/** Returns the revision whose last fragment never arrived. */
 function cutRevision(responses: Watch['responses']): number | undefined {
   const last = responses.findLast(({ type }) => type === 'events')
   return last?.fragment ? last.events?.at(-1)?.kv.modRevision : undefined
 }
 
-/** A sentence about the revisions up to `last` that no witness tells; undefined when all are told. */
+/** Describes the revisions up to `last` that have no witness, if there are any. */
 export function missingFromWriteLog(history: History, last: number): string | undefined {
   const isTold = new Uint8Array(last + 1)
   for (const { changes } of history.logs) for (const { revision } of changes) isTold[revision] = 1

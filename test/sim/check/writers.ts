@@ -1,4 +1,4 @@
-/** Which calls may have made a change, found by what they put and by what they delete. */
+/** Finds the calls that may have made a change, by their puts and deletes. */
 
 import { within, type KeyValue, type KvEvent } from './history.ts'
 import { leavesOf, type Step, type Steps } from './steps.ts'
@@ -7,13 +7,13 @@ const NO_STEPS: readonly Step[] = []
 
 export interface Candidates {
   readonly candidates: readonly Step[]
-  /** By a value that was put; else calls that were answered may be among those who deleted. */
+  /** True if a put value identified them. Otherwise acknowledged deletes may be candidates too. */
   readonly isByPut: boolean
 }
 
 export class Writers {
   readonly #byValue = new Map<string, Step[]>()
-  /** Of unknown outcome. */
+  /** Deleting steps with unknown outcome. */
   readonly #deleters: Step[] = []
   readonly #unknown: readonly Step[]
 
@@ -28,12 +28,15 @@ export class Writers {
     }
   }
 
-  /** The first who asked for the value. */
+  /** Returns the first step that put the value. */
   of({ key, value }: Pick<KeyValue, 'key' | 'value'>): Step | undefined {
     return this.#byValue.get(writeName(key, value))?.[0]
   }
 
-  /** Of unknown outcome, that may have made all of the changes; `leaseOf` a key before them. */
+  /**
+   * Returns the steps with unknown outcome that may have made all these changes. `leaseOf` gives a
+   * key's lease before them.
+   */
   candidates(
     changes: readonly KvEvent[],
     leaseOf: (key: string) => bigint | undefined,
@@ -77,7 +80,7 @@ function byCall(steps: readonly Step[]): readonly Step[] {
   return [...steps].sort((a, b) => a.calledAt - b.calledAt)
 }
 
-/** Undefined value: a put that keeps the key's value. */
+/** An undefined value stands for a put that keeps the key's value. */
 function writeName(key: string, value: string | undefined): string {
   return value === undefined ? `${key}\u{ffff}` : `${key}\u{fffe}${value}`
 }

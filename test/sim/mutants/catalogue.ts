@@ -1,4 +1,4 @@
-/** All mutants, area by area. */
+/** All mutants, by area. */
 
 import { KV_MUTANTS } from './kv-mutants.ts'
 import { LEASE_MUTANTS } from './lease-mutants.ts'

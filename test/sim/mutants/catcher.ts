@@ -1,4 +1,4 @@
-/** Which check has caught a mutant, in the words of the table. */
+/** Names the check that caught a mutant, as the list of mutants prints it. */
 
 import type { Problem } from '../run.ts'
 

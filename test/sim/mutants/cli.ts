@@ -1,6 +1,6 @@
 /**
- * `npm run sim:mutants`: does the simulator have teeth? Each mutant is the server with one known bug
- * put back in, in a build of its own; some schedule has to catch it.
+ * `npm run sim:mutants`: tests that the simulator finds bugs. Each mutant is a separate build of
+ * the server with one known bug, and some schedule must catch it.
  */
 
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -91,7 +91,7 @@ async function tryAll(
   return outcomes
 }
 
-/** At once: an end before the last one loses nothing. */
+/** Writes each line at once, so that an interrupted run keeps its results. */
 async function writeLine(name: string, outcome: Outcome): Promise<void> {
   const options = await resolveConfig(PAGE)
   const known = (): string => readFileSync(PAGE, 'utf8')
@@ -99,7 +99,7 @@ async function writeLine(name: string, outcome: Outcome): Promise<void> {
     const before = known()
     const text = withLines(before, MUTANTS, new Map([[name, outcome]]))
     const formatted = await format(text, { ...options, filepath: PAGE })
-    // Another worker may have written its line meanwhile.
+    // Another worker may have written its line in the meantime.
     if (known() !== before) continue
     return writeFileSync(PAGE, formatted)
   }

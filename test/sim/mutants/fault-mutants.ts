@@ -1,4 +1,4 @@
-/** Bugs that only one kind of fault brings to light. */
+/** Bugs that only one kind of fault exposes. */
 
 import type { Mutant } from './mutant.ts'
 
@@ -13,7 +13,7 @@ export const FAULT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'checkpoint-unchecked',
-    bug: 'a damaged copy of the checkpoint is taken for good',
+    bug: 'a damaged copy of the checkpoint is accepted as valid',
     file: 'storage/state/checkpoint-record.ts',
     was: '  if (crc32(bytes.subarray(CHECKED_FROM)) !== bytes.readUInt32BE(4)) return undefined\n',
     is: '',
@@ -21,7 +21,7 @@ export const FAULT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'copy-not-used',
-    bug: 'one damaged copy of the checkpoint costs the member its start',
+    bug: 'one damaged copy of the checkpoint prevents the member from starting',
     file: 'storage/state/checkpoint-record.ts',
     was: "  if (best === undefined) return { kind: copies.includes('damaged') ? 'damaged' : 'none' }",
     is: "  if (best === undefined || copies.includes('damaged'))\n    return { kind: copies.includes('damaged') ? 'damaged' : 'none' }",
@@ -29,7 +29,7 @@ export const FAULT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'lost-flush',
-    bug: 'a failed write of the state is taken for done (LevelDB goes on after a full disk)',
+    bug: 'a failed state write is treated as successful (LevelDB continues after a full disk)',
     file: 'storage/state/record-flusher.ts',
     was: '        this.#ports.onError(error)\n        return this.#ports.failStop.never()',
     is: '        void error\n        onDone?.()\n        this.#writing = undefined\n        return undefined',
@@ -38,7 +38,7 @@ export const FAULT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'half-switch',
-    bug: 'a start does not finish the change of states that a power cut interrupted',
+    bug: 'a restart does not finish a state swap that a power cut interrupted',
     file: 'storage/state/state-directory.ts',
     was: '      await this.files.move(this.#staged, this.live)\n      return true',
     is: '      return true',
@@ -54,7 +54,7 @@ export const FAULT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'votes-by-count',
-    bug: 'an answer to a vote that comes twice counts twice',
+    bug: 'a duplicated vote response counts twice',
     file: 'raft/tracker.ts',
     was: '    if (!this.#votes.has(id)) this.#votes.set(id, granted)\n',
     is: `    if (!this.#votes.has(id)) this.#votes.set(id, granted)
@@ -68,7 +68,7 @@ export const FAULT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'answers-of-old-terms',
-    bug: 'an answer to an append of an older term counts in this one (etcd raft: stale MsgAppResp)',
+    bug: 'an append response from an older term counts in this one (etcd raft: stale MsgAppResp)',
     file: 'raft/raft.ts',
     was: '      if (message.term < this.term) {\n',
     is: "      if (message.term < this.term && message.type !== 'MsgAppResp') {\n",

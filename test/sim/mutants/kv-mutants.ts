@@ -1,11 +1,11 @@
-/** Bugs of transactions, compaction and what a restart makes of them. */
+/** Bugs in transactions, compaction and their recovery after a restart. */
 
 import type { Mutant } from './mutant.ts'
 
 export const KV_MUTANTS: readonly Mutant[] = [
   {
     name: 'txn-without-ranges',
-    bug: 'members without the waiting client leave the ranges of a transaction out, and so do not fail (etcd #18667)',
+    bug: 'members without the waiting client skip the ranges of a transaction, and so do not fail (etcd #18667)',
     file: 'server/apply/applier.ts',
     was: 'applyRequest(this.#state, proposed, entry)',
     is: `applyRequest(
@@ -26,7 +26,7 @@ export const KV_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'half-txn',
-    bug: 'a transaction that fails has put its first key (etcd PR 18799)',
+    bug: 'a failed transaction keeps its first put (etcd PR 18799)',
     file: 'server/apply/apply-txn.ts',
     was: `  const error = checkPath(kv, path)
   if (error !== undefined) return { ok: false, error }
@@ -42,7 +42,7 @@ export const KV_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'deletes-reappear',
-    bug: 'a range in a transaction does not see what that has written before (etcd PR 17230)',
+    bug: 'a range in a transaction does not see earlier writes of that transaction (etcd PR 17230)',
     file: 'server/apply/apply-txn.ts',
     was: 'if (!isLate) return { header, ...executeRange(store, request, at)',
     is: 'if (!isLate) return { header, ...executeRange(store, request, transaction.revision - 1)',
@@ -50,7 +50,7 @@ export const KV_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'revision-from-keys',
-    bug: 'a restart takes the revision from the puts that are left, though a delete came last (etcd #17780, PR 6633)',
+    bug: 'a restart takes the revision from the remaining puts, though a delete came last (etcd #17780, PR 6633)',
     file: 'mvcc/store.ts',
     was: `      ...marks,
       finishedCompactRevision: compactedRevision,
@@ -94,7 +94,7 @@ export const KV_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'tombstones-first',
-    bug: 'a cut waits until it has written that puts go, not until that is durable: a crash brings keys back',
+    bug: 'a compaction waits until its removal of puts is written, not durable, so a crash brings keys back',
     file: 'server/upkeep/compactor.ts',
     was: 'await this.#snapshotter.barrier()',
     // Long enough for a flush.
@@ -104,7 +104,7 @@ export const KV_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'cut-before-checkpoint',
-    bug: 'history is cut before the checkpoint that knows of the compaction is durable',
+    bug: 'history is cut before the checkpoint that records the compaction is durable',
     file: 'server/upkeep/compactor.ts',
     was: `    await this.#snapshotter.take()
 `,
@@ -112,7 +112,7 @@ export const KV_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'proposed-twice',
-    bug: 'a request of unknown outcome is proposed again (etcd PR 8335)',
+    bug: 'a request with unknown outcome is proposed again (etcd PR 8335)',
     file: 'server/consensus/proposer.ts',
     was: 'for (const proposal of [...this.#held.values()]) {',
     is: 'for (const proposal of [...this.#waiting.values()].slice(0, 20)) {',

@@ -1,7 +1,7 @@
 /**
- * Bugs of leases and locks. Not here: a keep-alive that is answered though the lease was revoked
- * while it waited (etcd PR 20615). Nobody outside can tell: the lease was there when the call began,
- * so the renewal may have come first. test/server/lease-loop.test.ts sees it.
+ * Bugs in leases and locks. One is missing: answering a keep-alive whose lease was revoked while it
+ * waited (etcd PR 20615). Clients cannot detect it, because the lease existed when the call
+ * started, so the renewal may have come first. test/server/lease-loop.test.ts covers it.
  */
 
 import type { Mutant } from './mutant.ts'
@@ -19,7 +19,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'ttl-of-demoted',
-    bug: 'a member that has lost its leadership tells what leases have left (etcd PR 17704)',
+    bug: 'a deposed leader reports remaining lease TTLs (etcd PR 17704)',
     file: 'server/upkeep/lease-loop.ts',
     was: `    const outcome = await this.#ports.confirmRead()
     if (outcome !== 'ready') return { ok: false, error: outcome }
@@ -46,7 +46,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'stale-revoke',
-    bug: 'a replaced leader revokes leases (etcd #15247)',
+    bug: 'a deposed leader revokes leases (etcd #15247)',
     file: 'server/apply/apply-request.ts',
     was: 'if (hasExpired && term !== entry.term)',
     is: 'if (hasExpired && term > entry.term)',
@@ -54,14 +54,14 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'stale-keep-alive',
-    bug: 'a keep-alive is answered by a leader that has been replaced (etcd #15247)',
+    bug: 'a deposed leader answers a keep-alive (etcd #15247)',
     file: 'server/upkeep/lease-loop.ts',
     was: '      const askedMs = clock.nowMs()\n      const outcome = await confirmRead()',
     is: "      const askedMs = clock.nowMs()\n      const outcome = (confirmRead, 'ready')",
   },
   {
     name: 'expired-is-renewed',
-    bug: 'a lease that is being revoked because it has expired is renewed (etcd PR 20615)',
+    bug: 'an expired lease is renewed while it is being revoked (etcd PR 20615)',
     file: 'lease/lessor.ts',
     was: `    if (term.deadlineMs <= nowMs) return { ok: false, error: 'expired', lease }
 `,
@@ -69,21 +69,21 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'short-leases',
-    bug: 'a new leader does not give leases their time anew (etcd #13508)',
+    bug: 'a new leader does not restart the lease timers (etcd #13508)',
     file: 'lease/lessor.ts',
     was: 'seconds * 1000 + electionTimeoutMs',
     is: 'seconds * 300',
   },
   {
     name: 'ttl-anew',
-    bug: 'each leader gives all leases their whole time (etcd PR 13508)',
+    bug: 'each new leader resets all leases to their full TTL (etcd PR 13508)',
     file: 'lease/lessor.ts',
     was: 'const seconds = remainingTtl > 0 ? remainingTtl : ttl',
     is: 'const seconds = ttl; void remainingTtl',
   },
   {
     name: 'kept-checkpoint',
-    bug: 'a renewal leaves what was left of the lease in the log, for the next leader (etcd PR 13508)',
+    bug: 'a renewal leaves the old remaining TTL in the log for the next leader (etcd PR 13508)',
     file: 'lease/lessor.ts',
     was: 'mustClearCheckpoint: term.mayBeCheckpointed',
     is: 'mustClearCheckpoint: false',
@@ -91,7 +91,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'stale-checkpoint',
-    bug: 'a replaced leader saves what leases have left (etcd PR 14087)',
+    bug: 'a deposed leader checkpoints remaining lease TTLs (etcd PR 14087)',
     file: 'server/apply/apply-request.ts',
     was: `  if (term !== entry.term) return { ok: false, error: 'leader-changed' }
   for (`,
@@ -100,7 +100,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'key-stays-on-lease',
-    bug: 'a key that was put without a lease still ends with its old one (etcd #10686)',
+    bug: 'a key that was put without a lease still expires with its old one (etcd #10686)',
     file: 'server/apply/apply-txn.ts',
     was: `  leases.setLease(key, lease)
   return`,
@@ -109,14 +109,14 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'lease-without-keys',
-    bug: 'leases lose their keys when a snapshot is put in place',
+    bug: 'leases lose their keys when a snapshot is installed',
     file: 'server/snapshot/snapshot-receiver.ts',
     was: 'applier.leases.adopt(checkpoint.leases, leaseOfKey)',
     is: 'applier.leases.adopt(checkpoint.leases, new Map())',
   },
   {
     name: 'lock-after-expiry',
-    bug: 'a lock is answered though the session ended while it waited (etcd PR 11408)',
+    bug: 'a lock is granted though its session ended while it waited (etcd PR 11408)',
     file: 'server/services/recipes/key-queue.ts',
     was: 'if (!hasEnded && this.#isThere(entry)) {',
     is: 'if (entry !== undefined) {',

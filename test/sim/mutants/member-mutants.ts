@@ -1,11 +1,11 @@
-/** Bugs of who is in the cluster. */
+/** Bugs in cluster membership. */
 
 import type { Mutant } from './mutant.ts'
 
 export const MEMBER_MUTANTS: readonly Mutant[] = [
   {
     name: 'two-memberships',
-    bug: 'a snapshot changes the voters, and not the list of members (etcd #19557, #20967)',
+    bug: 'a snapshot changes the voters but not the member list (etcd #19557, #20967)',
     file: 'server/apply/applier.ts',
     was: `    this.membership.adopt(checkpoint.membership)
 `,
@@ -14,7 +14,7 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
   {
     name: 'unready-promoted',
     profile: 'churn',
-    bug: 'a learner that has not caught up gets a vote (etcd PR 15096, PR 11640)',
+    bug: 'a learner is promoted before it has caught up (etcd PR 15096, PR 11640)',
     file: 'server/cluster/reconfiguration.ts',
     was: `if (isAway || !hasCaughtUp(id, status)) return 'learner-not-ready'`,
     is: 'void isAway',
@@ -22,7 +22,7 @@ export const MEMBER_MUTANTS: readonly Mutant[] = [
   {
     name: 'update-promotes',
     profile: 'churn',
-    bug: 'an update of its address promotes a learner (etcd PR 21736)',
+    bug: 'an address update promotes a learner (etcd PR 21736)',
     file: 'server/apply/membership.ts',
     was: 'this.#merge(change.id, { peerUrls: change.peerUrls })',
     is: 'this.#merge(change.id, { peerUrls: change.peerUrls, isLearner: false })',

@@ -1,15 +1,15 @@
-/** A known bug, put back into one place of the sources. */
+/** A known bug that is patched into the sources. */
 
 import type { ProfileName } from '../fault-profiles.ts'
 import type { Patch } from './patch.ts'
 
 export interface Mutant extends Patch {
   readonly name: string
-  /** What goes wrong, and where the bug is known from. */
+  /** The symptom, and the source that the bug is known from. */
   readonly bug: string
-  /** Further places that belong to it. */
+  /** More patches of the same mutant. */
   readonly also?: readonly Patch[]
-  /** The faults among which it shows; all profiles, each as often as usual, when left out. */
+  /** The profile that exposes the bug. Defaults to the usual mix of profiles. */
   readonly profile?: ProfileName
 }
 

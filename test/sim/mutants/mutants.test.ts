@@ -8,7 +8,7 @@ import { applyPatch } from './patch.ts'
 const source = (file: string): string =>
   readFileSync(new URL(`../../../src/${file}`, import.meta.url), 'utf8')
 
-test.each(MUTANTS)('$name still has its place in the sources', (mutant) => {
+test.each(MUTANTS)('the patch of $name still matches the sources', (mutant) => {
   for (const patch of patchesOf(mutant)) {
     const text = source(patch.file)
     expect(applyPatch(text, patch)).not.toBe(text)
@@ -20,7 +20,7 @@ test('no two mutants have the same name', () => {
   expect(new Set(names).size).toBe(names.length)
 })
 
-test('a line is made anew when its mutant was tried, stays otherwise, and goes with its mutant', () => {
+test('the list updates the lines of tried mutants, keeps the others, and drops removed mutants', () => {
   const mutant = (name: string): Mutant => ({
     name,
     bug: 'a bug (source)',

@@ -1,4 +1,4 @@
-/** A build of the simulator with a bug in it, beside the real one and made of hard links to it. */
+/** A mutated build of the simulator. It is made of hard links to the real build, next to it. */
 
 import { spawnSync } from 'node:child_process'
 import { linkSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -7,7 +7,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { patchesOf, type Mutant } from './mutant.ts'
 import { applyPatch, type Patch } from './patch.ts'
 
-/** `dist-bench/sim`, where this file's build is. */
+/** `dist-bench/sim`, which contains the compiled form of this file. */
 const build = fileURLToPath(new URL('../../../', import.meta.url))
 const root = path.resolve(build, '../..')
 
@@ -41,7 +41,7 @@ function link(from: string, to: string): void {
   }
 }
 
-/** Several patches may be of one file. */
+/** Several patches may apply to one file. */
 function mutate(folder: string, patches: readonly Patch[]): void {
   const texts = new Map<string, string>()
   for (const patch of patches) {
@@ -53,13 +53,13 @@ function mutate(folder: string, patches: readonly Patch[]): void {
     const source = path.join(sources, 'src', file)
     mkdirSync(path.dirname(source), { recursive: true })
     writeFileSync(source, text)
-    // The link goes: writing through it would change the real build.
+    // Removes the link first, because writing through it would change the real build.
     rmSync(path.join(folder, 'src', file.replace(/\.ts$/, '.js')))
     compile(source, sources, folder)
   }
 }
 
-/** That file alone, without a look at its types. */
+/** Compiles one file without type checks. */
 function compile(source: string, rootDir: string, outDir: string): void {
   const tsc = path.join(root, 'node_modules/typescript/bin/tsc')
   const options = [

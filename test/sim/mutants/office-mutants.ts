@@ -1,11 +1,11 @@
-/** Bugs of elections, and of the quota of space. */
+/** Bugs in elections and the space quota. */
 
 import type { Mutant } from './mutant.ts'
 
 export const OFFICE_MUTANTS: readonly Mutant[] = [
   {
     name: 'campaign-after-expiry',
-    bug: 'a campaign is answered though the session ended while it waited',
+    bug: 'a campaign succeeds though its session ended while it waited',
     file: 'server/services/recipes/election-service.ts',
     was: '    if (!turn.ok) throw notLeader()\nreturn { header, leader }',
     is: '    if (!turn.ok && !this.#stopped) return { header, leader }\nreturn { header, leader }',
@@ -13,7 +13,7 @@ export const OFFICE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'missed-reign',
-    bug: 'an observer looks up the present leader, not the one after the change it was told of',
+    bug: 'an observer looks up the current leader, not the leader after the event that it received',
     file: 'server/services/recipes/leader-observation.ts',
     was: 'leadership = await this.#leadershipAt(end)',
     is: 'leadership = await this.#leadershipNow(end !== undefined)',
@@ -21,14 +21,14 @@ export const OFFICE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'leader-of-long-ago',
-    bug: 'a member names the leader of an election without asking whether it is up to date',
+    bug: 'a member reports an election leader without checking that it is up to date',
     file: 'server/services/recipes/election-service.ts',
     was: 'this.#parts.kv.range(oldestOf(name), caller)',
     is: 'this.#parts.kv.range({ ...oldestOf(name), serializable: true }, caller)',
   },
   {
     name: 'proclaimed-by-anybody',
-    bug: 'a contender that has lost its place proclaims all the same, and its key is back',
+    bug: 'a candidate that has lost its key can still proclaim, which brings the key back',
     file: 'server/services/recipes/election-service.ts',
     was: `      compare: [createdAt(key, rev)],
       success: [putOp(key, value, lease)]`,
@@ -37,21 +37,21 @@ export const OFFICE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'quota-at-the-door',
-    bug: 'what got past the door is applied though there is an alarm (etcd: quotaApplierV3)',
+    bug: 'a write that passed the first quota check is applied despite an alarm (etcd: quotaApplierV3)',
     file: 'server/apply/apply-request.ts',
     was: "return requestCost(growing) > 0 ? { ok: false, error: 'no-space' } : undefined",
     is: "return requestCost(growing) < 0 ? { ok: false, error: 'no-space' } : undefined",
   },
   {
     name: 'alarms-lost-in-snapshot',
-    bug: 'a snapshot does not bring the alarms',
+    bug: 'a snapshot does not restore the alarms',
     file: 'server/apply/applier.ts',
     was: '    this.alarms.adopt(checkpoint.alarms)\n',
     is: '',
   },
   {
     name: 'full-for-all',
-    bug: 'without space deletes are refused as well, so that no room can be made',
+    bug: 'a full cluster also rejects deletes, so space can never be freed',
     file: 'server/apply/apply-request.ts',
     was: 'if (growing === undefined || !state.alarms.isActive(AlarmType.NOSPACE)) return undefined\n  return requestCost(growing) > 0',
     is: 'if (!state.alarms.isActive(AlarmType.NOSPACE)) return undefined\n  return growing === undefined || requestCost(growing) > 0',

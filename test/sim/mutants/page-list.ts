@@ -1,4 +1,4 @@
-/** The list of docs/development/mutants.md: one line for each mutant, made anew when it was tried. */
+/** The list in docs/development/mutants.md. Each mutant's line is rewritten when it is tried. */
 
 import type { Mutant } from './mutant.ts'
 import type { Outcome } from './trial.ts'
@@ -6,7 +6,7 @@ import type { Outcome } from './trial.ts'
 export const LIST_BEGIN = '<!-- The list that follows is written by `npm run sim:mutants`. -->'
 export const LIST_END = '<!-- End of the list. -->'
 
-/** The page with new lines for tried mutants. Other lines stay; those of removed mutants go. */
+/** Returns the page with new lines for tried mutants, and without those of removed mutants. */
 export function withLines(
   page: string,
   mutants: readonly Mutant[],
@@ -32,7 +32,7 @@ export function listedSeed(page: string, name: string): number | undefined {
 
 function split(text: string, marker: string): [string, string] {
   const at = text.indexOf(marker)
-  if (at === -1) throw new Error(`the page of the mutants lost its mark: ${marker}`)
+  if (at === -1) throw new Error(`the mutants page lacks its marker: ${marker}`)
   return [text.slice(0, at), text.slice(at + marker.length)]
 }
 
@@ -44,7 +44,7 @@ function lineOf({ name, bug }: Mutant, outcome: Outcome): string {
   return `- \`${name}\`: ${withoutSource(bug)}. ${verdictOf(outcome)}`
 }
 
-/** Where a bug is known from stands in the catalogue, beside its patch. */
+/** Strips the bug's source, which the catalogue keeps next to the patch. */
 function withoutSource(bug: string): string {
   return bug.replace(/ \([^()]*\)$/, '')
 }

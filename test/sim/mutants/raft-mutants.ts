@@ -1,4 +1,4 @@
-/** Bugs of elections, replication and membership changes. */
+/** Bugs in elections, replication and membership changes. */
 
 import type { Mutant } from './mutant.ts'
 
@@ -25,7 +25,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'answer-before-sync',
-    bug: 'a leader counts its own entries before they are durable: one member loses what it acknowledged (etcd #14370)',
+    bug: 'a leader counts its own entries before they are durable, so a single member loses acknowledged writes (etcd #14370)',
     file: 'raft/proposals.ts',
     was: `  raft.appendsDue = true
   return index
@@ -67,7 +67,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'evidence-frees-vote',
-    bug: 'who learns that its leader has ended votes once more in the same term (Raft paper §5.2)',
+    bug: 'a member that learns of its leader’s exit votes again in the same term (Raft paper §5.2)',
     file: 'raft/lost-leader.ts',
     was: '  raft.leader = NO_MEMBER\n',
     is: '  raft.leader = NO_MEMBER\n  raft.vote = NO_MEMBER\n',
@@ -98,7 +98,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'learner-refuses',
-    bug: 'a voter that does not know yet that it is one refuses its vote (etcd PR 10998)',
+    bug: 'a voter that has not yet learned of its promotion refuses to vote (etcd PR 10998)',
     file: 'raft/votes.ts',
     was: 'const granted = free && raft.log',
     is: 'const granted = free && raft.promotable && raft.log',
@@ -106,7 +106,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'two-conf-changes',
-    bug: 'a membership change is taken while another one is not applied (etcd #11284)',
+    bug: 'a membership change is accepted while another one is unapplied (etcd #11284)',
     file: 'raft/proposals.ts',
     was: "  if (raft.pendingConfIndex > raft.log.applied) return 'pending-conf-change'\n",
     is: '',
@@ -147,7 +147,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'window-stays-full',
-    bug: 'what was accepted is never taken out of the window (etcd-io/raft #54)',
+    bug: 'acknowledged appends never leave the in-flight window (etcd-io/raft #54)',
     file: 'raft/step-leader.ts',
     was: "  else if (progress.state === 'StateReplicate') progress.inflights.freeTo(message.index)\n",
     is: "  else if (progress.state === 'StateReplicate') void 0\n",
@@ -171,14 +171,14 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'leaked-bytes',
-    bug: 'what is committed still counts as uncommitted, until no proposal is taken (etcd-io/raft a370b6f)',
+    bug: 'committed entries still count as uncommitted, until all proposals are dropped (etcd-io/raft a370b6f)',
     file: 'raft/raft.ts',
     was: 'this.uncommittedBytes -= log.payloadBytes(before + 1, index)',
     is: 'this.uncommittedBytes += log.payloadBytes(before + 1, index)',
   },
   {
     name: 'stale-write-counts',
-    bug: 'a write that was replaced on its way counts for what replaced it (etcd-io/raft, async storage ABA)',
+    bug: 'the write of an entry that was replaced in flight counts for its replacement (etcd-io/raft, async storage ABA)',
     file: 'raft/raft-log.ts',
     was: '    if (this.#write !== undefined) this.#write.validTo = Math.min(this.#write.validTo, from - 1)\n',
     is: '',
@@ -198,7 +198,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'append-cuts-log',
-    bug: 'an append that comes late cuts off what was accepted since (Raft paper §5.3)',
+    bug: 'a late append truncates entries that were accepted since (Raft paper §5.3)',
     file: 'raft/raft-log.ts',
     was: '      if (this.term(entry.index) !== entry.term) break\n',
     is: '      if (entry.index > this.#committed) break\n',
@@ -207,7 +207,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'heartbeat-commits',
-    bug: 'a heartbeat carries a commit index beyond what is known to match (Raft paper, figure 2)',
+    bug: 'a heartbeat carries a commit index beyond the match index (Raft paper, figure 2)',
     file: 'raft/step-leader.ts',
     was: 'const commit = Math.min(progress.match, raft.log.committed)',
     is: 'const commit = (void progress, raft.log.committed)',
@@ -215,7 +215,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'apply-before-durable',
-    bug: 'what is committed is applied before it is durable here: local reads go back in a crash',
+    bug: 'committed entries are applied before they are locally durable, so local reads go back after a crash',
     file: 'raft/raft-log.ts',
     was: '    const to = Math.min(this.#committed, this.#durable, limit)\n',
     is: '    const to = Math.min(this.#committed, limit)\n',
@@ -235,7 +235,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'refused-and-kept',
-    bug: 'what the next leader was sent early is refused, and taken all the same once it leads',
+    bug: 'proposals sent early to the next leader are rejected, but still appended once it leads',
     file: 'raft/proposals.ts',
     was: 'of raft.earlyProposals.splice(0)) refuseProposal',
     is: 'of raft.earlyProposals) refuseProposal',
@@ -243,7 +243,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'second-snapshot',
-    bug: 'a second snapshot is taken while the first is put in place (etcd #18055)',
+    bug: 'a second snapshot is accepted while the first is being installed (etcd #18055)',
     file: 'server/snapshot/snapshot-receiver.ts',
     was: 'if (this.#isBusy || checkpoint === undefined',
     is: 'if (checkpoint === undefined',

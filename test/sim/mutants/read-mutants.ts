@@ -1,4 +1,4 @@
-/** Bugs of linearizable reads. */
+/** Bugs in linearizable reads. */
 
 import type { Mutant } from './mutant.ts'
 
@@ -13,7 +13,7 @@ export const READ_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'reused-read-id',
-    bug: 'a read that is asked again keeps its id, and the late answer to the first attempt counts (etcd #20418)',
+    bug: 'a retried read keeps its ID, and the late response to the first attempt counts (etcd #20418)',
     file: 'raft/read-only.ts',
     was: 'this.#count++\nconst id =',
     is: 'const id =',
@@ -21,7 +21,7 @@ export const READ_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'read-id-of-earlier-life',
-    bug: 'a restarted member asks under ids of its earlier life (etcd #20418)',
+    bug: 'a restarted member reuses the read IDs of its previous process (etcd #20418)',
     file: 'raft/raft.ts',
     was: 'new ForwardedReads(this.#random.below(2 ** 32).toString(16))',
     is: "new ForwardedReads('')",
@@ -44,7 +44,7 @@ export const READ_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'reads-outlive-term',
-    bug: 'reads that a leader was asked for are answered in its next term (etcd PR 21378)',
+    bug: 'a leader answers pending reads in its next term (etcd PR 21378)',
     file: 'raft/read-only.ts',
     was: '    this.#waiting = []\n    this.#rounds = []\n',
     is: '    this.#waiting = []\n',

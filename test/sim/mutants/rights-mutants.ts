@@ -1,11 +1,11 @@
-/** Rights that are not looked at, or not as they are: published vulnerabilities of etcd among them. */
+/** Missing or wrong permission checks, including published etcd vulnerabilities. */
 
 import type { Mutant } from './mutant.ts'
 
 export const RIGHTS_MUTANTS: readonly Mutant[] = [
   {
     name: 'nested-unchecked',
-    bug: 'a transaction in a transaction needs no rights (CVE-2026-33343)',
+    bug: 'a nested transaction needs no permissions (CVE-2026-33343)',
     file: 'server/apply/permission-check.ts',
     was: "      case 'requestTxn':\n        return this.#allowsTxn(request.value)",
     is: "      case 'requestTxn':\n        return true",
@@ -13,7 +13,7 @@ export const RIGHTS_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'previous-value-unchecked',
-    bug: 'who may write is told what was there before (CVE-2026-44283)',
+    bug: 'a user with only write permission receives previous values (CVE-2026-44283)',
     file: 'server/apply/permission-check.ts',
     was: "      (!prevKv || this.#allowsKey('read', key)) &&\n",
     is: '',
@@ -21,7 +21,7 @@ export const RIGHTS_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'lease-unchecked',
-    bug: 'a key hangs on a lease whose other keys its user may not write (CVE-2026-44283)',
+    bug: 'a user attaches a key to a lease whose other keys it may not write (CVE-2026-44283)',
     file: 'server/apply/permission-check.ts',
     was: "      (!prevKv || this.#allowsKey('read', key)) &&\n      this.#allowsKeysOf('write', lease)",
     is: "      (!prevKv || this.#allowsKey('read', key)) &&\n      lease >= 0n",
@@ -29,7 +29,7 @@ export const RIGHTS_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'watch-end-unchecked',
-    bug: 'a watch with an open end is checked as one of a single key (CVE-2026-73499)',
+    bug: 'an open-ended watch is checked like a single-key watch (CVE-2026-73499)',
     file: 'server/services/watch/watch-call.ts',
     was: '    const value = { key, rangeEnd: request.rangeEnd }',
     is: '    const value = { key, rangeEnd: request.rangeEnd === ZERO_KEY ? key : request.rangeEnd }\n    if (value.rangeEnd === key) value.rangeEnd = (key + "\\0") as typeof key',
@@ -53,7 +53,7 @@ export const RIGHTS_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'rights-at-the-door',
-    bug: 'a write is judged by the rights that the asked member knows, not by those at its entry',
+    bug: 'a write is authorized by the receiving member, not when its entry is applied',
     file: 'server/apply/permission-check.ts',
     was: "      return problemWithKeys(auth, leases, identity, request)\n    case 'leaseGrant':",
     is: "      return undefined\n    case 'leaseGrant':",
@@ -72,7 +72,7 @@ export const RIGHTS_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'read-before-rights',
-    bug: 'a read is judged before the member has caught up',
+    bug: 'a read is authorized before the member has caught up',
     file: 'server/services/kv/kv-service.ts',
     was: '    const pending = new PendingRead((waitedMs) => this.#readRange(request, caller, waitedMs))',
     is: "    this.#access.check({ case: 'range', value: request }, caller)\n    const pending = new PendingRead((waitedMs) => this.#readRange(request, { ...caller, identity: { type: 'server' } }, waitedMs))",
@@ -81,7 +81,7 @@ export const RIGHTS_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'users-lost-in-snapshot',
-    bug: 'a snapshot does not bring users and rights',
+    bug: 'a snapshot does not restore users and permissions',
     file: 'server/apply/applier.ts',
     was: '    this.auth.adopt(checkpoint.auth)\n',
     is: '',
@@ -89,7 +89,7 @@ export const RIGHTS_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'watch-outlives-right',
-    bug: 'a watch goes on when its right is gone (etcd)',
+    bug: 'a watch continues after its permission is revoked (etcd)',
     file: 'server/services/client-services.ts',
     was: 'onRightsChanged: () => watch.onRightsChanged()',
     is: 'onRightsChanged: () => undefined',

@@ -1,11 +1,11 @@
-/** Bugs of what is written, cut and loaded again. */
+/** Bugs in writing, truncating and loading data. */
 
 import type { Mutant } from './mutant.ts'
 
 export const STORAGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'log-cut-early',
-    bug: 'the log is cut before the checkpoint behind it is durable (etcd #3591, #2819)',
+    bug: 'the log is cut before the checkpoint that covers it is durable (etcd #3591, #2819)',
     file: 'server/upkeep/snapshotter.ts',
     was: 'await this.#measure(() => this.#state.saveCheckpoint(encodeCheckpoint(checkpoint)))',
     is: `const $saved = this.#measure(() => this.#state.saveCheckpoint(encodeCheckpoint(checkpoint)))
@@ -21,7 +21,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'checkpoint-before-records',
-    bug: 'the applied index is durable before what was applied (etcd #13766)',
+    bug: 'the applied index is durable before the applied changes (etcd #13766)',
     file: 'storage/state/state-store.ts',
     was: '      await this.#flusher.barrier()\n',
     is: '',
@@ -37,7 +37,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'segment-before-anchor',
-    bug: 'a part of the log is removed while the disk still says that it begins there',
+    bug: 'a part of the log is removed while the disk still records it as the start',
     file: 'storage/log/raft-log-store.ts',
     was: 'await this.#db.put(ANCHOR_KEY, encodeAnchor(anchor), { sync })',
     is: 'await this.#db.put(ANCHOR_KEY, encodeAnchor(anchor), { sync: sync && false })',
@@ -45,7 +45,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'segment-too-soon',
-    bug: 'a part of the log goes although its last group commit is needed',
+    bug: 'a part of the log is removed although its last group commit is needed',
     file: 'storage/log/log-segments.ts',
     was: 'segment !== this.#newest && segment.lastSequence < sequence',
     is: 'segment !== this.#newest && segment.lastSequence <= sequence',
@@ -53,11 +53,11 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'unsynced-checkpoint',
-    bug: 'a checkpoint is not synced, and the log is cut behind it',
+    bug: 'a checkpoint is not synced, and the log is cut up to it',
     file: 'storage/state/state-database.ts',
     was: 'return this.#copies.db.put(key, bytes, { sync: true })',
     is: 'return this.#copies.db.put(key, bytes, { sync: false })',
-    // Else it would be durable a little later.
+    // Otherwise the checkpoint would become durable a little later.
     also: [
       {
         file: 'storage/state/state-store.ts',
@@ -87,7 +87,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'unpublished-state',
-    bug: 'a snapshot is put to use before it is durable',
+    bug: 'a snapshot is used before it is durable',
     file: 'storage/state/staged-state.ts',
     was: `      await database.barrier(this.#newestKey)
 `,
@@ -103,7 +103,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'failed-write-ignored',
-    bug: 'a failed write is not the end: later ones are acknowledged and lost (LevelDB, PostgreSQL fsync)',
+    bug: 'a failed write is not fatal, so later ones are acknowledged and lost (LevelDB, PostgreSQL fsync)',
     file: 'storage/log/raft-log-store.ts',
     was: "      (error: unknown) => this.#fail('writing to', error),\n    )\n    return this.#appending",
     is: '      () => this.#onDurable(block, checksum),\n    )\n    return this.#appending',
@@ -120,7 +120,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'hole-in-log',
-    bug: 'a log is taken to end where it cannot be read (LevelDB drops what it cannot read)',
+    bug: 'an unreadable record is treated as the end of the log (LevelDB drops what it cannot read)',
     file: 'storage/log/raft-log-store.ts',
     was: 'if (problem !== undefined) return problem\n    replay.add(block, block.checksum)',
     is: 'if (problem !== undefined) continue\n    replay.add(block, block.checksum)',
@@ -130,7 +130,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
         was: "if (typeof block === 'string') return `${where} cannot be read: ${block}`",
         is: "if (typeof block === 'string') continue",
       },
-      // Else the mark beside the log tells.
+      // Otherwise the mark beside the log would reveal the loss.
       {
         file: 'storage/log/raft-log-store.ts',
         was: '  if (mark.sequence > lastSequence) {',
@@ -141,7 +141,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'short-log-is-whole',
-    bug: 'a log that lost its acknowledged end is taken for a torn one (FAST 2018, protocol-aware recovery)',
+    bug: 'a log that lost its acknowledged tail is treated as torn (FAST 2018, protocol-aware recovery)',
     file: 'storage/log/raft-log-store.ts',
     was: '  if (mark.sequence > lastSequence) {',
     is: '  if (mark.sequence > Infinity) {',
@@ -149,7 +149,7 @@ export const STORAGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'saved-index-outlives-cut',
-    bug: 'a start takes a saved index though its history was compacted since',
+    bug: 'a restart uses a saved index though its history was compacted since',
     file: 'server/snapshot/index-image.ts',
     was: 'const isOfThisCut = heading.compactedRevision === compactedRevision',
     is: 'const isOfThisCut = heading.compactedRevision <= compactedRevision',

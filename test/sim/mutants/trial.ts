@@ -1,6 +1,6 @@
 /**
- * Schedules against one mutant, one after another, until one of them catches it. One that fails
- * without the mutant too does not count.
+ * Runs schedules against one mutant until one catches it. A schedule that also fails without the
+ * mutant does not count.
  */
 
 import { fork, type ChildProcess } from 'node:child_process'
@@ -11,7 +11,7 @@ import { catcherOf } from './catcher.ts'
 import type { Mutant } from './mutant.ts'
 import { mutatedBuild } from './mutated-build.ts'
 
-/** A schedule that takes so long does not come to its end. */
+/** A schedule that takes this long is considered hung. */
 const PATIENCE_MS = 180_000
 const DURATION_MS = 15_000
 
@@ -49,10 +49,10 @@ export async function tryMutant(mutant: Mutant, options: TrialOptions): Promise<
       const [problem] = problems
       if (problem === undefined) continue
       if (done === 1 && problem.kind === 'process-ended') {
-        throw new Error(`${mutant.name} does not even start: ${problem.sentence}`)
+        throw new Error(`${mutant.name} fails to start: ${problem.sentence}`)
       }
       if (await failsAnyway(job, problem)) {
-        // It may be at it still, and one process has one world.
+        // The worker may still be running the schedule, and a process can hold only one world.
         mutated.kill('SIGKILL')
         mutated = start(worker)
         continue
@@ -78,7 +78,7 @@ function start(worker: URL): ChildProcess {
   return fork(worker, { serialization: 'advanced', stdio: [...stdio] })
 }
 
-/** Whether the schedule goes wrong in the same way without the mutant. */
+/** Returns whether the schedule fails in the same way without the mutant. */
 async function failsAnyway(job: Job, { kind }: Problem): Promise<boolean> {
   const plain = start(new URL('../worker.js', import.meta.url))
   const { problems } = await runIn(plain, job)
@@ -104,8 +104,8 @@ function runIn(child: ChildProcess, job: Job): Promise<Verdict> {
     const onMessage = ({ problems, plan }: JobResult): void =>
       end({ problems, profile: plan.profile })
     const onExit = (code: number | null): void =>
-      fail('process-ended', `the simulator ended with code ${code}`)
-    const timer = setTimeout(() => fail('hangs', 'the schedule has no end'), PATIENCE_MS)
+      fail('process-ended', `the simulator exited with code ${code}`)
+    const timer = setTimeout(() => fail('hangs', 'the schedule did not finish'), PATIENCE_MS)
     child.on('message', onMessage)
     child.on('exit', onExit)
     child.send(job)

@@ -1,11 +1,11 @@
-/** Bugs of watches. */
+/** Bugs in watches. */
 
 import type { Mutant } from './mutant.ts'
 
 export const WATCH_MUTANTS: readonly Mutant[] = [
   {
     name: 'watch-goes-back',
-    bug: 'a snapshot sends a watch back to where it began to be up to date (etcd #15271)',
+    bug: 'a snapshot rewinds a watch to the revision at which it caught up (etcd #15271)',
     file: 'mvcc/watch-hub.ts',
     was: `      this.#unfile(watcher)
       watcher.state = 'hungry'`,
@@ -16,7 +16,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'deaf-after-snapshot',
-    bug: 'watches miss what a snapshot brings (etcd #9086)',
+    bug: 'watches miss the changes in a snapshot (etcd #9086)',
     file: 'mvcc/watch-hub.ts',
     was: "    for (const watcher of filed) if (watcher.state === 'hungry') this.#file(watcher)",
     is: `    for (const watcher of filed) {
@@ -28,7 +28,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'no-future-at-snapshot',
-    bug: 'a snapshot meets a watch of the future and ends the process (etcd #9775)',
+    bug: 'a snapshot crashes the process if a watch starts at a future revision (etcd #9775)',
     file: 'mvcc/watch-hub.ts',
     was: `      this.#unfile(watcher)
       watcher.state = 'hungry'`,
@@ -40,7 +40,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   {
     name: 'early-events',
     profile: 'snapshots',
-    bug: 'a snapshot lets a watch of the future begin too early (etcd #20221)',
+    bug: 'a snapshot makes a watch from a future revision start too early (etcd #20221)',
     file: 'mvcc/watch-hub.ts',
     was: `      this.#unfile(watcher)
       watcher.state = 'hungry'`,
@@ -51,7 +51,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'early-progress',
-    bug: 'a watch of the future is told of progress before its start (etcd #19487)',
+    bug: 'a watch from a future revision gets progress before its start (etcd #19487)',
     file: 'mvcc/watch-stream.ts',
     was: "if (!isQuiet || watcher.state !== 'synced' || startRevision > revision) continue",
     is: "if (!isQuiet || watcher.state !== 'synced') continue",
@@ -65,7 +65,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'lost-progress',
-    bug: 'a request for progress is never answered (etcd #17507)',
+    bug: 'a progress request is never answered (etcd #17507)',
     file: 'mvcc/watch-stream.ts',
     was: `watcher.tail.revision = revision
     this.#answerProgress()`,
@@ -100,7 +100,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'negative-start',
-    bug: 'a watch from a negative revision begins with everything (etcd PR 20707)',
+    bug: 'a watch from a negative revision replays everything (etcd PR 20707)',
     file: 'mvcc/watch-stream.ts',
     was: `    if (options.startRevision < 0) return this.reject('compacted')
 `,
@@ -108,7 +108,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'compacted-prev-kv',
-    bug: 'what a change replaced is looked up though it is compacted',
+    bug: 'a previous value is looked up though it is compacted',
     file: 'mvcc/watch-event.ts',
     was: `    if (this.#revision - 1 < store.compactedRevision) return this.plain()
 `,
@@ -116,7 +116,7 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'unmarked-fragments',
-    bug: 'parts of a response do not say that more follows',
+    bug: 'fragments of a response are not marked as fragments',
     file: 'server/services/watch/watch-response.ts',
     was: 'join(i < pieces.length - 1 ? { ...head, fragment: true } : head, piece)',
     is: 'join(i < 0 ? { ...head, fragment: true } : head, piece)',

@@ -1,9 +1,9 @@
 import { testProfile } from '../fixed-schedules.ts'
 
 testProfile('rights', [
-  'done with a right',
-  'refused for want of a right',
-  'watch ended with its right',
+  'allowed by a permission',
+  'refused for lack of permission',
+  'watch ended by a revoked permission',
   'snapshot installed',
   'leader change',
 ])

@@ -1,4 +1,4 @@
-/** Virtual time: actions run in the order of their times, and may plan more. */
+/** Virtual time: actions run in time order, and may schedule more actions. */
 
 import { Heap } from '../../../../src/base/heap.ts'
 
@@ -24,7 +24,7 @@ export class Agenda {
     this.at(this.#now + delay, action)
   }
 
-  /** Until nothing is planned. */
+  /** Runs until no action is left. */
   run(): void {
     for (let next = this.#planned.first; next !== undefined; next = this.#planned.first) {
       this.#planned.remove(next)

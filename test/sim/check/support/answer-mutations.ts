@@ -1,4 +1,4 @@
-/** Answers to clients that a correct cluster does not give. */
+/** Mutations that produce responses which a correct cluster never gives. */
 
 import { difference } from '../differences.ts'
 import type { Operation, RangeRequest, Request, Result, TxnRequest } from '../history.ts'
@@ -15,7 +15,7 @@ import {
   type OkOperation,
 } from './mutation.ts'
 
-/** A range of the newest state, or of a member's. */
+/** Matches a range at the latest revision: serializable with `isLocal`, otherwise linearizable. */
 function isRead(operation: Operation, isLocal: boolean): boolean {
   const { request } = operation
   return (
@@ -180,7 +180,7 @@ export const ANSWER_MUTATIONS: Readonly<Record<string, Mutation>> = {
     isForSearch: true,
     mutate: (draft) => {
       const { history, order, random } = draft
-      // A put that found its key, at a time when the key was there all along.
+      // Finds a put whose key existed throughout the call.
       const put = findOne(okOperations(history), random, ({ request, calledAt, returnedAt }) => {
         if (request.type !== 'put' || request.ignoreValue !== true) return false
         const from = seenBefore(draft, calledAt)
@@ -193,7 +193,7 @@ export const ANSWER_MUTATIONS: Readonly<Record<string, Mutation>> = {
       })
       if (put === undefined) return undefined
       const outcome = { type: 'failed', error: 'key-not-found' } as const
-      // Its write has to be somebody's, or that is all that would be found.
+      // Attributes the write to another call, so that it is not reported as unexplained.
       const other: Operation = { ...put, id: history.operations.length, outcome }
       return { ...history, operations: [...history.operations, other] }
     },
@@ -234,7 +234,7 @@ function withOldValue(draft: Draft, isLocal: boolean): ReturnType<Mutation['muta
   return read && withAnswer(history, read, { result: olderOf(read)! })
 }
 
-/** The same answer with one field wrong; undefined when there is none to spoil. */
+/** Returns the response with one wrong field, or undefined if it has no suitable field. */
 function spoiled(result: Result): Result | undefined {
   switch (result.type) {
     case 'put':

@@ -1,6 +1,6 @@
 /**
- * Linearizability by trying every order of every choice of the calls: no memory, no pruning but
- * by time and by the first wrong answer. Only for histories of a handful of calls.
+ * Checks linearizability by trying every order of every subset of the calls. It has no memoization,
+ * and prunes only by time and at the first wrong response, so it suits only a handful of calls.
  */
 
 import { difference, sameValues } from '../differences.ts'
@@ -16,7 +16,7 @@ export function isLinearizableByForce(history: History): boolean {
   return subsets(unknown).some((some) => hasOrder([...required, ...some], [], isRight))
 }
 
-/** The same of values alone, whatever the revisions are. */
+/** Like the check with revisions, but compares only values. */
 export function hasOrderOfValues(history: History): boolean {
   const steps = valueSteps(history, false)
   const required = steps.filter(({ outcome }) => outcome.type !== 'unknown')

@@ -1,4 +1,4 @@
-/** One random change of an answer or of its time: the history may be right or wrong afterwards. */
+/** Makes one random change to a response or its time. The result may or may not be correct. */
 
 import type { History, Operation, Outcome } from '../history.ts'
 import { isSerializable } from '../history.ts'
@@ -14,7 +14,7 @@ export function corrupted(history: History, random: SeededRandom): History {
   return { ...history, operations }
 }
 
-/** The same, but of what is answered and not of revisions. */
+/** Changes the content of one response, and leaves its revisions alone. */
 export function corruptedAnswer(history: History, random: SeededRandom): History {
   const answered = history.operations.filter(({ outcome }) => outcome.type === 'ok')
   if (answered.length === 0) return history
@@ -54,7 +54,7 @@ function shifted({ calledAt, returnedAt }: Operation, by: number): Partial<Opera
   return { calledAt: calledAt + moved, returnedAt: returnedAt + moved }
 }
 
-/** The answer of an empty store, under the revision it had. */
+/** Returns an empty store's response, with the original revision. */
 function emptied({ request, outcome }: Operation): Outcome {
   if (outcome.type !== 'ok' || request.type === 'lock' || request.type === 'unlock') return outcome
   if (request.type === 'lease-keep-alive' || request.type === 'lease-time-to-live') return outcome

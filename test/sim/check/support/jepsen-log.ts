@@ -1,6 +1,6 @@
 /**
- * Jepsen's logs of etcd's one register as histories. Such a log knows values alone, and 'nil', so a
- * read is a compare of the value that holds, and nothing shows a version.
+ * Converts Jepsen's logs of a single etcd register to histories. Such a log has only values and
+ * 'nil', so a read becomes a successful compare of the value, and no version is visible.
  */
 
 import {
@@ -33,7 +33,7 @@ export function jepsenHistory(text: string): History {
     if (operation !== undefined) operations.push({ ...operation, returnedAt: at })
   }
   for (const { name, ...call } of open.values()) {
-    // What a read was not answered says nothing.
+    // A read without a response says nothing.
     if (name !== 'read')
       operations.push({ ...call, returnedAt: Infinity, outcome: { type: 'unknown' } })
   }
@@ -72,7 +72,7 @@ function answered(
   return { ...call, request, outcome: ok({ type: 'txn', succeeded: true, responses: [] }) }
 }
 
-/** All at one revision, which the search is not to look at. */
+/** All responses have the same revision, which the search must ignore. */
 function ok(result: Extract<Outcome, { type: 'ok' }>['result']): Outcome {
   return { type: 'ok', revision: 1, result }
 }

@@ -1,4 +1,4 @@
-/** Leases, locks, logs, hashes and final states that a correct cluster does not have. */
+/** Mutations of leases, locks, logs, hashes and final states. */
 
 import { within, type History, type KvEvent, type Operation, type Request } from '../history.ts'
 import { reliableUntil } from '../lease-checks.ts'
@@ -145,7 +145,7 @@ export const MEMBER_MUTATIONS: Readonly<Record<string, Mutation>> = {
       const { history, order, random } = draft
       const times = (hold: OkOperation, type: string): Operation[] =>
         history.operations.filter(({ request }) => request.type === type && named(request, hold))
-      // Each got it once, so that it is clear which end is whose.
+      // Uses only keys that were locked once, so that each release has a clear owner.
       const locks = lockOperations(history).filter(
         (one) =>
           times(one, 'lock').length === 1 &&
@@ -237,7 +237,7 @@ export const MEMBER_MUTATIONS: Readonly<Record<string, Mutation>> = {
   },
 }
 
-/** A fault that met no put, or a lease that was there no more, broke nothing. */
+/** A fault broke nothing if it hit no put, or a lease that was already gone. */
 function isBroken(history: History): boolean {
   const puts = history.logs.length > 0 ? history.logs[0]!.changes.flatMap((c) => c.events) : []
   const told = history.watches.flatMap(({ responses }) => responses.flatMap((r) => r.events ?? []))
@@ -253,7 +253,7 @@ function isBroken(history: History): boolean {
   return !keeping && [...revisionsOf.values()].some(({ size }) => size > 1)
 }
 
-/** One that ended by itself, with keys, long enough after it was granted. */
+/** Finds a lease with keys that expired long enough after its grant. */
 function endedLease({ history, order, random }: Draft): [LeaseLife, number] | undefined {
   const seenAt = ({ endRevision }: LeaseLife): number => order.seen[endRevision ?? 0] ?? 0
   const life = findOne(leaseLives(history, order), random, (one) => {
@@ -291,13 +291,13 @@ function isDeletionOf(request: Request, key: string): boolean {
   return request.type === 'delete' && within(request, key)
 }
 
-/** Whether the request is about the hold's key. */
+/** Returns whether the request refers to the hold's key. */
 function named(request: Request, hold: OkOperation): boolean {
   if (request.type === 'unlock') return request.key === keyOf(hold)
   return request.type === 'lock' && lockKey(request.name, request.lease) === keyOf(hold)
 }
 
-/** Other events at a revision in one log, or in all. */
+/** Replaces the events of a revision in one log, or in all logs. */
 function withLog(
   history: History,
   revision: number,

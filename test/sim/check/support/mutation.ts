@@ -1,4 +1,4 @@
-/** What all mutations of histories share: the correct history they start from, and small edits. */
+/** Shared by all mutations: the correct history that they start from, and small edits. */
 
 import type { History, Operation, Outcome, Watch, WatchResponse } from '../history.ts'
 import { checkRevisionOrder, type RevisionOrder } from '../revision-order.ts'
@@ -7,15 +7,15 @@ import type { SeededRandom } from '../../../support/seeded-random.ts'
 import type { RandomHistoryOptions } from './random-history.ts'
 
 export interface Mutation {
-  /** What the correct history has to have. */
+  /** Options that the correct history needs. */
   readonly needs?: Omit<RandomHistoryOptions, 'seed'>
-  /** One of them has to be found. */
+  /** The checks must report one of these kinds. */
   readonly kinds: readonly ViolationKind[]
-  /** The search that is told of revisions has to find it too. */
+  /** The search with revisions must find the flaw too. */
   readonly isForSearch?: boolean
-  /** The search of values alone has to find it too. */
+  /** The value-only search must find the flaw too. */
   readonly isForValues?: boolean
-  /** Undefined: this history has no place for it. */
+  /** Returns undefined if this history has no place for the flaw. */
   readonly mutate: (draft: Draft) => History | undefined
 }
 
@@ -35,7 +35,7 @@ export function okOperations({ operations }: History): OkOperation[] {
   return operations.filter((one): one is OkOperation => one.outcome.type === 'ok')
 }
 
-/** One of them that fits, in random order of trying. */
+/** Tries the items in random order, and returns the first that fits. */
 export function findOne<T>(
   items: readonly T[],
   random: SeededRandom,
@@ -76,7 +76,7 @@ export function withResponses(
   return { ...history, watches }
 }
 
-/** What somebody saw before the time, in an answer of the whole cluster. */
+/** Returns the highest revision that a linearizable response showed before this time. */
 export function seenBefore({ order }: Draft, time: number): number {
   let highest = 1
   for (const { returnedAt, outcome } of order.steps.known) {

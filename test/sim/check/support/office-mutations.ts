@@ -1,4 +1,4 @@
-/** What elections and the quota of space do not do when they are right. */
+/** Mutations of elections and the space quota. */
 
 import type { History, KeyValue, Observation, Operation, ToldLeader } from '../history.ts'
 import { needsSpace } from '../space-checks.ts'
@@ -89,7 +89,7 @@ export const OFFICE_MUTATIONS: Readonly<Record<string, Mutation>> = {
       const proclaims = okOperations(history).filter(({ request }) => request.type === 'proclaim')
       const one = findOne(proclaims, random, (op) => isSoThroughout(draft, op, isCandidate))
       if (one === undefined) return undefined
-      // Its write has to be somebody's, or that is all that would be found.
+      // Attributes the write to another call, so that it is not reported as unexplained.
       return withNewOperation(history, { ...one, outcome: { type: 'failed', error: 'not-leader' } })
     },
   },
@@ -176,7 +176,7 @@ function leaderAt({ order }: Draft, name: string, revision: number): KeyValue | 
   return oldest
 }
 
-/** The last one before who was answered. */
+/** Returns the leader before the one in the response. */
 function earlierLeader(draft: Draft, { request, outcome }: OkOperation): KeyValue | undefined {
   if (request.type !== 'leader' || outcome.result.type !== 'leader') return undefined
   const { key } = outcome.result.kv
@@ -196,7 +196,7 @@ const isCandidate: Truth = ({ order }, { request }, revision) =>
   request.type === 'proclaim' &&
   order.model.at(request.key, revision)?.createRevision === request.revision
 
-/** From before the call to well after its return. */
+/** Checks the condition from before the call until well after its return. */
 function isSoThroughout(draft: Draft, operation: OkOperation, isSo: Truth): boolean {
   const { order } = draft
   const from = seenBefore(draft, operation.calledAt)

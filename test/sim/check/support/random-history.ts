@@ -1,4 +1,7 @@
-/** Histories of random clients on a simulated cluster: correct ones, unless a fault is asked for. */
+/**
+ * Generates histories of random clients on a simulated cluster. They are correct unless a fault is
+ * requested.
+ */
 
 import {
   isSerializable,
@@ -26,23 +29,23 @@ export interface RandomHistoryOptions {
   readonly operations?: number
   readonly clients?: number
   readonly keys?: number
-  /** How likely the outcome of a call is not known. */
+  /** The probability that a call's outcome is unknown. */
   readonly unknown?: number
-  /** Only calls about one key, and nothing that names revisions. */
+  /** Only single-key calls, without revisions in their requests. */
   readonly simple?: boolean
   readonly leases?: boolean
   readonly locks?: boolean
-  /** The locks are offices. */
+  /** Uses elections in place of locks. */
   readonly elections?: boolean
-  /** There is none for a while, now and then. */
+  /** The cluster sometimes runs out of space for a while. */
   readonly space?: boolean
   readonly compactions?: boolean
   readonly watches?: number
-  /** Members tell their logs; else one watch sees everything. */
+  /** Members report their logs. Otherwise one watch sees every event. */
   readonly logs?: boolean
-  /** Instead of the one watch that never breaks: so many that do, and are resumed. */
+  /** Replaces the one unbroken watch with this many watches that break and resume. */
   readonly observers?: number
-  /** Neither logs nor a watch that sees everything. */
+  /** Records neither logs nor a watch of all keys. */
   readonly blind?: boolean
   readonly fault?: Fault
 }
@@ -136,7 +139,7 @@ class Run {
     })
   }
 
-  /** Of who leads from some time on, told at once. */
+  /** Schedules an observer that is notified of each leader without delay. */
   #planObservation(i: number): void {
     const { store, observers } = this.#cluster
     const name = 'lock'
@@ -158,7 +161,7 @@ class Run {
     })
   }
 
-  /** An alarm that somebody raises, and somebody else disarms. */
+  /** Schedules an alarm that one client raises and another disarms. */
   #planWant(): void {
     this.#agenda.after(this.#random.uniform(5, 60), () => {
       if (this.#active === 0) return
@@ -273,7 +276,7 @@ class Run {
     client.holds = undefined
     client.createRevision = undefined
     if (!this.#options.elections || revision === undefined) return { type: 'unlock', key }
-    // A lease stands once.
+    // Each lease is used for only one campaign.
     client.session = 0n
     return { type: 'unlock', key, revision }
   }
@@ -312,7 +315,7 @@ class Run {
     })
   }
 
-  /** Without `answer` nobody will know. */
+  /** Without `answer`, the outcome stays unknown. */
   #execute(
     client: Client,
     request: Request,

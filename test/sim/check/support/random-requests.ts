@@ -1,4 +1,4 @@
-/** Requests of simulated clients: few keys, values that are unique, compares that sometimes hold. */
+/** Requests of simulated clients: few keys, unique values, and compares that sometimes hold. */
 
 import type {
   Compare,
@@ -18,7 +18,7 @@ export class RandomRequests {
   readonly #isSimple: boolean
   #values = 0
 
-  /** Simple ones are about one key, and not about revisions. */
+  /** Simple requests use one key and no revisions. */
   constructor(random: SeededRandom, keyCount: number, isSimple: boolean) {
     this.#random = random
     this.#keys = Array.from({ length: keyCount }, (_, i) => `k${String(i).padStart(2, '0')}`)
@@ -36,7 +36,7 @@ export class RandomRequests {
     return this.#random.chance(0.3) ? { key: '\0', rangeEnd: '\0' } : { key, rangeEnd }
   }
 
-  /** Never the same twice. */
+  /** Returns a unique value. */
   value(): string {
     return `v${++this.#values}`
   }
@@ -97,7 +97,7 @@ export class RandomRequests {
     return { type: 'txn', compares, success: [...success, ...nested], failure: branch() }
   }
 
-  /** Only the first one of a transaction writes, so that no key is written twice. */
+  /** Only a transaction's first operation writes, so that no key is written twice. */
   #operation(store: KvModel, key: string, place: number): TxnOperation {
     if (this.#isSimple) return { type: 'range', key }
     if (place === 0 && this.#random.chance(0.5)) {

@@ -1,6 +1,6 @@
 /**
- * A cluster that is correct by construction: one store, in which calls happen at one moment each,
- * and members that are views of it at revisions of their own. Can be told to misbehave once.
+ * A cluster that is correct by construction. It has one store that applies each call atomically,
+ * and each member is a view of that store at its own revision. A test can make it misbehave once.
  */
 
 import type { KeyValue, KvEvent, Outcome, RangeRequest, Result, TxnRequest } from '../history.ts'
@@ -27,7 +27,7 @@ export interface Contender {
 interface Waiter {
   readonly name: string
   readonly key: string
-  /** With the revision that created its key. */
+  /** Receives the create revision of the waiter's key. */
   readonly done: (createRevision: number | undefined) => void
 }
 
@@ -38,11 +38,11 @@ export class SimulatedCluster {
   readonly #random: SeededRandom
   readonly #leases = new Map<bigint, LeaseTime>()
   readonly #waiters = new Set<Waiter>()
-  /** Told of every revision at once. */
+  /** Notified of every revision without delay. */
   readonly observers: ((revision: number, events: readonly KvEvent[]) => void)[] = []
   readonly #applied = new Map<string, number>()
   #fault: Fault | undefined
-  /** There is an alarm. */
+  /** A NOSPACE alarm is active. */
   isFull = false
 
   constructor(agenda: Agenda, random: SeededRandom) {
@@ -50,12 +50,12 @@ export class SimulatedCluster {
     this.#random = random
   }
 
-  /** The next put of a value whose outcome the client will know goes wrong. */
+  /** Injects the fault into the next acknowledged put of a value. */
   breakNext(fault: Fault): void {
     this.#fault = fault
   }
 
-  /** `isAnswered`: the client will know what came of it. */
+  /** `isAnswered` means that the client will learn the outcome. */
   apply(request: StoreRequest, member: string, isAnswered: boolean): Outcome {
     if (this.isFull && needsSpace(request)) return { type: 'failed', error: 'no-space' }
     const applied = this.#applyOrBreak(request, isAnswered)
@@ -66,7 +66,7 @@ export class SimulatedCluster {
     return { type: 'ok', revision: applied.revision, result: applied.result }
   }
 
-  /** A member's own state: as old as the last it has shown, or newer. */
+  /** Reads a member's local state, which is at least as new as the last one it showed. */
   readLocally(request: RangeRequest | TxnRequest, member: string): Outcome {
     const revision = this.#random.between(this.#applied.get(member) ?? 1, this.store.revision)
     this.#reached(member, revision)
@@ -92,7 +92,7 @@ export class SimulatedCluster {
     return this.#answer({ type: 'lease-time-to-live', ttl: left < 0 ? -1 : left / 1000 })
   }
 
-  /** Whether the lock was got: not, when the lease ends before. */
+  /** Reports whether the lock was acquired. It is not if the lease ends first. */
   lock(
     { name, key, value, lease }: Contender,
     done: (createRevision: number | undefined) => void,
@@ -152,7 +152,7 @@ export class SimulatedCluster {
     this.#applyAndTell({ type: 'lease-revoke', lease })
   }
 
-  /** Who has the oldest key. */
+  /** Returns the oldest key. */
   leaderOf(name: string): KeyValue | undefined {
     const queue = this.store.live(contendersOf(name), this.store.revision)
     return queue.reduce<KeyValue | undefined>(

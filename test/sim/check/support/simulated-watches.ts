@@ -1,4 +1,4 @@
-/** Watchers of a simulated cluster: fast and slow ones, that break and resume. */
+/** Fast and slow watchers of a simulated cluster, which break and resume. */
 
 import {
   within,
@@ -26,13 +26,13 @@ export class SimulatedWatches {
     this.#cluster = cluster
   }
 
-  /** Sees everything at once and never breaks. */
+  /** Adds a watch that sees every event at once and never breaks. */
   observe(): void {
     const watch = this.#create({ key: '\0', rangeEnd: '\0', startRevision: 1, prevKv: true })
     this.#cluster.observers.push((revision) => watch.deliver(revision))
   }
 
-  /** Is told now and then while `isRunning`. */
+  /** Adds a watch that receives events at intervals while `isRunning` returns true. */
   watch(request: WatchRequest, isRunning: () => boolean): void {
     const watch = this.#create(request)
     const turn = (): void => {
@@ -52,7 +52,7 @@ export class SimulatedWatches {
     this.#agenda.after(this.#random.uniform(1, 15), turn)
   }
 
-  /** Whoever is still open is told the rest. */
+  /** Sends the remaining events to all open watches. */
   finish(): void {
     for (const watch of this.#open) {
       if (watch.isOpen) watch.deliver(this.#cluster.store.revision)
@@ -74,9 +74,9 @@ class SimulatedWatch {
   readonly #agenda: Agenda
   readonly #random: SeededRandom
   readonly #cluster: SimulatedCluster
-  /** The next revision to be told. */
+  /** The next revision to send. */
   next: number
-  /** The next revision that the client does not have, as far as it knows. */
+  /** The revision at which the client would resume. */
   resumeAt: number
   isOpen = true
 
@@ -158,7 +158,7 @@ class SimulatedWatch {
     return within(request, kv.key) && !(type === 'put' ? request.noPut : request.noDelete)
   }
 
-  /** What was there before is left out when it was not asked for, and may be when it is compacted. */
+  /** Omits the previous value unless it was requested, and may omit it if it is compacted. */
   #shown({ type, kv, prevKv }: KvEvent): KvEvent {
     const { compacted } = this.#cluster.store
     const isGone = kv.modRevision - 1 < compacted && this.#random.chance(0.5)

@@ -1,4 +1,4 @@
-/** Answers whose values are wrong, whatever their revisions are: the search needs no revision to tell. */
+/** Mutations of response values, which the search must find without using revisions. */
 
 import type { History, KeyValue, Operation } from '../history.ts'
 import {
@@ -18,7 +18,7 @@ export const VALUE_MUTATIONS: Readonly<Record<string, Mutation>> = {
     needs: ORDINARY,
     isForValues: true,
     mutate: (draft) => {
-      // Of a key that was written twice, one after the other.
+      // Needs a key that was written twice in sequence.
       const writes = acknowledgedPuts(draft)
       const second = findOne(writes, draft.random, (b) => firstOf(writes, b) !== undefined)
       if (second === undefined) return undefined
@@ -118,7 +118,7 @@ export const VALUE_MUTATIONS: Readonly<Record<string, Mutation>> = {
           ({ request, outcome }) =>
             request.type === 'lease-grant' && request.lease === lease && outcome.type !== 'failed',
         )
-      // Of one that was granted once, so that it is clear which one is renewed.
+      // Needs a lease that was granted once, so that the renewal is unambiguous.
       const revoke = findOne(okOperations(history), random, ({ request, calledAt }) => {
         if (request.type !== 'lease-revoke') return false
         const [grant, other] = grantsOf(request.lease)
@@ -158,7 +158,7 @@ function firstOf(
   )
 }
 
-/** Whether anything may delete the key after it was put. */
+/** Returns whether any call may delete the key after the put. */
 function isDeletedLater({ history, order }: Draft, write: AcknowledgedPut): boolean {
   const { key } = write.request
   const after = order.log.slice(write.outcome.revision).flat()

@@ -1,4 +1,4 @@
-/** What no watch may be told. */
+/** Mutations that produce responses which no watch may receive. */
 
 import type { KvEvent, Watch, WatchResponse } from '../history.ts'
 import { within } from '../history.ts'
@@ -6,7 +6,7 @@ import { findOne, withResponses, type Draft, type Mutation } from './mutation.ts
 
 const WATCHED = { watches: 6, logs: true, unknown: 0.05 }
 
-/** One event and where it was told. */
+/** One event and the response that delivered it. */
 interface Told {
   readonly watch: Watch
   readonly response: number
@@ -24,7 +24,7 @@ function allTold({ history }: Draft): Told[] {
   return history.watches.flatMap(toldOf)
 }
 
-/** The watch's responses with the events of one changed; without it when none are left. */
+/** Replaces the events of one response, and drops the response if none are left. */
 function withEvents(
   { watch, response }: Told,
   change: (events: KvEvent[]) => KvEvent[],
