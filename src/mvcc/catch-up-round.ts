@@ -1,7 +1,7 @@
 /**
- * One round of catching up: some watchers, and the revisions they missed, read once for all of
- * them. What is still in memory is taken from there, up to the newest; what is older is read from
- * the store. The driver, which may wait between the steps:
+ * One catch-up round: reads the revisions that a group of watchers missed, once for all of them.
+ * Recent revisions come from memory, older ones from the store. The caller drives the round, and
+ * may yield between steps:
  *
  *     if (round.needsHistory) for await (const batch of round.history()) {
  *       round.push(batch)
@@ -11,7 +11,7 @@
  *     while (round.step()) await …
  *     hub.endRound(round)
  *
- * A commit between the last step and the end is no harm: another round takes what it brought.
+ * A commit between the last step and the end is harmless: the next round delivers it.
  *
  * Invariant: a watcher that is still in the round has been offered everything up to `#position`.
  */
@@ -25,7 +25,7 @@ import { WatchEvent } from './watch-event.ts'
 import type { Watcher } from './watcher.ts'
 import { WatcherGroup } from './watcher-group.ts'
 
-/** Offers and revisions in one step: a millisecond or two. */
+/** Revisions plus offers per step: a millisecond or two. */
 const STEP_WORK_MAX = 4000
 
 export class CatchUpRound {
@@ -33,20 +33,20 @@ export class CatchUpRound {
   readonly #recent: RecentRevisions
   readonly #members: Set<Watcher>
   readonly #group: WatcherGroup
-  /** The last revision to be read from the store; below the first when all is in memory. */
+  /** The last revision to read from the store; below `#first` when everything is in memory. */
   readonly #historyEnd: number
   readonly #first: number
   #position: number
-  /** Whole revisions that were read and wait to be handed out. */
+  /** Complete revisions that have been read but not yet delivered. */
   #read: RevisionEvents[]
   #readAt: number
-  /** The revision that the next batch may go on with. */
+  /** The revision that the next batch may continue. */
   #partial: { readonly revision: number; readonly events: WatchEvent[] } | undefined
   #historyIsRead: boolean
   #pin: Pin | undefined
   #isEnded: boolean
 
-  /** Every watcher wants its first revision in [first, last]. */
+  /** Each watcher's next revision must be in [first, last]. */
   constructor(
     store: Store,
     recent: RecentRevisions,
@@ -73,18 +73,18 @@ export class CatchUpRound {
     return this.#first <= this.#historyEnd
   }
 
-  /** Nobody is left: all were refused, have gone, or were taken out by the hub. */
+  /** True when every watcher has stalled, closed or been removed by the hub. */
   get isEmpty(): boolean {
     return this.#isEnded || this.#members.size === 0
   }
 
-  /** Pins what it reads until the round ends. */
+  /** Reads the missed changes from the store, and pins them until the round ends. */
   history(): AsyncGenerator<readonly HistoricChange[]> {
     this.#pin = this.#store.pin(this.#first)
     return this.#store.history(this.#first, this.#historyEnd)
   }
 
-  /** Takes a batch; its last revision waits for the next batch, or for the end of the history. */
+  /** Adds a batch. Its last revision may be incomplete until the next batch or `endHistory`. */
   push(batch: readonly HistoricChange[]): void {
     for (const { revision, change } of batch) {
       if (this.#partial !== undefined && this.#partial.revision !== revision.main)
@@ -94,13 +94,13 @@ export class CatchUpRound {
     }
   }
 
-  /** All batches have been pushed. */
+  /** Call this after the last batch. */
   endHistory(): void {
     this.#endPartial()
     this.#historyIsRead = true
   }
 
-  /** Hands out some of what there is; true when there is more. */
+  /** Delivers some revisions. Returns true if there may be more. */
   step(): boolean {
     for (let work = 0; work < STEP_WORK_MAX; work++) {
       if (this.isEmpty) return false
@@ -118,7 +118,7 @@ export class CatchUpRound {
     if (this.#members.delete(watcher)) this.#group.delete(watcher)
   }
 
-  /** Returns the watchers that are left, with the positions they have come to. */
+  /** Returns the remaining watchers, with their positions updated. */
   end(): readonly Watcher[] {
     assert(!this.#isEnded, 'a round ends once')
     this.#isEnded = true

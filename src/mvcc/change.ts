@@ -1,4 +1,4 @@
-/** What a write transaction did, for its listeners: the watch hub and the applier. */
+/** The result of a write transaction, as the watch hub and the applier receive it. */
 
 import type { Key } from '../base/key.ts'
 import type { EncodedKeyValue } from './kv.ts'
@@ -16,7 +16,7 @@ export type Change =
   | {
       readonly type: 'delete'
       readonly key: Key
-      /** Key and mod_revision, as a delete event carries it; not what is stored. */
+      /** Key and mod_revision, as in a delete event. This is not the stored tombstone. */
       readonly record: EncodedKeyValue
       /** The version deleted; absent only in changes read back from history. */
       readonly previous?: Revision
@@ -24,10 +24,10 @@ export type Change =
 
 /** The end of a write transaction. */
 export interface Commit {
-  /** The store's current revision from now on; unchanged when nothing was written. */
+  /** The store's new current revision; unchanged if nothing was written. */
   readonly revision: number
-  /** Deletions of very many keys, in order. What they did is not among the changes, and known later. */
+  /** Large deletions, in order. Their keys are reported later, and are not in `changes`. */
   readonly sweeps?: readonly Sweep[]
-  /** The others, in the order in which they were made. */
+  /** All other changes, in the order they were made. */
   readonly changes: readonly Change[]
 }

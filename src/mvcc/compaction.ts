@@ -1,14 +1,14 @@
 /**
- * The physical half of a compaction: walks the key index in slices and removes the revisions that
- * no read at the target or later needs, from the index and from the backend alike. It may be
- * dropped at any point, by a crash too; the restore finishes what is left.
+ * The physical half of a compaction, called the cut. It walks the key index in slices, and removes
+ * from the index and the backend every revision that reads at or after the target do not need. It
+ * may be abandoned at any point, even by a crash; the restore finishes it.
  *
- * Why two passes over the records: of the deletes before a crash any may be lost, in any order.
- * If a tombstone's were kept and that of the put before it lost, the key would come back:
+ * Records are deleted in two passes, because a crash may lose any subset of the unsynced deletes.
+ * If a tombstone were deleted and the put before it were not, the key would come back:
  *
  *     k: put@5  deleted@8   compacted at 9   ──crash──►   put@5        alive again?
  *
- * So the puts go first, then a barrier makes that durable, and only then the tombstones go.
+ * So the puts are deleted first, a barrier makes that durable, and the tombstones are deleted last.
  */
 
 import { EMPTY_KEY, type Key } from '../base/key.ts'
@@ -16,11 +16,11 @@ import type { Backend } from '../base/ports.ts'
 import { encodeRevisionParts } from './revision.ts'
 import type { TreeIndex } from './tree-index.ts'
 
-/** 'barrier': make every delete so far durable, then call `barrierPassed` and step on. */
+/** 'barrier': make all deletes so far durable, then call `barrierPassed` and continue. */
 export type CompactionStep = 'progress' | 'done' | 'blocked' | 'barrier'
 
 export interface CompactionHost {
-  /** Whether a pin below `revision` forbids the cut for now. */
+  /** Whether a pin below `revision` blocks the cut. */
   isPinnedBelow(revision: number): boolean
   onCutBegun(revision: number): void
   onCutFinished(revision: number): void
@@ -32,14 +32,14 @@ export interface RemovedRevision {
 }
 
 export class Compaction {
-  /** History below this revision goes. */
+  /** History below this revision is removed. */
   readonly revision: number
   readonly #index: TreeIndex
   readonly #backend: Backend
   #host: CompactionHost
-  /** Where the walk of the index goes on; undefined after the last key. */
+  /** Where the index walk resumes; undefined after the last key. */
   #next: Key | undefined
-  /** Out of the index, still in the backend; one key may have had very many. Taken from the end. */
+  /** Removed from the index but still in the backend. One key may have very many. */
   readonly #puts: RemovedRevision[]
   readonly #tombstones: RemovedRevision[]
   #hasPassedBarrier: boolean
@@ -59,7 +59,7 @@ export class Compaction {
     this.#deletedCount = 0
   }
 
-  /** What a restore has left of a cut: `tombstones`, whose puts it has deleted. */
+  /** Resumes a cut after a restore, which has deleted the puts but not their `tombstones`. */
   static rest(
     revision: number,
     tombstones: readonly RemovedRevision[],
@@ -73,19 +73,19 @@ export class Compaction {
     return compaction
   }
 
-  /** Records that it has deleted so far. */
+  /** The number of records deleted so far. */
   get deletedCount(): number {
     return this.#deletedCount
   }
 
-  /** Whether a pin stands in the way; it goes on when the pin is released. */
+  /** Whether a pin blocks the compaction. It can continue once the pin is released. */
   get blocked(): boolean {
     return !this.#isDone && this.#host.isPinnedBelow(this.revision)
   }
 
   /**
-   * Does about `maxWork` units of work, keys of the index looked at and records deleted. After
-   * 'done' further calls do nothing. It is also done when the state was replaced.
+   * Visits or deletes about `maxWork` keys and records. Returns 'done' when it has finished or the
+   * state was replaced; further calls do nothing.
    */
   step(maxWork: number): CompactionStep {
     if (this.#isDone) return 'done'
@@ -101,17 +101,17 @@ export class Compaction {
     return 'done'
   }
 
-  /** Every delete made before the last step returned 'barrier' is durable. */
+  /** Reports that all deletes made before `step` returned 'barrier' are durable. */
   barrierPassed(): void {
     this.#hasPassedBarrier = true
   }
 
-  /** The store that it cuts has become part of another one. */
+  /** Moves the compaction to the store that adopted its state. */
   handOver(host: CompactionHost): void {
     this.#host = host
   }
 
-  /** What it cuts was replaced: it has nothing to do any more, and `step` says 'done'. */
+  /** Cancels the compaction because the state was replaced; `step` then returns 'done'. */
   supersede(): void {
     this.#isDone = true
   }

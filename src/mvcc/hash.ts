@@ -1,17 +1,16 @@
 /**
- * HashKV: one number over the history up to a revision, equal on all members that have compacted
- * to the same revision, and equal to etcd's (3.6) for the same operations. CRC-32C over the
- * bucket name "key" and then key and value bytes of each record in revision order, where
+ * HashKV: a checksum of the history up to a revision. It is equal on all members that have
+ * compacted to the same revision, and equal to etcd 3.6's for the same operations. It is a CRC-32C
+ * over the bucket name "key", then the key and value bytes of these records in revision order:
  *
  *     compacted ─┐                    ┌─ hash revision
  *     ───────────┤────────────────────┤──────────────
  *     only what  │  everything        │  nothing
  *     is current at the hash revision
  *
- * A tombstone at exactly the compacted revision is left out: etcd before 3.5.16 deleted it. When
- * no key is live at the hash revision, etcd hashes whatever its compaction has left, which is
- * what is current at the compacted revision; taken so, the number does not depend on how far the
- * physical cut has come.
+ * A tombstone at exactly the compacted revision is left out, because etcd before 3.5.16 deleted it.
+ * If no key is live at the hash revision, etcd hashes whatever its compaction left. We hash the
+ * records that are current at the compacted revision: the same set, however far the cut has got.
  */
 
 import { crc32c } from '../base/crc32c.ts'
@@ -45,12 +44,12 @@ export async function hashHistory(
   })
 }
 
-/** The hash of a history without records. */
+/** The hash of an empty history. */
 export function hashOfNothing(): number {
   return crc32c(BUCKET_NAME)
 }
 
-/** Over every record there is, for the Hash RPC, whose number etcd does not define. */
+/** Hashes every record, for the Hash RPC. etcd does not define that RPC's value. */
 export function hashEverything(backend: Backend, onSlice: () => Promise<void>): Promise<number> {
   return hashRecords(backend, Number.MAX_SAFE_INTEGER - 1, onSlice, () => true)
 }

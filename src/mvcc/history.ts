@@ -1,6 +1,6 @@
 /**
  * Reads changes back from the backend, for watchers that start in the past. The caller pins the
- * first revision it asks for until the walk ends. `onBatch` runs before each batch is handed out.
+ * first revision until the walk ends. `onBatch` runs before each batch is yielded.
  */
 
 import type { Backend, BackendRecord } from '../base/ports.ts'
@@ -10,11 +10,11 @@ import { decodeRevision, encodeRevisionParts, type Revision } from './revision.t
 
 export interface HistoricChange {
   readonly revision: Revision
-  /** `previous` is not known here: ask for the key's version at revision.main - 1. */
+  /** Has no `previous`: look up the key's version at revision.main - 1 instead. */
   readonly change: Change
 }
 
-/** Changes with first <= main <= last in revision order, in batches as the backend gives them. */
+/** Yields the changes with first <= main <= last, in revision order and in batches. */
 export async function* historyOf(
   backend: Backend,
   first: number,

@@ -1,6 +1,6 @@
 /**
- * All versions of one key that are not compacted away, oldest first. A generation is the life of
- * the key from its creation to the tombstone that ends it:
+ * All uncompacted versions of one key, oldest first. A generation is the life of the key from its
+ * creation to its tombstone:
  *
  *     put(1) put(2) delete(3) put(4) delete(5) put(8)
  *
@@ -8,12 +8,12 @@
  *       version  1   2   t   1   t   1
  *                └─ gen ─┘   └gen┘   └ current generation
  *
- * Compaction cuts a prefix off, so the oldest generation may have lost its beginning; what it was
- * created at is then kept beside it. Within a generation versions have no gaps, so the creating
- * version of an entry is (version − 1) places before it, or cut off.
+ * Compaction cuts off a prefix, so the oldest generation may have lost its first put; its create
+ * revision is therefore stored separately. Versions within a generation have no gaps, so the put
+ * that created an entry is (version − 1) places before it, unless it was cut off.
  *
- * Most keys have one version. That one is the plain number of its main revision when it is a
- * first version with sub 0; everything else takes a KeyHistory.
+ * Most keys have one version. A first version with sub 0 is stored as a plain number, its main
+ * revision; everything else needs a KeyHistory.
  */
 
 import { assert } from '../base/assert.ts'
@@ -22,25 +22,25 @@ import type { Revision } from './revision.ts'
 
 export type KeyIndex = number | KeyHistory
 
-/** A version of a key that is a put; deletes are the absence of one. */
+/** A live version of a key. A deleted key has none. */
 export interface KeyVersion {
   readonly key: Key
   readonly modRevision: Revision
   /** Main revision of the put that created the key. */
   readonly createRevision: number
-  /** 1 for the creating put, growing by 1 with each further put. */
+  /** 1 for the put that created the key, plus 1 for each later put. */
   readonly version: number
 }
 
-/** Told of each revision that a cut removes. */
+/** Called for each revision that a cut removes. */
 export type DropRevision = (main: number, sub: number, tombstone: boolean) => void
 
 const STRIDE = 3
-/** Up to here `older` grows by exact copies: a pushed-to array keeps room for 17 more numbers. */
+/** Up to this length `older` grows by copying, because `push` reserves 17 spare slots. */
 const EXACT_LENGTH_MAX = 1 + 8 * STRIDE
 const TOMBSTONE = 0
 
-/** The newest version in fields, where nearly every read looks; those before it in an array. */
+/** Keeps the newest version in fields, since most reads want it, and older ones in an array. */
 export class KeyHistory {
   main: number
   sub: number
@@ -49,9 +49,10 @@ export class KeyHistory {
   /** Main revision of the generation's first put; 0 in a tombstone. */
   created: number
   /**
-   * [created of the oldest entry's generation, then main, sub, version of each, ascending];
-   * undefined when there is none. A number is the main revision of the only one: a put with sub 0
-   * that the newest version follows. It saves half of the memory of a key with two versions.
+   * The oldest entry's create revision, then main, sub and version of each entry, ascending;
+   * undefined if there are none. A plain number is the main revision of a single older entry: a put
+   * with sub 0 directly before the newest version. That halves the memory of a key with two
+   * versions.
    */
   older: number[] | number | undefined
 
@@ -79,7 +80,7 @@ export function newestMain(index: KeyIndex): number {
   return typeof index === 'number' ? index : index.main
 }
 
-/** The first put of a key, or the next; changes and returns `index` where it can. */
+/** Adds a put. Changes and returns `index` itself where possible. */
 export function withPut(index: KeyIndex, main: number, sub: number): KeyHistory
 export function withPut(index: KeyIndex | undefined, main: number, sub: number): KeyIndex
 export function withPut(index: KeyIndex | undefined, main: number, sub: number): KeyIndex {
@@ -98,7 +99,7 @@ export function withTombstone(index: KeyIndex, main: number, sub: number): KeyIn
   return history
 }
 
-/** An index with one known entry, whose predecessors are compacted; version 0 is a tombstone. */
+/** An index with one entry, whose predecessors were compacted. Version 0 is a tombstone. */
 export function restoredIndex(
   main: number,
   sub: number,
@@ -135,12 +136,12 @@ function push(
   history.created = created
 }
 
-/** As an array, whatever it is kept as. */
+/** Returns `older` as an array, however it is stored. */
 export function olderOf({ older, version, created }: KeyHistory): number[] | undefined {
   return typeof older === 'number' ? [created, older, 0, version - 1] : older
 }
 
-/** Takes over what `olderOf` gave, of the same history or of one like it. */
+/** Stores an array in the format of `olderOf`, as a plain number if possible. */
 export function setOlder(history: KeyHistory, older: number[]): void {
   const [, main, sub, version] = older
   const isPlain =
@@ -180,10 +181,10 @@ export function isLiveAt(index: KeyIndex, revision: number): boolean {
 }
 
 /**
- * Removes what no read at `revision` or later needs: every entry before the newest one with
- * main <= revision, and that one too if it is a tombstone below `revision`. A tombstone at
- * exactly `revision` stays, for the watcher that starts there (etcd issues 18089 and 19179).
- * Returns undefined when nothing is left.
+ * Removes the entries that reads at or after `revision` do not need: all before the newest one with
+ * main <= revision, and that one too if it is a tombstone below `revision`. A tombstone at exactly
+ * `revision` stays for watchers that start there (etcd issues 18089 and 19179). Returns undefined
+ * if nothing is left.
  */
 export function cutIndex(
   index: KeyIndex,
@@ -221,7 +222,7 @@ export interface KeyEntry {
   readonly created: number
 }
 
-/** The last `max` of them, in ascending order. */
+/** Returns the last `max` entries, in ascending order. */
 export function entriesOf(index: KeyIndex, max = Infinity): KeyEntry[] {
   if (typeof index === 'number') return [{ main: index, sub: 0, version: 1, created: index }]
   const older = olderOf(index) ?? []

@@ -1,7 +1,6 @@
 /**
- * The stored form of a key's version: `mvccpb.KeyValue` as etcd marshals it, byte for byte, since
- * HashKV runs over these bytes. Fields stand in order, and those that are zero or empty are left
- * out:
+ * The stored form of a key's version: `mvccpb.KeyValue` exactly as etcd marshals it, because HashKV
+ * covers these bytes. Fields are in order, and zero or empty ones are omitted:
  *
  *     1 key | 2 create_revision | 3 mod_revision | 4 version | 5 value | 6 lease
  */
@@ -14,20 +13,20 @@ export interface KeyValue {
   /** Main revision of the put that created the key; 0 in a tombstone. */
   readonly createRevision: number
   readonly modRevision: number
-  /** 1 for the put that created the key, growing by 1 with each further put. */
+  /** 1 for the put that created the key, plus 1 for each later put. */
   readonly version: number
   readonly value: Uint8Array
   /** 0n when no lease is attached. */
   readonly lease: bigint
 }
 
-/** The protobuf bytes of a KeyValue. Never changed after they were made. */
+/** The protobuf bytes of a KeyValue. Immutable. */
 export type EncodedKeyValue = Uint8Array
 
 export const EMPTY_VALUE = new Uint8Array(0)
 /**
- * From here on a record has memory of its own, so that it can be kept and sent as it is. A shorter one may
- * be a view into a slab of many.
+ * A record of at least this size has its own buffer, so it can be cached and sent without a copy. A
+ * shorter one may be a view into a shared slab.
  */
 export const LONG_RECORD_BYTES = 4096
 
@@ -45,7 +44,7 @@ export function encodeKeyValue(kv: KeyValue): EncodedKeyValue {
   return encodeFields(kv.key, kv.createRevision, kv.modRevision, kv.version, kv.value, kv.lease)
 }
 
-/** As `encodeKeyValue`, for the put path: no object to make. */
+/** Like `encodeKeyValue`, but saves the put path an object allocation. */
 export function encodeFields(
   key: Key,
   createRevision: number,
@@ -86,17 +85,17 @@ export function encodeFields(
   return bytes
 }
 
-/** What is stored for a delete: the key alone. */
+/** The record stored for a delete: only the key. */
 export function encodeTombstone(key: Key): EncodedKeyValue {
   return encodeFields(key, 0, 0, 0, EMPTY_VALUE, 0n)
 }
 
-/** What a watcher is told of a delete: the key and the revision that deleted it. */
+/** The record in a delete event: the key and the revision that deleted it. */
 export function encodeDeletion(key: Key, modRevision: number): EncodedKeyValue {
   return encodeFields(key, 0, modRevision, 0, EMPTY_VALUE, 0n)
 }
 
-/** `value` is a view into `bytes`. Asserts the form above: no one else writes these records. */
+/** `value` is a view into `bytes`. Asserts the format, since only we write these records. */
 export function decodeKeyValue(bytes: EncodedKeyValue): KeyValue {
   const fields = new StoredFields()
   fields.read(bytes)
@@ -106,8 +105,8 @@ export function decodeKeyValue(bytes: EncodedKeyValue): KeyValue {
 }
 
 /**
- * The fields of one record after the other: the restore reads millions, and looks at no value.
- * As in a KeyValue, but of the value only where it stands.
+ * A reusable decoder for the restore, which reads millions of records and needs no values. It has
+ * the fields of a KeyValue, but only the position of the value.
  */
 export class StoredFields {
   key = '' as Key
@@ -118,7 +117,7 @@ export class StoredFields {
   valueStart = 0
   valueEnd = 0
 
-  /** Asserts the form above. */
+  /** Asserts that the record is well formed. */
   read(bytes: EncodedKeyValue): void {
     this.#clear()
     const reader = new FieldReader(bytes)
@@ -149,14 +148,14 @@ export class StoredFields {
 }
 
 /**
- * Whether a record stands for no key: `etcdutl snapshot restore --bump-revision` leaves one that is
- * empty, so that revisions go on behind it. It counts in hashes, and in nothing else.
+ * Whether this is the empty record that `etcdutl snapshot restore --bump-revision` writes to
+ * advance the revision. It has no key, and counts only in hashes.
  */
 export function isRevisionMark(bytes: EncodedKeyValue): boolean {
   return bytes.length === 0
 }
 
-/** The key alone, without looking at the rest. */
+/** Decodes only the key. */
 export function keyOf(bytes: EncodedKeyValue): Key {
   const reader = new FieldReader(bytes)
   assert(bytes[0] === KEY_TAG, 'a stored KeyValue begins with its key')
@@ -195,7 +194,7 @@ export function withoutValue(bytes: EncodedKeyValue): EncodedKeyValue {
   return result
 }
 
-/** Node's own slabs take longer buffers, too, from version 26 on. */
+/** From Node 26 on, the buffer pool also serves long buffers, so those must opt out of it. */
 function memoryFor(bytes: number): Buffer {
   return bytes < LONG_RECORD_BYTES ? Buffer.allocUnsafe(bytes) : Buffer.allocUnsafeSlow(bytes)
 }
@@ -209,7 +208,7 @@ class FieldReader {
     this.at = 0
   }
 
-  /** Where the field with this tag stands, or undefined; fields with a smaller tag are passed. */
+  /** Skips fields with smaller tags. Returns the offset of this one, or undefined if absent. */
   skipTo(tag: number): number | undefined {
     while (this.at < this.#bytes.length) {
       const at = this.at
@@ -253,7 +252,7 @@ class FieldReader {
     return BigInt.asIntN(64, BigInt(low) + this.#bigintRest() * BigInt(TWO_28))
   }
 
-  /** The part above the first 28 bits, at most 36 bits and so exact as a number. */
+  /** The part above the first 28 bits. It has at most 36 bits, so a number holds it exactly. */
   #bigintRest(): bigint {
     return BigInt(this.number())
   }
@@ -268,7 +267,7 @@ class FieldReader {
     return this.#bytes.subarray(this.at - length, this.at)
   }
 
-  /** How many they are. */
+  /** Skips a length-delimited field and returns its length. */
   skipBytes(): number {
     const length = this.number()
     const end = this.at + length

@@ -1,12 +1,12 @@
 /**
- * Watchers of keys that a sweep deletes. What it did to each key becomes known bit by bit, so they hear
- * of it when it is whole, and only then of the revisions that came after it:
+ * Watchers of keys that a sweep deletes. A sweep reports its keys in slices, so these watchers get
+ * its revision once it is fully written, and later revisions only after that:
  *
  *     revision    R: sweep   R+1   R+2   …
  *                 known ├──┤ to come
  *                       told when R is whole: R, R+1, R+2, …, and they are synced again
  *
- * They miss nothing by it: what they are to be told stays readable, whatever is compacted meanwhile.
+ * They miss nothing: a pin keeps their events readable through any compaction.
  */
 
 import { assert } from '../base/assert.ts'
@@ -21,29 +21,29 @@ import { WatcherGroup } from './watcher-group.ts'
 
 interface Waiting {
   readonly made: CommittedRevision
-  /** What it has deleted beside the changes of `made`. */
+  /** The revision's sweeps; their deletions are not in `made`. */
   readonly sweeps: readonly Sweep[]
 }
 
 export class LateWatchers {
   readonly #pin: Pin
-  /** As it was before the sweep. */
+  /** Looks up previous versions as if nothing had been compacted since the sweep. */
   readonly #history: PreviousVersions
   readonly #onRefused: (watcher: Watcher) => void
   readonly #group: WatcherGroup
   readonly #members: Set<Watcher>
   #waiting: Waiting[]
-  /** Where the queue begins in `#waiting`. */
+  /** The index of the queue's first item in `#waiting`. */
   #head: number
   #bytes: number
-  /** The last revision that was told as a whole. */
+  /** The last revision that was fully delivered. */
   #position: number
-  /** What is known of the revision at the front, if it has sweeps. */
+  /** The events collected so far for the first queued revision, if it has sweeps. */
   #lists: EventLists
-  /** How many of its other events are in there. */
+  /** How many of that revision's other events are in `#lists`. */
   #listed: number
 
-  /** `revision` is that of the sweep. */
+  /** `revision` is the sweep's revision. */
   constructor(store: Store, revision: number, onRefused: (watcher: Watcher) => void) {
     const { compactedRevision } = store
     this.#pin = store.pin(Math.max(revision - 1, compactedRevision))
@@ -63,7 +63,7 @@ export class LateWatchers {
     this.#listed = 0
   }
 
-  /** Bytes of records that wait. */
+  /** The size of the queued records. */
   get bytes(): number {
     return this.#bytes
   }
@@ -103,7 +103,7 @@ export class LateWatchers {
     this.#taken(next)
   }
 
-  /** Tells of about `max` revisions that wait for no sweep; false when there is none. */
+  /** Delivers about `max` revisions. Returns false at a sweep or when the queue is empty. */
   step(max: number): boolean {
     for (let i = 0; i < max; i++) {
       const next = this.#waiting[this.#head]
@@ -117,19 +117,19 @@ export class LateWatchers {
     return true
   }
 
-  /** Nothing waits any more. */
+  /** True when the queue is empty. */
   get isDone(): boolean {
     return this.#head === this.#waiting.length
   }
 
-  /** Returns the watchers that are left, with the positions they have come to. */
+  /** Returns the remaining watchers, with their positions updated. */
   end(): readonly Watcher[] {
     this.#pin.release()
     for (const watcher of this.#members) watcher.next = Math.max(watcher.next, this.#position + 1)
     return [...this.#members]
   }
 
-  /** Adds events of a revision, up to that one. */
+  /** Collects the revision's events before index `end`. */
   #list({ revision, events }: CommittedRevision, end: number): void {
     for (const event of events.slice(this.#listed, end)) {
       this.#lists.add(this.#group, revision, event, this.#history)

@@ -1,24 +1,24 @@
-/** The last changes of the keys in a range, found by the key index alone. */
+/** Finds the latest changes in a range, using only the key index. */
 
 import type { KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
 import { entriesOf, newestMain, type KeyEntry, type KeyIndex } from './key-index.ts'
 import type { TreeIndex } from './tree-index.ts'
 
-/** A put, or with version 0 a deletion. */
+/** A put, or a deletion if `version` is 0. */
 export interface PastChange extends KeyEntry {
   readonly key: Key
-  /** What was there before, if that was a put that can still be read. */
+  /** The previous entry, if it is a put that is still readable. */
   readonly previous: KeyEntry | undefined
 }
 
 /**
- * Of the last revision that is told so many keys are looked at in vain, and then no more. A large
- * deletion has changed all of its keys in one revision: any of them are its last changes.
+ * Limits how many keys are visited that tie with the oldest revision in the result. A large
+ * deletion changes all its keys in one revision, and any of them will do.
  */
 const TIES_MAX = 1000
 
-/** At most `max` (>= 1), newest first. What `compacted` has made unreadable is left out. */
+/** Returns at most `max` (>= 1) changes, newest first, leaving out compacted ones. */
 export function newestChanges(
   index: Pick<TreeIndex, 'visitNewest'>,
   range: KeyRange,
@@ -47,7 +47,7 @@ export function newestChanges(
   return found
 }
 
-/** From the one that is read at the compacted revision on; a cut may be about to take the others. */
+/** Skips entries that are unreadable at the compacted revision: a cut may remove them any time. */
 function readableEntries(index: KeyIndex, max: number, compacted: number): readonly KeyEntry[] {
   const entries = entriesOf(index, max)
   const first = entries.findLastIndex(({ main }) => main <= compacted)

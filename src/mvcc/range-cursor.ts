@@ -1,8 +1,8 @@
 /**
- * A walk over the keys of a range as they were at one revision. Between two calls anything may
- * happen to the store: each call seeks anew, from behind the last key it returned, and versions
- * written later are not visible at the revision. A caller that lets a compaction run meanwhile holds
- * a pin at the revision. Only a store that has been replaced ends a walk: to go on is a bug.
+ * Iterates over the keys of a range as they were at one revision. The store may change between
+ * calls: each call seeks past the last key returned, and later versions are invisible at the
+ * revision. If a compaction may run in between, the caller must pin the revision. Using a cursor
+ * after the store's state was replaced is a bug.
  */
 
 import { rangeEnd, rangeStart, type KeyRange } from '../base/key-range.ts'
@@ -11,7 +11,7 @@ import { assert } from '../base/assert.ts'
 import type { KeyVersion } from './key-index.ts'
 
 export interface VersionSource {
-  /** Changes when the state is replaced by another one. */
+  /** Changes when the state is replaced. */
   readonly generation: number
   versionAt(key: Key, revision: number): KeyVersion | undefined
   versionsAt(start: Key, end: Key | undefined, revision: number, max: number): KeyVersion[]
@@ -36,12 +36,12 @@ export class RangeCursor {
     this.#done = false
   }
 
-  /** Whether the last `next` has come to the end of the range. */
+  /** Whether `next` has reached the end of the range. */
   get isDone(): boolean {
     return this.#done
   }
 
-  /** At most `maxKeys` (>= 1) further versions in key order; none means the end is reached. */
+  /** Returns up to `maxKeys` (>= 1) more versions in key order; none at the end. */
   next(maxKeys: number): KeyVersion[] {
     if (this.#done) return []
     assert(this.#source.generation === this.#generation, 'no read outlives the state it began in')

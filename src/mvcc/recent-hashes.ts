@@ -1,7 +1,7 @@
 /**
- * The latest answers to HashKV, kept so that a compaction at a revision does not change the answer for it.
- * etcd gets the same effect by hashing the whole store during every compaction. We spare compactions that
- * scan, so a member repeats only an answer that it has given.
+ * Recent HashKV results, kept so that compacting at a revision does not change its hash. etcd
+ * achieves this by hashing the whole store during every compaction. We skip that scan, so a member
+ * can only repeat a result that it has already computed.
  */
 
 export interface HistoryHash {
@@ -14,11 +14,11 @@ export interface HistoryHash {
 const KEPT_MAX = 1000
 
 export class RecentHashes {
-  /** Answers since the last compaction, by revision, oldest first. */
+  /** Results since the last compaction, by revision, oldest first. */
   readonly #answers = new Map<number, HistoryHash>()
   #atCompaction: HistoryHash | undefined
 
-  /** The answer for the compacted revision from before the compaction, if there was one. */
+  /** The result for the compacted revision, if one was computed before the compaction. */
   get atCompaction(): HistoryHash | undefined {
     return this.#atCompaction
   }

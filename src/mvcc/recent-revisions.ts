@@ -1,8 +1,8 @@
 /**
- * The newest revisions in memory, with what they changed: a watcher that has fallen behind by a
- * little catches up from here, without the disk and without a turn of the event loop in between.
+ * The newest revisions and their changes, in memory. A watcher that is slightly behind catches up
+ * from here, in one turn and without reading the disk.
  *
- * Invariant: the revisions are consecutive, and the last one is the newest there is.
+ * Invariant: the revisions are consecutive and end with the store's newest.
  */
 
 import { assert } from '../base/assert.ts'
@@ -15,7 +15,7 @@ export interface RevisionEvents {
   readonly events: readonly WatchEvent[]
 }
 
-/** A revision as its commit told of it. Most are never looked at: events are made when they are. */
+/** A committed revision. Its events are built lazily, because most are never read. */
 export class CommittedRevision implements RevisionEvents {
   readonly revision: number
   /** The size of the records of all its changes. */
@@ -38,7 +38,7 @@ export class CommittedRevision implements RevisionEvents {
 }
 
 export class RecentRevisions {
-  /** A ring: revision r stands at r modulo its length. */
+  /** A ring buffer, indexed by revision modulo its length. */
   readonly #ring: (CommittedRevision | undefined)[]
   readonly #bytesMax: number
   #first: number
@@ -46,8 +46,8 @@ export class RecentRevisions {
   #bytes: number
 
   /**
-   * Empty; `next` is the revision that comes first. At most `revisionsMax` are kept, and at most
-   * `bytesMax` of records but for the newest revision, which is kept whatever its size.
+   * Starts empty, expecting revision `next`. Keeps at most `revisionsMax` revisions and `bytesMax`
+   * of records, but always the newest revision.
    */
   constructor(next: number, revisionsMax: number, bytesMax: number) {
     this.#ring = Array.from({ length: revisionsMax })
@@ -57,7 +57,7 @@ export class RecentRevisions {
     this.#bytes = 0
   }
 
-  /** The oldest revision kept; one behind the newest when there is none. */
+  /** The oldest revision kept, or the next expected one if there is none. */
   get first(): number {
     return this.#first
   }
@@ -70,7 +70,7 @@ export class RecentRevisions {
     while (this.#bytes > this.#bytesMax && this.#next - this.#first > 1) this.#drop()
   }
 
-  /** The revision, or undefined when it is not kept, or still to come. */
+  /** Returns undefined for a revision that was dropped or does not exist yet. */
   get(revision: number): RevisionEvents | undefined {
     if (revision < this.#first || revision >= this.#next) return undefined
     return this.#ring[revision % this.#ring.length]

@@ -1,57 +1,55 @@
 /**
- * Records that were read lately, by revision, so that what many clients read again and again is
- * not fetched, checked and copied each time. A record of a revision never changes, so nothing in
- * here is ever out of date.
+ * A cache of recently read records by revision, so that hot records are not fetched, verified and
+ * copied on every read. A revision's record never changes, so entries never go stale.
  *
- * Records that are added after each other share a box, and are forgotten together. When all boxes are
- * full, one goes from which nothing was read since it was filled or passed over:
+ * Records added in sequence share a block and are evicted together. When all blocks are full, a
+ * clock scan evicts one that has not been read since it was filled or last scanned:
  *
  *     read  ·  read  ·   ·   read  ·
  *      └── from a random one on: passed over, and not read any more
  *            └── goes
  *
- * Why a random one: clients that list more than fits, from the first key to the last and again, would
- * never find anything if the oldest went. So they find most of it, and what all others read stays.
+ * The scan starts at a random block. If the oldest were evicted, a client that repeatedly lists
+ * more than fits would never get a hit. This way it mostly does, and other clients' records stay.
  *
- * A table tells where a record lies. It has a row of places for each number that a revision is spread
- * to, and may forget one of them for another; what it says of a box that is gone is noticed there. When
- * a row is full, a larger table takes what is added from then on: to move all of it there would hold up
- * everybody. Tables and boxes hold numbers and bytes: an object for each record would take the garbage
- * collector tenths of a second.
+ * A hash table maps revisions to locations. Each row has a few slots, and a new entry may overwrite
+ * an old one; entries for evicted blocks are detected on lookup. When a row is full, new entries go
+ * to a larger table, because rehashing would block the event loop. Tables and blocks hold only
+ * numbers and bytes: one object per record would cause GC pauses of tenths of a second.
  */
 
 import { LONG_RECORD_BYTES, type EncodedKeyValue } from './kv.ts'
 
 const BOX_BYTES = 256 * 1024
-/** There are at least so many boxes, however little they may hold. */
+/** The minimum number of blocks, however small the cache is. */
 const BOXES_MIN = 16
-/** What a record costs beside its bytes, about: its place in the box and in the table. */
+/** The approximate cost of a record's bookkeeping in its block and in the table. */
 const OVERHEAD_BYTES = 32
-/** Longer ones take more memory than time. */
+/** Longer records are not cached: the time saved is not worth the memory. */
 const RECORD_BYTES_MAX = 128 * 1024
-/** The largest table has places for as many records as fit when each costs this much. */
+/** The largest table is sized for a cache full of records that cost this much each. */
 const SHORT_BYTES = 128
-/** A place is a box's number, and behind it the record's in the box. */
+/** A location is a block number followed by the record's index in that block. */
 const INDEX_BITS = Math.log2(BOX_BYTES / OVERHEAD_BYTES)
 const INDEX_MASK = 2 ** INDEX_BITS - 1
-/** Places that are looked at for one revision, each with the revision's lower 32 bits before it. */
+/** Slots per row. Each holds the lower 32 bits of a record's id, then its location. */
 const ROW_PLACES = 4
 const ROW_WORDS = 2 * ROW_PLACES
-/** The first table has 2^9 rows, which take 16 KiB, and each further one eight times as many. */
+/** The first table has 2^9 rows (16 KiB), and each later one has eight times as many. */
 const FIRST_ROW_BITS = 9
 const MORE_ROW_BITS = 3
-/** 2^32 by the golden ratio: multiples of it, modulo 2^32, lie far apart. */
+/** 2^32 divided by the golden ratio, for Fibonacci hashing. */
 const SPREAD = 0x9e3779b1
-/** Subs below this share one number with their main revision; the few others are not kept. */
+/** A record's id packs main and sub into one number. Records with a larger sub are not cached. */
 const SUBS = 2048
 const MAIN_MAX = Math.floor(Number.MAX_SAFE_INTEGER / SUBS) - 1
 
 const NOTHING = Buffer.alloc(0)
 
-/** Short records are packed into a slab; long ones have their own memory, and are never copied. */
+/** Packs short records into a slab. Long ones have their own buffers and are never copied. */
 class Box {
   readonly names: number[] = []
-  /** Where each record ends in the slab. A long one takes no room there. */
+  /** Where each record ends in the slab. A long record takes no space there. */
   readonly #ends: number[] = []
   readonly #long = new Map<number, EncodedKeyValue>()
   #slab = NOTHING
@@ -64,7 +62,7 @@ class Box {
     return start === end ? (this.#long.get(index) ?? NOTHING) : this.#slab.subarray(start, end)
   }
 
-  /** The box has room for it, and for `room` bytes in all from now on. */
+  /** The record must fit. `room` is the number of bytes left in the block. */
   add(name: number, record: EncodedKeyValue, room: number): void {
     const index = this.names.push(name) - 1
     const start = this.#ends[index - 1] ?? 0
@@ -80,7 +78,7 @@ class Box {
   }
 }
 
-/** Of places, by name. */
+/** Maps record ids to locations. */
 class Table {
   readonly rowBits: number
   readonly words: Uint32Array
@@ -99,14 +97,14 @@ export class RecordCache {
   readonly #boxBytes: number
   readonly #boxesMax: number
   readonly #rowBitsMax: number
-  /** The largest first, where records are added. */
+  /** Largest first. New records go into the first table. */
   #tables: Table[]
   #boxes: Box[]
-  /** The box that is being filled. */
+  /** The block that is being filled. */
   #current: number
   #random: number
 
-  /** Takes about `maxBytes` of memory at most. */
+  /** Uses at most about `maxBytes` of memory. */
   constructor(maxBytes: number) {
     this.#boxBytes = Math.min(BOX_BYTES, Math.floor(maxBytes / BOXES_MIN))
     this.#boxesMax = Math.max(BOXES_MIN, Math.floor(maxBytes / BOX_BYTES))
@@ -127,7 +125,7 @@ export class RecordCache {
     return undefined
   }
 
-  /** What `get` does not have. Its bytes must not change any more. */
+  /** Adds a record that is not cached yet. Its bytes must not change afterwards. */
   add(main: number, sub: number, record: EncodedKeyValue): void {
     const name = nameOf(main, sub)
     const cost = costOf(record)
@@ -175,7 +173,7 @@ export class RecordCache {
     return at
   }
 
-  /** In a place that is free; in the largest table in any. */
+  /** Uses a free slot. If there is none, adds a larger table or overwrites a slot at random. */
   #note(name: number, place: number): void {
     let table = this.#tables[0]!
     let at = this.#freePlace(table, name)
@@ -189,7 +187,7 @@ export class RecordCache {
     table.words[at + 1] = place
   }
 
-  /** Undefined when the row is full. */
+  /** Returns undefined if the row is full. */
   #freePlace(table: Table, name: number): number | undefined {
     const row = table.rowOf(name)
     for (let at = row; at < row + ROW_WORDS; at += 2) {
@@ -198,14 +196,14 @@ export class RecordCache {
     return undefined
   }
 
-  /** Whether the record that the table has there is still in its box. */
+  /** Whether the record in this slot is still in its block. */
   #isTaken(words: Uint32Array, at: number): boolean {
     const place = words[at + 1]!
     const name = this.#boxes[place >>> INDEX_BITS]?.names[place & INDEX_MASK]
     return name !== undefined && name >>> 0 === words[at]
   }
 
-  /** A number below `end`. The same ones in each process will do. */
+  /** Returns a pseudo-random number below `end`. A fixed seed is good enough. */
   #draw(end: number): number {
     this.#random = (Math.imul(this.#random, 1_664_525) + 1_013_904_223) >>> 0
     return Math.floor((this.#random / 2 ** 32) * end)
@@ -217,8 +215,8 @@ function costOf(record: EncodedKeyValue): number {
 }
 
 /**
- * One number for a revision, and no other revision's; undefined for the few that have none. Most
- * have sub 0 and so a small integer, which is compared fastest.
+ * Returns a unique id for the revision, or undefined for the few that do not fit in one number.
+ * Most have sub 0 and get a small integer, which compares fastest.
  */
 function nameOf(main: number, sub: number): number | undefined {
   if (sub >= SUBS || main > MAIN_MAX) return undefined

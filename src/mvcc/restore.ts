@@ -1,12 +1,12 @@
 /**
- * Rebuilds the key index from the backend at start. Two kinds of record are in the way and are
- * deleted: those newer than the checkpoint, which the Raft log brings again, and those that a cut
- * at the compacted revision had still to remove. Any subset of the latter may remain, because
- * unsynced deletes survive a crash in no particular order. So the cut is finished here, where every
- * record passes anyway, and the index never sees a history with holes.
+ * Rebuilds the key index from the backend at startup, and deletes two kinds of record: those newer
+ * than the checkpoint, which the Raft log replays, and those that an unfinished cut had yet to
+ * remove. Any subset of the latter may remain, because unsynced deletes survive a crash in no
+ * particular order. The restore reads every record anyway, so it finishes the cut, and the index
+ * never sees a history with holes.
  *
- * Deleting is safe: the checkpoint that names the compacted revision is durable, being the one
- * that was just read.
+ * Deleting is safe: the checkpoint that names the compacted revision was just read from disk, so it
+ * is durable.
  */
 
 import { assert } from '../base/assert.ts'
@@ -25,7 +25,7 @@ import {
 import { decodeRevision, encodeRevision, encodeRevisionParts, type Revision } from './revision.ts'
 import { TreeIndex } from './tree-index.ts'
 
-/** What the checkpoint knows of the store. */
+/** The store's revisions, as saved in a checkpoint. */
 export interface StoreMarks {
   readonly revision: number
   /** -1 when never compacted. */
@@ -34,18 +34,18 @@ export interface StoreMarks {
   readonly finishedCompactRevision: number
 }
 
-/** Told of every put and delete kept, in revision order; lease 0n: the key has none (any more). */
+/** Called for every kept put and delete, in revision order. `lease` is 0n if the key has none. */
 export type LeaseObserver = (key: Key, lease: bigint) => void
 
 export interface RestoredIndex {
   readonly index: TreeIndex
-  /** Still in the backend and not in the index: to be deleted behind a barrier (compaction.ts). */
+  /** In the backend but not in the index. They are deleted after a barrier (compaction.ts). */
   readonly tombstones: readonly RemovedRevision[]
 }
 
 /**
- * An index that was saved while its store went on: it has all entries up to `revision`, and of those
- * up to `lastRevision` some. No cut has begun since.
+ * An index that was saved while the store kept changing. It has all entries up to `revision`, and
+ * some up to `lastRevision`. No cut has begun since.
  */
 export interface SavedIndex {
   readonly index: TreeIndex
@@ -53,7 +53,7 @@ export interface SavedIndex {
   readonly lastRevision: number
 }
 
-/** With an index that was `saved`, only the records behind it are read. */
+/** With a `saved` index, reads only the records after it. */
 export async function restoreIndex(
   backend: Backend,
   marks: StoreMarks,
@@ -71,7 +71,7 @@ export async function restoreIndex(
   return { index: restore.index, tombstones: restore.tombstones }
 }
 
-/** Is given all records in the order of revisions, then finished. */
+/** Builds the index: `add` every record in revision order, then call `finish`. */
 export class IndexRestore {
   readonly index: TreeIndex
   readonly tombstones: RemovedRevision[]
@@ -82,7 +82,7 @@ export class IndexRestore {
   readonly #deadKeys: Set<Key>
   /** The fields of the record that is being added. */
   readonly #kv: StoredFields
-  /** Up to here the index may have a record already; -1 for none. */
+  /** The saved index may already contain records up to this revision; -1 without one. */
   readonly #savedUntil: number
   #cutFinished: boolean
 
@@ -130,7 +130,7 @@ export class IndexRestore {
     this.#finishCut()
   }
 
-  /** The one entry at or below the compacted revision that a key keeps, or its first after it. */
+  /** Sets a key's first entry: its last at or below the compacted revision, or its first above. */
   #setOldest(known: KeyIndex | undefined, { main, sub }: Revision, tombstone: boolean): void {
     const { key, version, createRevision } = this.#kv
     const isDead = tombstone && main < this.#marks.compactedRevision
@@ -140,7 +140,7 @@ export class IndexRestore {
     this.index.place(restoredIndex(main, sub, tombstone ? 0 : version, createRevision), wasLive)
   }
 
-  /** An entry above the compacted revision follows on from the one before it without a gap. */
+  /** Adds an entry above the compacted revision. It must follow the previous one without a gap. */
   #addNext(known: KeyIndex, { main, sub }: Revision, tombstone: boolean): void {
     const wasLive = isLive(known)
     if (tombstone) {
@@ -177,7 +177,7 @@ export class IndexRestore {
   }
 }
 
-/** Entries of a key are added in order: it has all up to its newest. */
+/** A key's entries are added in order, so the index has all of them up to its newest. */
 function hasEntry(index: KeyIndex, { main, sub }: Revision): boolean {
   const newest = newestMain(index)
   return main < newest || (main === newest && sub <= newestSub(index))

@@ -1,7 +1,7 @@
 /**
- * Revisions and their key form. A write transaction takes one main revision; the changes inside
- * it are told apart by sub, counted from 0. The backend keeps each change under etcd's key bytes,
- * so that byte order is revision order:
+ * Revisions and their encoding as keys. A write transaction gets one main revision, and `sub`
+ * numbers its changes from 0. The backend stores each change under the same key as etcd, so byte
+ * order is revision order:
  *
  *     8 bytes main, big endian | '_' | 8 bytes sub, big endian | 't' for a tombstone
  */
@@ -32,7 +32,7 @@ export function encodeRevisionParts(main: number, sub: number, tombstone: boolea
   return bytes
 }
 
-/** Asserts that the bytes have the form above: nothing else is kept in the backend. */
+/** Asserts the format above, since the backend holds no other keys. */
 export function decodeRevision(bytes: Uint8Array): { revision: Revision; tombstone: boolean } {
   const tombstone = bytes.length === TOMBSTONE_BYTES && bytes[REVISION_BYTES] === TOMBSTONE_MARK
   assert(tombstone || bytes.length === REVISION_BYTES, 'a revision key has 17 bytes, or 18 with t')

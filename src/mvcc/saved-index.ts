@@ -1,6 +1,6 @@
 /**
- * The key index as plain data that can be saved, one run of keys after the other. Nearly all keys of
- * a large store have one version, so their values are numbers on disk as in memory:
+ * Converts the key index to and from plain data, one run of keys at a time. Nearly all keys of a
+ * large store have one version, which is a single number on disk, as in memory:
  *
  *     values    main | main | −1 − n, main, sub, version, created, n numbers of older versions | …
  */
@@ -14,7 +14,7 @@ import { KeyHistory, olderOf, setOlder, type KeyIndex } from './key-index.ts'
 export type SavedRun = readonly [
   length: number,
   prefixLength: number,
-  /** What a PackedKeys consists of: prefix and text. */
+  /** The prefix and text of a PackedKeys. */
   keys: Uint8Array,
   values: number[],
 ]
@@ -35,7 +35,7 @@ export function saveRun({ keys, values }: Run<KeyIndex>): SavedRun {
   return [length, prefix.length, Buffer.from(prefix + text, 'latin1'), numbers]
 }
 
-/** Takes the array over. */
+/** Takes ownership of `numbers`. */
 export function loadRun([length, prefixLength, bytes, numbers]: SavedRun): OwnedRun<KeyIndex> {
   const prefix = keyFromBytes(bytes, 0, prefixLength)
   const keys = new PackedKeys(length, prefix, keyFromBytes(bytes, prefixLength))

@@ -1,14 +1,14 @@
 /**
- * The multi-version store: every change of every key by revision in a backend, and an index of
- * them in memory. All of it is synchronous but for the walks over the whole backend; a caller
- * slices long reads by cursor and long cuts by step, and pins the history that it needs.
+ * The multi-version store: every change of every key, stored by revision in a backend and indexed
+ * in memory. Everything is synchronous except scans of the backend. Callers slice long reads with a
+ * cursor and long cuts with `step`, and pin the history that they need.
  *
  *     finishedCompact ≤ compacted ≤ pins ≤ current
  *
- * A state from another member, newer than this one, may take the place of everything here: see
- * `adopt`. The store object stays, and its users go on with the new state.
+ * A newer state from another member may replace the contents (see `adopt`). The store object stays
+ * the same, so its users need no rewiring.
  *
- * Invariants: currentRevision grows by exactly 1 with each transaction that wrote; no read looks
+ * Invariants: currentRevision grows by exactly 1 with each transaction that writes; nothing is read
  * below a cut that has begun.
  */
 
@@ -56,12 +56,11 @@ export interface Pin {
   release(): void
 }
 
-/** Told of some keys that a sweep deleted. */
+/** Called with a batch of the keys that a sweep deleted. */
 export type OnSwept = (sweep: Sweep, changes: readonly Change[]) => void
 
-/** Records of a sweep that are written in one go: about half a millisecond of work. */
+/** Sweep records written per batch: about half a millisecond of work. */
 const SWEPT_AT_ONCE = 200
-/** Memory for records that were read lately. */
 const RECORD_CACHE_BYTES = 128 * 1024 * 1024
 
 /** An empty store, as in etcd: the first write makes revision 2. */
@@ -74,19 +73,19 @@ export class Store {
   readonly #pins: Set<Pin>
   readonly #hashes = new RecentHashes()
   readonly #onWriteEnd: (revision: number, sweeps: readonly Sweep[]) => void
-  /** Their records are still to be written, oldest first. */
+  /** Sweeps with unwritten records, oldest first. */
   readonly #sweeps: Sweep[]
   readonly #onSwept: OnSwept[]
   #currentRevision: number
   #compactedRevision: number
   #finishedCompactRevision: number
-  /** The newest revision that a cut has begun at: what lies below is not whole any more. */
+  /** The target of the newest cut that has begun. History below it is incomplete. */
   #cutRevision: number
   #isWriting: boolean
   #compaction: Compaction | undefined
   #generation: number
 
-  /** A store over an empty backend; `restore` opens one that holds records. */
+  /** Creates a store over an empty backend. Use `restore` for one that has records. */
   constructor(backend: Backend, index = new TreeIndex(), marks = EMPTY) {
     this.#backend = backend
     this.#index = index
@@ -110,11 +109,10 @@ export class Store {
   }
 
   /**
-   * Opens the store as the checkpoint `marks` describes it. Deletes records newer than that (the
-   * log brings them again) and finishes a cut that was under way, but for its tombstones: where
-   * there are any, `compaction` has that rest.
-   * `onSlice` is awaited between batches of the backend; `onLease` sees which key has which lease.
-   * With a `saved` index it is told of later records alone.
+   * Opens the store at the checkpoint that `marks` describes. Deletes newer records, which the log
+   * replays, and finishes an interrupted cut except for its tombstones, which are left to
+   * `compaction`. Awaits `onSlice` between batches. Reports each key's lease to `onLease`; with a
+   * `saved` index, only for records after it.
    */
   static async restore(
     backend: Backend,
@@ -136,14 +134,12 @@ export class Store {
   }
 
   /**
-   * This store goes on with the state of `restored`, which was restored from the records that have
-   * taken the place of this one's; nobody uses `restored` itself any more. A cut that was under way
-   * here is over.
+   * Takes over the state of `restored`, which was built from the records that replaced this
+   * store's. `restored` must not be used afterwards. A running cut is cancelled.
    *
-   * The caller has seen to it that no read of several steps is under way: what such a read holds
-   * belongs to the old state. Neither is a pin held, and a cursor, a history or a hash that goes on
-   * all the same ends with an assertion. Nor was anything read between the moment when the records
-   * were replaced and this call: index and records would not have belonged together.
+   * The caller ensures that no pin is held and no multi-step read is running; a cursor, history or
+   * hash that continues fails an assertion. It must also read nothing between replacing the records
+   * and this call, because index and records do not match in that time.
    */
   adopt(restored: Store): void {
     const { currentRevision, compactedRevision } = restored
@@ -187,19 +183,19 @@ export class Store {
     return this.#compactedRevision
   }
 
-  /** The newest compaction whose records are all gone from the backend; -1 for none. */
+  /** The newest compaction whose records are all deleted from the backend; -1 for none. */
   get finishedCompactRevision(): number {
     return this.#finishedCompactRevision
   }
 
-  /** Live keys. */
+  /** The number of live keys. */
   get keyCount(): number {
     return this.#index.liveCount
   }
 
   /**
-   * Which revision a request for `revision` reads: <= 0 means the current one; the compacted
-   * revision itself is readable. Inside a transaction pass its readRevision as `current`.
+   * Resolves a requested revision: <= 0 means the current one, and the compacted revision itself is
+   * readable. Inside a transaction, pass its readRevision as `current`.
    */
   checkRevision(revision: number, current = this.#currentRevision): RevisionCheck {
     if (revision > current) return { ok: false, error: 'future' }
@@ -213,7 +209,7 @@ export class Store {
     return this.#index.versionAt(key, revision)
   }
 
-  /** Live keys in the range at that revision, exactly. */
+  /** Returns the exact number of keys in the range that were live at `revision`. */
   count(range: KeyRange, revision: number): number {
     this.#checkWhole(revision)
     return this.#index.count(range, revision)
@@ -224,13 +220,13 @@ export class Store {
     return new RangeCursor(this, range, revision)
   }
 
-  /** Up to `max` versions with start <= key < end at that revision; what a cursor reads by. */
+  /** Returns up to `max` versions at `revision` with start <= key < end. Cursors use this. */
   versionsAt(start: Key, end: Key | undefined, revision: number, max: number): KeyVersion[] {
     this.#checkWhole(revision)
     return this.#index.versionsAt(start, end, revision, max)
   }
 
-  /** Live keys of the range that were changed after `revision`, in no order. */
+  /** Returns the live keys in the range that changed after `revision`, in no particular order. */
   versionsSince(range: KeyRange, revision: number): KeyVersion[] {
     const found: KeyVersion[] = []
     this.#index.visitNewest(
@@ -245,7 +241,7 @@ export class Store {
     return found
   }
 
-  /** The record of a version that the index gave. */
+  /** Returns the record of a version found in the index. */
   record(revision: Revision): EncodedKeyValue {
     const { main, sub } = revision
     const kept = this.#records.get(main, sub)
@@ -255,20 +251,20 @@ export class Store {
     return record
   }
 
-  /** The same for who looks at very many, each once: kept, they would take the place of others. */
+  /** Like `record`, but adds nothing to the cache, so a large scan does not evict hot records. */
   recordOnce(revision: Revision): EncodedKeyValue {
     return this.#records.get(revision.main, revision.sub) ?? this.#read(revision)
   }
 
   /**
-   * The last changes of the range that can still be read, at most `max`, newest first. It takes time
-   * by `max` and not by the size of the range.
+   * Returns the latest `max` readable changes in the range, newest first. The cost depends on
+   * `max`, not on the size of the range.
    */
   newestChanges(range: KeyRange, max: number): PastChange[] {
     return newestChanges(this.#index, range, max, this.#compactedRevision)
   }
 
-  /** Changes with first <= main <= last, read back in revision order; pin `first` meanwhile. */
+  /** Reads the changes with first <= main <= last, in order. The caller must pin `first`. */
   history(first: number, last: number): AsyncGenerator<readonly HistoricChange[]> {
     this.#checkWhole(first)
     this.writeSwept()
@@ -283,7 +279,7 @@ export class Store {
     return pin
   }
 
-  /** One at a time: the next may begin when this one has ended. */
+  /** Only one write transaction may be open at a time. */
   beginWrite(): WriteTransaction {
     assert(!this.#isWriting, 'one write transaction at a time')
     this.#isWriting = true
@@ -295,17 +291,17 @@ export class Store {
     )
   }
 
-  /** `listener` is told of what each sweep deleted, in order, as its records are written. */
+  /** Calls `listener` with each sweep's deletions, in order, as their records are written. */
   observeSweeps(listener: OnSwept): void {
     this.#onSwept.push(listener)
   }
 
-  /** Whether records of sweeps are still to be written: the state is not saved without them. */
+  /** Whether any sweep has unwritten records. The state cannot be saved until they are written. */
   get hasSwept(): boolean {
     return this.#sweeps.length > 0
   }
 
-  /** Writes the next `max` of them; all when it is left out. */
+  /** Writes the next `max` records of pending sweeps; by default, all of them. */
   writeSwept(max = Infinity): void {
     for (let left = max; left > 0;) {
       const [sweep] = this.#sweeps
@@ -318,7 +314,7 @@ export class Store {
     }
   }
 
-  /** From now on nothing below `revision` can be read; the records go with `compaction`. */
+  /** Makes history below `revision` unreadable. `compaction` deletes the records later. */
   markCompacted(revision: number): MarkCompactedResult {
     assert(!this.#isWriting, 'no compaction inside a write transaction')
     if (revision <= this.#compactedRevision) return { ok: false, error: 'compacted' }
@@ -329,10 +325,10 @@ export class Store {
   }
 
   /**
-   * The pending cut, or undefined when there is none. Its target is fixed when it is made: a
-   * later `markCompacted` takes another one after it. Step it only when a checkpoint with a
-   * compacted revision >= its target is durable; pass what the checkpoint has as
-   * `durableRevision` when marks may have come after it.
+   * Returns the pending cut, if any. Its target is fixed at creation; a later `markCompacted` needs
+   * another cut. Step it only once a checkpoint with a compacted revision >= its target is durable.
+   * Pass that checkpoint's compacted revision as `durableRevision` if the store may have been
+   * marked again since.
    */
   compaction(durableRevision = this.#compactedRevision): Compaction | undefined {
     if (this.#compaction !== undefined) return this.#compaction
@@ -361,9 +357,8 @@ export class Store {
   }
 
   /**
-   * HashKV at `revision`, or at the current one for 0. As in etcd a negative revision is not an
-   * error: nothing is older, and the hash is that of no records. `onSlice` is awaited between
-   * batches.
+   * Computes HashKV at `revision`, or at the current one for 0. As in etcd, a negative revision is
+   * not an error and gives the hash of no records. Awaits `onSlice` between batches.
    */
   async hash(revision: number, onSlice: () => Promise<void>): Promise<HashResult> {
     const compactRevision = this.#compactedRevision
@@ -387,7 +382,7 @@ export class Store {
     }
   }
 
-  /** A checksum over all records as they are, superseded ones that wait for the cut included. */
+  /** Hashes all stored records, including compacted ones that the cut has not deleted yet. */
   async hashAll(onSlice: () => Promise<void>): Promise<number> {
     await this.#allSwept(onSlice)
     return hashEverything(this.#backend, this.#guarded(onSlice))
@@ -406,7 +401,7 @@ export class Store {
     return record
   }
 
-  /** Fails when a state was adopted since. */
+  /** Returns a function that throws if another state has been adopted since this call. */
   #generationCheck(): () => void {
     const generation = this.#generation
     return () => assert(generation === this.#generation, 'no read outlives the state it began in')

@@ -1,12 +1,12 @@
 /**
- * The deletion of very many keys in one step. The index knows of all of it at once. The records,
- * which no read of a key needs, are written afterwards, some at a time:
+ * A large deletion. The index is updated at once. The tombstone records, which reads of keys do not
+ * need, are written later in slices:
  *
  *     revision R    first key {R, 0}t   second key {R, 1}t   third key {R, 2}t   …
  *                   ───────────── written ────────────────►  to come
  *
- * Its keys were live at R - 1: its transaction had put none of them. The store keeps that revision
- * readable until the last record is written.
+ * The keys were live at R - 1, because the transaction had put none of them. The store keeps that
+ * revision readable until the last record is written.
  */
 
 import type { Backend } from '../base/ports.ts'
@@ -17,12 +17,12 @@ import { encodeRevisionParts } from './revision.ts'
 import type { SweptKeys, VersionWalk } from './swept-keys.ts'
 import type { TreeIndex } from './tree-index.ts'
 
-/** Where a sweep stands among all that its transaction does. */
+/** The position of a sweep within its transaction. */
 export interface SweepPlace {
   readonly revision: number
   /** The sub of its first key. */
   readonly sub: number
-  /** Changes that were made one by one before it. */
+  /** The number of individual changes before it. */
   readonly changesBefore: number
 }
 
@@ -30,7 +30,7 @@ export class Sweep {
   readonly revision: number
   readonly changesBefore: number
   readonly keys: SweptKeys
-  /** Keys deleted. */
+  /** The number of keys deleted. */
   readonly count: number
   readonly #index: TreeIndex
   readonly #walk: VersionWalk
@@ -52,12 +52,12 @@ export class Sweep {
     return this.#written === this.count
   }
 
-  /** What it has deleted. */
+  /** Iterates over the versions that the sweep deleted. */
   previousVersions(): VersionWalk {
     return this.keys.versions(this.#index, this.revision - 1)
   }
 
-  /** Writes the records of the next `max` keys; returns what was done to them. */
+  /** Writes the tombstones of the next `max` keys and returns their changes. */
   write(backend: Backend, max: number): Change[] {
     return this.#walk.next(max).map((version) => this.#delete(backend, version))
   }

@@ -1,4 +1,4 @@
-/** Which keys a sweep ends: all of a range, or those of a list. */
+/** The keys that a sweep deletes: a range or a list. */
 
 import { rangeContains, rangeEnd, rangeStart, rangesOverlap } from '../base/key-range.ts'
 import type { KeyRange } from '../base/key-range.ts'
@@ -8,14 +8,14 @@ import type { KeyVersion } from './key-index.ts'
 import type { TreeIndex } from './tree-index.ts'
 
 export interface SweptKeys {
-  /** Whether one of them may be in the range. */
+  /** Whether any of the keys may be in the range. */
   overlaps(range: KeyRange): boolean
-  /** Their versions at `revision`, before which nothing of the sweep was done, in key order. */
+  /** Iterates in key order over their versions at `revision`, the one before the sweep. */
   versions(index: TreeIndex, revision: number): VersionWalk
 }
 
 export interface VersionWalk {
-  /** The next ones, at most `max`; none after the last. */
+  /** Returns up to `max` more versions; none at the end. */
   next(max: number): KeyVersion[]
 }
 
@@ -24,7 +24,7 @@ export class SweptRange implements SweptKeys {
   readonly #goneRanges: readonly KeyRange[]
   readonly #goneKeys: ReadonlySet<Key>
 
-  /** What the transaction had deleted before is none of its keys. */
+  /** Excludes the ranges and keys that the transaction had already deleted. */
   constructor(range: KeyRange, goneRanges: readonly KeyRange[], goneKeys: ReadonlySet<Key>) {
     this.#range = range
     this.#goneRanges = goneRanges
@@ -55,7 +55,7 @@ export class SweptRange implements SweptKeys {
     return this.#goneKeys.has(key) || this.#goneRanges.some((gone) => rangeContains(gone, key))
   }
 
-  /** The first key from `start` on that was in no range deleted before; undefined when there is none. */
+  /** Returns the first key >= `start` outside the ranges already deleted, if there is one. */
   #behindGone(start: Key): Key | undefined {
     const gone = this.#goneRanges.find((range) => rangeContains(range, start))
     if (gone === undefined) return start
@@ -67,7 +67,7 @@ export class SweptRange implements SweptKeys {
 export class SweptList implements SweptKeys {
   readonly #keys: readonly Key[]
 
-  /** In order, and not to be changed any more. */
+  /** `keys` must be sorted and must not change afterwards. */
   constructor(keys: readonly Key[]) {
     this.#keys = keys
   }

@@ -1,7 +1,8 @@
 /**
- * The key index: every key that has a version or a tombstone, with the revisions of each. It
- * lives in memory and is rebuilt from the backend at start. Invariant: for each entry of each key
- * the backend holds exactly one record, and no others.
+ * The key index: every key that has a version or a tombstone, with its revisions. It lives in
+ * memory and is rebuilt from the backend at startup.
+ *
+ * Invariant: the backend holds exactly one record for each entry of each key, and no others.
  */
 
 import { assert } from '../base/assert.ts'
@@ -33,12 +34,12 @@ export class TreeIndex {
     this.#keys = new OrderedMap<KeyIndex>(MEASURE)
   }
 
-  /** Keys that are not deleted now. */
+  /** The number of live keys. */
   get liveCount(): number {
     return this.#keys.liveCount
   }
 
-  /** Keys with any entry, also those of which only tombstones and history are left. */
+  /** The number of keys, including deleted ones that still have history. */
   get size(): number {
     return this.#keys.size
   }
@@ -47,12 +48,12 @@ export class TreeIndex {
     return this.#keys.get(key)
   }
 
-  /** For restore alone: the key's entries, and its place for a `place` that follows directly. */
+  /** Restore only: returns the key's entries, and remembers its position for `place`. */
   locate(key: Key): KeyIndex | undefined {
     return this.#keys.locate(key)
   }
 
-  /** For restore alone: the entries of the key that was located, which were live or not. */
+  /** Restore only: sets the entries of the key that was just located. */
   place(index: KeyIndex, wasLive: boolean): void {
     this.#keys.place(index, wasLive)
   }
@@ -82,15 +83,15 @@ export class TreeIndex {
   }
 
   /**
-   * Adds a tombstone to every live key of the range, with subs in key order, in no time: see
-   * `OrderedMap.sweep`. Returns how many there were. No entry is newer than `main`.
+   * Adds a tombstone to every live key in the range, with subs in key order, without visiting each
+   * key (see `OrderedMap.sweep`). Returns their number. No entry may be newer than `main`.
    */
   sweep(range: KeyRange, main: number, firstSub = 0): number {
     if (range.type === 'half-open' && range.end <= range.start) return 0
     return this.#keys.sweep(rangeStart(range), rangeEnd(range), main, firstSub)
   }
 
-  /** The same for these keys, which are live and in order. */
+  /** Like `sweep`, for a sorted list of live keys. */
   sweepKeys(keys: readonly Key[], main: number): void {
     this.#keys.sweepKeys(keys, main)
   }
@@ -124,9 +125,9 @@ export class TreeIndex {
   }
 
   /**
-   * Cuts keys >= start at `revision`, telling `drop` each revision removed, until it has looked at
-   * `max` keys or removed `max` revisions (all of a key's at once). Returns where to go on, or
-   * undefined after the last key.
+   * Cuts keys >= start at `revision`, and calls `drop` for each revision removed. Stops after about
+   * `max` keys and revisions, but never within a key. Returns the key to resume at, or undefined
+   * after the last one.
    */
   cut(start: Key, revision: number, max: number, drop: DropRevision): Key | undefined {
     const emptied: Key[] = []
@@ -142,7 +143,7 @@ export class TreeIndex {
         return false
       }
       work++
-      // A cut changes neither liveness nor the newest revision of a key that stays.
+      // A cut does not change whether a remaining key is live, or its newest revision.
       if (cutIndex(index, revision, dropAndCount) === undefined) emptied.push(key)
       return true
     })
@@ -150,19 +151,19 @@ export class TreeIndex {
     return next
   }
 
-  /** A step of a walk over all keys, deleted ones too, between whose steps they may change. */
+  /** Returns the next run of keys, including deleted ones. The index may change between calls. */
   runFrom(start: Key): Run<KeyIndex> {
     return this.#keys.runFrom(start)
   }
 
-  /** For restore alone: adds keys behind all others. See `OrderedMap.append`. */
+  /** Restore only: appends keys that sort after all others. See `OrderedMap.append`. */
   append(run: OwnedRun<KeyIndex>, size: number): void {
     this.#keys.append(run, size)
   }
 
   /**
-   * Keys of the range that were changed at `floor()` or later; see `OrderedMap.visitNewest`. Of deleted
-   * keys a few are visited in any case.
+   * Visits the keys in the range that changed at `floor()` or later; see `OrderedMap.visitNewest`.
+   * A few deleted keys may be visited even if `seesDeleted` is false.
    */
   visitNewest(
     range: KeyRange,

@@ -1,11 +1,13 @@
-/** Hands one revision to the watchers of a group that it concerns: each gets all of it at once. */
+/** Delivers one revision to the matching watchers of a group. Each gets all its events at once. */
 
 import type { RevisionEvents } from './recent-revisions.ts'
 import type { EncodedEvents, PreviousVersions, WatchEvent } from './watch-event.ts'
 import type { Watcher } from './watcher.ts'
 import type { WatcherGroup } from './watcher-group.ts'
 
-/** Returns how many watchers took something; `onRefused` gets those whose stream has no room. */
+/**
+ * Returns the number of watchers offered events. Calls `onRefused` for those with a full stream.
+ */
 export function deliverRevision(
   group: WatcherGroup,
   { revision, events }: RevisionEvents,
@@ -37,7 +39,7 @@ function deliverSeveral(
   return lists.offer(revision, onRefused)
 }
 
-/** The events of one revision, gathered for each watcher that they concern. */
+/** The events of one revision, collected per watcher. */
 export class EventLists {
   readonly #lists: Map<Watcher, Uint8Array[]>
 
@@ -59,7 +61,7 @@ export class EventLists {
     this.#lists.delete(watcher)
   }
 
-  /** Returns how many watchers took something; `onRefused` gets those whose stream has no room. */
+  /** Returns the number of watchers offered events. Calls `onRefused` if a stream is full. */
   offer(revision: number, onRefused: (watcher: Watcher) => void): number {
     for (const [watcher, events] of this.#lists) {
       if (!watcher.stream.offer(watcher, events, revision)) onRefused(watcher)

@@ -1,11 +1,11 @@
 /**
- * What watchers are told of one change, encoded once however many they are: the bytes of one
- * entry of `WatchResponse.events`, tag and length included, so that a response is its small
- * header followed by such pieces.
+ * A change as watchers receive it, encoded once for all of them. The bytes are one entry of
+ * `WatchResponse.events`, including tag and length, so a response is a small header followed by
+ * these pieces.
  *
  *     5a len | 08 01 if it is a delete | 12 len KeyValue | 1a len previous KeyValue, if wanted
  *
- * Invariant: an event's bytes never change after they were made; queues of many streams hold them.
+ * Invariant: an event's bytes are immutable, because the queues of many streams share them.
  */
 
 import type { Key } from '../base/key.ts'
@@ -20,7 +20,7 @@ const DELETE = 1
 const KV_TAG = 0x12
 const PREVIOUS_KV_TAG = 0x1a
 
-/** Where a change's previous version is looked up. */
+/** Looks up the version that a change replaced. */
 export interface PreviousVersions {
   readonly compactedRevision: number
   versionAt(key: Key, revision: number): KeyVersion | undefined
@@ -30,7 +30,6 @@ export interface PreviousVersions {
 /** One or more encoded events, in order. */
 export type EncodedEvents = readonly Uint8Array[]
 
-/** A change as watchers see it. */
 export class WatchEvent {
   readonly key: Key
   readonly type: 'put' | 'delete'
@@ -40,7 +39,7 @@ export class WatchEvent {
   #plain: EncodedEvents | undefined
   #withPrevious: EncodedEvents | undefined
 
-  /** A change from history does not know what it replaced. */
+  /** A change read from history has no `previous`. */
   constructor(revision: number, change: Change, isFromHistory: boolean) {
     this.key = change.key
     this.type = change.type
@@ -51,18 +50,18 @@ export class WatchEvent {
     this.#withPrevious = undefined
   }
 
-  /** A list of this event alone. */
+  /** Returns a list that holds only this event. */
   plain(): EncodedEvents {
     this.#plain ??= [encodeEvent(this.type, this.#change.record, undefined)]
     return this.#plain
   }
 
   /**
-   * The same with the value as it was at the revision before; without it when the key was created,
-   * or when that revision is compacted by now, as in etcd.
+   * Like `plain`, but includes the key's version at the previous revision. As in etcd, that is
+   * omitted if the key was just created or that revision has been compacted.
    */
   withPrevious(store: PreviousVersions): EncodedEvents {
-    // Another watcher may have asked for the same before the compaction.
+    // Check this first: another watcher may have filled the cache before the compaction.
     if (this.#revision - 1 < store.compactedRevision) return this.plain()
     if (this.#withPrevious !== undefined) return this.#withPrevious
     const previous = this.#previous(store)
@@ -78,7 +77,7 @@ export class WatchEvent {
     const before = this.#revision - 1
     if (!this.#isFromHistory) {
       if (previous === undefined) return undefined
-      // What the same transaction had put before is not the revision before.
+      // A put earlier in the same transaction does not count as the previous version.
       if (previous.main <= before) return store.record(previous)
     }
     if (this.type === 'put' && isCreation(this.#change.record)) return undefined

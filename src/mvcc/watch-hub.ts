@@ -1,20 +1,20 @@
 /**
- * The watch hub: hears every commit, and sees to it that every watcher hears of all the revisions
- * it wants, in order and once.
+ * The watch hub receives every commit, and ensures that each watcher gets every revision that it
+ * wants, once and in order.
  *
  *              start ≤ newest                     caught up
  *     create ──────────────────► hungry ─► feeding ────────► synced ◄── create, start later or 0
  *                                  ▲          │ no room        │ no room
  *                                  └────── stalled ◄───────────┘
  *
- * Synced watchers are told at each commit, and only the watchers of changed keys cost time. Watchers
- * that are behind are fed from history by the caller of `beginRound`. A stream without room costs no
- * more than that: its watchers keep a position, and come back when there is room. A watcher whose
- * next revision is compacted is ended with that revision. Synced watchers of keys that a sweep deletes are
- * late until that is recorded (late-watchers.ts).
+ * Synced watchers are notified on each commit, and only watchers of changed keys cost time. The
+ * caller of `beginRound` feeds watchers that are behind from history. A full stream costs no extra
+ * memory: its watchers keep their position and resume when it drains. A watcher whose next revision
+ * is compacted is cancelled with the compacted revision. Synced watchers of keys that a sweep
+ * deletes are deferred until it is written (deferred-watchers.ts).
  *
- * Invariants: commits come with consecutive revisions; a synced watcher wants nothing at or below
- * `revision`; a stalled or hungry one wants something there.
+ * Invariants: commits have consecutive revisions; a synced watcher needs nothing at or below
+ * `revision`; a stalled or starving one does.
  */
 
 import { assert } from '../base/assert.ts'
@@ -38,7 +38,7 @@ export class WatchHub {
   #recent: RecentRevisions
   readonly #synced: WatcherGroup
   readonly #syncedWatchers: Set<Watcher>
-  /** In the order in which their turn comes. */
+  /** In the order in which they will be fed. */
   readonly #hungry: Set<Watcher>
   readonly #streams: Set<WatchStream>
   readonly #awaiting: Set<WatchStream>
@@ -70,7 +70,7 @@ export class WatchHub {
     store.observeSweeps((sweep, changes) => this.#late?.onSwept(sweep, changes))
   }
 
-  /** The newest revision that was handed out. */
+  /** The newest revision delivered. */
   get revision(): number {
     return this.#revision
   }
@@ -83,39 +83,39 @@ export class WatchHub {
     return this.#watcherCount
   }
 
-  /** Watchers that are behind. */
+  /** The number of watchers that are behind. */
   get slowCount(): number {
     return this.#watcherCount - this.#syncedWatchers.size
   }
 
-  /** Whether somebody waits for a round. */
+  /** Whether any watcher needs a catch-up round. */
   get hasHungry(): boolean {
     return this.#hungry.size > 0
   }
 
-  /** Bytes of events that wait on all streams. */
+  /** Bytes of events queued on all streams. */
   get waitingBytes(): number {
     return this.#bytes
   }
 
-  /** Events that wait in the queues of all streams. */
+  /** The number of events queued on all streams. */
   get waitingEvents(): number {
     return this.#events
   }
 
-  /** `listener` runs whenever somebody waits to be fed: it sees to it that rounds are run. */
+  /** Calls `listener` whenever a watcher needs a catch-up round. The listener must run rounds. */
   onHungry(listener: () => void): void {
     this.#onHungry = listener
   }
 
-  /** `onOutput` runs when the stream has something to say after a silence. */
+  /** Calls `onOutput` whenever the stream's queue stops being empty. */
   open(onOutput: () => void): WatchStream {
     const stream = new WatchStream(this.#side, onOutput)
     this.#streams.add(stream)
     return stream
   }
 
-  /** Takes a transaction's end, in order, right after it; one that changed nothing is no revision. */
+  /** Must be called right after each transaction. Ignores those that changed nothing. */
   onCommit(commit: Commit): void {
     const { revision, changes, sweeps = NO_SWEEPS } = commit
     if (changes.length === 0 && sweeps.length === 0) return
@@ -129,17 +129,17 @@ export class WatchHub {
       deliverRevision(this.#synced, made, this.#store, (watcher) => this.#fallBehind(watcher))
     }
     this.#revision = revision
-    // Not sooner: who waits for this very sweep is behind from here on.
+    // This must come after the revision is updated, so that this sweep's watchers count as behind.
     if (this.#late !== undefined && this.#late.bytes > this.#limits.lateBytes) this.endLate()
     for (const stream of this.#awaiting) stream.onRevision()
   }
 
-  /** Somebody has to wait for a sweep. */
+  /** Whether any watcher is waiting for a sweep. */
   get hasLate(): boolean {
     return this.#late !== undefined
   }
 
-  /** Tells some of those who had to wait for a sweep; false when nobody is to be told now. */
+  /** Sends about `max` deferred revisions. Returns false if there is nothing to send now. */
   tellLate(max: number): boolean {
     if (this.#late === undefined) return false
     if (this.#late.step(max)) return true
@@ -147,7 +147,7 @@ export class WatchHub {
     return false
   }
 
-  /** Nobody waits for sweeps any more; who has not heard all of it by now is behind. */
+  /** Stops deferring. Watchers that have not received everything catch up from history. */
   endLate(): void {
     const late = this.#late
     this.#late = undefined
@@ -155,10 +155,10 @@ export class WatchHub {
   }
 
   /**
-   * The store has adopted a newer state, as a snapshot brings it: call it in the same turn. Nobody
-   * has heard of the revisions in between, so all watchers catch up from their own position, and
-   * watchers whose position is compacted in the new state end. A round that goes on reads from memory
-   * alone, or it would hold a pin, and what it has there stays true.
+   * Must be called in the same turn in which the store adopts a snapshot. No watcher has seen the
+   * revisions in between, so each catches up from its own position, or is cancelled if that is
+   * compacted in the new state. A running round holds no pin, so it reads only from memory, and
+   * those revisions remain valid.
    */
   onAdopted(): void {
     const { currentRevision } = this.#store
@@ -166,18 +166,18 @@ export class WatchHub {
     const filed = [...this.#syncedWatchers, ...this.#hungry]
     for (const watcher of filed) {
       this.#unfile(watcher)
-      // Nobody counts as synced with the new state before its position was looked at.
+      // No watcher counts as synced with the new state until its position has been checked.
       watcher.state = 'hungry'
     }
     this.#revision = currentRevision
     this.#recent = this.#noRevisions(this.#revision)
-    // What one of them is told may make its stream end another.
+    // Output for one watcher may cause its stream to cancel another.
     for (const watcher of filed) if (watcher.state === 'hungry') this.#file(watcher)
   }
 
   /**
-   * Takes the watchers near the one that has waited longest, to be fed together. One round at a
-   * time; undefined when nobody waits. `endRound` takes them back.
+   * Starts a round for the longest-waiting watcher and those near its position. Returns undefined
+   * if none is waiting. Call `endRound` before starting the next.
    */
   beginRound(): CatchUpRound | undefined {
     assert(this.#round === undefined, 'one round at a time')
@@ -194,14 +194,14 @@ export class WatchHub {
     return this.#round
   }
 
-  /** Watchers that have caught up are synced from this turn on; the others wait for another round. */
+  /** Marks the watchers that have caught up as synced. The others wait for another round. */
   endRound(round: CatchUpRound): void {
     if (this.#round !== round) return
     this.#round = undefined
     for (const watcher of round.end()) this.#file(watcher)
   }
 
-  /** Who watches what a sweep deletes hears of it later. */
+  /** Defers the synced watchers of keys that the sweep deletes. */
   #holdBack({ keys, revision }: Sweep): void {
     const watchers = [...this.#syncedWatchers].filter(({ options }) => keys.overlaps(options.range))
     if (watchers.length === 0) return
@@ -247,7 +247,7 @@ export class WatchHub {
     this.#file(watcher)
   }
 
-  /** By its position: synced when nothing that was made is wanted any more. */
+  /** Sets the watcher's state from its position: cancelled as compacted, synced or starving. */
   #file(watcher: Watcher): void {
     if (watcher.next < this.#store.compactedRevision) {
       watcher.state = 'hungry'
@@ -291,7 +291,7 @@ export class WatchHub {
     this.#watcherCount--
   }
 
-  /** In the middle of a commit: the revision that found no room is the next one wanted. */
+  /** Called during a commit, so the watcher resumes at the revision that did not fit. */
   #fallBehind(watcher: Watcher): void {
     this.#unfile(watcher)
     watcher.stream.stall(watcher)

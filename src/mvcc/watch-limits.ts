@@ -1,18 +1,18 @@
-/** Bounds of what watching may cost in memory and in one go. */
+/** Limits on the memory that watches use, and on the work done at once. */
 
 export interface WatchLimits {
-  /** Bytes of events that wait on one stream, in its queue and in the watch service. */
+  /** Bytes of events pending on one stream, in its queue and in the watch service. */
   readonly streamBytes: number
-  /** The same on all streams together; beyond it a stream gets one output at a time. */
+  /** Bytes pending on all streams together. Above this, each stream gets one output at a time. */
   readonly totalBytes: number
-  /** Events of later revisions are added to an output that still waits, up to this size. */
+  /** Events of later revisions are appended to a queued output, up to this size. */
   readonly outputBytes: number
   /** The newest revisions, kept in memory for watchers that are a little behind. */
   readonly recentRevisions: number
   readonly recentBytes: number
-  /** Bytes of records kept for watchers that wait for a sweep; beyond it they are fed from history. */
+  /** Bytes of records kept for deferred watchers. Above this, they catch up from history. */
   readonly lateBytes: number
-  /** Revisions read from the store in one round, so that the next watcher's turn comes soon. */
+  /** Revisions read from the store per round, so that other watchers do not wait long. */
   readonly roundRevisions: number
 }
 

@@ -1,4 +1,4 @@
-/** What a stream of watches says, in the order in which it is to be sent. */
+/** The messages that a watch stream queues for its client. */
 
 import type { EncodedEvents } from './watch-event.ts'
 
@@ -6,7 +6,7 @@ export type WatchRejection =
   | 'compacted'
   | 'empty-range'
   | 'duplicate-id'
-  // Whoever asked may not read the keys, or is nobody.
+  // The caller is not authenticated, or may not read the keys.
   | 'permission-denied'
   | 'user-empty'
   | 'auth-old-revision'
@@ -18,7 +18,7 @@ export interface EventsOutput {
   /** Every event of the watch up to this revision is in this output or came before it. */
   revision: number
   events: EncodedEvents
-  /** The same list, once it is this output's own. */
+  /** The same list as `events`, once it has been copied and may be appended to. */
   ownEvents: Uint8Array[] | undefined
   bytes: number
   readonly fragment: boolean
@@ -26,7 +26,7 @@ export interface EventsOutput {
 
 export interface ProgressOutput {
   readonly type: 'progress'
-  /** Undefined: for all watches of the stream. */
+  /** Undefined means all watches of the stream. */
   readonly watchId: bigint | undefined
   revision: number
 }
@@ -35,7 +35,7 @@ export type WatchOutput =
   | { readonly type: 'created'; readonly watchId: bigint; readonly revision: number }
   | { readonly type: 'rejected'; readonly reason: WatchRejection; readonly revision: number }
   | { readonly type: 'cancelled'; readonly watchId: bigint; readonly revision: number }
-  /** The keys may not be read any more. What was to be said of the watch before is not said. */
+  /** The user lost read permission. Earlier queued output for the watch is dropped. */
   | { readonly type: 'revoked'; readonly watchId: bigint; readonly revision: number }
   | { readonly type: 'compacted'; readonly watchId: bigint; readonly compactRevision: number }
   | EventsOutput

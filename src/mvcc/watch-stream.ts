@@ -1,11 +1,12 @@
 /**
- * The watches of one client stream, and the one ordered queue of what is to be said on it. What a
- * watch is told, and when, is decided here and in the hub; the watch service takes from the queue.
+ * The watches of one client stream, and its single ordered output queue. The stream and the hub
+ * decide what each watch gets and when; the watch service drains the queue.
  *
- * Invariants: `created` comes before anything else of a watch, `cancelled` or `compacted` after
- * everything; a watch's events are in revision order, none twice, a revision never in two outputs;
- * a progress output at R stands behind all events ≤ R. The queue holds at most `streamBytes`
- * of events, or one output that is larger by itself.
+ * Invariants:
+ * - `created` is a watch's first output, and `cancelled` or `compacted` is its last.
+ * - A watch gets each event once, in revision order, and no revision spans two outputs.
+ * - A progress output at R comes after all events ≤ R.
+ * - The queue holds at most `streamBytes` of events, or a single larger output.
  */
 
 import { assert } from '../base/assert.ts'
@@ -15,34 +16,34 @@ import type { WatchLimits } from './watch-limits.ts'
 import type { EventsOutput, WatchOutput, WatchRejection } from './watch-output.ts'
 import { Watcher, type WatchOptions } from './watcher.ts'
 
-/** What an event costs beside its bytes. */
+/** The memory that an event uses in addition to its bytes. */
 const EVENT_OVERHEAD_BYTES = 16
 
 /** The hub, as its streams see it. */
 export interface WatchHubSide {
-  /** All revisions up to this one have been handed to the watchers. */
+  /** All revisions up to this one have been offered to the watchers. */
   readonly revision: number
   readonly limits: WatchLimits
-  /** Whether all streams together may hold so many bytes more. */
+  /** Whether this many more bytes fit within the limit for all streams. */
   hasRoom(bytes: number): boolean
-  /** How much more, or less, waits from now on. */
+  /** Reports a change, positive or negative, in the amount queued. */
   onQueued(bytes: number, events: number): void
-  /** Files a new watcher, or one whose stream has room again, by how far behind it is. */
+  /** Registers a new watcher, or resumes one whose stream has drained. */
   admit(watcher: Watcher): void
   remove(watcher: Watcher): void
-  /** Wants `onRevision` at each revision until it is called off. */
+  /** Turns calls of the stream's `onRevision` on or off. */
   awaitRevision(stream: WatchStream, awaits: boolean): void
   onClosed(stream: WatchStream): void
 }
 
 export class WatchStream {
   readonly #hub: WatchHubSide
-  /** Told when the queue is no longer empty. */
+  /** Called when the queue stops being empty. */
   readonly #onOutput: () => void
   readonly #watchers: Map<bigint, Watcher>
   readonly #stalled: Set<Watcher>
   #queue: WatchOutput[]
-  /** Where the queue begins in `#queue`. */
+  /** The index of the queue's first item in `#queue`. */
   #head: number
   #queuedBytes: number
   #queuedEvents: number
@@ -70,12 +71,11 @@ export class WatchStream {
     return this.#head < this.#queue.length
   }
 
-  /** Outputs in the queue. */
   get outputCount(): number {
     return this.#queue.length - this.#head
   }
 
-  /** Bytes of events in the queue and with the sender. */
+  /** Bytes of events in the queue or held by the sender. */
   get bytes(): number {
     return this.#queuedBytes + this.#heldBytes
   }
@@ -90,8 +90,8 @@ export class WatchStream {
   }
 
   /**
-   * Opens a watch. `id` 0n: the stream picks one. The checks come in etcd's order, and each
-   * refusal is one output.
+   * Opens a watch; with `id` 0n, the stream picks the id. The checks run in etcd's order, and each
+   * rejection is one output.
    */
   create(id: bigint, options: WatchOptions): void {
     if (options.startRevision < 0) return this.reject('compacted')
@@ -119,7 +119,7 @@ export class WatchStream {
     this.#answerProgress()
   }
 
-  /** Ends the watches of keys that may not be read any more. Returns their ids. */
+  /** Cancels the watches of keys that the user may no longer read. Returns their ids. */
   revoke(mayRead: (range: KeyRange) => boolean): bigint[] {
     const revoked = [...this.#watchers.values()].filter(({ options }) => !mayRead(options.range))
     for (const watcher of revoked) {
@@ -131,15 +131,15 @@ export class WatchStream {
   }
 
   /**
-   * Asks for one progress output for all watches, as soon as each of them is synced and has come
-   * to its start revision. Without a watch there is nothing to tell, and nothing is told.
+   * Requests one progress output for all watches, sent once each is synced and has reached its
+   * start revision. Nothing is sent if the stream has no watches.
    */
   requestProgress(): void {
     this.#progressWanted = true
     this.#answerProgress()
   }
 
-  /** A progress notification fell due: for every watch that wants it and has been quiet. */
+  /** Queues a periodic progress notification for every idle watch that asked for them. */
   notifyProgress(): void {
     const { revision } = this.#hub
     const isIdle = !this.hasOutput
@@ -154,7 +154,7 @@ export class WatchStream {
     }
   }
 
-  /** The next thing to send. */
+  /** Removes and returns the next output. */
   take(): WatchOutput | undefined {
     const output = this.#queue[this.#head]
     if (output === undefined) return undefined
@@ -167,7 +167,7 @@ export class WatchStream {
     return this.#taken(output)
   }
 
-  /** How much of what was taken has not left yet, as far as the sender knows. */
+  /** Reports how many of the bytes already taken the sender has not sent yet. */
   hold(bytes: number): void {
     if (this.#isClosed) return
     this.#hub.onQueued(bytes - this.#heldBytes, 0)
@@ -175,7 +175,7 @@ export class WatchStream {
     this.#resume()
   }
 
-  /** Ends all watches, without a word. */
+  /** Removes all watches without producing output. */
   close(): void {
     if (this.#isClosed) return
     for (const watcher of this.#watchers.values()) this.#forget(watcher)
@@ -190,9 +190,9 @@ export class WatchStream {
     this.#hub.onClosed(this)
   }
 
-  // What the hub calls.
+  // The hub calls the methods below.
 
-  /** Queues a watcher's events of one revision, all of them or none: false when there is no room. */
+  /** Queues all of a watcher's events for one revision, or returns false if they do not fit. */
   offer(watcher: Watcher, events: EncodedEvents, revision: number): boolean {
     const bytes = sizeOf(events)
     if (!this.#hasRoom(bytes)) return false
@@ -225,14 +225,14 @@ export class WatchStream {
     this.#stalled.add(watcher)
   }
 
-  /** The watcher's next revision is compacted: what it missed cannot be told any more. */
+  /** Cancels a watcher because its next revision has been compacted. */
   endCompacted(watcher: Watcher, compactRevision: number): void {
     this.#forget(watcher)
     this.#push({ type: 'compacted', watchId: watcher.id, compactRevision })
     this.#answerProgress()
   }
 
-  /** The watcher has nothing to come up to `revision`; its newest output may say so. */
+  /** The watcher has all events up to `revision`, so its last output may carry that revision. */
   onSynced(watcher: Watcher, revision: number): void {
     if (watcher.tail !== undefined) watcher.tail.revision = revision
     this.#answerProgress()
@@ -277,7 +277,7 @@ export class WatchStream {
     return output
   }
 
-  /** Half of the room must be free: a watcher that goes back and forth costs more than it gets. */
+  /** Resumes stalled watchers once half the queue is free, so that they do not flap. */
   #resume(): void {
     if (this.#stalled.size === 0 || this.bytes * 2 > this.#hub.limits.streamBytes) return
     const watchers = [...this.#stalled]
@@ -297,14 +297,14 @@ export class WatchStream {
     this.#hub.awaitRevision(this, false)
     this.#progressWanted = false
     if (this.#watchers.size === 0) return
-    // One answer that waits behind everything else serves many requests.
+    // A progress output at the end of the queue can answer several requests.
     const last = this.hasOutput ? this.#queue.at(-1) : undefined
     if (last?.type === 'progress' && last.watchId === undefined) last.revision = revision
     else this.#push({ type: 'progress', watchId: undefined, revision })
     this.#closeTails()
   }
 
-  /** Later events must not be moved to before a progress output. */
+  /** Prevents later events from joining an output that is queued before a progress output. */
   #closeTails(): void {
     for (const watcher of this.#watchers.values()) watcher.tail = undefined
   }
@@ -317,7 +317,7 @@ function extend(
   revision: number,
 ): void {
   if (revision <= output.revision) assert(false, 'events come in revision order', { revision })
-  // The list that came first may be shared with other streams.
+  // Copy on write: the first list may be shared with other streams.
   output.ownEvents ??= [...output.events]
   output.events = output.ownEvents
   for (const event of events) output.ownEvents.push(event)

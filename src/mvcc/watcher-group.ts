@@ -1,6 +1,6 @@
 /**
- * Watchers by what they watch, so that a change costs what the watchers it concerns cost, and not
- * what there are.
+ * Watchers indexed by key and range, so that the cost of a change depends on the number of matching
+ * watchers, not on the total.
  */
 
 import { rangeEnd, rangeStart } from '../base/key-range.ts'
@@ -47,7 +47,7 @@ export class WatcherGroup {
     if (known?.size === 0) this.#points.delete(range.key)
   }
 
-  /** The watchers of the key. A list of its own: the group may change while it is gone through. */
+  /** Returns the watchers of the key in a new list, so the group may change during iteration. */
   matching(key: Key): readonly Watcher[] {
     const points = this.#points.get(key)
     const found = points === undefined ? [] : [...points]

@@ -1,4 +1,4 @@
-/** One watch of one stream: what it wants to hear, and how far it has heard it. */
+/** One watch on one stream: its options and its position. */
 
 import type { KeyRange } from '../base/key-range.ts'
 import type { EventsOutput } from './watch-output.ts'
@@ -7,7 +7,7 @@ import type { WatchStream } from './watch-stream.ts'
 
 export interface WatchOptions {
   readonly range: KeyRange
-  /** The first revision wanted; 0: what comes from now on. */
+  /** The first revision to deliver; 0 means the next one. */
   readonly startRevision: number
   readonly withoutPuts: boolean
   readonly withoutDeletes: boolean
@@ -17,9 +17,12 @@ export interface WatchOptions {
 }
 
 /**
- * synced: hears every revision as it is made. hungry: is behind, and waits to be fed from history.
- * feeding: is being fed. stalled: is behind, and its stream has no room. late: hears everything, but
- * not before a sweep is known as a whole. ended: hears no more.
+ * - synced: gets each revision as it is committed.
+ * - deferred: gets each revision, but only after a sweep has been fully written.
+ * - starving: is behind, and waits for a catch-up round.
+ * - feeding: is in a catch-up round.
+ * - stalled: is behind, and its stream is full.
+ * - ended: gets nothing more.
  */
 export type WatcherState = 'synced' | 'late' | 'hungry' | 'feeding' | 'stalled' | 'ended'
 
@@ -29,14 +32,13 @@ export class Watcher {
   readonly options: WatchOptions
   state: WatcherState
   /**
-   * The next revision wanted: everything below is delivered, or was never wanted. While synced the
-   * hub's next revision counts when it is greater, so that a commit need not touch the watchers
-   * of other keys.
+   * The next revision to deliver. While the watcher is synced, the hub's next revision applies
+   * instead if it is greater, so a commit need not touch the watchers of other keys.
    */
   next: number
-  /** Its newest output, while more events may be added to that. */
+  /** The watcher's last queued output, as long as events may be appended to it. */
   tail: EventsOutput | undefined
-  /** Whether events were queued since the last progress notification fell due. */
+  /** Whether events were queued since the last progress notification was due. */
   hasHeard: boolean
 
   constructor(stream: WatchStream, id: bigint, options: WatchOptions, next: number) {

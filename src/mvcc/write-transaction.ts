@@ -1,8 +1,8 @@
 /**
- * One write transaction: all its changes share the main revision after the current one and are
- * told apart by sub. They are in the index and the backend as soon as they are made, so reads
- * inside the transaction see them at `readRevision`, and readers at the current revision do not.
- * There is no rollback: the caller has checked everything before the first change.
+ * One write transaction. Its changes share the next main revision and differ in `sub`. They go into
+ * the index and the backend immediately: reads inside the transaction see them at `readRevision`,
+ * and readers at the current revision do not. There is no rollback, so the caller must check
+ * everything before the first change.
  */
 
 import { assert } from '../base/assert.ts'
@@ -53,7 +53,7 @@ export class WriteTransaction {
     return this.#changes.length > 0 || this.#sweeps.length > 0
   }
 
-  /** Where reads inside the transaction look: its own revision once it has written. */
+  /** The revision for reads inside the transaction: its own, once it has written. */
   get readRevision(): number {
     return this.hasWritten ? this.revision : this.revision - 1
   }
@@ -76,7 +76,7 @@ export class WriteTransaction {
     )
   }
 
-  /** Deletes every live key in the range; returns what they were, in key order. */
+  /** Deletes every live key in the range, and returns their last versions in key order. */
   deleteRange(range: KeyRange): readonly KeyVersion[] {
     this.#checkOpen()
     const end = rangeEnd(range)
@@ -85,16 +85,13 @@ export class WriteTransaction {
     return deleted
   }
 
-  /** Whether the range may be swept: this transaction has put none of its keys, nor swept single ones. */
+  /** False if this transaction has put a key in the range, or has called `sweepKeys`. */
   canSweep(range: KeyRange): boolean {
     if (this.#sweptRanges.length < this.#sweeps.length) return false
     return !this.#changes.some(({ type, key }) => type === 'put' && rangeContains(range, key))
   }
 
-  /**
-   * Deletes every live key in the range as well, and leaves the records for later; undefined when there
-   * was none.
-   */
+  /** Like `deleteRange`, but writes the records later. Returns undefined if no key was live. */
   sweep(range: KeyRange): Sweep | undefined {
     this.#checkOpen()
     assert(this.canSweep(range), 'what a transaction has put is not swept')
@@ -106,7 +103,7 @@ export class WriteTransaction {
     return sweep
   }
 
-  /** The same for these keys, which are live and in order. It comes first. */
+  /** Like `sweep`, for a sorted list of live keys. It must be the transaction's first change. */
   sweepKeys(keys: readonly Key[]): void {
     this.#checkOpen()
     assert(!this.hasWritten, 'a sweep of single keys comes first')
@@ -115,7 +112,7 @@ export class WriteTransaction {
     this.#addSweep(new SweptList(keys), keys.length)
   }
 
-  /** Makes the changes current. Nothing may be called after it. */
+  /** Commits the changes. The transaction must not be used afterwards. */
   end(): Commit {
     this.#checkOpen()
     this.#ended = true
@@ -151,7 +148,7 @@ export class WriteTransaction {
   }
 
   #add(change: Change): void {
-    // Most transactions change one key, and the first push to an empty list makes room for 17.
+    // Most transactions change one key, and the first push to an empty array allocates 17 slots.
     if (this.#changes.length === 0) this.#changes = [change]
     else this.#changes.push(change)
   }

@@ -1,9 +1,9 @@
-/** The alarms of the cluster, as replicated state: which member raised which kind. */
+/** The cluster's alarms, as replicated state: which member raised which type. */
 
 import type { MemberId } from '../../raft/types.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
 
-/** The member of an alarm whose request named none. The codec reads that id as '', which cannot be saved. */
+/** Stands in for a missing member id, which the codec reads as '' and a checkpoint cannot hold. */
 export const MEMBER_ZERO: MemberId = '0000000000000000'
 
 export interface Alarm {
@@ -19,7 +19,7 @@ export class Alarms {
     this.adopt(alarms)
   }
 
-  /** Takes these in place of what was known. */
+  /** Replaces all alarms. */
   adopt(alarms: readonly Alarm[]): void {
     this.#alarms.clear()
     for (const alarm of alarms) this.activate(alarm)
@@ -33,17 +33,17 @@ export class Alarms {
   }
 
   isActive(type: number): boolean {
-    if (this.#alarms.size === 0) return false // asked for every entry and every read
+    if (this.#alarms.size === 0) return false // runs for every entry and every read
     for (const alarm of this.#alarms.values()) if (alarm.type === type) return true
     return false
   }
 
-  /** Activating twice is fine. */
+  /** Idempotent. */
   activate(alarm: Alarm): void {
     this.#alarms.set(alarmKey(alarm), alarm)
   }
 
-  /** False when there was no such alarm. */
+  /** Returns false if there was no such alarm. */
   deactivate(alarm: Alarm): boolean {
     return this.#alarms.delete(alarmKey(alarm))
   }

@@ -1,9 +1,9 @@
 /**
- * The applier: replicated state, and the one place that changes it. Entries come in index order
- * and are applied synchronously; the outcome, errors included, is the same on every member.
+ * The applier owns the replicated state and is the only code that changes it. It applies entries
+ * synchronously and in index order. The outcome, including errors, is the same on every member.
  *
- * Invariant: everything here is a function of the entries applied so far. No clock, no randomness,
- * no local identity; nothing but `apply` writes.
+ * Invariant: all state here is a function of the entries applied so far. It never depends on a
+ * clock, on randomness or on the local member's identity.
  */
 
 import { assert } from '../../base/assert.ts'
@@ -23,7 +23,7 @@ import type { Outcome } from '../errors.ts'
 
 /** The outcome of one entry, addressed to the proposer that waits for it. */
 export interface Applied {
-  /** What was asked for, by the name of the request in the log: `put`, `leaseGrant`. */
+  /** The request's name in the log, such as `put` or `leaseGrant`. */
   readonly operation: string
   readonly proposer: MemberId
   readonly requestId: number
@@ -33,7 +33,7 @@ export interface Applied {
 /** A checkpoint whose last records are still to be written. */
 export interface BegunCheckpoint {
   readonly isWhole: () => boolean
-  /** Does what is left to do first. */
+  /** Finishes the remaining work synchronously, then returns the checkpoint. */
   readonly finish: () => Checkpoint
 }
 
@@ -44,8 +44,8 @@ export class Applier {
   readonly alarms: Alarms
   readonly auth: AuthStore
   /**
-   * The rolling hash of everything applied; it keeps the last points, for comparison. Behind a sweep
-   * it is late.
+   * The rolling hash of everything applied, with recent values kept for comparison. It lags while a
+   * sweep is being written.
    */
   readonly stateHash: StateHash
   readonly #hashes: HashQueue
@@ -55,7 +55,7 @@ export class Applier {
   #appliedTerm: number
   #confState: ConfState
 
-  /** `store` and `leases` are as they were at the checkpoint. */
+  /** `store` and `leases` must be in their state at the checkpoint. */
   constructor(
     store: Store,
     leases: LeaseTable,
@@ -106,12 +106,12 @@ export class Applier {
     return this.#confState
   }
 
-  /** Whether this member gets everything but has no vote; false while it is not in the cluster. */
+  /** False for a voter, and while this member is not in the cluster. */
   get isLearner(): boolean {
     return this.membership.get(this.#memberId)?.isLearner === true
   }
 
-  /** Undefined for entries that nobody proposed through a request, such as a leader's no-op. */
+  /** Returns undefined for entries without a request, such as a leader's no-op. */
   applyNormal(entry: Entry): Applied | undefined {
     this.#advance(entry)
     if (entry.data.length === 0) {
@@ -127,9 +127,9 @@ export class Applier {
   }
 
   /**
-   * `applyToRaft` changes the configuration that Raft votes with and returns the new one. It is
-   * called only for a change of votes that can be made. Undefined for an entry that nobody proposed
-   * through a request: the members that a cluster starts with.
+   * `applyToRaft` changes Raft's configuration and returns the new one. It is called only for a
+   * valid change that affects Raft. Returns undefined for entries without a request: those that add
+   * the founders.
    */
   applyConfChange(
     entry: Entry,
@@ -145,8 +145,8 @@ export class Applier {
   }
 
   /**
-   * Takes the state that another member sent in place of this one's. The store and the leases are
-   * adopted where they are kept.
+   * Replaces the state with one that another member sent. The caller replaces the store and the
+   * leases.
    */
   adopt(checkpoint: Checkpoint): void {
     const { appliedIndex, appliedTerm, clusterId } = checkpoint
@@ -169,19 +169,19 @@ export class Applier {
     this.auth.adopt(checkpoint.auth)
   }
 
-  /** Sweeps have left work. */
+  /** Whether sweeps have unfinished work. */
   get isSweeping(): boolean {
     return this.#hashes.isLate
   }
 
-  /** What waits in memory until that is done, about: entries and transactions. */
+  /** Roughly how many entries and transactions are queued in memory until the sweeps finish. */
   get waitingForSweeps(): number {
     return this.#hashes.length
   }
 
   /**
-   * Does some of the work that sweeps have left, on about `max` keys or entries; false when nothing is
-   * left. How much of it is done when changes nothing for anybody.
+   * Processes about `max` keys or entries of unfinished sweeps. Returns false if nothing is left.
+   * The timing of this work does not affect the state.
    */
   finishSweeps(max: number): boolean {
     if (this.#hashes.step(max)) return true
@@ -191,16 +191,16 @@ export class Applier {
   }
 
   /**
-   * The state at the applied index, to be saved. Plain data: later entries do not change it. It takes
-   * long when sweeps have left work.
+   * Returns the state at the applied index as plain data, which later entries do not change. This
+   * is slow if sweeps are unfinished.
    */
   checkpoint(): Checkpoint {
     return this.beginCheckpoint().finish()
   }
 
   /**
-   * The same without a wait, for who has time: later entries, and the work that they leave, do not put it
-   * off. Records of later revisions may be written by then.
+   * Like `checkpoint`, but does not block. Later entries and their sweeps do not delay the result.
+   * Records of later revisions may already be written when it completes.
    */
   beginCheckpoint(): BegunCheckpoint {
     const state = {
@@ -251,7 +251,7 @@ export class Applier {
     this.#hashes.endEntry(entry, operation, result, this.store.currentRevision)
   }
 
-  /** A change that cannot be made changes nothing, on any member. */
+  /** An invalid change has no effect on any member. */
   #applyMembershipChange(
     change: MembershipChange,
     applyToRaft: (change: ConfChange) => ConfState,
@@ -266,7 +266,7 @@ export class Applier {
   }
 }
 
-/** What a change does to the votes. */
+/** Returns the Raft configuration change that a membership change implies, if any. */
 function voteStep(change: MembershipChange): ConfChange | undefined {
   switch (change.type) {
     case 'add-voter':

@@ -1,4 +1,4 @@
-/** Changes of users, roles and permissions, and logins, as every member applies them. */
+/** Applies logins and changes to users, roles and permissions. */
 
 import type { Permission } from '../../auth/auth-state.ts'
 import type { AuthStore } from '../../auth/auth-store.ts'
@@ -9,7 +9,7 @@ import {
 import type { InternalRequest } from '../../codec/quoratepb.ts'
 import type { ErrorName } from '../errors.ts'
 
-/** The requests of the log that are about authentication. */
+/** The authentication requests in the log. */
 export type AuthRequest = Extract<
   InternalRequest['request'],
   {
@@ -69,7 +69,7 @@ const TYPES = new Map<number, Permission['type']>([
   [WireType.READWRITE, 'read-write'],
 ])
 
-/** As clients see a permission. */
+/** Converts a permission to its form in the API. */
 export function wirePermission({ type, key, rangeEnd }: Permission): WirePermission {
   const permType = { read: WireType.READ, write: WireType.WRITE, 'read-write': WireType.READWRITE }
   return { permType: permType[type], key, rangeEnd }

@@ -1,5 +1,5 @@
 /**
- * What each request in the log does to the replicated state. The outcome, errors included, is the same
+ * Applies each type of request to the replicated state. The outcome, including errors, is the same
  * on every member: see applier.ts.
  */
 
@@ -29,14 +29,14 @@ import type { Membership } from './membership.ts'
 import { problemWithRequest } from './permission-check.ts'
 import { requestCost, type GrowingRequest } from './quota.ts'
 
-/** All that entries change. */
+/** Everything that entries change. */
 export interface ReplicatedState extends KvState {
   readonly membership: Membership
   readonly alarms: Alarms
   readonly auth: AuthStore
 }
 
-/** Whoever asked may do it or not as rights are at this entry, whatever they were when it was proposed. */
+/** Checks permissions as of this entry, not as of the time when it was proposed. */
 export function applyRequest(
   state: ReplicatedState,
   proposed: InternalRequest,
@@ -85,7 +85,7 @@ function carryOut(
   }
 }
 
-/** A corrupt cluster changes nothing any more; one without space stores nothing more. */
+/** A CORRUPT alarm rejects every change; a NOSPACE alarm rejects those that add data. */
 function refuse(state: ReplicatedState, growing?: GrowingRequest): Outcome<never> | undefined {
   if (state.alarms.isActive(AlarmType.CORRUPT)) return { ok: false, error: 'corrupt' }
   if (growing === undefined || !state.alarms.isActive(AlarmType.NOSPACE)) return undefined
@@ -107,7 +107,7 @@ function revokeLease(
   entry: Entry,
 ): Outcome<LeaseRevokeResponseInput> {
   const hasExpired = grantIndex !== 0
-  // What a leader found expired counts in its own term only: the next one gives more time.
+  // An expiry is valid only in the term that detected it, because a new leader extends leases.
   if (hasExpired && term !== entry.term) return { ok: false, error: 'leader-changed' }
   const lease = leaseOf(state, id, grantIndex)
   return lease === undefined ? { ok: false, error: 'lease-not-found' } : applyRevoke(state, lease)
@@ -126,7 +126,7 @@ function checkpointLeases(
   return done(state, {})
 }
 
-/** The lease that the entry at `grantIndex` granted, if it still exists; 0 for any. */
+/** Returns the lease only if the entry at `grantIndex` granted it; 0 matches any entry. */
 function leaseOf(state: ReplicatedState, id: bigint, grantIndex: number): Lease | undefined {
   const lease = state.leases.get(id)
   return grantIndex === 0 || lease?.grantIndex === grantIndex ? lease : undefined
@@ -162,7 +162,7 @@ function changeRights(
   { index }: Entry,
 ): Outcome<object> {
   const error = applyAuthRequest(state.auth, request, index)
-  // The index completes the token of a login.
+  // A login's token includes the entry's index.
   return error === undefined ? done(state, { index }) : { ok: false, error }
 }
 

@@ -1,8 +1,8 @@
 /**
- * Put, DeleteRange and Txn against the store, as every member applies them.
+ * Applies Put, DeleteRange and Txn to the store.
  *
- * Everything is checked before the first write, so a request either happens whole or leaves no
- * trace. The result is a pure function of the store and the request: no clock, no local identity.
+ * Everything is checked before the first write, so a request either happens completely or leaves no
+ * trace. The result is a pure function of the store and the request.
  */
 
 import { assert } from '../../base/assert.ts'
@@ -34,16 +34,16 @@ import { byCompare } from './known-compares.ts'
 import { LateRange } from './late-range.ts'
 import { PreviousValues } from './previous-values.ts'
 
-/** What the operations work on. */
+/** The state that key-value operations need. */
 export interface KvState {
   readonly store: Store
   readonly leases: LeaseTable
   /**
-   * So many keys and more are deleted in a sweep, and read late. It makes no difference for what is stored
-   * and answered at last.
+   * Deletions of at least this many keys use a sweep, and such reads are deferred. The stored data
+   * and the response are the same either way.
    */
   readonly sweptKeysMin: number
-  /** Takes the changes of one transaction as soon as they are in the store. */
+  /** Called with a transaction's changes as soon as they are in the store. */
   onCommit(commit: Commit): void
 }
 
@@ -61,7 +61,7 @@ export function applyDeleteRange(
   return write(kv, (transaction, late) => deleteRange(kv, transaction, request, late))
 }
 
-/** `known` is what the proposer has found out about compares before. */
+/** `known` holds the compare results that the proposer precomputed. */
 export function applyTxn(
   kv: KvState,
   request: TxnRequest,
@@ -77,7 +77,7 @@ export function applyTxn(
   return write(kv, (transaction, late) => executePath(kv, transaction, path, late))
 }
 
-/** Ends a lease and deletes its keys, all in one revision and in byte order. */
+/** Revokes a lease and deletes its keys, in one revision and in byte order. */
 export function applyRevoke(kv: KvState, lease: Lease): Outcome<LeaseRevokeResponseInput> {
   const { leases, sweptKeysMin } = kv
   const isSwept = lease.keys.size >= sweptKeysMin
@@ -117,14 +117,14 @@ function ended<Response>(
   return { ok: true, revision: commit.revision, response }
 }
 
-/** The branch that a transaction takes, and those that its nested ones take, in order. */
+/** The branch that a transaction takes, and the branches of its nested transactions, in order. */
 interface Path {
   readonly succeeded: boolean
   readonly ops: readonly RequestOp[]
   readonly nested: readonly Path[]
 }
 
-/** Every compare of the tree is evaluated here, on the state before the transaction. */
+/** Evaluates all compares, including nested ones, on the state before the transaction. */
 function choosePath(
   store: Store,
   request: TxnRequest,

@@ -1,6 +1,6 @@
 /**
- * The checkpoint: all replicated state but the MVCC records, at one applied index. With the
- * records up to its revision and the log behind its index it is the whole state of a member.
+ * The checkpoint: all replicated state except the MVCC records, at one applied index. Together with
+ * the records up to its revision and the log after its index, it is a member's whole state.
  */
 
 import { pack, unpack } from 'msgpackr'
@@ -31,16 +31,16 @@ export interface Checkpoint {
   readonly auth: AuthState
   /** The rolling hash of everything applied: equal on all members at the same applied index. */
   readonly stateHash: number
-  /** It came from another member, and the log may not have reached it yet. */
+  /** True if it came from another member, so the log may not have reached its index yet. */
   readonly installed: boolean
-  /** The members that a joining member was told of, until its log tells it more. */
+  /** The peers that a joining member was given, used until its log contains the membership. */
   readonly joinedPeers?: readonly Peer[]
 }
 
 export const CHECKPOINT_FORMAT = 1
 /**
- * As soon as anybody has touched users or roles. Why: version 0.1.0, which does not know them, must
- * refuse such a state. It would serve it to everybody.
+ * Used once users or roles have been changed. Version 0.1.0 has no authentication and would serve
+ * such a state to everyone, so it must refuse to load it.
  */
 export const AUTH_FORMAT = 2
 
@@ -53,7 +53,7 @@ interface StoredConfState extends ConfState {
   readonly autoLeave: false
 }
 
-/** What a member starts from that has applied nothing. */
+/** The state of a member that has applied nothing. */
 export function initialCheckpoint(clusterId: string, memberId: MemberId): Checkpoint {
   return {
     format: CHECKPOINT_FORMAT,
@@ -74,7 +74,7 @@ export function initialCheckpoint(clusterId: string, memberId: MemberId): Checkp
   }
 }
 
-/** Asserts what `decodeCheckpoint` asks for: a member must be able to start from what it wrote. */
+/** Asserts the checks of `decodeCheckpoint`, so that a member can start from what it wrote. */
 export function encodeCheckpoint(checkpoint: Checkpoint): Uint8Array {
   assert(isCheckpoint(checkpoint), 'a checkpoint can be read again')
   const { voters, learners } = checkpoint.confState
@@ -88,12 +88,12 @@ export function encodeCheckpoint(checkpoint: Checkpoint): Uint8Array {
   return pack({ ...checkpoint, confState })
 }
 
-/** What version 0.1.0 did not write yet, as it would have written it. */
+/** Defaults for the fields that version 0.1.0 did not write. */
 const ADDED_FIELDS = { stateHash: 0, installed: false, auth: INITIAL_AUTH_STATE }
 
 /**
- * Undefined when the bytes are of a format this version does not know, or are no checkpoint at all:
- * they may come from another member, and what they say is about to be what this one is.
+ * Returns undefined for an unknown format or an invalid checkpoint. The bytes may come from another
+ * member and are about to become this member's state, so they are validated.
  */
 export function decodeCheckpoint(bytes: Uint8Array): Checkpoint | undefined {
   const checkpoint: Checkpoint = { ...ADDED_FIELDS, ...(tryUnpack(bytes) as Checkpoint) }
@@ -112,7 +112,9 @@ function tryUnpack(bytes: Uint8Array): unknown {
 
 type Fields<Type> = { readonly [Name in keyof Type]: unknown }
 
-/** Whether every field is of its kind, and history in order; nothing else that they say together. */
+/**
+ * Checks each field's type and the order of the revisions, but no other relation between fields.
+ */
 function isCheckpoint(value: Fields<Checkpoint>): boolean {
   const { revision, compactedRevision, finishedCompactRevision, confState, membership } = value
   return (
@@ -132,7 +134,7 @@ function isCheckpoint(value: Fields<Checkpoint>): boolean {
   )
 }
 
-/** Nothing is cut that is not compacted, nothing compacted that is not there. */
+/** Checks that finished <= compacted <= revision. */
 function isHistory(finished: unknown, compacted: unknown, revision: unknown): boolean {
   const isMark = (value: unknown): value is number => value === -1 || isCount(value)
   const areNumbers = isMark(finished) && isMark(compacted) && isCount(revision)
@@ -163,7 +165,7 @@ function isMember({ id, name, peerUrls, clientUrls, isLearner }: Fields<Member>)
   return isId(id) && areTexts && isFlag(isLearner)
 }
 
-/** A client may name any member, no member too, and any type, also one that this version lacks. */
+/** A client may name any member id, even zero, and any type, even an unknown one. */
 function isAlarm({ memberId, type }: Fields<Alarm>): boolean {
   return isHexId(memberId) && Number.isSafeInteger(type)
 }

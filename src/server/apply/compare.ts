@@ -1,4 +1,4 @@
-/** Compares of a transaction, evaluated on the store as it is at one revision. */
+/** Evaluates a transaction's compares against the store at one revision. */
 
 import type { Store } from '../../mvcc/store.ts'
 import {
@@ -14,7 +14,7 @@ import type { KeyVersion } from '../../mvcc/key-index.ts'
 import { type EncodedKeyValue, leaseOf, valueOf } from '../../mvcc/kv.ts'
 const COMPARE_BATCH = 128
 
-/** Evaluates a compare at the current revision, in one go. */
+/** Evaluates a compare at the current revision, without yielding. */
 export function holds(store: Store, compare: Compare, known?: KnownCompare): boolean {
   const later = known === undefined ? undefined : holdsSince(store, compare, known)
   if (later !== undefined) return later
@@ -23,7 +23,7 @@ export function holds(store: Store, compare: Compare, known?: KnownCompare): boo
   return execution.holds
 }
 
-/** A compare on its way through its interval: it holds when every key there satisfies it. */
+/** Evaluates a compare in slices. It holds if every key in its range satisfies it. */
 export class CompareExecution {
   readonly #store: Store
   readonly #compare: Compare
@@ -38,17 +38,17 @@ export class CompareExecution {
     this.#cursor = store.cursor(keyRange(compare.key, compare.rangeEnd), revision)
   }
 
-  /** Known when `step` has returned true. */
+  /** Valid once `step` has returned true. */
   get holds(): boolean {
     return this.#holds
   }
 
-  /** The first key that does not satisfy it. */
+  /** The first key that fails the compare. */
   get exception(): Key | undefined {
     return this.#exception?.key
   }
 
-  /** Looks at up to `maxKeys` keys; true when the outcome is known. */
+  /** Checks up to `maxKeys` keys. Returns true once the result is known. */
   step(maxKeys: number): boolean {
     const versions = this.#cursor.next(maxKeys)
     if (versions.length === 0) {
@@ -62,7 +62,9 @@ export class CompareExecution {
   }
 }
 
-/** The same for the keys alone that have changed since a revision, as they are when it is made. */
+/**
+ * Like CompareExecution, but checks only the keys that changed between `since` and its creation.
+ */
 export class ChangedKeysCompare {
   readonly #store: Store
   readonly #compare: Compare
@@ -88,7 +90,7 @@ export class ChangedKeysCompare {
   }
 }
 
-/** By the keys alone that have changed since `known`; undefined when those do not tell. */
+/** Updates the `known` result from the keys changed since. Undefined if that cannot decide it. */
 function holdsSince(store: Store, compare: Compare, known: KnownCompare): boolean | undefined {
   const range = keyRange(compare.key, compare.rangeEnd)
   const { currentRevision } = store
@@ -103,7 +105,7 @@ function holdsSince(store: Store, compare: Compare, known: KnownCompare): boolea
     .every((version) => holdsFor(store, compare, version))
 }
 
-/** An absent key compares as all zeros, but no statement about its value is true. */
+/** An absent key compares as all zeros, but every compare of its value fails. */
 function holdsForAbsent(compare: Compare): boolean {
   if (compare.target === CompareTarget.VALUE) return false
   return satisfies(compare, compareNumbers(BigInt(0), integerOperand(compare)))
@@ -138,7 +140,7 @@ function stored(store: Store, compare: Compare, { modRevision }: KeyVersion): En
 
 const NO_VALUE = new Uint8Array(0)
 
-/** The operand for the target; one given for another target counts as not given. */
+/** An operand that does not match the compare's target counts as missing. */
 function valueOperand({ targetUnion }: Compare): Uint8Array {
   return targetUnion?.case === 'value' ? targetUnion.value : NO_VALUE
 }

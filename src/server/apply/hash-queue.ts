@@ -1,8 +1,8 @@
 /**
- * What the state hash has yet to take in. It needs every change of every entry in order, and those of
- * a sweep become known bit by bit: meanwhile the entries behind it wait here.
+ * Queues input for the state hash. The hash needs every change of every entry in order, but a sweep
+ * reports its changes in slices, so later entries wait here until it is done.
  *
- * Invariant: a sweep whose changes are not all known stands at the front, or behind such a one.
+ * Invariant: an unfinished sweep is at the front of the queue, or after another unfinished sweep.
  */
 
 import { assert } from '../../base/assert.ts'
@@ -11,13 +11,13 @@ import { Sweep } from '../../mvcc/sweep.ts'
 import type { Entry } from '../../raft/types.ts'
 import type { StateHash } from './state-hash.ts'
 
-/** Taken in for each entry that comes, which brings three at most: so the queue ends under any load. */
+/** Items hashed per new entry. An entry adds at most three, so the queue drains under any load. */
 const TAKEN_PER_ENTRY = 6
 
 interface CommitBegin {
   readonly type: 'commit'
   readonly revision: number
-  /** Changes in all. */
+  /** The total number of changes. */
   readonly count: number
 }
 
@@ -34,13 +34,13 @@ interface Question {
   readonly answer: (hash: number) => void
 }
 
-/** In the order in which the hash takes them. */
+/** Queued in the order in which they are hashed. */
 type Waiting = CommitBegin | readonly Change[] | Sweep | EntryEnd | Question
 
 export class HashQueue {
   readonly #hash: StateHash
   #waiting: Waiting[]
-  /** Where the queue begins in `#waiting`. */
+  /** The index of the queue's first item in `#waiting`. */
   #head: number
 
   constructor(hash: StateHash) {
@@ -49,12 +49,12 @@ export class HashQueue {
     this.#head = 0
   }
 
-  /** The hash lags behind what is applied. */
+  /** Whether the hash lags behind the applied index. */
   get isLate(): boolean {
     return this.#waiting.length > 0
   }
 
-  /** Entries and transactions that wait, about. */
+  /** Roughly the number of queued entries and transactions. */
   get length(): number {
     return this.#waiting.length - this.#head
   }
@@ -70,13 +70,13 @@ export class HashQueue {
     this.step(TAKEN_PER_ENTRY)
   }
 
-  /** Tells the hash as it is when all that has come so far is taken in; at once where it can. */
+  /** Calls back with the hash once everything queued so far is hashed; at once if nothing is. */
   ask(answer: (hash: number) => void): void {
     if (this.isLate) this.#waiting.push({ type: 'question', answer })
     else answer(this.#hash.value)
   }
 
-  /** Some changes of the oldest sweep that is not whole yet. */
+  /** Hashes a batch of changes from the oldest unfinished sweep. */
   onSwept(sweep: Sweep, changes: readonly Change[]): void {
     this.step(Infinity)
     assert(this.#waiting[this.#head] === sweep, 'sweeps become known in order')
@@ -86,7 +86,7 @@ export class HashQueue {
     this.#forgetTaken()
   }
 
-  /** Takes in up to `max` things that wait for no sweep; false when none is left. */
+  /** Hashes up to `max` items. Returns false at a sweep or when the queue is empty. */
   step(max: number): boolean {
     for (let i = 0; i < max; i++) {
       const next = this.#waiting[this.#head]
@@ -100,7 +100,7 @@ export class HashQueue {
     return true
   }
 
-  /** The state that all of it belonged to was replaced. */
+  /** Empties the queue after the state was replaced. */
   clear(): void {
     this.#waiting = []
     this.#head = 0

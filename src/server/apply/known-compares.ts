@@ -1,13 +1,13 @@
 /**
- * What is known of a transaction's compares over many keys before its entry is applied. To look at
- * all of those keys then would hold up everybody: its proposer does that before, in slices, and the
- * entry says what came out, at which revision. Applied, only what has changed since is looked at.
+ * Precomputed results of compares over many keys. Checking all those keys while applying would
+ * block the event loop. So the proposer checks them beforehand, in slices, and records the result
+ * and its revision in the entry. The applier then checks only the keys that have changed since.
  */
 
 import type { Compare, TxnRequest } from '../../codec/etcdserverpb.ts'
 import type { KnownCompare } from '../../codec/quoratepb.ts'
 
-/** All compares of a transaction in the order in which entries count them. */
+/** Lists all compares, including nested ones, in the order that `KnownCompare.position` uses. */
 export function comparesOf({ compare, success, failure }: TxnRequest): Compare[] {
   const compares = [...compare]
   for (const { request } of [...success, ...failure]) {

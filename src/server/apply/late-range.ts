@@ -1,6 +1,6 @@
 /**
- * A range over very many keys in a transaction that writes afterwards. It reads the revision before the
- * transaction, so who answers may do it later, in slices (previous-values.ts has the reasons).
+ * A large range that a transaction reads before its first write. It reads the revision before the
+ * transaction, so the responding member can run it later, in slices (see previous-values.ts).
  */
 
 import type { RangeRequest, RangeResponseInput } from '../../codec/etcdserverpb.ts'

@@ -1,6 +1,7 @@
 /**
- * What an entry of the log holds. Only what this program encoded is ever proposed; bytes that cannot
- * be read are damage, or of a version that this one does not understand. No member can go on then.
+ * Decodes log entries. Only requests that this program encoded are ever proposed, so an unreadable
+ * entry is either corrupt or from an incompatible version. The member cannot continue in either
+ * case.
  */
 
 import { assert, AssertionError } from '../../base/assert.ts'
@@ -32,7 +33,7 @@ export function confChangeOf(entry: Entry): ConfChange {
   return read(entry, decodeConfChange)
 }
 
-/** The change of the membership that a configuration entry asks for. */
+/** Returns the membership change in a configuration entry. */
 export function membershipChange(
   { type, member, maxLearners }: EncodedConfChange,
   { index }: Entry,

@@ -1,6 +1,6 @@
 /**
- * The members of the cluster, as replicated state: the one source of truth.
- * Changed only by applying entries; a removed id never comes back.
+ * The cluster's members, as replicated state and the single source of truth. Only applying an entry
+ * changes it, and a removed id is never reused.
  */
 
 import { assert } from '../../base/assert.ts'
@@ -9,7 +9,7 @@ import type { ErrorName } from '../errors.ts'
 
 export interface Member {
   readonly id: MemberId
-  /** Empty until the member has started and published itself. */
+  /** Empty until the member has started and published its attributes. */
   readonly name: string
   readonly peerUrls: readonly string[]
   readonly clientUrls: readonly string[]
@@ -23,7 +23,7 @@ export interface MembershipState {
   readonly clusterVersion: string
 }
 
-/** A change as it is asked for, before anybody has checked it. */
+/** A requested change, not yet validated. */
 export type MembershipChange =
   | { readonly type: 'add-voter'; readonly member: Member }
   | { readonly type: 'add-learner'; readonly member: Member; readonly maxLearners: number }
@@ -31,7 +31,7 @@ export type MembershipChange =
   | { readonly type: 'update'; readonly id: MemberId; readonly peerUrls: readonly string[] }
   | { readonly type: 'remove'; readonly id: MemberId }
 
-/** Told the change that was made; undefined when a member published itself or all was replaced. */
+/** `change` is undefined when a member published its attributes or the state was replaced. */
 export type MembershipListener = (change: MembershipChange | undefined) => void
 
 export class Membership {
@@ -60,7 +60,7 @@ export class Membership {
     return this.#members.size - this.voters.length
   }
 
-  /** Ids that never come back, in order. */
+  /** Ordered by id. */
   get removedIds(): MemberId[] {
     return [...this.#removed].sort()
   }
@@ -77,12 +77,12 @@ export class Membership {
     return this.#removed.has(id)
   }
 
-  /** Called after every change of the members or of the removed ids, in the order of listening. */
+  /** Registers a listener for changes to members or removed ids. Listeners run in order. */
   onChanged(listener: MembershipListener): void {
     this.#listeners.push(listener)
   }
 
-  /** Why the change cannot be made, in the order of etcd's checks; undefined when it can. */
+  /** Returns why the change is invalid, if it is. The checks run in etcd's order. */
   problemWith(change: MembershipChange): ErrorName | undefined {
     const id = 'member' in change ? change.member.id : change.id
     if (this.#removed.has(id)) return 'member-removed'
@@ -99,12 +99,12 @@ export class Membership {
         return this.#usesPeerUrl(change.peerUrls, id) ? 'peer-url-exists' : undefined
       case 'remove':
         if (known === undefined) return 'member-not-found'
-        // Why: without a voter nothing could ever be changed again.
+        // Without a voter, the cluster could never commit anything again.
         return this.#isLastVoter(known) ? 'member-not-enough-started' : undefined
     }
   }
 
-  /** Makes a change that `problemWith` has nothing against. */
+  /** Applies a change that passed `problemWith`. */
   apply(change: MembershipChange): void {
     const problem = this.problemWith(change)
     assert(problem === undefined, 'a membership change cannot be made', { problem })
@@ -127,7 +127,7 @@ export class Membership {
     this.#tell(change)
   }
 
-  /** What a member says of itself when it has started. Unknown ids are ignored. */
+  /** Records the attributes that a member publishes at startup. Ignores unknown ids. */
   publish(id: MemberId, name: string, clientUrls: readonly string[]): void {
     if (!this.#members.has(id)) return
     this.#merge(id, { name, clientUrls })
@@ -138,7 +138,7 @@ export class Membership {
     this.#clusterVersion = version
   }
 
-  /** Takes another member's state in place of this one, after an installed snapshot. */
+  /** Replaces the state with that of an installed snapshot. */
   adopt(state: MembershipState): void {
     this.#members.clear()
     this.#removed.clear()
@@ -168,7 +168,7 @@ export class Membership {
     return !isLearner && this.voters.length === 1
   }
 
-  /** Whether another member has one of these. */
+  /** Whether another member uses any of these URLs. */
   #usesPeerUrl(urls: readonly string[], except: MemberId): boolean {
     for (const { id, peerUrls } of this.#members.values()) {
       if (id !== except && peerUrls.some((url) => urls.includes(url))) return true
@@ -176,7 +176,7 @@ export class Membership {
     return false
   }
 
-  /** Everything that is not named stays: an update must never give or take a vote. */
+  /** Keeps all other fields, so that an update never adds or removes a vote. */
   #merge(id: MemberId, fields: Partial<Omit<Member, 'id'>>): void {
     const member = this.#members.get(id)
     assert(member !== undefined, 'a member to change is unknown', { id })

@@ -1,9 +1,9 @@
 /**
- * What a request touches, and whether whoever asks may do that. The one place that knows: applying
- * an entry, reading, watching, leases, locks and elections all ask here.
+ * Decides whether a caller may make a request. This is the only place that does: the applier,
+ * reads, watches, leases, locks and elections all use it.
  *
- * Whichever branch of a transaction is taken, all of it has to be allowed, nested ones too: what a
- * refusal would depend on is nothing that a client may learn.
+ * Both branches of a transaction must be allowed, including nested ones. Otherwise a rejection
+ * would reveal which branch was taken.
  */
 
 import type { AuthStore } from '../../auth/auth-store.ts'
@@ -23,18 +23,18 @@ import type { LeaseTable } from '../../lease/lease-table.ts'
 import type { Identity } from '../../auth/identity.ts'
 import type { ErrorName } from '../errors.ts'
 
-/** What keys are read and written by. */
+/** The requests that read or write keys. */
 export type KeyRequest =
   | { readonly case: 'range'; readonly value: Pick<RangeRequest, 'key' | 'rangeEnd'> }
   | { readonly case: 'put'; readonly value: PutRequest }
   | { readonly case: 'deleteRange'; readonly value: DeleteRangeRequest }
   | { readonly case: 'txn'; readonly value: TxnRequest }
-  /** The end of a lease deletes its keys; to keep it alive keeps them. */
+  /** Revoking a lease deletes its keys, and keeping it alive preserves them. */
   | { readonly case: 'leaseRevoke'; readonly value: { readonly lease: bigint } }
-  /** To be told the keys of a lease. */
+  /** Lists the keys of a lease. */
   | { readonly case: 'leaseKeys'; readonly value: { readonly lease: bigint } }
 
-/** Why the keys that the request touches may not be touched, if so. */
+/** Returns an error unless the caller may access the request's keys. */
 export function problemWithKeys(
   auth: AuthStore,
   leases: LeaseTable,
@@ -50,7 +50,7 @@ export function problemWithKeys(
   return new Touched(rights, leases).allows(request) ? undefined : 'permission-denied'
 }
 
-/** Whether a user who was allowed to read the range is so still. */
+/** Whether a user who was allowed to read the range still is. */
 export function mayGoOnReading(auth: AuthStore, identity: Identity, range: KeyRange): boolean {
   if (!auth.enabled || identity.type === 'server') return true
   if (identity.type === 'impostor') return false
@@ -58,7 +58,7 @@ export function mayGoOnReading(auth: AuthStore, identity: Identity, range: KeyRa
   return found.ok && found.rights.allow('read', range)
 }
 
-/** Why whoever asks may not do what takes an administrator, if so. */
+/** Returns an error unless the caller is an administrator. */
 export function problemWithAdministrator(
   auth: AuthStore,
   identity: Identity,
@@ -68,14 +68,14 @@ export function problemWithAdministrator(
   return auth.problemWithAdministrator(identity)
 }
 
-/** Why whoever asks is nobody here, if so. */
+/** Returns an error unless the caller is authenticated. */
 export function problemWithIdentity(auth: AuthStore, identity: Identity): ErrorName | undefined {
   if (!auth.enabled || identity.type === 'server') return undefined
   if (identity.type === 'impostor') return 'invalid-auth-token'
   return auth.problemWithIdentity(identity)
 }
 
-/** Why whoever asks may not have the request applied, if so. */
+/** Returns an error unless the caller may have this request applied. */
 export function problemWithRequest(
   auth: AuthStore,
   leases: LeaseTable,
@@ -129,7 +129,7 @@ class Touched {
     }
   }
 
-  /** A key that is put on a lease lives or dies with the others there, so the client needs them all. */
+  /** Keys on one lease expire together, so attaching a key needs write access to all of them. */
   #allowsPut({ key, lease, prevKv }: PutRequest): boolean {
     return (
       this.#allowsKey('write', key) &&
@@ -164,7 +164,7 @@ class Touched {
       case 'requestTxn':
         return this.#allowsTxn(request.value)
       case undefined:
-        return true // it does nothing
+        return true // an empty operation
     }
   }
 
@@ -173,7 +173,7 @@ class Touched {
     const [first] = keys
     const last = keys.at(-1)
     if (first === undefined || last === undefined) return true
-    // Most who may have one of very many keys may have all in between.
+    // Fast path: the user usually has permission for the whole range that the keys span.
     const between: KeyRange = { type: 'half-open', start: first, end: `${last}\0` as Key }
     return this.#rights.allow(right, between) || keys.every((key) => this.#allowsKey(right, key))
   }

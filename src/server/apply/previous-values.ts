@@ -1,7 +1,7 @@
 /**
- * The previous values that a large deletion answers with. To read them while the entry is applied would
- * hold up everybody, and all members but one would read them in vain: the member that answers does it
- * afterwards, in slices. It keeps the revision before the deletion readable meanwhile.
+ * The previous values in the response to a large deletion. Reading them while applying the entry
+ * would block the event loop, and only one member needs them. So the responding member reads them
+ * afterwards, in slices, and pins the revision before the deletion until it is done.
  */
 
 import type { DeleteRangeResponseInput } from '../../codec/etcdserverpb.ts'
@@ -12,7 +12,7 @@ import type { VersionWalk } from '../../mvcc/swept-keys.ts'
 import type { LateValues } from '../errors.ts'
 import type { IsOver } from './range.ts'
 
-/** Records that are read in one go, about: half a millisecond's copying. */
+/** Bytes of records read per batch: about half a millisecond of copying. */
 const BYTES_AT_ONCE = 1024 * 1024
 
 export class PreviousValues implements LateValues {
@@ -31,7 +31,7 @@ export class PreviousValues implements LateValues {
     this.#read = 0
   }
 
-  /** In key order; fewer than `max` when they are long, or `isOver` says so. */
+  /** Returns records in key order; fewer than `max` if they are long or `isOver` returns true. */
   next(max: number, isOver?: IsOver): EncodedKeyValue[] | undefined {
     if (this.#read === this.#versions.length) {
       this.#versions = this.#walk.next(max)

@@ -1,4 +1,4 @@
-/** The space quota: what a request may cost, and whether there is room for it. */
+/** The space quota: estimates the cost of a request and checks that it fits. */
 
 import type {
   LeaseGrantRequest,
@@ -7,16 +7,15 @@ import type {
   TxnRequest,
 } from '../../codec/etcdserverpb.ts'
 
-/** What a key costs beside its bytes, as etcd reckons it: index, revision and record overhead. */
+/** The overhead per key for index, revision and record, as etcd estimates it. */
 const KEY_OVERHEAD_BYTES = 256
 
-/** What a lease costs. */
 const LEASE_BYTES = 64
 
-/** A request that may add to what is stored. */
+/** A request that may grow the store. */
 export type GrowingRequest = PutRequest | TxnRequest | LeaseGrantRequest
 
-/** An estimate of the bytes that the request adds; for a transaction, of its dearer branch. */
+/** Estimates the bytes that the request adds. A transaction costs as much as its larger branch. */
 export function requestCost(request: GrowingRequest): number {
   if ('ttl' in request) return LEASE_BYTES
   return 'key' in request ? putCost(request) : txnCost(request)
@@ -26,7 +25,7 @@ function putCost(request: PutRequest): number {
   return KEY_OVERHEAD_BYTES + request.key.length + request.value.length
 }
 
-/** Total over the tree: a put hidden in a nested transaction counts like any other. */
+/** Includes puts in nested transactions. */
 function txnCost(request: TxnRequest): number {
   return Math.max(branchCost(request.success), branchCost(request.failure))
 }

@@ -1,11 +1,10 @@
 /**
- * The execution of a Range over the store, at one revision, in slices.
+ * Executes a Range at one revision, in slices.
  *
- * What decides which keys are returned (filters, order, limit) is read from the key index alone,
- * except an order by value; the records of the chosen keys are fetched last. A RangeExecution is
- * stepped until it is done: at once inside a transaction, slice by slice for a client's read, so
- * that a range over a million keys holds up nobody. A caller that steps it over several turns pins
- * the revision meanwhile.
+ * Filters, order and limit need only the key index, unless the order is by value. The records of
+ * the chosen keys are fetched last. A transaction steps a RangeExecution to the end at once; a
+ * client's read yields between steps, so that a range over a million keys blocks no other request.
+ * A caller that yields must pin the revision.
  */
 
 import { assert } from '../../base/assert.ts'
@@ -20,15 +19,15 @@ import {
 } from '../../codec/etcdserverpb.ts'
 import type { ErrorName } from '../errors.ts'
 
-/** Records that are fetched in one step, about: half a millisecond's copying. */
+/** Bytes of records fetched per step: about half a millisecond of copying. */
 const STEP_BYTES = 1024 * 1024
 
-/** Whether a step has taken its time. Any record may do that: the garbage collector works at its own. */
+/** Whether the step is out of time. A GC pause can cause that at any record. */
 export type IsOver = () => boolean
 
 const NEVER: IsOver = () => false
 
-/** Records that are read between two looks at the clock, which take as long as a short record does. */
+/** Bytes read between checks of the clock. A check costs as much as reading a short record. */
 const LOOK_BYTES = 16 * 1024
 
 /** A RangeResponse without its header. */
@@ -45,21 +44,21 @@ export class RangeExecution {
   readonly revision: number
   readonly #cursor: RangeCursor | undefined
   readonly #collectMax: number
-  /** Keys are returned as the walk meets them, so they need not be known first. */
+  /** True if keys are returned in walk order, so they need not be collected first. */
   readonly #isWalk: boolean
   #kvs: EncodedKeyValue[] = []
-  /** How many of `#chosen` have their records. */
+  /** How many of `#chosen` have been fetched. */
   #fetched = 0
   #chosen: KeyVersion[] = []
   #more = false
   #collected = false
-  /** Keys of the range that were looked at. */
+  /** The number of keys visited. */
   #visited = 0
-  /** The values of `#chosen`, while it is to be ordered by them. */
+  /** The values of `#chosen`, when sorting by value. */
   #sortValues: Uint8Array[] = []
   #isChosen = false
 
-  /** `revision` is a readable one, already resolved: never 0 or less. */
+  /** `revision` must be resolved (> 0) and readable. */
   constructor(store: Store, request: RangeRequest, revision: number) {
     this.#store = store
     this.#request = request
@@ -74,8 +73,8 @@ export class RangeExecution {
   }
 
   /**
-   * Works on at most `maxKeys` keys, fewer when their records are long or `isOver` says so; true when the
-   * result is complete.
+   * Processes up to `maxKeys` keys; fewer if their records are long or `isOver` returns true.
+   * Returns true when the result is complete.
    */
   step(maxKeys: number, isOver = NEVER): boolean {
     if (this.#cursor === undefined) return true
@@ -92,7 +91,7 @@ export class RangeExecution {
     return this.#fetch(maxKeys, isOver)
   }
 
-  /** The records that were fetched so far: the result has the others alone. */
+  /** Returns the records fetched so far, and removes them from the result. */
   takeRecords(): readonly EncodedKeyValue[] {
     const kvs = this.#kvs
     this.#kvs = []
@@ -104,7 +103,7 @@ export class RangeExecution {
     return { kvs: this.#kvs, more: this.#more, count }
   }
 
-  /** A walk that went to the end of the range has counted it. */
+  /** A walk that reached the end of the range has already counted it. */
   #count(): number {
     if (this.#cursor?.isDone === true) return this.#visited
     return this.#store.count(this.#range, this.revision)
@@ -129,7 +128,7 @@ export class RangeExecution {
     this.#collected = cursor.isDone || this.#chosen.length >= this.#collectMax
   }
 
-  /** An order by value needs the values first; true when they are all there. */
+  /** Reads the values for a sort by value. Returns true once all are read. */
   #readSortValues(maxKeys: number): boolean {
     if (this.#request.sortTarget !== SortTarget.VALUE) return true
     const end = Math.min(this.#chosen.length, this.#sortValues.length + maxKeys)
@@ -169,7 +168,7 @@ export class RangeExecution {
   }
 }
 
-/** Runs a range to its end in this turn. */
+/** Runs a range to completion without yielding. */
 export function executeRange(store: Store, request: RangeRequest, revision: number): RangeResult {
   const execution = new RangeExecution(store, request, revision)
   while (!execution.step(Number.MAX_SAFE_INTEGER)) continue
@@ -177,10 +176,11 @@ export function executeRange(store: Store, request: RangeRequest, revision: numb
 }
 
 /**
- * How many matching keys have to be looked at. An explicit order or a filter needs all of them,
- * but for ascending keys, which is the order of the walk. One more than the limit tells `more`.
+ * Returns how many matching keys to collect. Ascending key order is the order of the walk, and
+ * needs only limit + 1 keys; the extra one decides `more`. Any other explicit order needs them all.
  *
- * As in etcd, a target other than KEY without an order sorts only the first limit + 1 keys.
+ * As in etcd, a target other than KEY without an order or filter sorts only the first limit + 1
+ * keys.
  */
 function collectMax(request: RangeRequest): number {
   const naturalOrder =
@@ -212,7 +212,7 @@ function passesFilters(request: RangeRequest, version: KeyVersion): boolean {
   )
 }
 
-/** Sorts in place where the order of keys is not what was asked; equal ones stay in key order. */
+/** Sorts in place into the requested order. Ties stay in key order. */
 function sortVersions(
   request: RangeRequest,
   versions: KeyVersion[],
@@ -247,7 +247,7 @@ function sortByValue(versions: KeyVersion[], values: readonly Uint8Array[], sign
 
 const NO_VALUE = new Uint8Array(0)
 
-/** Inside a transaction etcd takes 0 alone for "now"; a negative revision counts as compacted. */
+/** Inside a transaction, etcd treats only 0 as "now"; a negative revision counts as compacted. */
 export function unreadableRevision(
   store: Store,
   revision: number,

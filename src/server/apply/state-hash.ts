@@ -1,18 +1,17 @@
 /**
- * The state hash: one number that stands for everything applied so far. Members that have applied
- * the same entries with the same effects have the same hash at the same index; one whose effects
- * were ever different has another hash from there on, for good.
+ * The state hash: one number that summarizes everything applied so far. Members that applied the
+ * same entries with the same effects have the same hash at the same index. Once a member's effects
+ * differ, its hash differs permanently.
  *
  *     hash(i) = crc32c(changes of entry i, then its index, term, operation, outcome, revision;
  *                      continued from hash(i - 1))
  *
- * Why for good: equal bytes take different checksums to different checksums, so nothing that is
- * applied later hides a difference.
+ * The difference is permanent because equal input maps different checksums to different checksums.
  *
- * It covers what applying does, not what the disk does to it later.
+ * The hash covers the effects of applying, not later damage on disk.
  *
- * Invariant: what goes into the hash is the same in every version that may run in one cluster.
- * A change of this format must take effect at one log index on all members.
+ * Invariant: the input is the same in all versions that may share a cluster. A change to this
+ * format must take effect at one log index on all members.
  */
 
 import { assert } from '../../base/assert.ts'
@@ -20,7 +19,7 @@ import { crc32c } from '../../base/crc32c.ts'
 import type { Change, Commit } from '../../mvcc/change.ts'
 import type { Entry } from '../../raft/types.ts'
 
-/** The state as it is when the entry at `index`, of term `term`, has been applied. */
+/** The hash after the entry with this index and term was applied. */
 export interface StatePoint {
   readonly index: number
   readonly term: number
@@ -30,7 +29,7 @@ export interface StatePoint {
 /** The point of a member that has applied nothing. */
 export const INITIAL_POINT: StatePoint = { index: 0, term: 0, hash: 0 }
 
-/** Points kept: most of a second's entries under full load, in 192 KiB. */
+/** Covers almost a second of entries under full load, in 192 KiB. */
 const POINTS_KEPT = 16_384
 
 const COMMIT = 1
@@ -39,7 +38,7 @@ const DELETE = 3
 const END = 4
 const END_WITH_DATA = 5
 
-/** The longest fixed part, two texts included. */
+/** Fits the longest fixed part, including two strings. */
 const SCRATCH_BYTES = 256
 const TEXT_MAX = 64
 
@@ -51,10 +50,10 @@ export class StateHash {
   #hash: number
   #index: number
   #oldestIndex: number
-  /** The entry being applied has changed keys. */
+  /** Whether the entry being applied has changed any keys. */
   #hasChanges: boolean
 
-  /** Goes on from `start`, as a checkpoint saved it. `pointsKept` is a power of two. */
+  /** Continues from `start`, as saved in a checkpoint. `pointsKept` must be a power of two. */
   constructor(start: StatePoint = INITIAL_POINT, pointsKept = POINTS_KEPT) {
     this.#hashes = new Uint32Array(pointsKept)
     this.#terms = new Float64Array(pointsKept)
@@ -67,17 +66,16 @@ export class StateHash {
     this.reset(start)
   }
 
-  /** The index of the last entry that ended. */
+  /** The index of the last entry hashed. */
   get index(): number {
     return this.#index
   }
 
-  /** After the last entry that ended: what a checkpoint saves. An unsigned 32-bit number. */
+  /** The hash after the last entry, as an unsigned 32-bit number. Checkpoints save this. */
   get value(): number {
     return this.#hashes[this.#slot(this.#index)] ?? 0
   }
 
-  /** The newest point. */
   get newest(): StatePoint {
     return this.#point(this.#index)
   }
@@ -87,14 +85,14 @@ export class StateHash {
     return index > this.#index || index < this.#oldestIndex ? undefined : this.#point(index)
   }
 
-  /** What the entry being applied wrote, transaction by transaction. */
+  /** Hashes one transaction of the entry being applied. */
   change({ revision, changes }: Commit): void {
     if (changes.length === 0) return
     this.beginCommit(revision, changes.length)
     this.addChanges(changes)
   }
 
-  /** As `change`, for a transaction whose changes come in pieces: by `addChanges`, so many in all. */
+  /** Like `change`, for a transaction whose `count` changes follow through `addChanges`. */
   beginCommit(revision: number, count: number): void {
     this.#hasChanges = true
     this.#addByte(COMMIT)
@@ -112,9 +110,9 @@ export class StateHash {
   }
 
   /**
-   * `entry` has been applied. `operation` is the request's name in the log ('' for a no-op),
-   * `outcome` is 'ok' or the tag of the error, `revision` the store's current one afterwards. An
-   * entry that changed no key counts with all its bytes.
+   * Finishes hashing an applied entry. `operation` is the request's name in the log ('' for a
+   * no-op), `outcome` is 'ok' or the error's tag, and `revision` is the store's revision
+   * afterwards. If the entry changed no key, its own bytes are hashed.
    */
   endEntry(entry: Entry, operation: string, outcome: string, revision: number): void {
     const { index, term, data } = entry
@@ -134,7 +132,7 @@ export class StateHash {
     this.#append(index, term)
   }
 
-  /** A state that came whole from another member takes the place of this one. */
+  /** Restarts from the hash of an installed snapshot. */
   reset(start: StatePoint): void {
     this.#used = 0
     this.#hash = start.hash
@@ -169,7 +167,7 @@ export class StateHash {
     this.#scratch[this.#used++] = byte
   }
 
-  /** Eight bytes. */
+  /** Adds eight bytes. */
   #addNumber(value: number): void {
     this.#addHalf(value >>> 0)
     this.#addHalf(Math.floor(value / 2 ** 32))
