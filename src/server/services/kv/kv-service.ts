@@ -61,15 +61,15 @@ import { returningRecords } from '../../../rpc/engine.ts'
 import { txnReturnsRecords, wantsPrevKv } from './record-writes.ts'
 import { read, type Rpc as RpcMethod, serverStream, type ServiceMethod, unary } from '../rpc.ts'
 
-/** Keys read between two turns of the event loop: 0.2 ms of work from memory, 0.7 from LevelDB. */
+/** Keys read per slice: 0.2 ms of work from memory, 0.7 ms from LevelDB. */
 const SLICE_KEYS = 200
 /**
- * A slice that has taken so long ends before. While large answers are read, V8 looks for garbage whenever
- * memory for a record is taken: 5 ms each time, for many records in a row.
+ * A slice ends early after this long. While a large response is read, each allocation for a record
+ * can trigger 5 ms of GC, for many records in a row.
  */
 const SLICE_MS = 1
 
-/** Told of each range that was read, and how long it has waited and worked. */
+/** Called for each completed range, with the time spent waiting and working. */
 export type OnRange = (
   request: RangeRequest,
   found: { readonly count: number },
@@ -80,54 +80,31 @@ export type OnRange = (
 export interface KvServiceOptions {
   readonly maxTxnOps: number
   readonly maxRequestBytes: number
-  /** Compares over so many keys and more are looked at before their transaction is proposed. */
+  /** Compares over at least this many keys are precomputed before the proposal. */
   readonly manyKeys: number
 }
 
+export interface KvParts {
+  readonly store: Store
+  readonly alarms: Alarms
+  readonly proposer: Proposer
+  readonly readIndex: ReadIndex
+  readonly compactor: Compactor
+  readonly spaceGuard: SpaceGuard
+  readonly headers: ResponseHeaders
+  readonly operations: OperationCounts
+  readonly reads: SlicedReads
+  readonly access: KeyAccess
+  readonly clock: Clock
+  readonly onRange: OnRange
+}
+
 export class KvService {
-  readonly #store: Store
-  readonly #alarms: Alarms
-  readonly #proposer: Proposer
-  readonly #readIndex: ReadIndex
-  readonly #compactor: Compactor
-  readonly #spaceGuard: SpaceGuard
-  readonly #headers: ResponseHeaders
-  readonly #operations: OperationCounts
-  readonly #reads: SlicedReads
-  readonly #access: KeyAccess
-  readonly #clock: Clock
-  readonly #onRange: OnRange
+  readonly #parts: KvParts
   readonly #options: KvServiceOptions
 
-  constructor(
-    parts: {
-      readonly store: Store
-      readonly alarms: Alarms
-      readonly proposer: Proposer
-      readonly readIndex: ReadIndex
-      readonly compactor: Compactor
-      readonly spaceGuard: SpaceGuard
-      readonly headers: ResponseHeaders
-      readonly operations: OperationCounts
-      readonly reads: SlicedReads
-      readonly access: KeyAccess
-      readonly clock: Clock
-      readonly onRange: OnRange
-    },
-    options: KvServiceOptions,
-  ) {
-    this.#store = parts.store
-    this.#alarms = parts.alarms
-    this.#proposer = parts.proposer
-    this.#readIndex = parts.readIndex
-    this.#compactor = parts.compactor
-    this.#spaceGuard = parts.spaceGuard
-    this.#headers = parts.headers
-    this.#operations = parts.operations
-    this.#reads = parts.reads
-    this.#access = parts.access
-    this.#clock = parts.clock
-    this.#onRange = parts.onRange
+  constructor(parts: KvParts, options: KvServiceOptions) {
+    this.#parts = parts
     this.#options = options
   }
 
@@ -158,13 +135,13 @@ export class KvService {
     return awaitable(this.rangeSoon(request, caller))
   }
 
-  /** Throws what it would fail with, where that is known at once. */
+  /** Like `range`, but avoids a promise where it can, and may throw synchronously. */
   rangeSoon(request: RangeRequest, caller: Caller): EncodableRange | Soon<EncodableRange> {
     const error = checkRangeRequest(request)
     if (error !== undefined) throw etcdError(error)
     if (request.serializable) return this.#readRange(request, caller, 0)
     const pending = new PendingRead((waitedMs) => this.#readRange(request, caller, waitedMs))
-    this.#readIndex.join(pending)
+    this.#parts.readIndex.join(pending)
     return pending
   }
 
@@ -173,21 +150,22 @@ export class KvService {
     caller: Caller,
     waitedMs: number,
   ): EncodableRange | Promise<EncodableRange> {
-    if (!this.#reads.isOpen) {
-      return this.#reads.admission().then(() => this.#readRange(request, caller, waitedMs))
+    const { reads, access, clock, store, headers, operations, onRange } = this.#parts
+    if (!reads.isOpen) {
+      return reads.admission().then(() => this.#readRange(request, caller, waitedMs))
     }
     this.#checkNotCorrupt()
-    this.#access.check({ case: 'range', value: request }, caller)
-    const startMs = this.#clock.nowMs()
-    const checked = this.#store.checkRevision(request.revision)
+    access.check({ case: 'range', value: request }, caller)
+    const startMs = clock.nowMs()
+    const checked = store.checkRevision(request.revision)
     if (!checked.ok) throw etcdError(checked.error)
-    const header = this.#headers.at(this.#store.currentRevision)
-    this.#operations.range++
-    const execution = new RangeExecution(this.#store, request, checked.revision)
-    // A range that ends within one slice, as most do, needs neither a pin nor another turn.
+    const header = headers.at(store.currentRevision)
+    operations.range++
+    const execution = new RangeExecution(store, request, checked.revision)
+    // Most ranges finish within one slice, and need neither a pin nor another turn.
     if (execution.step(SLICE_KEYS)) {
       const result = execution.result()
-      this.#onRange(request, result, waitedMs, this.#clock.nowMs() - startMs)
+      onRange(request, result, waitedMs, clock.nowMs() - startMs)
       return { header, ...result }
     }
     return this.#holding(checked.revision, caller, async (giveWay) => {
@@ -198,30 +176,31 @@ export class KvService {
       } while (!execution.step(SLICE_KEYS, this.#newSlice()))
       const result = execution.result()
       const response = encoder.finish(result)
-      this.#onRange(request, result, waitedMs, this.#clock.nowMs() - startMs)
+      onRange(request, result, waitedMs, clock.nowMs() - startMs)
       return response
     })
   }
 
-  /** Never rejects: how the stream ends tells the outcome. */
+  /** Never rejects: errors end the stream instead. */
   async rangeStream(
     request: RangeRequest,
     stream: ResponseStream<RangeStreamResponseInput>,
     call: ClientCall,
   ): Promise<void> {
+    const { access, store, headers, reads } = this.#parts
     try {
       const error = checkRangeRequest(request) ?? checkStreamable(request)
       if (error !== undefined) throw etcdError(error)
       await this.#awaitReadable(request.serializable)
-      this.#access.check({ case: 'range', value: request }, call)
-      const checked = this.#store.checkRevision(request.revision)
+      access.check({ case: 'range', value: request }, call)
+      const checked = store.checkRevision(request.revision)
       if (!checked.ok) throw etcdError(checked.error)
-      const header = this.#headers.at(this.#store.currentRevision)
+      const header = headers.at(store.currentRevision)
       const maxBytes = this.#options.maxRequestBytes
       const target = { header, maxBytes, stream, context: call }
       this.#checkAdmitted()
-      await this.#reads.run(call, (giveWay, stepOut) =>
-        streamRange(this.#store, request, checked.revision, target, giveWay, stepOut),
+      await reads.run(call, (giveWay, stepOut) =>
+        streamRange(store, request, checked.revision, target, giveWay, stepOut),
       )
     } catch (error) {
       if (!(error instanceof StatusError)) throw error
@@ -230,9 +209,10 @@ export class KvService {
   }
 
   put(request: PutRequest, caller: Caller): Soon<PutResponseInput> {
+    const { spaceGuard } = this.#parts
     const error = checkPutRequest(request)
     if (error !== undefined) throw etcdError(error)
-    if (!this.#spaceGuard.hasRoom(request)) return this.#spaceGuard.refuse()
+    if (!spaceGuard.hasRoom(request)) return spaceGuard.refuse()
     return this.#propose<PutResponseInput>({ case: 'put', value: request }, caller)
   }
 
@@ -246,8 +226,8 @@ export class KvService {
     const error = checkTxnRequest(request, this.#options.maxTxnOps)
     if (error !== undefined) throw etcdError(error)
     if (isReadOnly(request)) return this.#readTxn(request, caller)
-    if (!this.#spaceGuard.hasRoom(request)) return this.#spaceGuard.refuse()
-    if (hasLargeCompare(this.#store, request, this.#options.manyKeys)) {
+    if (!this.#parts.spaceGuard.hasRoom(request)) return this.#parts.spaceGuard.refuse()
+    if (hasLargeCompare(this.#parts.store, request, this.#options.manyKeys)) {
       return this.#compareFirst(request, caller)
     }
     return this.#propose<TxnResponseInput>({ case: 'txn', value: request }, caller)
@@ -256,19 +236,20 @@ export class KvService {
   async compact(request: CompactionRequest, caller: Caller): Promise<CompactionResponseInput> {
     const proposed = { case: 'compaction', value: request } as const
     const response = await this.#propose<CompactionResponseInput>(proposed, caller).promise()
-    if (request.physical) await this.#compactor.finished()
+    if (request.physical) await this.#parts.compactor.finished()
     return response
   }
 
-  /** Who may not read the keys is refused where the entry is applied. */
+  /** Skips precomputing for callers without permission; the applier rejects them. */
   async #compareFirst(request: TxnRequest, caller: Caller): Promise<TxnResponseInput> {
+    const { reads, access, store } = this.#parts
     const proposed = { case: 'txn', value: request } as const
-    if (!this.#reads.isOpen) await this.#reads.admission()
-    const isRefused = this.#access.problemWith(proposed, caller.identity) !== undefined
+    if (!reads.isOpen) await reads.admission()
+    const isRefused = access.problemWith(proposed, caller.identity) !== undefined
     const known = isRefused
       ? []
-      : await this.#holding(this.#store.currentRevision, caller, (giveWay) =>
-          knowCompares(this.#store, request, this.#options.manyKeys, (execution) =>
+      : await this.#holding(store.currentRevision, caller, (giveWay) =>
+          knowCompares(store, request, this.#options.manyKeys, (execution) =>
             runToEnd(execution, giveWay),
           ),
         )
@@ -276,66 +257,70 @@ export class KvService {
   }
 
   async #readTxn(request: TxnRequest, caller: Caller): Promise<TxnResponseInput> {
+    const { access, headers, store } = this.#parts
     await this.#awaitReadable(isSerializable(request))
-    this.#access.check({ case: 'txn', value: request }, caller)
-    const header = this.#headers.at(this.#store.currentRevision)
-    return this.#holding(this.#store.compactedRevision, caller, async (giveWay) => {
+    access.check({ case: 'txn', value: request }, caller)
+    const header = headers.at(store.currentRevision)
+    return this.#holding(store.compactedRevision, caller, async (giveWay) => {
       const run = (execution: Steppable): Promise<void> => runToEnd(execution, giveWay)
-      const prepared = await prepareReadTxn(this.#store, request, run)
+      const prepared = await prepareReadTxn(store, request, run)
       if (!prepared.ok) throw etcdError(prepared.error)
       for (const execution of prepared.txn.executions) await run(execution)
       return { header, ...readTxnResponse(prepared.txn) }
     })
   }
 
-  /** Runs a read that may take many turns, and keeps history from `revision` on meanwhile. */
+  /** Runs a read that may take many turns, with history pinned at `revision`. */
   async #holding<Result>(
     revision: number,
     caller: Caller,
     read: (giveWay: GiveWay) => Promise<Result>,
   ): Promise<Result> {
+    const { store, reads } = this.#parts
     this.#checkAdmitted()
-    const pin = this.#store.pin(revision)
+    const pin = store.pin(revision)
     try {
-      return await this.#reads.run(caller, read)
+      return await reads.run(caller, read)
     } finally {
       pin.release()
     }
   }
 
-  /** What was found in the turn in which the state is about to be replaced is of no use later. */
+  /** Fails if the state is about to be replaced, which would invalidate anything read so far. */
   #checkAdmitted(): void {
-    if (!this.#reads.isOpen) throw etcdError('leader-changed')
+    if (!this.#parts.reads.isOpen) throw etcdError('leader-changed')
   }
 
   async #awaitReadable(serializable: boolean): Promise<void> {
     if (!serializable) {
-      const outcome = await this.#readIndex.wait()
+      const outcome = await this.#parts.readIndex.wait()
       if (outcome !== 'ready') throw etcdError(outcome)
     }
-    if (!this.#reads.isOpen) await this.#reads.admission()
+    if (!this.#parts.reads.isOpen) await this.#parts.reads.admission()
     this.#checkNotCorrupt()
   }
 
   #checkNotCorrupt(): void {
-    if (this.#alarms.isActive(AlarmType.CORRUPT)) throw etcdError('corrupt')
+    if (this.#parts.alarms.isActive(AlarmType.CORRUPT)) throw etcdError('corrupt')
   }
 
-  /** Tells when the slice that begins has taken its time. */
+  /** Starts a slice, and returns a function that reports when its time is up. */
   #newSlice(): IsOver {
-    const endMs = this.#clock.nowMs() + SLICE_MS
-    return () => this.#clock.nowMs() >= endMs
+    const { clock } = this.#parts
+    const endMs = clock.nowMs() + SLICE_MS
+    return () => clock.nowMs() >= endMs
   }
 
-  /** Reads what a transaction or a deletion, which was made, has left to read. */
+  /** Reads the deferred parts of the response to an applied transaction or deletion. */
   async #complete<Response extends Headed>(
     response: Response,
     late: readonly LateValues[],
     caller: Caller,
   ): Promise<Response> {
-    // They are gone once the state is replaced; that the keys are deleted must not be denied.
-    if (!this.#reads.isOpen) throw etcdError('timeout')
-    const { parts } = await this.#holding(this.#store.compactedRevision, caller, (giveWay) =>
+    const { reads, store } = this.#parts
+    // Replacing the state loses these values. The write did happen, so report an unknown outcome.
+    if (!reads.isOpen) throw etcdError('timeout')
+    const { parts } = await this.#holding(store.compactedRevision, caller, (giveWay) =>
       encodeLate(response, late, giveWay, () => this.#newSlice()),
     )
     return { ...response, parts }
@@ -346,17 +331,18 @@ export class KvService {
     caller: Caller,
     known?: readonly KnownCompare[],
   ): Pending<Response> {
+    const { headers, proposer } = this.#parts
     const complete: Completion<Response> | undefined =
       request.case === 'put'
         ? undefined
         : (response, late) => this.#complete(response, late, caller)
-    const response = new ProposedResponse<Response>(this.#headers, complete)
-    this.#proposer.submit(request, caller, 'client', response, known)
+    const response = new ProposedResponse<Response>(headers, complete)
+    proposer.submit(request, caller, 'client', response, known)
     return response
   }
 }
 
-/** The method, for responses that may be there as bytes already. */
+/** Adapts a method's codec to responses that may already be encoded. */
 function inParts<Request, Response extends object>({
   path,
   codec,
@@ -367,7 +353,7 @@ function inParts<Request, Response extends object>({
   return { path, codec: { ...codec, encode, encodeInParts } }
 }
 
-/** Steps to the end, giving way after each slice. The caller keeps the history it needs. */
+/** Steps to the end, yielding after each slice. The caller pins the history that it needs. */
 async function runToEnd(execution: Steppable, giveWay: GiveWay): Promise<void> {
   while (!execution.step(SLICE_KEYS)) await giveWay()
 }
