@@ -1,11 +1,11 @@
-/** Users, roles and permissions as plain data: what a checkpoint holds of them. */
+/** Users, roles and permissions as plain data, the form that a checkpoint stores. */
 
 import { isCount, isFlag, isText } from '../base/field.ts'
 import type { Key } from '../base/key.ts'
 
 export type PermissionType = 'read' | 'write' | 'read-write'
 
-/** A right on an interval, in etcd's form: to revoke it, both ends have to be named as they were. */
+/** A permission on a key range, in etcd's form. Revoking it requires exactly the same range. */
 export interface Permission {
   readonly type: PermissionType
   readonly key: Key
@@ -14,19 +14,19 @@ export interface Permission {
 
 export interface UserState {
   readonly name: string
-  /** bcrypt's text; empty when no password opens this user. */
+  /** A bcrypt hash; empty if the user cannot log in with a password. */
   readonly passwordHash: string
-  /** It was made to have no password, and gets none. */
+  /** The user was created without a password and cannot be given one. */
   readonly noPassword: boolean
   /** In byte order. */
   readonly roles: readonly string[]
-  /** The auth revision that the user was made at, or the password changed last. */
+  /** The auth revision at which the user was created or the password last changed. */
   readonly credentialRevision: number
 }
 
 export interface RoleState {
   readonly name: string
-  /** By key. */
+  /** Sorted by key. */
   readonly permissions: readonly Permission[]
 }
 
@@ -37,12 +37,11 @@ export interface AuthState {
   readonly roles: readonly RoleState[]
 }
 
-/** Before anybody has touched it. */
 export const INITIAL_AUTH_STATE: AuthState = { enabled: false, revision: 1, users: [], roles: [] }
 
 type Fields<Type> = { readonly [Name in keyof Type]: unknown }
 
-/** Whether a value that came from a disk or another member has the form of a state. */
+/** Validates a state that was read from disk or received from another member. */
 export function isAuthState(value: unknown): value is AuthState {
   return isObject<AuthState>(value, ({ enabled, revision, users, roles }) => {
     return (

@@ -1,12 +1,13 @@
 /**
- * Who may do what: users, roles and their permissions, as replicated state. Every member has the
- * same after the same entries, and answers a question about an entry the same way.
+ * Users, roles and permissions, as replicated state. After the same entries, every member has the
+ * same state and makes the same decisions.
  *
- * The auth revision grows with every change of users, roles and rights, and when authentication is
- * switched off. A request carries the one that its user was known at: it is refused when the user's
- * password has changed since, or is another user of the same name. Rights are always those of now.
+ * The auth revision increases with every change to users, roles or permissions, and when
+ * authentication is disabled. A request carries the revision at which its user was authenticated.
+ * It is rejected if the password has changed since, or the user was deleted and created again.
+ * Permissions are always checked against the current state.
  *
- * Passwords are hashed outside, before an entry is proposed: no member's log has one in it.
+ * Passwords are hashed before an entry is proposed, so no log ever contains one.
  */
 
 import { keyFromText, ZERO_KEY, type Key } from '../base/key.ts'
@@ -20,9 +21,9 @@ import {
 import type { Asker } from './identity.ts'
 import { ALL_RIGHTS, rightsBy, type KeyRights } from './key-rights.ts'
 
-/** The user that has to exist before authentication is switched on. */
+/** This user must exist before authentication can be enabled. */
 const ROOT_USER = 'root'
-/** A user with this role may do everything; it needs no role of that name to exist. */
+/** A user with this role may do everything, even if no such role has been created. */
 export const ROOT_ROLE = 'root'
 
 export type AuthError =
@@ -44,9 +45,9 @@ export type AuthError =
 
 export interface Login {
   readonly user: string
-  /** The hash of what proves it again without another look at the password. Not to be kept: a view. */
+  /** The hash of the login's token. This is a view into the entry, so copy it to keep it. */
   readonly tokenHash: Uint8Array
-  /** The index of the entry. */
+  /** The index of the login's entry. */
   readonly index: number
 }
 
@@ -54,13 +55,13 @@ export type Rights =
   | { readonly ok: true; readonly rights: KeyRights }
   | { readonly ok: false; readonly error: AuthError }
 
-/** Told of every change right after it was made. */
+/** Notified right after every change. */
 export interface AuthObserver {
-  /** A user has proved who they are, by whatever member. */
+  /** A user logged in, on any member. */
   onLogin(login: Login): void
-  /** Users, roles or rights have changed, or authentication was switched on or off. */
+  /** Users, roles or permissions changed, or authentication was enabled or disabled. */
   onChanged(): void
-  /** What proves who somebody is does so no more: of one user, or of all. */
+  /** The tokens of this user, or of all users, are no longer valid. */
   onCredentialsEnded(user: string | undefined): void
 }
 
@@ -70,7 +71,7 @@ const EVERYTHING: Rights = { ok: true, rights: ALL_RIGHTS }
 export class AuthStore {
   readonly #users = new Map<string, UserState>()
   readonly #roles = new Map<string, RoleState>()
-  /** By user; made when they are asked for. */
+  /** A cache by user name, filled on demand. */
   readonly #rights = new Map<string, Rights>()
   #observer: AuthObserver | undefined
   #enabled = false
@@ -80,7 +81,7 @@ export class AuthStore {
     this.#fill(state)
   }
 
-  /** One observer, set once. */
+  /** Sets the only observer. */
   observe(observer: AuthObserver): void {
     this.#observer = observer
   }
@@ -93,7 +94,7 @@ export class AuthStore {
     return this.#revision
   }
 
-  /** Nobody has ever changed anything: a member that knows no authentication has the same state. */
+  /** True if nothing was ever changed, so a version without authentication has the same state. */
   get isUntouched(): boolean {
     return !this.#enabled && this.#revision === INITIAL_AUTH_STATE.revision
   }
@@ -106,7 +107,7 @@ export class AuthStore {
     return this.#roles.get(name)
   }
 
-  /** In byte order, as the roles' names are. */
+  /** In byte order, like `roleNames`. */
   get userNames(): string[] {
     return [...this.#users.keys()].toSorted(byBytes)
   }
@@ -119,7 +120,7 @@ export class AuthStore {
     return this.#users.get(user)?.roles.includes(ROOT_ROLE) === true
   }
 
-  /** What whoever asks may read and write. Everything, while authentication is off. */
+  /** Returns the caller's key permissions. Everything is allowed while authentication is off. */
   rightsOf(asker: Asker): Rights {
     if (!this.#enabled) return EVERYTHING
     const error = this.problemWithIdentity(asker)
@@ -133,7 +134,7 @@ export class AuthStore {
     return rights
   }
 
-  /** Why whoever asks is nobody here, if so. */
+  /** Returns an error unless the caller is a known user with current credentials. */
   problemWithIdentity({ user, authRevision }: Asker): AuthError | undefined {
     if (!this.#enabled) return undefined
     if (user === '') return 'user-empty'
@@ -142,7 +143,7 @@ export class AuthStore {
     return authRevision < known.credentialRevision ? 'auth-old-revision' : undefined
   }
 
-  /** Why whoever asks may not administer, if so. */
+  /** Returns an error unless the caller is an administrator. */
   problemWithAdministrator(asker: Asker): AuthError | undefined {
     const problem = this.problemWithIdentity(asker)
     if (problem !== undefined || !this.#enabled) return problem
@@ -166,7 +167,7 @@ export class AuthStore {
     return undefined
   }
 
-  /** `credentialRevision` is that of the password which was looked at before the entry was proposed. */
+  /** `credentialRevision` identifies the password that was verified before the proposal. */
   login(login: Login, credentialRevision: number): AuthError | undefined {
     if (!this.#enabled) return 'auth-not-enabled'
     const user = this.#users.get(login.user)
@@ -231,7 +232,7 @@ export class AuthStore {
     return this.#changed()
   }
 
-  /** Users that had the role have it no more. */
+  /** Also removes the role from every user who has it. */
   deleteRole(name: string): AuthError | undefined {
     if (this.#enabled && name === ROOT_ROLE) return 'invalid-auth-management'
     if (!this.#roles.delete(name)) return 'role-not-found'
@@ -242,8 +243,8 @@ export class AuthStore {
   }
 
   /**
-   * A permission on the same interval is replaced. etcd misses it where the role has another one
-   * that begins at the same key: there a right that is cut down lives on.
+   * Replaces an existing permission on the same range. etcd misses that permission if the role has
+   * another with the same start key, so there the old, wider access can survive.
    */
   grantPermission(roleName: string, permission: Permission): AuthError | undefined {
     if (!isValidInterval(permission)) return 'invalid-auth-management'
@@ -269,7 +270,7 @@ export class AuthStore {
     return this.#changed()
   }
 
-  /** Plain data for a checkpoint: later changes do not reach it. */
+  /** Returns plain data for a checkpoint. Later changes do not affect it. */
   state(): AuthState {
     return {
       enabled: this.#enabled,
@@ -279,7 +280,7 @@ export class AuthStore {
     }
   }
 
-  /** Takes another member's state in place of this one. Who was known by a proof may be so no more. */
+  /** Replaces the state with another member's, and reports credentials that became invalid. */
   adopt(state: AuthState): void {
     const before = new Map(this.#users)
     const wasEnabled = this.#enabled
@@ -323,7 +324,7 @@ function withoutRole(user: UserState, role: string): UserState {
 
 type Interval = Pick<Permission, 'key' | 'rangeEnd'>
 
-/** A single key, an interval that is not empty, or everything from a key on. */
+/** Accepts a single key, a non-empty range, or an open-ended range. */
 function isValidInterval({ key, rangeEnd }: Interval): boolean {
   if (key.length === 0) return false
   return rangeEnd.length === 0 || rangeEnd === ZERO_KEY || key < rangeEnd

@@ -1,16 +1,16 @@
-/** Who asks for something, as far as it is known. */
+/** The identity of a caller. */
 
-/** A user that somebody has proved to be, and the auth revision at which that was found out. */
+/** An authenticated user, and the auth revision at the time of authentication. */
 export interface Asker {
-  /** Empty when nobody has said who asks. */
+  /** Empty if the caller sent no credentials. */
   readonly user: string
   readonly authRevision: number
 }
 
 export type Identity =
-  /** The server itself, for its own upkeep: it may do everything. */
+  /** The server itself, for background jobs. It may do everything. */
   | { readonly type: 'server' }
-  /** A client; one that has not said who it is has no user, and the auth revision 0. */
+  /** A client. An anonymous one has an empty user name and auth revision 0. */
   | ({ readonly type: 'client' } & Asker)
-  /** A client whose token is nobody's, or not any more. */
+  /** A client whose token is invalid or has expired. */
   | { readonly type: 'impostor' }

@@ -1,4 +1,4 @@
-/** What one user may read and write: the union of what all roles of the user allow. */
+/** The keys that one user may read and write: the union of the permissions of the user's roles. */
 
 import { keyRange, type KeyRange } from '../base/key-range.ts'
 import type { Permission, PermissionType } from './auth-state.ts'
@@ -7,11 +7,11 @@ import { KeySet } from '../base/key-set.ts'
 export type Right = 'read' | 'write'
 
 export interface KeyRights {
-  /** Whether all of the range may be read, or written. */
+  /** Whether the whole range may be read or written. */
   allow(right: Right, range: KeyRange): boolean
 }
 
-/** An administrator's, and everybody's while authentication is off. */
+/** For administrators, and for everyone while authentication is off. */
 export const ALL_RIGHTS: KeyRights = { allow: () => true }
 
 export function rightsBy(permissions: readonly Permission[]): KeyRights {

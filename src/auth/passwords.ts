@@ -1,10 +1,10 @@
 /**
- * The port that hashes passwords. Production hands them to threads; the simulator and tests have no
- * time for that.
+ * The port that hashes passwords. Production uses bcrypt in worker threads, which is too slow for
+ * the simulator and tests.
  */
 export interface Passwords {
   hash(password: string): Promise<string>
-  /** Whether the hash is the password's. It takes as long where there is no hash. */
+  /** Checks a password against a hash. Takes just as long if there is no hash. */
   matches(password: string, hash: string | undefined): Promise<boolean>
   stop(): void
 }

@@ -1,11 +1,11 @@
 /**
- * Ids for leases that the client leaves to the server, laid out as etcd lays them out:
+ * Generates lease ids for clients that do not choose one. The layout is etcd's:
  *
  *     | 15 bits of the member id | 40 bits of wall milliseconds at start | 8 bits |
  *
- * counted up from there, so that an overflow of the low bits runs on into the time. Always
- * positive. Two members, or two runs of one, meet only by accident; the caller asks first whether
- * an id is taken.
+ * Ids count up from there, so the low bits overflow into the time. They are always positive. A
+ * collision between members or runs is unlikely but possible, so the caller checks that an id is
+ * free.
  */
 
 const TIME_MASK = (1n << 40n) - 1n
@@ -15,7 +15,7 @@ export class LeaseIds {
   readonly #prefix: bigint
   #counter: bigint
 
-  /** `memberId` as 16 hex digits. */
+  /** `memberId` is 16 hex digits. */
   constructor(memberId: string, wallMs: number) {
     this.#prefix = (BigInt(`0x${memberId}`) & 0x7fffn) << 48n
     this.#counter = (BigInt(Math.trunc(wallMs)) & TIME_MASK) << 8n

@@ -1,6 +1,6 @@
 /**
- * The keys of one lease. Many are kept in order, so that the end of the lease, which deletes them in
- * that order, need not sort them then.
+ * The keys of one lease. A large set is kept sorted, so that revoking the lease, which deletes the
+ * keys in order, does not have to sort them.
  */
 
 import { rangeContains, rangeEnd, rangeStart, type KeyRange } from '../base/key-range.ts'
@@ -8,11 +8,11 @@ import type { Key } from '../base/key.ts'
 import { OrderedMap } from '../base/ordered-map.ts'
 
 const MANY = 1000
-/** Of keys that a range took away some stay in the map, as false, until `purge`. */
+/** Some keys of a deleted range stay in the map with the value false, until `purge`. */
 const MEASURE = { live: (isThere: boolean) => isThere, stamp: () => 0, swept: () => false }
 
 export class LeaseKeys {
-  /** Empty once there are many. */
+  /** Empty once the keys have moved to `#many`. */
   readonly #few: Set<Key>
   #many: OrderedMap<boolean> | undefined
 
@@ -47,14 +47,14 @@ export class LeaseKeys {
     else this.#many.delete(key)
   }
 
-  /** Takes no time by the keys that go, if there are many. `purge` is to be called for each. */
+  /** In a large set, this does not visit each key. Call `purge` for each one later. */
   deleteRange(range: KeyRange): void {
     if (range.type === 'half-open' && range.end <= range.start) return
     if (this.#many !== undefined) this.#many.sweep(rangeStart(range), rangeEnd(range), 0)
     else for (const key of this.#few) if (rangeContains(range, key)) this.#few.delete(key)
   }
 
-  /** Forgets a key that is not one of them any more. */
+  /** Frees the entry of a key that `deleteRange` removed. */
   purge(key: Key): void {
     if (this.#many?.get(key) === false) this.#many.delete(key)
   }

@@ -1,10 +1,10 @@
 /**
- * The leases as replicated state: which exist, what was granted, and which keys hang on which.
- * Every member has the same table after the same entries; no clock comes near it. When a lease
- * ends is the leader's business (`lessor.ts`); here it ends when an entry says so.
+ * The leases as replicated state: their TTLs and their attached keys. After the same entries, every
+ * member has the same table; it never reads a clock. The leader decides when a lease expires
+ * (`lessor.ts`), and the table removes it only when an entry says so.
  *
- * Invariant: every key in a lease's set has that lease, and no other. Keys that were taken away in a
- * sweep are forgotten bit by bit: until then they point to a lease that does not have them any more.
+ * Invariant: every key in a lease's set maps to that lease. Keys deleted by a sweep are forgotten
+ * gradually; until then they map to a lease whose set no longer contains them.
  */
 
 import { assert } from '../base/assert.ts'
@@ -18,19 +18,16 @@ export const LEASE_TTL_MAX = 9_000_000_000
 
 export interface Lease {
   readonly id: bigint
-  /** Seconds granted. */
+  /** The granted TTL, in seconds. */
   readonly ttl: number
-  /**
-   * The index of the entry that granted it: tells this lease from an earlier or later one with
-   * the same id.
-   */
+  /** The index of the granting entry. It distinguishes leases that reuse an id. */
   readonly grantIndex: number
-  /** Seconds that were left at the last checkpoint; 0 when none was taken since the last renewal. */
+  /** Seconds left at the last lease checkpoint; 0 if there was none since the last renewal. */
   readonly remainingTtl: number
   readonly keys: Pick<LeaseKeys, 'size' | 'inOrder'>
 }
 
-/** A lease in a state checkpoint. Its keys are not in it: the store knows them. */
+/** A lease as a state checkpoint stores it. Its keys are recovered from the store. */
 export interface LeaseState {
   readonly id: bigint
   readonly ttl: number
@@ -38,10 +35,10 @@ export interface LeaseState {
   readonly remainingTtl: number
 }
 
-/** Told of every change right after it was made. */
+/** Notified right after every change. */
 export interface LeaseObserver {
   onGranted(lease: Lease): void
-  /** The lease is not in the table any more. */
+  /** The lease has already been removed from the table. */
   onRevoked(lease: Lease): void
   onCheckpointed(lease: Lease): void
 }
@@ -67,12 +64,12 @@ class Entry implements Lease {
 }
 
 export class LeaseTable {
-  /** In the order of granting. */
+  /** In grant order. */
   readonly #leases: Map<bigint, Entry>
   readonly #leaseOfKey: SpreadMap<Entry>
   #observer: LeaseObserver | undefined
 
-  /** From a checkpoint's leases, and the live keys that have one according to the store. */
+  /** Takes a checkpoint's leases, and each live key's lease as recorded in the store. */
   constructor(
     leases: readonly LeaseState[] = [],
     attachments: Iterable<readonly [Key, bigint]> = [],
@@ -85,10 +82,10 @@ export class LeaseTable {
   }
 
   /**
-   * Goes on with the leases of another state, given as to the constructor. A lease that is in both,
-   * by id and grant, stays the same object, so that calls that wait for it go on waiting. The
-   * observer is told of what has gone, then of what is new, then of remaining TTLs that differ;
-   * all of it when the table is as it will be.
+   * Replaces the leases; the arguments are as for the constructor. A lease with the same id and
+   * grant index keeps its object, so calls that wait for it keep waiting. Once the table is
+   * complete, the observer is notified of removed leases, then new ones, then changed remaining
+   * TTLs.
    */
   adopt(leases: readonly LeaseState[], attachments: Iterable<readonly [Key, bigint]>): void {
     const before = new Map(this.#leases)
@@ -114,7 +111,7 @@ export class LeaseTable {
     for (const lease of checkpointed) this.#observer?.onCheckpointed(lease)
   }
 
-  /** One observer, set once. */
+  /** Sets the only observer. */
   observe(observer: LeaseObserver): void {
     assert(this.#observer === undefined, 'the leases have one observer')
     this.#observer = observer
@@ -132,12 +129,12 @@ export class LeaseTable {
     return this.#leases.has(id)
   }
 
-  /** In the order they were granted. */
+  /** In grant order. */
   all(): IterableIterator<Lease> {
     return this.#leases.values()
   }
 
-  /** `ttl` is the one to keep: the minimum was applied before the proposal. */
+  /** Stores `ttl` as given, because the minimum was applied before the proposal. */
   grant(id: bigint, ttl: number, grantIndex: number): GrantResult {
     assert(id !== 0n, 'a lease has an id')
     if (ttl > LEASE_TTL_MAX) return { ok: false, error: 'lease-ttl-too-large' }
@@ -148,7 +145,7 @@ export class LeaseTable {
     return { ok: true, lease }
   }
 
-  /** Takes the lease out. Its keys must have been deleted by then: see `keysOf`. */
+  /** Removes the lease. Its keys must already be deleted: see `keysOf`. */
   revoke(id: bigint): void {
     const lease = this.#leases.get(id)
     assert(lease !== undefined, 'only a lease that exists is revoked')
@@ -157,7 +154,7 @@ export class LeaseTable {
     this.#observer?.onRevoked(lease)
   }
 
-  /** The same with all its keys, which are deleted in a sweep. `forget` has to be told of each. */
+  /** Like `revoke`, for a lease whose keys a sweep deletes. Call `forget` for each key later. */
   revokeSwept(id: bigint): void {
     const lease = this.#leases.get(id)
     assert(lease !== undefined, 'only a lease that exists is revoked')
@@ -165,12 +162,12 @@ export class LeaseTable {
     this.revoke(id)
   }
 
-  /** The key was deleted in a sweep, and may have got another lease since. */
+  /** Cleans up after a key that a sweep deleted. A lease attached since then is kept. */
   forget(key: Key): void {
     this.#find(key)
   }
 
-  /** Saves what is left of a lease; 0 for all of its TTL. */
+  /** Records the remaining TTL; 0 means the full TTL. */
   checkpoint(id: bigint, remainingTtl: number): void {
     const lease = this.#leases.get(id)
     assert(lease !== undefined, 'only a lease that exists has a checkpoint')
@@ -179,8 +176,8 @@ export class LeaseTable {
   }
 
   /**
-   * The lease of a key from now on; 0n for none, as after a put without one and after a delete.
-   * A key has one lease at most: the one it had before loses it.
+   * Attaches the key to a lease, and detaches it from its previous one. Pass 0n after a delete or a
+   * put without a lease.
    */
   setLease(key: Key, id: bigint): void {
     if (id === 0n && this.#leaseOfKey.size === 0) return
@@ -199,7 +196,7 @@ export class LeaseTable {
     this.#leaseOfKey.set(key, lease)
   }
 
-  /** The keys of the range are deleted in a sweep. `forget` has to be told of each. */
+  /** Detaches the keys of a range that a sweep deletes. Call `forget` for each key later. */
   detachRange(range: KeyRange): void {
     if (this.#leaseOfKey.size === 0) return
     for (const lease of this.#leases.values()) lease.keys.deleteRange(range)
@@ -210,17 +207,17 @@ export class LeaseTable {
     return this.#find(key)?.id ?? 0n
   }
 
-  /** Every key that has a lease, with it. The table may change meanwhile. */
+  /** Yields every attached key with its lease id. The table may change during iteration. */
   *attachments(): Generator<readonly [Key, bigint]> {
     for (const [key, { id, keys }] of this.#leaseOfKey) if (keys.has(key)) yield [key, id]
   }
 
-  /** The keys of a lease in byte order, which is the order they are deleted in. */
+  /** Returns the lease's keys in byte order, the order in which they are deleted. */
   keysOf(lease: Lease): Key[] {
     return lease.keys.inOrder()
   }
 
-  /** Plain data for a checkpoint: later changes do not reach it. */
+  /** Returns plain data for a checkpoint. Later changes do not affect it. */
   state(): LeaseState[] {
     return Array.from(this.#leases.values(), ({ id, ttl, grantIndex, remainingTtl }) => ({
       id,
@@ -238,7 +235,7 @@ export class LeaseTable {
     return undefined
   }
 
-  /** Walks both directions of the key relation and asserts that they agree. For tests and checks. */
+  /** Asserts that the key-to-lease map and the leases' key sets agree. For tests and checks. */
   checkConsistency(): void {
     let count = 0
     for (const lease of this.#leases.values()) {

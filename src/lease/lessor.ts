@@ -1,16 +1,16 @@
 /**
- * The lessor: when leases end. Deadlines are the leader's alone and die with its leadership; the
- * table that they hang on is replicated. A lease whose deadline has passed is handed out to be
- * revoked by a proposal, and exists until that is applied.
+ * The lessor decides when leases expire. The lease table is replicated, but only the leader has
+ * deadlines, and it drops them when it steps down. An expired lease is returned to the caller,
+ * which proposes its revocation; the lease exists until that is applied.
  *
  *                       promote(epoch)
- *          demoted ───────────────────────► primary      deadlines of all leases start anew
+ *          demoted ───────────────────────► primary      all deadlines restart
  *                  ◄───────────────────────
  *                           demote
  *
- * Invariants: a demoted lessor has no deadline and expires nothing; a deadline never moves towards
- * the past; a lease past its deadline is not renewed. Queues hold a time at or before the real one
- * and are put right when it comes, so that a renewal touches no queue.
+ * Invariants: a demoted lessor has no deadlines and expires nothing; a deadline never moves
+ * earlier; a lease past its deadline is not renewed. A queue entry may be earlier than the real
+ * time and is corrected when it comes due, so a renewal does not have to reorder a queue.
  */
 
 import { assert } from '../base/assert.ts'
@@ -20,9 +20,9 @@ import type { Lease, LeaseObserver, LeaseTable } from './lease-table.ts'
 
 export interface LessorOptions {
   readonly clock: Clock
-  /** A new leader adds this to what every lease has left, in milliseconds. */
+  /** A new leader extends every lease by this much. */
   readonly electionTimeoutMs: number
-  /** A lease with more than this left has its remaining TTL saved this often. */
+  /** How often the remaining TTL is saved, for leases with more than this left. */
   readonly checkpointIntervalMs: number
 }
 
@@ -31,18 +31,18 @@ export type Renewal =
       readonly ok: true
       readonly lease: Lease
       /**
-       * A checkpoint of what was left before is in the log, or on its way there: it has to be
-       * cleared by a proposal before the renewal may be told to anyone, or the next leader would
-       * end the lease too early.
+       * A checkpoint of the old remaining TTL is in the log or has been proposed. The caller must
+       * clear it with a proposal before it responds, or the next leader would expire the lease too
+       * early.
        */
       readonly mustClearCheckpoint: boolean
     }
   | { readonly ok: false; readonly error: 'not-primary' }
   | { readonly ok: false; readonly error: 'lease-not-found' }
-  /** It ends as soon as its revocation is applied, unless this member loses the leadership before. */
+  /** The lease is about to be revoked, unless this member loses leadership first. */
   | { readonly ok: false; readonly error: 'expired'; readonly lease: Lease }
 
-/** What is left of a lease, to be proposed. */
+/** A remaining TTL that should be proposed as a lease checkpoint. */
 export interface DueCheckpoint {
   readonly lease: Lease
   /** Whole seconds, rounded up. */
@@ -55,7 +55,7 @@ interface QueueNode {
   slot: number
 }
 
-/** A lease's time under this leader. */
+/** A lease's timers under this leader. */
 class LeaseTerm {
   readonly lease: Lease
   readonly expiry: QueueNode
@@ -80,7 +80,7 @@ export class Lessor implements LeaseObserver {
   readonly #checkpointQueue: Heap<QueueNode>
   #epoch: number | undefined
 
-  /** It must be told of what happens to the table: it is, or stands behind, the observer. */
+  /** The caller must forward the table's observer events to the lessor. */
   constructor(table: LeaseTable, options: LessorOptions) {
     this.#table = table
     this.#options = options
@@ -95,22 +95,22 @@ export class Lessor implements LeaseObserver {
     return this.#epoch
   }
 
-  /** A lease is past its deadline, and its revocation is still to be applied. */
+  /** Whether any lease is past its deadline but not yet revoked. */
   get hasExpired(): boolean {
     const nowMs = this.#options.clock.nowMs()
     for (const { deadlineMs } of this.#terms.values()) if (deadlineMs <= nowMs) return true
     return false
   }
 
-  /** Nothing is taken before; Infinity when there is no lease. */
+  /** The earliest time at which an expiry or checkpoint can be due; Infinity if none is queued. */
   get nextMs(): number {
     const expiryMs = this.#expiryQueue.first?.rank ?? Infinity
     return Math.min(expiryMs, this.#checkpointQueue.first?.rank ?? Infinity)
   }
 
   /**
-   * Starts every lease's time, from its last checkpoint or in full, with an election timeout on
-   * top. Call it when all entries of earlier terms are applied: what they say must be known.
+   * Starts every lease's timer from its last checkpoint or its full TTL, plus an election timeout.
+   * Call this only after all entries of earlier terms are applied.
    */
   promote(epoch: number): void {
     assert(this.#epoch === undefined, 'only a demoted lessor is promoted')
@@ -150,18 +150,18 @@ export class Lessor implements LeaseObserver {
     const term = this.#termOf(lease)
     const nowMs = this.#options.clock.nowMs()
     if (term.deadlineMs <= nowMs) return { ok: false, error: 'expired', lease }
-    // Why: right after a promotion a lease may have more left than a renewal gives it.
+    // Right after a promotion, a lease may have more time left than a renewal would give it.
     term.deadlineMs = Math.max(term.deadlineMs, nowMs + lease.ttl * 1000)
     this.#queueCheckpoint(term)
     return { ok: true, lease, mustClearCheckpoint: term.mayBeCheckpointed }
   }
 
-  /** Milliseconds until the lease may end, not above zero once it has expired. Primary only. */
+  /** Milliseconds until the deadline; zero or less once it has passed. Primary only. */
   remainingMs(lease: Lease): number {
     return this.#termOf(lease).deadlineMs - this.#options.clock.nowMs()
   }
 
-  /** All leases, those that end first first; a demoted lessor has only the order of granting. */
+  /** Returns all leases, earliest deadline first; in grant order while demoted. */
   byExpiry(): Lease[] {
     if (this.#epoch === undefined) return [...this.#table.all()]
     const terms = Array.from(this.#terms.values()).sort((a, b) => a.deadlineMs - b.deadlineMs)
@@ -169,8 +169,8 @@ export class Lessor implements LeaseObserver {
   }
 
   /**
-   * Up to `limit` leases whose deadline has passed, those due first first. Each is given once;
-   * `retryExpired` gives it again.
+   * Returns up to `limit` expired leases, earliest first. Each is returned only once, unless
+   * `retryExpired` queues it again.
    */
   takeExpired(limit: number): Lease[] {
     const nowMs = this.#options.clock.nowMs()
@@ -189,7 +189,7 @@ export class Lessor implements LeaseObserver {
     return taken
   }
 
-  /** A taken lease whose revocation came to nothing is to be taken again after `delayMs`. */
+  /** Queues an expired lease again after `delayMs`, because its revocation failed. */
   retryExpired(lease: Lease, delayMs: number): void {
     const term = this.#terms.get(lease)
     if (term === undefined || this.#expiryQueue.has(term.expiry)) return
@@ -197,7 +197,7 @@ export class Lessor implements LeaseObserver {
     this.#expiryQueue.push(term.expiry)
   }
 
-  /** Up to `limit` leases whose remaining TTL is due to be saved; each comes again an interval later. */
+  /** Returns up to `limit` leases that are due for a checkpoint, and schedules their next one. */
   takeCheckpoints(limit: number): DueCheckpoint[] {
     const nowMs = this.#options.clock.nowMs()
     const taken: DueCheckpoint[] = []
@@ -225,7 +225,7 @@ export class Lessor implements LeaseObserver {
     this.#queueCheckpoint(term)
   }
 
-  /** A lease with little left is not worth a checkpoint: it ends before the next one. */
+  /** Skips a lease that would expire before its next checkpoint. */
   #queueCheckpoint(term: LeaseTerm): void {
     if (this.#checkpointQueue.has(term.checkpoint)) return
     const { clock, checkpointIntervalMs } = this.#options

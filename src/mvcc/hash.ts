@@ -5,8 +5,8 @@
  *
  *     compacted ─┐                    ┌─ hash revision
  *     ───────────┤────────────────────┤──────────────
- *     only what  │  everything        │  nothing
- *     is current at the hash revision
+ *     only those │  all               │  none
+ *     that are current at the hash revision
  *
  * A tombstone at exactly the compacted revision is left out, because etcd before 3.5.16 deleted it.
  * If no key is live at the hash revision, etcd hashes whatever its compaction left. We hash the

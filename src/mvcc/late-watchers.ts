@@ -3,8 +3,8 @@
  * its revision once it is fully written, and later revisions only after that:
  *
  *     revision    R: sweep   R+1   R+2   …
- *                 known ├──┤ to come
- *                       told when R is whole: R, R+1, R+2, …, and they are synced again
+ *                 written ├──┤ pending
+ *                       once R is written: send R, R+1, R+2, …, then the watchers are synced
  *
  * They miss nothing: a pin keeps their events readable through any compaction.
  */

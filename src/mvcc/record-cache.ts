@@ -6,8 +6,8 @@
  * clock scan evicts one that has not been read since it was filled or last scanned:
  *
  *     read  ·  read  ·   ·   read  ·
- *      └── from a random one on: passed over, and not read any more
- *            └── goes
+ *      └── the scan starts here: skipped, and marked as unread
+ *            └── evicted
  *
  * The scan starts at a random block. If the oldest were evicted, a client that repeatedly lists
  * more than fits would never get a hit. This way it mostly does, and other clients' records stay.

@@ -3,7 +3,7 @@
  * need, are written later in slices:
  *
  *     revision R    first key {R, 0}t   second key {R, 1}t   third key {R, 2}t   …
- *                   ───────────── written ────────────────►  to come
+ *                   ───────────── written ────────────────►  pending
  *
  * The keys were live at R - 1, because the transaction had put none of them. The store keeps that
  * revision readable until the last record is written.

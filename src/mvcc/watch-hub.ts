@@ -3,8 +3,8 @@
  * wants, once and in order.
  *
  *              start ≤ newest                     caught up
- *     create ──────────────────► hungry ─► feeding ────────► synced ◄── create, start later or 0
- *                                  ▲          │ no room        │ no room
+ *     create ────────────────► starving ─► feeding ────────► synced ◄── create, start later or 0
+ *                                  ▲          │ stream full    │ stream full
  *                                  └────── stalled ◄───────────┘
  *
  * Synced watchers are notified on each commit, and only watchers of changed keys cost time. The

@@ -1,14 +1,14 @@
 /**
- * Whether a certificate belongs to the address that its owner comes from, as etcd's members want to
- * know of each other: what it says of addresses and hosts has to lead there.
+ * Checks that a peer connects from an address that its certificate names, directly or through DNS,
+ * as etcd's members do.
  */
 
 import { lookup, lookupService, Resolver } from 'node:dns/promises'
 import type { X509Certificate } from 'node:crypto'
 
-/** The name service. */
+/** The DNS lookups that the check needs. */
 export interface NameLookup {
-  /** Ways from an address to its names. One that knows nothing may reject, or take its time. */
+  /** Reverse lookups. One that finds nothing may reject or be slow. */
   readonly namesOf: readonly ((address: string) => Promise<readonly string[]>)[]
   readonly addressesOf: (name: string) => Promise<readonly string[]>
 }
@@ -19,13 +19,13 @@ export interface CertificateHosts {
   readonly names: readonly string[]
 }
 
-/** Within the time that a member waits for a handshake. */
+/** Short enough to finish within a member's handshake timeout. */
 const DNS_OPTIONS = { timeout: 1000, tries: 2 }
 
 export const SYSTEM_LOOKUP: NameLookup = {
   namesOf: [
-    async (address) => [(await lookupService(address, 0)).hostname], // also out of /etc/hosts
-    (address) => new Resolver(DNS_OPTIONS).reverse(address), // all of them
+    async (address) => [(await lookupService(address, 0)).hostname], // includes /etc/hosts
+    (address) => new Resolver(DNS_OPTIONS).reverse(address), // returns every name
   ],
   addressesOf: async (name) => {
     const found = await lookup(name, { all: true })
@@ -33,7 +33,7 @@ export const SYSTEM_LOOKUP: NameLookup = {
   },
 }
 
-/** Why it does not belong there. Certificates that name no host at all are good for every address. */
+/** Returns why the address does not match. A certificate without hosts matches any address. */
 export async function addressProblem(
   certificate: Pick<X509Certificate, 'subjectAltName' | 'checkIP'>,
   remoteAddress: string,
@@ -58,7 +58,7 @@ export async function addressProblem(
   return `tls: "${address}" does not match any of DNSNames ${JSON.stringify(names)}`
 }
 
-/** Resolves with the first that holds: the others may wait for a name server that is away. */
+/** Resolves as soon as one check passes, since others may be waiting for a dead name server. */
 function anyHolds(checks: readonly Promise<boolean>[]): Promise<boolean> {
   return new Promise((resolve) => {
     const tell = (holds: boolean): void => {
@@ -69,19 +69,19 @@ function anyHolds(checks: readonly Promise<boolean>[]): Promise<boolean> {
   })
 }
 
-/** An IPv4 address as such, also where it reached a listener for IPv6. */
+/** Strips the IPv6 prefix from an IPv4-mapped address. */
 export function plainAddress(address: string): string {
   return address.replace(/^::ffff:(?=\d+\.)/i, '')
 }
 
-/** Out of Node's text: `DNS:a.example, IP Address:10.0.0.1`, with odd names in quotation marks. */
+/** Parses Node's format: `DNS:a.example, IP Address:10.0.0.1`, with unusual names quoted. */
 export function hostsIn(subjectAltName: string | undefined): CertificateHosts {
   const addresses: string[] = []
   const names: string[] = []
   const items = /([A-Za-z ]+):("(?:[^"\\]|\\.)*"|[^,]*)(?:, |$)/gy
   for (const [, kind, value = ''] of (subjectAltName ?? '').matchAll(items)) {
     if (kind === 'IP Address') addresses.push(value)
-    // A name in quotation marks is none that a host could have.
+    // A quoted name keeps its quotes, so it never matches a host.
     else if (kind === 'DNS') names.push(value)
   }
   return { addresses, names }

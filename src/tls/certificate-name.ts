@@ -1,17 +1,17 @@
-/** The name in a client's certificate, which may stand for a user. */
+/** Reads the common name in a client's certificate, which may identify a user. */
 
 import type { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
 
-/** As Node gives it: an empty object when there is none. Several common names come as a list. */
+/** Node's format: an empty object if there is no certificate, and a list for several names. */
 export interface ShownCertificate {
   readonly raw?: Buffer
   readonly subject?: { readonly CN?: string | readonly string[] }
 }
 
 /**
- * The common name of the certificate that the other side has shown and that an authority in use has
- * signed. Empty when the certificate has none, undefined where no certificate was checked.
+ * Returns the common name of the peer's verified certificate: '' if it has none, and undefined if
+ * no certificate was verified.
  */
 export function certificateNameOf(socket: Duplex): string | undefined {
   const secured = socket as Duplex | TLSSocket
@@ -19,7 +19,7 @@ export function certificateNameOf(socket: Duplex): string | undefined {
   return commonNameOf(secured.getPeerCertificate())
 }
 
-/** Undefined when there is no certificate. The last one of several names counts, as in Go. */
+/** Returns undefined without a certificate. As in Go, the last of several names wins. */
 export function commonNameOf({ raw, subject }: ShownCertificate): string | undefined {
   if (raw === undefined) return undefined
   return [subject?.CN ?? ''].flat().at(-1)

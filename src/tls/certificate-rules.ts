@@ -1,6 +1,6 @@
 /**
- * What a certificate has to fulfil beside being signed by an authority in use. The same rules hold
- * for who dials in and for who is dialled.
+ * The rules that a certificate must meet besides being signed by a trusted CA. They apply to both
+ * incoming and outgoing connections.
  */
 
 import type { X509Certificate } from 'node:crypto'
@@ -11,7 +11,7 @@ import type { TlsSettings } from './tls-settings.ts'
 
 type Rules = Pick<TlsSettings, 'allowedNames' | 'allowedHosts'>
 
-/** Returns why the other side's certificate is refused, in etcd's words. */
+/** Returns why the peer's certificate is rejected, if it is, in etcd's words. */
 export function refusalOf(
   certificate: X509Certificate | undefined,
   { allowedNames = [], allowedHosts = [] }: Rules,
@@ -30,7 +30,7 @@ function nameIn(certificate: X509Certificate): string {
   return commonNameOf(certificate.toLegacyObject()) ?? ''
 }
 
-/** The serials of the certificate and of all above it. */
+/** The serial numbers of the certificate and its issuers. */
 function serialsOf(certificate: X509Certificate): string[] {
   const serials: string[] = []
   for (let one: X509Certificate | undefined = certificate; one !== undefined;) {

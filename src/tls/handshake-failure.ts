@@ -1,4 +1,4 @@
-/** Why a handshake failed, in the words that operators and their scripts know from etcd's log. */
+/** Describes a failed handshake in etcd's words, which operators and their scripts know. */
 
 import { reasonOf } from '../base/reason.ts'
 
@@ -6,7 +6,7 @@ const UNVERIFIED = 'tls: failed to verify certificate: x509: '
 const UNKNOWN_AUTHORITY = `${UNVERIFIED}certificate signed by unknown authority`
 const NOT_VALID_NOW = `${UNVERIFIED}certificate has expired or is not yet valid`
 
-/** By OpenSSL's name for what is wrong with a certificate. */
+/** Keyed by OpenSSL's verification error code. */
 const VERIFICATION: Readonly<Record<string, string>> = {
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN_AUTHORITY,
   UNABLE_TO_GET_ISSUER_CERT: UNKNOWN_AUTHORITY,
@@ -18,7 +18,7 @@ const VERIFICATION: Readonly<Record<string, string>> = {
   INVALID_PURPOSE: `${UNVERIFIED}certificate specifies an incompatible key usage`,
 }
 
-/** By OpenSSL's words for what went wrong otherwise. */
+/** Keyed by OpenSSL's reason for any other failure. */
 const REASONS: Readonly<Record<string, string>> = {
   'peer did not return a certificate': "tls: client didn't provide a certificate",
   'http request': 'tls: first record does not look like a TLS handshake',
@@ -27,17 +27,17 @@ const REASONS: Readonly<Record<string, string>> = {
   'no shared cipher': 'tls: no cipher suite supported by both client and server',
 }
 
-/** The other side's answer to our certificate, by OpenSSL's words. */
+/** The peer's alerts about our certificate, keyed by OpenSSL's wording. */
 const ALERTS: Readonly<Record<string, string>> = {
   'unknown ca': 'unknown certificate authority',
   'certificate expired': 'expired certificate',
   'certificate unknown': 'unknown certificate',
 }
 
-/** `code` is OpenSSL's name for what is wrong with a certificate, if that is it. */
+/** `code` is OpenSSL's verification error code, if verification failed. */
 export function failureText(error: unknown, code: string | undefined): string {
   if (code !== undefined && code in VERIFICATION) return VERIFICATION[code] ?? code
-  const { reason } = error as { readonly reason?: string } // without where in OpenSSL it was
+  const { reason } = error as { readonly reason?: string } // omits OpenSSL's source location
   if (reason === undefined) return code ?? reasonOf(error)
   const alert = /\balert (.+)$/.exec(reason)?.[1]
   if (alert !== undefined) return `remote error: tls: ${ALERTS[alert] ?? alert}`

@@ -1,4 +1,4 @@
-/** Keys in PEM files, and what to tell the user about a file that holds something else. */
+/** Reads keys from PEM files, and explains what is wrong with a file that holds something else. */
 
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto'
 import { pemBlocks, type PemBlock } from './pem.ts'
@@ -19,7 +19,7 @@ export function privateKeysIn(file: Buffer, path: string): [KeyObject, ...KeyObj
   throw new Error(`${path} is not a private key in PEM form${formOf(file, path)}`)
 }
 
-/** Returns the public key in a file, or that of its certificate or private key. Throws likewise. */
+/** Returns the file's public key, or derives it from a certificate or private key. May throw. */
 export function publicKeyIn(file: Buffer, path: string): KeyObject {
   const blocks = pemBlocks(file)
   const block =
@@ -47,7 +47,7 @@ function keyOf(
   }
 }
 
-/** Describes a file that lacks the expected PEM block, as the end of a sentence. It shows no secret. */
+/** Describes a file that lacks the expected PEM block, to end a sentence. Reveals no secret. */
 function formOf(file: Buffer, path: string): string {
   const labels = [...new Set(pemBlocks(file).map(({ label }) => label))]
   const text = file.toString().trim()

@@ -1,7 +1,4 @@
-/**
- * node:tls, loaded when TLS is first spoken: with all that it needs it takes a MiB of memory, and most
- * servers never use it.
- */
+/** Loads node:tls on first use. It takes a MiB of memory, and most servers never need it. */
 
 import type * as tls from 'node:tls'
 

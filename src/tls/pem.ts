@@ -1,20 +1,20 @@
 /**
- * PEM files as people have them: saved on Windows, with a mark at the beginning, with text around
- * the blocks, indented, or with all certificates and the key in one file.
+ * Parses PEM files leniently: Windows line endings, a byte order mark, surrounding text,
+ * indentation, and certificates and key in one file.
  */
 
 export interface PemBlock {
-  /** What stands behind BEGIN, for example "CERTIFICATE". */
+  /** The text after BEGIN, for example "CERTIFICATE". */
   readonly label: string
   /** The block in the form that OpenSSL reads. */
   readonly text: string
   readonly der: Buffer
-  /** Its key can only be had with a passphrase. */
+  /** The key needs a passphrase. */
   readonly isEncrypted: boolean
 }
 
 const BLOCK = /-----BEGIN ([A-Z0-9 ]+)-----([^]*?)-----END \1-----/g
-/** The headers that a block may have before its base64, each with a colon. */
+/** Matches the optional `Name: value` headers before a block's base64. */
 const HEADERS = /^(?:[^\r\n]*:[^\r\n]*(?:\r\n?|\n)[ \t]*)+/
 const LINE_LENGTH = 64
 
@@ -33,7 +33,7 @@ export function pemBlocks(file: string | Buffer): readonly PemBlock[] {
   })
 }
 
-/** PowerShell writes UTF-16 where it is not told otherwise. */
+/** PowerShell writes UTF-16 by default. */
 function textOf(file: string | Buffer): string {
   if (typeof file === 'string') return file
   const isUtf16 = file[0] === 0xff && file[1] === 0xfe

@@ -1,7 +1,7 @@
 /**
- * The files of TLS settings, as they are now. They are looked at for every connection, as in etcd,
- * but read only when they have changed: a renewed certificate needs no restart, and a broken one
- * leaves the former in use.
+ * Keeps TLS files up to date. As in etcd, they are checked on every connection, but they are read
+ * only when they have changed. A renewed certificate needs no restart, and a broken one leaves the
+ * previous one in use.
  */
 
 import { readFileSync, statSync } from 'node:fs'
@@ -61,7 +61,7 @@ export class RenewedFiles {
   }
 }
 
-/** Changes with what is in the files. */
+/** Returns a string that changes whenever one of the files does. */
 function versionOf(settings: TlsSettings): string {
   return SETTINGS.map((name) => fileVersion(settings[name])).join()
 }
@@ -69,10 +69,10 @@ function versionOf(settings: TlsSettings): string {
 function fileVersion(path: string): string {
   if (path === '') return ''
   try {
-    // Not the time of the content: a copy may bring its own, and a file may become readable.
+    // Use ctime, not mtime: a copy may preserve mtime, and a chmod may make a file readable.
     const { ino, size, ctimeMs } = statSync(path)
     return `${ino}:${size}:${ctimeMs}`
   } catch {
-    return 'unknown' // reading it will tell why
+    return 'unknown' // reading the file reports the error
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Which certificates an authority has revoked, out of its list (RFC 5280 §5.1), in DER or PEM form.
- * As in etcd their serial numbers count, and nothing else in the list.
+ * Reads a certificate revocation list (RFC 5280 §5.1) in DER or PEM form. As in etcd, only the
+ * serial numbers matter.
  *
  *     CertificateList ─ tbsCertList ─ version? algorithm issuer time time? revoked? extensions?
  *                                                                            └ (serial time …)…
@@ -19,8 +19,8 @@ interface Element {
 }
 
 /**
- * Comparable serial numbers of all lists in a file: in PEM form there may be one of each authority.
- * Throws when it has none.
+ * Returns the normalized serial numbers of all lists in a file; a PEM file may hold one list per
+ * CA. Throws if the file has no list.
  */
 export function revokedSerials(file: Buffer): ReadonlySet<string> {
   const blocks = pemBlocks(file).filter(({ label }) => label === 'X509 CRL')
@@ -29,7 +29,7 @@ export function revokedSerials(file: Buffer): ReadonlySet<string> {
 }
 
 function serialsIn(der: Buffer): string[] {
-  // Text of any other kind would be read as lengths, and fail in one way or another.
+  // Otherwise arbitrary text would be parsed as lengths and give a confusing error.
   if (der[0] !== SEQUENCE) throw new Error(OTHER_FORM)
   const [list] = elementsOf(der)
   const [signed] = elementsOf(contentOf(list, SEQUENCE))
@@ -58,7 +58,7 @@ function elementsOf(bytes: Buffer): Element[] {
   for (let at = 0; at < bytes.length;) {
     const tag = bytes.readUInt8(at)
     const first = bytes.readUInt8(at + 1)
-    // From 128 on it says how many bytes the length takes.
+    // In the long form, from 128 on, this byte gives the size of the length.
     const lengthBytes = first < 0x80 ? 0 : first - 0x80
     const length = lengthBytes === 0 ? first : bytes.readUIntBE(at + 2, lengthBytes)
     const start = at + 2 + lengthBytes

@@ -1,6 +1,6 @@
 /**
- * A certificate that a server makes for itself, for --auto-tls and --peer-auto-tls: encryption
- * without any proof of who is there. It is made once, and used until somebody deletes it.
+ * Creates the self-signed certificate for --auto-tls and --peer-auto-tls, which gives encryption
+ * without authentication. It is created once and reused until it is deleted.
  */
 
 import { generateKeyPair, randomBytes, X509Certificate } from 'node:crypto'
@@ -20,7 +20,7 @@ export interface SelfSigned {
 
 const ALT_NAME = { dns: 2, ip: 7 } as const
 
-/** Makes the files, unless they are there. */
+/** Creates the files unless they exist. */
 export async function ensureSelfSigned(wanted: SelfSigned, logger: Logger): Promise<void> {
   const { certFile, keyFile } = wanted
   const [known] = await Promise.all([certFile, keyFile].map((path) => readFile(path))).catch(
@@ -44,11 +44,11 @@ export async function ensureSelfSigned(wanted: SelfSigned, logger: Logger): Prom
   logger.info('made a self-signed certificate', { 'cert-file': certFile, hosts: wanted.hosts })
 }
 
-/** Whole or not at all: a start may be cut short. */
+/** Writes atomically, because startup may be interrupted. */
 async function write(path: string, text: string): Promise<void> {
   const unfinished = `${path}.tmp`
   await writeFile(unfinished, text, { mode: 0o600 })
-  await chmod(unfinished, 0o600) // it may have been there before
+  await chmod(unfinished, 0o600) // the file may have existed already
   await rename(unfinished, path)
 }
 
@@ -56,7 +56,7 @@ async function newSelfSigned({
   hosts,
   years,
 }: SelfSigned): Promise<{ readonly cert: string; readonly key: string }> {
-  // Loaded for this alone: nobody else pays for it.
+  // Loaded lazily, because nothing else needs it.
   const { default: forge } = await import('node-forge')
   const { publicKey, privateKey: key } = await promisify(generateKeyPair)('rsa', {
     modulusLength: 2048,

@@ -1,10 +1,9 @@
 /**
- * TLS for the sockets that a listener accepts, of clients and of members: what comes out is
- * decrypted, and the other side has shown a certificate if it has to. Whoever fails at that is
- * closed, and reaches nobody else.
+ * Terminates TLS on sockets accepted from clients and members. It passes on decrypted sockets whose
+ * peer has presented a valid certificate, if one is required, and closes all others.
  *
- *     accept ── waiting ── handshake ── rules for certificates ── address ── onSecured
- *                  (a deadline for all of it)
+ *     accept ── waiting ── handshake ── certificate rules ── address ── onSecured
+ *                  (one deadline covers all steps)
  */
 
 import { isIP, type Socket } from 'node:net'
@@ -24,17 +23,17 @@ import { nodeTls } from './node-tls.ts'
 import { RenewedFiles } from './renewed-files.ts'
 import { needsClientCertificate, type TlsSettings } from './tls-settings.ts'
 
-/** Handshakes at once; further connections wait unread for one to end. */
+/** The limit on concurrent handshakes. Further connections wait, unread. */
 const HANDSHAKES_MAX = 1000
 
 export interface TlsAcceptorOptions {
   readonly settings: TlsSettings
-  /** Who connects here, for the log. */
+  /** The name of the endpoint in log lines. */
   readonly endpoint: 'client' | 'peer'
-  /** For ALPN, the first that the other side knows too is spoken. */
+  /** ALPN protocols, in order of preference. */
   readonly protocols?: readonly string[]
   readonly handshakeTimeoutMs: number
-  /** Runs just before a socket is closed over that timeout. */
+  /** Called just before a socket is closed for exceeding that timeout. */
   readonly onTimeout?: (socket: Socket) => void
   readonly handshakesMax?: number
   readonly lookup?: NameLookup
@@ -63,12 +62,12 @@ export class TlsAcceptor {
   readonly #options: TlsAcceptorOptions
   readonly #files: RenewedFiles
   readonly #handshakesMax: number
-  /** Never listens: it is given connections. */
+  /** Never listens; `accept` hands it connections. */
   readonly #server: Server
-  /** In the order in which they came. */
+  /** In arrival order. */
   readonly #handshakes = new Map<Socket, Handshake>()
   #startedCount = 0
-  /** Read early: a socket forgets it when it is closed. */
+  /** Saved early, because a closed socket no longer has its address. */
   readonly #remotes = new WeakMap<Socket, RemoteAddress>()
 
   private constructor(options: TlsAcceptorOptions, files: RenewedFiles) {
@@ -91,7 +90,7 @@ export class TlsAcceptor {
   }
 
   accept(socket: Socket): void {
-    // Why: the time-out of Node's own begins anew with every byte.
+    // Node's own timeout is not enough: it restarts with every byte.
     const deadline = setTimeout(() => {
       this.#options.onTimeout?.(socket)
       socket.destroy(new Error('the TLS handshake takes too long'))
@@ -118,7 +117,7 @@ export class TlsAcceptor {
     clearTimeout(handshake.deadline)
     this.#handshakes.delete(socket)
     if (!handshake.isStarted) return
-    // Without a crowd the first one is looked at, and none waits.
+    // Connections can be waiting only if the limit had been reached.
     const wasFull = this.#startedCount-- >= this.#handshakesMax
     if (!wasFull) return
     for (const [waiting, { isStarted }] of this.#handshakes) {
@@ -156,13 +155,13 @@ export class TlsAcceptor {
   }
 
   #onHandshakeFailed(error: Error, secured: TLSSocket): void {
-    // A certificate that is not accepted is no error of its own, but OpenSSL's name for why.
+    // A rejected certificate has no error of its own, only OpenSSL's verification code.
     const code = secured.authorizationError as unknown as string | null
     const isGone = (error as NodeJS.ErrnoException).code === 'ECONNRESET' && code === null
     this.#reject(secured, failureText(error, code ?? undefined), isGone)
   }
 
-  /** `isGone`: it has closed by itself, as those do that only look whether the port is open. */
+  /** `isGone` means that the peer closed the connection, as port probes do. */
   #reject(secured: TLSSocket, error: string, isGone = false): void {
     const { endpoint, logger, warnings } = this.#options
     const { host, port } = this.#remoteOf(secured)
@@ -174,7 +173,7 @@ export class TlsAcceptor {
       error,
     }
     if (isGone) logger.debug(message, fields)
-    // Members are few, and each may have a reason of its own.
+    // Rate-limit peers by host: there are few, and each may fail for a different reason.
     else warnings.warn(`rejected ${endpoint === 'peer' ? host : ''}`, message, fields)
     secured.on('error', () => undefined)
     secured.destroy()
@@ -192,12 +191,12 @@ function shownHosts(secured: TLSSocket): Record<string, readonly string[]> {
   return { 'ip-addresses': addresses, 'dns-names': names }
 }
 
-/** Node 20 has no public way to give a server a context of one's own. */
+/** Node 20 has no public API for giving a server an existing context. */
 function useContext(server: Server, context: SecureContext): void {
   Object.assign(server, { _sharedCreds: context })
 }
 
-/** Node has no public way to tell. Tests of the listener fail when this is not there any more. */
+/** Node has no public API for this. The listener's tests fail if `_parent` disappears. */
 function acceptedSocketOf(secured: TLSSocket): Socket {
   return (secured as unknown as { readonly _parent: Socket })._parent
 }

@@ -1,4 +1,4 @@
-/** Connections with TLS to other members, whose certificates are checked by the same rules. */
+/** Opens TLS connections to other members, with the same certificate rules as the acceptor. */
 
 import { isIP } from 'node:net'
 import type { TLSSocket } from 'node:tls'
@@ -9,9 +9,9 @@ import { RenewedFiles } from './renewed-files.ts'
 import type { TlsSettings } from './tls-settings.ts'
 
 export interface DialingTls {
-  /** Its certificate is shown to whom asks for one; it may have none. */
+  /** The certificate, if there is one, is presented when the server asks for it. */
   readonly settings: TlsSettings
-  /** Every answer is believed: nobody can know certificates that members make themselves. */
+  /** Skips verification, because self-signed certificates cannot be known in advance. */
   readonly isUnchecked: boolean
 }
 
@@ -25,7 +25,7 @@ export class TlsDialer {
     this.#logger = logger
   }
 
-  /** Emits secureConnect when the other side is who it should be. Throws when files are of no use. */
+  /** The socket emits secureConnect once the peer is verified. Throws if the files are unusable. */
   connect({ host, port }: { readonly host: string; readonly port: number }): TLSSocket {
     const { settings, isUnchecked } = this.#dialing
     const { context, revoked } = this.#openFiles().current()
@@ -37,7 +37,7 @@ export class TlsDialer {
       ...(isIP(host) === 0 ? { servername: host } : {}),
       rejectUnauthorized: !isUnchecked,
       checkServerIdentity: (name, certificate) => {
-        // Node hands out the server's certificate only once: a second call finds none.
+        // Node returns the server's certificate only once: a second call finds none.
         const refusal = refusalOf(socket.getPeerX509Certificate(), settings, revoked)
         return refusal === undefined ? checkServerIdentity(name, certificate) : new Error(refusal)
       },
@@ -45,7 +45,7 @@ export class TlsDialer {
     return socket
   }
 
-  /** Late: most clusters have no https URL, and authorities take a while to read. */
+  /** Opens lazily: most clusters have no https URL, and CA certificates are slow to load. */
   #openFiles(): RenewedFiles {
     if (this.#files !== undefined) return this.#files
     const opened = RenewedFiles.open(this.#dialing.settings, this.#logger)

@@ -1,6 +1,6 @@
 /**
- * Certificates, keys and lists of revoked certificates, read from files. They may be replaced at
- * any time, and by halves, so they are checked whenever they are read.
+ * Reads certificates, keys and revocation lists. The files may be replaced at any time, and one at
+ * a time, so they are validated on every read.
  */
 
 import { constants, createHash, X509Certificate, type KeyObject } from 'node:crypto'
@@ -19,19 +19,19 @@ export type FileSetting = 'certFile' | 'keyFile' | 'trustedCaFile' | 'crlFile'
 
 export interface TlsMaterial {
   readonly context: SecureContext
-  /** Serial numbers of certificates, to be compared by `comparableSerial`. */
+  /** Revoked serial numbers, normalized by `comparableSerial`. */
   readonly revoked: ReadonlySet<string>
 }
 
 export type TlsFiles =
   | ({ readonly ok: true } & TlsMaterial)
-  /** Why no TLS can be spoken with them, in a sentence, and which setting is to blame. */
+  /** One sentence on why the files are unusable, and the setting at fault. */
   | { readonly ok: false; readonly message: string; readonly setting: FileSetting }
 
-/** For sessions that are taken up again. */
+/** Needed for session resumption. */
 const SESSION_CONTEXT = createHash('sha256').update('quorate').digest('hex').slice(0, 32)
 
-/** `readFile` throws when it cannot. Without a certificate there is none to show, as a client may. */
+/** `readFile` throws on failure. The certificate is optional, since a client may have none. */
 export function readTlsFiles(settings: TlsSettings, readFile: ReadFile): TlsFiles {
   const { certFile, trustedCaFile, crlFile, minVersion, maxVersion, cipherSuites } = settings
   try {
@@ -41,15 +41,15 @@ export function readTlsFiles(settings: TlsSettings, readFile: ReadFile): TlsFile
     const context = nodeTls().createSecureContext({
       ...(certFile === '' ? {} : readIdentity(settings, readFile)),
       ...(trustedCaFile === '' ? {} : { ca: readAuthorities(trustedCaFile, readFile) }),
-      // An intermediate authority may stand alone in the file, as in Go.
+      // As in Go, the file may hold an intermediate CA without its root.
       allowPartialTrustChain: trustedCaFile !== '',
       minVersion,
       maxVersion,
       ciphers: [...ciphers].join(':'),
       honorCipherOrder: true,
       sessionIdContext: SESSION_CONTEXT,
-      // HTTP/2 forbids renegotiation, and it costs a client less than us. A session that is taken up
-      // again shows less than all certificates, so where those are looked at there is none.
+      // HTTP/2 forbids renegotiation, and it costs us more than the client. A resumed session does
+      // not present the full chain, so resumption is off when certificates are inspected.
       secureOptions:
         constants.SSL_OP_NO_RENEGOTIATION |
         (looksAtCertificates(settings) ? constants.SSL_OP_NO_TICKET : 0),
@@ -69,7 +69,7 @@ function looksAtCertificates(settings: TlsSettings): boolean {
   return crlFile !== '' || allowedNames.length > 0 || allowedHosts.length > 0 || checksAddress
 }
 
-/** A file that does not do. It stays inside this file. */
+/** Reports an unusable file. It never escapes this module. */
 class Unusable extends Error {
   override readonly name = 'Unusable'
   readonly setting: FileSetting
@@ -91,7 +91,7 @@ function read(setting: FileSetting, path: string, readFile: ReadFile): Buffer {
   return file
 }
 
-/** The certificate that the key belongs to, with those above it behind it, whatever their order. */
+/** Returns the key and its certificate followed by the issuers, whatever their order on disk. */
 function readIdentity(
   { certFile, keyFile }: TlsSettings,
   readFile: ReadFile,
@@ -136,7 +136,7 @@ function certificatesIn(
     try {
       return new X509Certificate(text)
     } catch {
-      // Why: what OpenSSL cannot read of a file of authorities it would leave out without a word.
+      // OpenSSL would silently skip an unreadable certificate in a CA file.
       throw new Unusable(setting, `certificate ${i + 1} in ${path} is damaged`)
     }
   })

@@ -1,24 +1,23 @@
-/** What TLS is spoken with, at a listening address and towards other members. */
+/** The TLS settings of a listener, or of connections to other members. */
 
-/** Plain values: they cross to the thread that listens. */
 export interface TlsSettings {
   readonly certFile: string
   readonly keyFile: string
-  /** The other side needs a certificate that an authority in here has signed. Empty for no such file. */
+  /** The peer needs a certificate signed by a CA in this file. Empty if not set. */
   readonly trustedCaFile: string
-  /** Clients need a certificate, of a commonly known authority when there is no file of others. */
+  /** Clients need a certificate. Without `trustedCaFile`, the default CAs are trusted. */
   readonly clientCertAuth: boolean
-  /** What authorities have revoked is refused. Empty for no such file. */
+  /** Certificates in this revocation list are rejected. Empty if not set. */
   readonly crlFile: string
   /** The certificate's common name must be one of these. Empty for any. */
   readonly allowedNames?: readonly string[]
   /** The certificate must be valid for one of these hosts. Empty for any. */
   readonly allowedHosts?: readonly string[]
-  /** A client whose certificate names addresses or hosts must come from one of them. */
+  /** A client whose certificate names addresses or hosts must connect from one of them. */
   readonly checksAddress?: boolean
   readonly minVersion: TlsVersion
   readonly maxVersion: TlsVersion
-  /** By their names in TLS_CIPHERS; empty for all of them. */
+  /** Go's cipher names; empty for all of TLS_CIPHERS. */
   readonly cipherSuites: readonly string[]
 }
 
@@ -31,7 +30,7 @@ export const TLS13_CIPHERS = [
   'TLS_CHACHA20_POLY1305_SHA256',
 ]
 
-/** Go's names, and OpenSSL's: whatever keeps former sessions secret and authenticates its data. */
+/** Maps Go's names to OpenSSL's, for the AEAD ciphers with forward secrecy. */
 export const TLS_CIPHERS: Readonly<Record<string, string>> = {
   TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256: 'ECDHE-ECDSA-AES128-GCM-SHA256',
   TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256: 'ECDHE-RSA-AES128-GCM-SHA256',
@@ -45,8 +44,8 @@ export const TLS_CIPHERS: Readonly<Record<string, string>> = {
 }
 
 /**
- * Used when they are asked for by name, as old clients want it. Go has the last ones too, this server
- * has not: they stand for nothing.
+ * Enabled only when named explicitly, for old clients. The last five exist in Go but not here, so
+ * they are accepted and ignored.
  */
 const OLD_TLS_CIPHERS: Readonly<Record<string, string>> = {
   TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA: 'ECDHE-ECDSA-AES128-SHA',
@@ -67,15 +66,15 @@ const OLD_TLS_CIPHERS: Readonly<Record<string, string>> = {
   TLS_ECDHE_ECDSA_WITH_RC4_128_SHA: '',
 }
 
-/** OpenSSL's name for what Go calls `name`; empty for a cipher that is not there. */
+/** Returns OpenSSL's name for a Go cipher: '' if it is unavailable, undefined if unknown. */
 export function opensslCipher(name: string): string | undefined {
   if (Object.hasOwn(TLS_CIPHERS, name)) return TLS_CIPHERS[name]
   return Object.hasOwn(OLD_TLS_CIPHERS, name) ? OLD_TLS_CIPHERS[name] : undefined
 }
 
 /**
- * True when clients have to show a certificate. A file of authorities alone asks for it, as in etcd,
- * and so does a rule about what the certificate says: without one it would keep nobody out.
+ * Whether clients must present a certificate. As in etcd, a CA file alone requires one. So does a
+ * rule about names or hosts, which would otherwise keep nobody out.
  */
 export function needsClientCertificate(settings: TlsSettings): boolean {
   const { clientCertAuth, trustedCaFile, allowedNames = [], allowedHosts = [] } = settings

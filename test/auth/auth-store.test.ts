@@ -29,7 +29,7 @@ const command: fc.Arbitrary<Command> = fc.oneof(
   }),
 )
 
-/** Someone has to be there before anything can be said of them. */
+/** Creates some users and roles first, so that later commands have something to act on. */
 const START: readonly Command[] = [
   { type: 'addUser', user: 'root' },
   { type: 'grantRole', user: 'root', role: 'root' },
@@ -65,7 +65,7 @@ function run(store: AuthStore, one: Command): AuthError | undefined {
   }
 }
 
-test('errors, revision and rights are those of a dumb model, after any commands', () => {
+test('errors, revision and permissions match a naive model after any commands', () => {
   const commands = fc.array(command, { maxLength: 30 })
   const questions = fc.array(anyRange, { minLength: 4, maxLength: 4 })
   fc.assert(
@@ -107,7 +107,7 @@ function storeWith(...commands: readonly Command[]): AuthStore {
 
 const range = { type: 'point', key: 'a' as Key } as const
 
-test('who is known by an old password, or not at all, has no rights', () => {
+test('an unknown user, or one authenticated with an old password, has no permissions', () => {
   const store = storeWith({ type: 'enable' })
   const before = { user: 'ann', authRevision: store.revision }
   store.addRole('new')
@@ -121,7 +121,7 @@ test('who is known by an old password, or not at all, has no rights', () => {
   expect(store.rightsOf({ user: 'eve', authRevision: revision })).toEqual(unknown)
 })
 
-test('rights follow every change at once', () => {
+test('permissions reflect every change immediately', () => {
   const store = storeWith({ type: 'enable' })
   const mayRead = (): boolean => {
     const found = store.rightsOf({ user: 'ann', authRevision: store.revision })
@@ -134,7 +134,7 @@ test('rights follow every change at once', () => {
   expect(mayRead()).toBe(false)
 })
 
-test('a right that is cut down is gone, whatever else begins at the same key', () => {
+test('a narrowed permission replaces the old one, even if another starts at the same key', () => {
   const store = storeWith()
   const key = 'a' as Key
   const wide = { key, rangeEnd: 'c' as Key }
@@ -147,7 +147,7 @@ test('a right that is cut down is gone, whatever else begins at the same key', (
   ])
 })
 
-test('who had another password, or is another user of the same name, administers no more', () => {
+test('an administrator loses access when the password changes or the user is recreated', () => {
   const store = storeWith({ type: 'grantRole', user: 'ann', role: 'root' }, { type: 'enable' })
   const identity = { user: 'ann', authRevision: store.revision }
   store.addRole('new')
@@ -159,7 +159,7 @@ test('who had another password, or is another user of the same name, administers
   expect(store.problemWithAdministrator({ user: '', authRevision: 0 })).toBe('user-empty')
 })
 
-test('whose credentials end is told: of one user, of all, and of those another state changed', () => {
+test('reports invalidated credentials: for one user, for all, and after adopting a state', () => {
   const store = storeWith({ type: 'addUser', user: 'bob' }, { type: 'enable' })
   const told: (string | undefined)[] = []
   let changes = 0
@@ -179,14 +179,14 @@ test('whose credentials end is told: of one user, of all, and of those another s
   expect(changes).toBe(4)
 })
 
-test('names are in the order of their bytes', () => {
+test('lists names in byte order', () => {
   const store = new AuthStore()
   // In UTF-16 the second one comes first.
   for (const name of ['\u{1F600}', '\uFF5E', 'b', 'B']) store.addUser(name, '', false)
   expect(store.userNames).toEqual(['B', 'b', '\uFF5E', '\u{1F600}'])
 })
 
-test('a login counts for the password that was looked at, while authentication is on', () => {
+test('accepts a login only for the verified password, and while authentication is on', () => {
   const store = storeWith()
   const logins: string[] = []
   store.observe({

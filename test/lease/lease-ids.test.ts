@@ -7,7 +7,7 @@ const memberId = fc
   .bigInt({ min: 0n, max: 2n ** 64n - 1n })
   .map((id) => id.toString(16).padStart(16, '0'))
 
-test('minted ids are positive 64-bit numbers, and no two of a run are equal', () => {
+test('generated ids are positive 64-bit numbers, unique within a run', () => {
   fc.assert(
     fc.property(memberId, fc.nat(2 ** 45), (member, wallMs) => {
       const ids = new LeaseIds(member, wallMs)
@@ -20,13 +20,13 @@ test('minted ids are positive 64-bit numbers, and no two of a run are equal', ()
   )
 })
 
-test('ids tell the member and go on from the time of the start', () => {
+test('an id contains the member id and counts up from the start time', () => {
   const ids = new LeaseIds('8e9e05c52164694d', 0x12_3456_789a)
   expect(ids.next().toString(16)).toBe('694d123456789a01')
   for (let i = 0; i < 255; i++) ids.next()
   expect(ids.next().toString(16)).toBe('694d123456789b01')
 })
 
-test('members whose ids end alike but for the sign bit stay positive', () => {
+test('ids stay positive when the member id would set the sign bit', () => {
   expect(new LeaseIds('000000000000ffff', 0).next()).toBe(0x7fff_0000_0000_0001n)
 })

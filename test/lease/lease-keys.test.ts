@@ -6,7 +6,7 @@ import type { Key } from '../../src/base/key.ts'
 import { LeaseKeys } from '../../src/lease/lease-keys.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
-/** Runs of keys, so that there are few of them, then many, then few again. */
+/** Runs of keys, so that the set grows from small to large and shrinks again. */
 const anyRun = fc.record({
   way: fc.constantFrom('add', 'add', 'delete', 'delete-range', 'purge'),
   from: fc.nat(1500),
@@ -18,7 +18,7 @@ function keyOf(number: number): Key {
   return String(number % 2000).padStart(4, '0') as Key
 }
 
-test('are a set that is read in order, however many they are', () => {
+test('LeaseKeys behaves as a sorted set at any size', () => {
   fc.assert(
     fc.property(fc.array(anyRun, { minLength: 1, maxLength: 8 }), (runs) => {
       const keys = new LeaseKeys()

@@ -53,7 +53,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   },
 )
 
-/** Two plain maps, searched from end to end. */
+/** The model: two plain maps, searched linearly. */
 class Model {
   readonly leases = new Map<bigint, LeaseState>()
   readonly leaseOfKey = new Map<Key, bigint>()
@@ -65,12 +65,12 @@ class Model {
 }
 
 describe('LeaseTable', () => {
-  test('is two plain maps, also after a restart at any point', () => {
+  test('matches a model of two plain maps, with restarts at any point', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
         let table = new LeaseTable()
         const model = new Model()
-        // No two entries of a log share an index: a lease's id and grant index name it for good.
+        // Log indexes are unique, so an id and a grant index identify a lease permanently.
         let index = 1
         for (const one of steps) {
           if (one.type === 'restart') table = new LeaseTable(table.state(), model.leaseOfKey)
@@ -84,7 +84,7 @@ describe('LeaseTable', () => {
     )
   })
 
-  test('a put with another lease, or with none, takes the key away from the one before', () => {
+  test('a put with another lease, or with none, detaches the key from its previous lease', () => {
     const table = new LeaseTable()
     table.grant(1n, 10, 1)
     table.grant(2n, 10, 2)
@@ -96,7 +96,7 @@ describe('LeaseTable', () => {
     expect([table.leaseOf(a), table.get(2n)?.keys.size]).toEqual([0n, 0])
   })
 
-  test('keys come in byte order, not in the order of text', () => {
+  test('lists keys in byte order, not in text order', () => {
     const table = new LeaseTable()
     table.grant(1n, 10, 1)
     const bytes = ['\xff', 'b', '\x00', 'a\xff', 'a', 'B'] as Key[]
@@ -104,7 +104,7 @@ describe('LeaseTable', () => {
     expect(table.keysOf(table.get(1n)!)).toEqual(['\x00', 'B', 'a', 'a\xff', 'b', '\xff'])
   })
 
-  test('a lease with keys is not revoked, nor is a key hung on a lease that is not there', () => {
+  test('refuses to revoke a lease with keys, or to attach a key to a missing lease', () => {
     const table = new LeaseTable()
     table.grant(1n, 10, 1)
     table.setLease(keyFromText('a'), 1n)
@@ -114,7 +114,7 @@ describe('LeaseTable', () => {
     expect(() => table.grant(0n, 10, 2)).toThrow(AssertionError)
   })
 
-  test('tells its observer what happened, once it has', () => {
+  test('notifies its observer after each change', () => {
     const table = new LeaseTable()
     const told: unknown[] = []
     table.observe({
@@ -133,7 +133,7 @@ describe('LeaseTable', () => {
     ])
   })
 
-  test('an observer that follows what it is told knows the adopted table', () => {
+  test('an observer can reconstruct an adopted table from its notifications', () => {
     fc.assert(
       fc.property(
         fc.array(change, { maxLength: 40, size: 'max' }),
@@ -175,7 +175,7 @@ describe('LeaseTable', () => {
     )
   })
 
-  test('a lease granted anew with the same id is another lease to those who are told', () => {
+  test('reports a lease granted again with the same id as a different lease', () => {
     const table = new LeaseTable()
     table.grant(1n, 10, 1)
     table.grant(2n, 10, 2)
@@ -201,7 +201,7 @@ describe('LeaseTable', () => {
     expect(table.leaseOf(keyFromText('a'))).toBe(3n)
   })
 
-  test('a saved state does not change with the table', () => {
+  test('a saved state is not affected by later changes', () => {
     const table = new LeaseTable()
     table.grant(1n, 10, 1)
     const state = table.state()
@@ -211,7 +211,7 @@ describe('LeaseTable', () => {
   })
 })
 
-/** What another table came to after `ahead` becomes this one's. */
+/** Adopts the state that another table reached by running `ahead`. */
 function adopt(table: LeaseTable, model: Model, ahead: readonly Step[], index: number): void {
   const other = new LeaseTable(table.state(), model.leaseOfKey)
   ahead.forEach((one, i) => perform(other, model, one, index + i))

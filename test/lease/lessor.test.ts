@@ -41,7 +41,7 @@ class Subject {
   }
 }
 
-test('a table that adopts other leases is followed, in office and out of it', () => {
+test('the lessor follows an adopted table, whether primary or demoted', () => {
   const leases = [
     { id: 2n, ttl: 20, grantIndex: 2, remainingTtl: 0 },
     { id: 3n, ttl: 30, grantIndex: 7, remainingTtl: 5 },
@@ -67,7 +67,7 @@ test('a table that adopts other leases is followed, in office and out of it', ()
 })
 
 describe('expiry', () => {
-  test('a lease is handed out at its deadline, not a moment before, and once', () => {
+  test('a lease expires exactly at its deadline, and only once', () => {
     const { lessor, clock, ...subject } = bind(Subject.primary())
     subject.grant(1n, 10)
     clock.advance(9999.9)
@@ -78,7 +78,7 @@ describe('expiry', () => {
     expect(lessor.renew(1n)).toMatchObject({ ok: false, error: 'expired' })
   })
 
-  test('a renewal gives the whole TTL again', () => {
+  test('a renewal restores the full TTL', () => {
     const { lessor, clock, ...subject } = bind(Subject.primary())
     const lease = subject.grant(1n, 10)
     clock.advance(9000)
@@ -90,7 +90,7 @@ describe('expiry', () => {
     expect(subject.expired()).toEqual([1n])
   })
 
-  test('those that end first come first, as many as asked for', () => {
+  test('returns expired leases earliest first, up to the limit', () => {
     const { clock, ...subject } = bind(Subject.primary())
     for (const [id, ttl] of [
       [1n, 30],
@@ -104,7 +104,7 @@ describe('expiry', () => {
     expect(subject.expired(2)).toEqual([1n])
   })
 
-  test('one whose revocation failed comes again after the delay, unless it is gone', () => {
+  test('a lease whose revocation failed is returned again after the delay, unless it is gone', () => {
     const { lessor, table, clock, ...subject } = bind(Subject.primary())
     const one = subject.grant(1n, 10)
     const two = subject.grant(2n, 10)
@@ -120,7 +120,7 @@ describe('expiry', () => {
     expect(subject.expired()).toEqual([1n])
   })
 
-  test('a lease granted again under the same id is another lease', () => {
+  test('a lease granted again with the same id is a different lease', () => {
     const { lessor, table, clock, ...subject } = bind(Subject.primary())
     const old = subject.grant(1n, 10)
     clock.advance(10_000)
@@ -133,7 +133,7 @@ describe('expiry', () => {
     expect(lessor.renew(1n)).toMatchObject({ ok: true })
   })
 
-  test('a deadline of the longest TTL is kept to the millisecond', () => {
+  test('the deadline of the longest TTL is exact to the millisecond', () => {
     const { clock, ...subject } = bind(Subject.primary())
     subject.grant(1n, 9_000_000_000)
     clock.advance(9_000_000_000_000 - 1)
@@ -143,7 +143,7 @@ describe('expiry', () => {
   })
 })
 
-describe('the office of the primary', () => {
+describe('promotion and demotion', () => {
   test('a demoted lessor expires, renews and checkpoints nothing', () => {
     const { lessor, clock, ...subject } = bind(new Subject())
     subject.grant(1n, 10)
@@ -159,7 +159,7 @@ describe('the office of the primary', () => {
     expect(lessor.takeCheckpoints(10)).toEqual([])
   })
 
-  test('a new primary gives every lease its whole TTL and an election on top', () => {
+  test('a new primary gives every lease its full TTL plus an election timeout', () => {
     const { lessor, clock, ...subject } = bind(Subject.primary())
     subject.grant(1n, 10)
     clock.advance(9999)
@@ -171,7 +171,7 @@ describe('the office of the primary', () => {
     expect(subject.expired()).toEqual([1n])
   })
 
-  test('or what was left of it at its last checkpoint', () => {
+  test('a new primary starts from the checkpointed TTL, if there is one', () => {
     const { lessor, table, clock, ...subject } = bind(new Subject())
     subject.grant(1n, 1000)
     table.checkpoint(1n, 400)
@@ -182,7 +182,7 @@ describe('the office of the primary', () => {
     expect(subject.expired()).toEqual([1n])
   })
 
-  test('a renewal right after a promotion takes nothing away', () => {
+  test('a renewal right after a promotion does not shorten the lease', () => {
     const { lessor, clock, ...subject } = bind(new Subject())
     const lease = subject.grant(1n, 10)
     lessor.promote(1)
@@ -193,12 +193,12 @@ describe('the office of the primary', () => {
     expect(lessor.remainingMs(lease)).toBe(10_000)
   })
 
-  test('a primary is not promoted again', () => {
+  test('a primary cannot be promoted again', () => {
     const { lessor } = Subject.primary()
     expect(() => lessor.promote(2)).toThrow(AssertionError)
   })
 
-  test('leases are listed by expiry, and by grant where nobody knows', () => {
+  test('lists leases by expiry, or in grant order while demoted', () => {
     const { lessor, ...subject } = bind(new Subject())
     subject.grant(1n, 30)
     subject.grant(2n, 10)
@@ -212,7 +212,7 @@ describe('the office of the primary', () => {
 })
 
 describe('checkpoints', () => {
-  test('what a long lease has left is saved every interval until little is left', () => {
+  test("saves a long lease's remaining TTL every interval until little is left", () => {
     const { lessor, clock, ...subject } = bind(Subject.primary())
     subject.grant(1n, 1000)
     subject.grant(2n, 300)
@@ -227,14 +227,14 @@ describe('checkpoints', () => {
     expect(saved).toEqual([700, 400, 100])
   })
 
-  test('what is left is rounded up: rounding down would end a lease early', () => {
+  test('rounds the remaining TTL up, so that no lease expires early', () => {
     const { lessor, clock, ...subject } = bind(Subject.primary())
     subject.grant(1n, 1000)
     clock.advance(300_000.5)
     expect(lessor.takeCheckpoints(10)).toMatchObject([{ remainingTtl: 700 }])
   })
 
-  test('a renewal after a checkpoint, proposed or applied, has to clear it', () => {
+  test('a renewal must clear a proposed or applied checkpoint', () => {
     const { lessor, table, clock, ...subject } = bind(Subject.primary())
     subject.grant(1n, 1000)
     clock.advance(300_000)
@@ -250,7 +250,7 @@ describe('checkpoints', () => {
     expect(lessor.renew(1n)).toMatchObject({ mustClearCheckpoint: true })
   })
 
-  test('a lease that has just been renewed in full has nothing to save', () => {
+  test('a lease that was just renewed needs no checkpoint', () => {
     const { lessor, clock, ...subject } = bind(Subject.primary())
     subject.grant(1n, 1000)
     clock.advance(300_000)
@@ -292,11 +292,11 @@ interface ModelLease {
   remaining: number
   /** Undefined while demoted. */
   deadlineMs: number | undefined
-  /** When it may be handed out: from its deadline on, or later; Infinity once it has been. */
+  /** When the lease may be returned as expired: at or after its deadline; Infinity once it was. */
   dueMs: number
 }
 
-/** A plain map of deadlines, walked whenever somebody asks. */
+/** The model: a plain map of deadlines, scanned on every call. */
 class Model {
   readonly leases = new Map<bigint, ModelLease>()
   isPrimary = false
@@ -312,7 +312,7 @@ class Model {
   }
 }
 
-test('the lessor is a map of deadlines on a virtual clock', () => {
+test('the lessor matches a plain map of deadlines on a virtual clock', () => {
   fc.assert(
     fc.property(fc.array(step, { maxLength: 120, size: 'max' }), (steps) => {
       const subject = new Subject()
@@ -398,7 +398,7 @@ function expectedRenewal(model: Model, lease: ModelLease | undefined, nowMs: num
   return { ok: true }
 }
 
-/** The parts and the helpers, to be taken apart. */
+/** Returns the subject's parts and helpers, for destructuring. */
 function bind(subject: Subject): Pick<Subject, 'clock' | 'table' | 'lessor' | 'grant' | 'expired'> {
   const { clock, table, lessor } = subject
   return {

@@ -39,7 +39,7 @@ function plain(kv: KeyValue): unknown {
 }
 
 describe('encoded KeyValue', () => {
-  it('decodes to what was encoded, whole and field by field', () => {
+  it('decodes to what was encoded, as a whole and field by field', () => {
     fc.assert(
       fc.property(anyKeyValue, (kv) => {
         const bytes = encodeKeyValue(kv)
@@ -51,7 +51,7 @@ describe('encoded KeyValue', () => {
     )
   })
 
-  it('has memory of its own from a length on, however large the slabs are', () => {
+  it('has its own buffer when it is long, however large the buffer pool is', () => {
     const { poolSize } = Buffer
     onTestFinished(() => void (Buffer.poolSize = poolSize))
     Buffer.poolSize = 64 * 1024
@@ -63,14 +63,14 @@ describe('encoded KeyValue', () => {
     expect(shorter.buffer.byteLength).toBe(shorter.length)
   })
 
-  it('is not read when a number in it does not end', () => {
+  it('is rejected if a varint does not end', () => {
     for (const tag of [0x0a, 0x10, 0x2a, 0x30]) {
       const bytes = Buffer.concat([Buffer.of(tag), Buffer.alloc(200, 0xff), Buffer.of(1)])
       expect(() => decodeKeyValue(bytes)).toThrow(AssertionError)
     }
   })
 
-  it('has the bytes of protobuf with zero fields left out', () => {
+  it('is protobuf with zero fields omitted', () => {
     fc.assert(
       fc.property(anyKeyValue, (kv) => {
         expect(hex(encodeKeyValue(kv))).toBe(hex(slowEncoding(kv)))
@@ -78,7 +78,7 @@ describe('encoded KeyValue', () => {
     )
   })
 
-  it('equals what etcd stores, in two examples', () => {
+  it('matches two records stored by etcd', () => {
     const kv = { createRevision: 2, modRevision: 300, version: 1, lease: 0x694d7f1b2c3d4e5fn }
     const key = keyFromBytes(Buffer.from('foo'))
     const bytes = encodeKeyValue({ ...kv, key, value: Buffer.from('bar') })
@@ -88,7 +88,7 @@ describe('encoded KeyValue', () => {
     expect(hex(encodeTombstone(key))).toBe('0a03666f6f')
   })
 
-  it('loses its value and nothing else for keys_only', () => {
+  it('loses only its value for keys_only', () => {
     fc.assert(
       fc.property(anyKeyValue, (kv) => {
         const stripped = withoutValue(encodeKeyValue(kv))
@@ -97,7 +97,7 @@ describe('encoded KeyValue', () => {
     )
   })
 
-  it('gives its value as a view, not a copy', () => {
+  it('returns its value as a view, not a copy', () => {
     const kv = {
       key: keyFromBytes(Buffer.from('k')),
       createRevision: 1,
@@ -109,7 +109,7 @@ describe('encoded KeyValue', () => {
     expect(valueOf(bytes).buffer).toBe(bytes.buffer)
   })
 
-  it('that is cut short or has an unknown field is refused', () => {
+  it('is rejected if it is truncated or has an unknown field', () => {
     const kv = {
       key: keyFromBytes(Buffer.from('key')),
       createRevision: 1,
@@ -122,7 +122,7 @@ describe('encoded KeyValue', () => {
   })
 })
 
-/** Protobuf's definition, by bigint. */
+/** A reference implementation of protobuf's definition, using bigint. */
 function slowEncoding(kv: KeyValue): Uint8Array {
   const fields: number[] = []
   const addBytes = (tag: number, bytes: Uint8Array): void => {

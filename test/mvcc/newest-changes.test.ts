@@ -12,7 +12,7 @@ const key = fc.nat({ max: 300 }).map((n) => keyFromText(String(n).padStart(3, '0
 const change = fc.record({ key, isDeletion: fc.boolean() })
 const txn = fc.uniqueArray(change, { maxLength: 5, selector: (one) => one.key })
 
-/** All changes of a store, newest first, as they were made. */
+/** Writes the transactions, and returns all their changes, newest first. */
 function written(
   store: Store,
   txns: readonly (readonly { key: Key; isDeletion: boolean }[])[],
@@ -36,7 +36,7 @@ function text({ key: name, version }: PastChange): string {
   return `${name} ${version === 0 ? 'deleted' : 'put'}`
 }
 
-test('the newest changes of a range are found in their order, however many there are', () => {
+test('finds the newest changes of a range in order, for any limit', () => {
   const law = fc.property(
     fc.array(txn, { maxLength: 200 }),
     key,
@@ -58,20 +58,20 @@ test('the newest changes of a range are found in their order, however many there
   fc.assert(law)
 })
 
-test('what compaction has made unreadable is no change any more', () => {
+test('omits changes that a compaction has made unreadable', () => {
   const store = new Store(new MemoryBackend())
   const [a, b] = [keyFromText('001'), keyFromText('002')]
   const put = (name: Key): { key: Key; isDeletion: boolean }[] => [{ key: name, isDeletion: false }]
   written(store, [put(a), put(a), put(b), [{ key: b, isDeletion: true }], put(a)])
   store.markCompacted(5)
-  // Of b, deleted at 5, the deletion is what a watch from there on is told.
+  // b was deleted at 5, and a watch from that revision still receives the deletion.
   expect(store.newestChanges({ type: 'all' }, 9).map((one) => [text(one), one.main])).toEqual([
     ['001 put', 6],
     ['001 put', 3],
   ])
 })
 
-test('of the keys that one deletion has taken few are looked at', () => {
+test('visits only a few of the keys that one deletion removed', () => {
   const store = new Store(new MemoryBackend())
   const count = 20_000
   const names = Array.from({ length: count }, (_, i) => keyFromText(String(i).padStart(6, '0')))
@@ -93,7 +93,7 @@ test('of the keys that one deletion has taken few are looked at', () => {
   expect(visited).toBeLessThan(2000)
 })
 
-test('keys that did not change lately are passed over', () => {
+test('skips keys that have not changed recently', () => {
   const measure = { live: () => true, stamp: (value: number) => value, swept: () => 0 }
   const map = new OrderedMap<number>(measure)
   const count = 100_000
@@ -113,7 +113,7 @@ test('keys that did not change lately are passed over', () => {
   expect(visited).toBeLessThan(100)
 })
 
-test('what has changed since a revision is found without a look at all that was deleted', () => {
+test('finds changes since a revision without visiting every deleted key', () => {
   const store = new Store(new MemoryBackend())
   const names = Array.from({ length: 5000 }, (_, i) => keyFromText(String(i).padStart(6, '0')))
   for (const name of names) written(store, [[{ key: name, isDeletion: false }]])

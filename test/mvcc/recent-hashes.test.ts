@@ -17,7 +17,7 @@ function filledStore(): Store {
 }
 
 describe('HashKV at the revision of a compaction', () => {
-  it.each([4, 0])('repeats the answer that revision %i got before it', async (revision) => {
+  it.each([4, 0])('repeats the earlier result of a request for revision %i', async (revision) => {
     const store = filledStore()
     const before = await store.hash(revision, noSlice)
     const compacted = revision || store.currentRevision
@@ -25,7 +25,7 @@ describe('HashKV at the revision of a compaction', () => {
     expect(await store.hash(compacted, noSlice)).toEqual(before)
   })
 
-  it('does not repeat an answer from before an earlier compaction', async () => {
+  it('does not repeat a result from before an earlier compaction', async () => {
     const store = filledStore()
     await store.hash(4, noSlice)
     store.markCompacted(3)
@@ -33,14 +33,14 @@ describe('HashKV at the revision of a compaction', () => {
     expect(await store.hash(4, noSlice)).toMatchObject({ compactRevision: 4 })
   })
 
-  it('does not keep an answer whose scan a compaction overtook', async () => {
+  it('does not keep a result if a compaction happened during its scan', async () => {
     const store = filledStore()
     await store.hash(4, async () => void store.markCompacted(3))
     store.markCompacted(4)
     expect(await store.hash(4, noSlice)).toMatchObject({ compactRevision: 4 })
   })
 
-  it('computes other revisions again, and refuses those that are gone', async () => {
+  it('recomputes other revisions, and rejects compacted ones', async () => {
     const store = filledStore()
     for (const revision of [3, 4, 5]) await store.hash(revision, noSlice)
     store.markCompacted(4)

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { RecordCache } from '../../src/mvcc/record-cache.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
-/** A record that tells which one it is. */
+/** A record whose content identifies it. */
 function recordOf(main: number, sub: number, length: number): Uint8Array {
   const bytes = Buffer.alloc(length, (main * 31 + sub) % 251)
   if (length >= 12) {
@@ -28,7 +28,7 @@ const length = fc.oneof(
 )
 
 describe('RecordCache', () => {
-  test('gives back what was added for a revision, or nothing', () => {
+  test('returns the record that was added for a revision, or nothing', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 200_000 }),
@@ -54,7 +54,7 @@ describe('RecordCache', () => {
     )
   })
 
-  test('never gives a record of another revision, however many changes one has', () => {
+  test("never returns another revision's record, however many changes a revision has", () => {
     const cache = new RecordCache(1024 * 1024)
     for (const sub of [1, 2]) cache.add(6, sub, recordOf(6, sub, 20))
     for (const sub of [2048 + 1, 2048 + 2]) expect(cache.get(5, sub)).toBeUndefined()
@@ -63,7 +63,7 @@ describe('RecordCache', () => {
     expect(cache.get(2 ** 53 - 1, 1)).toBeUndefined()
   })
 
-  test('keeps what is read again, and forgets what is not', () => {
+  test('keeps records that are read again, and evicts the others', () => {
     const cache = new RecordCache(64 * 1024)
     for (let main = 1; main < 2000; main++) {
       cache.add(main, 0, recordOf(main, 0, 300))
@@ -76,7 +76,7 @@ describe('RecordCache', () => {
     expect(cache.get(1999, 0)).toEqual(recordOf(1999, 0, 300))
   })
 
-  test('has most of what is read in rounds, though it does not hold all', () => {
+  test('hits most of the time in repeated scans of more than it can hold', () => {
     const cache = new RecordCache(1024 * 1024)
     const records = 3000
     let found = 0
@@ -98,7 +98,7 @@ describe('RecordCache', () => {
     }
   })
 
-  test('holds no more than it may, whatever is added', () => {
+  test('stays within its memory limit', () => {
     const maxBytes = 1024 * 1024
     const cache = new RecordCache(maxBytes)
     for (let main = 1; main < 20_000; main++) cache.add(main, 0, recordOf(main, 0, 500))
@@ -114,7 +114,7 @@ describe('RecordCache', () => {
     expect(count).toBeGreaterThan(maxBytes / 650 / 3)
   })
 
-  test('takes little memory while it has little, and forgets nothing as it grows', () => {
+  test('uses little memory while small, and loses nothing as it grows', () => {
     const before = process.memoryUsage().arrayBuffers
     const cache = new RecordCache(128 * 1024 * 1024)
     for (let main = 1; main <= 100; main++) cache.add(main, 0, recordOf(main, 0, 20))
@@ -126,7 +126,7 @@ describe('RecordCache', () => {
     expect(lost).toEqual([])
   })
 
-  test('is empty when it was cleared', () => {
+  test('is empty after clear', () => {
     const cache = new RecordCache(1024 * 1024)
     cache.add(5, 0, recordOf(5, 0, 50))
     cache.clear()

@@ -43,7 +43,7 @@ describe('restore of a cut that a crash interrupted', () => {
     expect(store.finishedCompactRevision).toBe(4)
   })
 
-  it('keeps a tombstone at the compacted revision though one right before it has to go', async () => {
+  it('keeps a tombstone at the compacted revision while removing an earlier one', async () => {
     const backend = new MemoryBackend()
     addTombstone(backend, 3)
     // The put between them was already deleted.
@@ -68,7 +68,7 @@ describe('restore of a cut that a crash interrupted', () => {
     expect([rest.step(200_000), rest.deletedCount]).toEqual(['done', 200_000])
   })
 
-  it('joins a put kept at the compacted revision with what follows it', async () => {
+  it('links a put kept at the compacted revision to the versions after it', async () => {
     const backend = new MemoryBackend()
     for (const main of [5, 6, 8, 9, 10]) addPut(backend, main, 4)
     const marks = { revision: 9, compactedRevision: 8, finishedCompactRevision: -1 }

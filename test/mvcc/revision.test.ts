@@ -35,7 +35,7 @@ describe('revision keys', () => {
     )
   })
 
-  it('of any other form are refused', () => {
+  it('are rejected in any other format', () => {
     expect(() => decodeRevision(new Uint8Array(16))).toThrow('17 bytes')
     expect(() => decodeRevision(new Uint8Array(17))).toThrow('separator')
     expect(() => decodeRevision(new Uint8Array(18))).toThrow('17 bytes')

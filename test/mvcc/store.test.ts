@@ -24,7 +24,7 @@ type Write =
       readonly way?: 'sweep' | 'keys' | undefined
     }
 
-/** Numbers in [0, 1] pick from what there is when the command runs. */
+/** A number in [0, 1] selects from the values that exist when the command runs. */
 type Command =
   | { readonly type: 'txn'; readonly writes: readonly Write[] }
   | { readonly type: 'write-swept'; readonly keys: number }
@@ -138,7 +138,7 @@ interface OpenCursor {
   readonly seen: unknown[]
 }
 
-/** A backend that remembers what it deleted since the last barrier. */
+/** A backend that records its deletes since the last barrier. */
 class LossyBackend extends MemoryBackend {
   deleted: [string, Uint8Array][] = []
 
@@ -157,7 +157,7 @@ class Subject {
   cursors: OpenCursor[] = []
   sinceCheckpoint: Command[] = []
   checkpointed = { model: new HistoryModel(), finished: -1 }
-  /** Keys of sweeps that have no records yet, with the revision. */
+  /** Swept keys whose records are not written yet, with their revision. */
   swept: [key: Key, main: number][] = []
 
   constructor() {
@@ -287,7 +287,7 @@ class Subject {
     this.backend.deleted = []
   }
 
-  /** Loses any of the deletes since the checkpoint, restores, and replays the log from there. */
+  /** Undoes any subset of the deletes since the checkpoint, restores, and replays the log. */
   async crash(lost: readonly number[]): Promise<void> {
     const survivors = this.backend.deleted.filter(
       (_, i) => (lost[i % lost.length] ?? 0) < 0.5 === i % 2 > 0,
@@ -310,7 +310,7 @@ class Subject {
     for (const command of replayed) await this.run(command)
   }
 
-  /** Another member has come further; a copy of its state takes the place of this one's. */
+  /** Replaces the state with a copy from a member that is further ahead. */
   async #adopt(ahead: readonly Command[]): Promise<void> {
     const sender = await this.#copy()
     for (const command of ahead) await sender.run(command)
@@ -343,7 +343,7 @@ class Subject {
     }
   }
 
-  /** As a state that is sent and restored. */
+  /** Copies a store as a snapshot transfer and restore would. */
   async #copy(): Promise<Subject> {
     this.store.writeSwept()
     const copy = new Subject()
@@ -380,7 +380,7 @@ class Subject {
     this.cursors.splice(this.cursors.indexOf(open), 1)
   }
 
-  /** Every readable revision reads as in the model. */
+  /** Checks every readable revision against the model. */
   checkContent(): void {
     const { store, model } = this
     expect(store.currentRevision).toBe(model.current)
@@ -406,7 +406,7 @@ class Subject {
     expect([kv.lease, kv.modRevision]).toEqual([record.lease, record.main])
   }
 
-  /** With no cut pending, backend and index hold what the model says, and nothing else. */
+  /** With no cut pending, the backend and index must hold exactly what the model does. */
   checkAfterCut(): void {
     expect(this.store.compaction()).toBeUndefined()
     const expected = this.model.recordsAfterCut(this.model.compacted)
@@ -453,7 +453,7 @@ class Subject {
 const anyHistory = fc.array(anyCommand, { maxLength: 40, size: 'max' })
 
 describe('Store', () => {
-  it('reads as full history does, through compactions, cuts, crashes and open cursors', async () => {
+  it('matches a full-history model through compactions, cuts, crashes and open cursors', async () => {
     await fc.assert(
       fc.asyncProperty(anyHistory, async (commands) => {
         const subject = new Subject()
@@ -467,7 +467,7 @@ describe('Store', () => {
     )
   })
 
-  it('rebuilds the index that never restarted, and gives the same hashes after it', async () => {
+  it('restores the same index and hashes as a store that never restarted', async () => {
     await fc.assert(
       fc.asyncProperty(anyHistory, async (commands) => {
         const subject = new Subject()
@@ -486,7 +486,7 @@ describe('Store', () => {
     )
   })
 
-  it('ends a cut the same wherever a crash interrupts it', async () => {
+  it('finishes a cut with the same result wherever a crash interrupts it', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(anyTxn, { maxLength: 20, size: 'max' }),
@@ -506,7 +506,7 @@ describe('Store', () => {
     )
   })
 
-  it('hashes the same while others write, compact and cut', async () => {
+  it('computes the same hash during concurrent writes, compactions and cuts', async () => {
     const subject = new Subject()
     for (let i = 0; i < 40; i++) {
       const key = KEYS[i % KEYS.length]!
@@ -536,7 +536,7 @@ describe('Store', () => {
     expect(future).toEqual({ ok: false, error: 'future' })
   })
 
-  it('tells current, old, compacted and future revisions apart', () => {
+  it('distinguishes current, old, compacted and future revisions', () => {
     const store = new Store(new MemoryBackend())
     expect([store.currentRevision, store.compactedRevision]).toEqual([1, -1])
     for (let i = 0; i < 4; i++) writeOne(store, 'k', String(i))
@@ -549,7 +549,7 @@ describe('Store', () => {
     expect(store.checkRevision(6, 6)).toEqual({ ok: true, revision: 6 })
   })
 
-  it('keeps a tombstone at exactly the compacted revision until the next, #18089, #19179', async () => {
+  it('keeps a tombstone at exactly the compacted revision (etcd issues 18089, 19179)', async () => {
     const backend = new MemoryBackend()
     const store = new Store(backend)
     writeOne(store, 'k', 'v')
@@ -573,7 +573,7 @@ describe('Store', () => {
     expect(backend.size).toBe(1)
   })
 
-  it('gives the lease of each key in revision order while restoring', async () => {
+  it("reports each key's lease in revision order during a restore", async () => {
     const backend = new MemoryBackend()
     const store = new Store(backend)
     const transaction = store.beginWrite()
@@ -587,7 +587,7 @@ describe('Store', () => {
     expect(seen).toEqual([5n, 6n, 0n, 9n, 0n])
   })
 
-  it('cuts to the revision its compaction was made for, then to a later one', () => {
+  it("cuts to the compaction's original target, then to a later one", () => {
     const store = new Store(new MemoryBackend())
     for (let i = 0; i < 9; i++) for (const key of ['a', 'b', 'c']) writeOne(store, key, String(i))
     store.markCompacted(8)
@@ -611,7 +611,7 @@ describe('Store', () => {
     expect(store.compaction()).toBeUndefined()
   })
 
-  it('removes many revisions of one key in slices, oldest puts before any tombstone', () => {
+  it('removes many revisions of one key in slices, all puts before any tombstone', () => {
     const backend = new MemoryBackend()
     const store = new Store(backend)
     for (let i = 0; i < 100; i++) writeOne(store, 'k', String(i))
@@ -636,7 +636,7 @@ describe('Store', () => {
     expect(backend.size).toBe(1)
   })
 
-  it('lets no read go on that began in a state it has replaced', async () => {
+  it('fails a read that began before the state was replaced', async () => {
     const store = new Store(new MemoryBackend())
     const newer = new Store(new MemoryBackend())
     for (let i = 0; i < 30; i++) {
@@ -659,7 +659,7 @@ describe('Store', () => {
     expect(store.cursor({ type: 'all' }, store.currentRevision).next(99)).toHaveLength(31)
   })
 
-  it('reads the records of the state it has adopted, and none that it read before', () => {
+  it("reads an adopted state's records, not those cached earlier", () => {
     const store = new Store(new MemoryBackend())
     const newer = new Store(new MemoryBackend())
     writeOne(store, 'k', 'wrong')
@@ -671,7 +671,7 @@ describe('Store', () => {
     expect(valueOf(store.record(modRevision))).toEqual(Buffer.from('right'))
   })
 
-  it('adopts no state that is older, and none while it is written to or pinned', async () => {
+  it('refuses to adopt an older state, or to adopt during a write or a pin', async () => {
     const store = new Store(new MemoryBackend())
     const newer = new Store(new MemoryBackend())
     for (let i = 0; i < 5; i++) writeOne(newer, 'k', String(i))
@@ -684,13 +684,13 @@ describe('Store', () => {
     expect(() => store.adopt(store)).toThrow('another one')
     store.adopt(newer)
     expect(() => store.adopt(new Store(new MemoryBackend()))).toThrow('not older')
-    // The adopted state is written to like one's own.
+    // The adopted state accepts writes as usual.
     writeOne(store, 'k', 'next')
     expect(store.currentRevision).toBe(7)
     expect(store.versionAt(keyFromText('k'), 7)).toMatchObject({ version: 6 })
   })
 
-  it('refuses what would break it', async () => {
+  it('rejects calls that would break its invariants', async () => {
     const backend = new MemoryBackend()
     const store = new Store(backend)
     for (let i = 0; i < 5; i++) writeOne(store, 'k', String(i))

@@ -1,4 +1,4 @@
-/** Random histories, random watchers: what each is told equals the replay of the log. */
+/** With random histories and watchers, each watcher's events equal a replay of the log. */
 
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -17,7 +17,7 @@ import { WatchChecker } from './support/watch-checker.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
 const KEYS = ['a', 'b', 'ba', 'c', 'd'].map(keyFromText)
-/** So small that every path is taken within a few commands. */
+/** Small enough that a few commands reach every code path. */
 const LIMITS = {
   streamBytes: 300,
   totalBytes: 700,
@@ -177,7 +177,7 @@ const anyCommand: fc.Arbitrary<Command> = fc.oneof(
 /** A stream with its reader. */
 class Reading {
   readonly stream: WatchStream
-  /** By id, the newest watch with it. */
+  /** The newest watch with each id. */
   readonly checkers = new Map<bigint, WatchChecker>()
   readonly #asked: WatchChecker[] = []
   readonly #expectedRejections: string[] = []
@@ -226,7 +226,7 @@ class Reading {
   }
 }
 
-/** Drives rounds by hand, so that anything may happen between two moves. */
+/** Drives rounds manually, so that anything may happen between two steps. */
 class Feeding {
   readonly #hub: WatchHub
   #round: CatchUpRound | undefined
@@ -236,7 +236,7 @@ class Feeding {
     this.#hub = hub
   }
 
-  /** False when there was nothing to do. */
+  /** Returns false if there was nothing to do. */
   async move(): Promise<boolean> {
     if (this.#round === undefined) {
       this.#round = this.#hub.beginRound()
@@ -258,12 +258,12 @@ class Feeding {
     return true
   }
 
-  /** Whether history is being read, or was and is pinned. */
+  /** Whether history is being read, or is still pinned after a read. */
   get hasHistory(): boolean {
     return this.#round?.needsHistory ?? false
   }
 
-  /** As the server does before it replaces the state. */
+  /** Pauses as the server does before it replaces the state. */
   async end(): Promise<void> {
     await this.#batches?.return(undefined)
     this.#batches = undefined
@@ -335,7 +335,7 @@ class World {
     }
   }
 
-  /** Everybody reads, nobody writes: all hear all. */
+  /** Drains every stream without further writes, so that every watch catches up. */
   async settle(): Promise<void> {
     for (const reading of this.readings) reading.stream.requestProgress()
     const answers = this.readings.map((reading) => reading.progressAnswers)
@@ -373,14 +373,14 @@ class World {
     return new Reading(this.hub.open(() => undefined))
   }
 
-  /** The state of another member, which has gone on alone, takes the place of this one's. */
+  /** Replaces the state with that of a member that is further ahead. */
   async #adopt({ txns, compact, endsRound }: Extract<Command, { type: 'adopt' }>): Promise<void> {
     this.store.writeSwept()
     const sender = this.backend.copy()
     const ahead = await restored(sender, this.store)
     for (const writes of txns) this.#write(ahead, writes)
     if (compact !== undefined) this.#compact(ahead, compact.at, compact.steps)
-    // A round that reads from memory alone may be under way.
+    // A round that reads only from memory may be in progress.
     if (endsRound || this.feeding.hasHistory) await this.feeding.end()
     this.hub.endLate()
     ahead.writeSwept()
@@ -395,7 +395,7 @@ class World {
     const transaction = store.beginWrite()
     const touched = new Set<Key>()
     for (const write of writes) {
-      // As etcd: a key changes once in a transaction.
+      // As in etcd, a key changes at most once per transaction.
       const keys =
         write.type === 'put' ? [write.key] : KEYS.filter((key) => rangeContains(write.range, key))
       if (keys.some((key) => touched.has(key))) continue
@@ -437,7 +437,7 @@ class World {
   }
 }
 
-/** As it is restored from a copy of `store`. */
+/** Restores a new store from a copy of `store`. */
 function restored(backend: MemoryBackend, store: Store): Promise<Store> {
   const { currentRevision: revision, compactedRevision, finishedCompactRevision } = store
   return Store.restore(backend, { revision, compactedRevision, finishedCompactRevision })
@@ -445,7 +445,7 @@ function restored(backend: MemoryBackend, store: Store): Promise<Store> {
 
 const RUNS = 150 * TEST_FACTOR
 
-test('what every watch is told equals the replay of the log from its start', async () => {
+test('every watch receives exactly a replay of the log from its start revision', async () => {
   const seen = { events: 0, compacted: 0, watches: 0, adoptions: 0 }
   await fc.assert(
     fc.asyncProperty(fc.array(anyCommand, { maxLength: 120, size: 'max' }), async (commands) => {
@@ -461,7 +461,7 @@ test('what every watch is told equals the replay of the log from its start', asy
     }),
     { numRuns: RUNS },
   )
-  // A run that meets none of these proves nothing.
+  // A run that hits none of these proves nothing.
   expect(seen.events).toBeGreaterThan(RUNS * 9)
   expect(seen.compacted).toBeGreaterThan(RUNS / 10)
   expect(seen.adoptions).toBeGreaterThan(RUNS)

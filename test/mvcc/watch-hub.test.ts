@@ -44,7 +44,7 @@ class Setting {
     return commit.revision
   }
 
-  /** What another member has come to takes the place of the state here, and the hub is told. */
+  /** Replaces the state with that of a member further ahead, and notifies the hub. */
   async adopt(ahead: (store: Store) => void): Promise<void> {
     const { currentRevision: revision, compactedRevision } = this.store
     const marks = { revision, compactedRevision, finishedCompactRevision: compactedRevision }
@@ -60,7 +60,7 @@ class Setting {
     return stream
   }
 
-  /** Runs rounds until nobody waits. */
+  /** Runs rounds until no watcher is waiting. */
   async feed(): Promise<void> {
     for (;;) {
       const round = this.hub.beginRound()
@@ -95,7 +95,7 @@ function putIn(store: Store, key = A): void {
 
 const typesOf = (outputs: readonly WatchOutput[]): string[] => outputs.map(({ type }) => type)
 
-test('an event is encoded once, and its bytes are shared by all who watch', () => {
+test('an event is encoded once, and all watchers share its bytes', () => {
   const setting = new Setting()
   const range = keyRange(A, keyFromText('b'))
   const streams = [setting.open({}), setting.open({}), setting.open({ range })]
@@ -109,7 +109,7 @@ test('an event is encoded once, and its bytes are shared by all who watch', () =
   expect(events[2]).toBe(events[0])
 })
 
-test('what is compacted is not sent as a previous value, whoever has asked for it before', async () => {
+test('a compacted previous value is not sent, even if another watcher got it earlier', async () => {
   const setting = new Setting()
   const early = setting.open({ withPrevious: true })
   setting.put(A, '1')
@@ -124,10 +124,10 @@ test('what is compacted is not sent as a previous value, whoever has asked for i
   expect(plain?.length).toBeLessThan(withPrevious?.length ?? 0)
 })
 
-test('a commit looks at the watchers it concerns alone, not at ten thousand others', () => {
+test('a commit visits only the matching watchers, not ten thousand others', () => {
   const setting = new Setting()
   let looks = 0
-  // Nothing can tell whether a range holds a key without asking for its type.
+  // Testing whether a range contains a key requires reading its type.
   const counted = (range: KeyRange): KeyRange => {
     const { type } = range
     const get = (): string => {
@@ -148,7 +148,7 @@ test('a commit looks at the watchers it concerns alone, not at ten thousand othe
 })
 
 describe('after the store has adopted another state', () => {
-  test('who was up to date hears what came in between, and what comes next', async () => {
+  test('a synced watcher receives the missed revisions, then new ones', async () => {
     const setting = new Setting()
     for (let i = 0; i < 4; i++) setting.put()
     const stream = setting.open({}, { startRevision: 9 }, { startRevision: 12 })
@@ -172,7 +172,7 @@ describe('after the store has adopted another state', () => {
     expect(last.every((output) => 'revision' in output && output.revision === 12)).toBe(true)
   })
 
-  test('a watch ends whose next revision is compacted there, and one just behind does not', async () => {
+  test('a watch is cancelled if its next revision is compacted, but not one just after', async () => {
     const setting = new Setting()
     for (let i = 0; i < 4; i++) setting.put()
     const stream = setting.open(
@@ -199,7 +199,7 @@ describe('after the store has adopted another state', () => {
     expect(setting.hub.watcherCount).toBe(2)
   })
 
-  test('a watch that is ended while others are told stays ended', async () => {
+  test('a watch cancelled during delivery to another stays cancelled', async () => {
     const setting = new Setting()
     for (let i = 0; i < 4; i++) setting.put()
     const victims: WatchStream[] = []
@@ -220,7 +220,7 @@ describe('after the store has adopted another state', () => {
     expect([setting.hub.watcherCount, setting.hub.slowCount]).toEqual([0, 0])
   })
 
-  test('the hub is not older, and nothing of the old state is in its memory', async () => {
+  test('the hub moves to the new revision and keeps nothing of the old state', async () => {
     const setting = new Setting()
     setting.put()
     setting.put()
@@ -234,7 +234,7 @@ describe('after the store has adopted another state', () => {
 })
 
 describe('a stream that is not read', () => {
-  test('holds no more than its bound, and hears all of it when it is read again', async () => {
+  test('stays within its limit, and delivers everything once it is read again', async () => {
     const setting = new Setting()
     const stream = setting.open({})
     const count = 2000
@@ -253,7 +253,7 @@ describe('a stream that is not read', () => {
     expect([heard, setting.hub.slowCount]).toEqual([count, 0])
   })
 
-  test('shares one bound with all others, but never starves one that reads', async () => {
+  test('shares one limit with all other streams, but never starves one that is read', async () => {
     const setting = new Setting({ totalBytes: 10_000 })
     const stuck = [setting.open({}), setting.open({}), setting.open({})]
     for (let i = 0; i < 100; i++) setting.put(A, 'x'.repeat(500))
@@ -270,7 +270,7 @@ describe('a stream that is not read', () => {
     expect(setting.hub.waitingBytes).toBe(0)
   })
 
-  test('is ended, not skipped, when what it missed is compacted', () => {
+  test('has its watch cancelled, not skipped ahead, if the missed revisions are compacted', () => {
     const setting = new Setting()
     const stream = setting.open({})
     for (let i = 0; i < 1000; i++) setting.put(A, 'x'.repeat(1024))
@@ -283,7 +283,7 @@ describe('a stream that is not read', () => {
   })
 })
 
-test('a start below the compacted revision is ended at once, with that revision', () => {
+test('a watch that starts below the compacted revision is cancelled at once, with that revision', () => {
   const setting = new Setting()
   for (let i = 0; i < 5; i++) setting.put()
   setting.store.markCompacted(4)
@@ -295,7 +295,7 @@ test('a start below the compacted revision is ended at once, with that revision'
   ])
 })
 
-test('ids are picked from 0, pass over those taken, and 0 is an id like any other', () => {
+test('automatic ids start at 0 and skip those in use, and 0 is an ordinary id', () => {
   const setting = new Setting()
   const stream = setting.open()
   stream.create(1n, options())
@@ -316,7 +316,7 @@ test('ids are picked from 0, pass over those taken, and 0 is an id like any othe
 })
 
 describe('progress', () => {
-  test('is answered later when a watch is behind, and after its events', async () => {
+  test('is reported only after a watch that is behind has received its events', async () => {
     const setting = new Setting()
     for (let i = 0; i < 3; i++) setting.put()
     const stream = setting.open({ startRevision: 1 }, {})
@@ -330,7 +330,7 @@ describe('progress', () => {
     expect(rest).toEqual([])
   })
 
-  test('waits for a watch that starts in the future, and never comes below its start', () => {
+  test('waits for a watch that starts in the future, and is never below its start', () => {
     const setting = new Setting()
     const stream = setting.open({ startRevision: 4 })
     stream.requestProgress()
@@ -341,7 +341,7 @@ describe('progress', () => {
     expect(drain(stream)).toEqual([{ type: 'progress', watchId: undefined, revision: 4 }])
   })
 
-  test('is answered when the only watch that was behind is cancelled', () => {
+  test('is reported when the only watch that was behind is cancelled', () => {
     const setting = new Setting()
     setting.put()
     const stream = setting.open({}, { startRevision: 1 })
@@ -350,7 +350,7 @@ describe('progress', () => {
     expect(typesOf(drain(stream))).toEqual(['created', 'created', 'cancelled', 'progress'])
   })
 
-  test('many requests on a stream that is not read cost one answer', () => {
+  test('is queued once for many requests on a stream that is not read', () => {
     const setting = new Setting()
     const stream = setting.open({})
     for (let i = 0; i < 1000; i++) stream.requestProgress()
@@ -360,7 +360,7 @@ describe('progress', () => {
     expect(typesOf(drain(stream))).toEqual(['created', 'progress', 'events', 'progress'])
   })
 
-  test('is notified to each quiet watch that wants it, and to no other', () => {
+  test('is sent periodically only to idle watches that asked for it', () => {
     const setting = new Setting()
     const stream = setting.open(
       { progressNotify: true },
@@ -383,7 +383,7 @@ describe('progress', () => {
   })
 })
 
-test('what waits is joined, a revision never cut: one output holds several revisions', () => {
+test('queued revisions are merged into one output, and a revision is never split', () => {
   const setting = new Setting()
   const stream = setting.open({})
   for (let i = 0; i < 5; i++) setting.put()
@@ -410,7 +410,7 @@ test('a hundred thousand watches opened and closed leave nothing behind', () => 
   ])
 })
 
-test('what a sweep deletes is told with its values, in order, whatever is compacted meanwhile', () => {
+test("a sweep's deletions arrive in order with their values, despite a compaction", () => {
   const setting = new Setting()
   const keys = ['a', 'b', 'c'].map(keyFromText)
   for (const key of keys) setting.put(key, `old ${key}`)
@@ -451,7 +451,7 @@ test('what a sweep deletes is told with its values, in order, whatever is compac
   expect(setting.store.compaction()).toBeUndefined()
 })
 
-test('who cannot wait for a sweep any longer hears of it from history', async () => {
+test('a watcher that cannot be deferred any longer gets the sweep from history', async () => {
   const setting = new Setting({ lateBytes: 10 })
   setting.put()
   const stream = setting.open({ range: { type: 'all' } })

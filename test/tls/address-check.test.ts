@@ -2,7 +2,7 @@ import { isIP } from 'node:net'
 import { expect, test } from 'vitest'
 import { addressProblem, hostsIn, type NameLookup } from '../../src/tls/address-check.ts'
 
-/** A name service that knows these, and nothing else. */
+/** A fake resolver that knows only these names. */
 const LOOKUP: NameLookup = {
   namesOf: [
     async (address) => (address === '10.0.0.1' ? ['10-0-0-1.pods.example', 'N1.Example.'] : []),
@@ -30,7 +30,7 @@ test.each([
   [['*.pods.example'], '10.0.0.1'],
   [['10.9.9.9', 'n2.example'], '10.0.0.2'],
   [['n2.example'], 'fd00::2'],
-])('a certificate for %j is good for who comes from %s', async (hosts, from) => {
+])('a certificate for %j matches a peer at %s', async (hosts, from) => {
   expect(await problem(hosts, from)).toBeUndefined()
 })
 
@@ -51,14 +51,14 @@ test.each([
   expect(await problem(hosts, from)).toBe(message)
 })
 
-test('a name server that does not answer holds up nobody whom another way finds', async () => {
+test('an unresponsive name server does not delay a match from another lookup', async () => {
   const never = (): Promise<never> => new Promise(() => undefined)
   const certificate = { subjectAltName: 'DNS:n2.example', checkIP: () => undefined }
   const lookup = { ...LOOKUP, namesOf: [never] }
   expect(await addressProblem(certificate, '10.0.0.2', lookup)).toBeUndefined()
 })
 
-test('a name cannot pass for an address', () => {
+test('a DNS name cannot pose as an IP address', () => {
   expect(hostsIn('DNS:"a, IP Address:10.0.0.1", DNS:b, IP Address:10.0.0.2, URI:x')).toEqual({
     names: ['"a, IP Address:10.0.0.1"', 'b'],
     addresses: ['10.0.0.2'],

@@ -5,13 +5,13 @@ import { certificateNameOf, commonNameOf } from '../../src/tls/certificate-name.
 
 const raw = Buffer.alloc(1)
 
-test('the last of several common names counts, as in Go', () => {
+test('the last of several common names wins, as in Go', () => {
   expect(commonNameOf({ raw, subject: { CN: ['first', 'last'] } })).toBe('last')
   expect(commonNameOf({ raw, subject: {} })).toBe('')
   expect(commonNameOf({})).toBeUndefined()
 })
 
-test('a connection without TLS, or whose certificate nobody has checked, has no name', () => {
+test('a connection without TLS or with an unverified certificate has no name', () => {
   expect(certificateNameOf(new Socket())).toBeUndefined()
   const unchecked = new TLSSocket(new Socket(), { isServer: true })
   unchecked.getPeerCertificate = () => ({ raw, subject: { CN: 'root' } }) as never

@@ -1,4 +1,4 @@
-/** TLS between members: who is let in, who is told why not, and what happens when files change. */
+/** TLS between members: which peers are accepted, how rejections are logged, and file changes. */
 
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
@@ -32,7 +32,7 @@ interface Pair {
   readonly b: TcpMember
 }
 
-/** A and B, which know each other; `b` are rules of B's listener, `dialing` what A shows there. */
+/** Starts peers A and B. `b` holds the rules of B's listener, and `dialing` A's certificate. */
 async function start(
   b: Partial<TlsSettings>,
   dialing: Partial<TlsSettings> = {},
@@ -48,7 +48,7 @@ async function start(
   return pair
 }
 
-/** Settings for a certificate of its own. */
+/** Returns settings with a newly issued certificate. */
 function identity(name: string, hosts?: readonly string[], authority = files.authority) {
   const { cert, key } = signedBy(authority, name, hosts)
   return {
@@ -117,14 +117,14 @@ test.each<Partial<TlsSettings>>([
   )
 })
 
-test('the rules hold for who is dialled as well', async () => {
+test('the certificate rules also apply to the dialled member', async () => {
   const { b } = await start({ allowedNames: ['nobody'] })
   const failure = 'failed to connect to a peer'
   await eventually(() => b.log.of(failure).length > 0)
   expect(b.log.of(failure)[0]).toMatchObject({ error: 'client certificate authentication failed' })
 })
 
-test('a listed certificate is refused from the next connection on, an open one stays', async () => {
+test('a revoked certificate is rejected on new connections, but an open one stays', async () => {
   const crlFile = files.write('crl', revocationList())
   const { a, b } = await start({ crlFile })
   await connected(a, b)
@@ -152,7 +152,7 @@ test('http and https may share a port', async () => {
   expect(b.log.of(REJECTED)).toEqual([])
 })
 
-test('stopping ends handshakes that are under way', async () => {
+test('stopping aborts handshakes in progress', async () => {
   world = new TcpWorld({ handshakeTimeoutMs: 600_000 }, memberTls(files))
   const b = await world.join(B)
   const socket = connect(b.port, '127.0.0.1')

@@ -9,7 +9,7 @@ const serials = certificates.map(({ cert }) =>
   comparableSerial(new X509Certificate(cert).serialNumber),
 )
 
-test('the serial numbers of a list are those of its certificates', () => {
+test('a revocation list yields the serial numbers of its certificates', () => {
   const list = revocationList(...certificates)
   expect([...revokedSerials(list)]).toEqual(serials)
   const pem = `-----BEGIN X509 CRL-----\n${list.toString('base64')}\n-----END X509 CRL-----\n`
@@ -17,7 +17,7 @@ test('the serial numbers of a list are those of its certificates', () => {
   expect(revokedSerials(revocationList()).size).toBe(0)
 })
 
-test('a PEM file may hold the lists of several authorities', () => {
+test('a PEM file may hold the lists of several CAs', () => {
   const lists = certificates.map((one) => {
     const text = revocationList(one).toString('base64')
     return `-----BEGIN X509 CRL-----\r\n${text}\r\n-----END X509 CRL-----\r\n`
@@ -25,7 +25,7 @@ test('a PEM file may hold the lists of several authorities', () => {
   expect([...revokedSerials(Buffer.from(lists.join('')))]).toEqual(serials)
 })
 
-test('a list that is cut short, and anything else, is an error', () => {
+test('a truncated list or arbitrary data is an error', () => {
   const list = revocationList(...certificates)
   for (let end = 0; end < list.length; end++) {
     expect(() => revokedSerials(list.subarray(0, end))).toThrow()

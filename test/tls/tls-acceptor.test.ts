@@ -1,4 +1,4 @@
-/** What the accept path of clients and members does beside what their own tests show. */
+/** Behaviour of the TLS acceptor that the client and peer tests do not cover. */
 
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
@@ -77,7 +77,7 @@ async function answerTo(socket: TLSSocket): Promise<string> {
   return Buffer.concat(chunks).toString()
 }
 
-test('an intermediate authority that stands alone in the file is trusted', async () => {
+test('an intermediate CA is trusted without its root', async () => {
   const intermediate = newAuthority(files.authority)
   const trustedCaFile = files.write('intermediate.pem', intermediate.cert)
   const { port } = await listen({ trustedCaFile })
@@ -85,12 +85,12 @@ test('an intermediate authority that stands alone in the file is trusted', async
   expect(await answerTo(dial(port))).toBe('')
 })
 
-test('a rule about certificates asks for one', async () => {
+test('a certificate rule makes a client certificate mandatory', async () => {
   const { port } = await listen({ trustedCaFile: '', clientCertAuth: false, allowedNames: ['a'] })
   expect(await answerTo(dial(port, { cert: '', key: '' }))).toBe('')
 })
 
-test('when many handshakes are under way, others wait for one to end', async () => {
+test('at the handshake limit, a new connection waits for one to end', async () => {
   const { port } = await listen({}, { handshakesMax: 2 })
   const silent = [connect(port, '127.0.0.1'), connect(port, '127.0.0.1')]
   sockets.push(...silent)
@@ -106,7 +106,7 @@ test('when many handshakes are under way, others wait for one to end', async () 
   expect(await answerTo(dial(port))).toBe('welcome')
 })
 
-test('who only looks whether the port is open is no warning, who speaks no TLS is one', async () => {
+test('a port probe logs no warning, but a client that does not speak TLS does', async () => {
   const { port, log } = await listen()
   const probe = connect(port, '127.0.0.1')
   await once(probe, 'connect')

@@ -1,4 +1,4 @@
-/** The files for TLS, as people save and send them. */
+/** TLS files in the forms that users really have them. */
 
 import { generateKeyPairSync } from 'node:crypto'
 import { once } from 'node:events'
@@ -33,9 +33,9 @@ function refusal(result: TlsFiles): string | undefined {
 }
 
 test.each<[string, (pem: string) => string | Buffer]>([
-  ['with the line ends of Windows', (pem) => pem.replaceAll(/\r?\n/g, '\r\n')],
-  ['with those of an old Mac', (pem) => pem.replaceAll(/\r?\n/g, '\r')],
-  ['with a mark at the beginning', (pem) => Buffer.from(`\ufeff${pem}`)],
+  ['with Windows line endings', (pem) => pem.replaceAll(/\r?\n/g, '\r\n')],
+  ['with classic Mac line endings', (pem) => pem.replaceAll(/\r?\n/g, '\r')],
+  ['with a byte order mark', (pem) => Buffer.from(`\ufeff${pem}`)],
   ['in UTF-16, as PowerShell writes it', (pem) => Buffer.from(`\ufeff${pem}`, 'utf16le')],
   ['with text around it', (pem) => `Bag Attributes\n    friendlyName: 1\n${pem}\nthe end`],
   ['indented', (pem) => pem.replaceAll(/^/gm, '    ')],
@@ -46,7 +46,7 @@ test.each<[string, (pem: string) => string | Buffer]>([
   expect(refusal(read(files, paths))).toBeUndefined()
 })
 
-test('certificates may come in any order, with the key among them', async () => {
+test('certificates and the key may be in one file, in any order', async () => {
   const { cert, key } = leaf
   for (const parts of [
     [root.cert, intermediate.cert, key, cert],
@@ -57,19 +57,19 @@ test('certificates may come in any order, with the key among them', async () => 
   }
 })
 
-test.each(['pkcs1', 'pkcs8'] as const)('a key of the form %s is read', (type) => {
+test.each(['pkcs1', 'pkcs8'] as const)('reads a key in %s format', (type) => {
   const { privateKey } = generateKeyPairSync('rsa', {
     modulusLength: 2048,
     publicKeyEncoding: { type: 'spki', format: 'pem' },
     privateKeyEncoding: { type, format: 'pem' },
   })
-  // It is a key, only another one.
+  // The key was parsed; it just does not match.
   expect(refusal(read({ 'cert.pem': leaf.cert, 'key.pem': privateKey }))).toBe(
     'the private key key.pem does not match the certificate cert.pem',
   )
 })
 
-test('an EC key may stand beside its parameters', () => {
+test('an EC key file may include its parameters', () => {
   const { privateKey } = generateKeyPairSync('ec', {
     namedCurve: 'P-256',
     publicKeyEncoding: { type: 'spki', format: 'pem' },
@@ -82,24 +82,27 @@ test('an EC key may stand beside its parameters', () => {
   )
 })
 
-test.each(['pkcs1', 'pkcs8'] as const)('a key with a passphrase is called that (%s)', (type) => {
-  const { privateKey } = generateKeyPairSync('rsa', {
-    modulusLength: 2048,
-    publicKeyEncoding: { type: 'spki', format: 'pem' },
-    privateKeyEncoding: { type, format: 'pem', cipher: 'aes-256-cbc', passphrase: 'secret' },
-  })
-  expect(refusal(read({ 'cert.pem': leaf.cert, 'key.pem': privateKey }))).toMatch(
-    /^the private key key\.pem needs a passphrase.*openssl pkey -in key\.pem/,
-  )
-})
+test.each(['pkcs1', 'pkcs8'] as const)(
+  'the error for an encrypted key mentions the passphrase (%s)',
+  (type) => {
+    const { privateKey } = generateKeyPairSync('rsa', {
+      modulusLength: 2048,
+      publicKeyEncoding: { type: 'spki', format: 'pem' },
+      privateKeyEncoding: { type, format: 'pem', cipher: 'aes-256-cbc', passphrase: 'secret' },
+    })
+    expect(refusal(read({ 'cert.pem': leaf.cert, 'key.pem': privateKey }))).toMatch(
+      /^the private key key\.pem needs a passphrase.*openssl pkey -in key\.pem/,
+    )
+  },
+)
 
-test('one damaged certificate among authorities is named, not left out', () => {
+test('a damaged certificate in a CA file is reported, not skipped', () => {
   const damaged = intermediate.cert.replace(/MII.{20}/, 'MIIxxxx')
   const files = { 'cert.pem': leaf.cert, 'key.pem': leaf.key, ca: root.cert + damaged }
   expect(refusal(read(files, { trustedCaFile: 'ca' }))).toBe('certificate 2 in ca is damaged')
 })
 
-/** The common name that a client sees who trusts `authority` alone. */
+/** Returns the common name seen by a client that trusts only `authority`. */
 async function nameSeen(
   files: TlsFiles,
   authority: string,

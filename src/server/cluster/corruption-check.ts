@@ -1,15 +1,13 @@
 /**
- * The corruption check: members that have applied the same entries must have the same state, so
- * once a second the leader asks the others whether they agree, and raises the CORRUPT alarm for a
- * member that does not.
+ * Members that have applied the same entries must have the same state. Once a second, the leader
+ * compares its state hash with the others', and raises the CORRUPT alarm for a member that differs.
  *
  *     leader                                    follower
  *     newest point (index, term, hash) ──ask──► behind? wait until the index is applied
- *     compare, name the odd ones  ◄──answer──── equal | differs, with its own hash | unknown
+ *     compare, find mismatches    ◄──verdict─── equal | differs, with its own hash | unknown
  *
- * It asks about what is applied, which is committed and never changes. So one difference is proof,
- * whenever the answer comes: no second look is needed. 'unknown' is no proof of anything; it is
- * asked again, and told when it does not end.
+ * Applied entries are committed and never change, so a single mismatch is proof, however late the
+ * response. 'unknown' proves nothing: the leader retries, and logs a warning if it persists.
  */
 
 import type { Logger } from '../../base/ports.ts'
@@ -17,23 +15,23 @@ import type { MemberId } from '../../raft/types.ts'
 import type { StateHash, StatePoint } from '../apply/state-hash.ts'
 import { inBackground } from '../job.ts'
 
-/** What a member says to another one's point. */
+/** A member's response to a hash comparison. */
 export type HashAnswer =
   | { readonly verdict: 'equal' }
-  /** It has applied the same entry and has this hash. */
+  /** It applied the same entry but has a different hash. */
   | { readonly verdict: 'differs'; readonly hash: number }
-  /** It cannot tell: the index is too far away, the entry another one, or it did not answer. */
+  /** The index is out of reach, the entry has another term, or the member did not respond. */
   | { readonly verdict: 'unknown' }
 
 export interface CorruptionCheckPorts {
   readonly memberId: MemberId
   readonly logger: Logger
   readonly isLeader: () => boolean
-  /** All members but this one, learners too. */
+  /** All other members, including learners. */
   readonly otherMembers: () => readonly MemberId[]
   /** Resolves in bounded time and never rejects: an error is 'unknown'. */
   readonly ask: (peer: MemberId, point: StatePoint) => Promise<HashAnswer>
-  /** A CORRUPT alarm that names this member is in the applied state. */
+  /** Whether the applied state has a CORRUPT alarm for the given member. */
   readonly isAlarmed: (id: MemberId) => boolean
   /** Proposes the alarm. Resolves with whether it was applied; never rejects. */
   readonly raiseAlarm: (id: MemberId) => Promise<boolean>
@@ -41,15 +39,15 @@ export interface CorruptionCheckPorts {
 
 export interface CorruptionCheckOptions {
   readonly intervalMs: number
-  /** How long a question about an index that is not applied yet may wait. */
+  /** How long a request may wait for its index to be applied. */
   readonly waitMs: number
 }
 
 export const DEFAULT_OPTIONS: CorruptionCheckOptions = { intervalMs: 1000, waitMs: 3000 }
 
-/** Each member that leads asks one at a time, so more than this is not asked in good faith. */
+/** A leader sends one request at a time, so legitimate traffic stays far below this. */
 const WAITERS_MAX = 64
-/** Rounds in a row without a word from a member, after which the log tells. */
+/** Consecutive rounds without a verdict from a member before a warning is logged. */
 const SILENT_ROUNDS_TOLD = 12
 
 interface Waiter {
@@ -66,13 +64,13 @@ export class CorruptionCheck {
   readonly #ports: CorruptionCheckPorts
   readonly #options: CorruptionCheckOptions
   readonly #raising = new Set<MemberId>()
-  /** Rounds in a row in which a member could not tell. */
+  /** Consecutive 'unknown' verdicts, per member. */
   readonly #silentRounds = new Map<MemberId, number>()
   #waiters: Waiter[] = []
   #nowMs = 0
   #nextRoundMs: number | undefined
   #isAsking = false
-  /** All members have agreed at this index; -1 before the first time. */
+  /** The last index at which all members agreed; -1 until they first do. */
   #agreedIndex = -1
   #stopped = false
 
@@ -86,7 +84,7 @@ export class CorruptionCheck {
     this.#options = options
   }
 
-  /** Called at every heartbeat: a few times in each interval at least. */
+  /** Runs on every heartbeat, which must be several times per interval. */
   tick(nowMs: number): void {
     if (this.#stopped) return
     this.#nowMs = nowMs
@@ -97,7 +95,7 @@ export class CorruptionCheck {
     inBackground('the corruption check', this.#round())
   }
 
-  /** After entries were applied, or a state was installed. */
+  /** Called after entries were applied or a snapshot was installed. */
   onApplied(): void {
     if (this.#waiters.length === 0) return
     const waiters = this.#waiters
@@ -107,7 +105,7 @@ export class CorruptionCheck {
     }
   }
 
-  /** Another member asks whether this one has the same state at that point. */
+  /** Handles another member's request to compare hashes at `point`. */
   onAsk(point: StatePoint): Promise<HashAnswer> {
     if (point.index <= this.#hash.index) return Promise.resolve(this.#judge(point))
     if (this.#stopped || this.#waiters.length >= WAITERS_MAX) return Promise.resolve(UNKNOWN)
@@ -115,15 +113,15 @@ export class CorruptionCheck {
     return new Promise((answer) => this.#waiters.push({ point, deadlineMs, answer }))
   }
 
-  /** Waiting members are told 'unknown', and nothing is asked any more. */
+  /** Stops checking, and responds 'unknown' to pending requests. */
   stop(): void {
     this.#stopped = true
     for (const { answer } of this.#waiters.splice(0)) answer(UNKNOWN)
   }
 
   /**
-   * Why 'unknown' when the terms differ: the two are not speaking of the same entry. If both have
-   * really applied it, their hashes differ at every later index too, where the terms agree again.
+   * Different terms mean different entries, so the verdict is 'unknown'. If both members really
+   * applied them, their hashes also differ at later indexes, where the terms match again.
    */
   #judge(asked: StatePoint): HashAnswer {
     const own = this.#hash.at(asked.index)
@@ -172,7 +170,7 @@ export class CorruptionCheck {
     }
   }
 
-  /** One that fails is raised again in a later round. */
+  /** If this fails, a later round tries again. */
   async #raise(id: MemberId): Promise<void> {
     this.#raising.add(id)
     const raised = await this.#ports.raiseAlarm(id)
@@ -201,13 +199,13 @@ export class CorruptionCheck {
 export interface OddOne {
   readonly id: MemberId
   readonly hash: number
-  /** What the members have that it differs from. */
+  /** The hash that is considered correct. */
   readonly hashElsewhere: number
 }
 
 /**
- * Returns the corrupt members. When more than half of all members agree with each other, these are
- * the ones that differ from them, the leader too. Otherwise the leader is believed.
+ * Returns the corrupt members. If a majority of all members agree, everyone who differs from them
+ * is corrupt, even the leader. Otherwise the leader is trusted.
  */
 export function oddOnesOut(
   leader: MemberId,

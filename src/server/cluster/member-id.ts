@@ -1,14 +1,13 @@
 /**
- * The identity of members and clusters, computed as etcd computes it, so that tools and documents
- * that know etcd's default ids find them here. Ids are 16 lowercase hex digits inside the program.
+ * Computes member and cluster ids as etcd does, so that tools and documents that mention etcd's
+ * default ids still apply. Inside the program, an id is 16 lowercase hex digits.
  */
 
 import { createHash } from 'node:crypto'
 
 /**
- * The id of a member from what makes it unique: its peer URLs and the token of its cluster. A
- * member added at run time has an empty token and the time of its addition instead, in whole
- * seconds since 1970. The order of the URLs does not matter.
+ * Derives a member's id from its peer URLs, in any order, and the cluster token. A member added at
+ * runtime uses an empty token and the time of its addition.
  */
 export function memberIdOf(
   peerUrls: readonly string[],
@@ -19,7 +18,7 @@ export function memberIdOf(
   return firstEightBytes([[...peerUrls].toSorted(inByteOrder).join(''), clusterToken, time])
 }
 
-/** The id of a cluster from its initial members' ids, in any order. */
+/** Derives a cluster's id from its founders' ids, in any order. */
 export function clusterIdOf(memberIds: readonly string[]): string {
   return firstEightBytes([...memberIds].toSorted().map((id) => Buffer.from(id, 'hex')))
 }

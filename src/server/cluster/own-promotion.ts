@@ -1,6 +1,6 @@
 /**
- * A learner that wants to vote: it asks the leader for its vote, again and again until it has one. The
- * leader decides whether it has caught up.
+ * Lets a learner promote itself: it keeps asking the leader until it is a voter. The leader decides
+ * whether it has caught up.
  */
 
 import type { Clock } from '../../base/ports.ts'
@@ -9,11 +9,11 @@ import { inBackground } from '../job.ts'
 export interface OwnPromotionPorts {
   readonly clock: Clock
   readonly isLearner: () => boolean
-  /** Resolves when it has an outcome, whatever that is; never rejects. */
+  /** Resolves on success and on failure; never rejects. */
   readonly askForVote: () => Promise<void>
 }
 
-/** The leader writes a line about each that comes too early. */
+/** The leader logs every request that comes too early, so retries are slow. */
 const PAUSE_MS = 2000
 
 export class OwnPromotion {
@@ -25,7 +25,7 @@ export class OwnPromotion {
     this.#ports = ports
   }
 
-  /** Called at every heartbeat, once the member has caught up with its own log. */
+  /** Runs on every heartbeat, once the member has replayed its own log. */
   tick(): void {
     const { clock, isLearner, askForVote } = this.#ports
     if (this.#isAsking || !isLearner() || clock.nowMs() < this.#nextMs) return

@@ -1,8 +1,8 @@
 /**
- * What members ask each other: a follower passes on what only the leader can decide, and the
- * leader asks for state hashes. Both ends of each question are here.
+ * Both ends of the calls between members. A follower forwards requests that only the leader can
+ * decide, and the leader asks for state hashes.
  *
- * Where no answer comes, the outcome is undefined; 'not-leader' means that nothing was done.
+ * The outcome is undefined if no response arrives; 'not-leader' means that nothing was done.
  */
 
 import type { MemberId } from '../../raft/types.ts'
@@ -24,19 +24,19 @@ import type { StatePoint } from '../apply/state-hash.ts'
 
 type Refusal = { readonly ok: false; readonly error: ErrorName }
 
-/** Seconds that the lease has from now on; 'lease-not-found' also when it has just ended. */
+/** The lease's new TTL in seconds. A lease that has just expired gives 'lease-not-found'. */
 export type RenewOutcome = { readonly ok: true; readonly ttl: number } | Refusal
 
-/** Not above zero once the lease has expired. */
+/** `remainingMs` is zero or less once the lease has expired. */
 export type RemainderOutcome = { readonly ok: true; readonly remainingMs: number } | Refusal
 
-/** What this member answers with. */
+/** This member's handlers for calls from other members. */
 export interface PeerAnswers {
   readonly renew: (lease: bigint) => Promise<RenewOutcome>
   readonly remaining: (lease: bigint) => Promise<RemainderOutcome>
   readonly promote: (memberId: MemberId) => Promise<PromoteOutcome>
   readonly compareState: (asked: StatePoint) => Promise<HashAnswer>
-  /** Asked by a process that is no member any more. */
+  /** Called by a process that has lost its data and is no longer a member. */
   readonly readmit: (request: ReadmissionQuestion) => Promise<NewcomerAnswer>
 }
 
@@ -71,7 +71,7 @@ export class PeerCalls {
     return { ok: true, remainingMs: response.value.remainingMs }
   }
 
-  /** A timeout may stand for a promotion; what was not sent counts as asked of the wrong member. */
+  /** After 'timeout' the promotion may have happened. An unsent request gives 'not-leader'. */
   async promote(leader: MemberId, memberId: MemberId): Promise<PromoteOutcome> {
     const answer = await this.#ask(leader, { case: 'promotion', value: { memberId } })
     if (answer === undefined) return { ok: false, error: 'timeout' }
@@ -88,7 +88,7 @@ export class PeerCalls {
     return hash === asked.hash ? { verdict: 'equal' } : { verdict: 'differs', hash }
   }
 
-  /** False also for a member that cannot be reached, and for one that does not know the question. */
+  /** Also false if the member is unreachable or does not know this request. */
   async knowsAuth(member: MemberId): Promise<boolean> {
     const answer = await this.#ask(member, { case: 'capabilities', value: {} })
     return answer?.ok === true && answer.response?.case === 'capabilities'
@@ -116,7 +116,7 @@ type Answer =
   | { readonly ok: true; readonly response: PeerResponse['response'] }
   | { readonly ok: false; readonly error: ErrorName }
 
-/** Undefined for bytes that are no answer. */
+/** Returns undefined for a malformed response. */
 function tryDecode(bytes: Uint8Array): PeerResponse | undefined {
   try {
     return decodePeerResponse(bytes)
@@ -125,7 +125,7 @@ function tryDecode(bytes: Uint8Array): PeerResponse | undefined {
   }
 }
 
-/** Answers another member's question. Rejects when it asks for what this version does not know. */
+/** Handles another member's request. Rejects if this version does not know the request. */
 export async function answerPeer(bytes: Uint8Array, answers: PeerAnswers): Promise<Uint8Array> {
   const { request } = decodePeerRequest(bytes)
   switch (request?.case) {

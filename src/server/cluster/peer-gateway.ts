@@ -1,7 +1,6 @@
 /**
- * Where the other members' messages arrive before the server is there to take them: the peer port
- * is opened first, so that one that is taken ends the start early. What comes too early is dropped,
- * as the network might have done.
+ * Receives transport events before the server is ready for them. The peer port is opened first, so
+ * that startup fails early if it is in use. Early messages are dropped, which Raft tolerates.
  */
 
 import type { ClusterDescription } from '../../peer/cluster-query.ts'
@@ -12,7 +11,7 @@ import { NOT_READY, STRANGERS_MAX, type Peers } from './peers.ts'
 
 export class PeerGateway implements TransportEvents {
   #peers: Peers | undefined
-  /** They are told of once, so what came too early is kept. */
+  /** The transport reports each unknown peer only once, so early reports are kept. */
   #strangers: Peer[] = []
 
   open(peers: Peers): void {
@@ -21,7 +20,7 @@ export class PeerGateway implements TransportEvents {
     this.#strangers = []
   }
 
-  /** The members of the cluster, for one that wants to join; undefined while they are not known. */
+  /** Describes the cluster to a joining member; undefined until the membership is known. */
   describeCluster(): ClusterDescription | undefined {
     return this.#peers?.describeCluster()
   }

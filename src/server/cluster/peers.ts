@@ -1,10 +1,10 @@
 /**
- * What this member has to do with the others: their list, messages, questions and whole states.
+ * Connects this member to the others: the peer list, Raft messages, calls and snapshots.
  *
- *   raft node ─► messages, snapshots due ─► transport ─► the other members
- *   the other members ─► transport ─► messages ─► raft node
- *                                 ├► questions ─► peer-calls
- *                                 └► a state ─► snapshot receiver
+ *     raft node ─► messages, snapshots ─► transport ─► other members
+ *     other members ─► transport ─► messages ─► raft node
+ *                                ├► calls ─► peer-calls
+ *                                └► snapshots ─► snapshot receiver
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
@@ -28,9 +28,9 @@ export interface PeersPorts {
   readonly memberId: MemberId
   readonly clusterId: string
   readonly transport: Transport
-  /** The members to talk to before the log tells them. */
+  /** The peers to contact until the log provides the membership. */
   readonly initialPeers: readonly Peer[]
-  /** All members, as far as a founder knows them before there is a leader; else none. */
+  /** On a founder, all members as known before the first election; otherwise empty. */
   readonly founders: readonly Member[]
   readonly raftNode: RaftNode
   readonly applier: Applier
@@ -39,21 +39,21 @@ export interface PeersPorts {
   readonly reads: SlicedReads
   readonly clock: Clock
   readonly logger: Logger
-  /** Measures how long the state is read for another member. */
+  /** Measures the time to read a snapshot for another member. */
   readonly measureSnapshot: Measure
-  /** Measures how long another member's state takes to be durable, once all of it is there. */
+  /** Measures the time to sync a snapshot once it is fully received. */
   readonly measureReceivedSync: Measure
   readonly callTimeoutMs: number
   readonly appliedBytes: () => number
   readonly pauseBackground: () => Promise<void>
   readonly sweepUntil: (isReached: () => boolean) => Promise<void>
-  /** The others say that this member has been removed, which its own log may never tell it. */
+  /** A peer reports that this member was removed. Its own log may never get that entry. */
   readonly onRemoved: () => void
 }
 
-/** How long a member that has been removed is still talked to. */
+/** How long to stay connected to a removed member. */
 const FAREWELL_MS = 2000
-/** So many strangers are answered: more than a cluster has members. */
+/** The limit on unknown peers to respond to. It exceeds the size of any real cluster. */
 export const STRANGERS_MAX = 16
 
 export const NOT_READY: NewcomerAnswer = { type: 'refused', reason: 'the member starts' }
@@ -73,12 +73,12 @@ export class Peers implements TransportEvents {
   #knowsMembers = false
   #hasConnected = false
   #peers: ReadonlyMap<MemberId, Peer> = new Map()
-  /** Removed ids that have been seen to. */
+  /** Removed ids that have already been handled. */
   readonly #removed = new Set<MemberId>()
   #leaving: Farewell[] = []
-  /** They talk to this member, which has not heard of them. */
+  /** Peers that contact this member but are not in its membership yet. */
   readonly #strangers = new Map<MemberId, Peer>()
-  /** Members at whose URLs another cluster has answered. */
+  /** Members whose URLs were answered by another cluster. */
   readonly #foreign = new Set<MemberId>()
 
   constructor(ports: PeersPorts) {
@@ -127,7 +127,7 @@ export class Peers implements TransportEvents {
     return this.#ports.transport.stop()
   }
 
-  /** Entries behind this index are needed by a member that is being sent a snapshot. */
+  /** A member that is receiving a snapshot needs the entries after this index. */
   get heldIndex(): number {
     return this.#sender.heldIndex
   }
@@ -140,12 +140,12 @@ export class Peers implements TransportEvents {
     return this.#ports.transport.roundTripMs(id)
   }
 
-  /** How far the state is that the member is being sent; undefined when it is sent none. */
+  /** The progress of the snapshot being sent to the member, if there is one. */
   snapshotProgress(id: MemberId): SnapshotProgress | undefined {
     return this.#sender.progressOf(id)
   }
 
-  /** Whether some other member can be reached; told once, when it first is so. */
+  /** Returns true once: the first time that any other member is reachable. */
   takeFirstConnection(): boolean {
     if (this.#hasConnected) return false
     const { membership } = this.#ports.applier
@@ -159,7 +159,7 @@ export class Peers implements TransportEvents {
     this.#endFarewells()
   }
 
-  /** The log has been replayed: from now on the members are those that it names. */
+  /** Called after the log is replayed. From then on, the log alone defines the membership. */
   onCaughtUp(): void {
     this.#knowsMembers = true
     this.updateMembers()
@@ -188,8 +188,8 @@ export class Peers implements TransportEvents {
   }
 
   /**
-   * The removed members that are still talked to. Why: a leader that was removed waits until the
-   * others know, and then names the next one; and each learns of its removal from its own log.
+   * Returns the removed members that stay connected for now. Each learns of its removal from its
+   * own log, and a removed leader waits until the others know before it transfers leadership.
    */
   #farewells(removed: readonly MemberId[]): Farewell[] {
     const untilMs = this.#ports.clock.nowMs() + FAREWELL_MS
@@ -223,7 +223,7 @@ export class Peers implements TransportEvents {
     this.updateMembers()
   }
 
-  /** The members of the cluster, for one that wants to join; undefined while they are not known. */
+  /** Describes the cluster to a joining member; undefined until the membership is known. */
   describeCluster(): ClusterDescription | undefined {
     const { membership } = this.#ports.applier
     const { removedIds: removed } = membership
@@ -232,7 +232,7 @@ export class Peers implements TransportEvents {
     return { clusterId: this.#ports.clusterId, members, removed }
   }
 
-  /** A process without data asks to take the place of a member that has lost its own. */
+  /** Handles a request to replace a member that has lost its data. */
   readmit(request: ReadmissionQuestion): Promise<NewcomerAnswer> {
     if (this.#answers === undefined) return Promise.resolve(NOT_READY)
     return this.#answers.readmit(request)
@@ -268,14 +268,14 @@ export class Peers implements TransportEvents {
   }
 
   /**
-   * It is answered. Why: a leader that was added by an entry which is not here yet could never be
-   * told what is missing here (etcd: rafthttp's remotes).
+   * Adds an unknown peer, like the remotes of etcd's rafthttp. Otherwise this member could not
+   * respond to a leader that was added by an entry it lacks, and would never catch up.
    */
   onStranger(peer: Peer): void {
     const known = this.#strangers.get(peer.id)
     if (known !== undefined && known.urls.join() === peer.urls.join()) return
     if (this.#ports.applier.membership.isRemoved(peer.id)) return
-    // The newest come last; the first one goes when there are too many.
+    // The map is ordered oldest first, and the oldest is evicted when it is full.
     this.#strangers.delete(peer.id)
     const [first] = this.#strangers.keys()
     if (this.#strangers.size >= STRANGERS_MAX && first !== undefined) this.#strangers.delete(first)

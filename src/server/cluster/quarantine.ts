@@ -1,6 +1,6 @@
 /**
- * The quarantine of a member that was found corrupt: it serves nothing any more and does not
- * lead. It ends with the process alone; disarming the alarm does not make the state right again.
+ * Quarantines a corrupt member: it stops serving and gives up leadership. Only a restart ends the
+ * quarantine, because disarming the alarm does not repair the state.
  */
 
 import { withDamageAdvice } from '../../base/damage.ts'
@@ -13,11 +13,11 @@ export interface QuarantinePorts {
   readonly memberId: MemberId
   readonly logger: Logger
   readonly isLeader: () => boolean
-  /** Asks another member to lead; false when none could be asked. It may fail silently later. */
+  /** Starts a leadership transfer, which may still fail silently. False if there is no target. */
   readonly handLeadershipOver: () => boolean
 }
 
-/** A hand-over takes a round trip; one that fails is given up after an election timeout. */
+/** A transfer takes one round trip, and a failed one is abandoned after an election timeout. */
 const HAND_OVER_RETRY_MS = 2000
 
 export class Quarantine {
@@ -30,9 +30,8 @@ export class Quarantine {
   }
 
   /**
-   * The alarms of the applied state: at the start, and after they changed. Not yet while entries
-   * are replayed that were committed before the start: an alarm among them may have been disarmed
-   * since.
+   * Called with the applied alarms at startup and after each change. Not called while the log is
+   * replayed, because a replayed alarm may have been disarmed since.
    */
   onAlarms(alarms: readonly Alarm[]): void {
     const { memberId, logger } = this.#ports
@@ -46,12 +45,12 @@ export class Quarantine {
     })
   }
 
-  /** Why a request is refused, whatever it asks for; undefined when it is not. */
+  /** Returns the error for every request while quarantined. */
   refusal(): 'corrupt' | undefined {
     return this.#isCorrupt ? 'corrupt' : undefined
   }
 
-  /** Called at every heartbeat. */
+  /** Runs on every heartbeat. */
   tick(nowMs: number): void {
     if (!this.#isCorrupt || !this.#ports.isLeader()) return
     if (this.#askedAtMs !== undefined && nowMs - this.#askedAtMs < HAND_OVER_RETRY_MS) return

@@ -1,13 +1,13 @@
 /**
- * What is checked before a change of the members is proposed: that the cluster will still have its
- * quorum afterwards. Decided from what this member sees now, so the answer may differ from one
- * member to another; what must not differ is checked again when the change is applied.
+ * Checks, before a membership change is proposed, that the cluster will keep its quorum. The checks
+ * use this member's current view, so members may disagree. Rules that must be deterministic are
+ * checked again when the change is applied.
  *
- *   add voter      started voters   ≥ quorum of the voters and the newcomer
- *   add any        connected voters ≥ quorum of the voters and the newcomer, which counts as down
- *   remove voter   started voters without it ≥ quorum of the voters without it; and if it is up,
- *                  connected voters without it ≥ quorum of the voters without it
- *   promote        the learner has caught up; started voters and it ≥ quorum of the voters and it
+ *     add voter      started voters   ≥ quorum of the voters plus the newcomer
+ *     add any        connected voters ≥ quorum of the voters plus the newcomer, counted as down
+ *     remove voter   other started voters ≥ quorum of the other voters; and if it is up,
+ *                    other connected voters ≥ quorum of the other voters
+ *     promote        the learner has caught up; started voters + 1 ≥ quorum of the voters + 1
  *
  * A lone voter may always add another.
  */
@@ -17,32 +17,32 @@ import { majority } from '../../raft/quorum.ts'
 import type { MemberId, Role } from '../../raft/types.ts'
 import type { Membership } from '../apply/membership.ts'
 
-/** What is needed of Raft's status. */
+/** The part of Raft's status that the checks need. */
 export interface ReplicationStatus {
   readonly id: MemberId
   readonly role: Role
   readonly lastIndex: number
-  /** How much of the log each member has; empty unless this one leads. */
+  /** Each member's last matching index; empty unless this member is the leader. */
   readonly progress: ReadonlyMap<MemberId, { readonly match: number }>
 }
 
 export interface ReconfigurationPorts {
   readonly membership: Membership
   readonly raftStatus: () => ReplicationStatus
-  /** Clock time since when both directions to this member have been connected, or undefined. */
+  /** When both directions to the given member became connected; undefined if they are not. */
   readonly activeSinceMs: (id: MemberId) => number | undefined
   readonly clock: Clock
 }
 
 export interface ReconfigurationOptions {
   readonly memberId: MemberId
-  /** False leaves out everything but whether a learner is ready: --strict-reconfig-check. */
+  /** --strict-reconfig-check. If false, the only check is whether a learner is ready. */
   readonly strictReconfigCheck: boolean
 }
 
-/** As in etcd: a connection counts as healthy when it has lasted for longer than this. */
+/** As in etcd, a connection is healthy once it has lasted this long. */
 const HEALTHY_MS = 5000
-/** As in etcd: how much of the leader's log a learner must have to be given a vote. */
+/** As in etcd, a learner needs this share of the leader's log to be promoted. */
 const READY_SHARE = 0.9
 
 export class Reconfiguration {
@@ -60,7 +60,7 @@ export class Reconfiguration {
       : undefined
   }
 
-  /** An id that is not in the cluster passes where nothing is lost: applying refuses it. */
+  /** An unknown id may pass here; the applier rejects it. */
   mayRemove(id: MemberId): RemoveProblem | undefined {
     const { membership, activeSinceMs } = this.#ports
     const { memberId, strictReconfigCheck } = this.#options
@@ -70,7 +70,7 @@ export class Reconfiguration {
     return problemWithRemoving(id, member !== undefined && isUp, this.#voters())
   }
 
-  /** To remove a member and to add a learner in its place: neither of them, or both. */
+  /** Checks the removal of a member together with the addition of a learner in its place. */
   mayReplace(id: MemberId): AddProblem | RemoveProblem | undefined {
     if (!this.#options.strictReconfigCheck) return undefined
     const others = this.#voters().filter((voter) => voter.id !== id)
@@ -78,9 +78,9 @@ export class Reconfiguration {
   }
 
   /**
-   * Only the leader can tell. Ask when everything that is committed has been applied. Whether the
-   * member is one, and a learner, is for applying to answer: here it passes, unless it lags. Then it
-   * is told so first, as in etcd, though a voter that has never started is no learner either.
+   * Only the leader can decide this, after applying everything committed. An unknown member or a
+   * voter passes here, and the applier rejects it. But as in etcd, a voter that lags or has never
+   * started gets 'learner-not-ready' first.
    */
   mayPromote(id: MemberId): PromoteProblem | undefined {
     const { membership, raftStatus, activeSinceMs } = this.#ports
@@ -88,7 +88,7 @@ export class Reconfiguration {
     if (status.role !== 'leader') return 'not-leader'
     const member = membership.get(id)
     if (member === undefined) return undefined
-    // Why: a learner that is gone would count towards the quorum as soon as it has a vote.
+    // Promoting a disconnected learner would raise the quorum without adding a working vote.
     const isAway = member.isLearner && activeSinceMs(id) === undefined
     if (isAway || !hasCaughtUp(id, status)) return 'learner-not-ready'
     const isChecked = member.isLearner && this.#options.strictReconfigCheck
@@ -110,10 +110,10 @@ export class Reconfiguration {
   }
 }
 
-/** A voter as one member sees it. */
+/** A voter's health, as this member sees it. */
 export interface VoterHealth {
   readonly id: MemberId
-  /** It has a name: it has published itself, or is one of those that the cluster began with. */
+  /** It has a name, because it published its attributes or is a founder. */
   readonly isStarted: boolean
   /** It is this member, or has been connected to it for long enough. */
   readonly isConnected: boolean
@@ -127,7 +127,7 @@ export function problemWithAdding(
   newcomer: 'voter' | 'learner',
   voters: readonly VoterHealth[],
 ): AddProblem | undefined {
-  // Why: there must be a way from one member to more, though two need both to make a quorum.
+  // A single member must be able to grow, although two members both have to be up for a quorum.
   const isAlone = voters.length === 1
   const needed = majority(voters.length + 1)
   if (newcomer === 'voter' && startedCount(voters) < needed) {
@@ -136,7 +136,7 @@ export function problemWithAdding(
   return isAlone || connectedCount(voters) >= needed ? undefined : 'unhealthy'
 }
 
-/** `isUp`: the member to be removed is this one, or is connected to it, for however short. */
+/** `isUp`: the member to remove is this one or is connected to it, however briefly. */
 export function problemWithRemoving(
   id: MemberId,
   isUp: boolean,
@@ -144,7 +144,7 @@ export function problemWithRemoving(
 ): RemoveProblem | undefined {
   const others = voters.filter((voter) => voter.id !== id)
   if (startedCount(others) < majority(others.length)) return 'member-not-enough-started'
-  // A member that is down is not part of the quorum that is at work: nothing is lost with it.
+  // A member that is down is not part of the working quorum, so removing it is safe.
   if (!isUp) return undefined
   const left = connectedCount(voters) - 1
   return left >= majority(voters.length - 1) ? undefined : 'unhealthy'
@@ -157,7 +157,7 @@ export function problemWithPromoting(
   return isEnough ? undefined : 'member-not-enough-started'
 }
 
-/** Whether the leader, whose status this is, knows that the member has most of its log. */
+/** Whether the member has most of the leader's log, according to the leader's `status`. */
 export function hasCaughtUp(id: MemberId, status: ReplicationStatus): boolean {
   const match = status.progress.get(id)?.match ?? 0
   const own = status.progress.get(status.id)?.match ?? status.lastIndex

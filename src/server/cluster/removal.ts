@@ -1,7 +1,6 @@
 /**
- * The end of a member that the cluster has removed for good: it learns so from its own log or from
- * the others, and goes on for a while, so that its client and, where it leads, its successor hear
- * of it.
+ * Stops a member that was removed from the cluster. It learns of that from its log or from a peer,
+ * and keeps running briefly so that its client, and its successor if it leads, get the news.
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
@@ -14,13 +13,13 @@ export interface RemovalPorts {
   readonly clock: Clock
   readonly logger: Logger
   readonly electionTimeoutMs: number
-  /** Called once: the member is to be stopped. */
+  /** Called once, when the member should stop. */
   readonly onRemoved: () => void
 }
 
 /** As in etcd. */
 const DELAY_MS = 1000
-/** How long a leader waits for the others to know that it was removed, in election timeouts. */
+/** How many election timeouts a removed leader waits for the others to learn of its removal. */
 const LEADER_PATIENCE = 5
 
 export class Removal {
@@ -32,12 +31,12 @@ export class Removal {
     this.#ports = ports
   }
 
-  /** The others say so. */
+  /** Records that this member was removed. */
   note(): void {
     this.#notedMs ??= this.#ports.clock.nowMs()
   }
 
-  /** Called at every heartbeat. */
+  /** Runs on every heartbeat. */
   tick(): void {
     const { membership, raftNode, clock, logger, electionTimeoutMs, onRemoved } = this.#ports
     const { memberId } = raftNode

@@ -1,4 +1,4 @@
-/** Tells in the log that the cluster refuses writes for want of space, and when it takes them again. */
+/** Logs when the cluster starts and stops rejecting writes because of the space quota. */
 
 import type { Logger } from '../../base/ports.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
@@ -16,7 +16,7 @@ export class SpaceNotice {
     this.#logger = logger
   }
 
-  /** The alarms of the applied state. Each refused write raises its own again. */
+  /** Logs only on a change, because every rejected write raises the alarm again. */
   onAlarms(alarms: readonly Alarm[]): void {
     const raised = alarms.find(({ type }) => type === AlarmType.NOSPACE)
     if ((raised !== undefined) === this.#isFull) return

@@ -1,6 +1,6 @@
 /**
- * What alarms do here, and who raises the worst one: the leader compares the members' states, and one
- * that differs serves no more.
+ * Runs the corruption check and reacts to alarms: the leader compares the members' states, and a
+ * member that differs stops serving.
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
@@ -46,7 +46,7 @@ export class StateGuard {
     this.#check = new CorruptionCheck(stateHash, {
       memberId,
       logger,
-      // Why not while corrupt: then this member is no measure for the others.
+      // A corrupt member must not judge the others.
       isLeader: () => raftNode.isLeader && this.refusal() === undefined,
       otherMembers: () => membership.members.map(({ id }) => id).filter((id) => id !== memberId),
       ask: (peer, point) => peers.calls.compareState(peer, point),
@@ -59,17 +59,17 @@ export class StateGuard {
     })
   }
 
-  /** Why no key or lease may be read or written through this member, if so. */
+  /** Returns an error if this member must not serve keys or leases. */
   refusal(): 'corrupt' | undefined {
     return this.#quarantine.refusal()
   }
 
-  /** Another member asks whether this one has the same state at that point. */
+  /** Handles another member's request to compare hashes at `point`. */
   compare(point: StatePoint): Promise<HashAnswer> {
     return this.#check.onAsk(point)
   }
 
-  /** From now on alarms count: one that was replayed may have been disarmed since. */
+  /** Starts reacting to alarms. Call it after replay: a replayed alarm may since be disarmed. */
   start(): void {
     this.#watchesAlarms = true
     this.onAlarms()

@@ -1,6 +1,6 @@
 /**
- * What is checked before any call reaches its service, whatever the service: whether this member
- * may serve it at all, and the metadata that etcd's clients send along.
+ * The checks that run before every call: whether this member may serve it, and the metadata that
+ * etcd's clients send.
  */
 
 import type { Registry } from 'prom-client'
@@ -19,23 +19,23 @@ import { NeedLeader } from './need-leader.ts'
 /** Services that read or write keys and leases. */
 const DATA_SERVICES =
   /^\/(etcdserverpb\.(KV|Watch|Lease)|v3lockpb\.Lock|v3electionpb\.Election|quorate\.Keys)\//
-/** What the console asks this member about itself and what it has. */
+/** The console's services, which report on this member and its data. */
 const CONSOLE_SERVICES = /^\/quorate\./
 
 export interface CallGuardPorts {
   readonly clock: Clock
   readonly electionTimeoutMs: number
   readonly hasLeader: () => boolean
-  /** This member gets everything but has no vote: its data may be old. */
+  /** A learner replicates without a vote, and its data may be stale. */
   readonly isLearner: () => boolean
-  /** Why no key or lease may be read or written through this member, if so. */
+  /** Returns an error if this member must not serve keys or leases. */
   readonly refusal: () => ErrorName | undefined
-  /** Who the client is: nearly always known at once. Rejects when that cannot be found out. */
+  /** Identifies the caller, almost always synchronously. Rejects if that is impossible. */
   readonly identify: (context: CallContext) => Identity | Promise<Identity>
   readonly onCall: () => void
 }
 
-/** Throws the error to answer with: every engine turns it into the call's status. */
+/** Throws a StatusError, which the engine turns into the call's status. */
 type CallCheck = (identity: Identity, request: unknown, context: CallContext) => ClientCall
 
 export class CallGuard {
@@ -48,12 +48,12 @@ export class CallGuard {
     this.#needLeader = new NeedLeader(ports.clock, ports.electionTimeoutMs)
   }
 
-  /** Called at every heartbeat: streams that need a leader do not outlive it for long. */
+  /** Runs on every heartbeat: ends streams that need a leader when there has long been none. */
   tick(): void {
     this.#needLeader.tick(this.#ports.hasLeader())
   }
 
-  /** The same method behind the checks. */
+  /** Wraps a method with the checks. */
   guard(method: ServiceMethod): Method {
     const check = this.#checkFor(method)
     const { identify } = this.#ports
@@ -130,12 +130,12 @@ export class CallGuard {
   }
 }
 
-/** Whether the client would rather go to another member than wait here for a leader. */
+/** Whether the client prefers trying another member to waiting here for a leader. */
 function needsLeader(context: CallContext): boolean {
   return context.metadata('hasleader') === 'true'
 }
 
-/** At once, or later; a failure that comes later is the stream's end. */
+/** Calls `handle` once the identity is known. An asynchronous failure ends the stream. */
 function begin(
   responses: ResponseStream<unknown>,
   identity: Identity | Promise<Identity>,
@@ -150,7 +150,7 @@ function begin(
 
 /** Header values arrive with one character for each byte. */
 function isUtf8(value: string): boolean {
-  // The usual version number needs no decoder.
+  // Fast path for ordinary version numbers.
   if (/^[\x20-\x7e]*$/.test(value)) return true
   try {
     new TextDecoder('utf-8', { fatal: true }).decode(Buffer.from(value, 'latin1'))
@@ -160,7 +160,7 @@ function isUtf8(value: string): boolean {
   }
 }
 
-/** As in etcd; a range counts when it asks for no more than what is here. */
+/** The calls that an etcd learner serves, plus the console's. A range must be serializable. */
 function isServedByLearner(path: string, request: unknown): boolean {
   switch (path) {
     case '/etcdserverpb.Maintenance/Status':

@@ -1,4 +1,4 @@
-/** What clients can call: each service, made of the member's parts. */
+/** Builds the client-facing services from the member's parts. */
 
 import { WatchService as Watch } from '../../codec/etcdserverpb.ts'
 import { LeaseIds } from '../../lease/lease-ids.ts'
@@ -53,13 +53,13 @@ export interface ServiceParts {
   readonly spaceGuard: SpaceGuard
   readonly reconfiguration: Reconfiguration
   readonly state: StateStore
-  /** Resolves when sweeps have left no work. */
+  /** Resolves once all sweeps have finished. */
   readonly sweepsFinished: () => Promise<void>
   readonly headers: ResponseHeaders
   readonly metrics: Metrics
   readonly slowRequests: SlowRequests
   readonly operations: OperationCounts
-  /** The last entry in the log when this process started. */
+  /** The log's last index when this process started. */
   readonly replayTo: number
   readonly isStopped: () => boolean
 }
@@ -103,13 +103,13 @@ export class ClientServices {
     ]
   }
 
-  /** Called at every heartbeat. */
+  /** Runs on every heartbeat. */
   tick(): void {
     this.#recipes.tick()
     this.authentication.tick()
   }
 
-  /** Ends what would never end by itself. */
+  /** Ends the calls that would otherwise never end. */
   endStreams(): void {
     this.watch.stop()
     this.#lease.stop()

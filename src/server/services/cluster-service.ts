@@ -1,4 +1,4 @@
-/** etcdserverpb.Cluster: the members of the cluster, and their changes. */
+/** etcdserverpb.Cluster: lists and changes the cluster's members. */
 
 import type { Clock, Logger } from '../../base/ports.ts'
 import { isPeerUrlList } from '../../peer/cluster-query.ts'
@@ -27,18 +27,18 @@ import { parseUrls, PEER_SCHEMES } from '../../config/server-url.ts'
 import { type ServiceMethod, unary } from './rpc.ts'
 import type { Caller } from '../caller.ts'
 
-/** What a membership change is proposed as; the proposer adds its name and the request's number. */
+/** A membership change to propose. The proposer adds its own id and the request id. */
 export type ConfChangeProposal = Pick<ConfChangeInput, 'type' | 'member' | 'maxLearners'>
 
 export interface ConfChangeProposer {
-  /** Resolves with what applying came to; never rejects. */
+  /** Resolves with the outcome of applying the change; never rejects. */
   proposeConfChange<Response extends object>(
     change: ConfChangeProposal,
     caller: Caller,
   ): Promise<Outcome<Response>>
 }
 
-/** What every change of the members answers with: all of them, as they are after it. */
+/** The result of every membership change: all members after it. */
 export interface ChangedMembers {
   readonly members: readonly Member[]
 }
@@ -51,15 +51,15 @@ export interface ClusterParts {
   readonly headers: ResponseHeaders
   readonly clock: Clock
   readonly logger: Logger
-  /** Milliseconds since 1970: part of what a new member's id is made of. */
+  /** Unix time in milliseconds, an input to a new member's id. */
   readonly wallMs: () => number
   /** NO_MEMBER while none is known. */
   readonly leader: () => MemberId
-  /** Has that member call its own `promote`. Outcomes as there, and 'timeout' when it is silent. */
+  /** Calls `promote` on the leader. Gives 'timeout' if the leader does not respond. */
   readonly forwardPromote: (leader: MemberId, id: MemberId) => Promise<Outcome<ChangedMembers>>
-  /** Told how each promotion went that this member as the leader decided on. */
+  /** Reports the result of each promotion that this member decided as the leader. */
   readonly onPromotion: (error: ErrorName | undefined) => void
-  /** Resolves a little later, with whether the server still runs. */
+  /** Waits briefly, and resolves with whether the server is still running. */
   readonly pause: () => Promise<boolean>
 }
 
@@ -112,7 +112,7 @@ export class ClusterService {
     return this.#change({ type: ConfChangeType.REMOVE, member: { id } }, caller)
   }
 
-  /** etcd takes any text for a URL here and falls over it when it dials; this does not take it. */
+  /** Rejects invalid URLs. etcd accepts any text here and fails later, when it dials. */
   async memberUpdate(
     { id, peerUrls }: MemberUpdateRequest,
     caller: Caller,
@@ -140,8 +140,8 @@ export class ClusterService {
   }
 
   /**
-   * Promotes if this member leads, and says 'not-leader' otherwise: nothing was proposed then. Also
-   * what another member's `forwardPromote` ends in.
+   * Promotes a learner if this member is the leader. Otherwise returns 'not-leader' without
+   * proposing anything. Also handles other members' `forwardPromote`.
    */
   async promote(id: MemberId, caller: Caller): Promise<Outcome<ChangedMembers>> {
     const { headers, leader, onPromotion } = this.#parts
@@ -164,7 +164,7 @@ export class ClusterService {
     return proposer.proposeConfChange({ type: ConfChangeType.PROMOTE, member: { id } }, caller)
   }
 
-  /** Follows the leader while it changes, as long as it is certain that nothing was proposed. */
+  /** Retries across leader changes, but only while it is certain that nothing was proposed. */
   async #promoteAtLeader(id: MemberId, caller: Caller): Promise<Outcome<ChangedMembers>> {
     const { clock, headers, pause } = this.#parts
     const deadlineMs = clock.nowMs() + this.#options.timeoutMs
@@ -196,7 +196,7 @@ export class ClusterService {
     throw etcdError(error)
   }
 
-  /** The answer is short and goes to the client: the operator finds here what it was about. */
+  /** Logs the rejection, because otherwise only the client would see it. */
   #logRefusal(error: ErrorName, what: 'add' | 'remove' | 'promote', id: MemberId): void {
     this.#parts.logger.warn(`rejecting member ${what} request`, {
       'requested-member-id': id,
@@ -209,10 +209,10 @@ export class ClusterService {
   }
 }
 
-/** For all URLs of one member: the description of the cluster, which new members read, holds 1 MiB. */
+/** The limit for one member's URLs. New members read a cluster description of at most 1 MiB. */
 const PEER_URLS_BYTES_MAX = 16 * 1024
 
-/** Sorted, each once. Refuses URLs that would keep new members from reading the member list. */
+/** Sorts and deduplicates. Rejects URLs that would stop new members from reading the list. */
 function parsePeerUrls(texts: readonly string[]): string[] {
   const urls = new Set<string>()
   for (const text of texts) {

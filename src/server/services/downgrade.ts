@@ -1,7 +1,7 @@
 /**
- * Maintenance.Downgrade: whether the cluster can go back to the minor version before its own. In
- * etcd that makes the members' files fit for older programs. These files fit no etcd, so here the
- * way back is a snapshot, which every etcd from 3.4 on restores: to enable a downgrade is refused.
+ * Maintenance.Downgrade: checks whether the cluster can return to the previous minor version. In
+ * etcd, enabling a downgrade converts the members' files. No etcd can read our files, so enabling
+ * is rejected; the way back is a snapshot, which etcd 3.4 and later can restore.
  */
 
 import {
@@ -11,10 +11,10 @@ import {
 import { STATUS, StatusError } from '../../rpc/status.ts'
 import { etcdError } from '../errors.ts'
 
-/** As in etcd the patch version may be left out, and may have a suffix. */
+/** As in etcd, the patch version is optional and may have a suffix. */
 const VERSION = /^(\d+)\.(\d+)(?:\.\d+(?:-[\w.-]+)?(?:\+[\w.-]+)?)?$/
 
-/** The cluster's version, as the answer has it. Throws the error to answer with. */
+/** Returns the cluster version for the response, or throws a StatusError. */
 export function checkDowngrade(
   { action, version }: DowngradeRequest,
   clusterVersion: string,

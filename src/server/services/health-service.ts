@@ -13,7 +13,7 @@ export function healthMethods(): ServiceMethod[] {
       if (service !== '') throw new StatusError(STATUS.NOT_FOUND, 'unknown service')
       return { status: ServingStatus.SERVING }
     }),
-    // The status never changes while the server answers at all, so a watch sends it once.
+    // The status never changes while the server responds at all, so a watch sends it once.
     serverStream(Rpc.watch, ({ service }, stream) => {
       const known = service === ''
       stream.send({ status: known ? ServingStatus.SERVING : ServingStatus.SERVICE_UNKNOWN })

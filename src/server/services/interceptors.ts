@@ -20,7 +20,7 @@ export function intercept(handler: ServiceMethod, interceptors: Interceptors): M
   const { pause, times, guard, authentication } = interceptors
   // 4. Checks the caller's permissions and writes the audit log.
   const authorized = authentication.guard(handler)
-  // 3. Identifies the caller, and rejects the call on a learner, a corrupt member or without a leader.
+  // 3. Identifies the caller; rejects the call on a learner, a corrupt member or with no leader.
   const guarded = guard.guard(authorized)
   // 2. Measures the call's duration.
   const timed = times?.measure(guarded) ?? guarded

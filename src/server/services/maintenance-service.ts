@@ -45,7 +45,7 @@ export interface MaintenanceParts {
   readonly proposer: Proposer
   readonly readIndex: Pick<ReadIndex, 'wait'>
   readonly state: StateStore
-  /** Resolves when sweeps have left no work: a checkpoint does all of that in one turn. */
+  /** Resolves once all sweeps have finished. A checkpoint would otherwise do that in one turn. */
   readonly sweepsFinished: () => Promise<void>
   readonly headers: ResponseHeaders
   readonly logger: Logger
@@ -56,8 +56,8 @@ export interface MaintenanceParts {
   readonly measureSnapshot: Measure
   readonly measureDefragment: Measure
   /**
-   * Hands the leadership over and resolves when the other member is known to lead, or with
-   * 'transfer-timeout' when it does not come to that. Never rejects.
+   * Transfers leadership. Resolves once the target is known to lead, or with 'transfer-timeout'.
+   * Never rejects.
    */
   readonly transferLeadership: (to: MemberId) => Promise<TransferOutcome>
 }
@@ -138,13 +138,13 @@ export class MaintenanceService {
   async defragment(): Promise<DefragmentResponseInput> {
     const { state, logger, reads, measureDefragment } = this.#parts
     logger.info('starting defragment')
-    // Among the reads, so that no other state takes this one's place meanwhile.
+    // Run as a read, so that no snapshot replaces the state in the meantime.
     await measureDefragment(() => reads.run(SERVER, () => state.defragment()))
     logger.info('finished defragment')
     return {}
   }
 
-  /** Any member answers with what it has applied. */
+  /** Any member can serve this, from its applied state. */
   snapshot(stream: ResponseStream<SnapshotResponseInput>, context: ClientCall): void {
     const sent = this.#parts.measureSnapshot(() => this.#sendSnapshot(stream, context))
     sent.catch((error: unknown) => {
@@ -157,7 +157,7 @@ export class MaintenanceService {
     context: ClientCall,
   ): Promise<void> {
     const { applier, state, sweepsFinished, logger, reads } = this.#parts
-    // Among the reads until the view is there: it ends by itself when the state is replaced.
+    // Run as a read until the view is open. The view ends by itself if the state is replaced.
     const snapshot = await reads.run(context, async () => {
       await sweepsFinished()
       return EtcdSnapshot.take(state, () => applier.checkpoint())
@@ -182,7 +182,7 @@ export class MaintenanceService {
     return { header: headers.at(applier.store.currentRevision), version }
   }
 
-  /** As in etcd the leader itself must be asked: nobody forwards this. */
+  /** As in etcd, this must be sent to the leader; it is not forwarded. */
   async moveLeader({ targetId }: MoveLeaderRequest): Promise<MoveLeaderResponseInput> {
     const { applier, raftNode, headers, transferLeadership } = this.#parts
     if (raftNode.leader !== headers.memberId) throw etcdError('not-leader')
@@ -198,14 +198,14 @@ const ALARM_NAMES = new Map<number, string>(
   Object.entries(AlarmType).map(([name, type]) => [type, name]),
 )
 
-/** As etcd prints an alarm, the trailing space included. */
+/** Formats an alarm as etcd does, including the trailing space. */
 function describeAlarm(alarm: Alarm): string {
   const type = ALARM_NAMES.get(alarm.type) ?? String(alarm.type)
   const member = alarm.memberId === MEMBER_ZERO ? '' : `memberID:${BigInt(`0x${alarm.memberId}`)} `
   return `${member}alarm:${type} `
 }
 
-/** What the caller is told; what nobody expected is for the log. */
+/** Maps an error to the client's status, and logs unexpected ones. */
 function snapshotError(error: unknown, logger: Logger): StatusError {
   if (error instanceof StatusError) return error
   if (error instanceof ViewEndedError) return etcdError('leader-changed')

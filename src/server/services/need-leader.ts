@@ -1,11 +1,10 @@
 /**
- * Streams whose clients asked not to be left without a leader (metadata `hasleader`): where there
- * has been none for three election timeouts, they end with "no leader", idle or in use, and the
- * client goes to another member. Clients ask for it on every stream; one that stayed on a member
- * that is cut off would lose its leases there.
+ * Ends streams that require a leader (metadata `hasleader`) with "no leader" once there has been
+ * none for three election timeouts, so that their clients move to another member. Clients set this
+ * on every stream; one that stayed on a partitioned member would lose its leases.
  *
- * New streams are refused from then on, and not before: clients of a leader that was killed come here
- * while another one is elected, and many give a watch up that is refused.
+ * New streams are rejected only from then on. When a leader is killed, its clients reconnect here
+ * during the election, and many abandon a watch that is rejected.
  */
 
 import type { Clock } from '../../base/ports.ts'
@@ -28,20 +27,20 @@ export class NeedLeader {
     this.#limitMs = LEADERLESS_ELECTIONS * electionTimeoutMs
   }
 
-  /** What the service is to use in the place of both: it sees the call cancelled when it has ended. */
+  /** Wraps both arguments for the service, which sees a cancellation if the stream is cut off. */
   bind(responses: ResponseStream<unknown>, call: ClientCall): LeaderBoundStream {
     const stream = new LeaderBoundStream(responses, call, () => this.#streams.delete(stream))
     this.#streams.add(stream)
     return stream
   }
 
-  /** Whether streams that need a leader are better off elsewhere. */
+  /** Whether there has been no leader for three election timeouts. */
   get isForsaken(): boolean {
     if (this.#leaderlessSinceMs === undefined) return false
     return this.#clock.nowMs() - this.#leaderlessSinceMs >= this.#limitMs
   }
 
-  /** Called at every heartbeat. */
+  /** Runs on every heartbeat. */
   tick(hasLeader: boolean): void {
     if (hasLeader) this.#leaderlessSinceMs = undefined
     else this.#leaderlessSinceMs ??= this.#clock.nowMs()
@@ -50,7 +49,7 @@ export class NeedLeader {
   }
 }
 
-/** Both sides of a streaming call as its service sees them, which can be ended from outside. */
+/** A streaming call and its response stream, wrapped so that they can be ended from outside. */
 export class LeaderBoundStream implements ResponseStream<unknown>, ClientCall {
   readonly #responses: ResponseStream<unknown>
   readonly #call: ClientCall
@@ -115,7 +114,7 @@ export class LeaderBoundStream implements ResponseStream<unknown>, ClientCall {
     if (this.#end()) this.#responses.fail(error)
   }
 
-  /** Ends the call; to its service it looks as if the client had gone. */
+  /** Fails the call. Its service sees this as a cancellation by the client. */
   cut(error: StatusError): void {
     const listeners = this.#onCut
     if (!this.#end()) return
@@ -124,7 +123,7 @@ export class LeaderBoundStream implements ResponseStream<unknown>, ClientCall {
     for (const listener of listeners) listener()
   }
 
-  /** False when it had ended before. */
+  /** Returns false if it had already ended. */
   #end(): boolean {
     if (this.#isOver) return false
     this.#isOver = true

@@ -1,9 +1,9 @@
 /**
- * A member whose data is lost gets a new identity: it is taken out of the cluster and in again, as a
- * learner. Both are entries of the leader's log, as if an operator had asked for them.
+ * Gives a member that lost its data a new identity: removes it, then adds it back as a learner.
+ * Both steps are ordinary log entries, as if an operator had requested them.
  *
- * Any of the two may be asked for again. The id is what makes that safe: once it is removed, a late
- * request finds nobody to remove, and the learner's URLs taken.
+ * Retrying either step is safe because of the id: once it is removed, a late request finds no
+ * member to remove, and finds the learner's URLs in use.
  */
 
 import type { Logger } from '../../base/ports.ts'
@@ -40,7 +40,7 @@ export class Readmission {
     const { leader, readIndex, logger } = this.#ports
     if (leader() === NO_MEMBER) return refused(errorText('no-leader'))
     try {
-      // A majority is at work, and this member knows what it has decided.
+      // Confirm that a quorum is up, and that this member has applied its decisions.
       const read = await readIndex.wait()
       if (read !== 'ready') return refused(errorText(read))
       const problem = this.#problemWith(request)

@@ -1,6 +1,6 @@
 /**
- * How a service declares its methods: the generated table names path and codec, the service adds
- * what answers. A declared method takes the client's call; `CallGuard` makes an engine's method of it.
+ * Helpers for declaring a service's methods. The generated table supplies the path and codec, and
+ * the service adds the handler. Handlers take a ClientCall; `CallGuard` adapts them to the engine.
  */
 
 import type { Soon } from '../../base/pending.ts'
@@ -19,7 +19,7 @@ import type { ClientCall } from '../caller.ts'
 /** A method as the services declare it. */
 export type ServiceMethod = Method<ClientCall>
 
-/** An entry of a generated service table, perhaps with another codec. */
+/** An entry of a generated service table, possibly with a different codec. */
 export interface Rpc<Request, Response> {
   readonly path: string
   readonly codec: Codec<Request, Response>
@@ -32,7 +32,7 @@ export function unary<Request, Response>(
   return defineUnary(path, codec, handle)
 }
 
-/** A unary method that changes nothing, or not with every request, and may have large answers. */
+/** A unary method that is read-only, at least for some requests, and may have large responses. */
 export function read<Request, Response>(
   { path, codec }: Rpc<Request, Response>,
   handle: (request: Request, call: ClientCall) => Response | Soon<Response>,

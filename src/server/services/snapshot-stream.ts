@@ -1,6 +1,6 @@
 /**
- * Maintenance.Snapshot: the database in blobs, with what remains told beside each, and the SHA-256
- * of all of it as the last one. Only what the client has room for is read.
+ * Maintenance.Snapshot: streams the database in blobs, each with the number of bytes remaining, and
+ * then its SHA-256 as the last blob. Reading follows the client's backpressure.
  */
 
 import { createHash } from 'node:crypto'
@@ -11,15 +11,15 @@ import type { EtcdSnapshot } from '../etcd-files/etcd-snapshot.ts'
 import { nextTurn } from '../turn.ts'
 import { STORAGE_VERSION } from '../../config/version.ts'
 
-/** As etcd cuts it. */
+/** The same size as etcd's. */
 const BLOB_BYTES = 32 * 1024
 /**
- * How long a client may read nothing. While records are read for it, none is deleted, so one that
- * hangs must not stay for ever.
+ * How long a client may stall. No record is deleted while a snapshot is read, so a hung client must
+ * not stay forever.
  */
 const STALL_LIMIT_MS = 300_000
 
-/** Ends the stream when all is sent; returns early when the client has gone away. */
+/** Sends the snapshot and ends the stream, or returns early if the client cancels. */
 export async function streamSnapshot(
   snapshot: EtcdSnapshot,
   stream: ResponseStream<SnapshotResponseInput>,

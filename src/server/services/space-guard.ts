@@ -1,6 +1,6 @@
 /**
- * The guard of the space quota, at the door: a request that would not fit raises the NOSPACE alarm
- * for the whole cluster and is refused. The alarm, once applied, is what every member obeys.
+ * Enforces the space quota before a request is proposed. A request that would not fit is rejected
+ * and raises the cluster-wide NOSPACE alarm, which every member enforces once it is applied.
  */
 
 import type { MemberId } from '../../raft/types.ts'
@@ -33,7 +33,7 @@ export class SpaceGuard {
     return hasRoom(this.#usedBytes(), requestCost(request), this.#quotaBackendBytes)
   }
 
-  /** Raises the alarm and rejects with the error to answer with. */
+  /** Raises the alarm, then rejects with a StatusError. */
   async refuse(): Promise<never> {
     const value = {
       action: AlarmAction.ACTIVATE,

@@ -1,15 +1,15 @@
 /**
- * The key index as a start finds it on the disk, so that it has to read the records alone that came
- * after it:
+ * The saved index: an image of the key index on disk, so that startup reads only the records
+ * written after it.
  *
  *     heading | runs of keys … | leases of keys … | ending
  *
- * It is written while the store goes on: a key that changes meanwhile may be in it as it was before or
- * after, and its records behind the heading's revision say the rest.
+ * The store keeps changing while the image is written. A key that changes may appear in its old or
+ * new state; the records after the heading's revision bring it up to date.
  *
- * An image is begun when deletions and compactions have left no work, so that its count of records is
- * right. It counts when the checkpoint beside it knows of no other compaction. Why: a cut removes the
- * records that tell of a deletion, and keys that are deleted since would live on in the image.
+ * An image starts only when no sweep or compaction is pending, so that its record count is exact.
+ * It is valid only with a checkpoint that has the same compacted revision: a later cut removes
+ * tombstones, so keys deleted since would live on in the image.
  */
 
 import { pack, unpack } from 'msgpackr'
@@ -26,7 +26,7 @@ import type { Checkpoint } from '../apply/checkpoint.ts'
 import { nextTurn } from '../turn.ts'
 
 const FORMAT = 1
-/** Leaves of the index in one slice: about a quarter of a millisecond. */
+/** Index leaves per slice: about a quarter of a millisecond. */
 const SLICE_RUNS = 32
 const SLICE_LEASES = 1000
 
@@ -35,13 +35,13 @@ interface Heading {
   readonly revision: number
   readonly compactedRevision: number
   readonly keys: number
-  /** Of the records up to the revision. */
+  /** Both counts cover the records up to `revision`. */
   readonly bytesInUse: number
   readonly recordsInUse: number
 }
 
 interface Ending {
-  /** Of the store when the last run was taken. */
+  /** The store's revision when the last run was read. */
   readonly lastRevision: number
 }
 
@@ -51,14 +51,14 @@ type Block =
   | { readonly leases: readonly (readonly [Key, bigint])[] }
   | { readonly ending: Ending }
 
-/** What an image gives to a start. */
+/** A loaded image. */
 export interface IndexImage extends SavedIndex {
   readonly leaseOfKey: Map<Key, bigint>
   readonly bytesInUse: number
   readonly recordsInUse: number
 }
 
-/** Why no image was made: the store was not at rest, or did not stay what it was. */
+/** No image was made, because the store had pending work, was compacted or was replaced. */
 export class OutdatedImageError extends Error {}
 
 export async function* imageOf(
@@ -108,7 +108,7 @@ function block(content: Block): Uint8Array {
   return pack(content)
 }
 
-/** The image that a start can use. One that does not hold together is passed over. */
+/** Loads the image if it is usable. A damaged one is logged and ignored. */
 export async function findImage(
   state: Pick<StateStore, 'readIndex'>,
   checkpoint: Checkpoint,
@@ -123,7 +123,7 @@ export async function findImage(
   }
 }
 
-/** Undefined when there is no image, or none that goes with the checkpoint. */
+/** Returns undefined if there is no image, or it does not match the checkpoint. */
 export async function readImage(
   blocks: AsyncIterable<Uint8Array>,
   { revision, compactedRevision, finishedCompactRevision }: Checkpoint,

@@ -1,7 +1,6 @@
 /**
- * The state store as the restore sees it: every record that is read for it is counted, so that
- * the store knows again how many there are, and their bytes. What the restore then deletes is subtracted by
- * the store itself.
+ * Wraps the state store during a restore, and counts the records and bytes read to rebuild the
+ * store's totals. The store itself subtracts what the restore then deletes.
  */
 
 import type { Backend, BackendRecord } from '../../base/ports.ts'
@@ -16,7 +15,7 @@ export class RecountingBackend implements Backend {
     this.#hasDeleted = false
   }
 
-  /** Whether the restore has found something to delete. */
+  /** Whether the restore deleted anything. */
   get hasDeleted(): boolean {
     return this.#hasDeleted
   }

@@ -1,4 +1,4 @@
-/** Rebuilds store and leases from a checkpoint and the records that belong to it. */
+/** Rebuilds the store and the leases from a checkpoint and its records. */
 
 import { Store } from '../../mvcc/store.ts'
 import type { Key } from '../../base/key.ts'
@@ -8,14 +8,13 @@ import type { Checkpoint } from '../apply/checkpoint.ts'
 import { nextTurn } from '../turn.ts'
 import type { IndexImage } from './index-image.ts'
 
-/** What a checkpoint and its records come to. */
 export interface RestoredState {
   readonly store: Store
   /** The lease of each key that has one. */
   readonly leaseOfKey: ReadonlyMap<Key, bigint>
 }
 
-/** The keys of each lease come from the records: the checkpoint holds the leases alone. */
+/** The checkpoint lists only the leases; their keys come from the records. */
 export async function restoreState(
   backend: Backend,
   checkpoint: Checkpoint,
@@ -24,7 +23,7 @@ export async function restoreState(
   const leaseOfKey = image?.leaseOfKey ?? new Map<Key, bigint>()
   const onLease = (key: Key, lease: bigint): void => {
     if (lease !== 0n) leaseOfKey.set(key, lease)
-    // Most keys have no lease: a look into an empty map would take as long as in a full one.
+    // Most keys have no lease, and a lookup costs as much in an empty map as in a full one.
     else if (leaseOfKey.size > 0) leaseOfKey.delete(key)
   }
   const store = await Store.restore(backend, checkpoint, nextTurn, onLease, image)
@@ -32,7 +31,7 @@ export async function restoreState(
   return { store, leaseOfKey }
 }
 
-/** What etcd wrote may name a lease that is gone: there the key lives on without it. */
+/** A record written by etcd may name a lease that no longer exists. The key stays, unattached. */
 function dropGoneLeases(leaseOfKey: Map<Key, bigint>, leases: readonly LeaseState[]): void {
   if (leaseOfKey.size === 0) return
   const known = new Set(leases.map(({ id }) => id))

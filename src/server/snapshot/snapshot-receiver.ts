@@ -1,11 +1,11 @@
 /**
- * Receives another member's state and puts it in the place of this one's (Raft §7).
+ * Receives a snapshot from another member and replaces this member's state with it (Raft §7).
  *
- *   stream ─► staged beside the state in use ─► complete ─► offered to Raft
- *   Raft takes it ─► reads paused ─► state switched ─► index, leases, members, watchers rebuilt
- *                 ─► reads resumed
+ *     stream ─► staged beside the current state ─► complete ─► offered to Raft
+ *     Raft accepts ─► reads paused ─► state switched ─► index, leases, members, watchers rebuilt
+ *                  ─► reads resumed
  *
- * One at a time: while one comes in or is put in place, another is refused.
+ * While one snapshot is being received or installed, others are rejected.
  */
 
 import { assert } from '../../base/assert.ts'
@@ -31,9 +31,9 @@ export interface SnapshotReceiverPorts {
   readonly clock: Clock
   readonly logger: Logger
   readonly measureSync: Measure
-  /** Whether Raft wants it. */
+  /** Offers the snapshot to Raft, and returns whether Raft accepted it. */
   readonly offer: (message: MsgSnap) => boolean
-  /** Resolves when what works on the store in the background has let go of it. */
+  /** Resolves once background jobs have stopped using the store. */
   readonly pauseBackground: () => Promise<void>
 }
 
@@ -44,7 +44,7 @@ interface Arrived {
 
 export class SnapshotReceiver {
   readonly #ports: SnapshotReceiverPorts
-  /** A state comes in or is put in place. */
+  /** A snapshot is being received or installed. */
   #isBusy = false
   #arrived: Arrived | undefined
 
@@ -52,7 +52,7 @@ export class SnapshotReceiver {
     this.#ports = ports
   }
 
-  /** Where to put what comes; undefined when it cannot be taken. */
+  /** Returns a sink for the snapshot's records, or undefined to reject it. */
   receive(message: MsgSnap, bytes: Uint8Array): SnapshotSink | undefined {
     const { logger, memberId } = this.#ports
     const checkpoint = decodeCheckpoint(bytes)
@@ -79,7 +79,7 @@ export class SnapshotReceiver {
   }
 
   #sink(message: MsgSnap, checkpoint: Checkpoint, staging: Promise<StagedState>): SnapshotSink {
-    // The next write, finish or give-up reports a disk without room.
+    // The next write or finish reports a staging failure, such as a full disk.
     staging.catch(() => undefined)
     let isOver = false
     const giveUp = async (): Promise<void> => {
@@ -113,8 +113,8 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Raft has taken what was offered. Resolves when the state is in place and may be read; the log
-   * is to restart behind it then, before anything in the background goes on.
+   * Installs the snapshot that Raft accepted. Resolves once the state is readable. The caller must
+   * then restart the log after it, before background jobs resume.
    */
   async install(snapshot: SnapshotMetadata): Promise<void> {
     const { reads, state, clock, logger, pauseBackground } = this.#ports
@@ -134,7 +134,7 @@ export class SnapshotReceiver {
     })
   }
 
-  /** The log goes on behind the state: another one may come in. */
+  /** Called once the log continues after the snapshot. Another may then be received. */
   onInstalled(): void {
     this.#isBusy = false
   }
@@ -144,7 +144,7 @@ export class SnapshotReceiver {
     state.setBytesInUse(0)
     state.setRecordsInUse(0)
     const { store, leaseOfKey } = await restoreState(new RecountingBackend(state), checkpoint)
-    // From here to the end nothing waits: nobody sees one part without the other.
+    // No await from here on, so nothing can observe a partly replaced state.
     applier.store.adopt(store)
     applier.leases.adopt(checkpoint.leases, leaseOfKey)
     applier.adopt(checkpoint)

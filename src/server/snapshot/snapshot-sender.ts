@@ -1,14 +1,14 @@
 /**
- * Sends this member's state to those that the log cannot help any more (Raft §7).
+ * Sends snapshots to members that are too far behind for the log (Raft §7).
  *
- *   applied index ─► checkpoint + view of all records ─► stream ─► the receiver's state
- *                    log held from there on ............................. until it goes on
+ *     applied index ─► checkpoint + view of all records ─► stream ─► the receiver's state
+ *                      log kept from here ............................ until the receiver moves on
  *
- * The log behind the checkpoint is kept until the receiver has gone on from there, or it would need
- * another snapshot right away.
+ * The log after the checkpoint is kept until the receiver has moved past it; otherwise it would
+ * need another snapshot right away.
  *
- * Large deletions leave work that a checkpoint needs (src/mvcc/sweep.ts). It waits for those that came
- * before it, not for later ones: they may go on for as long as clients like. Later records are left out.
+ * A checkpoint needs earlier sweeps to be finished (src/mvcc/sweep.ts). It does not wait for later
+ * ones, which clients could keep starting forever; their records are left out.
  */
 
 import type { BackendRecord, Clock, Logger } from '../../base/ports.ts'
@@ -33,33 +33,33 @@ export interface SnapshotSenderPorts {
   readonly term: () => number
   /** Bytes of all entries that this process has applied. */
   readonly appliedBytes: () => number
-  /** Tells Raft how it went. */
+  /** Reports the result to Raft. */
   readonly report: (to: MemberId, ok: boolean) => void
-  /** Goes on with the work that sweeps have left until that is so, or it has to pause. */
+  /** Works on pending sweeps until `isReached` returns true or the sweeper is paused. */
   readonly sweepUntil: (isReached: () => boolean) => Promise<void>
-  /** Whether this member needs no entries that are older than this one. */
+  /** Whether the given member no longer needs entries before `index`. */
   readonly hasGoneOn: (id: MemberId, index: number) => boolean
 }
 
-/** How long the log is held for a receiver that has the state and puts it in place. */
+/** How long the log is kept while a receiver installs its snapshot. */
 const HOLD_AFTER_MS = 600_000
-/** But no more of it than this: a leader's memory counts for more than one member's state. */
+/** The most log that is kept for a receiver: the leader's memory matters more than one member. */
 const HELD_BYTES_MAX = 512 * 1024 * 1024
-/** How soon Raft hears of a failure, and tries again: the receiver may be busy with another one. */
+/** Delays reporting a failure, and so Raft's retry: the receiver may be busy with a snapshot. */
 const FAILURE_TOLD_AFTER_MS = 1000
 
 export interface SnapshotProgress {
-  /** Bytes of records that the transport has passed on. */
+  /** Bytes of records that the transport has sent. */
   readonly sentBytes: number
-  /** About: what the store has in use when it begins. */
+  /** An estimate: the store's size when the transfer began. */
   readonly totalBytes: number
 }
 
 interface Hold {
   readonly index: number
-  /** The size of all entries that had been applied by then. */
+  /** The value of `appliedBytes` at that index. */
   readonly bytes: number
-  /** Undefined while the state is being sent. */
+  /** Undefined while the snapshot is being sent. */
   untilMs: number | undefined
   hasFailed: boolean
 }
@@ -67,7 +67,7 @@ interface Hold {
 export class SnapshotSender {
   readonly #ports: SnapshotSenderPorts
   readonly #holds = new Map<MemberId, Hold>()
-  /** States that are on their way, by the member that gets them. */
+  /** Transfers in progress, by receiver. */
   readonly #progress = new Map<MemberId, SnapshotProgress>()
   #stopped = false
 
@@ -75,7 +75,7 @@ export class SnapshotSender {
     this.#ports = ports
   }
 
-  /** Entries behind this index are needed; Infinity when nobody needs any. */
+  /** Entries after this index must be kept; Infinity if none are needed. */
   get heldIndex(): number {
     let held = Infinity
     for (const hold of this.#holds.values()) {
@@ -92,7 +92,7 @@ export class SnapshotSender {
     for (const id of ids) inBackground('the sending of a snapshot', this.#send(id))
   }
 
-  /** Called at every heartbeat: lets go of the log where a receiver has gone on, tells of failures. */
+  /** Runs on every heartbeat: releases holds that are no longer needed, and reports failures. */
   tick(): void {
     const nowMs = this.#ports.clock.nowMs()
     for (const [id, { index, untilMs, hasFailed }] of this.#holds) {
@@ -119,8 +119,8 @@ export class SnapshotSender {
   }
 
   /**
-   * Whether it has arrived. Not when this member has seen another term before the records could be
-   * had: then it speaks for no leader any more, and its state may be about to be replaced.
+   * Resolves with whether the snapshot arrived. Gives up if the term changes before the records are
+   * available: this member is then no longer the leader, and its state may be about to be replaced.
    */
   async #stream(to: MemberId, term: number): Promise<boolean> {
     const { applier, state, transport, sweepUntil } = this.#ports
@@ -136,15 +136,15 @@ export class SnapshotSender {
       await records.close()
       return ok
     } catch (error) {
-      // The state was closed or replaced meanwhile.
+      // The state was closed or replaced in the meantime.
       if (error instanceof ViewEndedError) return false
       throw error
     }
   }
 
   /**
-   * The state as it is, where that costs nothing. Or where records that belong to the earlier one may have
-   * been compacted away since.
+   * Prefers a checkpoint of the current state if that is free, or if a compaction may have removed
+   * records that the earlier checkpoint needs.
    */
   #newest(begun: BegunCheckpoint): Checkpoint {
     const { applier } = this.#ports
@@ -153,7 +153,7 @@ export class SnapshotSender {
     return applier.isSweeping && !isCut ? checkpoint : applier.checkpoint()
   }
 
-  /** A member that is sent another state may still be putting the one before in place. */
+  /** Keeps an earlier hold's index, because the member may still be installing that snapshot. */
   #hold(to: MemberId): Hold {
     const { applier } = this.#ports
     const before = this.#holds.get(to)
@@ -201,7 +201,7 @@ export class SnapshotSender {
     let sentBytes = 0
     this.#progress.set(to, { sentBytes, totalBytes })
     for await (const batch of records) {
-      // Whoever asks for the next one has passed this one on.
+      // The consumer asks for the next batch only after it has sent this one.
       yield batch
       for (const { key, value } of batch) sentBytes += key.length + value.length
       this.#progress.set(to, { sentBytes, totalBytes })
@@ -209,7 +209,7 @@ export class SnapshotSender {
   }
 }
 
-/** Why not all: the receiver would delete the rest, and its log puts the same records again. */
+/** Omits later records: the receiver would delete them, and its log writes them again. */
 async function* recordsUpTo(
   revision: number,
   records: RecordView,

@@ -1,18 +1,18 @@
 /**
- * The auto compactor: forgets old revisions by itself, by etcd's rules and with its log lines.
+ * Compacts old revisions automatically, with etcd's rules and log lines.
  *
- *     revision:  every 5 minutes up to the current revision less the retention
- *     periodic:  samples the revision ten times an interval, the shorter of retention and an hour,
- *                and once an interval compacts up to the one sampled a retention ago
+ *     revision:  every 5 minutes, compacts to the current revision minus the retention
+ *     periodic:  samples the revision ten times per interval (the retention, at most an hour),
+ *                and once per interval compacts to the sample from one retention period ago
  *
- * The leader alone compacts. The others sample along, so that a new leader need not begin anew.
+ * Only the leader compacts. The others also take samples, so that a new leader need not start over.
  */
 
 import type { LogFields, Logger } from '../../base/ports.ts'
 import type { AutoCompaction } from '../../config/retention.ts'
 import { inBackground } from '../job.ts'
 
-/** What a compaction came to. 'compacted': someone else was faster, which is as good. */
+/** The error 'compacted' means that someone else compacted first, which counts as success. */
 export type CompactionOutcome =
   { readonly ok: true } | { readonly ok: false; readonly error: string }
 
@@ -20,7 +20,7 @@ export interface AutoCompactorPorts {
   readonly logger: Logger
   readonly currentRevision: () => number
   readonly isLeader: () => boolean
-  /** Through the log, as a client's request. Never rejects. */
+  /** Proposes the compaction, like a client's request. Never rejects. */
   readonly compact: (revision: number) => Promise<CompactionOutcome>
 }
 
@@ -36,7 +36,7 @@ export class AutoCompactor {
   #isCompacting = false
   #stopped = false
 
-  /** The retention is above zero: with zero there is nothing to do, and no auto compactor. */
+  /** The retention must be above zero; zero disables auto compaction. */
   constructor(compaction: AutoCompaction, ports: AutoCompactorPorts) {
     this.#schedule =
       compaction.mode === 'revision'
@@ -45,7 +45,7 @@ export class AutoCompactor {
     this.#ports = ports
   }
 
-  /** Called at every heartbeat: often in each tenth of the retention. `nowMs` never goes back. */
+  /** Runs on every heartbeat, many times per tenth of the retention. `nowMs` is monotonic. */
   tick(nowMs: number): void {
     this.#nowMs = nowMs
     if (this.#stopped || this.#isCompacting) return
@@ -53,7 +53,7 @@ export class AutoCompactor {
     else if (nowMs >= this.#nextLookMs) inBackground('the auto compaction', this.#look())
   }
 
-  /** When `tick` has something to do, in the time that it is told. */
+  /** When `tick` next has work to do, on the same clock as its argument. */
   get nextLookMs(): number {
     return this.#nextLookMs ?? 0
   }
@@ -99,14 +99,14 @@ export class AutoCompactor {
   }
 }
 
-/** When to compact, and up to where. */
+/** Decides when to compact, and to which revision. */
 interface Schedule {
   readonly mode: AutoCompaction['mode']
   readonly lookIntervalMs: number
   readonly fields: LogFields
-  /** Told at the start and after every look. */
+  /** Called at startup and after every check. */
   sample(currentRevision: number, nowMs: number): void
-  /** The revision to compact up to; undefined when it is not time, or nothing is new. */
+  /** Returns the revision to compact to; undefined if it is too early or nothing is new. */
   due(currentRevision: number, nowMs: number): number | undefined
   onCompacted(revision: number, nowMs: number): void
 }
@@ -124,7 +124,7 @@ class RevisionSchedule implements Schedule {
   }
 
   sample(): void {
-    // It looks back by revisions and needs no memory of when they were.
+    // This schedule counts revisions, so it needs no samples.
   }
 
   due(currentRevision: number): number | undefined {
@@ -143,11 +143,11 @@ class PeriodicSchedule implements Schedule {
   readonly fields: LogFields
   readonly #intervalMs: number
   readonly #samplesKept: number
-  /** One a look, the first from a retention ago once there are enough. */
+  /** One per check. Once the list is full, the first is one retention period old. */
   #samples: number[] = []
   #lastRevision = 0
   #lastSuccessMs: number | undefined
-  /** The whole retention before the first compaction, the interval afterwards. */
+  /** The full retention before the first compaction, and the interval after that. */
   #waitMs: number
 
   constructor(retentionMs: number) {

@@ -1,14 +1,14 @@
 /**
- * The compactor: removes compacted history from disk, in slices, in the background.
+ * Removes compacted history from disk, in slices, in the background.
  *
- * A compaction takes effect for readers the moment it is applied. Its records may go only once a
- * checkpoint that knows of it is durable: replay from an older one would need the versions that
- * the cut removes, to give keys the same create_revision and version again.
+ * A compaction affects readers as soon as it is applied, but its records may be deleted only once a
+ * checkpoint that includes it is durable. Replay from an older checkpoint would need the removed
+ * versions to give keys the same create_revision and version.
  *
- * While records are read in a scan or an export, none is deleted. LevelDB keeps both entries of a
- * record that was deleted beside an open snapshot, and when they end up in two tables of a level, it
- * may move the deletion down alone: the record is back, for good if the deletion is then dropped
- * (google/leveldb issue 320, mended after the version that Node's package has).
+ * No record is deleted during a scan or an export. While a snapshot is open, LevelDB keeps both a
+ * record and its deletion. If they end up in two tables of one level, it may move only the deletion
+ * down, and the record reappears, permanently if the deletion is then dropped (google/leveldb issue
+ * 320, fixed after the version in Node's package).
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
@@ -18,11 +18,11 @@ import type { Snapshotter } from './snapshotter.ts'
 import { Job } from '../job.ts'
 import { delay, nextTurnWithRoom } from '../turn.ts'
 
-/** Keys looked at and records deleted in one slice: about half a millisecond of work. */
+/** Keys visited and records deleted per slice: about half a millisecond of work. */
 const SLICE_WORK = 100
-/** How soon a cut that waits for the end of a read can be stopped. */
+/** How often a cut that is waiting for reads checks whether it should stop. */
 const READ_RETRY_MS = 100
-/** How often a cut looks again whether what holds it up has ended. */
+/** How often a blocked cut checks whether it can continue. */
 const BLOCKED_RETRY_MS = 10
 
 export class Compactor {
@@ -54,12 +54,12 @@ export class Compactor {
     this.#onFinished = onFinished
   }
 
-  /** Starts cutting what is due, at start-up or after a compaction was applied. */
+  /** Starts any pending cut. Called at startup and after a compaction is applied. */
   schedule(): void {
     this.#job.schedule()
   }
 
-  /** Resolves when everything compacted so far is gone from the store. */
+  /** Resolves once everything compacted so far has been deleted from the store. */
   async finished(): Promise<void> {
     const revision = this.#store.compactedRevision
     while (this.#store.finishedCompactRevision < revision && !this.#job.isStopped) {
@@ -67,7 +67,7 @@ export class Compactor {
     }
   }
 
-  /** Resolves when nothing is being cut, and nothing will be until `resume`. */
+  /** Resolves once no cut is running. None starts until `resume`. */
   pause(): Promise<void> {
     return this.#job.pause()
   }

@@ -1,7 +1,7 @@
 /**
- * The index saver: keeps an image of the key index on the disk (index-image.ts), so that a start takes
- * time by what has changed since, and not by the size of the store. What it keeps is never needed: a
- * start without it reads every record.
+ * Keeps an image of the key index on disk (index-image.ts), so that startup time depends on the
+ * changes since then and not on the size of the store. The image is optional: without it, startup
+ * reads every record.
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
@@ -12,17 +12,17 @@ import type { StateStore } from '../../storage/ports.ts'
 import { imageOf, OutdatedImageError } from '../snapshot/index-image.ts'
 import type { Snapshotter } from './snapshotter.ts'
 
-/** A smaller store is read in no time. */
+/** A smaller store loads quickly without an image. */
 const RECORDS_MIN = 100_000
-/** An image is made among writes when this part of the store has changed: it costs by all of it. */
+/** Under write load, save once this fraction has changed, since a save covers the whole index. */
 const CHANGED_PART = 1 / 4
-/** An image is made between writes when this part has changed. */
+/** When idle, save once this fraction has changed. */
 const IDLE_PART = 1 / 100
-/** An image made among writes is followed by a rest of so many times as long as it took. */
+/** Under write load, wait this many times the duration of the last save before the next. */
 const REST = 50
-/** After a failure, of the disk mostly. */
+/** The wait after a failure, which is usually a disk error. */
 const FAILURE_REST_MS = 60_000
-/** The image of a larger store takes longer than a stop may. */
+/** Saving a larger index would delay shutdown too long. */
 const STOP_KEYS_MAX = 1_000_000
 
 export interface IndexSaverPorts {
@@ -37,17 +37,17 @@ export interface IndexSaverPorts {
 export class IndexSaver {
   readonly #ports: IndexSaverPorts
   readonly #recordsMin: number
-  /** What the last image goes with. */
+  /** The record count and compacted revision of the last image. */
   #savedRecords: number
   #compactedRevision: number
   #restUntilMs: number
   #failedUntilMs: number
-  /** At the last tick. */
+  /** The store's revision at the last tick. */
   #revision: number
   #running: Promise<void> | undefined
   #isPaused: boolean
 
-  /** `savedRecords`: how many the image has that this start has found. */
+  /** `savedRecords` is the record count of the image found at startup, if any. */
   constructor(ports: IndexSaverPorts, savedRecords: number | undefined, recordsMin = RECORDS_MIN) {
     const { currentRevision, compactedRevision } = ports.store
     this.#ports = ports
@@ -61,7 +61,7 @@ export class IndexSaver {
     this.#isPaused = false
   }
 
-  /** Called at every heartbeat. */
+  /** Runs on every heartbeat. */
   tick(): void {
     const { store, clock } = this.#ports
     const isIdle = store.currentRevision === this.#revision
@@ -72,24 +72,24 @@ export class IndexSaver {
     if (isDue) this.#running = this.#save().finally(() => (this.#running = undefined))
   }
 
-  /** Resolves when no image is being made. */
+  /** Resolves once no save is running. */
   async idle(): Promise<void> {
     await this.#running
   }
 
-  /** Resolves when no image is being made, and none will be until `resume`. */
+  /** Resolves once no save is running. None starts until `resume`. */
   pause(): Promise<void> {
     this.#isPaused = true
     return this.idle()
   }
 
-  /** Another state is there, without an image. */
+  /** Resumes after a snapshot was installed, which leaves no valid image. */
   resume(): void {
     this.#savedRecords = -Infinity
     this.#isPaused = false
   }
 
-  /** The last image, of a store that does not change any more. */
+  /** Saves a final image at shutdown, once the store has stopped changing. */
   async finish(): Promise<void> {
     await this.pause()
     this.#isPaused = false
@@ -101,7 +101,7 @@ export class IndexSaver {
     return this.#lacks(this.#recordsMin / 10, IDLE_PART)
   }
 
-  /** Whether a start would read so many records and this part of the store, or all of it. */
+  /** Whether the image is invalid, or lacks at least `records` records and `part` of the store. */
   #lacks(records: number, part: number): boolean {
     const { store, state } = this.#ports
     const { compactedRevision, finishedCompactRevision } = store
@@ -137,7 +137,7 @@ export class IndexSaver {
     this.#restUntilMs = Math.max(nowMs + REST * (nowMs - startMs), this.#failedUntilMs)
   }
 
-  /** It takes its place when the checkpoint beside it has all that is in it. */
+  /** Yields the image, then takes a checkpoint that covers it, before the image is committed. */
   async *#settled(): AsyncGenerator<Uint8Array> {
     const { store, leases, state, snapshotter } = this.#ports
     for await (const block of imageOf(store, leases, state)) {

@@ -1,14 +1,12 @@
 /**
- * The lease loop: lets the lessor act. It promotes and demotes it with the leadership,
- * proposes the revocation of what has expired and the checkpoints that are due, and renews on
- * behalf of the service.
+ * Drives the lessor: promotes and demotes it as leadership changes, proposes revocations of expired
+ * leases and due checkpoints, and renews leases for the lease service.
  *
  *     clock ─► lessor: expired ─► revoke entries ─► applier ─► table ─► lessor: gone
- *     keep-alive ─► read index (am I still the leader?) ─► lessor.renew ─► answer
+ *     keep-alive ─► read index (am I still the leader?) ─► lessor.renew ─► response
  *
- * Why revocations are rationed: ten thousand leases that end at once must not hold up what clients
- * write. A revocation names the term it was decided in, so one by a leader that has been replaced
- * has no effect.
+ * Revocations are rate-limited, so that ten thousand leases expiring together do not delay client
+ * writes. Each names the term that decided it, so one from a deposed leader has no effect.
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
@@ -24,19 +22,19 @@ import { LeaseWaits } from './lease-waits.ts'
 
 export interface LeaseLoopPorts {
   readonly clock: Clock
-  /** What leases grow old by. */
+  /** The clock by which leases age. */
   readonly ageClock: Clock
   readonly logger: Logger
-  /** The term in which this member is the leader and has applied an entry; undefined otherwise. */
+  /** The current term if this member is the leader and has applied an entry in it. */
   readonly leadingTerm: () => number | undefined
-  /** Resolves when a quorum has confirmed the leader and all it had committed is applied. */
+  /** Resolves once a quorum has confirmed the leader and its committed entries are applied. */
   readonly confirmRead: () => Promise<ReadOutcome>
   readonly propose: (request: ProposedRequest) => Promise<Outcome<object>>
-  /** Told the TTL of each lease granted. */
+  /** Called with the TTL of each granted lease. */
   readonly onGranted: (ttl: number) => void
-  /** The other member that leads, as far as is known; undefined for none, and for this one. */
+  /** The known leader; undefined if there is none or it is this member. */
   readonly remoteLeader: () => MemberId | undefined
-  /** Ask that member; undefined when there is no answer, or it does not lead any more. */
+  /** These two call the leader. Undefined if it does not respond or no longer leads. */
   readonly renewAt: (leader: MemberId, id: bigint) => Promise<RenewOutcome | undefined>
   readonly remainingAt: (leader: MemberId, id: bigint) => Promise<RemainderOutcome | undefined>
 }
@@ -45,7 +43,7 @@ export interface LeaseLoopOptions {
   readonly electionTimeoutMs: number
   /** How long a call may wait for a leader or for a revocation. */
   readonly timeoutMs: number
-  /** What a lease with more than this left has left is saved this often. */
+  /** How often the remaining TTL is saved, for leases with more than this left. */
   readonly checkpointIntervalMs: number
 }
 
@@ -56,11 +54,11 @@ export type LookupOutcome =
 
 /** As in etcd. */
 const REVOKES_PER_SECOND = 1000
-/** A pause in ticks must not end in a burst. */
+/** Prevents a burst after a pause in ticks. */
 const REVOKE_BURST_MAX = REVOKES_PER_SECOND / 4
 const REVOKES_IN_FLIGHT_MAX = 16
 const REVOKE_RETRY_MS = 500
-/** A leader that gave no answer is asked again after this long, or when another one is known. */
+/** An unresponsive leader is retried after this long, or as soon as the leader changes. */
 const ASK_RETRY_MS = 100
 const CHECKPOINTS_PER_ENTRY = 1000
 
@@ -97,7 +95,7 @@ export class LeaseLoop {
     })
   }
 
-  /** The smallest TTL in seconds that a lease gets: it must outlast the choice of a leader. */
+  /** The minimum TTL in seconds. A lease must outlast a leader election. */
   get minimumTtl(): number {
     return Math.ceil((1.5 * this.#options.electionTimeoutMs) / 1000)
   }
@@ -114,12 +112,12 @@ export class LeaseLoop {
     return this.#renewedCount
   }
 
-  /** Leases that this member found expired and had revoked. */
+  /** The number of leases that this member revoked because they expired. */
   get expiredCount(): number {
     return this.#expiredCount
   }
 
-  /** Where this member leads: a lease is past its end and not gone yet. */
+  /** On the leader: whether any lease is past its deadline but not yet revoked. */
   get hasExpired(): boolean {
     return this.#lessor.hasExpired
   }
@@ -133,7 +131,7 @@ export class LeaseLoop {
     this.#waits.wakeAll()
   }
 
-  /** Called at every heartbeat: a few times in each election timeout at least. */
+  /** Runs on every heartbeat, which must be several times per election timeout. */
   tick(): void {
     if (this.#stopped) return
     this.onAdvanced()
@@ -143,26 +141,26 @@ export class LeaseLoop {
     this.#waits.endLong(this.#ports.clock.nowMs())
   }
 
-  /** Whether `tick` finds nothing to do within `ms`, if no entry is applied before. */
+  /** Whether `tick` has no work for the next `ms`, provided that no entry is applied. */
   mayRest(ms: number): boolean {
     const isBusy = this.#revokesInFlight > 0 || this.#checkpointInFlight || !this.#waits.isEmpty
     return !isBusy && this.#lessor.nextMs > this.#ports.ageClock.nowMs() + ms
   }
 
-  /** Ends what waits and expires nothing any more. */
+  /** Fails pending calls and stops expiring leases. */
   stop(): void {
     this.#stopped = true
     this.#waits.stop()
   }
 
-  /** Called when another member leads, or none. */
+  /** Called when another member becomes the leader, or the leader is lost. */
   onLeader(): void {
     this.#waits.wake('leadership')
   }
 
   /**
-   * Gives the lease its whole TTL from now, here or at the member that leads. A lease past its
-   * deadline is not renewed, and the answer waits until it is gone.
+   * Resets the lease to its full TTL, here or on the leader. An expired lease is not renewed, and
+   * the call waits until it has been revoked.
    */
   async renew(id: bigint): Promise<RenewOutcome> {
     return this.#whereLed(
@@ -171,12 +169,12 @@ export class LeaseLoop {
     )
   }
 
-  /** The same for another member that asks, if this one leads: else 'not-leader'. */
+  /** Handles a renewal forwarded by another member. Gives 'not-leader' unless this one leads. */
   renewForMember(id: bigint): Promise<RenewOutcome> {
     return this.#renewHere(id, this.#deadline())
   }
 
-  /** The lease, and what it has left by the clock of the confirmed leader. */
+  /** Returns the lease and its remaining time, according to the confirmed leader. */
   async lookUp(id: bigint): Promise<LookupOutcome> {
     const outcome = await this.#ports.confirmRead()
     if (outcome !== 'ready') return { ok: false, error: outcome }
@@ -241,7 +239,7 @@ export class LeaseLoop {
     }
   }
 
-  /** This member's view; ordered by expiry where it leads. */
+  /** Lists the leases that this member knows; on the leader, ordered by expiry. */
   list(): Lease[] {
     return this.#lessor.byExpiry()
   }
@@ -264,9 +262,9 @@ export class LeaseLoop {
   }
 
   /**
-   * Resolves with undefined when this member may act as the leader; whether it still does, the
-   * lessor knows. A confirmation that took an election timeout or longer, as when the process was
-   * stopped meanwhile, proves nothing.
+   * Resolves with undefined if this member may act as the leader; the lessor knows whether it still
+   * is. A confirmation that took an election timeout or longer, for example because the process was
+   * paused, proves nothing.
    */
   async #confirm(deadlineMs: number): Promise<ErrorName | undefined> {
     const { clock, confirmRead } = this.#ports
@@ -292,7 +290,7 @@ export class LeaseLoop {
     if (mustClearCheckpoint) {
       const outcome = await this.#proposeRemaining([{ lease, remainingTtl: 0 }])
       if (!outcome.ok) return outcome
-      // It may have been revoked meanwhile.
+      // It may have been revoked in the meantime.
       if (this.#table.get(lease.id) !== lease) return { ok: false, error: 'lease-not-found' }
     }
     this.#renewedCount++
@@ -327,7 +325,7 @@ export class LeaseLoop {
     this.#revokeExpired()
   }
 
-  /** Unless someone else has ended it, it is tried again. */
+  /** Retries the revocation, unless the lease is already gone. */
   #onRevokeFailed(id: bigint, grantIndex: number, error: ErrorName): void {
     if (error === 'lease-not-found' || error === 'stopped') return
     this.#ports.logger.warn('failed to revoke lease', { 'lease-id': leaseText(id), error })
@@ -357,7 +355,7 @@ export class LeaseLoop {
   }
 }
 
-/** As etcd writes lease ids: hexadecimal, two's complement. */
+/** Formats a lease id as etcd does: hexadecimal, two's complement. */
 function leaseText(id: bigint): string {
   return BigInt.asUintN(64, id).toString(16).padStart(16, '0')
 }

@@ -1,8 +1,8 @@
-/** Calls that wait for an expired lease to go, or for this member to lead. */
+/** Calls that wait for an expired lease to be revoked, or for a change of leadership. */
 
 import type { Lease } from '../../lease/lease-table.ts'
 
-/** Why a wait came to its end. 'changed' means: look again. */
+/** Why a wait ended. After 'changed', the caller checks again. */
 export type Wake = 'changed' | 'timeout' | 'stopped'
 
 type Subject = Lease | 'leadership'
@@ -50,7 +50,7 @@ export class LeaseWaits {
     }
   }
 
-  /** Whoever comes later is told at once. */
+  /** Ends all waits. Later waits end at once. */
   stop(): void {
     this.#isStopped = true
     this.wakeAll('stopped')

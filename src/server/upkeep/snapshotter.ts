@@ -1,6 +1,6 @@
 /**
- * The snapshotter: takes a checkpoint every `--snapshot-count` entries, or 64 MiB of them, and
- * forgets the log behind it, so that a start has a bounded log to read and to replay.
+ * Takes a checkpoint every `--snapshot-count` entries or 64 MiB of entries, and compacts the log
+ * before it, so that startup has a bounded log to read and replay.
  *
  * Invariant: the log is never compacted beyond the durable checkpoint.
  */
@@ -13,13 +13,13 @@ import { Job } from '../job.ts'
 import { unmeasured, type Measure } from '../monitoring/measure.ts'
 import { Sweeper } from './sweeper.ts'
 
-/** Entries kept behind a checkpoint are about this much at most, beyond what came since the last. */
+/** The approximate limit on entries kept before a checkpoint, plus one checkpoint interval. */
 const CATCH_UP_BYTES = 64 * 1024 * 1024
 const CHECKPOINT_BYTES = 64 * 1024 * 1024
-/** Checkpoints closer together than this are one mark, so that idle compactions leave no trail. */
+/** Checkpoints closer together than this share a mark, so idle compactions add none. */
 const MARK_BYTES = 8 * 1024 * 1024
 
-/** A checkpoint on disk, and the bytes of all entries that had come by then. */
+/** A checkpoint on disk, and the total bytes of entries applied by then. */
 interface Mark {
   readonly index: number
   readonly bytes: number
@@ -28,9 +28,9 @@ interface Mark {
 export interface SnapshotterOptions {
   /** Applied entries between two checkpoints. */
   readonly snapshotCount: number
-  /** Entries kept behind a checkpoint, so that a slow member catches up from the log. */
+  /** Entries kept before a checkpoint, so that a slow member can catch up from the log. */
   readonly catchUpEntries: number
-  /** Entries behind this index are needed, by a member that is being sent a snapshot. */
+  /** A member that is receiving a snapshot needs the entries after this index. */
   readonly heldIndex: () => number
 }
 
@@ -45,9 +45,9 @@ export class Snapshotter {
   #durableIndex: number
   /** The size of all entries applied by this process. */
   #appliedBytes = 0
-  /** The part of them that the last checkpoint covers. */
+  /** The part of `#appliedBytes` that the last checkpoint covers. */
   #durableBytes = 0
-  /** Checkpoints, MARK_BYTES apart or more, up to which the log may be cut; oldest first. */
+  /** Checkpoints up to which the log may be compacted; oldest first, at least MARK_BYTES apart. */
   #marks: Mark[] = []
   readonly #job = new Job(
     'the checkpoint',
@@ -84,7 +84,7 @@ export class Snapshotter {
     return this.#durableIndex
   }
 
-  /** Told of every entry that is applied. */
+  /** Called for every applied entry. */
   onEntry(bytes: number): void {
     this.#appliedBytes += bytes
   }
@@ -93,7 +93,7 @@ export class Snapshotter {
     this.#job.schedule()
   }
 
-  /** Another member's state was put in place of this one's, with its checkpoint. */
+  /** Called after a snapshot was installed, which comes with its own checkpoint. */
   onInstalled(): void {
     this.#durableIndex = this.#applier.appliedIndex
     this.#durableBytes = this.#appliedBytes
@@ -112,7 +112,7 @@ export class Snapshotter {
     await this.#job.run()
   }
 
-  /** Resolves when no checkpoint is being taken, and none will be by itself until `resume`. */
+  /** Resolves once no checkpoint is running. None is scheduled until `resume`. */
   pause(): Promise<void> {
     return this.#job.pause()
   }
@@ -149,7 +149,7 @@ export class Snapshotter {
     if (compactIndex > 0) await this.#compactLog(compactIndex)
   }
 
-  /** The newest checkpoint with enough bytes of entries after it; 0 for none. Forgets older ones. */
+  /** Returns the newest mark with CATCH_UP_BYTES of entries after it, or 0. Drops older marks. */
   #indexBehindCatchUpBytes({ bytes }: Mark): number {
     const at = this.#marks.findLastIndex((mark) => bytes - mark.bytes >= CATCH_UP_BYTES)
     if (at > 0) this.#marks = this.#marks.slice(at)

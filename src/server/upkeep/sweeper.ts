@@ -1,6 +1,6 @@
 /**
- * Does the work that sweeps leave (src/mvcc/sweep.ts), in slices, in the background. Whoever needs the
- * records of all deletions waits for `finished`.
+ * Finishes sweeps (src/mvcc/sweep.ts) in slices, in the background. Code that needs the records of
+ * all deletions awaits `finished`.
  */
 
 import type { WatchHub } from '../../mvcc/watch-hub.ts'
@@ -11,9 +11,9 @@ import { nextTurnWithRoom } from '../turn.ts'
 
 /** Keys in one slice: about half a millisecond of work. */
 const SLICE_KEYS = 200
-/** One key more for so many entries that wait meanwhile: a server under load must not fall behind. */
+/** A slice grows by one key per this many queued entries, so a loaded server keeps up. */
 const ENTRIES_PER_KEY = 50
-/** Revisions that watchers are told of in one slice: more than come in meanwhile. */
+/** Deferred revisions sent to watchers per slice: more than can arrive between slices. */
 const SLICE_REVISIONS = 2000
 
 export class Sweeper {
@@ -41,12 +41,12 @@ export class Sweeper {
     this.#job.schedule()
   }
 
-  /** Resolves when there is nothing left to do, or when it is paused. */
+  /** Resolves once no work is left, or the sweeper is paused. */
   finished(): Promise<void> {
     return this.#job.run()
   }
 
-  /** Resolves when that is so, whatever else is left to do by then, or when it is paused. */
+  /** Resolves once `isReached` returns true, even if work is left, or the sweeper is paused. */
   async until(isReached: () => boolean): Promise<void> {
     while (!isReached() && !this.#job.isHalted) {
       const run = this.#job.run()
@@ -54,7 +54,7 @@ export class Sweeper {
     }
   }
 
-  /** Resolves when nothing is being done, and nothing will be until `resume`. */
+  /** Resolves once no work is running. None starts until `resume`. */
   pause(): Promise<void> {
     return this.#job.pause()
   }

@@ -1,6 +1,6 @@
 /**
- * The work on a member's store that no client waits for: checkpoints, the removal of old history, what
- * sweeps leave, an image of the index for the next start, and history for watchers that are behind.
+ * The background jobs on a member's store: checkpoints, compaction, sweeps, saving the index, and
+ * catching up watchers that are behind.
  */
 
 import type { WatchHub } from '../../mvcc/watch-hub.ts'
@@ -20,9 +20,9 @@ export interface UpkeepPorts {
   readonly watchHub: WatchHub
   readonly metrics: DiskMetrics
   readonly compactLog: (index: number) => Promise<void>
-  /** Entries behind this index are needed, by a member that is being sent a snapshot. */
+  /** A member that is receiving a snapshot needs the entries after this index. */
   readonly heldIndex: () => number
-  /** How many records the saved index has that this start has found. */
+  /** The record count of the saved index found at startup, if any. */
   readonly savedRecords: number | undefined
 }
 
@@ -61,19 +61,19 @@ export class Upkeep {
     )
   }
 
-  /** Entries have been applied. */
+  /** Called after entries were applied. */
   onAdvanced(): void {
     this.sweeper.schedule()
     this.snapshotter.onApplied()
     this.compactor.schedule()
   }
 
-  /** Called at every heartbeat. */
+  /** Runs on every heartbeat. */
   tick(): void {
     this.#indexSaver.tick()
   }
 
-  /** Resolves when nothing works on the store, and nothing will until `onInstalled`. */
+  /** Resolves once no job is using the store. None starts until `onInstalled`. */
   async pause(): Promise<void> {
     await Promise.all([this.compactor.pause(), this.#watchFeeder.pause(), this.#indexSaver.pause()])
     await this.snapshotter.pause()
@@ -81,7 +81,7 @@ export class Upkeep {
     this.#watchHub.endLate()
   }
 
-  /** Another member's state was put in place of this one's. */
+  /** Called after a snapshot was installed. */
   onInstalled(): void {
     this.snapshotter.onInstalled()
     this.snapshotter.resume()
@@ -91,14 +91,14 @@ export class Upkeep {
     this.#indexSaver.resume()
   }
 
-  /** Only what `finish` does is still to come. */
+  /** Stops all jobs except those that `finish` needs. */
   async stop(): Promise<void> {
     await this.#watchFeeder.stop()
     await this.compactor.stop()
     await this.sweeper.pause()
   }
 
-  /** When nothing is applied any more: a last checkpoint and a last image make the next start short. */
+  /** Call this after the last entry. A final checkpoint and index image speed up the next start. */
   async finish(): Promise<void> {
     await this.snapshotter.take()
     await this.#indexSaver.finish()

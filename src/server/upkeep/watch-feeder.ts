@@ -1,4 +1,4 @@
-/** Feeds the watchers that are behind: reads history for them, in rounds, and gives way between. */
+/** Catches up watchers that are behind: reads history for them in rounds, and yields in between. */
 
 import type { CatchUpRound } from '../../mvcc/catch-up-round.ts'
 import type { WatchHub } from '../../mvcc/watch-hub.ts'
@@ -7,7 +7,7 @@ import { nextTurn } from '../turn.ts'
 
 export class WatchFeeder {
   readonly #hub: WatchHub
-  /** Resolves when history has its records. */
+  /** Resolves once pending sweeps have written their records, so that history is complete. */
   readonly #recorded: () => Promise<void>
   readonly #job = new Job(
     'the catch-up of watchers',
@@ -21,7 +21,7 @@ export class WatchFeeder {
     hub.onHungry(() => this.#job.schedule())
   }
 
-  /** Resolves when no history is being read, and none will be until `resume`. */
+  /** Resolves once no history is being read. No round starts until `resume`. */
   pause(): Promise<void> {
     return this.#job.pause()
   }
@@ -36,7 +36,7 @@ export class WatchFeeder {
   }
 
   async #run(): Promise<void> {
-    // Why first: a watcher turns hungry in the middle of other work.
+    // Yield first, because watchers fall behind in the middle of other work.
     await nextTurn()
     while (!this.#job.isHalted) {
       const round = this.#hub.beginRound()

@@ -1,4 +1,4 @@
-/** Few keys and names, so that what is drawn meets. */
+/** Uses few keys and names, so that generated values often collide. */
 
 import fc from 'fast-check'
 import { keyRange, rangeEnd, rangeStart, type KeyRange } from '../../../src/base/key-range.ts'
@@ -10,7 +10,7 @@ export const anyKey = fc
 
 const anyEnd = fc.oneof(fc.constant('' as Key), fc.constant('\0' as Key), anyKey, anyKey)
 
-/** etcd's pair; also with the end before the start. */
+/** A key and range end as in etcd; the end may be before the start. */
 export const anyPair = fc.record({ key: anyKey, rangeEnd: anyEnd })
 
 export const anyRange = anyPair.map(({ key, rangeEnd: end }) => keyRange(key, end))

@@ -1,6 +1,6 @@
 /**
- * Authentication as a dumb model: lists of facts, searched from end to end. What a request may do
- * is looked up key by key.
+ * A naive model of authentication: lists of facts, searched linearly. It checks a request's
+ * permissions key by key.
  */
 
 import { keyRange, rangeContains, type KeyRange } from '../../../src/base/key-range.ts'
@@ -30,14 +30,14 @@ export class NaiveAuth {
   memberships: { readonly user: string; readonly role: string }[] = []
   permissions: Granted[] = []
 
-  /** The error's name, or undefined. */
+  /** Returns the error's name, or undefined. */
   run(command: Command): string | undefined {
     const problem = this.#problemWith(command)
     if (problem === undefined && this.#change(command)) this.revision++
     return problem
   }
 
-  /** Whether the keys of the range that are asked for are all allowed. */
+  /** Whether every requested key in the range is allowed. */
   allows(user: string, right: 'read' | 'write', range: KeyRange, keys: readonly Key[]): boolean {
     if (!this.enabled || this.#has(user, 'root')) return true
     const allowed = this.permissions

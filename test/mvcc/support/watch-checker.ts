@@ -1,6 +1,6 @@
 /**
- * What a watch may say, judged against the write log. One checker follows one watch from its
- * creation and is told every output about it; it knows nothing of the hub.
+ * Checks a watch's output against the write log. One checker follows one watch from its creation
+ * and receives all its output; it knows nothing about the hub.
  */
 
 import { rangeContains } from '../../../src/base/key-range.ts'
@@ -23,7 +23,7 @@ export class WatchChecker {
   #first = 0
   #state: 'asked' | 'open' | 'ended' = 'asked'
   #seen: SeenEvent[] = []
-  /** Everything up to here has been told, as the watch itself claims. */
+  /** The revision up to which the watch claims to have delivered everything. */
   #claimed = 0
   compactRevision: number | undefined
 
@@ -69,7 +69,7 @@ export class WatchChecker {
     }
   }
 
-  /** At the end of a run: an open watch has heard all there is. */
+  /** Checks, at the end of a run, that an open watch has received everything. */
   finish(): void {
     if (this.isOpen) this.#claim(this.#model.current)
   }
@@ -87,7 +87,7 @@ export class WatchChecker {
     this.#claim(output.revision)
   }
 
-  /** What came so far is exactly what the log has up to the revision. */
+  /** Checks that the events so far are exactly those in the log up to the revision. */
   #claim(revision: number): void {
     this.#claimed = Math.max(this.#claimed, revision)
     const expected = this.#expected(this.#claimed)

@@ -1,6 +1,6 @@
 /**
- * What stands before every call while authentication is on: the row that the call has in the table of
- * needed rights. What a call is refused for, here or further in, goes to the audit log.
+ * Checks each call against its entry in call-rights.ts while authentication is on. Rejections, by
+ * this check or by the handler, go to the audit log.
  */
 
 import type { AuthStore } from '../../../auth/auth-store.ts'
@@ -27,11 +27,11 @@ export class AccessGuard {
     this.#audit = audit
   }
 
-  /** The same method behind the check. */
+  /** Wraps a method with the permission check. */
   guard(method: ServiceMethod): ServiceMethod {
     const { path } = method
     const right = neededRight(path)
-    // Nothing stands in the way of most calls: their services ask for the rights.
+    // Most calls need no wrapper, because their services check permissions.
     if (!this.#audit.isOn && isAskedLater(right)) return method
     const onEnd = (request: unknown, call: ClientCall, error?: unknown): void => {
       if (error !== undefined && !(error instanceof StatusError)) return
@@ -59,7 +59,7 @@ export class AccessGuard {
           const responses = this.#watchedStream(stream, (error) => onEnd(request, call, error))
           refusing(responses, () => {
             this.#admit(right, request, call)
-            // Whoever breaks it off has seen something, too.
+            // Log at the start: a caller that cancels the stream has still seen data.
             onEnd(request, call)
             method.handle(request, responses, call)
           })
@@ -122,7 +122,7 @@ function refusing(responses: ResponseStream<unknown>, begin: () => void): void {
   }
 }
 
-/** The same answer; `onEnd` hears that it is there, or why there is none. */
+/** Passes the response through, and calls `onEnd` when it succeeds or fails. */
 function watched(answer: unknown, onEnd: (error?: unknown) => void): unknown {
   if (answer instanceof Promise) {
     answer.then(() => onEnd(), onEnd)

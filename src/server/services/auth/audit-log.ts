@@ -1,16 +1,16 @@
 /**
- * The audit log: one line for each login, each refusal, and each call that takes an administrator. It
- * names who asked, from where and for what; no password, token or value of a key is in it.
+ * The audit log: one line for each login, rejection and administrative call. A line names the user,
+ * the address and the call, and never contains a password, token or value.
  */
 
 import type { Logger } from '../../../base/ports.ts'
 import { STATUS, type StatusError } from '../../../rpc/status.ts'
 import type { ClientCall } from '../../caller.ts'
 
-/** What a caller gets who is not known, or may not do that. */
+/** The status codes for an unauthenticated or unauthorized caller. */
 const REFUSALS = new Set<number>([STATUS.PERMISSION_DENIED, STATUS.UNAUTHENTICATED])
 const NO_USER = 'etcdserver: user name is empty'
-/** Anybody can try a name. */
+/** Names are truncated, because anyone can attempt a login with any name. */
 const NAME_MAX = 256
 
 export class AuditLog {
@@ -31,7 +31,7 @@ export class AuditLog {
     else this.#logger?.warn('login refused', { ...fields, reason: error })
   }
 
-  /** A call that takes an administrator was answered, or has failed. */
+  /** Logs the result of an administrative call. */
   onAdministration(
     method: string,
     call: ClientCall,
@@ -44,7 +44,7 @@ export class AuditLog {
     else this.#logger?.warn('administrative call failed', { ...fields, reason: error.message })
   }
 
-  /** A call has failed; only refusals are written. */
+  /** Logs a failed call, but only if access was denied. */
   onFailure(method: string, call: ClientCall, error: StatusError): void {
     if (!isRefusal(error)) return
     this.#logger?.warn('call refused', { ...who(method, call), reason: error.message })
@@ -55,7 +55,7 @@ function isRefusal({ code, message }: StatusError): boolean {
   return REFUSALS.has(code) || message === NO_USER
 }
 
-/** Requests of administrators are names, addresses and keys, but for passwords and their hashes. */
+/** Passwords and their hashes are the only secrets in administrative requests. */
 function withoutSecrets(request: object): object {
   const { password, hashedPassword, ...subject } = request as Readonly<Record<string, unknown>>
   void [password, hashedPassword]

@@ -1,4 +1,4 @@
-/** etcdserverpb.Auth: users, roles and their permissions, logins, and whether all that counts. */
+/** etcdserverpb.Auth: users, roles, permissions, logins, and enabling authentication. */
 
 import type { Passwords } from '../../../auth/passwords.ts'
 import type { Permission } from '../../../auth/auth-state.ts'
@@ -29,12 +29,12 @@ import { unary, type ServiceMethod } from '../rpc.ts'
 import type { AuditLog } from './audit-log.ts'
 import { logIn, type LoginParts } from './login.ts'
 
-/** bcrypt looks no further. */
+/** bcrypt ignores further bytes. */
 const PASSWORD_BYTES_MAX = 72
-/** As bcrypt writes its hashes, with the marks that etcd takes. */
+/** A bcrypt hash, in one of the variants that etcd accepts. */
 const HASH_FORM = /^\$2[aby]\$\d\d\$[./A-Za-z0-9]{53}$/
 
-/** What the root role shows, whatever was granted to it. */
+/** The permission shown for the root role, whatever was granted to it. */
 const EVERYTHING: Permission = { type: 'read-write', key: EMPTY_KEY, rangeEnd: ZERO_KEY }
 
 export interface AuthServiceParts extends LoginParts {
@@ -44,7 +44,7 @@ export interface AuthServiceParts extends LoginParts {
   readonly readIndex: { wait(): Promise<ReadOutcome> }
   readonly passwords: Passwords
   readonly audit: AuditLog
-  /** Names of members that cannot read an entry about users, or cannot be asked. */
+  /** Returns the names of members that are unreachable or do not support authentication. */
   readonly membersWithoutAuth: () => Promise<readonly string[]>
 }
 
@@ -106,7 +106,7 @@ export class AuthService {
       audit.onLogin(request.name, call.peerAddress, undefined)
       return { header: this.#header(), token }
     } catch (error) {
-      // Clients try to log in before they know that nobody has to.
+      // Clients try to log in even when authentication is off; that is not worth logging.
       if (auth.enabled && error instanceof StatusError) {
         audit.onLogin(request.name, call.peerAddress, error.message)
       }
@@ -138,8 +138,8 @@ export class AuthService {
   }
 
   /**
-   * A hash that is given in place of the password is taken as it is: users move with it. With neither
-   * there is none, and nobody logs in: in etcd everybody would, without a password.
+   * Accepts a ready-made hash instead of a password, so that users can be migrated. With neither,
+   * the user cannot log in; in etcd, anyone could log in with an empty password.
    */
   async #hash(password: string, hashedPassword: string): Promise<string> {
     if (password === '' && hashedPassword === '') return ''
@@ -188,8 +188,8 @@ export class AuthService {
   }
 
   /**
-   * A member of version 0.1.0 ends at an entry about users, which it cannot read. So the first one is
-   * proposed only when there is none. Later ones need not ask: no such member gets that far.
+   * A 0.1.0 member exits on an auth entry, which it cannot read. So the first such entry is
+   * proposed only if the cluster has no such member. Later entries need no check.
    */
   async #checkMembers(): Promise<void> {
     const { auth, membersWithoutAuth } = this.#parts
@@ -209,7 +209,7 @@ export class AuthService {
     return this.#header()
   }
 
-  /** Empty for whoever is no user, or is one no more. */
+  /** Returns '' unless the caller is a valid user. */
   #userOf({ identity }: ClientCall): string {
     const { auth } = this.#parts
     if (identity.type !== 'client') return ''

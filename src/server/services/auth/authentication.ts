@@ -1,4 +1,4 @@
-/** The parts of authentication, wired: who calls, what they may do, and what their logins leave. */
+/** Wires up authentication: identifying callers, checking permissions and issuing tokens. */
 
 import type { AuthStore } from '../../../auth/auth-store.ts'
 import type { CallContext } from '../../../rpc/engine.ts'
@@ -22,9 +22,9 @@ export interface AuthenticationParts extends Pick<
   'auth' | 'proposer' | 'store' | 'headers' | 'readIndex' | 'membersWithoutAuth' | 'audit'
 > {
   readonly appliedIndex: () => number
-  /** The last entry in the log when this process started. */
+  /** The log's last index when this process started. */
   readonly replayTo: number
-  /** Called whenever rights may have changed. */
+  /** Called whenever permissions may have changed. */
   readonly onRightsChanged: () => void
 }
 
@@ -63,7 +63,7 @@ export class Authentication {
     return this.#service.methods()
   }
 
-  /** The method behind the check of who may call it. */
+  /** Wraps a method with the permission check. */
   guard(method: ServiceMethod): ServiceMethod {
     return this.#guard.guard(method)
   }
@@ -72,12 +72,12 @@ export class Authentication {
     return this.#authenticator.identify(context)
   }
 
-  /** Clients are logged in whose tokens grow old. */
+  /** Whether there are simple tokens, which need ticks in order to expire. */
   get hasTokens(): boolean {
     return this.#simpleTokens.size > 0
   }
 
-  /** Called at every heartbeat. */
+  /** Runs on every heartbeat. */
   tick(): void {
     this.#simpleTokens.tick()
   }
@@ -86,7 +86,7 @@ export class Authentication {
     this.#passwords.stop()
   }
 
-  /** What was committed before the client got its token is applied then. */
+  /** Waits until everything committed before the client got its token is applied. */
   async #awaitRead(): Promise<void> {
     const outcome = await this.#parts.readIndex.wait()
     if (outcome !== 'ready') throw etcdError(outcome)
@@ -95,7 +95,7 @@ export class Authentication {
   #listen(auth: AuthStore): void {
     auth.observe({
       onLogin: ({ user, tokenHash, index }) => {
-        // The age of an earlier life's login is not known: its token may have expired long ago.
+        // Skip replayed logins: their age is unknown, so their tokens may have expired long ago.
         if (index > this.#parts.replayTo) this.#simpleTokens.add(user, tokenHash, index)
       },
       onChanged: () => this.#parts.onRightsChanged(),

@@ -1,6 +1,6 @@
 /**
- * Who calls: the user that a token stands for, or without one, if clients are told apart by their
- * certificates, the user of the name in it.
+ * Identifies the caller by its token or, if it has none and certificate authentication is on, by
+ * the name in its certificate.
  */
 
 import type { AuthStore } from '../../../auth/auth-store.ts'
@@ -10,7 +10,7 @@ import { ANONYMOUS } from '../../caller.ts'
 import type { JwtTokens } from './jwt-tokens.ts'
 import { indexOf, type SimpleTokens } from './simple-tokens.ts'
 
-/** Request metadata with a token in it; the first one that is there counts. */
+/** The metadata keys that may hold a token, in order of precedence. */
 const TOKEN_METADATA = ['token', 'authorization'] as const
 
 const BEARER = 'Bearer '
@@ -23,7 +23,7 @@ export interface AuthenticatorParts {
   readonly auth: AuthStore
   readonly tokens: Tokens
   readonly appliedIndex: () => number
-  /** Resolves when what is committed now is applied. Rejects with the StatusError to answer with. */
+  /** Resolves once everything committed so far is applied. Rejects with a StatusError. */
   readonly awaitRead: () => Promise<void>
 }
 
@@ -41,8 +41,8 @@ export class Authenticator {
   }
 
   /**
-   * A token is good on every member. One that has not applied its login yet cannot tell whose it is,
-   * and may not know yet that there are users: then the call has to wait until it has.
+   * A token is valid on every member. If this member has not applied the login yet, it cannot know
+   * the user, or even that authentication is on, so the call waits until it has.
    */
   identify(context: CallContext): Identity | Promise<Identity> {
     const token = tokenOf(context)
@@ -80,7 +80,10 @@ export class Authenticator {
     return claims === undefined ? IMPOSTOR : { type: 'client', ...claims }
   }
 
-  /** Neither a token of this server nor a certificate outlives the user's password. */
+  /**
+   * Uses the current auth revision: a password change already invalidates simple tokens, and does
+   * not affect certificates.
+   */
   #userNow(user: string): Identity {
     return { type: 'client', user, authRevision: this.#auth.revision }
   }

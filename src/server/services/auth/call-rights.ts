@@ -1,7 +1,6 @@
 /**
- * What a client must be to call something while authentication is on: one row for each call of the
- * API, read off the generated tables. A call without a row does not compile, so none is open because
- * somebody forgot it.
+ * The permission that each call needs while authentication is on. The paths come from the generated
+ * service tables, so a call without an entry is a compile error and cannot be left open by mistake.
  */
 
 import type {
@@ -17,17 +16,19 @@ import type { ElectionService } from '../../../codec/v3electionpb.ts'
 import type { LockService } from '../../../codec/v3lockpb.ts'
 
 /**
- * nobody: anybody may call it. user: any user that exists. administrator: who has the root role.
- * keys: it depends on the keys that the request touches; whoever reads or applies it asks
- * `apply/permission-check.ts`. self: an administrator, or whom the answer is about; the service asks.
- * alarms: any user sees them, an administrator changes them.
+ * - nobody: no login is needed.
+ * - user: any existing user.
+ * - administrator: a user with the root role.
+ * - keys: depends on the request's keys; the service or applier uses `apply/permission-check.ts`.
+ * - self: an administrator, or the user that the response is about; the service checks.
+ * - alarms: any user may list them, and an administrator may change them.
  */
 export type NeededRight = 'nobody' | 'user' | 'administrator' | 'keys' | 'self' | 'alarms'
 
 type PathsOf<Service extends Readonly<Record<string, { readonly path: string }>>> =
   Service[keyof Service]['path']
 
-/** What the console's page asks beside the API. */
+/** The calls that the console adds to the API. */
 export type ConsolePath =
   | '/quorate.Keys/folder'
   | '/quorate.Keys/history'
@@ -78,7 +79,7 @@ const CALL_RIGHTS: Readonly<Record<CallPath, NeededRight>> = {
   '/etcdserverpb.Maintenance/Downgrade': 'administrator',
   '/etcdserverpb.Auth/AuthEnable': 'administrator',
   '/etcdserverpb.Auth/AuthDisable': 'administrator',
-  // Whoever signs tokens by himself needs the revision in the first one.
+  // Clients that sign their own tokens need the auth revision before they have a token.
   '/etcdserverpb.Auth/AuthStatus': 'nobody',
   '/etcdserverpb.Auth/Authenticate': 'nobody',
   '/etcdserverpb.Auth/UserAdd': 'administrator',
@@ -108,13 +109,13 @@ const CALL_RIGHTS: Readonly<Record<CallPath, NeededRight>> = {
   '/quorate.Keys/services': 'keys',
   '/quorate.Keys/traffic': 'administrator',
   '/quorate.Member/member': 'user',
-  // It names keys.
+  // Slow requests reveal key names.
   '/quorate.Member/slow': 'administrator',
   '/grpc.health.v1.Health/Check': 'nobody',
   '/grpc.health.v1.Health/Watch': 'nobody',
 }
 
-/** What is not in the table is for administrators. */
+/** An unknown path requires an administrator. */
 export function neededRight(path: string): NeededRight {
   return isCallPath(path) ? CALL_RIGHTS[path] : 'administrator'
 }

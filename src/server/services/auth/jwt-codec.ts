@@ -9,7 +9,7 @@ export type Claims = Readonly<Record<string, unknown>>
 export interface JwtCodec {
   /** Undefined without a signing key. */
   readonly sign: ((claims: Claims) => string) | undefined
-  /** Returns the claims if the method and the signature are right. The caller checks the times. */
+  /** Returns the claims if the algorithm and signature are valid. The caller checks the times. */
   readonly read: (token: string) => Claims | undefined
 }
 
@@ -38,7 +38,7 @@ export function jwtCodec(settings: JwtSettings): JwtCodec {
   }
 }
 
-/** RFC 7518 and the library fix the length of a PSS salt. etcd takes any, and 3.4 signs with another. */
+/** RFC 7518 and the library fix the PSS salt length. etcd accepts any, and 3.4 uses another. */
 function withAnySalt(token: string, { method, checkingKey }: JwtSettings): Claims | undefined {
   const decode: (token: string) => DecodedToken = createDecoder({ complete: true })
   const { header, payload, signature, input } = decode(token)
@@ -57,7 +57,10 @@ function attempt(read: () => Claims | undefined): Claims | undefined {
   }
 }
 
-/** The detour through JWK names a curve that the file spells out, which the library cannot read. */
+/**
+ * The round trip through JWK turns explicit curve parameters, which the library cannot read, into a
+ * named curve.
+ */
 function exported(key: KeyObject): Buffer | string {
   if (key.type === 'secret') return key.export()
   const jwk = { key: key.export({ format: 'jwk' }), format: 'jwk' } as const

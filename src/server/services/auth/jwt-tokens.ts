@@ -1,6 +1,6 @@
 /**
  * JSON Web Tokens (RFC 7519) with etcd's claims, valid on every member that has the keys. A token
- * carries the auth revision of its login, so that a change of the password invalidates it.
+ * carries the auth revision of its login, so changing the password invalidates it.
  */
 
 import type { Asker } from '../../../auth/identity.ts'
@@ -8,7 +8,7 @@ import { isCount } from '../../../base/field.ts'
 import type { JwtSettings } from '../../../config/auth-token.ts'
 import type { Claims, JwtCodec } from './jwt-codec.ts'
 
-/** Verified tokens to remember: checking a signature takes longer than most calls. */
+/** The size of the cache of verified tokens. Checking a signature takes longer than most calls. */
 const KNOWN_MAX = 10_000
 
 interface KnownToken {
@@ -18,7 +18,7 @@ interface KnownToken {
 }
 
 export class JwtTokens {
-  /** Resolves when tokens can be read, a few milliseconds after the start. */
+  /** Resolves once tokens can be verified, a few milliseconds after startup. */
   readonly loaded: Promise<JwtCodec>
   readonly #ttlMs: number
   readonly #wallMs: () => number

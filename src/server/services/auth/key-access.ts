@@ -1,4 +1,4 @@
-/** Asks, for whatever a service reads or keeps alive, whether the caller may touch those keys. */
+/** Lets services check whether the caller may access the keys that they read or keep alive. */
 
 import type { AuthStore } from '../../../auth/auth-store.ts'
 import type { KeyRange } from '../../../base/key-range.ts'
@@ -12,7 +12,7 @@ export class KeyAccess {
   readonly #auth: AuthStore
   readonly #leases: LeaseTable
 
-  /** To be told of what is refused by an answer and not by an error, as watches are. */
+  /** Call this for a rejection that is sent as a response and not as an error, as for a watch. */
   readonly onRefused: (call: ClientCall, error: ErrorName) => void
 
   constructor(
@@ -25,7 +25,7 @@ export class KeyAccess {
     this.onRefused = onRefused
   }
 
-  /** To be asked in the turn in which the answer is read. Throws the error to answer with. */
+  /** Throws a StatusError if access is denied. Call it in the same turn as the read. */
   check(request: KeyRequest, { identity }: Caller): void {
     const error = this.problemWith(request, identity)
     if (error !== undefined) throw etcdError(error)
@@ -35,7 +35,7 @@ export class KeyAccess {
     return problemWithKeys(this.#auth, this.#leases, identity, request)
   }
 
-  /** For what began with the right to read, such as a watch: whether the caller still has it. */
+  /** Whether the caller of a long-running read, such as a watch, still has read permission. */
   mayGoOn(range: KeyRange, { identity }: Caller): boolean {
     return mayGoOnReading(this.#auth, identity, range)
   }

@@ -1,17 +1,17 @@
 /**
- * How often logins have failed lately, by user and by address, and what follows from it: a client
- * that guesses waits longer each time. A user whose password is guessed at can still log in, later.
+ * Counts recent login failures by user and by address, and delays further attempts exponentially. A
+ * user whose password is being guessed can still log in, after the delay.
  */
 
 import type { Clock } from '../../../base/ports.ts'
 
-/** So many may fail within the window before the next one has to wait. */
+/** Failures allowed within the window before logins are delayed. */
 const FREE_FAILURES = 10
 const WINDOW_MS = 60_000
 const FIRST_DELAY_MS = 100
-/** etcdctl gives a login 2 s, in which the password has to be looked at, too. */
+/** etcdctl allows 2 s for a login, which must also cover checking the password. */
 const DELAY_MS_MAX = 1000
-/** Names and addresses that are counted at the same time; clients make up names. */
+/** Limits the names and addresses tracked, because clients can invent names. */
 const COUNTED_MAX = 10_000
 
 interface Failures {
@@ -27,7 +27,7 @@ export class LoginAttempts {
     this.#clock = clock
   }
 
-  /** How long the next login has to wait before its password is looked at. */
+  /** How long the next login must wait before its password is checked. */
   delayMs(user: string, address: string): number {
     const count = Math.max(...keysOf(user, address).map((key) => this.#count(key)))
     if (count < FREE_FAILURES) return 0

@@ -1,13 +1,13 @@
 /**
- * How many passwords of one address are looked at at the same time. Who guesses waits longer after
- * each failure, and would learn nothing of that from a thousand guesses at once.
+ * Limits concurrent password checks per address. Without it, an attacker could avoid the delay
+ * after failures by sending a thousand guesses at once.
  */
 
 import { etcdError } from '../../errors.ts'
 
-/** More than a server has threads for. */
+/** More than the number of password threads. */
 const LANES = 10
-/** Beyond this a client would have given up before its turn. */
+/** With a longer queue, clients would time out before they are served. */
 const WAITING_MAX = 2000
 
 interface Lanes {
@@ -18,7 +18,7 @@ interface Lanes {
 export class LoginLanes {
   readonly #byAddress = new Map<string, Lanes>()
 
-  /** Runs it when the address has a lane to spare. Rejects when too many wait for one already. */
+  /** Runs `work` once the address has a free lane. Rejects if too many are already waiting. */
   async run<Result>(address: string, work: () => Promise<Result>): Promise<Result> {
     await this.#enter(address)
     try {
@@ -39,7 +39,7 @@ export class LoginLanes {
     return new Promise((resolve) => void lanes.waiting.push(resolve))
   }
 
-  /** The lane goes to the next one, if there is any. */
+  /** Passes the lane to the next waiter, if there is one. */
   #leave(address: string): void {
     const lanes = this.#byAddress.get(address)
     if (lanes === undefined) return

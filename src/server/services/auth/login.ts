@@ -1,8 +1,8 @@
 /**
- * Logging in: the password is compared, then a token is made that every member knows.
+ * Logs a user in: checks the password, then issues a token that every member accepts.
  *
- *     name, password ─► compared ─► entry with the token's hash ─► applied ─► token
- *                          ▲           the password has changed meanwhile ─┘ again
+ *     name, password ─► verified ─► entry with the token's hash ─► applied ─► token
+ *                          ▲           retry if the password has changed ──┘
  */
 
 import type { AuthStore } from '../../../auth/auth-store.ts'
@@ -15,9 +15,9 @@ import type { Tokens } from './authenticator.ts'
 import type { PasswordCheck } from './password-check.ts'
 import { SimpleTokens } from './simple-tokens.ts'
 
-/** A password that changes more often during one login is not worth a third comparison. */
+/** Limits the retries when the password changes during a login. */
 const ATTEMPTS_MAX = 3
-/** No password is as long; what waits for its turn takes memory. */
+/** Longer than any real password. It bounds the memory that queued logins use. */
 const TEXT_MAX = 1024
 
 export interface LoginParts {
@@ -27,7 +27,7 @@ export interface LoginParts {
   readonly proposer: Pick<Proposer, 'propose'>
 }
 
-/** Resolves with the token. Rejects with the StatusError to answer with. */
+/** Resolves with the token, or rejects with a StatusError. */
 export async function logIn(
   parts: LoginParts,
   { name, password }: { readonly name: string; readonly password: string },
@@ -49,7 +49,7 @@ export async function logIn(
   throw etcdError('auth-old-revision')
 }
 
-/** Undefined when the password that was compared is not the user's any more. */
+/** Returns undefined if the password changed after it was checked. */
 async function newToken(
   { auth, tokens, proposer }: LoginParts,
   name: string,

@@ -1,14 +1,14 @@
 /**
- * Whether a password is a user's. What is wrong costs the same whoever is asked for, and ever more
- * time; what is right costs it once:
+ * Checks a user's password. A wrong password costs the same for every user, and more with each
+ * failure. A correct one goes through bcrypt only once:
  *
- *     password ─► known to be right, and nobody guesses ─► yes
- *              ├► the same is being compared ─► its outcome
- *              └► a lane of its address ─► waits if others have failed lately ─► bcrypt, in a thread
+ *     password ─► cached as correct, and no sign of guessing ─► accept
+ *              ├► already being checked ─► share that result
+ *              └► the address's lane ─► delay after recent failures ─► bcrypt, in a thread
  *
- * Why passwords that were right are known again: when a member starts again, all its clients log in
- * anew, and some do so for every connection. What is kept tells no password, and is of no use in
- * another process.
+ * Correct passwords are cached because all clients log in again after a restart, some once per
+ * connection. The cache holds only HMACs, which reveal no password and are useless to another
+ * process.
  */
 
 import { createHmac, randomBytes } from 'node:crypto'
@@ -16,7 +16,7 @@ import type { Passwords } from '../../../auth/passwords.ts'
 import type { LoginAttempts } from './login-attempts.ts'
 import { LoginLanes } from './login-lanes.ts'
 
-/** With so many comparisons under way for one user, somebody guesses: none is answered quickly. */
+/** This many concurrent checks for one user suggest guessing, so the cache is bypassed. */
 const QUICK_COMPARISONS_MAX = 10
 const KNOWN_MAX = 10_000
 
@@ -25,7 +25,7 @@ export interface Login {
   readonly password: string
   /** Without the port. */
   readonly address: string
-  /** Undefined where the user does not exist or has no password. */
+  /** Undefined if the user does not exist or has no password. */
   readonly passwordHash: string | undefined
 }
 
@@ -34,11 +34,11 @@ export class PasswordCheck {
   readonly #attempts: LoginAttempts
   readonly #lanes = new LoginLanes()
   readonly #wait: (ms: number) => Promise<void>
-  /** A secret of this process alone. */
+  /** The HMAC key, which never leaves this process. */
   readonly #secret = randomBytes(32)
-  /** By the hash, which changes with the password. */
+  /** Fingerprints of correct passwords, by bcrypt hash. The hash changes with the password. */
   readonly #known = new Map<string, string>()
-  /** By user and password: comparisons under way. */
+  /** Checks in progress, by user and fingerprint. */
   readonly #comparisons = new Map<string, Map<string, Promise<boolean>>>()
 
   constructor(passwords: Passwords, attempts: LoginAttempts, wait: (ms: number) => Promise<void>) {
@@ -92,7 +92,7 @@ export class PasswordCheck {
     this.#known.set(passwordHash, trace)
   }
 
-  /** Differs for two passwords, and for one against two hashes. */
+  /** Unique for each pair of password and hash. */
   #traceOf({ password, passwordHash = '' }: Login): string {
     return createHmac('sha256', this.#secret)
       .update(`${passwordHash}\0${password}`)

@@ -1,7 +1,7 @@
 /**
- * Passwords as bcrypt hashes, which users can take along from etcd and back. One hash takes a
- * processor for tens of milliseconds, so threads make them: a thousand logins at once wait for each
- * other there, and hold up neither heartbeats nor other calls.
+ * Hashes passwords with bcrypt, so that users can be migrated from and to etcd. One hash takes tens
+ * of milliseconds of CPU time, so it runs in a worker thread: a thousand logins queue there without
+ * delaying heartbeats or other calls.
  */
 
 import { availableParallelism } from 'node:os'
@@ -9,12 +9,12 @@ import { Worker } from 'node:worker_threads'
 import type { Passwords } from '../../../auth/passwords.ts'
 import { etcdError } from '../../errors.ts'
 
-/** What a thread is asked for (password-worker.ts). */
+/** A task for password-worker.ts. */
 export type PasswordTask =
   | { readonly type: 'hash'; readonly password: string; readonly cost: number }
   | { readonly type: 'compare'; readonly password: string; readonly hash: string }
 
-/** What is used of a Worker. */
+/** The part of Worker that this file uses. */
 export interface PasswordThread {
   postMessage(task: PasswordTask): void
   on(event: 'message', listener: (result: string | boolean) => void): unknown
@@ -22,9 +22,9 @@ export interface PasswordThread {
   terminate(): unknown
 }
 
-/** One processor at least is left to all else. */
+/** Leaves one CPU for everything else, if there is more than one. */
 const THREADS_MAX = Math.min(Math.max(availableParallelism() - 1, 1), 4)
-/** Beyond this a client would have given up before the answer. */
+/** With a longer queue, clients would time out before they are served. */
 const WAITING_MAX = 2000
 
 interface Job {
@@ -40,7 +40,7 @@ interface Running {
 
 export class PasswordThreads implements Passwords {
   readonly #cost: number
-  /** The cost of the hash that was compared last: users may be older than the setting, or from etcd. */
+  /** The cost of the last hash compared. Stored hashes may predate the setting or be etcd's. */
   #usualCost: number
   readonly #start: () => PasswordThread
   readonly #threads: Running[] = []
@@ -81,7 +81,7 @@ export class PasswordThreads implements Passwords {
     })
   }
 
-  /** Threads start when they are needed: most servers never need one. */
+  /** Starts threads on demand, because most servers never need one. */
   #assign(): void {
     const idle = this.#threads.find(({ job }) => job === undefined)
     if (idle === undefined && this.#threads.length >= THREADS_MAX) return
@@ -100,7 +100,7 @@ export class PasswordThreads implements Passwords {
       this.#assign()
       job?.resolve(result)
     })
-    // It cannot be used any more: the next job gets another one.
+    // The thread is unusable now; the next job starts a new one.
     running.thread.on('error', (error) => {
       this.#threads.splice(this.#threads.indexOf(running), 1)
       running.job?.reject(error)
@@ -112,13 +112,13 @@ export class PasswordThreads implements Passwords {
 }
 
 function startWorker(): PasswordThread {
-  // The name of the file as it is compiled.
+  // This is the name of the compiled file.
   const worker = new Worker(new URL('./password-worker.js', import.meta.url))
   worker.unref()
   return worker
 }
 
-/** In bcrypt's form, and no password's. Comparing with it costs what every other hash does. */
+/** A well-formed bcrypt hash that matches no password, but takes as long to check as any. */
 function nobodysHash(cost: number): string {
   return `$2b$${String(cost).padStart(2, '0')}$${'.'.repeat(53)}`
 }

@@ -1,4 +1,4 @@
-/** The program of a thread that hashes passwords and compares them with hashes. */
+/** The worker thread that hashes and verifies passwords. */
 
 import { setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'
@@ -7,12 +7,12 @@ import { compareSync, hashSync } from 'bcryptjs'
 import { assert } from '../../../base/assert.ts'
 import type { PasswordTask } from './password-threads.ts'
 
-/** Behind the threads that serve clients, where all want the same processor. */
+/** Gives the threads that serve clients priority when CPUs are scarce. */
 const NICENESS = 10
 
 assert(parentPort !== null, 'this is the program of a worker thread')
 const port = parentPort
-// On Linux 0 is the thread that asks, not the process.
+// On Linux, 0 means the calling thread, not the process.
 setPriority(0, NICENESS)
 port.on('message', (task: PasswordTask) => {
   port.postMessage(

@@ -1,21 +1,21 @@
 /**
- * Simple tokens: random letters, a dot, and the index of the entry that made them known to every
- * member. The log has their hash alone: a reader of a data directory gets no token.
+ * A simple token is a random secret, a dot, and the index of the entry that announced it to every
+ * member. The log holds only the secret's hash, so a data directory reveals no tokens.
  *
  *     login ─► entry {user, hash} ─► applied on every member: hash → user
  *     call with token "letters.index" ─► hash ─► user
  *
- * As in etcd each member keeps them in memory, a restart forgets them, and one lives on as long as it
- * is used, on the member that is asked.
+ * As in etcd, each member keeps tokens in memory and forgets them on restart. Using a token extends
+ * its life on the member that serves the call.
  */
 
 import { createHash, randomBytes } from 'node:crypto'
 import type { Clock } from '../../../base/ports.ts'
 
 const SECRET_BYTES = 24
-/** Beyond this the oldest goes, and its client logs in again. */
+/** Above this, the oldest token is evicted and its client logs in again. */
 const TOKENS_MAX = 100_000
-/** How often expired tokens are looked for. */
+/** How often expired tokens are removed. */
 const CLEAN_MS = 1000
 
 export interface NewToken {
@@ -28,7 +28,7 @@ interface KnownToken {
   readonly user: string
   readonly index: number
   expiresMs: number
-  /** As a client has shown it. */
+  /** The full token, once a client has presented it. */
   text: string | undefined
 }
 
@@ -36,10 +36,10 @@ export class SimpleTokens {
   readonly #clock: Clock
   readonly #ttlMs: number
   readonly #byHash = new Map<string, KnownToken>()
-  /** Tokens that clients have sent: finding them again needs no hash. */
+  /** Tokens that clients have presented, so that later lookups need no hashing. */
   readonly #byText = new Map<string, KnownToken>()
 
-  /** Of the last tick or login: every call has a token, and to ask for the time costs more than to find it. */
+  /** The time of the last tick or login. Reading the clock would cost more than the lookup. */
   #nowMs: number
   #cleanAtMs = 0
 
@@ -53,13 +53,13 @@ export class SimpleTokens {
     return this.#byHash.size
   }
 
-  /** To be proposed; the entry's index completes it. */
+  /** Creates a secret whose hash is to be proposed. The entry's index completes the token. */
   static create(): NewToken {
     const secret = randomBytes(SECRET_BYTES).toString('base64url')
     return { secret, hash: hashOf(secret) }
   }
 
-  /** A login was applied, by whatever member. */
+  /** Records an applied login, whichever member proposed it. */
   add(user: string, hash: Uint8Array, index: number): void {
     if (this.#byHash.size >= TOKENS_MAX) {
       const [oldest] = this.#byHash.values()
@@ -71,7 +71,7 @@ export class SimpleTokens {
     this.#byHash.set(key, { hash: key, user, index, expiresMs, text: undefined })
   }
 
-  /** Undefined when it is not known here, or not any more. */
+  /** Returns undefined for an unknown or expired token. */
   userOf(text: string): string | undefined {
     const token = this.#byText.get(text) ?? this.#find(text)
     if (token === undefined) return undefined
@@ -83,14 +83,14 @@ export class SimpleTokens {
     return token.user
   }
 
-  /** Ends the tokens of one user, or of all. */
+  /** Invalidates the tokens of one user, or of all users. */
   end(user: string | undefined): void {
     for (const token of this.#byHash.values()) {
       if (user === undefined || token.user === user) this.#delete(token)
     }
   }
 
-  /** Called at every heartbeat: forgets what has expired. */
+  /** Runs on every heartbeat: removes expired tokens. */
   tick(): void {
     const nowMs = (this.#nowMs = this.#clock.nowMs())
     if (nowMs < this.#cleanAtMs) return
@@ -115,7 +115,7 @@ export class SimpleTokens {
   }
 }
 
-/** The index of the login that a token comes from, or undefined when it has not the form of one. */
+/** Returns the index of a token's login entry, or undefined if the token is malformed. */
 export function indexOf(text: string): number | undefined {
   const match = /^[\w-]+\.([1-9]\d{0,15})$/.exec(text)
   return match === null ? undefined : Number(match[1])

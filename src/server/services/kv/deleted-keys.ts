@@ -1,8 +1,8 @@
 /**
- * The keys that the deletes of a transaction cover, as the duplicate check sees them.
+ * The keys that a transaction's deletes cover, for the duplicate-key check.
  *
- * As etcd compares them here, a range_end of one zero byte is not "no upper bound": such a delete
- * covers nothing, and a transaction may delete from a key on and put a key behind it.
+ * In this check, etcd does not treat a range_end of one zero byte as "no upper bound". Such a
+ * delete covers nothing, so a transaction may delete from a key onward and also put a later key.
  */
 
 import type { KeyRange } from '../../../base/key-range.ts'
@@ -12,7 +12,7 @@ import type { Key } from '../../../base/key.ts'
 export class DeletedKeys {
   readonly #keys = new Set<Key>()
   readonly #ranges: KeyRange[] = []
-  /** What the first of them cover, up to where somebody has asked. */
+  /** The union of the first `#coveredCount` ranges, extended lazily by `has`. */
   #covered = new KeySet([])
   #coveredCount = 0
 

@@ -1,4 +1,4 @@
-/** Looks at a transaction's compares over many keys before it is proposed: see known-compares.ts. */
+/** Precomputes a transaction's large compares before it is proposed: see known-compares.ts. */
 
 import { keyRange } from '../../../base/key-range.ts'
 import { EMPTY_KEY } from '../../../base/key.ts'
@@ -9,10 +9,10 @@ import { ChangedKeysCompare, CompareExecution } from '../../apply/compare.ts'
 import { comparesOf } from '../../apply/known-compares.ts'
 import type { Steppable } from './read-txn.ts'
 
-/** Each takes a small part of the time that the one before took. */
+/** Each round takes a small fraction of the time of the one before. */
 const ROUNDS_MAX = 2
 
-/** Whether one of them is over `keysMin` keys or more. */
+/** Whether any compare covers at least `keysMin` keys. */
 export function hasLargeCompare(store: Store, request: TxnRequest, keysMin: number): boolean {
   const { compare, success, failure } = request
   return (
@@ -25,7 +25,7 @@ export function hasLargeCompare(store: Store, request: TxnRequest, keysMin: numb
   )
 }
 
-/** As they are at the current revision, which the caller keeps readable while `run` steps them. */
+/** Evaluates the large compares, starting at the current revision, which the caller pins. */
 export async function knowCompares(
   store: Store,
   request: TxnRequest,
@@ -50,8 +50,8 @@ export async function knowCompares(
 }
 
 /**
- * The same of a later revision. Many keys may have changed while all were looked at, and whoever applies
- * the entry has to look at them in one turn: of those that change meanwhile there are few.
+ * Updates a result to the current revision. Many keys may have changed during the full scan, and
+ * the applier would have to check them in one turn. Far fewer change during this shorter pass.
  */
 async function renewed(
   store: Store,

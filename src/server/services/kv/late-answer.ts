@@ -1,11 +1,11 @@
 /**
- * The bytes of an answer that has the values of very many deleted keys, made while these are read
- * (record-parts.ts). They stand behind the rest of the DeleteRangeResponse:
+ * Encodes the response to a large deletion while its previous values are read (record-parts.ts).
+ * They follow the rest of the DeleteRangeResponse:
  *
  *     header, deleted │ prev_kvs
  *
- * In the answer to a transaction that stands where the deletion has its place, and a large range is made
- * in the same way.
+ * In a transaction's response, this goes at the deletion's position. Large ranges work the same
+ * way.
  */
 
 import {
@@ -24,7 +24,7 @@ import type { IsOver } from '../../apply/range.ts'
 import type { GiveWay } from '../../consensus/sliced-reads.ts'
 import { ANSWER_BYTES_MAX, RecordParts } from './record-parts.ts'
 
-/** Keys read between two turns of the event loop, as for a range. */
+/** Keys read per slice, as for a range. */
 const READ_KEYS = 200
 
 /** Fields of TxnResponse and ResponseOp. */
@@ -35,12 +35,12 @@ const TXN_TAG = 0x22
 
 type Parts = readonly Uint8Array[]
 
-/** The encoded values of each deletion that has late ones. */
+/** The encoded deferred values of each operation's response. */
 type ValuesByResponse = ReadonlyMap<object, Parts>
 
 /**
- * `newSlice` is called when one begins. The keys are deleted also when the answer is too large, as with
- * etcd.
+ * Calls `newSlice` at the start of each slice. As in etcd, the keys stay deleted even if the
+ * response is too large.
  */
 export async function encodeLate(
   response: DeleteRangeResponseInput | TxnResponseInput,

@@ -1,5 +1,5 @@
 /**
- * The bytes of a RangeResponse with many or long keys, made while these are read (record-parts.ts):
+ * Encodes a large RangeResponse while its records are read (record-parts.ts):
  *
  *     header │ kvs │ more, count
  */
@@ -16,7 +16,6 @@ import { RecordParts, type Encodable } from './record-parts.ts'
 
 export type EncodableRange = Encodable<RangeResponseInput>
 
-/** Takes the keys of a range as they are read. */
 export class RangeEncoder {
   readonly #header: ResponseHeaderInput
   readonly #kvs: RecordParts
@@ -26,12 +25,15 @@ export class RangeEncoder {
     this.#kvs = new RecordParts('kvs')
   }
 
-  /** Throws what to answer when these are too many. */
+  /** Throws a StatusError if the response grows too large. */
   add(kvs: readonly EncodedKeyValue[]): void {
     this.#kvs.add(kvs)
   }
 
-  /** The response; `kvs` are the keys that were not added yet. Of more than a slice it has the bytes alone. */
+  /**
+   * Adds the remaining `kvs` and returns the response. A response larger than one slice has only
+   * its encoded `parts`.
+   */
   finish({ kvs, more, count }: RangeResult): EncodableRange {
     this.add(kvs)
     const header = this.#header

@@ -1,6 +1,6 @@
 /**
- * RangeStream: the keys of one range at one revision, in messages of bounded size. Only what the
- * client has room for is read; a slow reader costs one message of memory.
+ * RangeStream: the keys of one range at one revision, in messages of bounded size. Reading follows
+ * the client's backpressure, so a slow client costs one message of memory.
  */
 
 import { keyRange } from '../../../base/key-range.ts'
@@ -24,7 +24,7 @@ const FIRST_CHUNK_KEYS = 10
 /** Bounds the work of one turn, however small the records are. */
 const CHUNK_KEYS_MAX = 1000
 
-/** A stream takes no filters and no order but the default one: of the target's values, ascending. */
+/** A stream supports no filters, and only the default order: ascending by the sort target. */
 export function checkStreamable(request: RangeRequest): ErrorName | undefined {
   const { sortOrder, sortTarget } = request
   const ascendingKeys = sortOrder === SortOrder.ASCEND && sortTarget === SortTarget.KEY
@@ -37,15 +37,15 @@ export function checkStreamable(request: RangeRequest): ErrorName | undefined {
 export interface RangeStreamTarget {
   /** Sent with the last message: the store's revision when the stream began. */
   readonly header: ResponseHeaderInput
-  /** What a message aims to stay below. */
+  /** The target size of a message. */
   readonly maxBytes: number
   readonly stream: ResponseStream<RangeStreamResponseInput>
   readonly context: CallContext
 }
 
 /**
- * Ends the stream when all is sent; returns early when the client has gone away. Header, `more` and
- * `count` come with the last keys: clients stop reading once they have as many as they asked for.
+ * Sends the range and ends the stream, or returns early if the client cancels. The header, `more`
+ * and `count` go with the last keys, because clients stop reading once they reach their limit.
  */
 export async function streamRange(
   store: Store,
@@ -81,13 +81,13 @@ export async function streamRange(
   }
 }
 
-/** The records of a range in their order, as many at a time as are asked for. */
+/** Produces the records of a range in order, in batches. */
 interface RecordSource {
-  /** Where there is one, it is to be called until it returns true, before anything else. */
+  /** If present, call this first, repeatedly, until it returns true. */
   prepare?(): boolean
   /** Empty when there are no more. */
   next(maxKeys: number): readonly EncodedKeyValue[]
-  /** Whether the limit left some out; known at the end. */
+  /** Whether the limit left records out; valid at the end. */
   readonly more: boolean
 }
 
@@ -126,7 +126,7 @@ class KeyOrder implements RecordSource {
   }
 }
 
-/** An order by anything but the key needs a look at all keys first. */
+/** Sorting by anything but the key has to read all keys first. */
 class SortedOrder implements RecordSource {
   readonly #execution: RangeExecution
   #records: readonly EncodedKeyValue[] = []
@@ -158,7 +158,7 @@ class SortedOrder implements RecordSource {
   }
 }
 
-/** Keeps a revision readable, but lets go of it while a slow reader is waited for. */
+/** Pins a revision, except while waiting for a slow client. */
 class HeldHistory {
   readonly revision: number
   readonly #store: Store
@@ -177,8 +177,8 @@ class HeldHistory {
   }
 
   /**
-   * A reader that has stopped reading must not hold up compaction for ever. When the revision was
-   * compacted meanwhile, this throws the error to end the stream with.
+   * Releases the pin during `wait`, so that a stalled client cannot block compaction forever.
+   * Throws a StatusError if the revision was compacted in the meantime.
    */
   async letGoDuring(wait: Promise<void>): Promise<void> {
     this.#pin.release()

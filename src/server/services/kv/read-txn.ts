@@ -1,6 +1,4 @@
-/**
- * Read-only transactions: answered from the store in slices, without an entry in the log.
- */
+/** Serves read-only transactions from the store in slices, without a log entry. */
 
 import { CompareExecution } from '../../apply/compare.ts'
 import type { ResponseOpInput, TxnRequest, TxnResponseInput } from '../../../codec/etcdserverpb.ts'
@@ -13,7 +11,7 @@ export function isReadOnly(request: TxnRequest): boolean {
   return [...request.success, ...request.failure].every((op) => op.request?.case === 'requestRange')
 }
 
-/** True when a read-only transaction may be answered from the local state without a quorum. */
+/** True if a read-only transaction may be served from local state, without a quorum. */
 export function isSerializable(request: TxnRequest): boolean {
   return [...request.success, ...request.failure].every(
     (op) => op.request?.case === 'requestRange' && op.request.value.serializable,
@@ -30,13 +28,13 @@ export interface ReadTxn {
 export type PreparedReadTxn =
   { readonly ok: true; readonly txn: ReadTxn } | { readonly ok: false; readonly error: ErrorName }
 
-/** What a compare of a read-only transaction is stepped by, until it returns true. */
+/** Work that runs in slices: call `step` until it returns true. */
 export type Steppable = Pick<RangeExecution, 'step'>
 
 /**
- * Decides the branch of a read-only transaction on the state as it is now, and prepares its ranges
- * at that state's revision. `run` steps to the end, perhaps over several turns; the caller keeps
- * history from the compacted revision on meanwhile.
+ * Chooses the branch of a read-only transaction at the current revision, and prepares its ranges at
+ * that revision. `run` steps to the end, possibly over several turns, so the caller must pin the
+ * compacted revision.
  */
 export async function prepareReadTxn(
   store: Store,
@@ -61,7 +59,7 @@ export async function prepareReadTxn(
   return { ok: true, txn: { revision, succeeded, executions } }
 }
 
-/** The response to a read-only transaction whose executions are all done. */
+/** Builds the response once all executions are done. */
 export function readTxnResponse({ revision, succeeded, executions }: ReadTxn): TxnResponseInput {
   const responses = executions.map((execution): ResponseOpInput => {
     const value = { header: { revision }, ...execution.result() }

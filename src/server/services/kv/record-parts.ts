@@ -1,12 +1,12 @@
 /**
- * Many records as a field of an answer, encoded while they are read: 200,000 of them at once would hold up
- * everybody for 50 ms, and as objects they would all go through the garbage collector. Fields of a message
- * may follow each other in any number of parts:
+ * Encodes a response's records while they are read. Encoding 200,000 at once would block the event
+ * loop for 50 ms, and keeping them as objects would load the GC. Protobuf lets a repeated field
+ * arrive in any number of parts:
  *
  *     record 0…999 │ 1000…1999 │ 2000 │ …
  *
- * Short records are encoded a slice at a time. A long one is a part as it is stored, and is copied
- * nowhere: the socket takes it from where the store keeps it.
+ * Short records are encoded one slice at a time. A long record becomes its own part and is never
+ * copied: the socket reads it from the store's buffer.
  */
 
 import { encodeDeleteRangeResponse, encodeRangeResponse } from '../../../codec/etcdserverpb.ts'
@@ -17,15 +17,15 @@ import { etcdError } from '../../errors.ts'
 
 const SLICE_RECORDS = 1000
 const SLICE_BYTES = 512 * 1024
-/** As with etcd. Longer answers would have to be in memory as a whole, too. */
+/** The same limit as etcd's. A response must also fit in memory as a whole. */
 export const ANSWER_BYTES_MAX = 2 ** 31 - 1
 
-/** A response, or nothing but its bytes. */
+/** A response object, or only its encoded bytes. */
 export type Encodable<Response> = Response & { readonly parts?: MessageParts }
 
 type Records = readonly EncodedKeyValue[]
 
-/** The fields that have records, with their tags. */
+/** The fields that hold records, with their tags. */
 const FIELDS = {
   kvs: { tag: 0x12, encode: (kvs: Records) => encodeRangeResponse({ kvs }) },
   prevKvs: { tag: 0x1a, encode: (prevKvs: Records) => encodeDeleteRangeResponse({ prevKvs }) },
@@ -49,12 +49,12 @@ export class RecordParts {
     this.#bytes = 0
   }
 
-  /** All records, when they are so few that none was encoded yet. */
+  /** All records, if there are so few that none has been encoded yet. */
   get few(): EncodedKeyValue[] | undefined {
     return this.#parts.length === 0 ? this.#slice : undefined
   }
 
-  /** Throws what to answer when these are too many. */
+  /** Throws a StatusError if the response grows too large. */
   add(records: Records): void {
     for (const record of records) {
       const { length } = record
@@ -71,7 +71,7 @@ export class RecordParts {
     if (this.#bytes > this.#bytesMax) throw etcdError('answer-too-large')
   }
 
-  /** To be called once, after the last record. */
+  /** Call this once, after the last record. */
   finish(): readonly Uint8Array[] {
     this.#endSlice()
     return this.#parts

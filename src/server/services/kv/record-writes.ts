@@ -1,4 +1,4 @@
-/** Tells which writes return stored records, so that their answers may be large. */
+/** Identifies the writes that return stored records, and so may have large responses. */
 
 import type { TxnRequest } from '../../../codec/etcdserverpb.ts'
 

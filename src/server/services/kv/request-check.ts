@@ -1,6 +1,6 @@
 /**
- * The checks that need no state: what a request must satisfy before it is proposed or read.
- * Order matters where two rules could apply, because clients see which one won.
+ * Stateless validation of requests before they are proposed or read. The order of the checks
+ * matters: if two apply, clients see the first one's error.
  */
 
 import type { Key } from '../../../base/key.ts'
@@ -36,9 +36,9 @@ export function checkDeleteRangeRequest(request: DeleteRangeRequest): ErrorName 
 }
 
 /**
- * Checks a transaction tree. Each level may hold `maxOps` compares, successes or failures,
- * whichever is the most; what a level uses is taken from its children's allowance, which also
- * bounds the depth.
+ * Checks a transaction tree. A level's longest list of compares, successes or failures may have
+ * `maxOps` items. That length is subtracted from its children's allowance, which also bounds the
+ * depth.
  */
 export function checkTxnRequest(request: TxnRequest, maxOps: number): ErrorName | undefined {
   return (
@@ -84,8 +84,8 @@ function checkOverlaps(ops: readonly RequestOp[]): ErrorName | undefined {
 }
 
 /**
- * What a branch puts and deletes, or undefined when one key would be put twice, or put and
- * deleted. The two branches of a nested transaction exclude each other, so both may touch a key.
+ * Returns the keys that a branch puts and deletes, or undefined if one would be put twice, or both
+ * put and deleted. The branches of a nested transaction are exclusive, so they may share keys.
  */
 function collectTouched(ops: readonly RequestOp[]): Touched | undefined {
   const puts = new Set<Key>()

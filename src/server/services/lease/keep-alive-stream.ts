@@ -1,7 +1,7 @@
 /**
- * One LeaseKeepAlive stream: renewals run side by side, their answers go out in the order of the
- * requests. A client sends all its keep-alives over one such stream; the renewal of one that has
- * expired may take long, and must not keep the others from being renewed in time.
+ * One LeaseKeepAlive stream. Renewals run concurrently, and responses are sent in request order. A
+ * client sends all its keep-alives over one stream, so the slow renewal of an expired lease must
+ * not delay the others.
  */
 
 import type { RequestStream, ResponseStream } from '../../../rpc/engine.ts'
@@ -12,10 +12,10 @@ import type {
 } from '../../../codec/etcdserverpb.ts'
 import type { ClientCall } from '../../caller.ts'
 
-/** Requests without an answer yet; at this many the stream is not read any further. */
+/** Reading pauses at this many pending requests. */
 const UNANSWERED_MAX = 1000
 
-/** Rejects with the StatusError to end the stream with. */
+/** Rejects with a StatusError, which ends the stream. */
 export type KeepAlive = (id: bigint) => Promise<LeaseKeepAliveResponseInput>
 
 type Answer = LeaseKeepAliveResponseInput | StatusError
@@ -28,7 +28,7 @@ export class KeepAliveStream {
   readonly #requests: RequestStream<LeaseKeepAliveRequest>
   readonly #responses: ResponseStream<LeaseKeepAliveResponseInput>
   readonly #keepAlive: KeepAlive
-  /** In the order of the requests. */
+  /** In request order. */
   readonly #slots: Slot[] = []
   #isBlocked = false
   #isPaused = false
@@ -57,13 +57,13 @@ export class KeepAliveStream {
     })
   }
 
-  /** Runs when the stream has ended or the client has gone; at once if that has happened. */
+  /** Calls `listener` when the stream ends or is cancelled; at once if it already has. */
   onOver(listener: () => void): void {
     if (this.#isOver) listener()
     else this.#onOver = listener
   }
 
-  /** Ends the stream with this status, whatever is still unanswered. */
+  /** Ends the stream with this status, dropping pending responses. */
   fail(error: StatusError): void {
     if (this.#isOver) return
     this.#end()
@@ -97,7 +97,7 @@ export class KeepAliveStream {
     this.#flush()
   }
 
-  /** Sends what is next in order, as far as it is known and the client reads. */
+  /** Sends finished responses in order, until one is pending or the client applies backpressure. */
   #flush(): void {
     while (!this.#isOver && !this.#isBlocked) {
       const answer = this.#slots[0]?.answer

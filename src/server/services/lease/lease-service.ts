@@ -40,7 +40,6 @@ export interface LeaseParts {
 
 export class LeaseService {
   readonly #parts: LeaseParts
-  /** Open streams of keep-alives. */
   readonly #streams = new Set<KeepAliveStream>()
 
   constructor(parts: LeaseParts) {
@@ -64,12 +63,12 @@ export class LeaseService {
     ]
   }
 
-  /** Ends the streams of keep-alives, which would never end by themselves. */
+  /** Ends the keep-alive streams, which would otherwise never end. */
   stop(): void {
     for (const stream of this.#streams) stream.fail(etcdError('stopped'))
   }
 
-  /** The id and the TTL are settled before the proposal, so that every member grants the same. */
+  /** Fixes the id and TTL before the proposal, so that every member grants the same lease. */
   async grant(request: LeaseGrantRequest, caller: Caller): Promise<LeaseGrantResponseInput> {
     const { proposer, loop, spaceGuard, headers } = this.#parts
     if (!spaceGuard.hasRoom(request)) return spaceGuard.refuse()
@@ -84,9 +83,9 @@ export class LeaseService {
   }
 
   /**
-   * The lease to contend with for a lock or an election: the given one, or for 0n a new one. As in
-   * etcd nobody here renews or revokes either: that is the caller's, who finds the id in the key
-   * that it is answered.
+   * Returns the lease for a lock or an election: the given one, or a new one for 0n. As in etcd,
+   * the server neither renews nor revokes it. The caller does, and finds the id in the returned
+   * key.
    */
   async session(lease: bigint, caller: Caller): Promise<bigint> {
     if (lease !== 0n) return lease
@@ -103,8 +102,8 @@ export class LeaseService {
   }
 
   /**
-   * A lease that is not there, or not any more, is no error: it has 0 seconds. The header is made
-   * first, so that no client sees a lease alive at a revision that it was gone at.
+   * A missing lease is not an error; it gets a TTL of 0. The header is built first, so that a
+   * client never sees a lease alive at a revision where it was already gone.
    */
   async keepAlive(id: bigint, caller: Caller): Promise<LeaseKeepAliveResponseInput> {
     const { store, loop, headers, access } = this.#parts
@@ -132,7 +131,7 @@ export class LeaseService {
     return { header, id, ttl, grantedTtl: lease.ttl, keys: attached }
   }
 
-  /** Refused as a whole when a key of one lease may not be read, as in etcd. */
+  /** As in etcd, fails unless the caller may read every key of every lease. */
   leases(caller: Caller): LeaseLeasesResponseInput {
     const { store, loop, headers, access } = this.#parts
     const leases = loop.list().map(({ id }) => ({ id }))

@@ -1,4 +1,4 @@
-/** v3electionpb.Election: the oldest candidate below a name leads, and its value is proclaimed. */
+/** v3electionpb.Election: the oldest candidate under a name leads, and its value is published. */
 
 import {
   RangeRequest_SortOrder as SortOrder,
@@ -65,8 +65,8 @@ export class ElectionService {
   }
 
   /**
-   * Answers when the caller leads. A lease that is a candidate already keeps its place and takes
-   * the new value. As in etcd the header is that of the candidature, not of its success.
+   * Resolves once the caller leads. A lease that is already a candidate keeps its place and gets
+   * the new value. As in etcd, the header is from when the caller entered, not from when it won.
    */
   async campaign(
     { name, lease: given, value }: CampaignRequest,
@@ -85,7 +85,7 @@ export class ElectionService {
     return { header, leader }
   }
 
-  /** Any candidate may change its value, as in etcd; the leader's is what observers hear. */
+  /** As in etcd, any candidate may change its value, but observers see only the leader's. */
   async proclaim(
     { leader, value }: ProclaimRequest,
     caller: Caller,
@@ -126,7 +126,7 @@ export class ElectionService {
       })
   }
 
-  /** Resigning what one does not lead is no error. */
+  /** Resigning without being the leader is not an error. */
   async resign({ leader }: ResignRequest, caller: Caller): Promise<ResignResponseInput> {
     if (leader === undefined) throw leaderMissing()
     const { key, rev } = leader
@@ -138,13 +138,13 @@ export class ElectionService {
     return { header }
   }
 
-  /** Ends the observations; new ones are refused. */
+  /** Ends all observations and rejects new ones. */
   stop(): void {
     this.#stopped = true
     for (const observation of this.#observations) observation.fail(etcdError('stopped'))
   }
 
-  /** A candidate whose call fails is none any more. */
+  /** If the call fails, the candidate leaves the queue. */
   async #changeValue(
     entry: Entry,
     leader: LeaderKey,

@@ -1,12 +1,12 @@
 /**
- * Queues of keys, as locks and elections are made of: every contender has a key of its own below
- * the queue's name, bound to its lease. The oldest key has its turn; every other contender waits
- * for the one before it alone, so that a turn that ends wakes one and not all.
+ * The key queues behind locks and elections. Each contender has its own key under the queue's name,
+ * attached to its lease. The oldest key has its turn. Every other contender watches only its
+ * predecessor, so a release wakes one waiter and not all.
  *
  *     name/7f (revision 5: has its turn) ◄── name/1c (6) ◄── name/a3 (9)
  *
- * A contender whose wait fails, or whose caller goes away, leaves the queue: its lease may be kept
- * alive for long, and a key that nobody waits with would hold up all that come later.
+ * A contender leaves the queue if its wait fails or is cancelled. Its lease may live on for a long
+ * time, and an abandoned key would block everyone after it.
  */
 
 import type { Key } from '../../../base/key.ts'
@@ -40,38 +40,38 @@ export interface KeyQueueParts {
   readonly headers: ResponseHeaders
 }
 
-/** A key, and the revision that created it: the key may have come again since. */
+/** A key and its create revision, which distinguishes it from a later key of the same name. */
 export interface Place {
   readonly key: Key
   readonly createRevision: number
 }
 
-/** A contender's place in the queue, and how it came by it. */
+/** A contender's place in the queue, and how it was obtained. */
 export interface Entry extends Place {
   readonly name: Key
-  /** False when the same lease had this place before. */
+  /** False if the same lease already had this place. */
   readonly isNew: boolean
-  /** What the key held before this call; undefined when it is new. */
+  /** The key's value before this call; undefined if it is new. */
   readonly value: Uint8Array | undefined
   readonly header: ResponseHeaderInput
 }
 
 export type Turn =
-  /** `waited` is false when the entry had its turn as soon as it was made. */
+  /** `waited` is false if the entry was first in the queue from the start. */
   | { readonly ok: true; readonly waited: boolean; readonly header: ResponseHeaderInput }
-  /** The key went while others had their turn: deleted, or its lease has ended. */
+  /** The key was deleted or its lease expired while it was waiting. */
   | { readonly ok: false; readonly error: 'place-lost' }
 
 /** All keys of the queue: `[key, rangeEnd)`. */
 export function queueRange(name: Key): { readonly key: Key; readonly rangeEnd: Key } {
-  // The character after the slash.
+  // '0' is the character after '/'.
   return { key: `${name}/` as Key, rangeEnd: `${name}0` as Key }
 }
 
 export class KeyQueue {
   readonly #parts: KeyQueueParts
   readonly #waits = new Set<KeyWatch>()
-  /** Places whose deletion failed: to be tried again. */
+  /** Places whose deletion failed and will be retried. */
   readonly #leaving = new Set<Place>()
   #stopped = false
 
@@ -79,14 +79,14 @@ export class KeyQueue {
     this.#parts = parts
   }
 
-  /** Contenders that wait for their turn. */
+  /** The number of contenders waiting for their turn. */
   get waitingCount(): number {
     return this.#waits.size
   }
 
   /**
-   * Takes a place at the end, or finds the one that the lease has. Rejects with the StatusError of
-   * the transaction; where it is not known whether that took effect, the place is given up.
+   * Joins the end of the queue, or finds the lease's existing place. Rejects with the transaction's
+   * StatusError; if its outcome is unknown, the place is given up.
    */
   async enter(name: Key, lease: bigint, value: Uint8Array, caller: Caller): Promise<Entry> {
     if (this.#stopped) throw etcdError('stopped')
@@ -102,8 +102,8 @@ export class KeyQueue {
       return entryOf(name, key, await promiseOf(kv.txn(txn, caller)))
     } catch (error) {
       const isUnknown = error instanceof StatusError && error.code === STATUS.UNAVAILABLE
-      // Tried once: later on, it might be another call's place. Whether the caller may write there is
-      // not known either.
+      // Try only once, since the place may later belong to another call. Use the caller's identity,
+      // because its permission to write the key is also unknown.
       const { identity } = caller
       const compare = createdAfter(key, revisionBefore)
       if (isUnknown) void this.#delete(compare, { identity, cancelled: false })
@@ -112,12 +112,12 @@ export class KeyQueue {
   }
 
   /**
-   * Resolves when no older key is left. Rejects with a StatusError when the caller has gone or the
-   * server stops, after the entry has left the queue; one that had its turn before this call and
-   * never waited keeps it.
+   * Resolves once no older key is left. If the caller cancels or the server stops, the entry leaves
+   * the queue and this rejects with a StatusError. An entry that already had its turn before this
+   * call keeps it.
    */
   async awaitTurn(entry: Entry, call: ClientCall): Promise<Turn> {
-    // As things were when it entered, so that the entry's header tells the truth.
+    // Read at the entry's revision first, so that its header is accurate if it need not wait.
     let revision = this.#readable(entry.header.revision ?? 0)
     let waited = revision === 0
     try {
@@ -138,13 +138,13 @@ export class KeyQueue {
     }
   }
 
-  /** Deletes the key unless it is another's by now. Resolves when it is gone or was tried once. */
+  /** Deletes the key unless it has been recreated. Resolves after the first attempt. */
   async leave(place: Place): Promise<void> {
     const outcome = await this.#delete(createdAt(place.key, place.createRevision), SERVER)
     if (!outcome.ok && outcome.error !== 'stopped') this.#leaving.add(place)
   }
 
-  /** Called at every heartbeat: tries again what could not be deleted. */
+  /** Runs on every heartbeat: retries failed deletions. */
   tick(): void {
     for (const place of this.#leaving) {
       this.#leaving.delete(place)
@@ -152,15 +152,15 @@ export class KeyQueue {
     }
   }
 
-  /** Ends all waits; nobody enters any more. */
+  /** Ends all waits and rejects new contenders. */
   stop(): void {
     this.#stopped = true
     for (const wait of this.#waits) wait.close()
   }
 
   /**
-   * The newest of the keys older than the entry's. The member's own state will do: the entry is
-   * applied here, and what was older than it and is gone does not come back.
+   * Returns the entry's predecessor. A local read is enough: the entry has been applied here, and
+   * an older key that is gone cannot come back.
    */
   async #placeBefore(
     { name, createRevision }: Entry,
@@ -184,7 +184,7 @@ export class KeyQueue {
     return record === undefined ? undefined : decodeKeyValue(record)
   }
 
-  /** 0, which stands for now, when the revision is compacted. */
+  /** Falls back to 0, the current revision, if `revision` is compacted. */
   #readable(revision: number): number {
     return revision < this.#parts.store.compactedRevision ? 0 : revision
   }
@@ -194,7 +194,7 @@ export class KeyQueue {
     return store.versionAt(key, store.currentRevision)?.createRevision === createRevision
   }
 
-  /** Both are there, in this very turn. The entry's own key may go first: its wait is over then. */
+  /** Waits until either key is deleted. Both must exist in the current turn. */
   async #untilGone(before: Place, entry: Place, call: ClientCall): Promise<void> {
     if (this.#stopped) throw etcdError('stopped')
     const wait = new KeyWatch(this.#parts.hub)
@@ -210,8 +210,8 @@ export class KeyQueue {
   }
 
   /**
-   * Long after it entered, the entry's lease may have ended without that being applied here, or
-   * without being applied at all yet: the leader knows.
+   * Asks the leader whether the entry's lease is still alive. After a long wait it may have
+   * expired, with the revocation not yet applied here or anywhere.
    */
   async #confirmTurn(entry: Entry, call: ClientCall): Promise<Turn> {
     const { store, leases, headers } = this.#parts

@@ -1,4 +1,4 @@
-/** Requests of the KV service, with every field set, that the server itself makes. */
+/** Builds complete KV requests for the server's own use. */
 
 import { EMPTY_KEY, type Key } from '../../../base/key.ts'
 import {
@@ -43,7 +43,7 @@ export function deleteOp(key: Key): RequestOp {
   return { request: { case: 'requestDeleteRange', value } }
 }
 
-/** Holds for a key created at that revision, for 0 when there is no such key. */
+/** Holds if the key was created at `revision`; with 0, if the key does not exist. */
 export function createdAt(key: Key, revision: number): Compare {
   return createdCompare(key, CompareResult.EQUAL, revision)
 }

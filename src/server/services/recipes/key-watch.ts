@@ -1,6 +1,6 @@
 /**
- * What happens to some keys from a revision on, for the server's own use: a watch stream of the
- * hub that is read one output at a time. A reader that pauses costs no more than a slow client.
+ * An internal watch: a stream of the hub that is read one output at a time. A reader that pauses
+ * costs no more than a slow client.
  */
 
 import type { KeyRange } from '../../../base/key-range.ts'
@@ -8,7 +8,7 @@ import type { WatchHub } from '../../../mvcc/watch-hub.ts'
 import type { WatchOutput } from '../../../mvcc/watch-output.ts'
 import type { WatchStream } from '../../../mvcc/watch-stream.ts'
 
-/** `startRevision` 0: from now on. */
+/** A `startRevision` of 0 means the next revision. */
 export interface KeyWatchOptions {
   readonly startRevision: number
   readonly only: 'puts' | 'deletes' | 'both'
@@ -20,7 +20,7 @@ export class KeyWatch {
   #isClosed = false
 
   constructor(hub: WatchHub) {
-    // This runs in the middle of a commit: a waiting reader goes on later.
+    // This runs during a commit, so it only wakes the reader, which continues later.
     this.#stream = hub.open(() => this.#wake?.())
   }
 
@@ -36,7 +36,7 @@ export class KeyWatch {
     })
   }
 
-  /** Events, or the end of a watch whose next revision is compacted; undefined once closed. */
+  /** Resolves with events or a 'compacted' output, or with undefined once closed. */
   async next(): Promise<WatchOutput | undefined> {
     while (!this.#isClosed) {
       const output = this.#stream.take()
@@ -46,7 +46,7 @@ export class KeyWatch {
     return undefined
   }
 
-  /** May be called more than once. Not from within a commit. */
+  /** Idempotent. Must not be called during a commit. */
   close(): void {
     this.#isClosed = true
     this.#stream.close()

@@ -1,12 +1,12 @@
 /**
- * One call of Observe: tells who leads an election, from now on, every leader and every value in
- * order. The leader's key is followed until it is deleted; who leads then is read at that revision
- * and not as things are now, so that no short leadership is missed.
+ * One Observe call: streams every leader of an election and every value, in order. It follows the
+ * leader's key until that is deleted, then reads the next leader at the deletion's revision, so
+ * that even a brief leadership is reported.
  *
- *     nobody ── first key ──► leader ── put: new value ──► leader ── delete ──► next leader, or nobody
+ *     none ── first key ──► leader ── put: new value ──► leader ── delete ──► next leader, or none
  *
- * A client that reads slowly is told later. Only where what it has not heard is compacted by then,
- * it goes on with the leader of the present.
+ * A slow client gets its updates later. If they are compacted by then, it skips to the current
+ * leader.
  */
 
 import type { KeyRange } from '../../../base/key-range.ts'
@@ -31,14 +31,14 @@ export interface ObservationParts {
   readonly access: KeyAccess
 }
 
-/** A key of the election at a revision, as it was put there, or undefined for its deletion. */
+/** A change to an election key. `put` is the record, or undefined for a deletion. */
 interface Change {
   readonly revision: number
   readonly put: Uint8Array | undefined
 }
 
 interface Leadership {
-  /** Everything up to it is told, or told with this leader. */
+  /** The revision at which `kv` is the leader. Everything earlier has been sent. */
   readonly revision: number
   readonly kv: Uint8Array | undefined
 }
@@ -53,7 +53,7 @@ export class LeaderObservation {
   #isBlocked = false
   #isClosed = false
 
-  /** `oldest` asks for the oldest key of the election. */
+  /** `oldest` is the request for the election's oldest key. */
   constructor(
     parts: ObservationParts,
     oldest: RangeRequest,
@@ -86,7 +86,7 @@ export class LeaderObservation {
     }
   }
 
-  /** The client has gone away. */
+  /** Called when the client cancels. */
   close(): void {
     this.#isClosed = true
     this.#watch?.close()
@@ -100,8 +100,8 @@ export class LeaderObservation {
   }
 
   /**
-   * Tells the values of a leader; with none yet, waits for the first key. Resolves with the
-   * revision at which who leads has to be looked up, undefined for now.
+   * Streams the leader's values or, without a leader, waits for the first key. Resolves with the
+   * revision at which to look up the next leader; undefined means the current one.
    */
   async #follow(range: KeyRange, options: KeyWatchOptions): Promise<number | undefined> {
     if (this.#isClosed) return undefined
@@ -129,7 +129,7 @@ export class LeaderObservation {
       const { kvs } = await this.#parts.kv.range(request, this.#caller)
       return { revision, kv: kvs?.[0] }
     } catch (error) {
-      // Compacted, or a failure that the present shows as well.
+      // The revision is compacted. Any other error will recur in the read below.
       if (!(error instanceof StatusError)) throw error
       return this.#leadershipNow(true)
     }
@@ -143,7 +143,7 @@ export class LeaderObservation {
     return { revision: header?.revision ?? 0, kv: kvs?.[0] }
   }
 
-  /** Resolves when the client is ready for more. */
+  /** Sends a response, and resolves once the client is ready for more. */
   async #tell(revision: number, kv: Uint8Array): Promise<void> {
     if (this.#isClosed) return
     const range: KeyRange = { type: 'point', key: keyOf(kv) }
@@ -155,7 +155,7 @@ export class LeaderObservation {
   }
 }
 
-/** The encoded events of an output are those of a response. */
+/** Concatenated events are a valid WatchResponse. */
 function changesOf(events: readonly Uint8Array[]): Change[] {
   const decoded = decodeWatchResponse(Buffer.concat(events)).events
   return decoded.map(({ type, kv = new Uint8Array(0) }) => ({

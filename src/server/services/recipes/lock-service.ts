@@ -40,8 +40,8 @@ export class LockService {
   }
 
   /**
-   * Answers when the caller holds the lock: at once to the lease that holds it already. The key
-   * that is answered goes with the lease, which is the caller's to keep alive.
+   * Resolves once the caller holds the lock; at once if its lease already does. The returned key is
+   * attached to the lease, which the caller must keep alive.
    */
   async lock({ name, lease }: LockRequest, call: ClientCall): Promise<LockResponseInput> {
     const { queue } = this.#parts
@@ -52,7 +52,7 @@ export class LockService {
     return { header: turn.header, key: entry.key }
   }
 
-  /** Unlocking what is not locked is no error. */
+  /** Unlocking a lock that is not held is not an error. */
   async unlock({ key }: UnlockRequest, caller: Caller): Promise<UnlockResponseInput> {
     const request = { key, rangeEnd: EMPTY_KEY, prevKv: false }
     const { header } = await promiseOf(this.#parts.kv.deleteRange(request, caller))

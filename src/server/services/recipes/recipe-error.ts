@@ -1,10 +1,10 @@
-/** How the errors of locks and elections look outside. */
+/** Maps the errors of locks and elections to the status that clients see. */
 
 import { STATUS, StatusError } from '../../../rpc/status.ts'
 
 /**
- * etcd's locks and elections are clients of their own server, and an error that such a client gets
- * has its text outside, and no code. What tells a caller to try another member keeps its code here.
+ * etcd's lock and election services are clients of their own server, so their errors keep the text
+ * but lose the code. We do the same, but keep the codes that tell a client to try another member.
  */
 export function recipeError(thrown: unknown): unknown {
   if (!(thrown instanceof StatusError)) return thrown
@@ -12,7 +12,7 @@ export function recipeError(thrown: unknown): unknown {
   return isAboutMember ? thrown : new StatusError(STATUS.UNKNOWN, thrown.message)
 }
 
-/** The same for `catch` on a promise. */
+/** Like `recipeError`, for a promise's `catch`. */
 export function throwRecipeError(thrown: unknown): never {
   throw recipeError(thrown)
 }

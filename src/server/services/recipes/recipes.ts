@@ -1,4 +1,4 @@
-/** Locks and elections: the two services over one kind of queue, wired and kept going. */
+/** Wires up the lock and election services, which share one KeyQueue. */
 
 import { KeyQueue, type KeyQueueParts } from './key-queue.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
@@ -27,7 +27,7 @@ export class Recipes {
     this.#election = new ElectionService({ kv, lease, queue, hub, headers, access })
   }
 
-  /** Calls of Lock and Campaign that wait for their turn. */
+  /** The number of Lock and Campaign calls that are waiting. */
   get waitingCount(): number {
     return this.#queue.waitingCount
   }
@@ -36,12 +36,12 @@ export class Recipes {
     return [...this.#lock.methods(), ...this.#election.methods()]
   }
 
-  /** Called at every heartbeat. */
+  /** Runs on every heartbeat. */
   tick(): void {
     this.#queue.tick()
   }
 
-  /** Ends all waits and streams; new ones are refused. */
+  /** Ends all waits and streams, and rejects new ones. */
   stop(): void {
     this.#queue.stop()
     this.#election.stop()

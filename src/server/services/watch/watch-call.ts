@@ -1,7 +1,7 @@
 /**
- * One call of Watch: the client's requests go to its stream of watches, and what the stream says
- * goes to the client, as fast as that reads. While it does not read, nothing is taken from the
- * stream's queue, and no further requests are read from it.
+ * One Watch call: passes the client's requests to its WatchStream, and the stream's output to the
+ * client. While the client is not reading, the call neither drains the queue nor reads more
+ * requests.
  *
  *     requests ─► WatchStream (hub) ─► its queue ─► flush ─► engine
  */
@@ -25,16 +25,16 @@ import type { ErrorName } from '../../errors.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
 import type { WatchResponses } from './watch-response.ts'
 
-/** What an engine holds of a stream that is read slowly: it stops taking more at this much. */
+/** The bytes that an engine buffers for a slow client before it applies backpressure. */
 const ENGINE_QUEUE_BYTES = 64 * 1024
 
 export interface WatchCallParts {
   readonly hub: WatchHub
   readonly responses: WatchResponses
   readonly access: KeyAccess
-  /** The call has something to send: `flush` is to be called, later in this turn or soon after. */
+  /** The call has output, and needs a `flush` in this turn or soon after. */
   readonly onOutput: (call: WatchCall) => void
-  /** The first watch that wants progress notifications was created. */
+  /** Called when the first watch with progress notifications is created. */
   readonly onProgressWanted: (call: WatchCall) => void
   readonly onSentEvents: (count: number) => void
 }
@@ -48,9 +48,9 @@ export class WatchCall {
   #isClosed = false
   #wantsProgress = false
   readonly #client: ClientCall
-  /** Rights have changed since the watches were looked at. */
+  /** Permissions have changed since the watches were last checked. */
   #isStale = false
-  /** Watches that have ended for want of a right; what is queued of them is not sent. */
+  /** Watches cancelled for lack of permission. Their queued events are dropped. */
   readonly #revoked = new Set<bigint>()
 
   constructor(
@@ -66,14 +66,14 @@ export class WatchCall {
     this.stream = parts.hub.open(() => {
       if (!this.#isBlocked) parts.onOutput(this)
     })
-    // A client that has asked for all it wants goes on listening: half-close ends nothing.
+    // A half-close ends nothing: the client has no more requests, but keeps listening.
     requests.onEnd(() => undefined)
     engine.onDrain(() => this.#onDrain())
   }
 
   /**
-   * Takes one request; false when it is malformed, which ends the call. Why the bytes are decoded
-   * here and not by the engine: the stream's watches have to go with the call.
+   * Handles one request. Returns false if it is malformed, which ends the call. The bytes are
+   * decoded here and not by the engine, so that a decoding error also removes the watches.
    */
   receive(bytes: Uint8Array): boolean {
     if (this.#isClosed) return true
@@ -88,13 +88,13 @@ export class WatchCall {
     }
   }
 
-  /** Before anything more is sent, the watches are looked at again. */
+  /** Checks the watches' permissions again before anything more is sent. */
   onRightsChanged(): void {
     this.#isStale = true
     this.#parts.onOutput(this)
   }
 
-  /** Sends what the stream has to say, until the client is behind. */
+  /** Sends queued output until the client applies backpressure. */
   flush(): void {
     if (this.#isStale && !this.#isClosed) this.#revoke()
     while (!this.#isBlocked && !this.#isClosed) {
@@ -111,13 +111,13 @@ export class WatchCall {
     }
   }
 
-  /** The client has gone away. */
+  /** Called when the client cancels. */
   close(): void {
     this.#isClosed = true
     this.stream.close()
   }
 
-  /** Ends the call from this side. */
+  /** Ends the call with an error. */
   fail(error: StatusError): void {
     this.close()
     this.#engine.fail(error)
@@ -157,14 +157,14 @@ export class WatchCall {
       case 'progressRequest':
         return this.stream.requestProgress()
       case undefined:
-        // As in etcd: a request of no known kind is no reason to end the watches.
+        // As in etcd, an unknown request type is ignored.
         return
     }
   }
 
   #create(request: WatchCreateRequest): void {
     const { startRevision, filters, prevKv, progressNotify, fragment } = request
-    // No key is the smallest one, which no range can begin before.
+    // An empty key stands for the smallest possible key.
     const key = request.key.length === 0 ? ZERO_KEY : request.key
     const value = { key, rangeEnd: request.rangeEnd }
     const problem = this.#parts.access.problemWith({ case: 'range', value }, this.#client.identity)
@@ -187,7 +187,7 @@ export class WatchCall {
   }
 }
 
-/** Whatever else is wrong with who asks, they may not read. */
+/** Any other problem with the caller is reported as 'permission-denied'. */
 function asRejection(problem: ErrorName): WatchRejection {
   switch (problem) {
     case 'user-empty':

@@ -1,6 +1,6 @@
 /**
- * WatchResponse messages. Events come encoded from the hub and are the last field of the message,
- * so a response is a small head followed by their bytes.
+ * Encodes WatchResponse messages. Events arrive encoded from the hub and are the last field, so a
+ * response is a small head followed by their bytes.
  */
 
 import {
@@ -13,9 +13,9 @@ import type { EventsOutput, WatchOutput, WatchRejection } from '../../../mvcc/wa
 import { errorText, goErrorText } from '../../errors.ts'
 import type { ResponseHeaders } from '../../consensus/response-header.ts'
 
-/** A response larger than this is not kept for the next stream. */
+/** A larger response is not cached for the next stream. */
 const KEPT_BYTES_MAX = 128 * 1024
-/** Stands for no watch, and for all of a stream. */
+/** The watch id that means no watch, or all watches of a stream. */
 const NO_WATCH = -1n
 
 const REASONS: Readonly<Record<WatchRejection, string>> = {
@@ -31,17 +31,17 @@ const REASONS: Readonly<Record<WatchRejection, string>> = {
 export class WatchResponses {
   readonly #headers: ResponseHeaders
   readonly #fragmentBytes: number
-  /** The whole response that was encoded last: streams that watch alike get alike responses. */
+  /** The last response encoded. Streams with identical watches get identical responses. */
   #last:
     { readonly output: EventsOutput; readonly term: number; readonly bytes: Uint8Array } | undefined
 
-  /** A response that may be fragmented is cut at `fragmentBytes`, between two events. */
+  /** If a watch allows fragments, responses are split between events at `fragmentBytes`. */
   constructor(headers: ResponseHeaders, fragmentBytes: number) {
     this.#headers = headers
     this.#fragmentBytes = fragmentBytes
   }
 
-  /** The messages to send for one output: one, but for events that are fragmented. */
+  /** Returns one message for an output, or several if its events are fragmented. */
   encode(output: WatchOutput): readonly Uint8Array[] {
     if (output.type === 'events') return this.#encodeEvents(output)
     return [encodeWatchResponse(this.#control(output))]
@@ -95,13 +95,13 @@ export class WatchResponses {
       join(i < pieces.length - 1 ? { ...head, fragment: true } : head, piece),
     )
     const [bytes] = messages
-    // What is large is not kept: it would stay until the next one.
+    // Do not cache a large response: it would stay in memory until the next one.
     const isKept = messages.length === 1 && bytes !== undefined && bytes.length <= KEPT_BYTES_MAX
     this.#last = isKept ? { output, term, bytes } : undefined
     return messages
   }
 
-  /** As many events in each piece as fit, and at least one; etcd's way to cut. */
+  /** Splits as etcd does: each piece gets as many events as fit, and at least one. */
   #cut(head: WatchResponseInput, events: readonly Uint8Array[]): (readonly Uint8Array[])[] {
     const whole = events.reduce((sum, { length }) => sum + length, sizeOfWatchResponse(head))
     if (whole < this.#fragmentBytes || events.length < 2) return [events]

@@ -1,4 +1,4 @@
-/** etcdserverpb.Watch: streams of watches, their progress notifications, and their end. */
+/** etcdserverpb.Watch: manages watch streams, their flushing and their progress notifications. */
 
 import type { Clock, Random } from '../../../base/ports.ts'
 import type { WatchHub } from '../../../mvcc/watch-hub.ts'
@@ -12,14 +12,14 @@ import type { ClientCall } from '../../caller.ts'
 import { bidi, type ServiceMethod } from '../rpc.ts'
 import { WatchService as Rpc } from '../../../codec/etcdserverpb.ts'
 
-/** How long calls are flushed before others have their turn, and how often that is looked at. */
+/** How long a flush runs before yielding. It checks the clock every FLUSH_BATCH calls. */
 const FLUSH_SLICE_MS = 4
 const FLUSH_BATCH = 16
-/** Notifications are spread over this part of their interval, so that they do not come at once. */
+/** Jitter as a fraction of the interval, so that notifications do not all fire together. */
 const PROGRESS_JITTER = 0.1
 
 export interface WatchServiceOptions {
-  /** A response that may be fragmented is cut here. */
+  /** The size at which responses are split, for watches that allow fragments. */
   readonly fragmentBytes: number
   readonly progressNotifyIntervalMs: number
   readonly clock: Clock
@@ -30,7 +30,7 @@ export class WatchService {
   readonly #options: WatchServiceOptions
   readonly #parts: WatchCallParts
   readonly #calls = new Set<WatchCall>()
-  /** Calls with something to send, in the order in which they got it. */
+  /** Calls with pending output, oldest first. */
   readonly #dirty = new Set<WatchCall>()
   readonly #progressTimers = new Map<WatchCall, NodeJS.Timeout>()
   #isFlushPlanned = false
@@ -81,12 +81,12 @@ export class WatchService {
     })
   }
 
-  /** Watches whose keys may not be read any more end before they hear anything else. */
+  /** Cancels watches that lost read permission, before they receive anything else. */
   onRightsChanged(): void {
     for (const call of this.#calls) call.onRightsChanged()
   }
 
-  /** Ends all streams, so that their clients look for another member; new ones are refused. */
+  /** Ends all streams, so that their clients try another member, and rejects new ones. */
   stop(): void {
     this.#stopped = true
     for (const call of this.#calls) {
@@ -103,7 +103,7 @@ export class WatchService {
     this.#progressTimers.delete(call)
   }
 
-  /** Later in this turn: what one turn's commits bring leaves in one message for each watch. */
+  /** Flushes later in this turn, so that each watch gets the turn's commits in one message. */
   #plan(call: WatchCall): void {
     this.#dirty.add(call)
     if (this.#isFlushPlanned) return
