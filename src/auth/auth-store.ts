@@ -18,8 +18,8 @@ import {
   type RoleState,
   type UserState,
 } from './auth-state.ts'
-import type { Asker } from './identity.ts'
-import { ALL_RIGHTS, rightsBy, type KeyRights } from './key-rights.ts'
+import type { AuthenticatedUser } from './identity.ts'
+import { ALL_PERMISSIONS, keyPermissionsOf, type KeyPermissions } from './key-rights.ts'
 
 /** This user must exist before authentication can be enabled. */
 const ROOT_USER = 'root'
@@ -51,8 +51,8 @@ export interface Login {
   readonly index: number
 }
 
-export type Rights =
-  | { readonly ok: true; readonly rights: KeyRights }
+export type PermissionsResult =
+  | { readonly ok: true; readonly permissions: KeyPermissions }
   | { readonly ok: false; readonly error: AuthError }
 
 /** Notified right after every change. */
@@ -62,17 +62,17 @@ export interface AuthObserver {
   /** Users, roles or permissions changed, or authentication was enabled or disabled. */
   onChanged(): void
   /** The tokens of this user, or of all users, are no longer valid. */
-  onCredentialsEnded(user: string | undefined): void
+  onCredentialsRevoked(user: string | undefined): void
 }
 
-const NOBODY: Rights = { ok: false, error: 'permission-denied' }
-const EVERYTHING: Rights = { ok: true, rights: ALL_RIGHTS }
+const NOBODY: PermissionsResult = { ok: false, error: 'permission-denied' }
+const EVERYTHING: PermissionsResult = { ok: true, permissions: ALL_PERMISSIONS }
 
 export class AuthStore {
   readonly #users = new Map<string, UserState>()
   readonly #roles = new Map<string, RoleState>()
   /** A cache by user name, filled on demand. */
-  readonly #rights = new Map<string, Rights>()
+  readonly #permissions = new Map<string, PermissionsResult>()
   #observer: AuthObserver | undefined
   #enabled = false
   #revision = 0
@@ -121,21 +121,21 @@ export class AuthStore {
   }
 
   /** Returns the caller's key permissions. Everything is allowed while authentication is off. */
-  rightsOf(asker: Asker): Rights {
+  permissionsOf(caller: AuthenticatedUser): PermissionsResult {
     if (!this.#enabled) return EVERYTHING
-    const error = this.problemWithIdentity(asker)
+    const error = this.problemWithIdentity(caller)
     if (error === 'user-not-found') return NOBODY
     if (error !== undefined) return { ok: false, error }
-    let rights = this.#rights.get(asker.user)
-    if (rights === undefined) {
-      rights = this.#rightsNow(asker.user)
-      this.#rights.set(asker.user, rights)
+    let permissions = this.#permissions.get(caller.user)
+    if (permissions === undefined) {
+      permissions = this.#computePermissions(caller.user)
+      this.#permissions.set(caller.user, permissions)
     }
-    return rights
+    return permissions
   }
 
   /** Returns an error unless the caller is a known user with current credentials. */
-  problemWithIdentity({ user, authRevision }: Asker): AuthError | undefined {
+  problemWithIdentity({ user, authRevision }: AuthenticatedUser): AuthError | undefined {
     if (!this.#enabled) return undefined
     if (user === '') return 'user-empty'
     const known = this.#users.get(user)
@@ -144,10 +144,10 @@ export class AuthStore {
   }
 
   /** Returns an error unless the caller is an administrator. */
-  problemWithAdministrator(asker: Asker): AuthError | undefined {
-    const problem = this.problemWithIdentity(asker)
+  problemWithAdministrator(caller: AuthenticatedUser): AuthError | undefined {
+    const problem = this.problemWithIdentity(caller)
     if (problem !== undefined || !this.#enabled) return problem
-    return this.isAdministrator(asker.user) ? undefined : 'permission-denied'
+    return this.isAdministrator(caller.user) ? undefined : 'permission-denied'
   }
 
   enable(): AuthError | undefined {
@@ -163,7 +163,7 @@ export class AuthStore {
     if (!this.#enabled) return undefined
     this.#enabled = false
     this.#changed()
-    this.#observer?.onCredentialsEnded(undefined)
+    this.#observer?.onCredentialsRevoked(undefined)
     return undefined
   }
 
@@ -190,7 +190,7 @@ export class AuthStore {
     if (this.#enabled && name === ROOT_USER) return 'invalid-auth-management'
     if (!this.#users.delete(name)) return 'user-not-found'
     this.#changed()
-    this.#observer?.onCredentialsEnded(name)
+    this.#observer?.onCredentialsRevoked(name)
     return undefined
   }
 
@@ -201,7 +201,7 @@ export class AuthStore {
     const credentialRevision = this.#revision + 1
     this.#users.set(name, { ...user, passwordHash: hash, credentialRevision })
     this.#changed()
-    this.#observer?.onCredentialsEnded(name)
+    this.#observer?.onCredentialsRevoked(name)
     return undefined
   }
 
@@ -288,32 +288,32 @@ export class AuthStore {
     this.#roles.clear()
     this.#fill(state)
     this.#observer?.onChanged()
-    if (wasEnabled && !state.enabled) this.#observer?.onCredentialsEnded(undefined)
+    if (wasEnabled && !state.enabled) this.#observer?.onCredentialsRevoked(undefined)
     for (const { name, credentialRevision } of before.values()) {
       const isSame = this.#users.get(name)?.credentialRevision === credentialRevision
-      if (!isSame) this.#observer?.onCredentialsEnded(name)
+      if (!isSame) this.#observer?.onCredentialsRevoked(name)
     }
   }
 
   #fill({ enabled, revision, users, roles }: AuthState): void {
     this.#enabled = enabled
     this.#revision = revision
-    this.#rights.clear()
+    this.#permissions.clear()
     for (const user of users) this.#users.set(user.name, user)
     for (const role of roles) this.#roles.set(role.name, role)
   }
 
-  #rightsNow(name: string): Rights {
+  #computePermissions(name: string): PermissionsResult {
     const user = this.#users.get(name)
     if (user === undefined) return NOBODY
     if (user.roles.includes(ROOT_ROLE)) return EVERYTHING
     const permissions = user.roles.flatMap((role) => this.#roles.get(role)?.permissions ?? [])
-    return { ok: true, rights: rightsBy(permissions) }
+    return { ok: true, permissions: keyPermissionsOf(permissions) }
   }
 
   #changed(): undefined {
     this.#revision++
-    this.#rights.clear()
+    this.#permissions.clear()
     this.#observer?.onChanged()
   }
 }

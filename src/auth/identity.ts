@@ -1,7 +1,7 @@
 /** The identity of a caller. */
 
 /** An authenticated user, and the auth revision at the time of authentication. */
-export interface Asker {
+export interface AuthenticatedUser {
   /** Empty if the caller sent no credentials. */
   readonly user: string
   readonly authRevision: number
@@ -11,6 +11,6 @@ export type Identity =
   /** The server itself, for background jobs. It may do everything. */
   | { readonly type: 'server' }
   /** A client. An anonymous one has an empty user name and auth revision 0. */
-  | ({ readonly type: 'client' } & Asker)
+  | ({ readonly type: 'client' } & AuthenticatedUser)
   /** A client whose token is invalid or has expired. */
   | { readonly type: 'impostor' }

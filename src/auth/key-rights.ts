@@ -4,28 +4,28 @@ import { keyRange, type KeyRange } from '../base/key-range.ts'
 import type { Permission, PermissionType } from './auth-state.ts'
 import { KeySet } from '../base/key-set.ts'
 
-export type Right = 'read' | 'write'
+export type Access = 'read' | 'write'
 
-export interface KeyRights {
+export interface KeyPermissions {
   /** Whether the whole range may be read or written. */
-  allow(right: Right, range: KeyRange): boolean
+  allow(access: Access, range: KeyRange): boolean
 }
 
 /** For administrators, and for everyone while authentication is off. */
-export const ALL_RIGHTS: KeyRights = { allow: () => true }
+export const ALL_PERMISSIONS: KeyPermissions = { allow: () => true }
 
-export function rightsBy(permissions: readonly Permission[]): KeyRights {
+export function keyPermissionsOf(permissions: readonly Permission[]): KeyPermissions {
   const sets = {
     read: keysBy(permissions, 'read'),
     write: keysBy(permissions, 'write'),
   }
-  return { allow: (right, range) => sets[right].holds(range) }
+  return { allow: (access, range) => sets[access].holds(range) }
 }
 
-function keysBy(permissions: readonly Permission[], right: PermissionType): KeySet {
+function keysBy(permissions: readonly Permission[], access: PermissionType): KeySet {
   return new KeySet(
     permissions
-      .filter(({ type }) => type === right || type === 'read-write')
+      .filter(({ type }) => type === access || type === 'read-write')
       .map(({ key, rangeEnd }) => keyRange(key, rangeEnd)),
   )
 }

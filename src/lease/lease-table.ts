@@ -149,7 +149,9 @@ export class LeaseTable {
   revoke(id: bigint): void {
     const lease = this.#leases.get(id)
     assert(lease !== undefined, 'only a lease that exists is revoked')
-    assert(lease.keys.size === 0, 'the keys of a lease go before it', { keys: lease.keys.size })
+    assert(lease.keys.size === 0, 'a lease is revoked only after its keys are deleted', {
+      keys: lease.keys.size,
+    })
     this.#leases.delete(id)
     this.#observer?.onRevoked(lease)
   }
@@ -191,7 +193,7 @@ export class LeaseTable {
       return
     }
     const lease = this.#leases.get(id)
-    if (lease === undefined) assert(false, 'a key hangs on a lease that exists', { lease: id })
+    if (lease === undefined) assert(false, 'a key is attached to an existing lease', { lease: id })
     lease.keys.add(key)
     this.#leaseOfKey.set(key, lease)
   }

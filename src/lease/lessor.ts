@@ -50,13 +50,13 @@ export interface DueCheckpoint {
 }
 
 interface QueueNode {
-  readonly term: LeaseTerm
+  readonly term: LeaseTimer
   rank: number
   slot: number
 }
 
 /** A lease's timers under this leader. */
-class LeaseTerm {
+class LeaseTimer {
   readonly lease: Lease
   readonly expiry: QueueNode
   readonly checkpoint: QueueNode
@@ -75,7 +75,7 @@ class LeaseTerm {
 export class Lessor implements LeaseObserver {
   readonly #table: LeaseTable
   readonly #options: LessorOptions
-  readonly #terms: Map<Lease, LeaseTerm>
+  readonly #terms: Map<Lease, LeaseTimer>
   readonly #expiryQueue: Heap<QueueNode>
   readonly #checkpointQueue: Heap<QueueNode>
   #epoch: number | undefined
@@ -219,14 +219,14 @@ export class Lessor implements LeaseObserver {
     const { remainingTtl, ttl } = lease
     const seconds = remainingTtl > 0 ? remainingTtl : ttl
     const deadlineMs = this.#options.clock.nowMs() + seconds * 1000 + electionTimeoutMs
-    const term = new LeaseTerm(lease, deadlineMs)
+    const term = new LeaseTimer(lease, deadlineMs)
     this.#terms.set(lease, term)
     this.#expiryQueue.push(term.expiry)
     this.#queueCheckpoint(term)
   }
 
   /** Skips a lease that would expire before its next checkpoint. */
-  #queueCheckpoint(term: LeaseTerm): void {
+  #queueCheckpoint(term: LeaseTimer): void {
     if (this.#checkpointQueue.has(term.checkpoint)) return
     const { clock, checkpointIntervalMs } = this.#options
     const nowMs = clock.nowMs()
@@ -235,7 +235,7 @@ export class Lessor implements LeaseObserver {
     this.#checkpointQueue.push(term.checkpoint)
   }
 
-  #termOf(lease: Lease): LeaseTerm {
+  #termOf(lease: Lease): LeaseTimer {
     const term = this.#terms.get(lease)
     assert(term !== undefined, 'under a primary lessor every lease has a deadline')
     return term

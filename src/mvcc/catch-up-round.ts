@@ -120,7 +120,7 @@ export class CatchUpRound {
 
   /** Returns the remaining watchers, with their positions updated. */
   end(): readonly Watcher[] {
-    assert(!this.#isEnded, 'a round ends once')
+    assert(!this.#isEnded, 'a round ends only once')
     this.#isEnded = true
     this.#pin?.release()
     for (const watcher of this.#members) watcher.next = Math.max(watcher.next, this.#position + 1)
@@ -151,7 +151,8 @@ export class CatchUpRound {
     if (this.#partial === undefined) return
     const { revision } = this.#partial
     const expected = (this.#read.at(-1)?.revision ?? this.#position) + 1
-    if (revision < expected) assert(false, 'history comes in order', { revision, expected })
+    if (revision < expected)
+      assert(false, 'history arrives in revision order', { revision, expected })
     this.#read.push(this.#partial)
     this.#partial = undefined
   }

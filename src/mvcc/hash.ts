@@ -45,7 +45,7 @@ export async function hashHistory(
 }
 
 /** The hash of an empty history. */
-export function hashOfNothing(): number {
+export function emptyHash(): number {
   return crc32c(BUCKET_NAME)
 }
 

@@ -223,7 +223,7 @@ class FieldReader {
 
   byte(): number {
     if (this.at >= this.#bytes.length) {
-      assert(false, 'a stored KeyValue is whole', { at: this.at })
+      assert(false, 'a stored KeyValue is complete', { at: this.at })
     }
     return this.#bytes[this.at++]!
   }
@@ -272,7 +272,7 @@ class FieldReader {
     const length = this.number()
     const end = this.at + length
     if (end > this.#bytes.length) {
-      assert(false, 'a stored KeyValue is whole', { start: this.at, length })
+      assert(false, 'a stored KeyValue is complete', { start: this.at, length })
     }
     this.at = end
     return length

@@ -20,12 +20,12 @@ import type { Watcher } from './watcher.ts'
 import { WatcherGroup } from './watcher-group.ts'
 
 interface Waiting {
-  readonly made: CommittedRevision
-  /** The revision's sweeps; their deletions are not in `made`. */
+  readonly committed: CommittedRevision
+  /** The revision's sweeps; their deletions are not in `committed`. */
   readonly sweeps: readonly Sweep[]
 }
 
-export class LateWatchers {
+export class DeferredWatchers {
   readonly #pin: Pin
   /** Looks up previous versions as if nothing had been compacted since the sweep. */
   readonly #history: PreviousVersions
@@ -79,23 +79,23 @@ export class LateWatchers {
     this.#lists.delete(watcher)
   }
 
-  push(made: CommittedRevision, sweeps: readonly Sweep[]): void {
-    this.#waiting.push({ made, sweeps })
-    this.#bytes += made.recordBytes
+  push(committed: CommittedRevision, sweeps: readonly Sweep[]): void {
+    this.#waiting.push({ committed, sweeps })
+    this.#bytes += committed.recordBytes
   }
 
   onSwept(sweep: Sweep, changes: readonly Change[]): void {
     if (!this.#waiting.some(({ sweeps }) => sweeps.includes(sweep))) return
     this.step(Infinity)
     const next = this.#waiting[this.#head]
-    assert(next?.sweeps.includes(sweep) === true, 'sweeps become known in order')
+    assert(next?.sweeps.includes(sweep) === true, 'sweeps are written in order')
     const { revision } = sweep
-    this.#list(next.made, sweep.changesBefore)
+    this.#list(next.committed, sweep.changesBefore)
     for (const change of changes) {
       this.#lists.add(this.#group, revision, new WatchEvent(revision, change, false), this.#history)
     }
     if (!sweep.isWritten || sweep !== next.sweeps.at(-1)) return
-    this.#list(next.made, Infinity)
+    this.#list(next.committed, Infinity)
     const lists = this.#lists
     this.#lists = new EventLists()
     this.#listed = 0
@@ -108,8 +108,8 @@ export class LateWatchers {
     for (let i = 0; i < max; i++) {
       const next = this.#waiting[this.#head]
       if (next === undefined || next.sweeps.length > 0) return false
-      const { revision } = next.made
-      i += deliverRevision(this.#group, next.made, this.#history, (watcher) =>
+      const { revision } = next.committed
+      i += deliverRevision(this.#group, next.committed, this.#history, (watcher) =>
         this.#refused(watcher, revision),
       )
       this.#taken(next)
@@ -137,9 +137,9 @@ export class LateWatchers {
     }
   }
 
-  #taken({ made }: Waiting): void {
-    this.#position = made.revision
-    this.#bytes -= made.recordBytes
+  #taken({ committed }: Waiting): void {
+    this.#position = committed.revision
+    this.#bytes -= committed.recordBytes
     this.#head++
     if (this.#head * 2 < this.#waiting.length) return
     this.#waiting = this.#waiting.slice(this.#head)

@@ -63,7 +63,7 @@ export class RecentRevisions {
   }
 
   push(revision: CommittedRevision): void {
-    assert(revision.revision === this.#next, 'revisions come one after the other')
+    assert(revision.revision === this.#next, 'revisions are consecutive')
     if (this.#next - this.#first === this.#ring.length) this.#drop()
     this.#ring[this.#next++ % this.#ring.length] = revision
     this.#bytes += revision.recordBytes

@@ -20,9 +20,9 @@
 
 import { LONG_RECORD_BYTES, type EncodedKeyValue } from './kv.ts'
 
-const BOX_BYTES = 256 * 1024
+const BLOCK_BYTES = 256 * 1024
 /** The minimum number of blocks, however small the cache is. */
-const BOXES_MIN = 16
+const BLOCKS_MIN = 16
 /** The approximate cost of a record's bookkeeping in its block and in the table. */
 const OVERHEAD_BYTES = 32
 /** Longer records are not cached: the time saved is not worth the memory. */
@@ -30,11 +30,11 @@ const RECORD_BYTES_MAX = 128 * 1024
 /** The largest table is sized for a cache full of records that cost this much each. */
 const SHORT_BYTES = 128
 /** A location is a block number followed by the record's index in that block. */
-const INDEX_BITS = Math.log2(BOX_BYTES / OVERHEAD_BYTES)
+const INDEX_BITS = Math.log2(BLOCK_BYTES / OVERHEAD_BYTES)
 const INDEX_MASK = 2 ** INDEX_BITS - 1
 /** Slots per row. Each holds the lower 32 bits of a record's id, then its location. */
-const ROW_PLACES = 4
-const ROW_WORDS = 2 * ROW_PLACES
+const ROW_SLOTS = 4
+const ROW_WORDS = 2 * ROW_SLOTS
 /** The first table has 2^9 rows (16 KiB), and each later one has eight times as many. */
 const FIRST_ROW_BITS = 9
 const MORE_ROW_BITS = 3
@@ -44,27 +44,27 @@ const SPREAD = 0x9e3779b1
 const SUBS = 2048
 const MAIN_MAX = Math.floor(Number.MAX_SAFE_INTEGER / SUBS) - 1
 
-const NOTHING = Buffer.alloc(0)
+const EMPTY = Buffer.alloc(0)
 
 /** Packs short records into a slab. Long ones have their own buffers and are never copied. */
-class Box {
-  readonly names: number[] = []
+class Block {
+  readonly ids: number[] = []
   /** Where each record ends in the slab. A long record takes no space there. */
   readonly #ends: number[] = []
   readonly #long = new Map<number, EncodedKeyValue>()
-  #slab = NOTHING
+  #slab = EMPTY
   bytes = 0
   isRead = false
 
   record(index: number): EncodedKeyValue {
     const start = this.#ends[index - 1] ?? 0
     const end = this.#ends[index]!
-    return start === end ? (this.#long.get(index) ?? NOTHING) : this.#slab.subarray(start, end)
+    return start === end ? (this.#long.get(index) ?? EMPTY) : this.#slab.subarray(start, end)
   }
 
   /** The record must fit. `room` is the number of bytes left in the block. */
-  add(name: number, record: EncodedKeyValue, room: number): void {
-    const index = this.names.push(name) - 1
+  add(id: number, record: EncodedKeyValue, room: number): void {
+    const index = this.ids.push(id) - 1
     const start = this.#ends[index - 1] ?? 0
     this.bytes += costOf(record)
     if (record.length >= LONG_RECORD_BYTES) {
@@ -72,7 +72,7 @@ class Box {
       this.#ends.push(start)
       return
     }
-    if (this.#slab === NOTHING) this.#slab = Buffer.allocUnsafeSlow(room)
+    if (this.#slab === EMPTY) this.#slab = Buffer.allocUnsafeSlow(room)
     this.#slab.set(record, start)
     this.#ends.push(start + record.length)
   }
@@ -88,38 +88,38 @@ class Table {
     this.words = new Uint32Array(2 ** rowBits * ROW_WORDS)
   }
 
-  rowOf(name: number): number {
-    return (Math.imul(name, SPREAD) >>> (32 - this.rowBits)) * ROW_WORDS
+  rowOf(id: number): number {
+    return (Math.imul(id, SPREAD) >>> (32 - this.rowBits)) * ROW_WORDS
   }
 }
 
 export class RecordCache {
-  readonly #boxBytes: number
-  readonly #boxesMax: number
+  readonly #blockBytes: number
+  readonly #blocksMax: number
   readonly #rowBitsMax: number
   /** Largest first. New records go into the first table. */
   #tables: Table[]
-  #boxes: Box[]
+  #blocks: Block[]
   /** The block that is being filled. */
   #current: number
   #random: number
 
   /** Uses at most about `maxBytes` of memory. */
   constructor(maxBytes: number) {
-    this.#boxBytes = Math.min(BOX_BYTES, Math.floor(maxBytes / BOXES_MIN))
-    this.#boxesMax = Math.max(BOXES_MIN, Math.floor(maxBytes / BOX_BYTES))
-    this.#rowBitsMax = Math.max(1, Math.ceil(Math.log2(maxBytes / SHORT_BYTES / ROW_PLACES)))
+    this.#blockBytes = Math.min(BLOCK_BYTES, Math.floor(maxBytes / BLOCKS_MIN))
+    this.#blocksMax = Math.max(BLOCKS_MIN, Math.floor(maxBytes / BLOCK_BYTES))
+    this.#rowBitsMax = Math.max(1, Math.ceil(Math.log2(maxBytes / SHORT_BYTES / ROW_SLOTS)))
     this.#tables = [new Table(Math.min(FIRST_ROW_BITS, this.#rowBitsMax))]
-    this.#boxes = [new Box()]
+    this.#blocks = [new Block()]
     this.#current = 0
     this.#random = 1
   }
 
   get(main: number, sub: number): EncodedKeyValue | undefined {
-    const name = nameOf(main, sub)
-    if (name === undefined) return undefined
+    const id = idOf(main, sub)
+    if (id === undefined) return undefined
     for (const table of this.#tables) {
-      const record = this.#recordIn(table, name)
+      const record = this.#recordIn(table, id)
       if (record !== undefined) return record
     }
     return undefined
@@ -127,69 +127,69 @@ export class RecordCache {
 
   /** Adds a record that is not cached yet. Its bytes must not change afterwards. */
   add(main: number, sub: number, record: EncodedKeyValue): void {
-    const name = nameOf(main, sub)
+    const id = idOf(main, sub)
     const cost = costOf(record)
-    if (name === undefined || record.length > RECORD_BYTES_MAX || cost > this.#boxBytes) return
-    if (this.#boxes[this.#current]!.bytes + cost > this.#boxBytes) this.#nextBox()
-    const box = this.#boxes[this.#current]!
-    this.#note(name, (this.#current << INDEX_BITS) | box.names.length)
-    box.add(name, record, this.#boxBytes - box.bytes)
+    if (id === undefined || record.length > RECORD_BYTES_MAX || cost > this.#blockBytes) return
+    if (this.#blocks[this.#current]!.bytes + cost > this.#blockBytes) this.#nextBlock()
+    const block = this.#blocks[this.#current]!
+    this.#insert(id, (this.#current << INDEX_BITS) | block.ids.length)
+    block.add(id, record, this.#blockBytes - block.bytes)
   }
 
   clear(): void {
-    this.#boxes = [new Box()]
+    this.#blocks = [new Block()]
     this.#current = 0
   }
 
-  #recordIn(table: Table, name: number): EncodedKeyValue | undefined {
+  #recordIn(table: Table, id: number): EncodedKeyValue | undefined {
     const { words } = table
-    const row = table.rowOf(name)
-    const low = name >>> 0
+    const row = table.rowOf(id)
+    const low = id >>> 0
     for (let at = row; at < row + ROW_WORDS; at += 2) {
       if (words[at] !== low) continue
-      const place = words[at + 1]!
-      const box = this.#boxes[place >>> INDEX_BITS]
-      const index = place & INDEX_MASK
-      if (box?.names[index] !== name) continue
-      box.isRead = true
-      return box.record(index)
+      const location = words[at + 1]!
+      const block = this.#blocks[location >>> INDEX_BITS]
+      const index = location & INDEX_MASK
+      if (block?.ids[index] !== id) continue
+      block.isRead = true
+      return block.record(index)
     }
     return undefined
   }
 
-  #nextBox(): void {
-    const boxes = this.#boxes
-    this.#current = boxes.length < this.#boxesMax ? boxes.length : this.#unreadBox()
-    boxes[this.#current] = new Box()
+  #nextBlock(): void {
+    const blocks = this.#blocks
+    this.#current = blocks.length < this.#blocksMax ? blocks.length : this.#unreadBlock()
+    blocks[this.#current] = new Block()
   }
 
-  #unreadBox(): number {
-    const boxes = this.#boxes
-    let at = this.#draw(boxes.length)
-    while (boxes[at]!.isRead) {
-      boxes[at]!.isRead = false
-      at = (at + 1) % boxes.length
+  #unreadBlock(): number {
+    const blocks = this.#blocks
+    let at = this.#randomBelow(blocks.length)
+    while (blocks[at]!.isRead) {
+      blocks[at]!.isRead = false
+      at = (at + 1) % blocks.length
     }
     return at
   }
 
   /** Uses a free slot. If there is none, adds a larger table or overwrites a slot at random. */
-  #note(name: number, place: number): void {
+  #insert(id: number, location: number): void {
     let table = this.#tables[0]!
-    let at = this.#freePlace(table, name)
+    let at = this.#freeSlot(table, id)
     if (at === undefined && table.rowBits < this.#rowBitsMax) {
       table = new Table(Math.min(table.rowBits + MORE_ROW_BITS, this.#rowBitsMax))
       this.#tables.unshift(table)
-      at = table.rowOf(name)
+      at = table.rowOf(id)
     }
-    at ??= table.rowOf(name) + 2 * this.#draw(ROW_PLACES)
-    table.words[at] = name
-    table.words[at + 1] = place
+    at ??= table.rowOf(id) + 2 * this.#randomBelow(ROW_SLOTS)
+    table.words[at] = id
+    table.words[at + 1] = location
   }
 
   /** Returns undefined if the row is full. */
-  #freePlace(table: Table, name: number): number | undefined {
-    const row = table.rowOf(name)
+  #freeSlot(table: Table, id: number): number | undefined {
+    const row = table.rowOf(id)
     for (let at = row; at < row + ROW_WORDS; at += 2) {
       if (!this.#isTaken(table.words, at)) return at
     }
@@ -198,13 +198,13 @@ export class RecordCache {
 
   /** Whether the record in this slot is still in its block. */
   #isTaken(words: Uint32Array, at: number): boolean {
-    const place = words[at + 1]!
-    const name = this.#boxes[place >>> INDEX_BITS]?.names[place & INDEX_MASK]
-    return name !== undefined && name >>> 0 === words[at]
+    const location = words[at + 1]!
+    const id = this.#blocks[location >>> INDEX_BITS]?.ids[location & INDEX_MASK]
+    return id !== undefined && id >>> 0 === words[at]
   }
 
   /** Returns a pseudo-random number below `end`. A fixed seed is good enough. */
-  #draw(end: number): number {
+  #randomBelow(end: number): number {
     this.#random = (Math.imul(this.#random, 1_664_525) + 1_013_904_223) >>> 0
     return Math.floor((this.#random / 2 ** 32) * end)
   }
@@ -218,7 +218,7 @@ function costOf(record: EncodedKeyValue): number {
  * Returns a unique id for the revision, or undefined for the few that do not fit in one number.
  * Most have sub 0 and get a small integer, which compares fastest.
  */
-function nameOf(main: number, sub: number): number | undefined {
+function idOf(main: number, sub: number): number | undefined {
   if (sub >= SUBS || main > MAIN_MAX) return undefined
   return sub === 0 ? main : -(main * SUBS + sub)
 }

@@ -113,12 +113,12 @@ export class IndexRestore {
     const kv = this.#kv
     kv.read(record.value)
     this.#onLease?.(kv.key, kv.lease)
-    const isBehindCut = revision.main > this.#marks.compactedRevision
-    if (isBehindCut) this.#finishCut()
+    const isAfterCut = revision.main > this.#marks.compactedRevision
+    if (isAfterCut) this.#finishCut()
     const known = this.index.locate(kv.key)
     if (revision.main <= this.#savedUntil && known !== undefined && hasEntry(known, revision))
       return
-    if (known !== undefined && isBehindCut) {
+    if (known !== undefined && isAfterCut) {
       this.#addNext(known, revision, tombstone)
       return
     }

@@ -18,7 +18,7 @@ import type { KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
 import type { Backend } from '../base/ports.ts'
 import { Compaction, type CompactionHost, type RemovedRevision } from './compaction.ts'
-import { hashEverything, hashHistory, hashOfNothing } from './hash.ts'
+import { hashEverything, hashHistory, emptyHash } from './hash.ts'
 import { historyOf, type HistoricChange } from './history.ts'
 import type { Change } from './change.ts'
 import { versionAt, type KeyVersion } from './key-index.ts'
@@ -60,7 +60,7 @@ export interface Pin {
 export type OnSwept = (sweep: Sweep, changes: readonly Change[]) => void
 
 /** Sweep records written per batch: about half a millisecond of work. */
-const SWEPT_AT_ONCE = 200
+const SWEEP_BATCH = 200
 const RECORD_CACHE_BYTES = 128 * 1024 * 1024
 
 /** An empty store, as in etcd: the first write makes revision 2. */
@@ -143,7 +143,7 @@ export class Store {
    */
   adopt(restored: Store): void {
     const { currentRevision, compactedRevision } = restored
-    assert(restored !== this, 'a store adopts another one')
+    assert(restored !== this, 'a store does not adopt itself')
     assert(!this.#isWriting && !restored.#isWriting, 'no state is adopted inside a transaction')
     assert(this.#pins.size === 0 && restored.#pins.size === 0, 'no pin outlives its state')
     if (currentRevision < this.#currentRevision || compactedRevision < this.#compactedRevision) {
@@ -205,24 +205,24 @@ export class Store {
   }
 
   versionAt(key: Key, revision: number): KeyVersion | undefined {
-    this.#checkWhole(revision)
+    this.#checkNotCut(revision)
     return this.#index.versionAt(key, revision)
   }
 
   /** Returns the exact number of keys in the range that were live at `revision`. */
   count(range: KeyRange, revision: number): number {
-    this.#checkWhole(revision)
+    this.#checkNotCut(revision)
     return this.#index.count(range, revision)
   }
 
   cursor(range: KeyRange, revision: number): RangeCursor {
-    this.#checkWhole(revision)
+    this.#checkNotCut(revision)
     return new RangeCursor(this, range, revision)
   }
 
   /** Returns up to `max` versions at `revision` with start <= key < end. Cursors use this. */
   versionsAt(start: Key, end: Key | undefined, revision: number, max: number): KeyVersion[] {
-    this.#checkWhole(revision)
+    this.#checkNotCut(revision)
     return this.#index.versionsAt(start, end, revision, max)
   }
 
@@ -266,13 +266,15 @@ export class Store {
 
   /** Reads the changes with first <= main <= last, in order. The caller must pin `first`. */
   history(first: number, last: number): AsyncGenerator<readonly HistoricChange[]> {
-    this.#checkWhole(first)
+    this.#checkNotCut(first)
     this.writeSwept()
     return historyOf(this.#backend, first, last, this.#generationCheck())
   }
 
   pin(revision: number): Pin {
-    assert(revision >= this.#compactedRevision, 'what is compacted cannot be pinned', { revision })
+    assert(revision >= this.#compactedRevision, 'a compacted revision cannot be pinned', {
+      revision,
+    })
     const pins = this.#pins
     const pin = { revision, release: () => void pins.delete(pin) }
     pins.add(pin)
@@ -297,7 +299,7 @@ export class Store {
   }
 
   /** Whether any sweep has unwritten records. The state cannot be saved until they are written. */
-  get hasSwept(): boolean {
+  get hasPendingSweeps(): boolean {
     return this.#sweeps.length > 0
   }
 
@@ -306,10 +308,10 @@ export class Store {
     for (let left = max; left > 0;) {
       const [sweep] = this.#sweeps
       if (sweep === undefined) return
-      const changes = sweep.write(this.#backend, Math.min(left, SWEPT_AT_ONCE))
+      const changes = sweep.write(this.#backend, Math.min(left, SWEEP_BATCH))
       left -= changes.length
       if (sweep.isWritten) this.#sweeps.shift()
-      else if (changes.length === 0) assert(false, 'a sweep finds its keys again')
+      else if (changes.length === 0) assert(false, 'a sweep finds all the keys it deleted')
       for (const listener of this.#onSwept) listener(sweep, changes)
     }
   }
@@ -363,7 +365,7 @@ export class Store {
   async hash(revision: number, onSlice: () => Promise<void>): Promise<HashResult> {
     const compactRevision = this.#compactedRevision
     if (revision < 0) {
-      return { ok: true, hash: hashOfNothing(), compactRevision, hashRevision: revision }
+      return { ok: true, hash: emptyHash(), compactRevision, hashRevision: revision }
     }
     const kept = this.#hashes.atCompaction
     if (kept?.hashRevision === revision) return { ok: true, ...kept }
@@ -372,7 +374,7 @@ export class Store {
     const bounds = { revision: checked.revision, compactedRevision: compactRevision }
     const pin = this.pin(bounds.compactedRevision)
     try {
-      await this.#allSwept(onSlice)
+      await this.#finishSweeps(onSlice)
       const hash = await hashHistory(this.#backend, this.#index, bounds, this.#guarded(onSlice))
       const result = { hash, compactRevision, hashRevision: checked.revision }
       if (compactRevision === this.#compactedRevision) this.#hashes.add(result)
@@ -384,7 +386,7 @@ export class Store {
 
   /** Hashes all stored records, including compacted ones that the cut has not deleted yet. */
   async hashAll(onSlice: () => Promise<void>): Promise<number> {
-    await this.#allSwept(onSlice)
+    await this.#finishSweeps(onSlice)
     return hashEverything(this.#backend, this.#guarded(onSlice))
   }
 
@@ -415,10 +417,10 @@ export class Store {
     }
   }
 
-  async #allSwept(onSlice: () => Promise<void>): Promise<void> {
+  async #finishSweeps(onSlice: () => Promise<void>): Promise<void> {
     const giveWay = this.#guarded(onSlice)
-    while (this.hasSwept) {
-      this.writeSwept(SWEPT_AT_ONCE)
+    while (this.hasPendingSweeps) {
+      this.writeSwept(SWEEP_BATCH)
       await giveWay()
     }
   }
@@ -430,7 +432,7 @@ export class Store {
     return false
   }
 
-  #checkWhole(revision: number): void {
+  #checkNotCut(revision: number): void {
     if (revision >= this.#cutRevision) return
     assert(false, 'no read below a cut', { revision, cutRevision: this.#cutRevision })
   }

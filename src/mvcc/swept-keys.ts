@@ -21,14 +21,14 @@ export interface VersionWalk {
 
 export class SweptRange implements SweptKeys {
   readonly #range: KeyRange
-  readonly #goneRanges: readonly KeyRange[]
-  readonly #goneKeys: ReadonlySet<Key>
+  readonly #deletedRanges: readonly KeyRange[]
+  readonly #deletedKeys: ReadonlySet<Key>
 
   /** Excludes the ranges and keys that the transaction had already deleted. */
-  constructor(range: KeyRange, goneRanges: readonly KeyRange[], goneKeys: ReadonlySet<Key>) {
+  constructor(range: KeyRange, deletedRanges: readonly KeyRange[], deletedKeys: ReadonlySet<Key>) {
     this.#range = range
-    this.#goneRanges = goneRanges
-    this.#goneKeys = goneKeys
+    this.#deletedRanges = deletedRanges
+    this.#deletedKeys = deletedKeys
   }
 
   overlaps(range: KeyRange): boolean {
@@ -37,13 +37,13 @@ export class SweptRange implements SweptKeys {
 
   versions(index: TreeIndex, revision: number): VersionWalk {
     const end = rangeEnd(this.#range)
-    let start: Key | undefined = this.#behindGone(rangeStart(this.#range))
+    let start: Key | undefined = this.#skipDeleted(rangeStart(this.#range))
     const next = (max: number): KeyVersion[] => {
       while (start !== undefined) {
         const versions = index.versionsAt(start, end, revision, max)
         const last = versions.at(-1)
-        start = last && this.#behindGone(`${last.key}\0` as Key)
-        const swept = versions.filter(({ key }) => !this.#wasGone(key))
+        start = last && this.#skipDeleted(`${last.key}\0` as Key)
+        const swept = versions.filter(({ key }) => !this.#wasDeleted(key))
         if (swept.length > 0) return swept
       }
       return []
@@ -51,16 +51,18 @@ export class SweptRange implements SweptKeys {
     return { next }
   }
 
-  #wasGone(key: Key): boolean {
-    return this.#goneKeys.has(key) || this.#goneRanges.some((gone) => rangeContains(gone, key))
+  #wasDeleted(key: Key): boolean {
+    return (
+      this.#deletedKeys.has(key) || this.#deletedRanges.some((gone) => rangeContains(gone, key))
+    )
   }
 
   /** Returns the first key >= `start` outside the ranges already deleted, if there is one. */
-  #behindGone(start: Key): Key | undefined {
-    const gone = this.#goneRanges.find((range) => rangeContains(range, start))
+  #skipDeleted(start: Key): Key | undefined {
+    const gone = this.#deletedRanges.find((range) => rangeContains(range, start))
     if (gone === undefined) return start
     const end = rangeEnd(gone)
-    return end && this.#behindGone(end)
+    return end && this.#skipDeleted(end)
   }
 }
 

@@ -11,7 +11,7 @@
  * caller of `beginRound` feeds watchers that are behind from history. A full stream costs no extra
  * memory: its watchers keep their position and resume when it drains. A watcher whose next revision
  * is compacted is cancelled with the compacted revision. Synced watchers of keys that a sweep
- * deletes are deferred until it is written (deferred-watchers.ts).
+ * deletes are deferred until it is written (late-watchers.ts).
  *
  * Invariants: commits have consecutive revisions; a synced watcher needs nothing at or below
  * `revision`; a stalled or starving one does.
@@ -23,8 +23,8 @@ import { CatchUpRound } from './catch-up-round.ts'
 import { CommittedRevision, RecentRevisions } from './recent-revisions.ts'
 import { deliverRevision } from './watch-delivery.ts'
 import { WATCH_LIMITS, type WatchLimits } from './watch-limits.ts'
-import { WatchStream, type WatchHubSide } from './watch-stream.ts'
-import { LateWatchers } from './late-watchers.ts'
+import { WatchStream, type StreamHost } from './watch-stream.ts'
+import { DeferredWatchers } from './late-watchers.ts'
 import type { Sweep } from './sweep.ts'
 import type { Watcher } from './watcher.ts'
 import { WatcherGroup } from './watcher-group.ts'
@@ -39,13 +39,13 @@ export class WatchHub {
   readonly #synced: WatcherGroup
   readonly #syncedWatchers: Set<Watcher>
   /** In the order in which they will be fed. */
-  readonly #hungry: Set<Watcher>
+  readonly #starving: Set<Watcher>
   readonly #streams: Set<WatchStream>
   readonly #awaiting: Set<WatchStream>
-  readonly #side: WatchHubSide
+  readonly #host: StreamHost
   #round: CatchUpRound | undefined
-  #late: LateWatchers | undefined
-  #onHungry: () => void
+  #deferred: DeferredWatchers | undefined
+  #onStarving: () => void
   #watcherCount: number
   #bytes: number
   #events: number
@@ -54,20 +54,20 @@ export class WatchHub {
     this.#limits = limits
     this.#store = store
     this.#revision = store.currentRevision
-    this.#recent = this.#noRevisions(this.#revision)
+    this.#recent = this.#emptyRecent(this.#revision)
     this.#synced = new WatcherGroup()
     this.#syncedWatchers = new Set()
-    this.#hungry = new Set()
+    this.#starving = new Set()
     this.#streams = new Set()
     this.#awaiting = new Set()
-    this.#side = this.#makeSide()
+    this.#host = this.#makeHost()
     this.#round = undefined
-    this.#late = undefined
-    this.#onHungry = () => undefined
+    this.#deferred = undefined
+    this.#onStarving = () => undefined
     this.#watcherCount = 0
     this.#bytes = 0
     this.#events = 0
-    store.observeSweeps((sweep, changes) => this.#late?.onSwept(sweep, changes))
+    store.observeSweeps((sweep, changes) => this.#deferred?.onSwept(sweep, changes))
   }
 
   /** The newest revision delivered. */
@@ -89,8 +89,8 @@ export class WatchHub {
   }
 
   /** Whether any watcher needs a catch-up round. */
-  get hasHungry(): boolean {
-    return this.#hungry.size > 0
+  get hasStarving(): boolean {
+    return this.#starving.size > 0
   }
 
   /** Bytes of events queued on all streams. */
@@ -104,13 +104,13 @@ export class WatchHub {
   }
 
   /** Calls `listener` whenever a watcher needs a catch-up round. The listener must run rounds. */
-  onHungry(listener: () => void): void {
-    this.#onHungry = listener
+  onStarving(listener: () => void): void {
+    this.#onStarving = listener
   }
 
   /** Calls `onOutput` whenever the stream's queue stops being empty. */
   open(onOutput: () => void): WatchStream {
-    const stream = new WatchStream(this.#side, onOutput)
+    const stream = new WatchStream(this.#host, onOutput)
     this.#streams.add(stream)
     return stream
   }
@@ -119,39 +119,40 @@ export class WatchHub {
   onCommit(commit: Commit): void {
     const { revision, changes, sweeps = NO_SWEEPS } = commit
     if (changes.length === 0 && sweeps.length === 0) return
-    assert(revision === this.#revision + 1, 'the hub hears of every revision')
-    for (const sweep of sweeps) this.#holdBack(sweep)
-    const made = new CommittedRevision(commit)
-    this.#late?.push(made, sweeps)
-    if (sweeps.length === 0) this.#recent.push(made)
-    else this.#recent = this.#noRevisions(revision)
+    assert(revision === this.#revision + 1, 'the hub receives every revision')
+    for (const sweep of sweeps) this.#defer(sweep)
+    const committed = new CommittedRevision(commit)
+    this.#deferred?.push(committed, sweeps)
+    if (sweeps.length === 0) this.#recent.push(committed)
+    else this.#recent = this.#emptyRecent(revision)
     if (this.#synced.size > 0) {
-      deliverRevision(this.#synced, made, this.#store, (watcher) => this.#fallBehind(watcher))
+      deliverRevision(this.#synced, committed, this.#store, (watcher) => this.#fallBehind(watcher))
     }
     this.#revision = revision
     // This must come after the revision is updated, so that this sweep's watchers count as behind.
-    if (this.#late !== undefined && this.#late.bytes > this.#limits.lateBytes) this.endLate()
+    if (this.#deferred !== undefined && this.#deferred.bytes > this.#limits.lateBytes)
+      this.endDeferred()
     for (const stream of this.#awaiting) stream.onRevision()
   }
 
   /** Whether any watcher is waiting for a sweep. */
-  get hasLate(): boolean {
-    return this.#late !== undefined
+  get hasDeferred(): boolean {
+    return this.#deferred !== undefined
   }
 
   /** Sends about `max` deferred revisions. Returns false if there is nothing to send now. */
-  tellLate(max: number): boolean {
-    if (this.#late === undefined) return false
-    if (this.#late.step(max)) return true
-    if (this.#late.isDone) this.endLate()
+  sendDeferred(max: number): boolean {
+    if (this.#deferred === undefined) return false
+    if (this.#deferred.step(max)) return true
+    if (this.#deferred.isDone) this.endDeferred()
     return false
   }
 
   /** Stops deferring. Watchers that have not received everything catch up from history. */
-  endLate(): void {
-    const late = this.#late
-    this.#late = undefined
-    for (const watcher of late?.end() ?? []) this.#file(watcher)
+  endDeferred(): void {
+    const deferred = this.#deferred
+    this.#deferred = undefined
+    for (const watcher of deferred?.end() ?? []) this.#file(watcher)
   }
 
   /**
@@ -163,16 +164,16 @@ export class WatchHub {
   onAdopted(): void {
     const { currentRevision } = this.#store
     assert(currentRevision >= this.#revision, 'an adopted state is not older')
-    const filed = [...this.#syncedWatchers, ...this.#hungry]
+    const filed = [...this.#syncedWatchers, ...this.#starving]
     for (const watcher of filed) {
       this.#unfile(watcher)
       // No watcher counts as synced with the new state until its position has been checked.
-      watcher.state = 'hungry'
+      watcher.state = 'starving'
     }
     this.#revision = currentRevision
-    this.#recent = this.#noRevisions(this.#revision)
+    this.#recent = this.#emptyRecent(this.#revision)
     // Output for one watcher may cause its stream to cancel another.
-    for (const watcher of filed) if (watcher.state === 'hungry') this.#file(watcher)
+    for (const watcher of filed) if (watcher.state === 'starving') this.#file(watcher)
   }
 
   /**
@@ -182,12 +183,12 @@ export class WatchHub {
   beginRound(): CatchUpRound | undefined {
     assert(this.#round === undefined, 'one round at a time')
     this.#endCompacted()
-    const [lead] = this.#hungry
+    const [lead] = this.#starving
     if (lead === undefined) return undefined
     const last = Math.min(this.#revision, lead.next + this.#limits.roundRevisions - 1)
-    const members = [...this.#hungry].filter(({ next }) => next >= lead.next && next <= last)
+    const members = [...this.#starving].filter(({ next }) => next >= lead.next && next <= last)
     for (const watcher of members) {
-      this.#hungry.delete(watcher)
+      this.#starving.delete(watcher)
       watcher.state = 'feeding'
     }
     this.#round = new CatchUpRound(this.#store, this.#recent, members, { first: lead.next, last })
@@ -202,25 +203,25 @@ export class WatchHub {
   }
 
   /** Defers the synced watchers of keys that the sweep deletes. */
-  #holdBack({ keys, revision }: Sweep): void {
+  #defer({ keys, revision }: Sweep): void {
     const watchers = [...this.#syncedWatchers].filter(({ options }) => keys.overlaps(options.range))
     if (watchers.length === 0) return
-    this.#late ??= new LateWatchers(this.#store, revision, (watcher) =>
+    this.#deferred ??= new DeferredWatchers(this.#store, revision, (watcher) =>
       watcher.stream.stall(watcher),
     )
     for (const watcher of watchers) {
       this.#unfile(watcher)
-      watcher.state = 'late'
-      this.#late.add(watcher)
+      watcher.state = 'deferred'
+      this.#deferred.add(watcher)
     }
   }
 
-  #noRevisions(upTo: number): RecentRevisions {
+  #emptyRecent(upTo: number): RecentRevisions {
     const { recentRevisions, recentBytes } = this.#limits
     return new RecentRevisions(upTo + 1, recentRevisions, recentBytes)
   }
 
-  #makeSide(): WatchHubSide {
+  #makeHost(): StreamHost {
     const revision = (): number => this.#revision
     return {
       get revision() {
@@ -250,7 +251,7 @@ export class WatchHub {
   /** Sets the watcher's state from its position: cancelled as compacted, synced or starving. */
   #file(watcher: Watcher): void {
     if (watcher.next < this.#store.compactedRevision) {
-      watcher.state = 'hungry'
+      watcher.state = 'starving'
       watcher.stream.endCompacted(watcher, this.#store.compactedRevision)
     } else if (watcher.next > this.#revision) {
       watcher.state = 'synced'
@@ -258,9 +259,9 @@ export class WatchHub {
       this.#syncedWatchers.add(watcher)
       watcher.stream.onSynced(watcher, this.#revision)
     } else {
-      watcher.state = 'hungry'
-      this.#hungry.add(watcher)
-      this.#onHungry()
+      watcher.state = 'starving'
+      this.#starving.add(watcher)
+      this.#onStarving()
     }
   }
 
@@ -271,14 +272,14 @@ export class WatchHub {
         this.#syncedWatchers.delete(watcher)
         watcher.next = Math.max(watcher.next, this.#revision + 1)
         return
-      case 'hungry':
-        this.#hungry.delete(watcher)
+      case 'starving':
+        this.#starving.delete(watcher)
         return
       case 'feeding':
         this.#round?.remove(watcher)
         return
-      case 'late':
-        this.#late?.remove(watcher)
+      case 'deferred':
+        this.#deferred?.remove(watcher)
         return
       case 'stalled':
       case 'ended':
@@ -299,7 +300,7 @@ export class WatchHub {
 
   #endCompacted(): void {
     const { compactedRevision } = this.#store
-    for (const watcher of this.#hungry) {
+    for (const watcher of this.#starving) {
       if (watcher.next < compactedRevision) watcher.stream.endCompacted(watcher, compactedRevision)
     }
   }

@@ -20,7 +20,7 @@ import { Watcher, type WatchOptions } from './watcher.ts'
 const EVENT_OVERHEAD_BYTES = 16
 
 /** The hub, as its streams see it. */
-export interface WatchHubSide {
+export interface StreamHost {
   /** All revisions up to this one have been offered to the watchers. */
   readonly revision: number
   readonly limits: WatchLimits
@@ -37,7 +37,7 @@ export interface WatchHubSide {
 }
 
 export class WatchStream {
-  readonly #hub: WatchHubSide
+  readonly #hub: StreamHost
   /** Called when the queue stops being empty. */
   readonly #onOutput: () => void
   readonly #watchers: Map<bigint, Watcher>
@@ -52,7 +52,7 @@ export class WatchStream {
   #progressWanted: boolean
   #isClosed: boolean
 
-  constructor(hub: WatchHubSide, onOutput: () => void) {
+  constructor(hub: StreamHost, onOutput: () => void) {
     this.#hub = hub
     this.#onOutput = onOutput
     this.#watchers = new Map()
@@ -146,8 +146,8 @@ export class WatchStream {
     for (const watcher of this.#watchers.values()) {
       const { progressNotify, startRevision } = watcher.options
       if (!progressNotify) continue
-      const isQuiet = isIdle && !watcher.hasHeard
-      watcher.hasHeard = false
+      const isQuiet = isIdle && !watcher.hasRecentEvents
+      watcher.hasRecentEvents = false
       if (!isQuiet || watcher.state !== 'synced' || startRevision > revision) continue
       this.#push({ type: 'progress', watchId: watcher.id, revision })
       this.#closeTails()
@@ -196,7 +196,7 @@ export class WatchStream {
   offer(watcher: Watcher, events: EncodedEvents, revision: number): boolean {
     const bytes = sizeOf(events)
     if (!this.#hasRoom(bytes)) return false
-    watcher.hasHeard = true
+    watcher.hasRecentEvents = true
     this.#queuedBytes += bytes
     this.#queuedEvents += events.length
     this.#hub.onQueued(bytes, events.length)
@@ -260,7 +260,7 @@ export class WatchStream {
   }
 
   #push(output: WatchOutput): void {
-    assert(!this.#isClosed, 'a closed stream says nothing')
+    assert(!this.#isClosed, 'a closed stream produces no output')
     const wasEmpty = !this.hasOutput
     this.#queue.push(output)
     if (wasEmpty) this.#onOutput()

@@ -24,7 +24,7 @@ export interface WatchOptions {
  * - stalled: is behind, and its stream is full.
  * - ended: gets nothing more.
  */
-export type WatcherState = 'synced' | 'late' | 'hungry' | 'feeding' | 'stalled' | 'ended'
+export type WatcherState = 'synced' | 'deferred' | 'starving' | 'feeding' | 'stalled' | 'ended'
 
 export class Watcher {
   readonly stream: WatchStream
@@ -39,7 +39,7 @@ export class Watcher {
   /** The watcher's last queued output, as long as events may be appended to it. */
   tail: EventsOutput | undefined
   /** Whether events were queued since the last progress notification was due. */
-  hasHeard: boolean
+  hasRecentEvents: boolean
 
   constructor(stream: WatchStream, id: bigint, options: WatchOptions, next: number) {
     this.stream = stream
@@ -48,7 +48,7 @@ export class Watcher {
     this.state = 'ended'
     this.next = next
     this.tail = undefined
-    this.hasHeard = false
+    this.hasRecentEvents = false
   }
 
   wants({ type }: WatchEvent): boolean {

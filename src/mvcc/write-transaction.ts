@@ -94,7 +94,7 @@ export class WriteTransaction {
   /** Like `deleteRange`, but writes the records later. Returns undefined if no key was live. */
   sweep(range: KeyRange): Sweep | undefined {
     this.#checkOpen()
-    assert(this.canSweep(range), 'what a transaction has put is not swept')
+    assert(this.canSweep(range), 'a transaction does not sweep keys that it has put')
     const gone = this.#changes.flatMap(({ key }) => (rangeContains(range, key) ? [key] : []))
     const count = this.#index.sweep(range, this.revision, this.#nextSub)
     if (count === 0) return undefined

@@ -151,7 +151,7 @@ export function goErrorText(name: ErrorName): string {
 }
 
 /** Parts of a response that are read after the entry is applied. */
-export interface LateValues {
+export interface DeferredValues {
   /** The response field that they fill: keys that were read, or that were deleted. */
   readonly field: 'kvs' | 'prevKvs'
   /** The part of the response that has this field. It is complete otherwise. */
@@ -170,6 +170,6 @@ export type Outcome<Response> =
       readonly revision: number
       readonly response: Response
       /** Parts of the response that the responder still has to read. */
-      readonly late?: readonly LateValues[]
+      readonly deferred?: readonly DeferredValues[]
     }
   | { readonly ok: false; readonly error: ErrorName }

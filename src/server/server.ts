@@ -190,7 +190,7 @@ export class Server {
     const { clock, ageClock } = this.#options
     const isAlone = this.#isCaughtUp && applier.membership.members.length === 1
     const isIdle = isAlone && consensus.isIdle && !services.authentication.hasTokens
-    const lookMs = autoCompactor?.nextLookMs ?? Infinity
+    const lookMs = autoCompactor?.nextCheckMs ?? Infinity
     return isIdle && leaseLoop.mayRest(ms) && lookMs > (ageClock ?? clock).nowMs() + ms
   }
 

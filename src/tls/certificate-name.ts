@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
 
 /** Node's format: an empty object if there is no certificate, and a list for several names. */
-export interface ShownCertificate {
+export interface PresentedCertificate {
   readonly raw?: Buffer
   readonly subject?: { readonly CN?: string | readonly string[] }
 }
@@ -20,7 +20,7 @@ export function certificateNameOf(socket: Duplex): string | undefined {
 }
 
 /** Returns undefined without a certificate. As in Go, the last of several names wins. */
-export function commonNameOf({ raw, subject }: ShownCertificate): string | undefined {
+export function commonNameOf({ raw, subject }: PresentedCertificate): string | undefined {
   if (raw === undefined) return undefined
   return [subject?.CN ?? ''].flat().at(-1)
 }

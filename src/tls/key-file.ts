@@ -36,7 +36,7 @@ function keyOf(
 ): KeyObject {
   if (isEncrypted) {
     throw new Error(
-      `the private key ${path} needs a passphrase, which nobody can enter at a start; ` +
+      `the private key ${path} needs a passphrase, which cannot be entered at startup; ` +
         `write one without: openssl pkey -in ${path} -out plain-key.pem`,
     )
   }

@@ -53,7 +53,7 @@ export class RenewedFiles {
         files: SETTINGS.map((name) => this.#settings[name]).filter((path) => path !== ''),
       })
     } else {
-      this.#logger.warn('the former TLS certificate stays in use', {
+      this.#logger.warn('keeping the previous TLS certificate', {
         reason: read.message,
       })
     }

@@ -11,7 +11,7 @@ import { pemBlocks } from './pem.ts'
 const INTEGER = 0x02
 const SEQUENCE = 0x30
 const TIMES = [0x17, 0x18]
-const OTHER_FORM = 'it has another form'
+const OTHER_FORM = 'it has an unknown format'
 
 interface Element {
   readonly tag: number
@@ -62,7 +62,7 @@ function elementsOf(bytes: Buffer): Element[] {
     const lengthBytes = first < 0x80 ? 0 : first - 0x80
     const length = lengthBytes === 0 ? first : bytes.readUIntBE(at + 2, lengthBytes)
     const start = at + 2 + lengthBytes
-    if (start + length > bytes.length) throw new Error('it is cut short')
+    if (start + length > bytes.length) throw new Error('it is truncated')
     elements.push({ tag, content: bytes.subarray(start, start + length) })
     at = start + length
   }

@@ -41,7 +41,7 @@ export async function ensureSelfSigned(wanted: SelfSigned, logger: Logger): Prom
   await mkdir(dirname(certFile), { recursive: true, mode: 0o700 })
   await write(keyFile, key)
   await write(certFile, cert)
-  logger.info('made a self-signed certificate', { 'cert-file': certFile, hosts: wanted.hosts })
+  logger.info('created a self-signed certificate', { 'cert-file': certFile, hosts: wanted.hosts })
 }
 
 /** Writes atomically, because startup may be interrupted. */

@@ -93,7 +93,7 @@ export class TlsAcceptor {
     // Node's own timeout is not enough: it restarts with every byte.
     const deadline = setTimeout(() => {
       this.#options.onTimeout?.(socket)
-      socket.destroy(new Error('the TLS handshake takes too long'))
+      socket.destroy(new Error('the TLS handshake timed out'))
     }, this.#options.handshakeTimeoutMs)
     const { remoteAddress = 'unknown', remotePort: port = 0 } = socket
     this.#remotes.set(socket, { host: plainAddress(remoteAddress), port })

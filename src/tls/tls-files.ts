@@ -52,7 +52,7 @@ export function readTlsFiles(settings: TlsSettings, readFile: ReadFile): TlsFile
       // not present the full chain, so resumption is off when certificates are inspected.
       secureOptions:
         constants.SSL_OP_NO_RENEGOTIATION |
-        (looksAtCertificates(settings) ? constants.SSL_OP_NO_TICKET : 0),
+        (inspectsCertificates(settings) ? constants.SSL_OP_NO_TICKET : 0),
     })
     return { ok: true, context, revoked: readRevoked(crlFile, readFile) }
   } catch (error) {
@@ -64,7 +64,7 @@ export function readTlsFiles(settings: TlsSettings, readFile: ReadFile): TlsFile
   }
 }
 
-function looksAtCertificates(settings: TlsSettings): boolean {
+function inspectsCertificates(settings: TlsSettings): boolean {
   const { crlFile, allowedNames = [], allowedHosts = [], checksAddress = false } = settings
   return crlFile !== '' || allowedNames.length > 0 || allowedHosts.length > 0 || checksAddress
 }
@@ -162,6 +162,6 @@ function readRevoked(path: string, readFile: ReadFile): ReadonlySet<string> {
     return revokedSerials(file)
   } catch (error) {
     const reason = reasonOf(error)
-    throw new Unusable('crlFile', `${path} is not a list of revoked certificates: ${reason}`)
+    throw new Unusable('crlFile', `${path} is not a certificate revocation list: ${reason}`)
   }
 }

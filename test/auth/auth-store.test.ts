@@ -79,7 +79,7 @@ test('errors, revision and permissions match a naive model after any commands', 
         expect(store.enabled).toBe(model.enabled)
       }
       for (const name of model.users) {
-        const found = store.rightsOf({ user: name, authRevision: store.revision })
+        const found = store.permissionsOf({ user: name, authRevision: store.revision })
         if (!found.ok) throw new Error(found.error)
         for (const range of ranges.filter((one) => !isEmptyRange(one))) {
           const ends = model.permissions.map(({ key, rangeEnd: end }) =>
@@ -87,7 +87,9 @@ test('errors, revision and permissions match a naive model after any commands', 
           )
           const keys = [rangeStart(range) || ZERO_KEY, GREATEST, ...ends] as Key[]
           for (const right of ['read', 'write'] as const) {
-            expect(found.rights.allow(right, range)).toBe(model.allows(name, right, range, keys))
+            expect(found.permissions.allow(right, range)).toBe(
+              model.allows(name, right, range, keys),
+            )
           }
         }
       }
@@ -111,21 +113,24 @@ test('an unknown user, or one authenticated with an old password, has no permiss
   const store = storeWith({ type: 'enable' })
   const before = { user: 'ann', authRevision: store.revision }
   store.addRole('new')
-  expect(store.rightsOf(before).ok).toBe(true)
+  expect(store.permissionsOf(before).ok).toBe(true)
   store.changePassword('ann', 'new')
   const { revision } = store
-  expect(store.rightsOf({ user: 'ann', authRevision: revision }).ok).toBe(true)
-  expect(store.rightsOf(before)).toEqual({ ok: false, error: 'auth-old-revision' })
-  expect(store.rightsOf({ user: '', authRevision: 0 })).toEqual({ ok: false, error: 'user-empty' })
+  expect(store.permissionsOf({ user: 'ann', authRevision: revision }).ok).toBe(true)
+  expect(store.permissionsOf(before)).toEqual({ ok: false, error: 'auth-old-revision' })
+  expect(store.permissionsOf({ user: '', authRevision: 0 })).toEqual({
+    ok: false,
+    error: 'user-empty',
+  })
   const unknown = { ok: false, error: 'permission-denied' }
-  expect(store.rightsOf({ user: 'eve', authRevision: revision })).toEqual(unknown)
+  expect(store.permissionsOf({ user: 'eve', authRevision: revision })).toEqual(unknown)
 })
 
 test('permissions reflect every change immediately', () => {
   const store = storeWith({ type: 'enable' })
   const mayRead = (): boolean => {
-    const found = store.rightsOf({ user: 'ann', authRevision: store.revision })
-    return found.ok && found.rights.allow('read', range)
+    const found = store.permissionsOf({ user: 'ann', authRevision: store.revision })
+    return found.ok && found.permissions.allow('read', range)
   }
   expect(mayRead()).toBe(false)
   store.grantPermission('reader', { type: 'read', key: range.key, rangeEnd: '' as Key })
@@ -166,7 +171,7 @@ test('reports invalidated credentials: for one user, for all, and after adopting
   store.observe({
     onLogin: () => undefined,
     onChanged: () => changes++,
-    onCredentialsEnded: (name) => told.push(name),
+    onCredentialsRevoked: (name) => told.push(name),
   })
   const before = store.state()
   store.changePassword('ann', 'new')
@@ -192,7 +197,7 @@ test('accepts a login only for the verified password, and while authentication i
   store.observe({
     onLogin: ({ user: name, index }) => logins.push(`${name} ${index}`),
     onChanged: () => undefined,
-    onCredentialsEnded: () => undefined,
+    onCredentialsRevoked: () => undefined,
   })
   const login = { user: 'ann', tokenHash: new Uint8Array(32), index: 7 }
   const known = store.user('ann')?.credentialRevision ?? 0

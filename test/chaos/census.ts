@@ -8,7 +8,7 @@ const LOGGED: Readonly<Record<string, string>> = {
   'replayed the Raft log': 'a member started',
   'applied snapshot': 'a snapshot was put in',
   'refused a snapshot': 'a snapshot was refused',
-  'a snapshot came too late': 'a snapshot came too late',
+  'an outdated snapshot was discarded': 'discarded an outdated snapshot',
   'finished scheduled compaction': 'history was cut on a member',
   'leadership transfer starting': 'the leadership was handed over',
   'the process was held up': 'a leader was held up',

@@ -648,7 +648,7 @@ client-transport-security:
     ],
     [
       [...pair, '--client-crl-file=cert.pem'],
-      '--client-crl-file: cert.pem is not a list of revoked certificates: it has another form',
+      '--client-crl-file: cert.pem is not a certificate revocation list: it has an unknown format',
     ],
     [
       [...pair, '--tls-min-version=TLS1.3', '--tls-max-version=TLS1.2'],

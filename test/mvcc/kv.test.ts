@@ -51,7 +51,7 @@ describe('encoded KeyValue', () => {
     )
   })
 
-  it('has its own buffer when it is long, however large the buffer pool is', () => {
+  it('gets its own buffer when it is long, however large the buffer pool is', () => {
     const { poolSize } = Buffer
     onTestFinished(() => void (Buffer.poolSize = poolSize))
     Buffer.poolSize = 64 * 1024
@@ -63,14 +63,14 @@ describe('encoded KeyValue', () => {
     expect(shorter.buffer.byteLength).toBe(shorter.length)
   })
 
-  it('is rejected if a varint does not end', () => {
+  it('fails to decode if a varint does not end', () => {
     for (const tag of [0x0a, 0x10, 0x2a, 0x30]) {
       const bytes = Buffer.concat([Buffer.of(tag), Buffer.alloc(200, 0xff), Buffer.of(1)])
       expect(() => decodeKeyValue(bytes)).toThrow(AssertionError)
     }
   })
 
-  it('is protobuf with zero fields omitted', () => {
+  it('matches protobuf with zero fields omitted', () => {
     fc.assert(
       fc.property(anyKeyValue, (kv) => {
         expect(hex(encodeKeyValue(kv))).toBe(hex(slowEncoding(kv)))
@@ -109,7 +109,7 @@ describe('encoded KeyValue', () => {
     expect(valueOf(bytes).buffer).toBe(bytes.buffer)
   })
 
-  it('is rejected if it is truncated or has an unknown field', () => {
+  it('fails to decode if it is truncated or has an unknown field', () => {
     const kv = {
       key: keyFromBytes(Buffer.from('key')),
       createRevision: 1,
@@ -117,7 +117,7 @@ describe('encoded KeyValue', () => {
       version: 1,
     }
     const bytes = encodeKeyValue({ ...kv, value: Buffer.from('value'), lease: 0n })
-    expect(() => decodeKeyValue(bytes.subarray(0, bytes.length - 1))).toThrow('whole')
+    expect(() => decodeKeyValue(bytes.subarray(0, bytes.length - 1))).toThrow('is complete')
     expect(() => decodeKeyValue(Uint8Array.of(0x3a, 0))).toThrow('known fields')
   })
 })

@@ -126,7 +126,7 @@ describe('RecordCache', () => {
     expect(lost).toEqual([])
   })
 
-  test('is empty after clear', () => {
+  test('forgets everything on clear', () => {
     const cache = new RecordCache(1024 * 1024)
     cache.add(5, 0, recordOf(5, 0, 50))
     cache.clear()

@@ -9,7 +9,7 @@ const anyRevision = fc.record({
 })
 
 describe('revision keys', () => {
-  it('are 17 bytes as in etcd, 18 with the tombstone mark', () => {
+  it('take 17 bytes as in etcd, 18 with the tombstone mark', () => {
     const bytes = encodeRevision({ main: 0x0102030405, sub: 7 })
     expect(Buffer.from(bytes).toString('hex')).toBe('0000000102030405' + '5f' + '0000000000000007')
     const tombstone = encodeRevision({ main: 2, sub: 1 }, true)
@@ -35,7 +35,7 @@ describe('revision keys', () => {
     )
   })
 
-  it('are rejected in any other format', () => {
+  it('fail to decode in any other format', () => {
     expect(() => decodeRevision(new Uint8Array(16))).toThrow('17 bytes')
     expect(() => decodeRevision(new Uint8Array(17))).toThrow('separator')
     expect(() => decodeRevision(new Uint8Array(18))).toThrow('17 bytes')

@@ -681,7 +681,7 @@ describe('Store', () => {
     const transaction = store.beginWrite()
     expect(() => store.adopt(newer)).toThrow('inside a transaction')
     transaction.end()
-    expect(() => store.adopt(store)).toThrow('another one')
+    expect(() => store.adopt(store)).toThrow('adopt itself')
     store.adopt(newer)
     expect(() => store.adopt(new Store(new MemoryBackend()))).toThrow('not older')
     // The adopted state accepts writes as usual.

@@ -328,7 +328,7 @@ class World {
         return
       case 'write-swept':
         this.store.writeSwept(command.keys)
-        this.hub.tellLate(command.revisions)
+        this.hub.sendDeferred(command.revisions)
         return
       case 'compact':
         return this.#compact(this.store, command.at, command.steps)
@@ -341,7 +341,7 @@ class World {
     const answers = this.readings.map((reading) => reading.progressAnswers)
     for (let idle = 0; idle < 2;) {
       this.store.writeSwept(1)
-      const isTelling = this.hub.tellLate(1) || this.hub.hasLate
+      const isTelling = this.hub.sendDeferred(1) || this.hub.hasDeferred
       let moved = (await this.feeding.move()) || isTelling
       for (const reading of this.readings) {
         reading.isBlocked = false
@@ -382,7 +382,7 @@ class World {
     if (compact !== undefined) this.#compact(ahead, compact.at, compact.steps)
     // A round that reads only from memory may be in progress.
     if (endsRound || this.feeding.hasHistory) await this.feeding.end()
-    this.hub.endLate()
+    this.hub.endDeferred()
     ahead.writeSwept()
     this.backend = sender.copy()
     this.store.adopt(await restored(this.backend, ahead))

@@ -270,7 +270,7 @@ describe('a stream that is not read', () => {
     expect(setting.hub.waitingBytes).toBe(0)
   })
 
-  test('has its watch cancelled, not skipped ahead, if the missed revisions are compacted', () => {
+  test('cancels a watch instead of skipping ahead if the missed revisions are compacted', () => {
     const setting = new Setting()
     const stream = setting.open({})
     for (let i = 0; i < 1000; i++) setting.put(A, 'x'.repeat(1024))
@@ -316,7 +316,7 @@ test('automatic ids start at 0 and skip those in use, and 0 is an ordinary id', 
 })
 
 describe('progress', () => {
-  test('is reported only after a watch that is behind has received its events', async () => {
+  test('arrives only after a watch that is behind has received its events', async () => {
     const setting = new Setting()
     for (let i = 0; i < 3; i++) setting.put()
     const stream = setting.open({ startRevision: 1 }, {})
@@ -341,7 +341,7 @@ describe('progress', () => {
     expect(drain(stream)).toEqual([{ type: 'progress', watchId: undefined, revision: 4 }])
   })
 
-  test('is reported when the only watch that was behind is cancelled', () => {
+  test('arrives when the only watch that was behind is cancelled', () => {
     const setting = new Setting()
     setting.put()
     const stream = setting.open({}, { startRevision: 1 })
@@ -350,7 +350,7 @@ describe('progress', () => {
     expect(typesOf(drain(stream))).toEqual(['created', 'created', 'cancelled', 'progress'])
   })
 
-  test('is queued once for many requests on a stream that is not read', () => {
+  test('many requests on an unread stream share one response', () => {
     const setting = new Setting()
     const stream = setting.open({})
     for (let i = 0; i < 1000; i++) stream.requestProgress()
@@ -360,7 +360,7 @@ describe('progress', () => {
     expect(typesOf(drain(stream))).toEqual(['created', 'progress', 'events', 'progress'])
   })
 
-  test('is sent periodically only to idle watches that asked for it', () => {
+  test('periodic notifications go only to idle watches that asked for it', () => {
     const setting = new Setting()
     const stream = setting.open(
       { progressNotify: true },
@@ -431,7 +431,7 @@ test("a sweep's deletions arrive in order with their values, despite a compactio
   expect(drain(stream)).toEqual([])
   setting.store.writeSwept()
   compact()
-  while (setting.hub.hasLate) setting.hub.tellLate(1)
+  while (setting.hub.hasDeferred) setting.hub.sendDeferred(1)
   const told = drain(stream).flatMap((output) => (output.type === 'events' ? output.events : []))
   const texts = told.map((bytes) => {
     const reader = new Reader(bytes)
@@ -460,7 +460,7 @@ test('a watcher that cannot be deferred any longer gets the sweep from history',
   transaction.sweep({ type: 'all' })
   transaction.put(keyFromText('b'), Buffer.from('more than is kept'), 0n)
   setting.hub.onCommit(transaction.end())
-  expect([setting.hub.hasLate, setting.hub.hasHungry]).toEqual([false, true])
+  expect([setting.hub.hasDeferred, setting.hub.hasStarving]).toEqual([false, true])
   setting.store.writeSwept()
   await setting.feed()
   const told = drain(stream).flatMap((output) => (output.type === 'events' ? output.events : []))

@@ -186,7 +186,7 @@ test('a handshake takes no longer than the sniff timeout, however busy it is', a
   clearInterval(trickle)
   await expect.poll(() => listener!.connectionCount).toBe(0)
   expect(log.map(({ message }) => message)).toEqual([expect.stringMatching(/in time$/), REJECTED])
-  expect(reasons).toEqual([undefined, 'the TLS handshake takes too long'])
+  expect(reasons).toEqual([undefined, 'the TLS handshake timed out'])
 })
 
 test('a connection that is served is not closed by the timeout of its handshake', async () => {
@@ -267,7 +267,7 @@ test('a renewed certificate is served to new connections, a broken one is not', 
   certificates.write('server.pem', renewed.cert) // and its key has not come yet
   expect(await servedName(port, { ca })).toBe('server')
   expect(await servedName(port, { ca })).toBe('server')
-  expect(log).toEqual([{ level: 'warn', message: 'the former TLS certificate stays in use' }])
+  expect(log).toEqual([{ level: 'warn', message: 'keeping the previous TLS certificate' }])
   certificates.write('server-key.pem', renewed.key)
   expect(await servedName(port, { ca })).toBe('renewed')
 

@@ -47,7 +47,7 @@ test.each([
     '10.0.0.9',
     'tls: "10.0.0.9" does not match any of DNSNames ["n2.example"]',
   ],
-])('a certificate for %j is none for who comes from %s', async (hosts, from, message) => {
+])('a certificate for %j does not match a peer at %s', async (hosts, from, message) => {
   expect(await problem(hosts, from)).toBe(message)
 })
 

@@ -89,7 +89,7 @@ test.each<[string, () => Partial<TlsSettings>, Partial<TlsSettings>, string]>([
     "tls: client didn't provide a certificate",
   ],
 ])(
-  'a member with a certificate %s is refused, and both say so',
+  'a member with a certificate %s is rejected, and both sides log it',
   async (_name, own, rules, error) => {
     const { a, b } = await start(rules, own())
     await eventually(() => b.log.of(REJECTED).length > 0)

@@ -38,9 +38,9 @@ test.each<[string, (pem: string) => string | Buffer]>([
   ['with a byte order mark', (pem) => Buffer.from(`\ufeff${pem}`)],
   ['in UTF-16, as PowerShell writes it', (pem) => Buffer.from(`\ufeff${pem}`, 'utf16le')],
   ['with text around it', (pem) => `Bag Attributes\n    friendlyName: 1\n${pem}\nthe end`],
-  ['indented', (pem) => pem.replaceAll(/^/gm, '    ')],
-  ['without line ends inside', (pem) => pem.replaceAll(/(?<=[^-])\r?\n(?=[^-])/g, '')],
-])('a file %s is read', (_name, form) => {
+  ['that is indented', (pem) => pem.replaceAll(/^/gm, '    ')],
+  ['without line breaks in the base64', (pem) => pem.replaceAll(/(?<=[^-])\r?\n(?=[^-])/g, '')],
+])('reads a file %s', (_name, form) => {
   const files = { cert: form(leaf.cert), key: form(leaf.key), ca: form(root.cert) }
   const paths = { certFile: 'cert', keyFile: 'key', trustedCaFile: 'ca' }
   expect(refusal(read(files, paths))).toBeUndefined()

@@ -31,8 +31,8 @@ export interface Applied {
 }
 
 /** A checkpoint whose last records are still to be written. */
-export interface BegunCheckpoint {
-  readonly isWhole: () => boolean
+export interface PendingCheckpoint {
+  readonly isReady: () => boolean
   /** Finishes the remaining work synchronously, then returns the checkpoint. */
   readonly finish: () => Checkpoint
 }
@@ -154,7 +154,7 @@ export class Applier {
       clusterId,
     })
     if (appliedIndex <= this.#appliedIndex) {
-      assert(false, 'a state that is not newer took the place of this one', {
+      assert(false, 'an adopted state is newer than the current one', {
         appliedIndex,
         before: this.#appliedIndex,
       })
@@ -171,7 +171,7 @@ export class Applier {
 
   /** Whether sweeps have unfinished work. */
   get isSweeping(): boolean {
-    return this.#hashes.isLate
+    return this.#hashes.isBehind
   }
 
   /** Roughly how many entries and transactions are queued in memory until the sweeps finish. */
@@ -185,7 +185,7 @@ export class Applier {
    */
   finishSweeps(max: number): boolean {
     if (this.#hashes.step(max)) return true
-    if (!this.store.hasSwept) return false
+    if (!this.store.hasPendingSweeps) return false
     this.store.writeSwept(max)
     return true
   }
@@ -202,7 +202,7 @@ export class Applier {
    * Like `checkpoint`, but does not block. Later entries and their sweeps do not delay the result.
    * Records of later revisions may already be written when it completes.
    */
-  beginCheckpoint(): BegunCheckpoint {
+  beginCheckpoint(): PendingCheckpoint {
     const state = {
       format: this.auth.isUntouched ? CHECKPOINT_FORMAT : AUTH_FORMAT,
       clusterId: this.membership.clusterId,
@@ -220,9 +220,9 @@ export class Applier {
       installed: false,
     } as const
     let stateHash: number | undefined
-    this.#hashes.ask((hash) => (stateHash = hash))
+    this.#hashes.requestHash((hash) => (stateHash = hash))
     return {
-      isWhole: () => stateHash !== undefined,
+      isReady: () => stateHash !== undefined,
       finish: () => {
         while (stateHash === undefined) {
           const isGoingOn = this.finishSweeps(Infinity)

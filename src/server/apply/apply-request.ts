@@ -44,16 +44,16 @@ export function applyRequest(
 ): Outcome<object> {
   const { auth, leases } = state
   const error = problemWithRequest(auth, leases, identityOf(proposed), proposed.request)
-  return error === undefined ? carryOut(state, proposed, entry) : { ok: false, error }
+  return error === undefined ? execute(state, proposed, entry) : { ok: false, error }
 }
 
-function carryOut(
+function execute(
   state: ReplicatedState,
   { request, knownCompares }: InternalRequest,
   entry: Entry,
 ): Outcome<object> {
   if (request === undefined) {
-    throw new AssertionError('an entry holds no request that this version knows')
+    throw new AssertionError('a log entry holds a request that this version does not know')
   }
   switch (request.case) {
     case 'put':
@@ -81,7 +81,7 @@ function carryOut(
       state.membership.setClusterVersion(request.value.version)
       return done(state, {})
     default:
-      return changeRights(state, request, entry)
+      return changeAuth(state, request, entry)
   }
 }
 
@@ -156,7 +156,7 @@ function changeAlarms(state: ReplicatedState, request: AlarmRequest): Outcome<Al
   }
 }
 
-function changeRights(
+function changeAuth(
   state: ReplicatedState,
   request: AuthRequest,
   { index }: Entry,

@@ -27,11 +27,11 @@ import type {
   TxnResponseInput,
 } from '../../codec/etcdserverpb.ts'
 import type { KnownCompare } from '../../codec/quoratepb.ts'
-import type { ErrorName, LateValues, Outcome } from '../errors.ts'
+import type { ErrorName, DeferredValues, Outcome } from '../errors.ts'
 import { executeRange, readRevision, unreadableRevision } from './range.ts'
 import { holds } from './compare.ts'
 import { byCompare } from './known-compares.ts'
-import { LateRange } from './late-range.ts'
+import { DeferredRange } from './late-range.ts'
 import { PreviousValues } from './previous-values.ts'
 
 /** The state that key-value operations need. */
@@ -58,7 +58,7 @@ export function applyDeleteRange(
   kv: KvState,
   request: DeleteRangeRequest,
 ): Outcome<DeleteRangeResponseInput> {
-  return write(kv, (transaction, late) => deleteRange(kv, transaction, request, late))
+  return write(kv, (transaction, deferred) => deleteRange(kv, transaction, request, deferred))
 }
 
 /** `known` holds the compare results that the proposer precomputed. */
@@ -74,7 +74,7 @@ export function applyTxn(
   )
   const error = checkPath(kv, path)
   if (error !== undefined) return { ok: false, error }
-  return write(kv, (transaction, late) => executePath(kv, transaction, path, late))
+  return write(kv, (transaction, deferred) => executePath(kv, transaction, path, deferred))
 }
 
 /** Revokes a lease and deletes its keys, in one revision and in byte order. */
@@ -99,12 +99,12 @@ function deleteKey({ leases }: KvState, transaction: WriteTransaction, key: Key)
 
 function write<Response>(
   kv: KvState,
-  execute: (transaction: WriteTransaction, late: LateValues[]) => Response,
+  execute: (transaction: WriteTransaction, deferred: DeferredValues[]) => Response,
 ): Outcome<Response> {
   const transaction = kv.store.beginWrite()
-  const late: LateValues[] = []
-  const outcome = ended(kv, transaction, execute(transaction, late))
-  return late.length === 0 || !outcome.ok ? outcome : { ...outcome, late }
+  const deferred: DeferredValues[] = []
+  const outcome = ended(kv, transaction, execute(transaction, deferred))
+  return deferred.length === 0 || !outcome.ok ? outcome : { ...outcome, deferred }
 }
 
 function ended<Response>(
@@ -173,13 +173,13 @@ function executePath(
   kv: KvState,
   transaction: WriteTransaction,
   path: Path,
-  late: LateValues[],
+  deferred: DeferredValues[],
 ): TxnResponseInput {
   let nested = 0
   const responses = path.ops.map(({ request }): ResponseOpInput => {
     switch (request?.case) {
       case 'requestRange': {
-        const value = range(kv, transaction, request.value, late)
+        const value = range(kv, transaction, request.value, deferred)
         return { response: { case: 'responseRange', value } }
       }
       case 'requestPut': {
@@ -188,14 +188,14 @@ function executePath(
         return { response: { case: 'responsePut', value } }
       }
       case 'requestDeleteRange': {
-        const value = deleteRange(kv, transaction, request.value, late)
+        const value = deleteRange(kv, transaction, request.value, deferred)
         value.header = { revision: transaction.readRevision }
         return { response: { case: 'responseDeleteRange', value } }
       }
       case 'requestTxn': {
         const taken = path.nested[nested++]
         assert(taken !== undefined, 'a nested transaction has a path')
-        const value = { header: {}, ...executePath(kv, transaction, taken, late) }
+        const value = { header: {}, ...executePath(kv, transaction, taken, deferred) }
         return { response: { case: 'responseTxn', value } }
       }
       case undefined:
@@ -209,19 +209,19 @@ function range(
   { store, sweptKeysMin }: KvState,
   transaction: WriteTransaction,
   request: RangeRequest,
-  late: LateValues[],
+  deferred: DeferredValues[],
 ): RangeResponseInput {
   const revision = transaction.readRevision
   const header = { revision }
   const at = readRevision(request, revision)
-  const isLate =
+  const isDeferred =
     request.rangeEnd.length > 0 &&
     !transaction.hasWritten &&
     !request.countOnly &&
     store.count(keyRange(request.key, request.rangeEnd), revision) >= sweptKeysMin
-  if (!isLate) return { header, ...executeRange(store, request, at) }
+  if (!isDeferred) return { header, ...executeRange(store, request, at) }
   const response: RangeResponseInput = { header }
-  late.push(new LateRange(response, store, request, at))
+  deferred.push(new DeferredRange(response, store, request, at))
   return response
 }
 
@@ -252,7 +252,7 @@ function deleteRange(
   { store, leases, sweptKeysMin }: KvState,
   transaction: WriteTransaction,
   request: DeleteRangeRequest,
-  late: LateValues[],
+  deferred: DeferredValues[],
 ): DeleteRangeResponseInput {
   const range = keyRange(request.key, request.rangeEnd)
   if (range.type !== 'point' && transaction.canSweep(range)) {
@@ -260,7 +260,7 @@ function deleteRange(
       leases.detachRange(range)
       const sweep = transaction.sweep(range)
       const response = { deleted: sweep?.count ?? 0, prevKvs: [] }
-      if (request.prevKv && sweep) late.push(new PreviousValues(response, store, sweep))
+      if (request.prevKv && sweep) deferred.push(new PreviousValues(response, store, sweep))
       return response
     }
   }

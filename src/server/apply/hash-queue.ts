@@ -29,13 +29,13 @@ interface EntryEnd {
   readonly revision: number
 }
 
-interface Question {
-  readonly type: 'question'
-  readonly answer: (hash: number) => void
+interface HashRequest {
+  readonly type: 'request'
+  readonly onHash: (hash: number) => void
 }
 
 /** Queued in the order in which they are hashed. */
-type Waiting = CommitBegin | readonly Change[] | Sweep | EntryEnd | Question
+type Waiting = CommitBegin | readonly Change[] | Sweep | EntryEnd | HashRequest
 
 export class HashQueue {
   readonly #hash: StateHash
@@ -50,7 +50,7 @@ export class HashQueue {
   }
 
   /** Whether the hash lags behind the applied index. */
-  get isLate(): boolean {
+  get isBehind(): boolean {
     return this.#waiting.length > 0
   }
 
@@ -60,26 +60,26 @@ export class HashQueue {
   }
 
   change(commit: Commit): void {
-    if (this.isLate || commit.sweeps !== undefined) this.#waiting.push(...piecesOf(commit))
+    if (this.isBehind || commit.sweeps !== undefined) this.#waiting.push(...piecesOf(commit))
     else this.#hash.change(commit)
   }
 
   endEntry(entry: Entry, operation: string, outcome: string, revision: number): void {
-    if (!this.isLate) return this.#hash.endEntry(entry, operation, outcome, revision)
+    if (!this.isBehind) return this.#hash.endEntry(entry, operation, outcome, revision)
     this.#waiting.push({ type: 'end', entry, operation, outcome, revision })
     this.step(TAKEN_PER_ENTRY)
   }
 
   /** Calls back with the hash once everything queued so far is hashed; at once if nothing is. */
-  ask(answer: (hash: number) => void): void {
-    if (this.isLate) this.#waiting.push({ type: 'question', answer })
-    else answer(this.#hash.value)
+  requestHash(onHash: (hash: number) => void): void {
+    if (this.isBehind) this.#waiting.push({ type: 'request', onHash })
+    else onHash(this.#hash.value)
   }
 
   /** Hashes a batch of changes from the oldest unfinished sweep. */
   onSwept(sweep: Sweep, changes: readonly Change[]): void {
     this.step(Infinity)
-    assert(this.#waiting[this.#head] === sweep, 'sweeps become known in order')
+    assert(this.#waiting[this.#head] === sweep, 'sweeps are written in order')
     this.#hash.addChanges(changes)
     if (!sweep.isWritten) return
     this.#head++
@@ -108,7 +108,7 @@ export class HashQueue {
 
   #take(next: Exclude<Waiting, Sweep>): void {
     if (!('type' in next)) this.#hash.addChanges(next)
-    else if (next.type === 'question') next.answer(this.#hash.value)
+    else if (next.type === 'request') next.onHash(this.#hash.value)
     else if (next.type === 'commit') this.#hash.beginCommit(next.revision, next.count)
     else this.#hash.endEntry(next.entry, next.operation, next.outcome, next.revision)
   }

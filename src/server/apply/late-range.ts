@@ -6,10 +6,10 @@
 import type { RangeRequest, RangeResponseInput } from '../../codec/etcdserverpb.ts'
 import type { EncodedKeyValue } from '../../mvcc/kv.ts'
 import type { Store } from '../../mvcc/store.ts'
-import type { LateValues } from '../errors.ts'
+import type { DeferredValues } from '../errors.ts'
 import { RangeExecution, type IsOver } from './range.ts'
 
-export class LateRange implements LateValues {
+export class DeferredRange implements DeferredValues {
   readonly field = 'kvs'
   readonly response: RangeResponseInput
   readonly #execution: RangeExecution

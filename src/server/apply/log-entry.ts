@@ -65,6 +65,6 @@ function read<Message>(
   } catch (error) {
     if (!(error instanceof CodecError)) throw error
     const reason = error.message
-    throw new AssertionError('an entry of the log cannot be read', { index, term, reason })
+    throw new AssertionError('a log entry cannot be decoded', { index, term, reason })
   }
 }

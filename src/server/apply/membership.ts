@@ -107,7 +107,7 @@ export class Membership {
   /** Applies a change that passed `problemWith`. */
   apply(change: MembershipChange): void {
     const problem = this.problemWith(change)
-    assert(problem === undefined, 'a membership change cannot be made', { problem })
+    assert(problem === undefined, 'a membership change is invalid', { problem })
     switch (change.type) {
       case 'add-voter':
       case 'add-learner':
@@ -124,14 +124,14 @@ export class Membership {
         this.#removed.add(change.id)
         break
     }
-    this.#tell(change)
+    this.#notify(change)
   }
 
   /** Records the attributes that a member publishes at startup. Ignores unknown ids. */
   publish(id: MemberId, name: string, clientUrls: readonly string[]): void {
     if (!this.#members.has(id)) return
     this.#merge(id, { name, clientUrls })
-    this.#tell()
+    this.#notify()
   }
 
   setClusterVersion(version: string): void {
@@ -143,7 +143,7 @@ export class Membership {
     this.#members.clear()
     this.#removed.clear()
     this.#fill(state)
-    this.#tell()
+    this.#notify()
   }
 
   state(): MembershipState {
@@ -189,7 +189,7 @@ export class Membership {
     this.#clusterVersion = clusterVersion
   }
 
-  #tell(change?: MembershipChange): void {
+  #notify(change?: MembershipChange): void {
     for (const listener of this.#listeners) listener(change)
   }
 }

@@ -7,7 +7,7 @@
  */
 
 import type { AuthStore } from '../../auth/auth-store.ts'
-import { ALL_RIGHTS, type KeyRights } from '../../auth/key-rights.ts'
+import { ALL_PERMISSIONS, type KeyPermissions } from '../../auth/key-rights.ts'
 import { keyRange, type KeyRange } from '../../base/key-range.ts'
 import type { Key } from '../../base/key.ts'
 import {
@@ -43,19 +43,19 @@ export function problemWithKeys(
 ): ErrorName | undefined {
   if (!auth.enabled || identity.type === 'server') return undefined
   if (identity.type === 'impostor') return 'invalid-auth-token'
-  const found = auth.rightsOf(identity)
+  const found = auth.permissionsOf(identity)
   if (!found.ok) return found.error
-  const { rights } = found
-  if (rights === ALL_RIGHTS) return undefined
-  return new Touched(rights, leases).allows(request) ? undefined : 'permission-denied'
+  const { permissions } = found
+  if (permissions === ALL_PERMISSIONS) return undefined
+  return new AccessCheck(permissions, leases).allows(request) ? undefined : 'permission-denied'
 }
 
 /** Whether a user who was allowed to read the range still is. */
-export function mayGoOnReading(auth: AuthStore, identity: Identity, range: KeyRange): boolean {
+export function mayStillRead(auth: AuthStore, identity: Identity, range: KeyRange): boolean {
   if (!auth.enabled || identity.type === 'server') return true
   if (identity.type === 'impostor') return false
-  const found = auth.rightsOf(identity)
-  return found.ok && found.rights.allow('read', range)
+  const found = auth.permissionsOf(identity)
+  return found.ok && found.permissions.allow('read', range)
 }
 
 /** Returns an error unless the caller is an administrator. */
@@ -103,12 +103,12 @@ export function problemWithRequest(
   }
 }
 
-class Touched {
-  readonly #rights: KeyRights
+class AccessCheck {
+  readonly #permissions: KeyPermissions
   readonly #leases: LeaseTable
 
-  constructor(rights: KeyRights, leases: LeaseTable) {
-    this.#rights = rights
+  constructor(permissions: KeyPermissions, leases: LeaseTable) {
+    this.#permissions = permissions
     this.#leases = leases
   }
 
@@ -175,17 +175,19 @@ class Touched {
     if (first === undefined || last === undefined) return true
     // Fast path: the user usually has permission for the whole range that the keys span.
     const between: KeyRange = { type: 'half-open', start: first, end: `${last}\0` as Key }
-    return this.#rights.allow(right, between) || keys.every((key) => this.#allowsKey(right, key))
+    return (
+      this.#permissions.allow(right, between) || keys.every((key) => this.#allowsKey(right, key))
+    )
   }
 
   #allowsKey(right: 'read' | 'write', key: Key): boolean {
-    return this.#rights.allow(right, { type: 'point', key })
+    return this.#permissions.allow(right, { type: 'point', key })
   }
 
   #allowsInterval(
     right: 'read' | 'write',
     { key, rangeEnd }: { readonly key: Key; readonly rangeEnd: Key },
   ): boolean {
-    return this.#rights.allow(right, keyRange(key, rangeEnd))
+    return this.#permissions.allow(right, keyRange(key, rangeEnd))
   }
 }

@@ -9,13 +9,13 @@ import type { EncodedKeyValue } from '../../mvcc/kv.ts'
 import type { KeyVersion, Store } from '../../mvcc/store.ts'
 import type { Sweep } from '../../mvcc/sweep.ts'
 import type { VersionWalk } from '../../mvcc/swept-keys.ts'
-import type { LateValues } from '../errors.ts'
+import type { DeferredValues } from '../errors.ts'
 import type { IsOver } from './range.ts'
 
 /** Bytes of records read per batch: about half a millisecond of copying. */
 const BYTES_AT_ONCE = 1024 * 1024
 
-export class PreviousValues implements LateValues {
+export class PreviousValues implements DeferredValues {
   readonly field = 'prevKvs'
   readonly response: DeleteRangeResponseInput
   readonly #store: Store

@@ -28,7 +28,7 @@ export type IsOver = () => boolean
 const NEVER: IsOver = () => false
 
 /** Bytes read between checks of the clock. A check costs as much as reading a short record. */
-const LOOK_BYTES = 16 * 1024
+const CLOCK_CHECK_BYTES = 16 * 1024
 
 /** A RangeResponse without its header. */
 export interface RangeResult {
@@ -152,11 +152,11 @@ export class RangeExecution {
   #fetch(maxKeys: number, isOver: IsOver): boolean {
     const end = Math.min(this.#chosen.length, this.#fetched + maxKeys)
     let bytes = 0
-    let nextLook = LOOK_BYTES
+    let nextCheck = CLOCK_CHECK_BYTES
     while (this.#fetched < end && bytes < STEP_BYTES) {
-      if (bytes >= nextLook) {
+      if (bytes >= nextCheck) {
         if (isOver()) break
-        nextLook = bytes + LOOK_BYTES
+        nextCheck = bytes + CLOCK_CHECK_BYTES
       }
       const version = this.#chosen[this.#fetched++]
       assert(version !== undefined, 'a chosen version is missing')

@@ -182,7 +182,7 @@ export class StateHash {
   }
 
   #addText(text: string): void {
-    if (text.length > TEXT_MAX) assert(false, 'a name that is hashed is short', { text })
+    if (text.length > TEXT_MAX) assert(false, 'a hashed name is short', { text })
     this.#addByte(text.length)
     for (let i = 0; i < text.length; i++) this.#addByte(text.charCodeAt(i))
   }

@@ -16,7 +16,7 @@ import type { StateHash, StatePoint } from '../apply/state-hash.ts'
 import { inBackground } from '../job.ts'
 
 /** A member's response to a hash comparison. */
-export type HashAnswer =
+export type HashVerdict =
   | { readonly verdict: 'equal' }
   /** It applied the same entry but has a different hash. */
   | { readonly verdict: 'differs'; readonly hash: number }
@@ -30,7 +30,7 @@ export interface CorruptionCheckPorts {
   /** All other members, including learners. */
   readonly otherMembers: () => readonly MemberId[]
   /** Resolves in bounded time and never rejects: an error is 'unknown'. */
-  readonly ask: (peer: MemberId, point: StatePoint) => Promise<HashAnswer>
+  readonly ask: (peer: MemberId, point: StatePoint) => Promise<HashVerdict>
   /** Whether the applied state has a CORRUPT alarm for the given member. */
   readonly isAlarmed: (id: MemberId) => boolean
   /** Proposes the alarm. Resolves with whether it was applied; never rejects. */
@@ -48,16 +48,16 @@ export const DEFAULT_OPTIONS: CorruptionCheckOptions = { intervalMs: 1000, waitM
 /** A leader sends one request at a time, so legitimate traffic stays far below this. */
 const WAITERS_MAX = 64
 /** Consecutive rounds without a verdict from a member before a warning is logged. */
-const SILENT_ROUNDS_TOLD = 12
+const SILENT_ROUNDS_MAX = 12
 
 interface Waiter {
   readonly point: StatePoint
   readonly deadlineMs: number
-  readonly answer: (answer: HashAnswer) => void
+  readonly answer: (answer: HashVerdict) => void
 }
 
-const UNKNOWN: HashAnswer = { verdict: 'unknown' }
-const EQUAL: HashAnswer = { verdict: 'equal' }
+const UNKNOWN: HashVerdict = { verdict: 'unknown' }
+const EQUAL: HashVerdict = { verdict: 'equal' }
 
 export class CorruptionCheck {
   readonly #hash: StateHash
@@ -88,7 +88,7 @@ export class CorruptionCheck {
   tick(nowMs: number): void {
     if (this.#stopped) return
     this.#nowMs = nowMs
-    this.#endLongWaits()
+    this.#expireWaits()
     this.#nextRoundMs ??= nowMs + this.#options.intervalMs
     if (nowMs < this.#nextRoundMs) return
     this.#nextRoundMs = nowMs + this.#options.intervalMs
@@ -106,7 +106,7 @@ export class CorruptionCheck {
   }
 
   /** Handles another member's request to compare hashes at `point`. */
-  onAsk(point: StatePoint): Promise<HashAnswer> {
+  onAsk(point: StatePoint): Promise<HashVerdict> {
     if (point.index <= this.#hash.index) return Promise.resolve(this.#judge(point))
     if (this.#stopped || this.#waiters.length >= WAITERS_MAX) return Promise.resolve(UNKNOWN)
     const deadlineMs = this.#nowMs + this.#options.waitMs
@@ -123,13 +123,13 @@ export class CorruptionCheck {
    * Different terms mean different entries, so the verdict is 'unknown'. If both members really
    * applied them, their hashes also differ at later indexes, where the terms match again.
    */
-  #judge(asked: StatePoint): HashAnswer {
+  #judge(asked: StatePoint): HashVerdict {
     const own = this.#hash.at(asked.index)
     if (own === undefined || own.term !== asked.term) return UNKNOWN
     return own.hash === asked.hash ? EQUAL : { verdict: 'differs', hash: own.hash }
   }
 
-  #endLongWaits(): void {
+  #expireWaits(): void {
     if (this.#waiters.length === 0) return
     const waiters = this.#waiters
     this.#waiters = waiters.filter(({ deadlineMs }) => deadlineMs > this.#nowMs)
@@ -155,16 +155,16 @@ export class CorruptionCheck {
     this.#raiseAlarms(point, byPeer)
   }
 
-  #raiseAlarms(point: StatePoint, answers: ReadonlyMap<MemberId, HashAnswer>): void {
+  #raiseAlarms(point: StatePoint, answers: ReadonlyMap<MemberId, HashVerdict>): void {
     const { memberId } = this.#ports
-    for (const { id, hash, hashElsewhere } of oddOnesOut(memberId, point.hash, answers)) {
+    for (const { id, hash, expectedHash } of findCorruptMembers(memberId, point.hash, answers)) {
       if (this.#ports.isAlarmed(id) || this.#raising.has(id)) continue
       this.#ports.logger.error('found a corrupt member: its state differs at the same index', {
         'corrupt-member-id': id,
         index: point.index,
         term: point.term,
         'corrupt-hash': hash,
-        hash: hashElsewhere,
+        hash: expectedHash,
       })
       inBackground('the corruption check', this.#raise(id))
     }
@@ -182,13 +182,13 @@ export class CorruptionCheck {
     }
   }
 
-  #countSilent(answers: ReadonlyMap<MemberId, HashAnswer>): void {
+  #countSilent(answers: ReadonlyMap<MemberId, HashVerdict>): void {
     for (const id of this.#silentRounds.keys()) if (!answers.has(id)) this.#silentRounds.delete(id)
     for (const [id, { verdict }] of answers) {
       const rounds = verdict === 'unknown' ? (this.#silentRounds.get(id) ?? 0) + 1 : 0
       this.#silentRounds.set(id, rounds)
-      if (rounds !== SILENT_ROUNDS_TOLD) continue
-      this.#ports.logger.warn('cannot compare the state of a member: it has not answered lately', {
+      if (rounds !== SILENT_ROUNDS_MAX) continue
+      this.#ports.logger.warn('cannot compare state with a member: no recent response', {
         'remote-peer-id': id,
         rounds,
       })
@@ -196,22 +196,22 @@ export class CorruptionCheck {
   }
 }
 
-export interface OddOne {
+export interface CorruptMember {
   readonly id: MemberId
   readonly hash: number
   /** The hash that is considered correct. */
-  readonly hashElsewhere: number
+  readonly expectedHash: number
 }
 
 /**
  * Returns the corrupt members. If a majority of all members agree, everyone who differs from them
  * is corrupt, even the leader. Otherwise the leader is trusted.
  */
-export function oddOnesOut(
+export function findCorruptMembers(
   leader: MemberId,
   leaderHash: number,
-  answers: ReadonlyMap<MemberId, HashAnswer>,
-): OddOne[] {
+  answers: ReadonlyMap<MemberId, HashVerdict>,
+): CorruptMember[] {
   const hashes = new Map<MemberId, number>([[leader, leaderHash]])
   for (const [id, answer] of answers) {
     if (answer.verdict === 'equal') hashes.set(id, leaderHash)
@@ -220,7 +220,7 @@ export function oddOnesOut(
   const right = majorityHash([...hashes.values()], answers.size + 1) ?? leaderHash
   return [...hashes]
     .filter(([, hash]) => hash !== right)
-    .map(([id, hash]) => ({ id, hash, hashElsewhere: right }))
+    .map(([id, hash]) => ({ id, hash, expectedHash: right }))
 }
 
 function majorityHash(hashes: readonly number[], memberCount: number): number | undefined {

@@ -17,7 +17,7 @@ import {
   type PeerResponse,
   type PeerResponseInput,
 } from '../../codec/quoratepb.ts'
-import type { HashAnswer } from './corruption-check.ts'
+import type { HashVerdict } from './corruption-check.ts'
 import { type ErrorName, isErrorName, type Outcome } from '../errors.ts'
 import type { Member } from '../apply/membership.ts'
 import type { StatePoint } from '../apply/state-hash.ts'
@@ -31,11 +31,11 @@ export type RenewOutcome = { readonly ok: true; readonly ttl: number } | Refusal
 export type RemainderOutcome = { readonly ok: true; readonly remainingMs: number } | Refusal
 
 /** This member's handlers for calls from other members. */
-export interface PeerAnswers {
+export interface PeerHandlers {
   readonly renew: (lease: bigint) => Promise<RenewOutcome>
   readonly remaining: (lease: bigint) => Promise<RemainderOutcome>
   readonly promote: (memberId: MemberId) => Promise<PromoteOutcome>
-  readonly compareState: (asked: StatePoint) => Promise<HashAnswer>
+  readonly compareState: (asked: StatePoint) => Promise<HashVerdict>
   /** Called by a process that has lost its data and is no longer a member. */
   readonly readmit: (request: ReadmissionQuestion) => Promise<NewcomerAnswer>
 }
@@ -81,7 +81,7 @@ export class PeerCalls {
     return { ok: true, revision: 0, response: { members: response.value.members } }
   }
 
-  async compareState(member: MemberId, asked: StatePoint): Promise<HashAnswer> {
+  async compareState(member: MemberId, asked: StatePoint): Promise<HashVerdict> {
     const answer = await this.#ask(member, { case: 'stateHash', value: asked })
     if (answer?.ok !== true || answer.response?.case !== 'stateHash') return { verdict: 'unknown' }
     const { hash } = answer.response.value
@@ -126,7 +126,10 @@ function tryDecode(bytes: Uint8Array): PeerResponse | undefined {
 }
 
 /** Handles another member's request. Rejects if this version does not know the request. */
-export async function answerPeer(bytes: Uint8Array, answers: PeerAnswers): Promise<Uint8Array> {
+export async function handlePeerCall(
+  bytes: Uint8Array,
+  answers: PeerHandlers,
+): Promise<Uint8Array> {
   const { request } = decodePeerRequest(bytes)
   switch (request?.case) {
     case 'leaseRenewal': {
@@ -159,7 +162,7 @@ export async function answerPeer(bytes: Uint8Array, answers: PeerAnswers): Promi
     case 'capabilities':
       return answered({ case: 'capabilities', value: { auth: true } })
     case undefined:
-      throw new Error('a member asks for what this version does not know')
+      throw new Error('a member sent a request that this version does not know')
   }
 }
 

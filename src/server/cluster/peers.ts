@@ -17,7 +17,7 @@ import type { SnapshotMetadata } from '../../raft/types.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
 import type { Member } from '../apply/membership.ts'
-import { answerPeer, PeerCalls, type PeerAnswers } from './peer-calls.ts'
+import { handlePeerCall, PeerCalls, type PeerHandlers } from './peer-calls.ts'
 import type { RaftNode } from '../consensus/raft-node.ts'
 import type { Measure } from '../monitoring/measure.ts'
 import type { SlicedReads } from '../consensus/sliced-reads.ts'
@@ -68,7 +68,7 @@ export class Peers implements TransportEvents {
   readonly #ports: PeersPorts
   readonly #sender: SnapshotSender
   readonly #receiver: SnapshotReceiver
-  #answers: PeerAnswers | undefined
+  #answers: PeerHandlers | undefined
   #onAllForeign: (() => void) | undefined
   #knowsMembers = false
   #hasConnected = false
@@ -116,7 +116,7 @@ export class Peers implements TransportEvents {
   }
 
   /** Starts dialling. `onAllForeign` reports that every other member's URL leads to another cluster. */
-  start(answers: PeerAnswers, onAllForeign: () => void): void {
+  start(answers: PeerHandlers, onAllForeign: () => void): void {
     this.#onAllForeign = onAllForeign
     this.#answers = answers
     this.updateMembers()
@@ -256,7 +256,7 @@ export class Peers implements TransportEvents {
 
   onCall(_from: MemberId, request: Uint8Array): Promise<Uint8Array> {
     if (this.#answers === undefined) return Promise.reject(new Error('the member starts'))
-    return answerPeer(request, this.#answers)
+    return handlePeerCall(request, this.#answers)
   }
 
   onSnapshot(message: MsgSnap, checkpoint: Uint8Array): SnapshotSink | undefined {

@@ -14,7 +14,7 @@ export interface QuarantinePorts {
   readonly logger: Logger
   readonly isLeader: () => boolean
   /** Starts a leadership transfer, which may still fail silently. False if there is no target. */
-  readonly handLeadershipOver: () => boolean
+  readonly transferLeadership: () => boolean
 }
 
 /** A transfer takes one round trip, and a failed one is abandoned after an election timeout. */
@@ -54,6 +54,6 @@ export class Quarantine {
   tick(nowMs: number): void {
     if (!this.#isCorrupt || !this.#ports.isLeader()) return
     if (this.#askedAtMs !== undefined && nowMs - this.#askedAtMs < HAND_OVER_RETRY_MS) return
-    if (this.#ports.handLeadershipOver()) this.#askedAtMs = nowMs
+    if (this.#ports.transferLeadership()) this.#askedAtMs = nowMs
   }
 }

@@ -50,7 +50,7 @@ export class Removal {
     logger.warn('the member has been permanently removed from the cluster', {
       'local-member-id': memberId,
     })
-    logger.warn('the data directory of this member must be removed: it cannot be used again')
+    logger.warn('delete the data directory of this member: it cannot be used again')
     onRemoved()
   }
 }

@@ -5,7 +5,7 @@ import { AlarmType } from '../../codec/etcdserverpb.ts'
 import type { Alarm } from '../apply/alarms.ts'
 
 const FULL =
-  'the space quota is used up: all members refuse writes that need space. Compact the history or raise ' +
+  'the space quota is exhausted: all members reject writes that need space. Compact the history or raise ' +
   '--quota-backend-bytes, then run "etcdctl alarm disarm"'
 
 export class SpaceNotice {
@@ -21,7 +21,7 @@ export class SpaceNotice {
     const raised = alarms.find(({ type }) => type === AlarmType.NOSPACE)
     if ((raised !== undefined) === this.#isFull) return
     this.#isFull = raised !== undefined
-    if (raised === undefined) this.#logger.info('writes that need space are taken again')
+    if (raised === undefined) this.#logger.info('writes that need space are accepted again')
     else this.#logger.warn(FULL, { 'raised-by': raised.memberId })
   }
 }

@@ -6,7 +6,7 @@
 import type { Clock, Logger } from '../../base/ports.ts'
 import { AlarmRequest_AlarmAction as AlarmAction, AlarmType } from '../../codec/etcdserverpb.ts'
 import type { Applier } from '../apply/applier.ts'
-import { CorruptionCheck, type HashAnswer } from './corruption-check.ts'
+import { CorruptionCheck, type HashVerdict } from './corruption-check.ts'
 import type { Peers } from './peers.ts'
 import type { Proposer } from '../consensus/proposer.ts'
 import { Quarantine } from './quarantine.ts'
@@ -40,7 +40,7 @@ export class StateGuard {
       memberId,
       logger,
       isLeader: () => raftNode.isLeader,
-      handLeadershipOver: () => raftNode.handOver('its state is corrupt') === 'started',
+      transferLeadership: () => raftNode.handOver('its state is corrupt') === 'started',
     })
     this.#spaceNotice = new SpaceNotice(logger)
     this.#check = new CorruptionCheck(stateHash, {
@@ -65,7 +65,7 @@ export class StateGuard {
   }
 
   /** Handles another member's request to compare hashes at `point`. */
-  compare(point: StatePoint): Promise<HashAnswer> {
+  compare(point: StatePoint): Promise<HashVerdict> {
     return this.#check.onAsk(point)
   }
 

@@ -3,7 +3,7 @@
 import { assert } from '../../base/assert.ts'
 import { Pending } from '../../base/pending.ts'
 import type { ResponseHeaderInput } from '../../codec/etcdserverpb.ts'
-import { etcdError, type LateValues, type Outcome } from '../errors.ts'
+import { etcdError, type DeferredValues, type Outcome } from '../errors.ts'
 import type { OutcomeListener } from './proposer.ts'
 import type { ResponseHeaders } from './response-header.ts'
 
@@ -17,7 +17,7 @@ export interface Headed {
  */
 export type Completion<Response> = (
   response: Response,
-  late: readonly LateValues[],
+  deferred: readonly DeferredValues[],
 ) => Promise<Response>
 
 export class ProposedResponse<Response extends Headed>
@@ -42,12 +42,12 @@ export class ProposedResponse<Response extends Headed>
     // The response is safe to change: the applier built it only for this proposer.
     const response = outcome.response as Response
     response.header = this.#headers.at(outcome.revision)
-    if (outcome.late === undefined) {
+    if (outcome.deferred === undefined) {
       this.succeed(response)
       return
     }
     assert(this.#complete !== undefined, 'an incomplete response is completed')
-    this.#complete(response, outcome.late).then(
+    this.#complete(response, outcome.deferred).then(
       (completed) => this.succeed(completed),
       (error: unknown) => this.fail(error),
     )

@@ -19,7 +19,7 @@ export type GiveWay = () => Promise<void>
  * Waits for something external, such as a slow client, without blocking a snapshot installation.
  * Throws if the state was replaced in the meantime.
  */
-export type StepOut = (wait: Promise<void>) => Promise<void>
+export type WaitOutside = (wait: Promise<void>) => Promise<void>
 
 export class SlicedReads {
   #insideCount = 0
@@ -47,7 +47,7 @@ export class SlicedReads {
 
   async run<Result>(
     caller: Caller,
-    read: (giveWay: GiveWay, stepOut: StepOut) => Promise<Result>,
+    read: (giveWay: GiveWay, waitOutside: WaitOutside) => Promise<Result>,
   ): Promise<Result> {
     if (!this.isOpen) await this.admission()
     if (this.#isStopped) throw etcdError('stopped')
@@ -58,7 +58,7 @@ export class SlicedReads {
       if (this.#isStopped) throw etcdError('stopped')
       if (caller.cancelled) throw new StatusError(STATUS.CANCELLED, 'context canceled')
     }
-    const stepOut = async (wait: Promise<void>): Promise<void> => {
+    const waitOutside = async (wait: Promise<void>): Promise<void> => {
       const generation = this.#generation
       inside = false
       this.#leave()
@@ -70,7 +70,7 @@ export class SlicedReads {
       this.#insideCount++
     }
     try {
-      return await read(giveWay, stepOut)
+      return await read(giveWay, waitOutside)
     } finally {
       if (inside) this.#leave()
     }

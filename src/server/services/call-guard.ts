@@ -126,7 +126,7 @@ export class CallGuard {
     if (version !== undefined && !isUtf8(version)) throw etcdError('invalid-client-api-version')
     this.#clientVersions.count(type, version ?? 'unknown')
     if (!needsLeader(context) || this.#ports.hasLeader()) return
-    if (type === 'unary' || this.#needLeader.isForsaken) throw etcdError('no-leader')
+    if (type === 'unary' || this.#needLeader.isLeaderlessTooLong) throw etcdError('no-leader')
   }
 }
 

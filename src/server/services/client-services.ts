@@ -132,7 +132,7 @@ function newAuthentication(
   const ports = {
     membersWithoutAuth,
     appliedIndex: () => applier.appliedIndex,
-    onRightsChanged: () => watch.onRightsChanged(),
+    onPermissionsChanged: () => watch.onPermissionsChanged(),
   }
   return new Authentication({ ...parts, auth, store, ...ports }, options)
 }

@@ -31,7 +31,7 @@ export function checkDowngrade(
   if (action === Action.ENABLE) {
     throw new StatusError(
       STATUS.FAILED_PRECONDITION,
-      `no etcd reads this server's files: to go back to ${version}, save a snapshot and restore it there`,
+      `etcd cannot read this server's files: to go back to ${version}, save a snapshot and restore it there`,
     )
   }
   return `${major}.${minor}`

@@ -170,7 +170,7 @@ export class MaintenanceService {
     } finally {
       await snapshot.close()
     }
-    if (context.cancelled) logger.warn('the client left before the end of its snapshot', size)
+    if (context.cancelled) logger.warn('client disconnected before its snapshot was complete', size)
     else logger.info('sent database snapshot to client', size)
   }
 
@@ -209,6 +209,6 @@ function describeAlarm(alarm: Alarm): string {
 function snapshotError(error: unknown, logger: Logger): StatusError {
   if (error instanceof StatusError) return error
   if (error instanceof ViewEndedError) return etcdError('leader-changed')
-  logger.error('a snapshot for a client failed', { error })
+  logger.error('failed to send a snapshot to a client', { error })
   return new StatusError(STATUS.INTERNAL, 'a snapshot failed')
 }

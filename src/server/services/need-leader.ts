@@ -35,7 +35,7 @@ export class NeedLeader {
   }
 
   /** Whether there has been no leader for three election timeouts. */
-  get isForsaken(): boolean {
+  get isLeaderlessTooLong(): boolean {
     if (this.#leaderlessSinceMs === undefined) return false
     return this.#clock.nowMs() - this.#leaderlessSinceMs >= this.#limitMs
   }
@@ -44,7 +44,7 @@ export class NeedLeader {
   tick(hasLeader: boolean): void {
     if (hasLeader) this.#leaderlessSinceMs = undefined
     else this.#leaderlessSinceMs ??= this.#clock.nowMs()
-    if (!this.isForsaken) return
+    if (!this.isLeaderlessTooLong) return
     for (const stream of this.#streams) stream.cut(etcdError('no-leader'))
   }
 }

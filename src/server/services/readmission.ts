@@ -67,7 +67,7 @@ export class Readmission {
     if (former.name !== name && former.name !== '') {
       return `member ${formerId} has the name ${former.name}, not ${name}`
     }
-    if (activeSinceMs(formerId) !== undefined) return `member ${formerId} is at work`
+    if (activeSinceMs(formerId) !== undefined) return `member ${formerId} is still running`
     const learners = membership.learnerCount - (former.isLearner ? 1 : 0)
     if (learners >= maxLearners) return errorText('too-many-learners')
     const problem = reconfiguration.mayReplace(formerId)

@@ -71,8 +71,8 @@ export async function* imageOf(
     if (store.generation === generation && store.compactedRevision === compactedRevision) return
     throw new OutdatedImageError('the history was compacted while its index was saved')
   }
-  if (store.hasSwept || store.finishedCompactRevision !== compactedRevision) {
-    throw new OutdatedImageError('records are still to be written or removed')
+  if (store.hasPendingSweeps || store.finishedCompactRevision !== compactedRevision) {
+    throw new OutdatedImageError('a sweep or compaction is still pending')
   }
   const { bytesInUse, recordsInUse } = state
   const keys = store.index.size

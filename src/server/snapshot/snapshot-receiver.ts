@@ -102,7 +102,7 @@ export class SnapshotReceiver {
           isOver = true
           return
         }
-        this.#ports.logger.info('a snapshot came too late to be of use', {
+        this.#ports.logger.info('discarded an outdated snapshot', {
           'snapshot-index': message.snapshot.index,
         })
         this.#arrived = undefined
@@ -119,7 +119,10 @@ export class SnapshotReceiver {
   async install(snapshot: SnapshotMetadata): Promise<void> {
     const { reads, state, clock, logger, pauseBackground } = this.#ports
     const arrived = this.#arrived
-    assert(arrived?.checkpoint.appliedIndex === snapshot.index, 'the snapshot to install is there')
+    assert(
+      arrived?.checkpoint.appliedIndex === snapshot.index,
+      'the snapshot to install has been received',
+    )
     this.#arrived = undefined
     const startMs = clock.nowMs()
     await reads.pause()

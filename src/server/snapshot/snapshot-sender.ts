@@ -17,7 +17,7 @@ import type { MemberId } from '../../raft/types.ts'
 import type { RecordView, StateStore } from '../../storage/ports.ts'
 import { ViewEndedError } from '../../storage/transfer-errors.ts'
 import { encodeRevisionParts } from '../../mvcc/revision.ts'
-import type { Applier, BegunCheckpoint } from '../apply/applier.ts'
+import type { Applier, PendingCheckpoint } from '../apply/applier.ts'
 import { encodeCheckpoint, type Checkpoint } from '../apply/checkpoint.ts'
 import { inBackground } from '../job.ts'
 import type { Measure } from '../monitoring/measure.ts'
@@ -46,7 +46,7 @@ const HOLD_AFTER_MS = 600_000
 /** The most log that is kept for a receiver: the leader's memory matters more than one member. */
 const HELD_BYTES_MAX = 512 * 1024 * 1024
 /** Delays reporting a failure, and so Raft's retry: the receiver may be busy with a snapshot. */
-const FAILURE_TOLD_AFTER_MS = 1000
+const FAILURE_REPORT_DELAY_MS = 1000
 
 export interface SnapshotProgress {
   /** Bytes of records that the transport has sent. */
@@ -114,7 +114,7 @@ export class SnapshotSender {
     const ok = await this.#ports.measure(() => this.#stream(to, this.#ports.term()))
     this.#progress.delete(to)
     hold.hasFailed = !ok
-    hold.untilMs = clock.nowMs() + (ok ? HOLD_AFTER_MS : FAILURE_TOLD_AFTER_MS)
+    hold.untilMs = clock.nowMs() + (ok ? HOLD_AFTER_MS : FAILURE_REPORT_DELAY_MS)
     if (ok && !this.#stopped) report(to, true)
   }
 
@@ -124,11 +124,11 @@ export class SnapshotSender {
    */
   async #stream(to: MemberId, term: number): Promise<boolean> {
     const { applier, state, transport, sweepUntil } = this.#ports
-    const begun = applier.beginCheckpoint()
-    if (!begun.isWhole()) await sweepUntil(begun.isWhole)
-    if (this.#stopped || this.#ports.term() !== term || !begun.isWhole()) return false
+    const pending = applier.beginCheckpoint()
+    if (!pending.isReady()) await sweepUntil(pending.isReady)
+    if (this.#stopped || this.#ports.term() !== term || !pending.isReady()) return false
     try {
-      const { records, taken: checkpoint } = await state.exportRecords(() => this.#newest(begun))
+      const { records, taken: checkpoint } = await state.exportRecords(() => this.#newest(pending))
       const isCurrent = this.#ports.term() === term
       const ok =
         isCurrent &&
@@ -146,9 +146,9 @@ export class SnapshotSender {
    * Prefers a checkpoint of the current state if that is free, or if a compaction may have removed
    * records that the earlier checkpoint needs.
    */
-  #newest(begun: BegunCheckpoint): Checkpoint {
+  #newest(pending: PendingCheckpoint): Checkpoint {
     const { applier } = this.#ports
-    const checkpoint = begun.finish()
+    const checkpoint = pending.finish()
     const isCut = applier.store.compactedRevision !== checkpoint.compactedRevision
     return applier.isSweeping && !isCut ? checkpoint : applier.checkpoint()
   }
@@ -217,7 +217,7 @@ async function* recordsUpTo(
   const end = encodeRevisionParts(revision + 1, 0, false)
   for await (const batch of records) {
     const last = batch.at(-1)
-    const isWhole = last === undefined || Buffer.compare(last.key, end) < 0
-    yield isWhole ? batch : batch.filter(({ key }) => Buffer.compare(key, end) < 0)
+    const isInRange = last === undefined || Buffer.compare(last.key, end) < 0
+    yield isInRange ? batch : batch.filter(({ key }) => Buffer.compare(key, end) < 0)
   }
 }

@@ -32,7 +32,7 @@ export class AutoCompactor {
   readonly #schedule: Schedule
   readonly #ports: AutoCompactorPorts
   #nowMs = 0
-  #nextLookMs: number | undefined
+  #nextCheckMs: number | undefined
   #isCompacting = false
   #stopped = false
 
@@ -49,13 +49,13 @@ export class AutoCompactor {
   tick(nowMs: number): void {
     this.#nowMs = nowMs
     if (this.#stopped || this.#isCompacting) return
-    if (this.#nextLookMs === undefined) this.#beginWait()
-    else if (nowMs >= this.#nextLookMs) inBackground('the auto compaction', this.#look())
+    if (this.#nextCheckMs === undefined) this.#beginWait()
+    else if (nowMs >= this.#nextCheckMs) inBackground('the auto compaction', this.#check())
   }
 
   /** When `tick` next has work to do, on the same clock as its argument. */
-  get nextLookMs(): number {
-    return this.#nextLookMs ?? 0
+  get nextCheckMs(): number {
+    return this.#nextCheckMs ?? 0
   }
 
   stop(): void {
@@ -64,10 +64,10 @@ export class AutoCompactor {
 
   #beginWait(): void {
     this.#schedule.sample(this.#ports.currentRevision(), this.#nowMs)
-    this.#nextLookMs = this.#nowMs + this.#schedule.lookIntervalMs
+    this.#nextCheckMs = this.#nowMs + this.#schedule.checkIntervalMs
   }
 
-  async #look(): Promise<void> {
+  async #check(): Promise<void> {
     if (this.#ports.isLeader()) {
       const revision = this.#schedule.due(this.#ports.currentRevision(), this.#nowMs)
       if (revision !== undefined) await this.#compact(revision)
@@ -77,7 +77,7 @@ export class AutoCompactor {
 
   async #compact(revision: number): Promise<void> {
     const { logger, compact } = this.#ports
-    const { mode, fields, lookIntervalMs } = this.#schedule
+    const { mode, fields, checkIntervalMs } = this.#schedule
     const startMs = this.#nowMs
     logger.info(`starting auto ${mode} compaction`, { revision, ...fields })
     this.#isCompacting = true
@@ -93,7 +93,7 @@ export class AutoCompactor {
     logger.warn(`failed auto ${mode} compaction`, {
       revision,
       ...fields,
-      'retry-interval-ms': lookIntervalMs,
+      'retry-interval-ms': checkIntervalMs,
       error: outcome.error,
     })
   }
@@ -102,7 +102,7 @@ export class AutoCompactor {
 /** Decides when to compact, and to which revision. */
 interface Schedule {
   readonly mode: AutoCompaction['mode']
-  readonly lookIntervalMs: number
+  readonly checkIntervalMs: number
   readonly fields: LogFields
   /** Called at startup and after every check. */
   sample(currentRevision: number, nowMs: number): void
@@ -113,7 +113,7 @@ interface Schedule {
 
 class RevisionSchedule implements Schedule {
   readonly mode = 'revision'
-  readonly lookIntervalMs = REVISION_INTERVAL_MS
+  readonly checkIntervalMs = REVISION_INTERVAL_MS
   readonly fields: LogFields
   readonly #retention: number
   #lastRevision = 0
@@ -139,7 +139,7 @@ class RevisionSchedule implements Schedule {
 
 class PeriodicSchedule implements Schedule {
   readonly mode = 'periodic'
-  readonly lookIntervalMs: number
+  readonly checkIntervalMs: number
   readonly fields: LogFields
   readonly #intervalMs: number
   readonly #samplesKept: number
@@ -152,9 +152,9 @@ class PeriodicSchedule implements Schedule {
 
   constructor(retentionMs: number) {
     this.#intervalMs = Math.min(retentionMs, HOUR_MS)
-    this.lookIntervalMs = this.#intervalMs / SAMPLES_PER_INTERVAL
-    const looksPerRetention = (retentionMs / this.#intervalMs) * SAMPLES_PER_INTERVAL
-    this.#samplesKept = Math.floor(looksPerRetention) + 1
+    this.checkIntervalMs = this.#intervalMs / SAMPLES_PER_INTERVAL
+    const checksPerRetention = (retentionMs / this.#intervalMs) * SAMPLES_PER_INTERVAL
+    this.#samplesKept = Math.floor(checksPerRetention) + 1
     this.#waitMs = retentionMs
     this.fields = { 'compact-period-ms': retentionMs }
   }

@@ -106,7 +106,7 @@ export class IndexSaver {
     const { store, state } = this.#ports
     const { compactedRevision, finishedCompactRevision } = store
     if (state.recordsInUse < this.#recordsMin) return false
-    if (finishedCompactRevision !== compactedRevision || store.hasSwept) return false
+    if (finishedCompactRevision !== compactedRevision || store.hasPendingSweeps) return false
     return (
       compactedRevision !== this.#compactedRevision ||
       state.recordsInUse - this.#savedRecords >= Math.max(records, store.keyCount * part)
@@ -141,7 +141,7 @@ export class IndexSaver {
   async *#settled(): AsyncGenerator<Uint8Array> {
     const { store, leases, state, snapshotter } = this.#ports
     for await (const block of imageOf(store, leases, state)) {
-      if (this.#isPaused) throw new OutdatedImageError('another state takes the place of this one')
+      if (this.#isPaused) throw new OutdatedImageError('the state is being replaced')
       yield block
     }
     await snapshotter.take()

@@ -138,7 +138,7 @@ export class LeaseLoop {
     this.#earnCredit()
     this.#revokeExpired()
     this.#saveRemaining()
-    this.#waits.endLong(this.#ports.clock.nowMs())
+    this.#waits.expire(this.#ports.clock.nowMs())
   }
 
   /** Whether `tick` has no work for the next `ms`, provided that no entry is applied. */
@@ -163,7 +163,7 @@ export class LeaseLoop {
    * the call waits until it has been revoked.
    */
   async renew(id: bigint): Promise<RenewOutcome> {
-    return this.#whereLed(
+    return this.#runOnLeader(
       (leader) => this.#ports.renewAt(leader, id),
       (deadlineMs) => this.#renewHere(id, deadlineMs),
     )
@@ -178,7 +178,7 @@ export class LeaseLoop {
   async lookUp(id: bigint): Promise<LookupOutcome> {
     const outcome = await this.#ports.confirmRead()
     if (outcome !== 'ready') return { ok: false, error: outcome }
-    const remainder = await this.#whereLed(
+    const remainder = await this.#runOnLeader(
       (leader) => this.#ports.remainingAt(leader, id),
       (deadlineMs) => this.#remainingHere(id, deadlineMs),
     )
@@ -196,7 +196,7 @@ export class LeaseLoop {
     return this.#ports.clock.nowMs() + this.#options.timeoutMs
   }
 
-  async #whereLed<Answer extends { readonly ok: true }>(
+  async #runOnLeader<Answer extends { readonly ok: true }>(
     askLeader: (leader: MemberId) => Promise<Answer | Refusal | undefined>,
     answerHere: (deadlineMs: number) => Promise<Answer | Refusal>,
   ): Promise<Answer | Refusal> {

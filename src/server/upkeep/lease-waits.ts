@@ -39,7 +39,7 @@ export class LeaseWaits {
     for (const subject of [...this.#waiters.keys()]) this.wake(subject, why)
   }
 
-  endLong(nowMs: number): void {
+  expire(nowMs: number): void {
     for (const [subject, waiters] of this.#waiters) {
       for (const waiter of waiters) {
         if (waiter.deadlineMs > nowMs) continue

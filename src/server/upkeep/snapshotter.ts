@@ -129,9 +129,9 @@ export class Snapshotter {
 
   async #save(): Promise<void> {
     const mark = { index: this.#applier.appliedIndex, bytes: this.#appliedBytes }
-    const begun = this.#applier.beginCheckpoint()
-    if (!begun.isWhole()) await this.#sweeper.until(begun.isWhole)
-    const checkpoint = begun.finish()
+    const pending = this.#applier.beginCheckpoint()
+    if (!pending.isReady()) await this.#sweeper.until(pending.isReady)
+    const checkpoint = pending.finish()
     await this.#measure(() => this.#state.saveCheckpoint(encodeCheckpoint(checkpoint)))
     this.#durableIndex = mark.index
     this.#durableBytes = mark.bytes
@@ -143,14 +143,14 @@ export class Snapshotter {
     if (last === undefined || mark.bytes - last.bytes >= MARK_BYTES) this.#marks.push(mark)
     const { catchUpEntries, heldIndex } = this.#options
     const compactIndex = Math.min(
-      Math.max(mark.index - catchUpEntries, this.#indexBehindCatchUpBytes(mark)),
+      Math.max(mark.index - catchUpEntries, this.#indexBeforeCatchUpBytes(mark)),
       heldIndex(),
     )
     if (compactIndex > 0) await this.#compactLog(compactIndex)
   }
 
   /** Returns the newest mark with CATCH_UP_BYTES of entries after it, or 0. Drops older marks. */
-  #indexBehindCatchUpBytes({ bytes }: Mark): number {
+  #indexBeforeCatchUpBytes({ bytes }: Mark): number {
     const at = this.#marks.findLastIndex((mark) => bytes - mark.bytes >= CATCH_UP_BYTES)
     if (at > 0) this.#marks = this.#marks.slice(at)
     return at === -1 ? 0 : (this.#marks[0]?.index ?? 0)

@@ -19,17 +19,17 @@ const SLICE_REVISIONS = 2000
 export class Sweeper {
   readonly #applier: Applier
   readonly #state: Pick<StateStore, 'pendingBytes' | 'flushBatch'>
-  readonly #hub: Pick<WatchHub, 'hasLate' | 'tellLate'> | undefined
+  readonly #hub: Pick<WatchHub, 'hasDeferred' | 'sendDeferred'> | undefined
   readonly #job = new Job(
     'the cleanup after a large deletion',
     () => this.#run(),
-    () => this.#applier.isSweeping || this.#hub?.hasLate === true,
+    () => this.#applier.isSweeping || this.#hub?.hasDeferred === true,
   )
 
   constructor(
     applier: Applier,
     state: Pick<StateStore, 'pendingBytes' | 'flushBatch'>,
-    hub?: Pick<WatchHub, 'hasLate' | 'tellLate'>,
+    hub?: Pick<WatchHub, 'hasDeferred' | 'sendDeferred'>,
   ) {
     this.#applier = applier
     this.#state = state
@@ -69,6 +69,6 @@ export class Sweeper {
 
   #step(): boolean {
     const keys = SLICE_KEYS + Math.floor(this.#applier.waitingForSweeps / ENTRIES_PER_KEY)
-    return this.#applier.finishSweeps(keys) || this.#hub?.tellLate(SLICE_REVISIONS) === true
+    return this.#applier.finishSweeps(keys) || this.#hub?.sendDeferred(SLICE_REVISIONS) === true
   }
 }

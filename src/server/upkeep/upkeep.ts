@@ -78,7 +78,7 @@ export class Upkeep {
     await Promise.all([this.compactor.pause(), this.#watchFeeder.pause(), this.#indexSaver.pause()])
     await this.snapshotter.pause()
     await this.sweeper.pause()
-    this.#watchHub.endLate()
+    this.#watchHub.endDeferred()
   }
 
   /** Called after a snapshot was installed. */

@@ -12,13 +12,13 @@ export class WatchFeeder {
   readonly #job = new Job(
     'the catch-up of watchers',
     () => this.#run(),
-    () => this.#hub.hasHungry,
+    () => this.#hub.hasStarving,
   )
 
   constructor(hub: WatchHub, recorded: () => Promise<void> = () => Promise.resolve()) {
     this.#hub = hub
     this.#recorded = recorded
-    hub.onHungry(() => this.#job.schedule())
+    hub.onStarving(() => this.#job.schedule())
   }
 
   /** Resolves once no history is being read. No round starts until `resume`. */

@@ -100,7 +100,7 @@ export class NaiveAuth {
     }
   }
 
-  /** Whether it was one that counts. */
+  /** Returns whether the command increases the auth revision. */
   #change(command: Command): boolean {
     switch (command.type) {
       case 'enable':

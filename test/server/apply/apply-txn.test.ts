@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import { applyDeleteRange, applyPut, applyTxn } from '../../../src/server/apply/apply-txn.ts'
 import { comparesOf } from '../../../src/server/apply/known-compares.ts'
 import { RangeExecution } from '../../../src/server/apply/range.ts'
-import { knowCompares } from '../../../src/server/services/kv/large-compares.ts'
+import { precomputeCompares } from '../../../src/server/services/kv/large-compares.ts'
 import { checkTxnRequest } from '../../../src/server/services/kv/request-check.ts'
 import type {
   DeleteRangeRequest,
@@ -198,7 +198,7 @@ test('what was known of compares before changes no outcome, whatever was written
         const [knowing, other] = [new MemoryKv(LEASES), new MemoryKv(LEASES)]
         for (const write of before) for (const kv of [knowing, other]) write(kv)
         const coming = [...meanwhile]
-        const known = await knowCompares(knowing.store, request, 0, async (execution) => {
+        const known = await precomputeCompares(knowing.store, request, 0, async (execution) => {
           const write = coming.pop()
           if (write !== undefined) for (const kv of [knowing, other]) write(kv)
           while (!execution.step(2));

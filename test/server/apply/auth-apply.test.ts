@@ -7,7 +7,7 @@ import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/etcdserv
 import { encodeInternalRequest, type InternalRequest } from '../../../src/codec/quoratepb.ts'
 import type { Applied } from '../../../src/server/apply/applier.ts'
 import { AUTH_FORMAT, CHECKPOINT_FORMAT } from '../../../src/server/apply/checkpoint.ts'
-import type { Asker } from '../../../src/auth/identity.ts'
+import type { AuthenticatedUser } from '../../../src/auth/identity.ts'
 import { PROPOSER } from '../support/arbitrary-entries.ts'
 import { Member, MEMBER_ID } from '../support/member.ts'
 import { k, putRequest } from '../support/requests.ts'
@@ -23,7 +23,7 @@ class Log {
   }
 
   /** The outcome's error, or undefined. */
-  apply(request: Request, asker?: Asker): string | undefined {
+  apply(request: Request, asker?: AuthenticatedUser): string | undefined {
     const identity =
       asker === undefined
         ? { isInternal: true }
@@ -55,7 +55,7 @@ class Log {
     }
   }
 
-  as(user: string): Asker {
+  as(user: string): AuthenticatedUser {
     return { user, authRevision: this.member.applier.auth.revision }
   }
 }

@@ -9,7 +9,7 @@ import type {
 } from '../../../src/codec/etcdserverpb.ts'
 import type { EncodedKeyValue } from '../../../src/mvcc/kv.ts'
 import { applyDeleteRange, applyPut } from '../../../src/server/apply/apply-txn.ts'
-import { LateRange } from '../../../src/server/apply/late-range.ts'
+import { DeferredRange } from '../../../src/server/apply/late-range.ts'
 import { executeRange, RangeExecution } from '../../../src/server/apply/range.ts'
 import { Model, type ModelRange } from '../model.ts'
 import {
@@ -59,7 +59,7 @@ describe('against the model', () => {
         fc.pre(checked.ok)
         const looks = vi.spyOn(kv.store, 'versionsAt')
         const response: RangeResponseInput = {}
-        const late = new LateRange(response, kv.store, request, checked.revision)
+        const late = new DeferredRange(response, kv.store, request, checked.revision)
         const kvs: EncodedKeyValue[] = []
         for (let read = late.next(max); read !== undefined; read = late.next(max)) {
           kvs.push(...read)

@@ -4,14 +4,14 @@ import { describe, expect, test } from 'vitest'
 import type { LogFields, Logger } from '../../../src/base/ports.ts'
 import {
   CorruptionCheck,
-  oddOnesOut,
-  type HashAnswer,
+  findCorruptMembers,
+  type HashVerdict,
 } from '../../../src/server/cluster/corruption-check.ts'
 import { StateHash, type StatePoint } from '../../../src/server/apply/state-hash.ts'
 import { isSettled, turns } from '../support/doubles.ts'
 
 const OPTIONS = { intervalMs: 1000, waitMs: 500 }
-const UNKNOWN: HashAnswer = { verdict: 'unknown' }
+const UNKNOWN: HashVerdict = { verdict: 'unknown' }
 
 interface Line {
   readonly level: string
@@ -102,7 +102,7 @@ class Cluster {
     await turns()
   }
 
-  async ask(peer: string, point: StatePoint): Promise<HashAnswer> {
+  async ask(peer: string, point: StatePoint): Promise<HashVerdict> {
     const node = this.nodes.find(({ id }) => id === peer)
     if (node === undefined || !node.isUp) return UNKNOWN
     node.asked.push(point)
@@ -404,12 +404,14 @@ describe('a member that is asked', () => {
 })
 
 describe('who is corrupt', () => {
-  const differs = (hash: number): HashAnswer => ({ verdict: 'differs', hash })
-  const equal: HashAnswer = { verdict: 'equal' }
-  const odd = (answers: readonly HashAnswer[]): readonly string[] =>
-    oddOnesOut('L', 1, new Map(answers.map((answer, i) => [`p${i}`, answer]))).map(({ id }) => id)
+  const differs = (hash: number): HashVerdict => ({ verdict: 'differs', hash })
+  const equal: HashVerdict = { verdict: 'equal' }
+  const odd = (answers: readonly HashVerdict[]): readonly string[] =>
+    findCorruptMembers('L', 1, new Map(answers.map((answer, i) => [`p${i}`, answer]))).map(
+      ({ id }) => id,
+    )
 
-  test.each<readonly [string, readonly HashAnswer[], readonly string[]]>([
+  test.each<readonly [string, readonly HashVerdict[], readonly string[]]>([
     ['nobody when all agree', [equal, equal], []],
     ['nobody when nobody could tell', [UNKNOWN, UNKNOWN], []],
     ['the minority', [equal, differs(2)], ['p1']],

@@ -1,7 +1,11 @@
 import { describe, expect, test } from 'vitest'
 
 import type { CallResult } from '../../../src/peer/ports.ts'
-import { answerPeer, PeerCalls, type PeerAnswers } from '../../../src/server/cluster/peer-calls.ts'
+import {
+  handlePeerCall,
+  PeerCalls,
+  type PeerHandlers,
+} from '../../../src/server/cluster/peer-calls.ts'
 import { encodePeerRequest, encodePeerResponse } from '../../../src/codec/quoratepb.ts'
 import { SOLO_TRANSPORT } from '../../support/solo-transport.ts'
 
@@ -11,7 +15,7 @@ const UNUSED = (): never => {
   throw new Error('nobody asks for it')
 }
 
-const NOBODY: PeerAnswers = {
+const NOBODY: PeerHandlers = {
   renew: UNUSED,
   remaining: UNUSED,
   promote: UNUSED,
@@ -20,10 +24,10 @@ const NOBODY: PeerAnswers = {
 }
 
 /** The calls of a member to one that answers so. */
-function callsTo(answers: Partial<PeerAnswers>): PeerCalls {
+function callsTo(answers: Partial<PeerHandlers>): PeerCalls {
   return callsBy(async (request) => ({
     ok: true,
-    response: await answerPeer(request, { ...NOBODY, ...answers }),
+    response: await handlePeerCall(request, { ...NOBODY, ...answers }),
   }))
 }
 
@@ -78,7 +82,7 @@ describe('a question and its answer', () => {
 
   test('compare states', async () => {
     const point = { index: 2 ** 40, term: 3, hash: 0xfedcba98 }
-    const ask = (answers: PeerAnswers['compareState']): Promise<object> =>
+    const ask = (answers: PeerHandlers['compareState']): Promise<object> =>
       callsTo({ compareState: answers }).compareState(MEMBER, point)
     expect(
       await ask(async (asked) => {
@@ -143,6 +147,6 @@ describe('without an answer', () => {
   })
 
   test('a question of a newer version is refused', async () => {
-    await expect(answerPeer(encodePeerRequest({}), NOBODY)).rejects.toThrow()
+    await expect(handlePeerCall(encodePeerRequest({}), NOBODY)).rejects.toThrow()
   })
 })

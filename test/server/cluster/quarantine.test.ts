@@ -19,7 +19,7 @@ class Harness {
       memberId: SELF,
       logger: this.logger,
       isLeader: () => this.leads,
-      handLeadershipOver: () => {
+      transferLeadership: () => {
         this.handOvers++
         return this.hasHeir
       },

@@ -71,7 +71,7 @@ describe('a pause', () => {
     const reads = new SlicedReads()
     let arrive: () => void = () => undefined
     const outside = new Promise<void>((resolve) => (arrive = resolve))
-    const read = reads.run(SERVER, async (_giveWay, stepOut) => stepOut(outside))
+    const read = reads.run(SERVER, async (_giveWay, waitOutside) => waitOutside(outside))
     await reads.pause()
     arrive()
     expect(await isSettled(read)).toBe(false)
@@ -83,8 +83,8 @@ describe('a pause', () => {
   test('does not fail a read that resumed before the pause', async () => {
     const reads = new SlicedReads()
     let finish: () => void = () => undefined
-    const read = reads.run(SERVER, async (_giveWay, stepOut) => {
-      await stepOut(Promise.resolve())
+    const read = reads.run(SERVER, async (_giveWay, waitOutside) => {
+      await waitOutside(Promise.resolve())
       await new Promise<void>((resolve) => (finish = resolve))
       return 'read'
     })

@@ -94,7 +94,7 @@ test.each<[string, (subject: Subject) => void, Partial<ReadmissionQuestion>, Reg
   ['there is no leader', (one) => (one.leader = NO_MEMBER), {}, /no leader/],
   ['no majority confirms a read', (one) => (one.read = 'timeout'), {}, /timed out/],
   ['too few would remain', (one) => (one.problem = 'unhealthy'), {}, /unhealthy/],
-  ['the member is connected', (one) => (one.activeSinceMs = 1), {}, /is at work/],
+  ['the member is connected', (one) => (one.activeSinceMs = 1), {}, /is still running/],
   ['there is a learner already', (one) => (one.maxLearners = 0), {}, /too many learner/],
   ['it has another name', () => undefined, { name: 'b' }, /has the name c, not b/],
   ['nobody knows it', () => undefined, { formerId: NEW }, /member not found/],

@@ -44,8 +44,8 @@ export const KV_MUTANTS: readonly Mutant[] = [
     name: 'deletes-reappear',
     bug: 'a range in a transaction does not see earlier writes of that transaction (etcd PR 17230)',
     file: 'server/apply/apply-txn.ts',
-    was: 'if (!isLate) return { header, ...executeRange(store, request, at)',
-    is: 'if (!isLate) return { header, ...executeRange(store, request, transaction.revision - 1)',
+    was: 'if (!isDeferred) return { header, ...executeRange(store, request, at)',
+    is: 'if (!isDeferred) return { header, ...executeRange(store, request, transaction.revision - 1)',
     uses: ['const revision = transaction.readRevision'],
   },
   {

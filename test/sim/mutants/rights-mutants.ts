@@ -60,12 +60,9 @@ export const RIGHTS_MUTANTS: readonly Mutant[] = [
     also: [
       {
         file: 'server/services/kv/kv-service.ts',
-        was: '    const response = new ProposedResponse<Response>(this.#headers, complete)',
-        is: "    if (request.case === 'put' || request.case === 'txn' || request.case === 'deleteRange') this.#access.check(request, caller)\n    const response = new ProposedResponse<Response>(this.#headers, complete)",
-        uses: [
-          "this.#proposer.submit(request, caller, 'client', response, known)",
-          "this.#access.check({ case: 'txn'",
-        ],
+        was: '    const response = new ProposedResponse<Response>(this.#parts.headers, complete)',
+        is: "    if (request.case === 'put' || request.case === 'txn' || request.case === 'deleteRange') this.#parts.access.check(request, caller)\n    const response = new ProposedResponse<Response>(this.#parts.headers, complete)",
+        uses: ["this.#parts.proposer.submit(request, caller, 'client', response, known)"],
       },
     ],
     profile: 'rights',
@@ -75,8 +72,8 @@ export const RIGHTS_MUTANTS: readonly Mutant[] = [
     bug: 'a read is authorized before the member has caught up',
     file: 'server/services/kv/kv-service.ts',
     was: '    const pending = new PendingRead((waitedMs) => this.#readRange(request, caller, waitedMs))',
-    is: "    this.#access.check({ case: 'range', value: request }, caller)\n    const pending = new PendingRead((waitedMs) => this.#readRange(request, { ...caller, identity: { type: 'server' } }, waitedMs))",
-    uses: ["this.#access.check({ case: 'txn'"],
+    is: "    this.#parts.access.check({ case: 'range', value: request }, caller)\n    const pending = new PendingRead((waitedMs) => this.#readRange(request, { ...caller, identity: { type: 'server' } }, waitedMs))",
+    uses: ["this.#parts.proposer.submit(request, caller, 'client', response, known)"],
     profile: 'rights',
   },
   {
@@ -91,8 +88,8 @@ export const RIGHTS_MUTANTS: readonly Mutant[] = [
     name: 'watch-outlives-right',
     bug: 'a watch continues after its permission is revoked (etcd)',
     file: 'server/services/client-services.ts',
-    was: 'onRightsChanged: () => watch.onRightsChanged()',
-    is: 'onRightsChanged: () => undefined',
+    was: 'onPermissionsChanged: () => watch.onPermissionsChanged()',
+    is: 'onPermissionsChanged: () => undefined',
     profile: 'rights',
   },
 ]

@@ -8,19 +8,19 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     bug: 'a snapshot rewinds a watch to the revision at which it caught up (etcd #15271)',
     file: 'mvcc/watch-hub.ts',
     was: `      this.#unfile(watcher)
-      watcher.state = 'hungry'`,
+      watcher.state = 'starving'`,
     is: `      const { next: $next } = watcher
       this.#unfile(watcher)
       watcher.next = $next
-      watcher.state = 'hungry'`,
+      watcher.state = 'starving'`,
   },
   {
     name: 'deaf-after-snapshot',
     bug: 'watches miss the changes in a snapshot (etcd #9086)',
     file: 'mvcc/watch-hub.ts',
-    was: "    for (const watcher of filed) if (watcher.state === 'hungry') this.#file(watcher)",
+    was: "    for (const watcher of filed) if (watcher.state === 'starving') this.#file(watcher)",
     is: `    for (const watcher of filed) {
-      if (watcher.state !== 'hungry') continue
+      if (watcher.state !== 'starving') continue
       watcher.next = Math.max(watcher.next, currentRevision + 1)
       this.#file(watcher)
     }`,
@@ -31,10 +31,10 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     bug: 'a snapshot crashes the process if a watch starts at a future revision (etcd #9775)',
     file: 'mvcc/watch-hub.ts',
     was: `      this.#unfile(watcher)
-      watcher.state = 'hungry'`,
+      watcher.state = 'starving'`,
     is: `      assert(watcher.next <= this.#revision + 1, 'a watch does not begin in the future')
       this.#unfile(watcher)
-      watcher.state = 'hungry'`,
+      watcher.state = 'starving'`,
     uses: ['assert(currentRevision >= this.#revision'],
   },
   {
@@ -43,10 +43,10 @@ export const WATCH_MUTANTS: readonly Mutant[] = [
     bug: 'a snapshot makes a watch from a future revision start too early (etcd #20221)',
     file: 'mvcc/watch-hub.ts',
     was: `      this.#unfile(watcher)
-      watcher.state = 'hungry'`,
+      watcher.state = 'starving'`,
     is: `      this.#unfile(watcher)
       watcher.next = Math.min(watcher.next, currentRevision + 1)
-      watcher.state = 'hungry'`,
+      watcher.state = 'starving'`,
     uses: ['assert(currentRevision >= this.#revision'],
   },
   {

@@ -16,7 +16,7 @@ import type { ClientCall } from '../../caller.ts'
 import { etcdError } from '../../errors.ts'
 import type { ServiceMethod } from '../rpc.ts'
 import type { AuditLog } from './audit-log.ts'
-import { neededRight, type NeededRight } from './call-rights.ts'
+import { requiredPermission, type RequiredPermission } from './call-rights.ts'
 
 export class AccessGuard {
   readonly #auth: AuthStore
@@ -30,12 +30,12 @@ export class AccessGuard {
   /** Wraps a method with the permission check. */
   guard(method: ServiceMethod): ServiceMethod {
     const { path } = method
-    const right = neededRight(path)
+    const required = requiredPermission(path)
     // Most calls need no wrapper, because their services check permissions.
-    if (!this.#audit.isOn && isAskedLater(right)) return method
+    if (!this.#audit.isOn && isCheckedByService(required)) return method
     const onEnd = (request: unknown, call: ClientCall, error?: unknown): void => {
       if (error !== undefined && !(error instanceof StatusError)) return
-      if (isForAdministrators(right, request)) {
+      if (isForAdministrators(required, request)) {
         this.#audit.onAdministration(path, call, request as object, error)
       } else if (error !== undefined) this.#audit.onFailure(path, call, error)
     }
@@ -43,7 +43,7 @@ export class AccessGuard {
       case 'unary': {
         const handle: typeof method.handle = (request, call) => {
           try {
-            this.#admit(right, request, call)
+            this.#admit(required, request, call)
             const answer = method.handle(request, call)
             if (!this.#audit.isOn) return answer
             return watched(answer, (error) => onEnd(request, call, error))
@@ -57,8 +57,8 @@ export class AccessGuard {
       case 'server-stream': {
         const handle: typeof method.handle = (request, stream, call) => {
           const responses = this.#watchedStream(stream, (error) => onEnd(request, call, error))
-          refusing(responses, () => {
-            this.#admit(right, request, call)
+          failOnError(responses, () => {
+            this.#admit(required, request, call)
             // Log at the start: a caller that cancels the stream has still seen data.
             onEnd(request, call)
             method.handle(request, responses, call)
@@ -69,8 +69,8 @@ export class AccessGuard {
       case 'bidi': {
         const handle: typeof method.handle = (requests, stream, call) => {
           const responses = this.#watchedStream(stream, (error) => onEnd({}, call, error))
-          refusing(responses, () => {
-            this.#admit(right, {}, call)
+          failOnError(responses, () => {
+            this.#admit(required, {}, call)
             method.handle(requests, responses, call)
           })
         }
@@ -79,9 +79,9 @@ export class AccessGuard {
     }
   }
 
-  #admit(right: NeededRight, request: unknown, { identity }: ClientCall): void {
-    if (!this.#auth.enabled || isAskedLater(right)) return
-    const error = isForAdministrators(right, request)
+  #admit(required: RequiredPermission, request: unknown, { identity }: ClientCall): void {
+    if (!this.#auth.enabled || isCheckedByService(required)) return
+    const error = isForAdministrators(required, request)
       ? problemWithAdministrator(this.#auth, identity)
       : problemWithIdentity(this.#auth, identity)
     if (error !== undefined) throw etcdError(error)
@@ -104,16 +104,16 @@ export class AccessGuard {
   }
 }
 
-function isAskedLater(right: NeededRight): boolean {
-  return right === 'nobody' || right === 'keys' || right === 'self'
+function isCheckedByService(required: RequiredPermission): boolean {
+  return required === 'nobody' || required === 'keys' || required === 'self'
 }
 
-function isForAdministrators(right: NeededRight, request: unknown): boolean {
-  if (right === 'alarms') return (request as AlarmRequest).action !== AlarmAction.GET
-  return right === 'administrator'
+function isForAdministrators(required: RequiredPermission, request: unknown): boolean {
+  if (required === 'alarms') return (request as AlarmRequest).action !== AlarmAction.GET
+  return required === 'administrator'
 }
 
-function refusing(responses: ResponseStream<unknown>, begin: () => void): void {
+function failOnError(responses: ResponseStream<unknown>, begin: () => void): void {
   try {
     begin()
   } catch (error) {

@@ -198,8 +198,8 @@ export class AuthService {
     if (names.length === 0) return
     throw new StatusError(
       STATUS.FAILED_PRECONDITION,
-      `etcdserver: not capable: users need every member to be reachable and to run a version that ` +
-        `knows them; start or upgrade ${names.join(', ')} first`,
+      `etcdserver: not capable: users require every member to be reachable and to run a version that ` +
+        `supports them; start or upgrade ${names.join(', ')} first`,
     )
   }
 

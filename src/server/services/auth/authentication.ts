@@ -25,7 +25,7 @@ export interface AuthenticationParts extends Pick<
   /** The log's last index when this process started. */
   readonly replayTo: number
   /** Called whenever permissions may have changed. */
-  readonly onRightsChanged: () => void
+  readonly onPermissionsChanged: () => void
 }
 
 export class Authentication {
@@ -98,8 +98,8 @@ export class Authentication {
         // Skip replayed logins: their age is unknown, so their tokens may have expired long ago.
         if (index > this.#parts.replayTo) this.#simpleTokens.add(user, tokenHash, index)
       },
-      onChanged: () => this.#parts.onRightsChanged(),
-      onCredentialsEnded: (user) => this.#simpleTokens.end(user),
+      onChanged: () => this.#parts.onPermissionsChanged(),
+      onCredentialsRevoked: (user) => this.#simpleTokens.end(user),
     })
   }
 }

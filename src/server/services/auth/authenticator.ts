@@ -76,7 +76,7 @@ export class Authenticator {
       const user = tokens.tokens.userOf(token)
       return user === undefined ? IMPOSTOR : this.#userNow(user)
     }
-    const claims = tokens.tokens.askerOf(token)
+    const claims = tokens.tokens.userOf(token)
     return claims === undefined ? IMPOSTOR : { type: 'client', ...claims }
   }
 

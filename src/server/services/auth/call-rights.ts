@@ -23,7 +23,7 @@ import type { LockService } from '../../../codec/v3lockpb.ts'
  * - self: an administrator, or the user that the response is about; the service checks.
  * - alarms: any user may list them, and an administrator may change them.
  */
-export type NeededRight = 'nobody' | 'user' | 'administrator' | 'keys' | 'self' | 'alarms'
+export type RequiredPermission = 'nobody' | 'user' | 'administrator' | 'keys' | 'self' | 'alarms'
 
 type PathsOf<Service extends Readonly<Record<string, { readonly path: string }>>> =
   Service[keyof Service]['path']
@@ -51,7 +51,7 @@ export type CallPath =
   | PathsOf<typeof MaintenanceService>
   | PathsOf<typeof WatchService>
 
-const CALL_RIGHTS: Readonly<Record<CallPath, NeededRight>> = {
+const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/etcdserverpb.KV/Range': 'keys',
   '/etcdserverpb.KV/RangeStream': 'keys',
   '/etcdserverpb.KV/Put': 'keys',
@@ -116,10 +116,10 @@ const CALL_RIGHTS: Readonly<Record<CallPath, NeededRight>> = {
 }
 
 /** An unknown path requires an administrator. */
-export function neededRight(path: string): NeededRight {
-  return isCallPath(path) ? CALL_RIGHTS[path] : 'administrator'
+export function requiredPermission(path: string): RequiredPermission {
+  return isCallPath(path) ? CALL_PERMISSIONS[path] : 'administrator'
 }
 
 function isCallPath(path: string): path is CallPath {
-  return Object.hasOwn(CALL_RIGHTS, path)
+  return Object.hasOwn(CALL_PERMISSIONS, path)
 }

@@ -3,7 +3,7 @@
  * carries the auth revision of its login, so changing the password invalidates it.
  */
 
-import type { Asker } from '../../../auth/identity.ts'
+import type { AuthenticatedUser } from '../../../auth/identity.ts'
 import { isCount } from '../../../base/field.ts'
 import type { JwtSettings } from '../../../config/auth-token.ts'
 import type { Claims, JwtCodec } from './jwt-codec.ts'
@@ -12,7 +12,7 @@ import type { Claims, JwtCodec } from './jwt-codec.ts'
 const KNOWN_MAX = 10_000
 
 interface KnownToken {
-  readonly asker: Asker
+  readonly asker: AuthenticatedUser
   readonly notBeforeMs: number
   readonly expiresMs: number
 }
@@ -36,14 +36,14 @@ export class JwtTokens {
   }
 
   /** Resolves with undefined on a member that can only verify tokens. */
-  async issue({ user, authRevision }: Asker): Promise<string | undefined> {
+  async issue({ user, authRevision }: AuthenticatedUser): Promise<string | undefined> {
     const { sign } = await this.loaded
     const exp = Math.floor((this.#wallMs() + this.#ttlMs) / 1000)
     return sign?.({ exp, revision: authRevision, username: user })
   }
 
   /** Returns undefined for a token that is not valid now, and for all tokens until `loaded`. */
-  askerOf(token: string): Asker | undefined {
+  userOf(token: string): AuthenticatedUser | undefined {
     let known = this.#known.get(token)
     if (known === undefined) {
       known = knownBy(this.#codec?.read(token) ?? {})

@@ -3,7 +3,7 @@
 import type { AuthStore } from '../../../auth/auth-store.ts'
 import type { KeyRange } from '../../../base/key-range.ts'
 import type { LeaseTable } from '../../../lease/lease-table.ts'
-import { mayGoOnReading, problemWithKeys, type KeyRequest } from '../../apply/permission-check.ts'
+import { mayStillRead, problemWithKeys, type KeyRequest } from '../../apply/permission-check.ts'
 import type { Identity } from '../../../auth/identity.ts'
 import type { Caller, ClientCall } from '../../caller.ts'
 import { etcdError, type ErrorName } from '../../errors.ts'
@@ -36,7 +36,7 @@ export class KeyAccess {
   }
 
   /** Whether the caller of a long-running read, such as a watch, still has read permission. */
-  mayGoOn(range: KeyRange, { identity }: Caller): boolean {
-    return mayGoOnReading(this.#auth, identity, range)
+  mayStillRead(range: KeyRange, { identity }: Caller): boolean {
+    return mayStillRead(this.#auth, identity, range)
   }
 }

@@ -49,37 +49,37 @@ export class PasswordCheck {
 
   async isRight(login: Login): Promise<boolean> {
     const { user, address, passwordHash } = login
-    const trace = this.#traceOf(login)
+    const fingerprint = this.#fingerprintOf(login)
     const comparisons = this.#comparisons.get(user)
     const isQuick =
       (comparisons?.size ?? 0) < QUICK_COMPARISONS_MAX &&
       this.#attempts.delayMs(user, address) === 0
-    if (isQuick && passwordHash !== undefined && this.#known.get(passwordHash) === trace)
+    if (isQuick && passwordHash !== undefined && this.#known.get(passwordHash) === fingerprint)
       return true
-    return comparisons?.get(trace) ?? this.#begin(login, trace)
+    return comparisons?.get(fingerprint) ?? this.#begin(login, fingerprint)
   }
 
-  #begin(login: Login, trace: string): Promise<boolean> {
+  #begin(login: Login, fingerprint: string): Promise<boolean> {
     const { user, address } = login
     const comparisons = this.#comparisonsOf(user)
     const comparison = this.#lanes
-      .run(address, () => this.#compare(login, trace))
+      .run(address, () => this.#compare(login, fingerprint))
       .finally(() => {
-        comparisons.delete(trace)
+        comparisons.delete(fingerprint)
         if (comparisons.size === 0) this.#comparisons.delete(user)
       })
-    comparisons.set(trace, comparison)
+    comparisons.set(fingerprint, comparison)
     this.#comparisons.set(user, comparisons)
     return comparison
   }
 
-  async #compare(login: Login, trace: string): Promise<boolean> {
+  async #compare(login: Login, fingerprint: string): Promise<boolean> {
     const { user, address, password, passwordHash } = login
     const delayMs = this.#attempts.delayMs(user, address)
     if (delayMs > 0) await this.#wait(delayMs)
     const isRight = await this.#passwords.matches(password, passwordHash)
     if (!isRight) this.#attempts.onFailure(user, address)
-    else if (passwordHash !== undefined) this.#remember(passwordHash, trace)
+    else if (passwordHash !== undefined) this.#remember(passwordHash, fingerprint)
     return isRight
   }
 
@@ -87,13 +87,13 @@ export class PasswordCheck {
     return this.#comparisons.get(user) ?? new Map<string, Promise<boolean>>()
   }
 
-  #remember(passwordHash: string, trace: string): void {
+  #remember(passwordHash: string, fingerprint: string): void {
     if (this.#known.size >= KNOWN_MAX) this.#known.clear()
-    this.#known.set(passwordHash, trace)
+    this.#known.set(passwordHash, fingerprint)
   }
 
   /** Unique for each pair of password and hash. */
-  #traceOf({ password, passwordHash = '' }: Login): string {
+  #fingerprintOf({ password, passwordHash = '' }: Login): string {
     return createHmac('sha256', this.#secret)
       .update(`${passwordHash}\0${password}`)
       .digest('base64')

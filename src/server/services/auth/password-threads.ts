@@ -59,7 +59,7 @@ export class PasswordThreads implements Passwords {
 
   async matches(password: string, hash: string | undefined): Promise<boolean> {
     if (hash !== undefined) this.#usualCost = Number(hash.slice(4, 6))
-    const task = { type: 'compare', password, hash: hash ?? nobodysHash(this.#usualCost) } as const
+    const task = { type: 'compare', password, hash: hash ?? dummyHash(this.#usualCost) } as const
     const isEqual = await this.#run(task)
     return isEqual === true && hash !== undefined
   }
@@ -119,6 +119,6 @@ function startWorker(): PasswordThread {
 }
 
 /** A well-formed bcrypt hash that matches no password, but takes as long to check as any. */
-function nobodysHash(cost: number): string {
+function dummyHash(cost: number): string {
   return `$2b$${String(cost).padStart(2, '0')}$${'.'.repeat(53)}`
 }

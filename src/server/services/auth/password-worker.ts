@@ -10,7 +10,7 @@ import type { PasswordTask } from './password-threads.ts'
 /** Gives the threads that serve clients priority when CPUs are scarce. */
 const NICENESS = 10
 
-assert(parentPort !== null, 'this is the program of a worker thread')
+assert(parentPort !== null, 'this file runs in a worker thread')
 const port = parentPort
 // On Linux, 0 means the calling thread, not the process.
 setPriority(0, NICENESS)

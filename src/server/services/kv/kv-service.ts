@@ -23,7 +23,7 @@ import {
 import type { KnownCompare } from '../../../codec/quoratepb.ts'
 import type { Alarms } from '../../apply/alarms.ts'
 import type { Compactor } from '../../upkeep/compactor.ts'
-import { etcdError, type LateValues } from '../../errors.ts'
+import { etcdError, type DeferredValues } from '../../errors.ts'
 import type { OperationCounts } from '../../monitoring/metric-sources.ts'
 import { PendingRead } from '../../consensus/pending-read.ts'
 import {
@@ -35,8 +35,8 @@ import { type ProposedRequest, type Proposer } from '../../consensus/proposer.ts
 import { RangeExecution, type IsOver } from '../../apply/range.ts'
 import { RangeEncoder, type EncodableRange } from './range-encoding.ts'
 import type { Encodable } from './record-parts.ts'
-import { encodeLate } from './late-answer.ts'
-import { hasLargeCompare, knowCompares } from './large-compares.ts'
+import { encodeDeferred } from './late-answer.ts'
+import { hasLargeCompare, precomputeCompares } from './large-compares.ts'
 import { checkStreamable, streamRange } from './range-stream.ts'
 import type { ReadIndex } from '../../consensus/read-index.ts'
 import {
@@ -111,7 +111,7 @@ export class KvService {
   methods(): ServiceMethod[] {
     const { range, rangeStream, put, deleteRange, txn, compact } = Rpc
     return [
-      read(inParts(range), (request, call) => this.rangeSoon(request, call)),
+      read(inParts(range), (request, call) => this.startRange(request, call)),
       serverStream(rangeStream, (request, stream, call) => {
         void this.rangeStream(request, stream, call)
       }),
@@ -132,11 +132,11 @@ export class KvService {
   }
 
   async range(request: RangeRequest, caller: Caller): Promise<EncodableRange> {
-    return awaitable(this.rangeSoon(request, caller))
+    return awaitable(this.startRange(request, caller))
   }
 
   /** Like `range`, but avoids a promise where it can, and may throw synchronously. */
-  rangeSoon(request: RangeRequest, caller: Caller): EncodableRange | Soon<EncodableRange> {
+  startRange(request: RangeRequest, caller: Caller): EncodableRange | Soon<EncodableRange> {
     const error = checkRangeRequest(request)
     if (error !== undefined) throw etcdError(error)
     if (request.serializable) return this.#readRange(request, caller, 0)
@@ -168,7 +168,7 @@ export class KvService {
       onRange(request, result, waitedMs, clock.nowMs() - startMs)
       return { header, ...result }
     }
-    return this.#holding(checked.revision, caller, async (giveWay) => {
+    return this.#readPinned(checked.revision, caller, async (giveWay) => {
       const encoder = new RangeEncoder(header)
       do {
         encoder.add(execution.takeRecords())
@@ -199,8 +199,8 @@ export class KvService {
       const maxBytes = this.#options.maxRequestBytes
       const target = { header, maxBytes, stream, context: call }
       this.#checkAdmitted()
-      await reads.run(call, (giveWay, stepOut) =>
-        streamRange(store, request, checked.revision, target, giveWay, stepOut),
+      await reads.run(call, (giveWay, waitOutside) =>
+        streamRange(store, request, checked.revision, target, giveWay, waitOutside),
       )
     } catch (error) {
       if (!(error instanceof StatusError)) throw error
@@ -248,8 +248,8 @@ export class KvService {
     const isRefused = access.problemWith(proposed, caller.identity) !== undefined
     const known = isRefused
       ? []
-      : await this.#holding(store.currentRevision, caller, (giveWay) =>
-          knowCompares(store, request, this.#options.manyKeys, (execution) =>
+      : await this.#readPinned(store.currentRevision, caller, (giveWay) =>
+          precomputeCompares(store, request, this.#options.manyKeys, (execution) =>
             runToEnd(execution, giveWay),
           ),
         )
@@ -261,7 +261,7 @@ export class KvService {
     await this.#awaitReadable(isSerializable(request))
     access.check({ case: 'txn', value: request }, caller)
     const header = headers.at(store.currentRevision)
-    return this.#holding(store.compactedRevision, caller, async (giveWay) => {
+    return this.#readPinned(store.compactedRevision, caller, async (giveWay) => {
       const run = (execution: Steppable): Promise<void> => runToEnd(execution, giveWay)
       const prepared = await prepareReadTxn(store, request, run)
       if (!prepared.ok) throw etcdError(prepared.error)
@@ -271,7 +271,7 @@ export class KvService {
   }
 
   /** Runs a read that may take many turns, with history pinned at `revision`. */
-  async #holding<Result>(
+  async #readPinned<Result>(
     revision: number,
     caller: Caller,
     read: (giveWay: GiveWay) => Promise<Result>,
@@ -314,14 +314,14 @@ export class KvService {
   /** Reads the deferred parts of the response to an applied transaction or deletion. */
   async #complete<Response extends Headed>(
     response: Response,
-    late: readonly LateValues[],
+    deferred: readonly DeferredValues[],
     caller: Caller,
   ): Promise<Response> {
     const { reads, store } = this.#parts
     // Replacing the state loses these values. The write did happen, so report an unknown outcome.
     if (!reads.isOpen) throw etcdError('timeout')
-    const { parts } = await this.#holding(store.compactedRevision, caller, (giveWay) =>
-      encodeLate(response, late, giveWay, () => this.#newSlice()),
+    const { parts } = await this.#readPinned(store.compactedRevision, caller, (giveWay) =>
+      encodeDeferred(response, deferred, giveWay, () => this.#newSlice()),
     )
     return { ...response, parts }
   }
@@ -331,13 +331,12 @@ export class KvService {
     caller: Caller,
     known?: readonly KnownCompare[],
   ): Pending<Response> {
-    const { headers, proposer } = this.#parts
     const complete: Completion<Response> | undefined =
       request.case === 'put'
         ? undefined
-        : (response, late) => this.#complete(response, late, caller)
-    const response = new ProposedResponse<Response>(headers, complete)
-    proposer.submit(request, caller, 'client', response, known)
+        : (response, deferred) => this.#complete(response, deferred, caller)
+    const response = new ProposedResponse<Response>(this.#parts.headers, complete)
+    this.#parts.proposer.submit(request, caller, 'client', response, known)
     return response
   }
 }

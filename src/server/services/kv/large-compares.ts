@@ -26,7 +26,7 @@ export function hasLargeCompare(store: Store, request: TxnRequest, keysMin: numb
 }
 
 /** Evaluates the large compares, starting at the current revision, which the caller pins. */
-export async function knowCompares(
+export async function precomputeCompares(
   store: Store,
   request: TxnRequest,
   keysMin: number,

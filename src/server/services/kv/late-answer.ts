@@ -19,7 +19,7 @@ import {
 } from '../../../codec/etcdserverpb.ts'
 import { delimitedHead } from '../../../codec/wire.ts'
 import { MessageParts } from '../../../rpc/message-parts.ts'
-import { etcdError, type LateValues } from '../../errors.ts'
+import { etcdError, type DeferredValues } from '../../errors.ts'
 import type { IsOver } from '../../apply/range.ts'
 import type { GiveWay } from '../../consensus/sliced-reads.ts'
 import { ANSWER_BYTES_MAX, RecordParts } from './record-parts.ts'
@@ -42,16 +42,16 @@ type ValuesByResponse = ReadonlyMap<object, Parts>
  * Calls `newSlice` at the start of each slice. As in etcd, the keys stay deleted even if the
  * response is too large.
  */
-export async function encodeLate(
+export async function encodeDeferred(
   response: DeleteRangeResponseInput | TxnResponseInput,
-  late: readonly LateValues[],
+  deferred: readonly DeferredValues[],
   giveWay: GiveWay,
   newSlice: () => IsOver,
   bytesMax = ANSWER_BYTES_MAX,
 ): Promise<{ readonly parts: MessageParts }> {
   const read = new Map<object, Parts>()
   let room = bytesMax
-  for (const values of late) {
+  for (const values of deferred) {
     const parts = await readParts(values, giveWay, newSlice, room)
     room -= sizeOf(parts)
     read.set(values.response, parts)
@@ -65,7 +65,7 @@ export async function encodeLate(
 }
 
 async function readParts(
-  values: LateValues,
+  values: DeferredValues,
   giveWay: GiveWay,
   newSlice: () => IsOver,
   bytesMax: number,

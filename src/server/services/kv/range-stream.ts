@@ -15,7 +15,7 @@ import {
   type ResponseHeaderInput,
 } from '../../../codec/etcdserverpb.ts'
 import { type ErrorName, etcdError } from '../../errors.ts'
-import type { GiveWay, StepOut } from '../../consensus/sliced-reads.ts'
+import type { GiveWay, WaitOutside } from '../../consensus/sliced-reads.ts'
 import { nextTurn } from '../../turn.ts'
 import { RangeExecution } from '../../apply/range.ts'
 import type { RangeCursor } from '../../../mvcc/range-cursor.ts'
@@ -53,10 +53,10 @@ export async function streamRange(
   revision: number,
   target: RangeStreamTarget,
   giveWay: GiveWay = nextTurn,
-  stepOut: StepOut = (wait) => wait,
+  waitOutside: WaitOutside = (wait) => wait,
 ): Promise<void> {
   const { stream, context, header, maxBytes } = target
-  const history = new HeldHistory(store, revision, stepOut)
+  const history = new PinnedHistory(store, revision, waitOutside)
   try {
     const source = sourceOf(store, request, revision)
     while (source.prepare?.() === false) await giveWay()
@@ -73,7 +73,7 @@ export async function streamRange(
         return
       }
       if (stream.send({ rangeResponse: { kvs } })) await giveWay()
-      else await history.letGoDuring(drained(stream, context))
+      else await history.unpinDuring(drained(stream, context))
       kvs = following
     }
   } finally {
@@ -159,16 +159,16 @@ class SortedOrder implements RecordSource {
 }
 
 /** Pins a revision, except while waiting for a slow client. */
-class HeldHistory {
+class PinnedHistory {
   readonly revision: number
   readonly #store: Store
-  readonly #stepOut: StepOut
+  readonly #waitOutside: WaitOutside
   #pin: Pin
 
-  constructor(store: Store, revision: number, stepOut: StepOut) {
+  constructor(store: Store, revision: number, waitOutside: WaitOutside) {
     this.revision = revision
     this.#store = store
-    this.#stepOut = stepOut
+    this.#waitOutside = waitOutside
     this.#pin = store.pin(revision)
   }
 
@@ -180,9 +180,9 @@ class HeldHistory {
    * Releases the pin during `wait`, so that a stalled client cannot block compaction forever.
    * Throws a StatusError if the revision was compacted in the meantime.
    */
-  async letGoDuring(wait: Promise<void>): Promise<void> {
+  async unpinDuring(wait: Promise<void>): Promise<void> {
     this.#pin.release()
-    await this.#stepOut(wait)
+    await this.#waitOutside(wait)
     const checked = this.#store.checkRevision(this.revision)
     if (!checked.ok) throw etcdError(checked.error)
     this.#pin = this.#store.pin(this.revision)

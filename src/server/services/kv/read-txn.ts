@@ -51,7 +51,7 @@ export async function prepareReadTxn(
   }
   const executions: RangeExecution[] = []
   for (const { request: op } of succeeded ? request.success : request.failure) {
-    assert(op?.case === 'requestRange', 'a read-only transaction holds ranges alone')
+    assert(op?.case === 'requestRange', 'a read-only transaction contains only ranges')
     const error = unreadableRevision(store, op.value.revision, revision)
     if (error !== undefined) return { ok: false, error }
     executions.push(new RangeExecution(store, op.value, readRevision(op.value, revision)))

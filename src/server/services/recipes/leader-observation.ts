@@ -75,7 +75,7 @@ export class LeaderObservation {
     let leadership = await this.#leadershipNow(false)
     while (!this.#isClosed) {
       const { revision, kv } = leadership
-      if (kv !== undefined) await this.#tell(revision, kv)
+      if (kv !== undefined) await this.#send(revision, kv)
       const range: KeyRange =
         kv === undefined
           ? { type: 'half-open', start: this.#oldest.key, end: this.#oldest.rangeEnd }
@@ -114,7 +114,7 @@ export class LeaderObservation {
         if (output?.type !== 'events') return undefined
         for (const { revision, put } of changesOf(output.events)) {
           if (put === undefined || options.only === 'puts') return revision
-          await this.#tell(revision, put)
+          await this.#send(revision, put)
         }
       }
     } finally {
@@ -144,10 +144,10 @@ export class LeaderObservation {
   }
 
   /** Sends a response, and resolves once the client is ready for more. */
-  async #tell(revision: number, kv: Uint8Array): Promise<void> {
+  async #send(revision: number, kv: Uint8Array): Promise<void> {
     if (this.#isClosed) return
     const range: KeyRange = { type: 'point', key: keyOf(kv) }
-    if (!this.#parts.access.mayGoOn(range, this.#caller)) throw etcdError('permission-denied')
+    if (!this.#parts.access.mayStillRead(range, this.#caller)) throw etcdError('permission-denied')
     this.#isBlocked = !this.#stream.send({ header: this.#parts.headers.at(revision), kv })
     while (this.#isBlocked && !this.#isClosed) {
       await new Promise<void>((resolve) => (this.#wake = resolve))

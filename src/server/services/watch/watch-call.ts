@@ -89,7 +89,7 @@ export class WatchCall {
   }
 
   /** Checks the watches' permissions again before anything more is sent. */
-  onRightsChanged(): void {
+  onPermissionsChanged(): void {
     this.#isStale = true
     this.#parts.onOutput(this)
   }
@@ -126,7 +126,7 @@ export class WatchCall {
   #revoke(): void {
     this.#isStale = false
     const { access } = this.#parts
-    const revoked = this.stream.revoke((range) => access.mayGoOn(range, this.#client))
+    const revoked = this.stream.revoke((range) => access.mayStillRead(range, this.#client))
     for (const id of revoked) this.#revoked.add(id)
   }
 

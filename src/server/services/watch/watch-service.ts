@@ -82,8 +82,8 @@ export class WatchService {
   }
 
   /** Cancels watches that lost read permission, before they receive anything else. */
-  onRightsChanged(): void {
-    for (const call of this.#calls) call.onRightsChanged()
+  onPermissionsChanged(): void {
+    for (const call of this.#calls) call.onPermissionsChanged()
   }
 
   /** Ends all streams, so that their clients try another member, and rejects new ones. */

@@ -113,15 +113,15 @@ test.each(methods)('%s: a token tells its user and revision until it expires', a
     '{"exp":1797607600,"revision":7,"username":"ann"}',
   ])
   // Another process checks it, so nothing is known already.
-  expect((await loaded(settings)).askerOf(token)).toEqual(ann)
-  expect(tokens.askerOf(token)).toEqual(ann)
+  expect((await loaded(settings)).userOf(token)).toEqual(ann)
+  expect(tokens.userOf(token)).toEqual(ann)
   const other = Buffer.from('{"exp":1797607600,"revision":7,"username":"root"}').toString(
     'base64url',
   )
-  expect(tokens.askerOf(`${header}.${other}.${signature}`)).toBeUndefined()
-  expect(tokens.askerOf(`${header}.${claims}.`)).toBeUndefined()
+  expect(tokens.userOf(`${header}.${other}.${signature}`)).toBeUndefined()
+  expect(tokens.userOf(`${header}.${claims}.`)).toBeUndefined()
   nowMs += 600_000
-  expect(tokens.askerOf(token)).toBeUndefined()
+  expect(tokens.userOf(token)).toBeUndefined()
 })
 
 test('no token chooses its own method', async () => {
@@ -136,8 +136,8 @@ test('no token chooses its own method', async () => {
     const forged = createHmac('sha256', rsa.publicKey)
       .update(`${header}.${claims}`)
       .digest('base64url')
-    expect(tokens.askerOf(`${header}.${claims}.`)).toBeUndefined()
-    expect(tokens.askerOf(`${header}.${claims}.${forged}`)).toBeUndefined()
+    expect(tokens.userOf(`${header}.${claims}.`)).toBeUndefined()
+    expect(tokens.userOf(`${header}.${claims}.${forged}`)).toBeUndefined()
   }
 })
 
@@ -145,7 +145,7 @@ test('claims that are missing or of another kind make no token', async () => {
   const settings = settingsOf('jwt,sign-method=HS256,priv-key=secret')
   const tokens = await loaded(settings)
   const good = { exp: 1_797_609_999, revision: 7, username: 'ann' }
-  expect(tokens.askerOf(signed(good))).toEqual(ann)
+  expect(tokens.userOf(signed(good))).toEqual(ann)
   for (const wrong of [
     { revision: undefined },
     { revision: '7' },
@@ -155,10 +155,10 @@ test('claims that are missing or of another kind make no token', async () => {
     { nbf: '1' },
     { exp: '1797609999' },
   ]) {
-    expect(tokens.askerOf(signed({ ...good, ...wrong }))).toBeUndefined()
+    expect(tokens.userOf(signed({ ...good, ...wrong }))).toBeUndefined()
   }
   for (const nothing of ['', '.', '..', 'a.b.c', 'a.b.c.d', signed(null), signed('text')]) {
-    expect(tokens.askerOf(nothing)).toBeUndefined()
+    expect(tokens.userOf(nothing)).toBeUndefined()
   }
 })
 
@@ -172,24 +172,24 @@ test.each([
 ])('a token signed elsewhere with %j is valid: %s', async (times, isValid) => {
   const tokens = await loaded(settingsOf('jwt,sign-method=HS256,priv-key=secret'))
   const token = signed({ revision: 7, username: 'ann', ...times })
-  expect(tokens.askerOf(token)).toEqual(isValid ? ann : undefined)
+  expect(tokens.userOf(token)).toEqual(isValid ? ann : undefined)
 })
 
 test('a token that came too early is valid once its time has come', async () => {
   let nowMs = NOW_MS
   const tokens = await loaded(settingsOf('jwt,sign-method=HS256,priv-key=secret'), () => nowMs)
   const token = signed({ revision: 7, username: 'ann', nbf: NOW_MS / 1000 + 1 })
-  expect(tokens.askerOf(token)).toBeUndefined()
+  expect(tokens.userOf(token)).toBeUndefined()
   nowMs += 1000
-  expect(tokens.askerOf(token)).toEqual(ann)
+  expect(tokens.userOf(token)).toEqual(ann)
 })
 
 test.each(['binary secret', 'rsa.key', 'rsa.pub', 'rsa.jwk'])(
   '%s is a secret byte for byte',
   async (file) => {
     const tokens = await loaded(settingsOf(`jwt,sign-method=HS256,priv-key=${file}`))
-    expect(tokens.askerOf(signed({ revision: 7, username: 'ann' }, file))).toEqual(ann)
-    expect(tokens.askerOf((await tokens.issue(ann)) ?? '')).toEqual(ann)
+    expect(tokens.userOf(signed({ revision: 7, username: 'ann' }, file))).toEqual(ann)
+    expect(tokens.userOf((await tokens.issue(ann)) ?? '')).toEqual(ann)
   },
 )
 
@@ -197,28 +197,28 @@ test.each(['ES256,priv-key=explicit-curve.key', 'RS256,priv-key=windows.key'])(
   'signs with %s',
   async (options) => {
     const tokens = await loaded(settingsOf(`jwt,sign-method=${options}`))
-    expect(tokens.askerOf((await tokens.issue(ann)) ?? '')).toEqual(ann)
+    expect(tokens.userOf((await tokens.issue(ann)) ?? '')).toEqual(ann)
   },
 )
 
 test('accepts a PSS signature with a salt of any length, but only by its key and method', async () => {
   const tokens = await loaded(settingsOf('jwt,sign-method=PS256,pub-key=rsa.pub'))
-  const askerOf = (alg: string, key: string): unknown => {
+  const userOf = (alg: string, key: string): unknown => {
     const text = encoded({ alg }, { revision: 7, username: 'ann' })
     const options = { key, padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: 100 }
-    return tokens.askerOf(
+    return tokens.userOf(
       `${text}.${sign('sha256', Buffer.from(text), options).toString('base64url')}`,
     )
   }
-  expect(askerOf('PS256', rsa.privateKey)).toEqual(ann)
-  expect(askerOf('PS256', otherRsa.privateKey)).toBeUndefined()
-  expect(askerOf('RS256', rsa.privateKey)).toBeUndefined()
+  expect(userOf('PS256', rsa.privateKey)).toEqual(ann)
+  expect(userOf('PS256', otherRsa.privateKey)).toBeUndefined()
+  expect(userOf('RS256', rsa.privateKey)).toBeUndefined()
 })
 
 test('with the public key alone tokens are checked and not made', async () => {
   const signer = await loaded(settingsOf('jwt,sign-method=RS256,priv-key=rsa.key'))
   const checker = await loaded(settingsOf('jwt,sign-method=RS256,pub-key=rsa.pub'))
-  expect(checker.askerOf((await signer.issue(ann)) ?? '')).toEqual(ann)
+  expect(checker.userOf((await signer.issue(ann)) ?? '')).toEqual(ann)
   expect(await checker.issue(ann)).toBeUndefined()
 })
 

@@ -7,15 +7,15 @@ import {
   type DeleteRangeResponseInput,
   type TxnResponseInput,
 } from '../../../../src/codec/etcdserverpb.ts'
-import type { LateValues } from '../../../../src/server/errors.ts'
-import { encodeLate } from '../../../../src/server/services/kv/late-answer.ts'
+import type { DeferredValues } from '../../../../src/server/errors.ts'
+import { encodeDeferred } from '../../../../src/server/services/kv/late-answer.ts'
 
 const header = { clusterId: '00000000000000c1', memberId: '0000000000000001', revision: 7 }
 const giveWay = (): Promise<void> => Promise.resolve()
 const newSlice = () => () => false
 
 /** `count` values of so many bytes, read a few at a time. */
-function deletion(count: number, bytes: number): { late: LateValues; whole: object } {
+function deletion(count: number, bytes: number): { late: DeferredValues; whole: object } {
   const response: DeleteRangeResponseInput = { header, deleted: count, prevKvs: [] }
   const prevKvs = Array.from({ length: count }, (_, i) => Buffer.alloc(bytes, i))
   const left = [...prevKvs]
@@ -35,7 +35,7 @@ test('an answer made of slices has the bytes that it has in one piece', async ()
   ]
   for (const [count, bytes] of sizes) {
     const { late, whole } = deletion(count, bytes)
-    const { parts } = await encodeLate(late.response, [late], giveWay, newSlice)
+    const { parts } = await encodeDeferred(late.response, [late], giveWay, newSlice)
     expect(Buffer.from(encodeDeleteRangeResponse(whole)).equals(parts.whole())).toBe(true)
   }
 })
@@ -60,7 +60,7 @@ test('in the answer to a transaction every value is in its place', async () => {
     }
   }
   const response = txnOf(first.late.response, second.late.response)
-  const { parts } = await encodeLate(response, [first.late, second.late], giveWay, newSlice)
+  const { parts } = await encodeDeferred(response, [first.late, second.late], giveWay, newSlice)
   const encoded = parts.whole()
   const whole = encodeTxnResponse(txnOf(first.whole, second.whole))
   expect(decodeTxnResponse(encoded)).toEqual(decodeTxnResponse(whole))
@@ -69,7 +69,7 @@ test('in the answer to a transaction every value is in its place', async () => {
 
 test('values that no answer has room for end it, and are not read to the last', async () => {
   const { late } = deletion(100, 200_000)
-  const answer = encodeLate(late.response, [late], giveWay, newSlice, 5_000_000)
+  const answer = encodeDeferred(late.response, [late], giveWay, newSlice, 5_000_000)
   await expect(answer).rejects.toThrow('trying to send message larger than max')
   expect(late.next(1)).toHaveLength(1)
 })
