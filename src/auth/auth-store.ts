@@ -19,7 +19,7 @@ import {
   type UserState,
 } from './auth-state.ts'
 import type { AuthenticatedUser } from './identity.ts'
-import { ALL_PERMISSIONS, keyPermissionsOf, type KeyPermissions } from './key-rights.ts'
+import { ALL_PERMISSIONS, keyPermissionsOf, type KeyPermissions } from './key-permissions.ts'
 
 /** This user must exist before authentication can be enabled. */
 const ROOT_USER = 'root'

@@ -11,7 +11,7 @@
  * caller of `beginRound` feeds watchers that are behind from history. A full stream costs no extra
  * memory: its watchers keep their position and resume when it drains. A watcher whose next revision
  * is compacted is cancelled with the compacted revision. Synced watchers of keys that a sweep
- * deletes are deferred until it is written (late-watchers.ts).
+ * deletes are deferred until it is written (deferred-watchers.ts).
  *
  * Invariants: commits have consecutive revisions; a synced watcher needs nothing at or below
  * `revision`; a stalled or starving one does.
@@ -24,7 +24,7 @@ import { CommittedRevision, RecentRevisions } from './recent-revisions.ts'
 import { deliverRevision } from './watch-delivery.ts'
 import { WATCH_LIMITS, type WatchLimits } from './watch-limits.ts'
 import { WatchStream, type StreamHost } from './watch-stream.ts'
-import { DeferredWatchers } from './late-watchers.ts'
+import { DeferredWatchers } from './deferred-watchers.ts'
 import type { Sweep } from './sweep.ts'
 import type { Watcher } from './watcher.ts'
 import { WatcherGroup } from './watcher-group.ts'

@@ -31,7 +31,7 @@ import type { ErrorName, DeferredValues, Outcome } from '../errors.ts'
 import { executeRange, readRevision, unreadableRevision } from './range.ts'
 import { holds } from './compare.ts'
 import { byCompare } from './known-compares.ts'
-import { DeferredRange } from './late-range.ts'
+import { DeferredRange } from './deferred-range.ts'
 import { PreviousValues } from './previous-values.ts'
 
 /** The state that key-value operations need. */

@@ -1,6 +1,6 @@
 /**
  * A write that touches at least this many keys is spread over several turns. Large deletions finish
  * after their entry is applied (mvcc/sweep.ts), large responses are read after it
- * (late-range.ts, previous-values.ts), and large compares run before it (known-compares.ts).
+ * (deferred-range.ts, previous-values.ts), and large compares run before it (known-compares.ts).
  */
 export const MANY_KEYS = 1000

@@ -7,7 +7,7 @@
  */
 
 import type { AuthStore } from '../../auth/auth-store.ts'
-import { ALL_PERMISSIONS, type KeyPermissions } from '../../auth/key-rights.ts'
+import { ALL_PERMISSIONS, type KeyPermissions } from '../../auth/key-permissions.ts'
 import { keyRange, type KeyRange } from '../../base/key-range.ts'
 import type { Key } from '../../base/key.ts'
 import {

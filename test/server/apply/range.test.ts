@@ -9,7 +9,7 @@ import type {
 } from '../../../src/codec/etcdserverpb.ts'
 import type { EncodedKeyValue } from '../../../src/mvcc/kv.ts'
 import { applyDeleteRange, applyPut } from '../../../src/server/apply/apply-txn.ts'
-import { DeferredRange } from '../../../src/server/apply/late-range.ts'
+import { DeferredRange } from '../../../src/server/apply/deferred-range.ts'
 import { executeRange, RangeExecution } from '../../../src/server/apply/range.ts'
 import { Model, type ModelRange } from '../model.ts'
 import {

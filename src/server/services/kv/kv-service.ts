@@ -35,7 +35,7 @@ import { type ProposedRequest, type Proposer } from '../../consensus/proposer.ts
 import { RangeExecution, type IsOver } from '../../apply/range.ts'
 import { RangeEncoder, type EncodableRange } from './range-encoding.ts'
 import type { Encodable } from './record-parts.ts'
-import { encodeDeferred } from './late-answer.ts'
+import { encodeDeferred } from './deferred-response.ts'
 import { hasLargeCompare, precomputeCompares } from './large-compares.ts'
 import { checkStreamable, streamRange } from './range-stream.ts'
 import type { ReadIndex } from '../../consensus/read-index.ts'

@@ -8,7 +8,7 @@ import {
   type TxnResponseInput,
 } from '../../../../src/codec/etcdserverpb.ts'
 import type { DeferredValues } from '../../../../src/server/errors.ts'
-import { encodeDeferred } from '../../../../src/server/services/kv/late-answer.ts'
+import { encodeDeferred } from '../../../../src/server/services/kv/deferred-response.ts'
 
 const header = { clusterId: '00000000000000c1', memberId: '0000000000000001', revision: 7 }
 const giveWay = (): Promise<void> => Promise.resolve()
