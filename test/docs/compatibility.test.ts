@@ -1,4 +1,4 @@
-/** docs/compatibility.md lists the calls that the server answers. */
+/** docs/compatibility.md lists the calls that the server implements. */
 
 import { expect, test } from 'vitest'
 import { newMemoryServer } from '../support/memory-server.ts'
@@ -6,7 +6,7 @@ import { codeWords, sectionOf } from './pages.ts'
 
 const PAGE = 'docs/compatibility.md'
 
-/** `/etcdserverpb.KV/Range` is `KV.Range`. */
+/** Turns `/etcdserverpb.KV/Range` into `KV.Range`. */
 function callOf(path: string): string {
   return path.replace(/^\/(.*\.)?([^./]+)\/([^/]+)$/, '$2.$3')
 }
@@ -17,12 +17,12 @@ function listed(title: string): readonly string[] {
   return codeWords(sectionOf(PAGE, title)).filter((word) => /^[A-Z]\w*(\.[A-Z]\w*)?$/.test(word))
 }
 
-test('every call that is served stands below "Calls"', () => {
+test('the compatibility page lists every implemented call', () => {
   const missing = served.filter((call) => !listed('Calls').includes(call))
-  expect(missing, `add a line for each of these to ${PAGE}, below "Calls"`).toEqual([])
+  expect(missing, `add a line for each of these to ${PAGE}, under "Calls"`).toEqual([])
 })
 
-test('no other call stands there', () => {
+test('the compatibility page lists no unimplemented call', () => {
   const unknown = listed('Calls').filter((call) => call.includes('.') && !served.includes(call))
-  expect(unknown, `take these out of "Calls" in ${PAGE}: they are not served`).toEqual([])
+  expect(unknown, `remove these from "Calls" in ${PAGE}: they are not implemented`).toEqual([])
 })

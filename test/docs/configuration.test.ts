@@ -1,4 +1,4 @@
-/** docs/configuration.md has one line for each flag, as the table of flags has it. */
+/** docs/configuration.md has one line for each flag, which matches the flag table. */
 
 import { expect, test } from 'vitest'
 import { environmentNameOf, FLAG_GROUPS, flagNames } from '../../src/config/flags.ts'
@@ -21,15 +21,20 @@ function lines(title: string): readonly string[] {
   return sectionOf(PAGE, title).split('\n')
 }
 
-test.each(ROWS)('--$name has its line, with variable and default', ({ group, name, flag }) => {
-  const beginning = beginningOf(name, flag)
-  const isThere = lines(group).some((line) => line.startsWith(beginning))
-  expect(isThere, `add to ${PAGE}, below "${group}":\n${beginning}${flag.description}\n`).toBe(true)
-})
+test.each(ROWS)(
+  'the configuration page lists --$name with its variable and default',
+  ({ group, name, flag }) => {
+    const beginning = beginningOf(name, flag)
+    const isListed = lines(group).some((line) => line.startsWith(beginning))
+    expect(isListed, `add to ${PAGE}, under "${group}":\n${beginning}${flag.description}\n`).toBe(
+      true,
+    )
+  },
+)
 
-test('no line is about a flag that does not exist', () => {
+test('the configuration page lists no unknown flag', () => {
   const listed = lines('Flags').flatMap((line) => /^- `--([a-z-]+)`/.exec(line)?.[1] ?? [])
   const known: readonly string[] = flagNames()
   const unknown = listed.filter((name) => !known.includes(name))
-  expect(unknown, `take these out of ${PAGE}: there are no such flags`).toEqual([])
+  expect(unknown, `remove these from ${PAGE}: there are no such flags`).toEqual([])
 })

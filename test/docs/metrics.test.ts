@@ -1,4 +1,4 @@
-/** docs/metrics.md explains every metric of the server's own, and no other. */
+/** docs/metrics.md lists exactly the metrics that Quorate defines. */
 
 import { expect, test } from 'vitest'
 import { BackupMetrics } from '../../src/cli/backup/backup-metrics.ts'
@@ -11,7 +11,7 @@ import { newMemoryServer } from '../support/memory-server.ts'
 import { codeWords, readPage } from './pages.ts'
 
 const PAGE = 'docs/metrics.md'
-/** What belongs to the process has the names of prom-client, which the page mentions as a group. */
+/** Excludes prom-client's process metrics, which the page describes as a group. */
 const OWN = /^(etcd|grpc_server|quorate)_[a-z_]+$/
 
 const { view } = await newMemoryServer({ metrics: 'extensive' })
@@ -32,12 +32,12 @@ function isOwn(name: string): boolean {
   return OWN.test(name)
 }
 
-test('every metric is on the page', () => {
+test('the metrics page lists every metric', () => {
   const missing = names.filter((name) => !listed.includes(name))
   expect(missing, `add a line for each of these to ${PAGE}`).toEqual([])
 })
 
-test('the page names no metric that does not exist', () => {
+test('the metrics page lists no unknown metric', () => {
   const unknown = listed.filter((name) => !names.includes(name))
-  expect(unknown, `take these out of ${PAGE}: there are no such metrics`).toEqual([])
+  expect(unknown, `remove these from ${PAGE}: there are no such metrics`).toEqual([])
 })

@@ -1,4 +1,4 @@
-/** What holds for every page: its links lead somewhere, and it can be read in a terminal. */
+/** Checks every page: its links and paths exist, and its tables fit in a terminal. */
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { dirname, join, normalize } from 'node:path'
@@ -6,15 +6,15 @@ import { describe, expect, test } from 'vitest'
 import { codeWords, pageNames, readPage, ROOT } from './pages.ts'
 
 const COLUMNS = 100
-/** It grows with every release, and names what was there. */
+/** The changelog may name files that no longer exist. */
 const CHANGELOG = 'CHANGELOG.md'
-/** One reference table with five columns of prose, for a browser. */
+/** This page is one wide reference table, meant for a browser. */
 const LIMITS = 'docs/limits.md'
-/** A path from the root of the project, as `src/raft` or `test/docs/pages.ts`. */
+/** A path from the project root, such as `src/raft` or `test/docs/pages.ts`. */
 const PATH =
   /(?<![\w./~-])(?:src|test|docs|scripts|bench|proto|examples|deploy)\/[\w./-]*\w(?![\w*<{$…])/g
 
-/** A source by the end of its path, as `raft-node.ts` where the text is about its folder. */
+/** A source file named by the end of its path, such as `raft-node.ts`. */
 const SOURCE = /^\w[\w./-]*\.(?:ts|tsx|mjs)$/
 
 const SOURCES = ['src', 'test', 'scripts', 'bench', 'examples'].flatMap((folder) =>
@@ -27,7 +27,7 @@ const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
   readonly scripts: Readonly<Record<string, string>>
 }
 
-/** As GitHub makes them. */
+/** Returns the anchors that GitHub generates for the page's headings. */
 function anchorsOf(page: string): readonly string[] {
   const headings = [...readPage(page).matchAll(/^#+ (.+)$/gm)].map(([, title]) => title ?? '')
   return headings.map((title) =>
@@ -38,7 +38,7 @@ function anchorsOf(page: string): readonly string[] {
   )
 }
 
-/** Relative links that lead to no file, or to no heading of it. */
+/** Returns the relative links whose file or heading does not exist. */
 function brokenLinks(page: string): readonly string[] {
   const links = [...readPage(page).matchAll(/\]\(([^)\s]+)\)/g)].map(([, link]) => link ?? '')
   return links.filter((link) => {
@@ -51,11 +51,11 @@ function brokenLinks(page: string): readonly string[] {
 }
 
 describe.each(pageNames())('%s', (page) => {
-  test('links to what exists', () => {
-    expect(brokenLinks(page), `correct these links of ${page}`).toEqual([])
+  test('has no broken links', () => {
+    expect(brokenLinks(page), `fix these links in ${page}`).toEqual([])
   })
 
-  test.skipIf(page === CHANGELOG)('names files, folders and scripts that exist', () => {
+  test.skipIf(page === CHANGELOG)('names only files, folders and scripts that exist', () => {
     const paths = [...readPage(page).matchAll(PATH)].map(([path]) => path)
     const commands = [...readPage(page).matchAll(/npm run ([\w:]+)/g)].map(([, name]) => name ?? '')
     const sources = codeWords(readPage(page)).filter((word) => SOURCE.test(word))
@@ -64,7 +64,7 @@ describe.each(pageNames())('%s', (page) => {
       ...paths.filter((path) => !existsSync(join(ROOT, path))),
       ...commands.filter((name) => !Object.hasOwn(scripts, name)).map((name) => `npm run ${name}`),
     ]
-    expect(missing, `correct what ${page} calls by these names: there is no such thing`).toEqual([])
+    expect(missing, `fix these names in ${page}: they do not exist`).toEqual([])
   })
 
   test.skipIf(page === LIMITS)(`has no table wider than ${COLUMNS} columns`, () => {

@@ -1,4 +1,4 @@
-/** The pages that people read: README, ARCHITECTURE and the like, and everything below docs. */
+/** Helpers that read the project's Markdown pages. */
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url'
 
 export const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 
-/** Paths from the root of the project, as `docs/tls.md`. */
+/** Returns paths from the project root, such as `docs/tls.md`. */
 export function pageNames(): readonly string[] {
   const atRoot = readdirSync(ROOT).filter((name) => name.endsWith('.md'))
   const below = ['docs', 'test', 'bench', 'examples'].flatMap((folder) => pagesBelow(folder))
@@ -28,13 +28,13 @@ export function readPage(name: string): string {
   return readFileSync(join(ROOT, name), 'utf8')
 }
 
-/** The words in `backquotes` outside of blocks of code. */
+/** Returns the inline code spans, ignoring fenced code blocks. */
 export function codeWords(text: string): readonly string[] {
   const prose = text.replace(/^```.*?^```$/gms, '')
   return [...prose.matchAll(/`([^`\n]+)`/g)].map(([, word]) => word ?? '')
 }
 
-/** The part of a page below the heading `title`, up to the next heading of its level or above. */
+/** Returns the text under the heading `title`, up to the next heading of the same or a higher level. */
 export function sectionOf(page: string, title: string): string {
   const lines = readPage(page).split('\n')
   const at = lines.findIndex((line) => /^#+ /.test(line) && line.replace(/^#+ /, '') === title)

@@ -16,9 +16,9 @@ function variablesBelow(folder: string): readonly string[] {
   )
 }
 
-test('every variable of the tests is on the page', () => {
+test('the testing page lists every QUORATE_TEST variable', () => {
   const listed: readonly string[] = readPage(PAGE).match(VARIABLE) ?? []
   const used = new Set([...variablesBelow('test'), ...variablesBelow('scripts')])
   const missing = [...used].filter((name) => !listed.includes(name))
-  expect(missing, `explain each of these on ${PAGE}, below "Variables"`).toEqual([])
+  expect(missing, `explain each of these on ${PAGE}, under "Variables"`).toEqual([])
 })

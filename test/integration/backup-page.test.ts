@@ -199,7 +199,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('moving', etcd, etcdctl), ()
     const contents = await contentsOf(client)
     const { hash } = await client.ok('Maintenance.HashKV', {})
     await old.kill9()
-    const here = await shell.run(commandsOf('One member, in its place'))
+    const here = await shell.run(commandsOf('Replace a single member'))
     expect(await contentsOf(client)).toEqual(contents)
     expect(await client.ok('Maintenance.HashKV', {})).toMatchObject({ hash })
     const [save = '', ...restore] = commandsOf('Go back to etcd')
@@ -216,7 +216,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('moving', etcd, etcdctl), ()
     await shell.startServer('quorate --data-dir new.etcd')
     const [old, client] = [shell.client(9), shell.client()]
     await fill(old)
-    const title = 'A cluster, while it runs'
+    const title = 'Move a running cluster'
     const [following = ''] = commandsOf(title)
     const first = shell.start(following)
     await first.waitForOutput(/copied /)
@@ -254,7 +254,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('moving', etcd, etcdctl), ()
     const perm = { permType: 'READ', key: Buffer.from('app/'), range_end: Buffer.from('app0') }
     await old.ok('Auth.RoleGrantPermission', { name: 'ann', perm })
     await old.ok('Auth.AuthEnable', {})
-    const [command = ''] = commandsOf('A cluster, while it runs', 1)
+    const [command = ''] = commandsOf('Move a running cluster', 1)
     await shell.run([`${command} --from-user root:secret`])
 
     const key = Buffer.from('app/1')

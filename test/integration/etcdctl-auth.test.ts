@@ -174,7 +174,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('etcdctl: users', etcd, etcd
 
   it('the commands of the page about users work as they stand there', async () => {
     const server = await bed.startQuorate({ args: ['--bcrypt-cost', '4'] })
-    await expectRed(server, commandsOf('Users and rights'))
+    await expectRed(server, commandsOf('Users and permissions'))
   })
 
   it('and so do those that make keys for JWTs', async () => {
@@ -183,7 +183,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('etcdctl: users', etcd, etcd
     const flags = (lines.at(-1) ?? '').replace('quorate ', '').split(' ')
     const args = flags.map((flag) => flag.replaceAll('=jwt.', `=${folder}/jwt.`))
     const server = await bed.startQuorate({ args: ['--bcrypt-cost', '4', ...args] })
-    await expectRed(server, commandsOf('Users and rights'))
+    await expectRed(server, commandsOf('Users and permissions'))
   })
 
   function commandsOf(title: string): string {
