@@ -1,9 +1,9 @@
 /**
- * The way in for other members: listens, takes the hello of every connection, refuses those that
- * are not meant for this member, and hands the rest on by their kind.
+ * Accepts connections from other members: reads each one's hello, refuses those that are not meant
+ * for this member, and passes on the rest.
  *
- * A member has at most one connection of each kind: a new one takes the place of an older one,
- * which the dialer has given up and of which nothing more is served.
+ * A member has at most one connection of each kind. A new one replaces the old one, which the
+ * dialer has abandoned and which is no longer served.
  */
 
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
@@ -21,21 +21,21 @@ import { answerFrame, decodeHello, type MemberHello, type Refusal } from './hand
 import type { PeerLimits } from './limits.ts'
 import { packNewcomerAnswer, type NewcomerAnswer, type NewcomerQuestion } from './newcomer-codec.ts'
 
-/** The type of the first record. */
+/** The type of TLS's first record. */
 const TLS_HANDSHAKE = 0x16
-/** Between two lines about the same, which others can cause as often as they like. */
+/** The minimum interval between repeats of a warning that others can trigger at will. */
 const WARNING_INTERVAL_MS = 10_000
 
 export interface ListenUrl {
   /** A name or an address; an IPv6 address without brackets. Empty for every interface. */
   readonly host: string
-  /** 0 for any free port. */
+  /** 0 picks a free port. */
   readonly port: number
-  /** Of a Unix socket, which has neither host nor port. */
+  /** The path of a Unix socket, which has no host or port. */
   readonly path?: string
-  /** TLS is spoken where it begins with https. */
+  /** An https URL enables TLS. */
   readonly href: string
-  /** Listens there already; the acceptor takes its place, without a moment between the two. */
+  /** A server that already listens on the address. The acceptor replaces it without a gap. */
   readonly taken?: Server | undefined
 }
 
@@ -51,14 +51,16 @@ export interface AcceptorOptions {
   readonly tls?: TlsSettings | undefined
   readonly isRemoved: (id: MemberId) => boolean
   readonly describeCluster: () => ClusterDescription | undefined
-  /** For one that is to found a cluster, or has lost its data; without it, it is sent away. */
+  /**
+   * Answers a process that is founding a cluster or has lost its data. If absent, it is refused.
+   */
   readonly answerNewcomer?: (question: NewcomerQuestion) => Promise<NewcomerAnswer>
   /**
-   * Must call `serve` on it at once. The hello has been accepted and answered. Undefined while this
-   * is no member yet: members are told to come again.
+   * Receives a connection whose hello was accepted, and must call `serve` on it immediately.
+   * Undefined while this process is not yet a member; other members are then told to retry.
    */
   readonly onAccepted: ((hello: MemberHello, connection: Connection) => void) | undefined
-  /** Somebody has connected: from now on it is to be ticked, until it `isQuiet`. */
+  /** Called for each new socket. The acceptor then needs ticks until `isQuiet` is true. */
   readonly onSocket?: () => void
 }
 
@@ -69,9 +71,9 @@ export type AcceptorResult =
 export class Acceptor {
   readonly #options: AcceptorOptions
   readonly #servers: Server[] = []
-  /** What they speak, or who they are, is not known yet. */
+  /** Sockets whose protocol is not yet known, or whose TLS handshake is not complete. */
   readonly #early = new Set<Socket>()
-  /** Their hello has not come yet. */
+  /** Connections that have not sent their hello yet. */
   readonly #undecided = new Map<Connection, NodeJS.Timeout>()
   readonly #warnings: CountedWarnings
   #tls: TlsAcceptor | undefined
@@ -104,23 +106,23 @@ export class Acceptor {
     return { ok: true, acceptor }
   }
 
-  /** The ports that were bound, in the order of the URLs, without sockets. Those with the same address have one. */
+  /** The bound ports in URL order, without Unix sockets. URLs with the same address share one. */
   get ports(): readonly number[] {
     const addresses = this.#servers.map((server) => server.address() as AddressInfo | string)
     return addresses.flatMap((address) => (typeof address === 'string' ? [] : [address.port]))
   }
 
-  /** To be called now and then. */
+  /** Call periodically. */
   tick(): void {
     this.#warnings.tick()
   }
 
-  /** Whether there is nothing to tick for. */
+  /** Whether ticking can stop. */
   get isQuiet(): boolean {
     return this.#openCount === 0 && this.#warnings.isQuiet
   }
 
-  /** Takes no more connections. Accepted connections are closed by their users. */
+  /** Stops listening and closes all connections. */
   async stop(): Promise<void> {
     this.#isStopped = true
     const closed = this.#servers.map(
@@ -132,7 +134,7 @@ export class Acceptor {
     await Promise.all(closed)
   }
 
-  /** The system's code when it did not work. */
+  /** Resolves with the system's error code on failure. */
   #listen(
     { host, port, path, taken }: ListenUrl,
     speaksTls: ReadonlySet<boolean>,
@@ -145,7 +147,7 @@ export class Acceptor {
         server.ref()
         server.removeAllListeners('error')
         server.on('error', (error) =>
-          this.#options.logger.error('accepting a peer failed', { error }),
+          this.#options.logger.error('failed to accept a peer connection', { error }),
         )
         this.#servers.push(server)
         resolve(undefined)
@@ -153,7 +155,7 @@ export class Acceptor {
     })
   }
 
-  /** A sentence when the settings are of no use. */
+  /** Sets up TLS. Returns an error message if the settings are unusable. */
   #secure(settings: TlsSettings): string | undefined {
     const { limits, logger } = this.#options
     const created = TlsAcceptor.create({
@@ -170,7 +172,7 @@ export class Acceptor {
     return undefined
   }
 
-  /** `speaksTls` says whether connections to this address do, or both if some do. */
+  /** `speaksTls` holds true, false, or both if the address accepts TLS and plaintext. */
   #accept(socket: Socket, speaksTls: ReadonlySet<boolean>): void {
     const { limits, onSocket } = this.#options
     socket.on('error', () => undefined)
@@ -207,7 +209,9 @@ export class Acceptor {
     this.#options.closed.record(limit, { 'remote-address': remoteAddressOf(socket) })
   }
 
-  /** Waits for the hello. `accepted` is the socket itself, or the one below its TLS. */
+  /**
+   * Waits for the hello. `accepted` is the raw socket: `socket` itself, or the one under its TLS.
+   */
   #greet(socket: Socket, accepted: Socket): void {
     const { limits, clock, closed } = this.#options
     this.#early.delete(accepted)
@@ -215,21 +219,21 @@ export class Acceptor {
       () => connection.closeOverLimit('peer-handshake', 'the handshake timed out'),
       limits.handshakeTimeoutMs,
     )
-    let speech: string | undefined
-    socket.once('data', (chunk: Buffer) => (speech = foreignSpeech(chunk)))
+    let foreignReason: string | undefined
+    socket.once('data', (chunk: Buffer) => (foreignReason = foreignProtocolReason(chunk)))
     const user = {
       onFrame: (body: Uint8Array): void => this.#onHello(connection, body),
-      onClosed: (reason: string): void => this.#onDropped(connection, speech ?? reason),
+      onClosed: (reason: string): void => this.#onDropped(connection, foreignReason ?? reason),
     }
     const connection = new Connection(socket, { pings: false, clock, closed }, user)
-    socket.resume() // it may come paused
+    socket.resume() // the socket may arrive paused
     this.#undecided.set(connection, timer)
   }
 
   #onHello(connection: Connection, body: Uint8Array): void {
     const hello = decodeHello(body)
     if (hello === undefined) {
-      connection.close('the hello is not one of a member')
+      connection.close('the other side did not send a valid hello')
       return
     }
     clearTimeout(this.#undecided.get(connection))
@@ -257,7 +261,7 @@ export class Acceptor {
 
   #describe(connection: Connection): void {
     const description = this.#options.describeCluster()
-    this.#lingering(connection)
+    this.#linger(connection)
     connection.send(
       description === undefined ? answerFrame('not-ready') : descriptionFrame(description),
     )
@@ -266,7 +270,7 @@ export class Acceptor {
 
   async #answer(connection: Connection, question: NewcomerQuestion): Promise<void> {
     const { limits, answerNewcomer } = this.#options
-    this.#lingering(connection, limits.snapshotSilenceTicks)
+    this.#linger(connection, limits.snapshotSilenceTicks)
     const answer = await answerNewcomer?.(question)
     connection.send(
       answer === undefined
@@ -285,13 +289,13 @@ export class Acceptor {
       'local-member-cluster-id': this.#options.clusterId,
       ...fields,
     })
-    this.#lingering(connection)
+    this.#linger(connection)
     connection.send(answerFrame(refusal))
     connection.end()
   }
 
-  /** It has its answer; it is closed by the other side, or after some ticks. */
-  #lingering(connection: Connection, ticks = this.#options.limits.silenceTicks): void {
+  /** Keeps the connection open until the other side closes it, or it is silent for `ticks`. */
+  #linger(connection: Connection, ticks = this.#options.limits.silenceTicks): void {
     const { connections } = this.#options
     connections.add(connection)
     const user = {
@@ -312,19 +316,19 @@ export class Acceptor {
   }
 }
 
-/** What a connection speaks that is none of a member, by its first bytes. */
-function foreignSpeech(chunk: Buffer): string | undefined {
+/** Recognises TLS and HTTP clients by their first bytes, and returns a reason for the log. */
+function foreignProtocolReason(chunk: Buffer): string | undefined {
   if (chunk[0] === TLS_HANDSHAKE) return 'it speaks TLS, and this address has an http URL'
   if (!/^[A-Z]{3,} /.test(chunk.toString('latin1', 0, 8))) return undefined
   return 'it is an HTTP client: clients connect to the URLs of --listen-client-urls'
 }
 
-/** With the bytes put back. A hello is short, so that its length begins with a zero. */
-function onFirstByte(socket: Socket, tell: (byte: number) => void): void {
+/** Peeks at the first byte. A hello is short, so its length field starts with a zero. */
+function onFirstByte(socket: Socket, onByte: (byte: number) => void): void {
   socket.once('data', (chunk: Buffer) => {
     socket.pause()
     socket.unshift(chunk)
-    tell(chunk[0] ?? 0)
+    onByte(chunk[0] ?? 0)
   })
 }
 

@@ -1,4 +1,4 @@
-/** How long to wait before the next attempt: twice as long after every failure, up to a bound. */
+/** Exponential backoff: the delay doubles after every failure, up to a maximum. */
 
 import type { Random } from '../base/ports.ts'
 
@@ -14,14 +14,14 @@ export class Backoff {
     this.#random = random
   }
 
-  /** From half to all of the delay that is due, so that members do not dial in step. */
+  /** Returns 50% to 100% of the current delay, so that members do not dial in lockstep. */
   nextMs(): number {
     const delayMs = Math.min(this.#maxMs, this.#minMs * 2 ** this.#failures)
     if (delayMs < this.#maxMs) this.#failures++
     return delayMs / 2 + this.#random.below(Math.ceil(delayMs / 2) + 1)
   }
 
-  /** It worked: the next delay is the shortest. */
+  /** Restores the shortest delay after a success. */
   reset(): void {
     this.#failures = 0
   }

@@ -1,4 +1,4 @@
-/** Answers the calls of one member that come in on one connection. */
+/** Serves the calls that one member makes on one connection. */
 
 import { AssertionError } from '../base/assert.ts'
 import { callOf, packedCall, packedRefusal } from './call-codec.ts'
@@ -14,34 +14,34 @@ export interface CallServerOptions {
 export class CallServer {
   readonly #connection: Connection
   readonly #options: CallServerOptions
-  #underWay = 0
+  #inFlight = 0
 
   constructor(connection: Connection, options: CallServerOptions) {
     this.#connection = connection
     this.#options = options
   }
 
-  /** False when it is not a call. */
+  /** Returns false if the frame is not a call. */
   onFrame(body: Uint8Array): boolean {
     const call = callOf(body)
     if (call === undefined) return false
-    if (this.#underWay >= this.#options.maxCalls) this.#refuse(call.id)
+    if (this.#inFlight >= this.#options.maxCalls) this.#refuse(call.id)
     else void this.#answer(call.id, call.request)
     return true
   }
 
   async #answer(id: number, request: Uint8Array): Promise<void> {
-    this.#underWay++
+    this.#inFlight++
     try {
       const response = await this.#options.onCall(request)
       if (response.length > this.#options.maxCallBytes) this.#refuse(id)
       else this.#connection.send(dataFrame(packedCall(id, response)))
     } catch (error) {
-      // A broken invariant is nothing to answer: it ends the process.
+      // A failed assertion stops the process.
       if (error instanceof AssertionError) throw error
       this.#refuse(id)
     } finally {
-      this.#underWay--
+      this.#inFlight--
     }
   }
 

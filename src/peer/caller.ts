@@ -1,4 +1,4 @@
-/** Calls to one member, over one connection that is made when it is needed. */
+/** Makes calls to one member, over a single connection that is opened on demand. */
 
 import type { Logger } from '../base/ports.ts'
 import { packedCall, responseOf } from './call-codec.ts'
@@ -11,7 +11,7 @@ import type { CallResult } from './ports.ts'
 
 /** Room for the array around a request or response. */
 export const CALL_OVERHEAD_BYTES = 64
-/** Requests that the system has not taken yet. */
+/** Limits the request bytes that the kernel has not accepted yet. */
 const MAX_BUFFERED_BYTES = 64 * 1024 * 1024
 
 export interface CallerOptions extends DialOptions {
@@ -71,12 +71,14 @@ export class Caller {
     })
   }
 
-  /** Ends the connection; calls that were sent end in `timeout`. */
+  /** Closes the connection. Calls that were already sent fail with `timeout`. */
   close(reason: string): void {
     this.#connection?.close(reason)
   }
 
-  /** `result` for the calls that have not been sent: those that were may have been handled. */
+  /**
+   * Fails all calls with `error`. With 'unreachable', sent calls get 'timeout': they may have run.
+   */
   stop(error: 'stopped' | 'unreachable'): void {
     this.#isStopped = true
     this.#cancelDial?.()
@@ -105,7 +107,7 @@ export class Caller {
       this.#settleAll()
       return
     }
-    // The next one that is dialed may be the one that works, but this one does: start with it.
+    // This URL works, so try it first next time.
     this.#nextUrl--
     const { connection } = dialed
     const { limits, connections, onSent, onReceived } = this.#options
@@ -150,7 +152,7 @@ export class Caller {
     }
   }
 
-  /** An answer that comes too late finds no call. */
+  /** Ignores a response that arrives too late. */
   #settle(id: number, result: CallResult): void {
     const call = this.#pending.get(id)
     if (call === undefined) return

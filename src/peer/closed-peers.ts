@@ -1,4 +1,4 @@
-/** The limits over which a connection between members is closed. docs/limits.md has their values. */
+/** The limits that close a peer connection when exceeded. docs/limits.md lists their values. */
 
 import { ClosedConnections } from '../base/closed-connections.ts'
 import type { Clock, Logger } from '../base/ports.ts'

@@ -1,6 +1,6 @@
 /**
- * What a cluster is, asked of one of its members by a member that is about to join it and has no
- * identity yet. The question goes to one address and is never led on to another.
+ * Lets a joining member, which has no identity yet, ask an existing member to describe the cluster.
+ * The query goes to one address and is never forwarded.
  *
  *     answer: ['ok', [clusterId, [[id, name, [peerUrl…], [clientUrl…], isLearner] …], [removedId…]]]
  *             or [refusal]
@@ -29,13 +29,13 @@ export interface DescribedMember {
 export interface ClusterDescription {
   readonly clusterId: string
   readonly members: readonly DescribedMember[]
-  /** Ids that may never come back. */
+  /** Ids that may never rejoin. */
   readonly removed?: readonly MemberId[]
 }
 
 export type QueryResult =
   | { readonly ok: true; readonly cluster: ClusterDescription }
-  /** `message` says in a clause what happened, for the log. */
+  /** `message` is a clause that describes the failure, for the log. */
   | {
       readonly ok: false
       readonly error: 'unreachable' | 'refused' | 'malformed'
@@ -48,7 +48,7 @@ const MAX_NAME_LENGTH = 4096
 const MAX_URLS = 100
 const MAX_URL_LENGTH = 2048
 
-/** Asks the member that listens at `url`. Connecting and answering may each take `timeoutMs`. */
+/** Queries the member at `url`. Connecting and responding may each take `timeoutMs`. */
 export function queryCluster(
   url: string,
   timeoutMs: number,
@@ -88,7 +88,7 @@ export function queryResultOf(body: Uint8Array): QueryResult {
   if (refusal !== undefined) return { ok: false, error: 'refused', message: refusalText(refusal) }
   const cluster = values?.length === 2 && values[0] === 'ok' ? descriptionOf(values[1]) : undefined
   if (cluster !== undefined) return { ok: true, cluster }
-  return { ok: false, error: 'malformed', message: 'the answer is not one of a member' }
+  return { ok: false, error: 'malformed', message: 'the response is not from a Quorate member' }
 }
 
 function descriptionOf(value: unknown): ClusterDescription | undefined {
@@ -114,7 +114,7 @@ function memberOf(value: unknown): DescribedMember | undefined {
   return { id, name, peerUrls, clientUrls, isLearner }
 }
 
-/** Peer URLs are dialed, so they must lead somewhere; client URLs are only passed on. */
+/** Peer URLs are dialed, so they must be valid. Client URLs are only passed on. */
 export function isPeerUrlList(value: unknown): value is readonly string[] {
   return (
     isUrlList(value) && value.length > 0 && value.every((url) => peerAddressOf(url) !== undefined)

@@ -1,10 +1,10 @@
 /**
- * One TCP connection between members: frames in, frames out, and a watch over its life.
+ * One TCP connection between members: framing and liveness.
  *
- * The side that dialed pings once a tick and the other one answers, so that each hears something
- * at least once a tick. A side that has heard nothing for some ticks closes: the network may have
- * swallowed the other end without a word. Ticks are counted, not time, because a process that was
- * stopped for a while must not close its connections before it has read what is waiting in them.
+ * The dialer pings once per tick and the other side responds, so each receives something every
+ * tick. A side that receives nothing for several ticks closes the connection, since the network may
+ * have dropped it silently. Silence is counted in ticks, not time, so that a process that was
+ * suspended reads its pending input before it gives up on a connection.
  */
 
 import type { Socket } from 'node:net'
@@ -16,21 +16,21 @@ import type { ClosedPeers, PeerLimit } from './closed-peers.ts'
 import { type Frame, FrameReader, isOversized, probeFrame, probeNumber } from './frame.ts'
 import { MAX_FRAME_BYTES, MAX_HELLO_BYTES } from './limits.ts'
 
-/** Beyond this the other side does not read what it asked for. */
+/** Beyond this, the other side is considered to have stopped reading. */
 const MAX_BUFFERED_BYTES = 2 * MAX_FRAME_BYTES
-/** Pings of a side that reads no pongs are not answered beyond this. */
+/** Pings go unanswered while this much output is unread. */
 const MAX_PONG_BUFFERED_BYTES = 1024 * 1024
 const KEEP_ALIVE_MS = 15_000
-/** Pings are numbered from 1 to below the limit. */
+/** Ping numbers run from 1 to just below the limit. */
 const NO_PING = 0
 const PING_NUMBER_LIMIT = 2 ** 32
 
-/** What serves a connection. Called from the socket's own turns, `onClosed` also from `close`. */
+/** The handler of a connection. Called from socket events; `onClosed` also from `close`. */
 export interface ConnectionUser {
   onFrame(body: Uint8Array): void
-  /** Once, the last call. */
+  /** Called once, last. */
   onClosed(reason: string): void
-  /** There is room again after `send` returned false. */
+  /** Called when sending can resume after `send` returned false. */
   onDrain?(): void
   onTick?(): void
   onRoundTrip?(seconds: number): void
@@ -39,9 +39,9 @@ export interface ConnectionUser {
 }
 
 export interface ConnectionOptions {
-  /** This side dialed. */
+  /** True on the side that dialed. */
   readonly pings: boolean
-  /** Until `serve`; MAX_HELLO_BYTES when not given. */
+  /** Applies until `serve` is called. Defaults to MAX_HELLO_BYTES. */
   readonly maxBodyBytes?: number
   readonly clock: Clock
   readonly closed?: ClosedPeers | undefined
@@ -57,13 +57,13 @@ export class Connection {
   #silenceTicksMax = Infinity
   #silentTicks = 0
   /** Bytes have arrived since this side last sent any. */
-  #owesSign = false
+  #owesKeepalive = false
   #isPaused = false
   #isParsing = false
   #isClosed = false
   #error: string | undefined
   readonly #remoteAddress: string | undefined
-  /** The oldest that has not been answered. */
+  /** The oldest unanswered ping. */
   #ping: { readonly number: number; readonly sentMs: number } | undefined
   #pingNumber = NO_PING
 
@@ -87,17 +87,17 @@ export class Connection {
     return this.#isClosed
   }
 
-  /** Bytes handed to `send` that the system has not taken yet. */
+  /** Bytes passed to `send` that the kernel has not accepted yet. */
   get bufferedBytes(): number {
     return this.#socket.writableLength
   }
 
-  /** A socket forgets it when it is closed. */
+  /** Cached, because a socket forgets its address when it closes. */
   get remoteAddress(): string {
     return this.#remoteAddress ?? remoteAddressOf(this.#socket) ?? 'unknown'
   }
 
-  /** The handshake is over: from now on this user serves it, under these bounds. */
+  /** Switches to a new handler and new limits after the handshake. */
   serve(user: ConnectionUser, maxBodyBytes: number, silenceTicksMax: number): void {
     this.#user = user
     this.#reader.maxBodyBytes = maxBodyBytes
@@ -105,19 +105,19 @@ export class Connection {
     if (this.#pings) this.#sendPing()
   }
 
-  /** False: wait for `onDrain` before the next one. What is sent after the end is lost. */
+  /** Returns false on backpressure: wait for `onDrain`. Frames sent after the end are dropped. */
   send(frame: Uint8Array): boolean {
     if (this.#isClosed || this.#socket.writableEnded) return false
     this.#user.onSent?.(frame.length)
-    this.#owesSign = false
+    this.#owesKeepalive = false
     const hasRoom = this.#socket.write(frame)
     if (this.#socket.writableLength > MAX_BUFFERED_BYTES) {
-      this.closeOverLimit('peer-unread', 'the other side does not read')
+      this.closeOverLimit('peer-unread', 'the other side is not reading')
     }
     return hasRoom
   }
 
-  /** No frame is handed out until `resume`. */
+  /** Stops delivering frames until `resume`. */
   pause(): void {
     this.#isPaused = true
     this.#socket.pause()
@@ -130,28 +130,29 @@ export class Connection {
     if (!this.#isPaused && !this.#isClosed) this.#socket.resume()
   }
 
-  /** Once a tick. */
   tick(): void {
     if (this.#isClosed) return
     if (!this.#isPaused && ++this.#silentTicks > this.#silenceTicksMax) {
-      this.closeOverLimit('peer-silence', 'nothing heard from the other side')
+      this.closeOverLimit('peer-silence', 'nothing received from the other side')
       return
     }
-    // Behind what waits to be written a ping would tell nothing.
+    // A ping that queues behind unwritten data would measure nothing.
     if (this.#pings && this.#silenceTicksMax < Infinity && !this.#socket.writableNeedDrain) {
       this.#sendPing()
     }
     // On a slow link the other side's pings queue behind a large frame for many ticks.
-    if (!this.#pings && this.#owesSign) this.sendSign()
+    if (!this.#pings && this.#owesKeepalive) this.sendKeepalive()
     this.#user.onTick?.()
   }
 
-  /** Lets the side that dialed hear something: its pings wait behind what is not read yet. */
-  sendSign(): void {
+  /**
+   * Sends an unsolicited pong to show that this side is alive, while pings are stuck behind data.
+   */
+  sendKeepalive(): void {
     this.send(probeFrame('pong', NO_PING))
   }
 
-  /** Sends what was handed over and closes then; frames that still come in are served. */
+  /** Closes after flushing the output. Incoming frames are still served. */
   end(): void {
     if (!this.#isClosed) this.#socket.end()
   }
@@ -163,7 +164,7 @@ export class Connection {
     this.#user.onClosed(reason)
   }
 
-  /** Like `close`, and logs and counts the limit. */
+  /** Like `close`, but also logs and counts the exceeded limit. */
   closeOverLimit(limit: PeerLimit, reason: string): void {
     if (!this.#isClosed) this.#closed?.record(limit, { 'remote-address': this.remoteAddress })
     this.close(reason)
@@ -171,7 +172,7 @@ export class Connection {
 
   #onData(piece: Buffer): void {
     if (this.#isClosed) return
-    this.#owesSign = true
+    this.#owesKeepalive = true
     this.#silentTicks = 0
     this.#user.onReceived?.(piece.length)
     this.#reader.push(piece)
@@ -180,7 +181,7 @@ export class Connection {
 
   #onDrain(): void {
     if (this.#isClosed) return
-    // Bytes move, so somebody reads them.
+    // The other side is reading, so it is alive.
     this.#silentTicks = 0
     this.#user.onDrain?.()
   }

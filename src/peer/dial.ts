@@ -1,4 +1,4 @@
-/** Opens a connection to another member, up to the answer to its hello. */
+/** Connects to another member and performs the handshake. */
 
 import { connect, isIP, type Socket } from 'node:net'
 import type { Clock } from '../base/ports.ts'
@@ -12,14 +12,14 @@ import { peerAddressOf, type PeerAddress } from './peer-address.ts'
 
 export type Dialed =
   | { readonly ok: true; readonly connection: Connection }
-  /** `refusal` when the other side answered with one. `reason` is for the log. */
+  /** `refusal` is set if the other side refused. `reason` is for the log. */
   | (Failed & { readonly refusal: Refusal | undefined })
 
 interface Failed {
   readonly ok: false
   readonly reason: string
-  /** The machine answered that nobody listens there. */
-  readonly isDeserted?: boolean
+  /** The host reported that nothing is listening there. */
+  readonly isNotListening?: boolean
 }
 
 export interface DialOptions {
@@ -32,8 +32,8 @@ export interface DialOptions {
 }
 
 /**
- * Calls `onDialed` once, from a turn of its own; it must call `serve` on the connection at once.
- * The returned function gives up, after which `onDialed` is not called.
+ * Calls `onDialed` once, asynchronously; it must call `serve` on the connection immediately. The
+ * returned function cancels the attempt, and `onDialed` is then not called.
  */
 export function dial(
   url: string,
@@ -53,7 +53,8 @@ export function dial(
       return
     }
     connection.close('refused')
-    const reason = answer === undefined ? 'the answer is not one of a member' : refusalText(answer)
+    const reason =
+      answer === undefined ? 'the response is not from a Quorate member' : refusalText(answer)
     onDialed({ ok: false, refusal: answer, reason })
   })
 }
@@ -61,7 +62,9 @@ export function dial(
 export type Exchanged =
   { readonly ok: true; readonly connection: Connection; readonly body: Uint8Array } | Failed
 
-/** As `dial`, with the first frame of the other side, whatever it is, of at most `maxBodyBytes`. */
+/**
+ * Like `dial`, but passes on the other side's first frame, of at most `maxBodyBytes`, undecoded.
+ */
 export function exchange(
   url: string,
   hello: Hello,
@@ -76,8 +79,8 @@ export function exchange(
     return () => clearTimeout(failing)
   }
   let isDone = false
-  let isDeserted = false
-  socket.once('error', (error) => (isDeserted = isRefusal(error)))
+  let isNotListening = false
+  socket.once('error', (error) => (isNotListening = isRefusal(error)))
   const finish = (exchanged: Exchanged): void => {
     if (isDone) return
     isDone = true
@@ -104,7 +107,7 @@ export function exchange(
     { pings: true, clock, maxBodyBytes, closed },
     {
       onFrame: (body) => finish({ ok: true, connection, body }),
-      onClosed: (reason) => finish({ ok: false, reason, isDeserted }),
+      onClosed: (reason) => finish({ ok: false, reason, isNotListening }),
     },
   )
   socket.once(address?.isSecure === true ? 'secureConnect' : 'connect', () => {
@@ -123,9 +126,9 @@ export function exchange(
   }
 }
 
-/** A socket that connects, or why there can be none. */
+/** Returns a connecting socket, or an error message. */
 function open(address: PeerAddress, tls: TlsDialer | undefined): Socket | string {
-  // Node throws at once for some hosts and paths, and any client with the right can set a member's URL.
+  // Node throws synchronously for some hosts and paths, and clients can set a member's URL.
   try {
     if (!address.isSecure) return connect(address)
     return tls?.connect(address) ?? 'it has an https URL, and this member has no TLS settings'
@@ -135,8 +138,8 @@ function open(address: PeerAddress, tls: TlsDialer | undefined): Socket | string
 }
 
 /**
- * A name may lead to several addresses, of which each was tried. A Unix socket is gone when its listener
- * ended in good order.
+ * Whether nothing is listening. A name may resolve to several addresses, and all must refuse. A
+ * Unix socket file disappears when its listener exits cleanly.
  */
 function isRefusal(error: NodeJS.ErrnoException & { readonly errors?: readonly Error[] }): boolean {
   const errors: readonly NodeJS.ErrnoException[] = error.errors ?? [error]

@@ -1,5 +1,5 @@
 /**
- * Frames: how values follow each other on a connection between members.
+ * The framing of connections between members.
  *
  *     0        4      5              5 + length
  *     | length | type |     body     |      length: of the body, uint32 big-endian
@@ -20,7 +20,7 @@ const PROBE_BODY_BYTES = 4
 
 export interface Frame {
   readonly type: FrameType
-  /** May be a view of what was received. */
+  /** May be a view into the received chunk. */
   readonly body: Uint8Array
 }
 
@@ -45,17 +45,17 @@ export function probeNumber({ body }: Frame): number {
 
 const OVERSIZED = 'frame of'
 
-/** Whether this complaint of `FrameReader.next` is about `maxBodyBytes`. */
-export function isOversized(complaint: string): boolean {
-  return complaint.startsWith(OVERSIZED)
+/** Whether this error from `FrameReader.next` means that `maxBodyBytes` was exceeded. */
+export function isOversized(error: string): boolean {
+  return error.startsWith(OVERSIZED)
 }
 
 /**
- * Cuts what arrives into frames. What a frame's head promises is checked and never allocated: only
- * what has arrived takes memory. A frame within one piece of input is a view of it.
+ * Splits incoming bytes into frames. The announced length is checked but never preallocated, so
+ * only received bytes take memory. A frame within one chunk is returned as a view.
  */
 export class FrameReader {
-  /** Longest body from now on. */
+  /** The maximum size of subsequent bodies. */
   maxBodyBytes: number
   #pieces: Buffer[] = []
   /** Where the first piece's unread bytes start. */
@@ -72,7 +72,7 @@ export class FrameReader {
     this.#available += piece.length
   }
 
-  /** The next frame; undefined when more input is needed; an invalid head is told in words. */
+  /** Returns the next frame, undefined if more input is needed, or an error text for a bad head. */
   next(): Frame | string | undefined {
     if (this.#available < FRAME_HEAD_BYTES) return undefined
     const length =
@@ -103,7 +103,7 @@ export class FrameReader {
     if (first === undefined || length === 0) return new Uint8Array(0)
     this.#available -= length
     if (first.length - this.#offset >= length) {
-      // Not a Buffer: whatever is cut from it later goes to code that expects plain bytes.
+      // Not a Buffer, because slices of it go to code that expects a plain Uint8Array.
       const view = new Uint8Array(first.buffer, first.byteOffset + this.#offset, length)
       this.#offset += length
       if (this.#offset === first.length) {

@@ -1,9 +1,9 @@
 /**
- * The first frame in each direction of a connection. The dialer names itself, the member it wants
- * and the kind of traffic; the acceptor answers with one word, and on anything but `ok` closes.
+ * The first frame in each direction. The dialer names itself, the member it wants and the kind of
+ * traffic. The acceptor responds with one word, and closes the connection unless that is `ok`.
  *
  *     hello:   ['quorate-peer', version, kind, clusterId, from, to, urls of from]
- *              ['quorate-peer', version, 'query']     from a member that is not one yet
+ *              ['quorate-peer', version, 'query']     from a member that is about to join
  *              ['quorate-peer', version, 'newcomer', question]     (newcomer-codec.ts)
  *     answer:  [word]   or, to a query, ['ok', description] (cluster-query.ts)
  *                       or, to a newcomer, ['ok', answer]
@@ -21,8 +21,10 @@ const MAX_URLS = 32
 const MAX_URL_LENGTH = 1024
 
 /**
- * messages: everything that must never wait. append: MsgApp and MsgProp, which carry entries.
- * call: requests one way, responses the other. snapshot: one state, once.
+ * - messages: everything that must never wait
+ * - append: MsgApp and MsgProp, which carry entries
+ * - call: requests in one direction, responses in the other
+ * - snapshot: a single snapshot
  */
 const MEMBER_KINDS = ['messages', 'append', 'call', 'snapshot'] as const
 export type StreamKind = (typeof MEMBER_KINDS)[number]
@@ -32,7 +34,7 @@ export interface MemberHello {
   readonly clusterId: string
   readonly from: MemberId
   readonly to: MemberId
-  /** The dialer's own URLs; nothing when it does not say. */
+  /** The dialer's own URLs, if it provides them. */
   readonly urls?: readonly string[]
 }
 
@@ -41,7 +43,7 @@ export type Hello =
   | { readonly kind: 'query' }
   | { readonly kind: 'newcomer'; readonly question: NewcomerQuestion }
 
-/** Why a connection was not taken. `removed`: the cluster has removed the member that dialed. */
+/** Reasons to refuse a connection. `removed` means that the dialer was removed from the cluster. */
 const REFUSALS = [
   'wrong-version',
   'wrong-cluster',
@@ -58,12 +60,12 @@ export function helloFrame(hello: Hello): Buffer {
     return dataFrame([MAGIC, PROTOCOL_VERSION, 'newcomer', packQuestion(hello.question)])
   }
   const { kind, clusterId, from, to, urls = [] } = hello
-  // More would be refused, and the connection with them.
+  // The acceptor would refuse a hello with more or longer URLs.
   const taken = urls.filter((url) => url.length <= MAX_URL_LENGTH).slice(0, MAX_URLS)
   return dataFrame([MAGIC, PROTOCOL_VERSION, kind, clusterId, from, to, taken])
 }
 
-/** Undefined for what is not a hello at all. */
+/** Returns undefined if the frame is not a hello. */
 export function decodeHello(body: Uint8Array): Hello | 'wrong-version' | undefined {
   const values = unpackArray(body)
   if (values === undefined || values[0] !== MAGIC || !isCount(values[1])) return undefined
@@ -85,7 +87,7 @@ export function answerFrame(answer: 'ok' | Refusal): Buffer {
   return dataFrame([answer])
 }
 
-/** Undefined for what is not an answer. */
+/** Returns undefined if the frame is not a response to a hello. */
 export function decodeAnswer(body: Uint8Array): 'ok' | Refusal | undefined {
   const values = unpackArray(body)
   if (values?.length !== 1) return undefined

@@ -1,4 +1,4 @@
-/** What other members send to this one: serves their accepted connections, each by its kind. */
+/** Serves the accepted connections from other members, each according to its kind. */
 
 import type { Clock, Logger } from '../base/ports.ts'
 import type { MemberId } from '../raft/types.ts'
@@ -20,7 +20,7 @@ export interface InboundOptions {
   readonly logger: Logger
   readonly observer: PeerObserver
   readonly connections: Set<Connection>
-  /** Their control stream has come or gone. */
+  /** Called when a member's control stream connects or disconnects. */
   onActivity(from: MemberId, reason: string): void
 }
 
@@ -31,7 +31,9 @@ type Handler = Pick<ConnectionUser, 'onFrame' | 'onTick'> & {
 export class Inbound {
   readonly #options: InboundOptions
   readonly #current = new Map<MemberId, Map<StreamKind, Connection>>()
-  /** Resolves when no sink is in use any more, by the member that sends its state. */
+  /**
+   * For each sending member, a promise that resolves when its snapshot sinks are no longer in use.
+   */
   readonly #snapshotsEnded = new Map<MemberId, Promise<void>>()
   #isStopped = false
 
@@ -40,7 +42,7 @@ export class Inbound {
   }
 
   /** Whether this member's control stream is connected. */
-  isHeard(from: MemberId): boolean {
+  hasInbound(from: MemberId): boolean {
     return this.#current.get(from)?.has('messages') === true
   }
 
@@ -54,13 +56,13 @@ export class Inbound {
     if (kind === 'messages') this.#options.onActivity(from, '')
   }
 
-  /** Closes everything of this member. */
+  /** Closes all connections from this member. */
   drop(from: MemberId): void {
     const connections = [...(this.#current.get(from)?.values() ?? [])]
     for (const connection of connections) connection.close('the peer has been removed')
   }
 
-  /** Resolves when no sink is in use any more. The connections are closed by others. */
+  /** Closes all connections, and resolves when no snapshot sink is in use. */
   async stop(): Promise<void> {
     this.#isStopped = true
     for (const from of [...this.#current.keys()]) this.drop(from)
@@ -159,7 +161,7 @@ export class Inbound {
     }
   }
 
-  /** A snapshot that was broken off has to let go of its sink before the next one begins. */
+  /** An interrupted snapshot must release its sink before the next one starts. */
   #afterEarlier(connection: Connection, receiver: IncomingSnapshotStream, from: MemberId): void {
     const earlier = this.#snapshotsEnded.get(from)
     const ended = Promise.all([earlier, receiver.ended]).then(() => {
@@ -173,7 +175,7 @@ export class Inbound {
 
   #closeMalformed(connection: Connection, from: MemberId, kind: StreamKind): void {
     this.#options.observer.onReceiveFailure(from)
-    this.#options.logger.warn('closed a peer connection: what came in is malformed', {
+    this.#options.logger.warn('closed a peer connection: malformed input', {
       'remote-peer-id': from,
       'stream-kind': kind,
     })

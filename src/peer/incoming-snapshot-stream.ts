@@ -1,7 +1,7 @@
 /**
- * Takes one state that comes in on a connection, at the pace of its sink, and checks it.
+ * Receives and verifies one snapshot on a connection, as fast as its sink can write.
  *
- *     head ── checkpoint whole ──> records … ── tail right ──> finishing ──> done
+ *     head ── checkpoint done ───> records … ── tail valid ──> finishing ──> done
  *       └───────────────┴─────────────┴──── broken or wrong ──> aborted
  */
 
@@ -28,11 +28,11 @@ export interface IncomingSnapshotStreamOptions {
   readonly clock: Clock
   readonly logger: Logger
   readonly onSnapshot: TransportEvents['onSnapshot']
-  /** The sender breaks the protocol. */
+  /** Called when the sender violates the protocol. */
   onMalformed(): void
-  /** A sink took it up. */
+  /** Called when a sink has accepted the snapshot. */
   onStarted(): void
-  /** Once after `onStarted`, when the sink has finished or aborted. */
+  /** Called once after `onStarted`, when the sink has finished or aborted. */
   onEnded(ok: boolean, seconds: number): void
 }
 
@@ -45,17 +45,17 @@ export class IncomingSnapshotStream {
   #checkpoint: Uint8Array[] = []
   #checkpointBytes = 0
   #sink: SnapshotSink | undefined
-  /** A call of the sink is under way. */
+  /** A call to the sink is in progress. */
   #isBusy = false
-  /** Nothing that comes now matters. */
+  /** Further frames are ignored. */
   #isOver = false
   #records = 0
   #recordBytes = 0
-  /** As they were at the last tick. */
+  /** The value of `#recordBytes` at the last tick. */
   #tickRecordBytes = 0
   #ticks = 0
   #resolveEnded: () => void = () => undefined
-  /** Resolves when the connection is done with and no call of the sink is under way. */
+  /** Resolves when the transfer is over and no call to the sink is in progress. */
   readonly ended: Promise<void> = new Promise((resolve) => (this.#resolveEnded = resolve))
 
   constructor(connection: Connection, options: IncomingSnapshotStreamOptions) {
@@ -80,15 +80,14 @@ export class IncomingSnapshotStream {
 
   onTick(): void {
     if (this.#sink === undefined || this.#isOver) return
-    // Only while it gets on: a sender need not wait for a sink that hangs.
-    if (this.#recordBytes > this.#tickRecordBytes) this.#connection.sendSign()
+    // Send a sign of life only while making progress, so that the sender gives up on a hung sink.
+    if (this.#recordBytes > this.#tickRecordBytes) this.#connection.sendKeepalive()
     this.#tickRecordBytes = this.#recordBytes
     if (++this.#ticks % this.#options.limits.progressTicks === 0) {
       this.#log('info', 'still receiving a snapshot from a peer')
     }
   }
 
-  /** The connection is gone. */
   onClosed(reason: string): void {
     if (this.#sink === undefined) {
       if (!this.#isOver) this.#log('warn', 'failed to receive a snapshot from a peer', { reason })
@@ -150,7 +149,7 @@ export class IncomingSnapshotStream {
     this.#sink = sink
     this.#log('info', 'receiving a snapshot from a peer')
     this.#options.onStarted()
-    // The receiver of `onStarted` may have stopped the transport.
+    // The `onStarted` listener may have stopped the transport.
     if (this.#connection.isClosed) this.onClosed('closed')
     else this.#connection.send(dataFrame(packedVerdict('go')))
   }
@@ -182,11 +181,11 @@ export class IncomingSnapshotStream {
       digest.equals(tail.digest) &&
       tail.records === this.#records &&
       tail.recordBytes === this.#recordBytes
-    void (isWhole ? this.#finish(sink) : this.#fail(sink, 'its digest is wrong'))
+    void (isWhole ? this.#finish(sink) : this.#fail(sink, 'its digest does not match'))
   }
 
   async #finish(sink: SnapshotSink): Promise<void> {
-    // From here on it stands, even if the connection breaks.
+    // From here on the snapshot is kept, even if the connection breaks.
     this.#isOver = true
     if (!(await succeeds(sink.finish()))) {
       await this.#fail(sink, 'it cannot be made durable')
@@ -205,7 +204,7 @@ export class IncomingSnapshotStream {
   async #abort(sink: SnapshotSink, reason: string): Promise<void> {
     this.#isOver = true
     this.#log('warn', 'failed to receive a snapshot from a peer', { reason })
-    // Otherwise the call that waits for the sink does it.
+    // If the sink is busy, `#write` aborts it when the write returns.
     if (!this.#isBusy) await this.#finishAbort(sink)
   }
 
@@ -237,7 +236,7 @@ export class IncomingSnapshotStream {
   }
 }
 
-/** A sink that rejects has had enough; what made it do so is its own business to tell. */
+/** Returns false if the sink rejects. The sink is responsible for reporting why. */
 async function succeeds(step: Promise<void>): Promise<boolean> {
   try {
     await step

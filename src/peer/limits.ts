@@ -1,4 +1,4 @@
-/** Every bound of the way between members, and the times after which it gives up. */
+/** The limits and timeouts of the peer transport. */
 
 export interface QueueLimits {
   readonly messages: number
@@ -6,32 +6,32 @@ export interface QueueLimits {
 }
 
 export interface PeerLimits {
-  /** Connections are pinged, and silence is counted, once in this time. */
+  /** The interval at which connections are pinged and silence is counted. */
   readonly tickMs: number
-  /** A connection on which nothing was heard for so many ticks is closed. */
+  /** A connection that is silent for this many ticks is closed. */
   readonly silenceTicks: number
   /** The same for snapshots, whose receiver may be slow. */
   readonly snapshotSilenceTicks: number
-  /** How long a snapshot says nothing about its progress. */
+  /** Ticks between log lines about a snapshot's progress. */
   readonly progressTicks: number
-  /** For a peer's name. A resolver waits 5 s before it repeats a query or asks the next server. */
+  /** Limits the lookup of a peer's name. A resolver waits 5 s before it retries. */
   readonly lookupTimeoutMs: number
-  /** From the end of the lookup; includes TLS. */
+  /** Starts when the lookup ends, and includes TLS. */
   readonly connectTimeoutMs: number
   readonly handshakeTimeoutMs: number
-  /** The first attempt to connect again comes after about this time, each later one after twice. */
+  /** The approximate delay before the first reconnect. It doubles with each attempt. */
   readonly reconnectMinMs: number
   readonly reconnectMaxMs: number
-  /** Accepted connections, of all listeners together. */
+  /** The maximum number of accepted connections across all listeners. */
   readonly maxConnections: number
-  /** What waits for a peer on each of its streams; what comes on top is dropped. */
+  /** The send queue of each stream to a peer. Messages beyond it are dropped. */
   readonly controlQueue: QueueLimits
   readonly bulkQueue: QueueLimits
   /** Calls in flight to one peer, and from one. Each forwarded lease renewal is a call. */
   readonly maxCalls: number
-  /** Longest request, and longest response. */
+  /** The maximum size of a request, and of a response. */
   readonly maxCallBytes: number
-  /** Records in one frame of a snapshot, unless a single one is longer. */
+  /** The record bytes in one snapshot frame, unless a single record is larger. */
   readonly snapshotChunkBytes: number
   readonly maxCheckpointBytes: number
 }
@@ -57,9 +57,9 @@ export const PEER_DEFAULTS: PeerLimits = {
 
 /** A single entry or record larger than this cannot be sent. */
 export const MAX_FRAME_BYTES = 64 * 1024 * 1024
-/** What one write of queued messages aims at. */
+/** The target size of one write of queued messages. */
 export const FRAME_TARGET_BYTES = 1024 * 1024
-/** The first frame of a connection and its answer, with all the URLs that a hello may name. */
+/** Limits the hello and its response. Fits all the URLs that a hello may contain. */
 export const MAX_HELLO_BYTES = 64 * 1024
-/** The answer to a question about the cluster. */
+/** Limits the response to a cluster query. */
 export const MAX_DESCRIPTION_BYTES = 1024 * 1024

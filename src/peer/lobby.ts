@@ -1,6 +1,6 @@
 /**
- * What listens at a member's peer URLs while it is not decided yet who it is: newcomers are
- * answered, and members are told to come again.
+ * Listens on the peer URLs while this process does not yet know which member it is. It answers
+ * newcomers, and tells members to retry.
  */
 
 import type { Clock, Logger } from '../base/ports.ts'
@@ -13,7 +13,7 @@ import type { TlsSettings } from '../tls/tls-settings.ts'
 
 export interface LobbyOptions {
   readonly listenUrls: readonly ListenUrl[]
-  /** For https URLs among them. */
+  /** For https URLs. */
   readonly tls: TlsSettings | undefined
   readonly answerNewcomer: (question: NewcomerQuestion) => Promise<NewcomerAnswer>
   readonly clock: Clock

@@ -1,11 +1,10 @@
 /**
- * The Transport without a network, for tests and the simulator: members in one process, links that
- * can be cut. Everything happens when the scheduler says so, so that a scheduler with a seed makes
- * a run that can be repeated.
+ * An in-memory Transport for tests and the simulator: all members run in one process, and links can
+ * be cut. The scheduler decides when everything happens, so a seeded scheduler makes a run
+ * reproducible.
  *
- * As on TCP, what is sent over a link that is cut is lost, the sender is told, and a link that was
- * cut has lost what was under way on it. Nothing is ever late on its own: slowness is a matter for
- * the scheduler.
+ * As with TCP, cutting a link loses the messages in flight and those sent later, and the sender is
+ * notified. The network adds no delay of its own; that is up to the scheduler.
  */
 
 import { assert, AssertionError } from '../base/assert.ts'
@@ -22,13 +21,15 @@ export interface Way {
 
 export interface MemoryScheduler {
   nowMs(): number
-  /** Runs it later, never from within this call. In any order with others. `way` is where it goes. */
+  /**
+   * Runs `step` later, never synchronously, and in any order. `way` is the direction it travels.
+   */
   schedule(step: () => void, way?: Way): void
-  /** Runs it at least so much later; the returned function forgets it. */
+  /** Runs `step` after at least `delayMs`. The returned function cancels it. */
   after(delayMs: number, step: () => void): () => void
 }
 
-/** One direction between two members, for one kind of traffic: what is on its way, in order. */
+/** The messages in flight, in order, for one direction and one kind of traffic. */
 interface Lane {
   readonly inFlight: Message[]
 }
@@ -51,7 +52,7 @@ export class MemoryNetwork {
     return transport
   }
 
-  /** From now on nothing gets from one to the other; the way back is not touched. */
+  /** Blocks traffic from `from` to `to`. The reverse direction is unaffected. */
   cut(from: MemberId, to: MemberId): void {
     this.#cuts.add(linkOf(from, to))
     this.update()
@@ -62,7 +63,7 @@ export class MemoryNetwork {
     this.update()
   }
 
-  /** The other end of an open link, or undefined. */
+  /** Returns the receiving end if the link is open. */
   open(from: MemberId, to: MemberId): MemoryTransport | undefined {
     if (this.#cuts.has(linkOf(from, to))) return undefined
     const receiver = this.#members.get(to)
@@ -71,8 +72,8 @@ export class MemoryNetwork {
     return receiver.refuses(from) ? undefined : receiver
   }
 
-  /** The member that `from` is turned away by because it has been removed. */
-  isTurnedAway(from: MemberId, to: MemberId): boolean {
+  /** Whether `to` refuses `from` as a removed member. */
+  isRefused(from: MemberId, to: MemberId): boolean {
     if (this.#cuts.has(linkOf(from, to)) || this.#cuts.has(linkOf(to, from))) return false
     const isPeer = this.#members.get(from)?.isPeer(to) === true
     return isPeer && this.#members.get(to)?.refuses(from) === true
@@ -83,11 +84,11 @@ export class MemoryNetwork {
     this.update()
     for (const [id, member] of this.#members) {
       const isCut = this.#cuts.has(linkOf(id, memberId)) || this.#cuts.has(linkOf(memberId, id))
-      if (!isCut && member.isPeer(memberId)) member.tellAbsent(memberId)
+      if (!isCut && member.isPeer(memberId)) member.reportAbsent(memberId)
     }
   }
 
-  /** The ways between members have changed. */
+  /** Updates every member after a change in connectivity. */
   update(): void {
     for (const member of this.#members.values()) member.update()
   }
@@ -99,19 +100,19 @@ function linkOf(from: MemberId, to: MemberId): string {
 
 type LaneName = 'messages' | 'append'
 
-/** What one member knows of its way to one other. */
+/** The state of one member's link to another. */
 interface MemoryLink {
   readonly lanes: Readonly<Record<LaneName, Lane>>
-  /** Counted up when the link closes: what started before it has been lost. */
+  /** Increases when the link closes. Anything sent in an earlier generation is lost. */
   generation: number
   isOpen: boolean
   activeSinceMs: number | undefined
-  isSnapshotUnderWay: boolean
-  /** Ends the snapshot under way. */
+  isSendingSnapshot: boolean
+  /** Fails the snapshot in progress. */
   onClosed: () => void
 }
 
-/** The sender learns of it, whatever the receiver does. */
+/** Notifies the sender, whatever the receiver does. */
 function close(link: MemoryLink): void {
   link.generation++
   link.onClosed()
@@ -123,13 +124,13 @@ class MemoryTransport implements Transport {
   readonly #events: TransportEvents
   readonly #links = new Map<MemberId, MemoryLink>()
   readonly #unreachable = new Set<MemberId>()
-  /** Calls that wait for an answer. */
+  /** Pending calls. */
   readonly #calls = new Set<(result: CallResult) => void>()
-  /** Snapshots that come in, as long as their sink is in use. */
+  /** Incoming snapshots whose sink is still in use. */
   readonly #incoming = new Set<Promise<unknown>>()
   #removed: ReadonlySet<MemberId> = new Set()
   #strangers: ReadonlySet<MemberId> = new Set()
-  #isRemovedTold = false
+  #isRemovalReported = false
   #isStopped = false
 
   constructor(network: MemoryNetwork, memberId: MemberId, events: TransportEvents) {
@@ -181,7 +182,7 @@ class MemoryTransport implements Transport {
       scheduler.schedule(() => {
         const receiver = this.#reached(to, link, generation)
         void receiver?.answer(this.#memberId, request).then((result) => {
-          // The way back is that of the same connection.
+          // The response uses the same connection as the request.
           scheduler.schedule(
             () => {
               if (this.#reached(to, link, generation) !== undefined) settle(result)
@@ -196,11 +197,11 @@ class MemoryTransport implements Transport {
   async sendSnapshot(to: MemberId, snapshot: OutgoingSnapshot): Promise<boolean> {
     const link = this.#links.get(to)
     const records = snapshot.records[Symbol.asyncIterator]()
-    if (link?.isOpen !== true || link.isSnapshotUnderWay) {
+    if (link?.isOpen !== true || link.isSendingSnapshot) {
       await records.return?.()
       return false
     }
-    link.isSnapshotUnderWay = true
+    link.isSendingSnapshot = true
     const { generation } = link
     const isOpen = (): boolean => this.#reached(to, link, generation) !== undefined
     const closed = new Promise<boolean>((resolve) => (link.onClosed = () => resolve(false)))
@@ -208,7 +209,7 @@ class MemoryTransport implements Transport {
     const receiver = this.#reached(to, link, generation)
     const received = receiver?.receive(snapshot, records, isOpen, () => this.#step(to))
     const isSent = await Promise.race([received, closed])
-    link.isSnapshotUnderWay = false
+    link.isSendingSnapshot = false
     await records.return?.()
     return isSent === true && isOpen()
   }
@@ -217,7 +218,7 @@ class MemoryTransport implements Transport {
     return this.#links.get(id)?.activeSinceMs
   }
 
-  /** Nothing probes memory. */
+  /** The in-memory network sends no pings. */
   roundTripMs(): undefined {
     return undefined
   }
@@ -248,8 +249,8 @@ class MemoryTransport implements Transport {
       const isActive = isOpen && this.#network.open(id, this.#memberId) !== undefined
       if (!isActive) link.activeSinceMs = undefined
       else link.activeSinceMs ??= this.#network.scheduler.nowMs()
-      const isTurnedAway = this.#network.isTurnedAway(this.#memberId, id)
-      if (isTurnedAway && !this.#strangers.has(id)) this.#tellRemoved()
+      const isRefused = this.#network.isRefused(this.#memberId, id)
+      if (isRefused && !this.#strangers.has(id)) this.#reportRemoved()
     }
   }
 
@@ -262,13 +263,13 @@ class MemoryTransport implements Transport {
     }
   }
 
-  tellAbsent(id: MemberId): void {
+  reportAbsent(id: MemberId): void {
     this.#network.scheduler.schedule(() => {
       if (!this.#isStopped) this.#events.onAbsent(id)
     })
   }
 
-  /** Whether it has arrived and is durable. */
+  /** Resolves with whether the snapshot arrived and is durable. */
   receive(
     snapshot: OutgoingSnapshot,
     records: AsyncIterator<readonly BackendRecord[]>,
@@ -318,21 +319,21 @@ class MemoryTransport implements Transport {
   #send(message: StreamMessage): void {
     const link = this.#links.get(message.to)
     if (link?.isOpen !== true) {
-      this.#tellUnreachable(message.to)
+      this.#reportUnreachable(message.to)
       return
     }
     const lane = link.lanes[isBulk(message) ? 'append' : 'messages']
     lane.inFlight.push(message)
     const { generation } = link
     this.#network.scheduler.schedule(() => {
-      // The oldest on this way, whichever of them the scheduler meant.
+      // Deliver the lane's oldest message, whichever step the scheduler picked.
       const receiver = this.#reached(message.to, link, generation)
       const next = receiver === undefined ? undefined : lane.inFlight.shift()
       if (next !== undefined) receiver?.deliver(next)
     }, message)
   }
 
-  /** The other end, if the link has been open all the time since that generation. */
+  /** Returns the receiving end if the link has stayed open since that generation. */
   #reached(to: MemberId, link: MemoryLink, generation: number): MemoryTransport | undefined {
     return link.generation === generation ? this.#network.open(this.#memberId, to) : undefined
   }
@@ -341,7 +342,7 @@ class MemoryTransport implements Transport {
     close(link)
     link.lanes.messages.inFlight.length = 0
     link.lanes.append.inFlight.length = 0
-    this.#tellUnreachable(id)
+    this.#reportUnreachable(id)
   }
 
   #step(to: MemberId): Promise<void> {
@@ -349,7 +350,7 @@ class MemoryTransport implements Transport {
     return new Promise((resolve) => this.#network.scheduler.schedule(resolve, way))
   }
 
-  #tellUnreachable(id: MemberId): void {
+  #reportUnreachable(id: MemberId): void {
     if (this.#unreachable.has(id)) return
     this.#unreachable.add(id)
     this.#network.scheduler.schedule(() => {
@@ -358,9 +359,9 @@ class MemoryTransport implements Transport {
     })
   }
 
-  #tellRemoved(): void {
-    if (this.#isRemovedTold) return
-    this.#isRemovedTold = true
+  #reportRemoved(): void {
+    if (this.#isRemovalReported) return
+    this.#isRemovalReported = true
     this.#network.scheduler.schedule(() => {
       if (!this.#isStopped) this.#events.onRemoved()
     })
@@ -373,7 +374,7 @@ function newLink(): MemoryLink {
     generation: 0,
     isOpen: false,
     activeSinceMs: undefined,
-    isSnapshotUnderWay: false,
+    isSendingSnapshot: false,
     onClosed: () => undefined,
   }
 }

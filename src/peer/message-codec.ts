@@ -1,6 +1,6 @@
 /**
- * Raft messages on the wire. A frame is an array of messages, each an array that starts with its
- * tag. `from` and `to` are not sent: the handshake of the connection has settled them.
+ * The wire format of Raft messages. A frame is an array of messages, each an array that starts with
+ * its tag. `from` and `to` are not sent, because the handshake established them.
  *
  *     MsgApp            [1, term, index, logTerm, commit, runs, [data…]]
  *         runs: [count, term, type, …] one triple for neighbours of equal term and type
@@ -19,8 +19,8 @@
  *
  *     entry types: 0 EntryNormal, 1 EntryConfChange
  *
- * The entries of a MsgApp have no index on the wire: they follow the message's own. Decoding checks
- * everything that a message promises by itself; what does not hold is no message.
+ * The entries of a MsgApp carry no index: they follow the message's own. Decoding checks each
+ * message for internal consistency, and rejects it if a check fails.
  */
 
 import { assert, unreachable } from '../base/assert.ts'
@@ -38,12 +38,12 @@ import type {
 import { isBytes, isCount, isFlag, isIdList, isText } from '../base/field.ts'
 import { unpackArray } from './packing.ts'
 
-/** Every message but the one that travels at the head of a snapshot. */
+/** Every message except MsgSnap, which travels at the head of a snapshot. */
 export type StreamMessage = Exclude<Message, MsgSnap>
 
 const MAX_MESSAGES_PER_FRAME = 1 << 16
 const MAX_CONTEXT_LENGTH = 1024
-/** Members in one list of a configuration. */
+/** The maximum number of members in one list of a configuration. */
 const MAX_MEMBERS = 1000
 
 const ENTRY_TYPES: readonly EntryType[] = ['EntryNormal', 'EntryConfChange']
@@ -54,12 +54,12 @@ export interface Route {
   readonly to: MemberId
 }
 
-/** The value of a frame. */
+/** Returns the value to send as one frame. */
 export function packedMessages(messages: readonly StreamMessage[]): readonly unknown[] {
   return messages.map(packedMessage)
 }
 
-/** The messages in a frame's body; undefined when any of them is not one. */
+/** Decodes a frame's body. Returns undefined if any message is malformed. */
 export function decodeMessages(body: Uint8Array, route: Route): StreamMessage[] | undefined {
   const values = unpackArray(body)
   if (values === undefined || values.length > MAX_MESSAGES_PER_FRAME) return undefined
@@ -73,14 +73,14 @@ export function decodeMessages(body: Uint8Array, route: Route): StreamMessage[] 
 }
 
 /**
- * What may be large and so has a stream of its own. All MsgApp go the same way, with entries or
- * without, so that none of them overtakes another.
+ * Whether a message may be large, and so uses the bulk stream. Every MsgApp does, even without
+ * entries, so that none overtakes another.
  */
 export function isBulk(message: StreamMessage): boolean {
   return message.type === 'MsgApp' || message.type === 'MsgProp'
 }
 
-/** About what a message takes in memory and on the wire. */
+/** Estimates a message's size in memory and on the wire. */
 export function messageBytes(message: StreamMessage): number {
   let bytes = 64
   if (message.type === 'MsgApp' || message.type === 'MsgProp') {
@@ -151,7 +151,7 @@ function packedProposals({ forwardId, entries }: MsgProp): readonly unknown[] {
 
 type Decoder = (fields: readonly unknown[], route: Route) => StreamMessage | undefined
 
-/** By tag; each gets an array of exactly `length` values. */
+/** Indexed by tag. Each decoder gets an array of exactly `length` values. */
 const DECODERS: readonly ({ readonly length: number; readonly decode: Decoder } | undefined)[] = [
   undefined,
   { length: 7, decode: appendOf },
@@ -186,7 +186,9 @@ function appendOf(fields: readonly unknown[], { from, to }: Route): MsgApp | und
   return { type: 'MsgApp', from, to, term, index, logTerm, entries, commit }
 }
 
-/** Contiguous after `index`, with terms that do not go down from `lowTerm` nor beyond `highTerm`. */
+/**
+ * Decodes the entries after `index`. Their terms must not decrease, and must lie within the bounds.
+ */
 function entriesOf(
   index: number,
   lowTerm: number,

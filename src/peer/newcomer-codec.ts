@@ -1,6 +1,6 @@
 /**
- * What a process without data asks the members of its cluster before it is one of them, and what
- * they answer.
+ * The questions that a process without data asks the cluster's members before it becomes one, and
+ * their answers.
  *
  *     question: ['founding', clusterId, nonce]
  *               ['readmission', formerId, name, peerUrls]
@@ -13,9 +13,9 @@ import type { MemberId } from '../raft/types.ts'
 import { isFlag, isId, isText, isTextList } from '../base/field.ts'
 
 export type NewcomerQuestion =
-  /** Is there as little in your data directory as in mine? The nonce stands for this process. */
+  /** "Is your data directory as empty as mine?" The nonce identifies the asking process. */
   | { readonly type: 'founding'; readonly clusterId: string; readonly nonce: string }
-  /** The data of the member `formerId` is lost: take it out of the cluster, and me in as a learner. */
+  /** "Member `formerId` lost its data. Remove it from the cluster, and add me as a learner." */
   | {
       readonly type: 'readmission'
       readonly formerId: MemberId
@@ -29,15 +29,17 @@ export type ReadmissionQuestion = Extract<NewcomerQuestion, { type: 'readmission
 export interface FoundingAnswer {
   readonly type: 'founding'
   readonly nonce: string
-  /** It has promised nothing yet: no vote, no entry. */
+  /** The responder has promised nothing yet: no vote, no entry. */
   readonly isNew: boolean
-  /** It has founded the cluster, in a moment when all were new, the asker's process among them. */
+  /**
+   * The responder founded the cluster at a time when all were new, including the asking process.
+   */
   readonly knowsAsker: boolean
 }
 
 export type NewcomerAnswer =
   | FoundingAnswer
-  /** The id that the asker has from now on. */
+  /** The asker's new id. */
   | { readonly type: 'readmitted'; readonly memberId: MemberId }
   | { readonly type: 'refused'; readonly reason: string }
 

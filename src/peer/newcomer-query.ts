@@ -1,4 +1,4 @@
-/** Asks the member behind a URL as a newcomer: nothing is led on, and nothing is asked twice. */
+/** Sends a newcomer's question to the member at a URL. It is never forwarded or retried. */
 
 import type { Clock } from '../base/ports.ts'
 import type { TlsDialer } from '../tls/tls-dialer.ts'
@@ -7,7 +7,7 @@ import { PEER_DEFAULTS } from './limits.ts'
 import { newcomerAnswerOf, type NewcomerAnswer, type NewcomerQuestion } from './newcomer-codec.ts'
 import { unpackArray } from './packing.ts'
 
-/** Undefined when no answer came: what was asked for may have happened all the same. */
+/** Resolves with undefined if there was no response. The request may still have taken effect. */
 export function askAsNewcomer(
   url: string,
   question: NewcomerQuestion,

@@ -1,4 +1,4 @@
-/** What the transport tells of itself for metrics. Bytes are those of whole frames. */
+/** Transport events for metrics. Byte counts cover whole frames. */
 
 import type { MemberId } from '../raft/types.ts'
 
@@ -8,9 +8,9 @@ export interface PeerObserver {
   onInactive(id: MemberId): void
   onSent(id: MemberId, bytes: number): void
   onReceived(id: MemberId, bytes: number): void
-  /** Messages that were dropped on their way out. */
+  /** Counts outgoing messages that were dropped. */
   onSendFailures(id: MemberId, count: number): void
-  /** Something came in that is not what it should be. */
+  /** Called for malformed input. */
   onReceiveFailure(id: MemberId): void
   onRoundTrip(id: MemberId, seconds: number): void
   onSnapshotSendStarted(id: MemberId): void

@@ -1,4 +1,4 @@
-/** Sends one state to one member, at the pace at which the member takes it. */
+/** Sends one snapshot to one member, as fast as the member can receive it. */
 
 import { createHash, type Hash } from 'node:crypto'
 import { AssertionError } from '../base/assert.ts'
@@ -28,7 +28,7 @@ export interface OutgoingSnapshotStreamOptions extends DialOptions {
   readonly onReceived: (bytes: number) => void
 }
 
-/** Why it does not go on; for the log. */
+/** Ends the transfer. The message is the reason for the log. */
 class Interrupted extends Error {}
 
 export class OutgoingSnapshotStream {
@@ -38,11 +38,11 @@ export class OutgoingSnapshotStream {
   readonly #startMs: number
   #connection: Connection | undefined
   #cancelDial: (() => void) | undefined
-  /** Set when it is over. */
+  /** Set when the transfer is over. */
   #endReason: string | undefined
   #verdict: SnapshotVerdict | undefined
   #hasRoom = true
-  /** Wakes the call that waits for something to happen. */
+  /** Wakes the pending wait, if any. */
   #wake: () => void = () => undefined
   #records = 0
   #recordBytes = 0
@@ -54,7 +54,9 @@ export class OutgoingSnapshotStream {
     this.#startMs = options.clock.nowMs()
   }
 
-  /** Once. Whether the receiver has it, whole and durable. Never rejects. */
+  /**
+   * Call once. Resolves with whether the receiver stored the whole snapshot durably. Never rejects.
+   */
   async send(urls: readonly string[]): Promise<boolean> {
     const records = this.#snapshot.records[Symbol.asyncIterator]()
     try {
@@ -68,12 +70,12 @@ export class OutgoingSnapshotStream {
       return false
     } finally {
       this.cancel('finished')
-      // The view of the records costs disk space until it ends.
+      // The iterator holds on to disk space until it is closed.
       await records.return?.().catch(() => undefined)
     }
   }
 
-  /** Ends it, at any time. */
+  /** Aborts the transfer. Safe to call at any time. */
   cancel(reason: string): void {
     this.#endReason ??= reason
     this.#cancelDial?.()
@@ -166,8 +168,8 @@ export class OutgoingSnapshotStream {
     if (frame.length > MAX_FRAME_BYTES) throw new Interrupted('a record is too large to send')
     this.#hash.update(frame.subarray(FRAME_HEAD_BYTES))
     this.#sendFrame(frame)
-    while (!this.#hasRoom && this.#verdict === undefined) await this.#woken()
-    // No answer is due before the end of what is being written.
+    while (!this.#hasRoom && this.#verdict === undefined) await this.#nextEvent()
+    // The receiver responds in the middle of a write only to refuse or fail.
     if (this.#verdict !== undefined) throw new Interrupted(answered(this.#verdict))
   }
 
@@ -177,15 +179,15 @@ export class OutgoingSnapshotStream {
   }
 
   async #expect(verdict: 'go' | 'done'): Promise<void> {
-    while (this.#verdict === undefined) await this.#woken()
+    while (this.#verdict === undefined) await this.#nextEvent()
     if (this.#verdict !== verdict) throw new Interrupted(answered(this.#verdict))
     this.#verdict = undefined
   }
 
-  /** Something happened. Throws when it was the end. */
-  async #woken(): Promise<void> {
+  /** Waits for the next event. Throws if the transfer has ended. */
+  async #nextEvent(): Promise<void> {
     if (this.#endReason === undefined) await new Promise<void>((resolve) => (this.#wake = resolve))
-    // An answer that came before the end still counts.
+    // A verdict that arrived before the end still counts.
     if (this.#endReason !== undefined && this.#verdict === undefined) {
       throw new Interrupted(this.#endReason)
     }
@@ -219,7 +221,7 @@ function answered(verdict: SnapshotVerdict): string {
   return `the receiver answered: ${verdict}`
 }
 
-/** Neighbouring records of at most `bytesMax` together, at least one. */
+/** Splits records into chunks of at most `bytesMax`, each with at least one record. */
 export function* chunksOf(
   records: readonly BackendRecord[],
   bytesMax: number,

@@ -1,15 +1,16 @@
 /**
- * An ordered stream of messages to one member, kept connected while the member is a peer.
+ * An ordered stream of messages to one member, which reconnects for as long as the member is a
+ * peer.
  *
  *     dialing ── ok ──> connected ── broken ──> waiting ── a while later ──> dialing
  *        └────── failed ──────────────────────────┘
  *
- * After a connection that has lasted the first attempt comes at once: it shows whether the process
- * at the other end has ended.
+ * After a long-lived connection breaks, the first attempt is immediate: it shows whether the other
+ * process has exited.
  *
- * Messages wait in a bounded queue while dialing and while the connection takes no more. They are
- * dropped when the queue is full, and all of them when the connection breaks or cannot be made:
- * what was written may have arrived, and nothing may be sent twice.
+ * Messages wait in a bounded queue while dialing and under backpressure. New messages are dropped
+ * when the queue is full, and the whole queue when the connection breaks or cannot be made: written
+ * messages may have arrived, and nothing may be sent twice.
  */
 
 import type { Clock, Random } from '../base/ports.ts'
@@ -30,18 +31,18 @@ export interface OutgoingStreamOptions extends DialOptions {
   readonly connections: Set<Connection>
 }
 
-/** Not always called from a turn of its own. */
+/** These callbacks may be called synchronously. */
 export interface OutgoingStreamUser {
   onConnected(): void
-  /** It was connected, and no longer is. */
+  /** Called when an established connection closes. */
   onBroken(reason: string): void
   onDialFailed(url: string, refusal: Refusal | undefined, reason: string): void
-  /** Nobody listens at any of its URLs. */
-  onDeserted(): void
+  /** Called when nothing is listening at any of the peer's URLs. */
+  onNotListening(): void
   onDropped(count: number): void
   /**
-   * Messages may have been lost: when a connection broke, and once in a time without a connection
-   * or with a full queue.
+   * Called when messages may have been lost: whenever a connection breaks, and once per period
+   * without a connection or with a full queue.
    */
   onUnreachable(): void
   onRoundTrip(seconds: number): void
@@ -54,8 +55,8 @@ export class OutgoingStream {
   readonly #user: OutgoingStreamUser
   #urls: readonly string[]
   #nextUrl = 0
-  /** So many URLs in a row at which nobody listens. */
-  #desertedUrls = 0
+  /** The number of consecutive URLs at which nothing was listening. */
+  #refusedUrls = 0
   readonly #backoff: Backoff
   #connection: Connection | undefined
   #connectedAtMs = 0
@@ -65,8 +66,8 @@ export class OutgoingStream {
   #queuedBytes = 0
   #isFlushDue = false
   #isBlocked = false
-  /** Told since the last time that all was well. */
-  #isLossTold = false
+  /** Whether a loss has been reported since the stream was last healthy. */
+  #isLossReported = false
   #isStopped = false
 
   constructor(urls: readonly string[], options: OutgoingStreamOptions, user: OutgoingStreamUser) {
@@ -82,7 +83,7 @@ export class OutgoingStream {
     return this.#connection !== undefined
   }
 
-  /** A connection that works stays: the member may not have moved to its new URL yet. */
+  /** Keeps a working connection, because the member may not have moved to its new URL yet. */
   setUrls(urls: readonly string[]): void {
     this.#urls = urls
     this.#nextUrl = 0
@@ -93,7 +94,7 @@ export class OutgoingStream {
     this.#dial()
   }
 
-  /** The member is there: what waits for its next attempt to connect need not. */
+  /** Skips the rest of the backoff, because the member is known to be up. */
   dialNow(): void {
     if (this.#isStopped || this.#reconnectTimer === undefined) return
     clearTimeout(this.#reconnectTimer)
@@ -115,7 +116,7 @@ export class OutgoingStream {
     this.#queuedBytes += bytes
     if (this.#isFlushDue) return
     this.#isFlushDue = true
-    // All that this turn sends leaves in one write.
+    // Send all messages of this turn in one write.
     process.nextTick(() => this.#flush())
   }
 
@@ -147,25 +148,25 @@ export class OutgoingStream {
 
   #onDialed(url: string, dialed: Dialed): void {
     if (!dialed.ok) {
-      const isDeserted = dialed.isDeserted === true
-      this.#desertedUrls = isDeserted ? this.#desertedUrls + 1 : 0
-      const mayBeElsewhere = isDeserted && this.#desertedUrls < this.#urls.length
+      const isNotListening = dialed.isNotListening === true
+      this.#refusedUrls = isNotListening ? this.#refusedUrls + 1 : 0
+      const mayBeElsewhere = isNotListening && this.#refusedUrls < this.#urls.length
       this.#dialLater(mayBeElsewhere)
       this.#dropQueue()
       this.#user.onDialFailed(url, dialed.refusal, dialed.reason)
-      if (this.#desertedUrls >= this.#urls.length) this.#user.onDeserted()
+      if (this.#refusedUrls >= this.#urls.length) this.#user.onNotListening()
       return
     }
-    this.#desertedUrls = 0
+    this.#refusedUrls = 0
     const { connection } = dialed
     const { connections, limits } = this.#options
     this.#connection = connection
     this.#connectedAtMs = this.#options.clock.nowMs()
     this.#isBlocked = false
-    this.#isLossTold = false
+    this.#isLossReported = false
     connections.add(connection)
     const user = {
-      // Nothing but pongs comes this way.
+      // Only pongs arrive in this direction.
       onFrame: (): void => connection.close('unexpected frame'),
       onClosed: (reason: string): void => this.#onBroken(connection, reason),
       onDrain: (): void => {
@@ -188,11 +189,11 @@ export class OutgoingStream {
     this.#options.connections.delete(connection)
     this.#connection = undefined
     const { clock, limits } = this.#options
-    // Why not always: two processes that take each other's place would do it without a pause.
+    // Not always immediately: two processes that keep displacing each other would spin.
     const hasLasted = clock.nowMs() - this.#connectedAtMs > limits.reconnectMaxMs
     if (!this.#isStopped) this.#dialLater(hasLasted)
-    // What was written may not have arrived.
-    this.#isLossTold = false
+    // Messages that were already written may not have arrived.
+    this.#isLossReported = false
     this.#onLost(0)
     this.#dropQueue()
     this.#user.onBroken(reason)
@@ -212,8 +213,8 @@ export class OutgoingStream {
 
   #onLost(count: number): void {
     this.#user.onDropped(count)
-    if (this.#isLossTold) return
-    this.#isLossTold = true
+    if (this.#isLossReported) return
+    this.#isLossReported = true
     this.#user.onUnreachable()
   }
 
@@ -225,10 +226,10 @@ export class OutgoingStream {
       if (frame.length > MAX_FRAME_BYTES) this.#onLost(batch.length)
       else if (!this.#connection.send(frame)) this.#isBlocked = true
     }
-    if (this.#connection !== undefined && this.#queue.length === 0) this.#isLossTold = false
+    if (this.#connection !== undefined && this.#queue.length === 0) this.#isLossReported = false
   }
 
-  /** Messages of about FRAME_TARGET_BYTES, at least one. */
+  /** Takes about FRAME_TARGET_BYTES of messages, and at least one. */
   #takeBatch(): readonly StreamMessage[] {
     let count = 0
     let bytes = 0

@@ -1,11 +1,10 @@
 /**
- * Values on the wire: msgpack, of which only what the protocol needs is let in: arrays, byte
- * strings, text, booleans and numbers that are not negative. Bytes of another member are walked
- * through before they are unpacked, so that no extension, map, deep nesting or lying length ever
- * reaches the library.
+ * The wire encoding: msgpack, restricted to arrays, byte strings, text, booleans and non-negative
+ * numbers. Incoming bytes are validated before they are unpacked, so no extension, map, deep
+ * nesting or false length ever reaches the library.
  *
- * Records are off, so that every frame stands for itself. Whole numbers beyond 32 bits travel as
- * floats, exact up to 2^53; 64-bit integers would come out as bigint and are refused.
+ * msgpackr's records are off, so every frame is self-contained. Integers beyond 32 bits travel as
+ * floats, exact up to 2^53; 64-bit integers would decode as bigint and are refused.
  */
 
 import { Packr, RESERVE_START_SPACE, Unpackr } from 'msgpackr'
@@ -13,9 +12,9 @@ import { Packr, RESERVE_START_SPACE, Unpackr } from 'msgpackr'
 const packr = new Packr({ useRecords: false })
 const unpackr = new Unpackr({ useRecords: false })
 
-/** Arrays within arrays: no message needs more than four. */
+/** The maximum nesting of arrays. No message needs more than four levels. */
 const MAX_DEPTH = 6
-/** Values in one frame, so that a frame of tiny values cannot become a huge array. */
+/** Limits the values in one frame, so that a frame of tiny values cannot become a huge array. */
 const MAX_VALUES = 1 << 21
 
 /** Packs an array, leaving `headroom` (at most 255) bytes before it for the caller to fill in. */
@@ -23,7 +22,7 @@ export function packArray(value: readonly unknown[], headroom = 0): Buffer {
   return packr.pack(value, RESERVE_START_SPACE | headroom)
 }
 
-/** The array that `bytes` hold, or undefined. Byte strings in it are views of `bytes`. */
+/** Returns the array in `bytes`, or undefined. Its byte strings are views into `bytes`. */
 export function unpackArray(bytes: Uint8Array): readonly unknown[] | undefined {
   if (!isPlain(bytes)) return undefined
   try {
@@ -34,9 +33,9 @@ export function unpackArray(bytes: Uint8Array): readonly unknown[] | undefined {
   }
 }
 
-/** Whether `bytes` are exactly one value of the kinds that are let in. */
+/** Whether `bytes` hold exactly one value, made only of the allowed types. */
 export function isPlain(bytes: Uint8Array): boolean {
-  /** Values that the arrays around the current position still miss, innermost last. */
+  /** The number of values still expected in each enclosing array, innermost last. */
   const missing = [1]
   let position = 0
   let values = 0
@@ -63,11 +62,11 @@ export function isPlain(bytes: Uint8Array): boolean {
 interface Size {
   /** The size of the value, or of an array's head. */
   bytes: number
-  /** In the array; 0 for what is none. */
+  /** The number of array elements; 0 for other types. */
   values: number
 }
 
-/** One object for all calls: this runs for every value that comes in. */
+/** Reused by all calls, because this runs for every incoming value. */
 const SIZE: Size = { bytes: 0, values: 0 }
 
 function sized(bytes: number, values = 0): Size {
@@ -76,7 +75,7 @@ function sized(bytes: number, values = 0): Size {
   return SIZE
 }
 
-/** Undefined for what is not let in, or when the length is cut off. */
+/** Returns undefined for a type that is not allowed, or a truncated length. */
 function sizeOf(token: number, bytes: Uint8Array, position: number): Size | undefined {
   if (token < 0x80) return sized(1) // a small number
   if (token >= 0x90 && token < 0xa0) return sized(1, token - 0x90)

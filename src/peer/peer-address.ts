@@ -1,18 +1,18 @@
-/** Where a peer URL leads: http(s)://host:port or unix://path, and nothing else. */
+/** Parses a peer URL, which must be http(s)://host:port or unix://path. */
 
 export interface PeerAddress {
   readonly host: string
   readonly port: number
-  /** Of a Unix socket, which has neither host nor port. */
+  /** The path of a Unix socket, which has no host or port. */
   readonly path?: string
-  /** TLS is spoken there. */
+  /** Whether to use TLS. */
   readonly isSecure: boolean
 }
 
 const PEER_URL = /^http(s?):\/\/(?:\[([0-9a-f:.%]+)\]|([^[\]:@/?#\s]+)):(\d{1,5})\/?$/i
 const SOCKET_URL = /^unix:\/\/(.+)$/i
 
-/** Undefined for a URL that a member cannot be reached by. */
+/** Returns undefined if the URL cannot be dialed. */
 export function peerAddressOf(url: string): PeerAddress | undefined {
   const path = SOCKET_URL.exec(url)?.[1]
   if (path !== undefined) return { host: '', port: 0, path, isSecure: false }

@@ -1,4 +1,4 @@
-/** All that goes from this member to one other: its streams, calls and snapshot, and their state. */
+/** This member's link to one peer: its outgoing streams, calls and snapshot, and their state. */
 
 import type { Clock, Logger, Random } from '../base/ports.ts'
 import type { MemberId } from '../raft/types.ts'
@@ -13,16 +13,16 @@ import { OutgoingStream } from './outgoing-stream.ts'
 import type { CallResult, OutgoingSnapshot, Peer } from './ports.ts'
 import { OutgoingSnapshotStream } from './outgoing-snapshot-stream.ts'
 
-/** Ticks after which a pair that works in one direction only is reported, and reported again. */
+/** Ticks until a link that works in only one direction is reported, and between repeats. */
 const ONE_WAY_TICKS = 5
 const ONE_WAY_REPEAT_TICKS = 60
-/** Ticks between two lines about a peer that cannot be reached. */
+/** Ticks between log lines about an unreachable peer. */
 const UNREACHED_REPEAT_TICKS = 30
 
 export interface PeerLinkOptions extends DialOptions {
   readonly clusterId: string
   readonly memberId: MemberId
-  /** Its own. */
+  /** This member's own URLs. */
   readonly urls: readonly string[]
   readonly limits: PeerLimits
   readonly clock: Clock
@@ -30,14 +30,14 @@ export interface PeerLinkOptions extends DialOptions {
   readonly logger: Logger
   readonly observer: PeerObserver
   readonly connections: Set<Connection>
-  /** Their control stream to this member is connected. */
-  readonly isHeard: (id: MemberId) => boolean
+  /** Whether the peer's control stream to this member is connected. */
+  readonly hasInbound: (id: MemberId) => boolean
   readonly onUnreachable: (id: MemberId) => void
-  /** No process of the peer runs where it should. */
+  /** Called when the peer's process is not running at its URLs. */
   readonly onAbsent: (id: MemberId) => void
-  /** The peer answered that this member has been removed. */
+  /** Called when the peer responds that this member has been removed. */
   readonly onRemoved: () => void
-  /** The process that listens at its URL is of another cluster. */
+  /** Called when the process at the peer's URL belongs to another cluster. */
   readonly onForeign: (id: MemberId) => void
 }
 
@@ -50,18 +50,18 @@ export class PeerLink {
   readonly #caller: Caller
   #snapshot: OutgoingSnapshotStream | undefined
   #activeSinceMs: number | undefined
-  /** The round trip of the last probe, as long as the peer is active. */
+  /** The round-trip time of the last ping, while the peer is active. */
   #roundTripMs: number | undefined
-  /** Kinds of failures to connect that were logged since it was last connected. */
-  readonly #toldFailures = new Set<Refusal | 'unreachable'>()
+  /** The kinds of connection failure that were logged since the peer was last active. */
+  readonly #loggedFailures = new Set<Refusal | 'unreachable'>()
   /** For how many ticks one direction has worked without the other. */
   #oneWayTicks = 0
   #unreachedTicks = 0
   #lastFailure = ''
-  /** Told since it was last connected. */
-  #isAbsenceTold = false
-  /** Nobody listened at any of its URLs when they were last tried. */
-  #isDeserted = false
+  /** Whether the current absence has been reported. */
+  #isAbsenceReported = false
+  /** Whether nothing was listening at any of the peer's URLs on the last attempt. */
+  #isNotListening = false
   #isStopped = false
 
   constructor(peer: Peer, options: PeerLinkOptions) {
@@ -106,7 +106,7 @@ export class PeerLink {
   async sendSnapshot(snapshot: OutgoingSnapshot): Promise<boolean> {
     const { observer, clock, logger } = this.#options
     if (this.#snapshot !== undefined) {
-      logger.warn('a snapshot is already on its way to this peer', { 'remote-peer-id': this.#id })
+      logger.warn('a snapshot is already being sent to this peer', { 'remote-peer-id': this.#id })
       await snapshot.records[Symbol.asyncIterator]().return?.()
       return false
     }
@@ -122,24 +122,24 @@ export class PeerLink {
   }
 
   /**
-   * The peer has connected to this member. Why: one that was away is dialed again after a while that
-   * has grown, and until then a leader could not reach it.
+   * Dials immediately, because the peer has connected to this member. The backoff grows while a
+   * peer is down, and a leader could not reach it until that delay had passed.
    */
-  onHeard(): void {
+  onInbound(): void {
     this.#control.dialNow()
     this.#bulk.dialNow()
   }
 
-  /** Whether both directions are connected may have changed. */
+  /** Rechecks whether both directions are connected. */
   updateActivity(reason: string): void {
-    const { clock, isHeard, logger, memberId, observer } = this.#options
+    const { clock, hasInbound, logger, memberId, observer } = this.#options
     this.#noteAbsence()
-    const isActive = !this.#isStopped && this.#control.isConnected && isHeard(this.#id)
+    const isActive = !this.#isStopped && this.#control.isConnected && hasInbound(this.#id)
     if (isActive === (this.#activeSinceMs !== undefined)) return
     const fields = { 'local-member-id': memberId, 'peer-id': this.#id }
     if (isActive) {
       this.#activeSinceMs = clock.nowMs()
-      this.#toldFailures.clear()
+      this.#loggedFailures.clear()
       logger.info('peer became active', fields)
       observer.onActive(this.#id)
       return
@@ -155,30 +155,31 @@ export class PeerLink {
     observer.onInactive(this.#id)
   }
 
-  /** Why both: the way to it may be cut alone, by a proxy that has ended for example. */
+  /**
+   * Requires both signs, because only the outgoing path may be down, for example at a dead proxy.
+   */
   #noteAbsence(): void {
-    const { isHeard, onAbsent } = this.#options
-    if (this.#control.isConnected) this.#isDeserted = false
-    const isAbsent = this.#isDeserted && !isHeard(this.#id)
-    if (isAbsent && !this.#isAbsenceTold && !this.#isStopped) onAbsent(this.#id)
-    this.#isAbsenceTold = isAbsent
+    const { hasInbound, onAbsent } = this.#options
+    if (this.#control.isConnected) this.#isNotListening = false
+    const isAbsent = this.#isNotListening && !hasInbound(this.#id)
+    if (isAbsent && !this.#isAbsenceReported && !this.#isStopped) onAbsent(this.#id)
+    this.#isAbsenceReported = isAbsent
   }
 
-  /** To be called once a tick. */
   tick(): void {
-    const isHeard = this.#options.isHeard(this.#id)
+    const hasInbound = this.#options.hasInbound(this.#id)
     const { isConnected } = this.#control
     this.#unreachedTicks = isConnected ? 0 : this.#unreachedTicks + 1
     if (!isConnected && this.#unreachedTicks % UNREACHED_REPEAT_TICKS === 0) this.#reportUnreached()
-    if (isConnected === isHeard) {
+    if (isConnected === hasInbound) {
       this.#oneWayTicks = 0
       return
     }
     this.#oneWayTicks++
-    if (this.#oneWayTicks % ONE_WAY_REPEAT_TICKS === ONE_WAY_TICKS) this.#reportOneWay(isHeard)
+    if (this.#oneWayTicks % ONE_WAY_REPEAT_TICKS === ONE_WAY_TICKS) this.#reportOneWay(hasInbound)
   }
 
-  /** In etcd's words, which operators' scripts look for. */
+  /** Uses etcd's wording, which operators' scripts match. */
   #reportUnreached(): void {
     this.#options.logger.warn('prober detected unhealthy status', {
       'remote-peer-id': this.#id,
@@ -186,11 +187,11 @@ export class PeerLink {
     })
   }
 
-  /** Raft may go on for long with such a pair, until the wrong one of them leads. */
-  #reportOneWay(isHeard: boolean): void {
+  /** Raft can run with a one-way link for a long time, until the wrong member becomes leader. */
+  #reportOneWay(hasInbound: boolean): void {
     const { logger, memberId } = this.#options
     const fields = { 'local-member-id': memberId, 'remote-peer-id': this.#id, urls: this.#urls }
-    if (isHeard) {
+    if (hasInbound) {
       logger.error('a peer reaches this member, but this member cannot reach the peer', {
         ...fields,
         error: this.#lastFailure,
@@ -198,12 +199,12 @@ export class PeerLink {
     } else {
       logger.error('this member reaches a peer, but the peer cannot reach this member', {
         ...fields,
-        hint: "the peer's log says why: look at this member's peer URLs and certificates there",
+        hint: "the peer's log says why: check this member's peer URLs and certificates there",
       })
     }
   }
 
-  /** `stopped`: the whole transport ends. `gone`: this peer is none any more. */
+  /** `stopped`: the whole transport is stopping. `gone`: this member is no longer a peer. */
   stop(why: 'stopped' | 'gone'): void {
     this.#isStopped = true
     this.#control.stop()
@@ -222,9 +223,9 @@ export class PeerLink {
         onConnected: () => this.updateActivity(''),
         onBroken: (reason) => this.#onBroken(kind, reason),
         onDialFailed: (url, refusal, reason) => this.#onDialFailed(url, refusal, reason),
-        onDeserted: () => {
+        onNotListening: () => {
           if (kind !== 'messages') return
-          this.#isDeserted = true
+          this.#isNotListening = true
           this.#noteAbsence()
         },
         onDropped: (count) => {
@@ -259,7 +260,7 @@ export class PeerLink {
   #onBroken(kind: StreamKind, reason: string): void {
     if (this.#isStopped) return
     if (kind === 'messages') {
-      // The other connections lead to the same place: they are as good as this one was.
+      // The other connections take the same path, so they are probably broken too.
       this.#bulk.close(reason)
       this.#caller.close(reason)
     }
@@ -270,8 +271,8 @@ export class PeerLink {
     const { logger, memberId, onRemoved, onForeign } = this.#options
     const failure = refusal ?? 'unreachable'
     this.#lastFailure = reason
-    if (!this.#toldFailures.has(failure)) {
-      this.#toldFailures.add(failure)
+    if (!this.#loggedFailures.has(failure)) {
+      this.#loggedFailures.add(failure)
       const fields = { 'local-member-id': memberId, 'remote-peer-id': this.#id }
       logger.warn('failed to connect to a peer', { ...fields, url, error: reason })
     }

@@ -1,5 +1,5 @@
 /**
- * A snapshot on the wire: one connection, one state.
+ * The wire format of a snapshot. Each snapshot has its own connection.
  *
  *     sender                                     receiver
  *     [0, MsgSnap, checkpointBytes, bytes]
@@ -9,7 +9,7 @@
  *     [3, digest, records, recordBytes]
  *                                                ['done'] or ['failed']
  *
- * The digest is the SHA-256 over the bodies of all frames of the sender before it, in order.
+ * The digest is the SHA-256 of the bodies of all the sender's earlier frames, in order.
  */
 
 import type { BackendRecord } from '../base/ports.ts'
@@ -20,7 +20,7 @@ import { unpackArray } from './packing.ts'
 
 export const DIGEST_ALGORITHM = 'sha256'
 const DIGEST_BYTES = 32
-/** About what a record takes beside its key and value. */
+/** The approximate size of a record beyond its key and value. */
 export const RECORD_OVERHEAD_BYTES = 8
 
 export interface SnapshotHead {
@@ -29,7 +29,7 @@ export interface SnapshotHead {
   readonly bytes: number
 }
 
-/** What all records together were. */
+/** The digest and totals that the receiver verifies. */
 export interface SnapshotTail {
   readonly digest: Uint8Array
   readonly records: number
@@ -61,7 +61,7 @@ export function packedPart(part: SnapshotPart): readonly unknown[] {
   }
 }
 
-/** Undefined for what is not a part. */
+/** Returns undefined for a malformed part. */
 export function decodePart(body: Uint8Array, route: Route): SnapshotPart | undefined {
   const values = unpackArray(body)
   switch (values?.[0]) {

@@ -1,11 +1,11 @@
 /**
- * The Transport over TCP. From each member to each other one lead separate connections for each
- * kind of traffic, so that none waits behind another:
+ * The Transport over TCP. Each member opens a separate connection to each peer for every kind of
+ * traffic, so that no kind waits behind another:
  *
- *     messages   heartbeats, votes, answers, reads: never behind bulk
+ *     messages   heartbeats, votes, responses and reads; never wait for bulk data
  *     append     MsgApp and MsgProp
  *     call       opened with the first call
- *     snapshot   opened for each
+ *     snapshot   opened for each snapshot
  */
 
 import type { Clock, Logger, Random } from '../base/ports.ts'
@@ -29,12 +29,12 @@ export interface TcpTransportOptions {
   readonly clusterId: string
   readonly memberId: MemberId
   readonly listenUrls: readonly ListenUrl[]
-  /** This member's URLs, told to members that do not know it yet. */
+  /** This member's URLs, which are sent to members that do not know it yet. */
   readonly advertiseUrls?: readonly string[]
   readonly events: TransportEvents
-  /** For a member that is about to join; undefined while this one does not know. */
+  /** Describes the cluster to a joining member; undefined while this member does not know it. */
   readonly describeCluster: () => ClusterDescription | undefined
-  /** For one that is to found a cluster, or has lost its data. */
+  /** Answers a process that is founding a cluster or has lost its data. */
   readonly answerNewcomer?: (question: NewcomerQuestion) => Promise<NewcomerAnswer>
   readonly clock: Clock
   readonly random: Random
@@ -47,7 +47,7 @@ export interface TcpTransportOptions {
 export interface PeerTls {
   /** For https URLs among `listenUrls`. */
   readonly listening: TlsSettings | undefined
-  /** For https URLs of others. */
+  /** For other members' https URLs. */
   readonly dialer: TlsDialer
 }
 
@@ -64,13 +64,13 @@ export class TcpTransport implements Transport {
   readonly #links = new Map<MemberId, PeerLink>()
   readonly #inbound: Inbound
   readonly #unreachable = new Set<MemberId>()
-  /** Runs as long as there is anything to look after: a member that is alone is not to wake up for it. */
+  /** Runs only while there are connections or peers, so that a lone member does not wake up. */
   #ticker: NodeJS.Timeout | undefined
   #removed: ReadonlySet<MemberId> = new Set()
-  /** Unknown peers that are linked: only they themselves say that they are members. */
+  /** Linked peers whose membership only they themselves claim. */
   #strangers: ReadonlySet<MemberId> = new Set()
   #acceptor: Acceptor | undefined
-  #isRemovedTold = false
+  #isRemovalReported = false
   #isStopped = false
 
   private constructor(options: TcpTransportOptions) {
@@ -90,7 +90,7 @@ export class TcpTransport implements Transport {
     })
   }
 
-  /** Listens; connects to nobody before `setPeers`. */
+  /** Starts listening. No peer is dialed before `setPeers`. */
   static async listen(options: TcpTransportOptions): Promise<TransportResult> {
     const transport = new TcpTransport(options)
     const listening = await Acceptor.listen(options.listenUrls, {
@@ -103,7 +103,7 @@ export class TcpTransport implements Transport {
       onAccepted: (hello: MemberHello, connection) => {
         transport.#inbound.accept(hello, connection)
         transport.#noteStranger(hello)
-        if (hello.kind === 'messages') transport.#links.get(hello.from)?.onHeard()
+        if (hello.kind === 'messages') transport.#links.get(hello.from)?.onInbound()
       },
       onSocket: () => transport.#startTicking(),
     })
@@ -112,7 +112,7 @@ export class TcpTransport implements Transport {
     return { ok: true, transport }
   }
 
-  /** The ports that were bound, in the order of the URLs. */
+  /** The bound ports, in URL order. */
   get ports(): readonly number[] {
     return this.#acceptor?.ports ?? []
   }
@@ -143,7 +143,7 @@ export class TcpTransport implements Transport {
         return
       }
       const link = this.#links.get(message.to)
-      if (link === undefined) this.#tellUnreachable(message.to)
+      if (link === undefined) this.#reportUnreachable(message.to)
       else link.send(message)
     }
   }
@@ -216,15 +216,15 @@ export class TcpTransport implements Transport {
         connections: this.#connections,
         closed: this.closed,
         tls: tls?.dialer,
-        isHeard: (from) => this.#inbound.isHeard(from),
-        onUnreachable: (to) => this.#tellUnreachable(to),
+        hasInbound: (from) => this.#inbound.hasInbound(from),
+        onUnreachable: (to) => this.#reportUnreachable(to),
         onAbsent: (absent) => {
           setImmediate(() => {
             if (!this.#isStopped) this.#options.events.onAbsent(absent)
           })
         },
         onRemoved: () => {
-          if (!this.#strangers.has(id)) this.#tellRemoved()
+          if (!this.#strangers.has(id)) this.#reportRemoved()
         },
         onForeign: (foreign) => {
           if (this.#isStopped || this.#strangers.has(id)) return
@@ -245,8 +245,8 @@ export class TcpTransport implements Transport {
     })
   }
 
-  /** From a turn of its own, and once for all that was lost in this one. */
-  #tellUnreachable(id: MemberId): void {
+  /** Reports in a later turn, once per member for all losses in this turn. */
+  #reportUnreachable(id: MemberId): void {
     if (this.#unreachable.size === 0) {
       setImmediate(() => {
         const ids = [...this.#unreachable]
@@ -259,9 +259,9 @@ export class TcpTransport implements Transport {
     this.#unreachable.add(id)
   }
 
-  #tellRemoved(): void {
-    if (this.#isRemovedTold || this.#isStopped) return
-    this.#isRemovedTold = true
+  #reportRemoved(): void {
+    if (this.#isRemovalReported || this.#isStopped) return
+    this.#isRemovalReported = true
     this.#options.logger.warn('a peer says that this member has been removed from the cluster', {
       'local-member-id': this.#options.memberId,
     })

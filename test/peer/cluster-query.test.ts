@@ -44,7 +44,7 @@ async function serving(describeCluster: () => ClusterDescription | undefined): P
   return `http://127.0.0.1:${listening.transport.ports[0]}`
 }
 
-/** Something that gives this answer to whatever it hears first. */
+/** Starts a server that replies to any input with these bytes. */
 async function answering(answer: Buffer): Promise<string> {
   const server = createServer((socket) => {
     sockets.push(socket)
@@ -56,8 +56,8 @@ async function answering(answer: Buffer): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-describe('the question about the cluster', () => {
-  test('is answered with its members, without a cluster id in the question', async () => {
+describe('a cluster query', () => {
+  test('returns the members, without needing a cluster id', async () => {
     const url = await serving(() => CLUSTER_OF_TWO)
     expect(await queryCluster(url, 5000, clock)).toEqual({ ok: true, cluster: CLUSTER_OF_TWO })
     const { clusterId, members } = CLUSTER_OF_TWO
@@ -68,7 +68,7 @@ describe('the question about the cluster', () => {
     })
   })
 
-  test('a cluster of many members fits', async () => {
+  test('returns a cluster of 900 members', async () => {
     const members = Array.from({ length: 900 }, (_, i) => ({
       ...MEMBER,
       id: (i + 1).toString(16).padStart(16, '0'),
@@ -78,7 +78,7 @@ describe('the question about the cluster', () => {
     expect(result.ok && result.cluster.members).toHaveLength(900)
   })
 
-  test('a member that does not know yet says so', async () => {
+  test('a query is refused by a member that does not know the cluster yet', async () => {
     const url = await serving(() => undefined)
     expect(await queryCluster(url, 5000, clock)).toEqual({
       ok: false,
@@ -87,7 +87,7 @@ describe('the question about the cluster', () => {
     })
   })
 
-  test('nobody there, or nobody that speaks', async () => {
+  test('reports a closed port, a silent server and a bad URL as unreachable', async () => {
     const nobody = await queryCluster('http://127.0.0.1:1', 5000, clock)
     expect(nobody).toMatchObject({ ok: false, error: 'unreachable' })
     const silent = await answering(Buffer.alloc(0))
@@ -106,36 +106,36 @@ describe('the question about the cluster', () => {
   test.each<[string, unknown[]]>([
     ['something else', ['no']],
     ['no description', ['ok']],
-    ['a cluster id that is none', ['ok', ['x', [good], []]]],
+    ['an invalid cluster id', ['ok', ['x', [good], []]]],
     ['no members', ['ok', [CLUSTER, [], []]]],
-    ['a member twice', ['ok', [CLUSTER, [good, good], []]]],
+    ['a duplicate member', ['ok', [CLUSTER, [good, good], []]]],
     ['a member that is removed', ['ok', [CLUSTER, [good], [A]]]],
-    ['an id that is none', ['ok', [CLUSTER, [spoilt(0, 'A'.repeat(16))], []]]],
-    ['a name that is none', ['ok', [CLUSTER, [spoilt(1, 5)], []]]],
+    ['an invalid member id', ['ok', [CLUSTER, [spoilt(0, 'A'.repeat(16))], []]]],
+    ['an invalid name', ['ok', [CLUSTER, [spoilt(1, 5)], []]]],
     ['a member without a peer URL', ['ok', [CLUSTER, [spoilt(2, [])], []]]],
     ['a peer URL with a path', ['ok', [CLUSTER, [spoilt(2, ['http://h:2380/x'])], []]]],
     ['a peer URL with a user', ['ok', [CLUSTER, [spoilt(2, ['http://u@h:2380'])], []]]],
     ['a peer URL without a port', ['ok', [CLUSTER, [spoilt(2, ['http://h'])], []]]],
     ['a peer URL with port 0', ['ok', [CLUSTER, [spoilt(2, ['http://h:0'])], []]]],
-    ['a peer URL of a file', ['ok', [CLUSTER, [spoilt(2, ['file:///etc/passwd'])], []]]],
-    ['client URLs that are none', ['ok', [CLUSTER, [spoilt(3, [''])], []]]],
-    ['a flag that is none', ['ok', [CLUSTER, [spoilt(4, 1)], []]]],
-    ['a field more', ['ok', [CLUSTER, [[...good, 1]], []]]],
-  ])('an answer of %s is malformed', async (_name, answer) => {
+    ['a file: peer URL', ['ok', [CLUSTER, [spoilt(2, ['file:///etc/passwd'])], []]]],
+    ['invalid client URLs', ['ok', [CLUSTER, [spoilt(3, [''])], []]]],
+    ['an invalid flag', ['ok', [CLUSTER, [spoilt(4, 1)], []]]],
+    ['an extra field', ['ok', [CLUSTER, [[...good, 1]], []]]],
+  ])('rejects a malformed response: %s', async (_name, answer) => {
     const url = await answering(dataFrame(answer))
     expect(await queryCluster(url, 5000, clock)).toEqual({
       ok: false,
       error: 'malformed',
-      message: 'the answer is not one of a member',
+      message: 'the response is not from a Quorate member',
     })
   })
 
-  test('the answers above are malformed for their one fault', async () => {
+  test('accepts the response that the malformed ones are derived from', async () => {
     const url = await answering(dataFrame(['ok', [CLUSTER, [good], [B]]]))
     expect(await queryCluster(url, 5000, clock)).toMatchObject({ ok: true })
   })
 
-  test('an HTTP server is not followed anywhere', async () => {
+  test('does not follow an HTTP redirect', async () => {
     const url = await answering(
       Buffer.from('HTTP/1.1 302 Found\r\nLocation: http://127.0.0.1:1/\r\n\r\n'),
     )

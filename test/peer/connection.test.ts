@@ -15,7 +15,7 @@ afterEach(() => {
   server.close()
 })
 
-/** Both ends of a connection that is open. */
+/** Returns both ends of an open connection. */
 async function ends(): Promise<[Socket, Socket]> {
   server = createServer()
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
@@ -31,7 +31,7 @@ function ignoring(user: Partial<ConnectionUser>): ConnectionUser {
 }
 
 describe('a connection', () => {
-  test('hands out no frame while another one is being served, nor while paused', async () => {
+  test('delivers no frame while paused or while handling another', async () => {
     const [near, far] = await ends()
     const steps: string[] = []
     const connection = new Connection(
@@ -53,7 +53,7 @@ describe('a connection', () => {
     expect(steps).toEqual(['begin 2', 'end 2', 'begin 3', 'end 3', 'begin 4', 'end 4'])
   })
 
-  test('tells its end once, and serves nothing afterwards', async () => {
+  test('reports its close once, and delivers nothing afterwards', async () => {
     const [near, far] = await ends()
     const reasons: string[] = []
     const connection = new Connection(
@@ -73,21 +73,21 @@ describe('a connection', () => {
 
   test('stays open while a frame takes longer than the silence limit to arrive', async () => {
     const [near, far] = await ends()
-    // The link holds back all that the dialler sends, its pings too; the test passes it on.
+    // Hold back everything that the dialer sends, including pings; the test forwards it.
     const link = near.write.bind(near)
     vi.spyOn(near, 'write').mockReturnValue(true)
-    const dialler = new Connection(near, { pings: true, clock }, ignoring({}))
+    const dialer = new Connection(near, { pings: true, clock }, ignoring({}))
     const acceptor = new Connection(far, { pings: false, clock }, ignoring({}))
-    for (const side of [dialler, acceptor]) side.serve(ignoring({}), 1000, 2)
+    for (const side of [dialer, acceptor]) side.serve(ignoring({}), 1000, 2)
     for (const byte of dataFrame(['a slow frame']).subarray(0, -1)) {
       link(Buffer.of(byte))
       await once(far, 'data')
       acceptor.tick()
       await eventually(() => near.bytesRead === far.bytesWritten)
-      dialler.tick()
-      expect(dialler.isClosed).toBe(false)
+      dialer.tick()
+      expect(dialer.isClosed).toBe(false)
     }
-    // Once nothing moves, the acceptor gives no sign.
+    // Once no bytes arrive, the acceptor sends no keepalive.
     const { bytesWritten } = far
     acceptor.tick()
     expect(far.bytesWritten).toBe(bytesWritten)
@@ -97,7 +97,7 @@ describe('a connection', () => {
     ['peer-silence', (connection) => [1, 2, 3].map(() => connection.tick())],
     ['peer-frame-size', (_connection, other) => other.write(dataFrame(['x'.repeat(100)]))],
     ['peer-unread', (connection) => connection.send(Buffer.allocUnsafe(200 * 1024 * 1024))],
-  ])('logs and counts a close over the limit %s', async (limit, exceed) => {
+  ])('logs and counts a close for exceeding %s', async (limit, exceed) => {
     const [near, far] = await ends()
     near.on('error', () => undefined)
     const log = new LogRecorder()
@@ -113,7 +113,7 @@ describe('a connection', () => {
     ])
   })
 
-  test('sends nothing after its end', async () => {
+  test('sends nothing after end()', async () => {
     const [near, far] = await ends()
     let received = 0
     near.on('data', (bytes: Buffer) => (received += bytes.length))

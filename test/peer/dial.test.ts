@@ -3,7 +3,7 @@ import { expect, it, onTestFinished, vi } from 'vitest'
 import { queryCluster } from '../../src/peer/cluster-query.ts'
 import { ManualClock } from '../server/support/doubles.ts'
 
-it('reports a URL that Node refuses at once as unreachable', async () => {
+it('reports a URL for which Node throws synchronously as unreachable', async () => {
   const connect = vi.spyOn(Socket.prototype, 'connect').mockImplementation(() => {
     throw new TypeError('the host is invalid')
   })

@@ -9,7 +9,7 @@ import {
 } from '../../src/peer/frame.ts'
 import { unpackArray } from '../../src/peer/packing.ts'
 
-/** All frames that come out of these bytes, cut at these places. */
+/** Returns the frames in `bytes`, fed to the reader in chunks split at `cuts`. */
 function read(bytes: Uint8Array, cuts: readonly number[], maxBodyBytes = 1000): (Frame | string)[] {
   const reader = new FrameReader(maxBodyBytes)
   const frames: (Frame | string)[] = []
@@ -29,7 +29,7 @@ function read(bytes: Uint8Array, cuts: readonly number[], maxBodyBytes = 1000): 
 }
 
 describe('frames', () => {
-  test('they come out whole and in order, however the bytes are cut', () => {
+  test('frames are read intact and in order, however the bytes are split', () => {
     const item = fc.oneof(
       fc.array(fc.uint8Array({ maxLength: 60 }), { maxLength: 5 }),
       fc.integer({ min: 0, max: 2 ** 32 - 1 }),
@@ -48,7 +48,7 @@ describe('frames', () => {
     )
   })
 
-  test('what is not a frame is told apart at its head', () => {
+  test('with an invalid head are rejected before their body', () => {
     const head = (length: number, type: number): Uint8Array => {
       const bytes = Buffer.alloc(5)
       bytes.writeUInt32BE(length, 0)
@@ -64,7 +64,7 @@ describe('frames', () => {
     expect(read(head(1000, 0), [])).toEqual([])
   })
 
-  test('a frame within one piece is a view of it; one over several is not', () => {
+  test('frames are views if they lie within one chunk, and copies otherwise', () => {
     const frame = dataFrame([new Uint8Array(100)])
     const piece = Buffer.concat([frame, frame])
     const reader = new FrameReader(1000)
@@ -79,7 +79,7 @@ describe('frames', () => {
     expect(first.body.constructor).toBe(Uint8Array)
   })
 
-  test('what a head promises takes no memory before it has come', () => {
+  test('take no memory for an announced body that has not arrived', () => {
     const reader = new FrameReader(2 ** 31)
     const head = Buffer.alloc(5)
     head.writeUInt32BE(2 ** 31, 0)

@@ -1,4 +1,4 @@
-/** What a hello says, and how much of it. */
+/** The contents and size limits of a hello. */
 
 import { expect, test } from 'vitest'
 import { FRAME_HEAD_BYTES } from '../../src/peer/frame.ts'
@@ -13,14 +13,14 @@ const HELLO = {
 } as const
 const LONGEST_URL = `http://${'h'.repeat(1012)}:2380`
 
-test('a hello comes back as it was, with the longest and most URLs that it may name', () => {
+test('a hello round-trips with the maximum number and length of URLs', () => {
   const urls = Array.from({ length: 32 }, () => LONGEST_URL)
   const frame = helloFrame({ ...HELLO, urls })
   expect(frame.length - FRAME_HEAD_BYTES).toBeLessThan(MAX_HELLO_BYTES)
   expect(decodeHello(frame.subarray(FRAME_HEAD_BYTES))).toEqual({ ...HELLO, urls })
 })
 
-test('URLs that nobody would take are left out, and the connection is taken', () => {
+test('a hello omits the URLs that would make the acceptor refuse it', () => {
   const urls = Array.from({ length: 40 }, (_, index) => `http://h${index}:2380`)
   const frame = helloFrame({ ...HELLO, urls: [`${LONGEST_URL}0`, ...urls] })
   expect(decodeHello(frame.subarray(FRAME_HEAD_BYTES))).toEqual({

@@ -19,7 +19,7 @@ import {
 } from './support/arbitrary-messages.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
-/** As it comes from a connection: plain bytes. */
+/** Returns a plain Uint8Array, as a connection delivers it. */
 function encoded(messages: readonly StreamMessage[]): Uint8Array {
   return new Uint8Array(packArray(packedMessages(messages)))
 }
@@ -34,8 +34,8 @@ function decoded(...message: unknown[]): StreamMessage[] | undefined {
 
 const BYTES = new Uint8Array([1, 2, 3])
 
-describe('messages on the wire', () => {
-  test('every message comes out as it went in', () => {
+describe('the message codec', () => {
+  test('round-trips every message', () => {
     fc.assert(
       fc.property(fc.array(messageArbitrary, { maxLength: 8 }), (messages) => {
         expect(decodeMessages(encoded(messages), ROUTE)).toEqual(messages)
@@ -43,7 +43,7 @@ describe('messages on the wire', () => {
     )
   })
 
-  test('the head of a snapshot comes out as it went in', () => {
+  test('round-trips the head of a snapshot', () => {
     fc.assert(
       fc.property(snapshotArbitrary, (message) => {
         const value = unpackArray(packed(packedSnapshotMessage(message)))
@@ -52,7 +52,7 @@ describe('messages on the wire', () => {
     )
   })
 
-  test('damaged bytes are refused or are messages that keep every promise', () => {
+  test('rejects corrupted bytes or decodes them to valid messages', () => {
     fc.assert(
       fc.property(
         fc.array(messageArbitrary, { minLength: 1, maxLength: 4 }),
@@ -70,7 +70,7 @@ describe('messages on the wire', () => {
     )
   })
 
-  test('any bytes at all are refused or are sound', () => {
+  test('rejects random bytes or decodes them to valid messages', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (body) => {
         for (const message of decodeMessages(body, ROUTE) ?? []) expectSound(message)
@@ -79,7 +79,7 @@ describe('messages on the wire', () => {
     )
   })
 
-  test('any values in the place of fields are refused or are sound', () => {
+  test('rejects random field values or decodes them to valid messages', () => {
     const value = fc.oneof(
       fc.constantFrom(0, 1, 2, -1, -0, 1.5, NaN, Infinity, 2 ** 53, '', 'x', true, false, null),
       fc.constantFrom(BYTES, [], [1], [BYTES], [1, 1, 0], [1, 1, 1, 1, 2, 0], [[]]),
@@ -96,44 +96,44 @@ describe('messages on the wire', () => {
   test.each<[string, unknown[]]>([
     ['an unknown tag', [99, 1]],
     ['the tag of a snapshot', [14, 1, 1, 1, [], [], [], [], false]],
-    ['a tag alone', [7]],
-    ['a field too few', [7, 1, 1]],
-    ['a field too many', [7, 1, 1, 1, 1]],
+    ['only a tag', [7]],
+    ['a missing field', [7, 1, 1]],
+    ['an extra field', [7, 1, 1, 1, 1]],
     ['a negative number', [7, -1, 1, 1]],
     ['a fraction', [7, 1.5, 1, 1]],
-    ['no number', [7, NaN, 1, 1]],
+    ['NaN', [7, NaN, 1, 1]],
     ['a number beyond 2^53', [7, 2 ** 53, 1, 1]],
     ['a 64-bit integer', [7, 5n, 1, 1]],
     ['text for a number', [7, '1', 1, 1]],
     ['a number for a flag', [5, 1, 1]],
     ['bytes for text', [11, BYTES]],
-    ['text without end', [11, 'x'.repeat(1025)]],
+    ['overlong text', [11, 'x'.repeat(1025)]],
     ['text for data', [1, 2, 0, 0, 0, [1, 1, 0], ['abc']]],
     ['entries without a term', [1, 2, 0, 0, 0, [], [BYTES]]],
     ['fewer data than terms', [1, 2, 0, 0, 0, [2, 1, 0], [BYTES]]],
     ['more data than terms', [1, 2, 0, 0, 0, [1, 1, 0], [BYTES, BYTES]]],
     ['an empty run', [1, 2, 0, 0, 0, [0, 1, 0, 1, 1, 0], [BYTES]]],
-    ['a run cut off', [1, 2, 0, 0, 0, [1, 1, 0, 1], [BYTES]]],
+    ['a truncated run', [1, 2, 0, 0, 0, [1, 1, 0, 1], [BYTES]]],
     ['an unknown entry type', [1, 2, 0, 0, 0, [1, 1, 2], [BYTES]]],
     ['term 0 in an entry', [1, 2, 0, 0, 0, [1, 0, 0], [BYTES]]],
-    ['terms that go down', [1, 3, 0, 0, 0, [1, 2, 0, 1, 1, 0], [BYTES, BYTES]]],
+    ['decreasing terms', [1, 3, 0, 0, 0, [1, 2, 0, 1, 1, 0], [BYTES, BYTES]]],
     ['a term below the entry before', [1, 3, 5, 3, 0, [1, 2, 0], [BYTES]]],
     ['a term beyond the leader’s', [1, 3, 5, 3, 0, [1, 4, 0], [BYTES]]],
     ['an index beyond 2^53', [1, 3, 2 ** 53 - 1, 1, 0, [1, 1, 0], [BYTES]]],
-    ['a proposal of nothing', [9, 1, [], []]],
+    ['an empty proposal', [9, 1, [], []]],
     ['a proposal without types', [9, 1, [], [BYTES]]],
-  ])('%s is no message', (_name, message) => {
+  ])('rejects a message with %s', (_name, message) => {
     expect(decoded(...message)).toBeUndefined()
   })
 
-  test('negative zero is no number', () => {
+  test('rejects negative zero', () => {
     const body = new Uint8Array([0x91, 0x94, 7, 0xcb, 0, 0, 0, 0, 0, 0, 0, 0, 1, 1])
     expect(decodeMessages(body, ROUTE)).toHaveLength(1)
     body[4] = 0x80
     expect(decodeMessages(body, ROUTE)).toBeUndefined()
   })
 
-  test('one bad message spoils its frame', () => {
+  test('rejects a whole frame if one message is malformed', () => {
     const good = [7, 1, 1, 1]
     expect(decodeMessages(packed([good, good]), ROUTE)).toHaveLength(2)
     expect(decodeMessages(packed([good, [7, 1, 1]]), ROUTE)).toBeUndefined()
@@ -141,24 +141,24 @@ describe('messages on the wire', () => {
   })
 
   test.each<[string, (fields: unknown[]) => void]>([
-    ['an id that is none', (fields) => (fields[4] = ['xyz'])],
-    ['an id twice', (fields) => (fields[4] = [FROM, FROM])],
+    ['an invalid id', (fields) => (fields[4] = ['xyz'])],
+    ['a duplicate id', (fields) => (fields[4] = [FROM, FROM])],
     ['the id zero', (fields) => (fields[4] = ['0000000000000000'])],
     ['too many ids', (fields) => (fields[6] = Array.from({ length: 1001 }, (_, i) => idOf(i + 1)))],
     ['a term beyond the sender’s', (fields) => (fields[3] = 9)],
     ['a joint configuration', (fields) => (fields[5] = [FROM])],
     ['a pending demotion', (fields) => (fields[7] = [FROM])],
-    ['a configuration that leaves itself', (fields) => (fields[8] = true)],
+    ['auto-leave set', (fields) => (fields[8] = true)],
     ['another tag', (fields) => (fields[0] = 13)],
-    ['a field more', (fields) => fields.push(1)],
-  ])('%s is no head of a snapshot', (_name, spoil) => {
+    ['an extra field', (fields) => fields.push(1)],
+  ])('rejects a snapshot head with %s', (_name, spoil) => {
     const fields: unknown[] = [14, 3, 10, 2, [FROM, TO], [], [], [], false]
     expect(snapshotMessageOf(unpackArray(packed(fields)), ROUTE)).toBeDefined()
     spoil(fields)
     expect(snapshotMessageOf(unpackArray(packed(fields)), ROUTE)).toBeUndefined()
   })
 
-  test('entries that do not follow the message’s index are a bug of the sender', () => {
+  test("asserts that entries follow the message's index", () => {
     const entry = { index: 9, term: 1, type: 'EntryNormal', data: BYTES } as const
     const fields = { from: FROM, to: TO, term: 1, index: 7, logTerm: 1, commit: 0 }
     const message: MsgApp = { type: 'MsgApp', ...fields, entries: [entry] }
@@ -170,7 +170,7 @@ function idOf(number: number): string {
   return number.toString(16).padStart(16, '0')
 }
 
-/** What the Raft core relies on. */
+/** Checks the invariants that the Raft core relies on. */
 function expectSound(message: StreamMessage): void {
   expect([message.from, message.to]).toEqual([FROM, TO])
   for (const [name, value] of Object.entries(message)) {

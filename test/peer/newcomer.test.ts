@@ -1,4 +1,4 @@
-/** Processes that are no members yet, and what they hear from a lobby and from a member. */
+/** Questions from processes that are not members yet, to a lobby and to a member. */
 
 import { afterEach, expect, test } from 'vitest'
 import { queryCluster } from '../../src/peer/cluster-query.ts'
@@ -43,7 +43,7 @@ async function lobbyAt(port: number, answerNewcomer: Answering): Promise<Lobby> 
   return opened.lobby
 }
 
-test('each answer comes as it was given', async () => {
+test('every kind of newcomer question and answer round-trips', async () => {
   const answers: NewcomerAnswer[] = [
     { type: 'founding', nonce: 'n2', isNew: true, knowsAsker: false },
     { type: 'readmitted', memberId: B },
@@ -64,7 +64,7 @@ test('each answer comes as it was given', async () => {
   expect(heard).toEqual(questions)
 })
 
-test('a lobby has no cluster to tell of, and sends members away until it is one', async () => {
+test('a lobby refuses cluster queries and members, and is silent once closed', async () => {
   const port = await freePort()
   const lobby = await lobbyAt(port, () => Promise.reject(new Error('nobody asks')))
   const url = `http://127.0.0.1:${port}`
@@ -78,7 +78,7 @@ test('a lobby has no cluster to tell of, and sends members away until it is one'
   expect(await askAsNewcomer(url, FOUNDING, TIMEOUT_MS, clock)).toBeUndefined()
 })
 
-test('a member that cannot answer is as one that is silent', async () => {
+test('a member without a newcomer handler gives no answer', async () => {
   const listening = await TcpTransport.listen({
     clusterId: CLUSTER,
     memberId: A,

@@ -20,7 +20,7 @@ function bytesOf(...bytes: number[]): Uint8Array {
 }
 
 describe('packing', () => {
-  test('what is let in comes out as it went in', () => {
+  test('round-trips all allowed values', () => {
     fc.assert(
       fc.property(fc.array(plain, { maxLength: 40 }), (value) => {
         expect(unpackArray(new Uint8Array(packArray(value)))).toEqual(value)
@@ -28,13 +28,13 @@ describe('packing', () => {
     )
   })
 
-  test('headroom is left before the array', () => {
+  test('leaves headroom before the array', () => {
     const bytes = packArray([1, 2], 5)
     expect([...bytes.subarray(5)]).toEqual([0x92, 1, 2])
     expect(bytes).toHaveLength(8)
   })
 
-  test('what was packed stays as it was when more is packed', () => {
+  test('does not overwrite earlier results', () => {
     const first = packArray([1, 'first'])
     const copy = Buffer.from(first)
     for (let i = 0; i < 1000; i++) packArray([i, 'x'.repeat(100)])
@@ -52,18 +52,18 @@ describe('packing', () => {
     ['a set', new Set([1])],
     ['a regular expression', /x/],
     ['an error', new Error('x')],
-  ])('%s is not let in', (_name, value) => {
+  ])('rejects %s', (_name, value) => {
     const packr = new Packr({ useRecords: false, moreTypes: true })
     expect(unpackArray(new Uint8Array(packr.pack([value])))).toBeUndefined()
   })
 
-  test('records, which would leave something behind for later frames, are not let in', () => {
+  test('rejects msgpackr records, which would leave state for later frames', () => {
     const records = new Packr({ useRecords: true }).pack([{ a: 1 }, { a: 2 }])
     expect(unpackArray(new Uint8Array(records))).toBeUndefined()
   })
 
   test.each<[string, Uint8Array]>([
-    ['nothing', bytesOf()],
+    ['empty input', bytesOf()],
     ['an array that is cut off', bytesOf(0x92, 1)],
     ['something after the array', bytesOf(0x91, 1, 1)],
     ['a length that is cut off', bytesOf(0x91, 0xc5, 1)],
@@ -72,24 +72,24 @@ describe('packing', () => {
     ['an array of 65535 values', bytesOf(0xdc, 0xff, 0xff, 1)],
     ['the byte that msgpack never uses', bytesOf(0x91, 0xc1)],
     ['a short float', bytesOf(0x91, 0xca, 0, 0, 0, 0)],
-    ['arrays in arrays without end', new Uint8Array(10_000).fill(0x91)],
-  ])('%s is refused, before the library sees it', (_name, bytes) => {
+    ['endlessly nested arrays', new Uint8Array(10_000).fill(0x91)],
+  ])('rejects %s before the library sees it', (_name, bytes) => {
     expect(isPlain(bytes)).toBe(false)
     expect(unpackArray(bytes)).toBeUndefined()
   })
 
-  test('arrays in arrays are let in down to a depth of six', () => {
+  test('accepts arrays nested up to six deep', () => {
     const nested = (depth: number): Uint8Array =>
       bytesOf(...Array.from({ length: depth }, () => 0x91), 1)
     expect(isPlain(nested(6))).toBe(true)
     expect(isPlain(nested(7))).toBe(false)
   })
 
-  test('a value that is no array is refused', () => {
+  test('rejects a value that is not an array', () => {
     expect(unpackArray(bytesOf(1))).toBeUndefined()
   })
 
-  test('a frame of millions of tiny values is refused', () => {
+  test('rejects a frame of millions of tiny values', () => {
     const bytes = new Uint8Array(5 + 3_000_000)
     bytes.set([0xdd, 0, 0x2d, 0xc6, 0xc0])
     expect(isPlain(bytes)).toBe(false)

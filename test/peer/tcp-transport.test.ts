@@ -1,4 +1,4 @@
-/** What only the real transport can show: sockets that break, lie, flood or say nothing. */
+/** Behaviour specific to TCP: sockets that break, send garbage, flood or go silent. */
 
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
@@ -39,7 +39,7 @@ afterEach(async () => {
   for (const server of servers.splice(0)) server.close()
 })
 
-/** A connection that a test writes to by hand. */
+/** A connection to which the test writes raw bytes. */
 interface RawConnection {
   readonly socket: Socket
   readonly received: readonly unknown[][]
@@ -71,7 +71,7 @@ function hello(kind: StreamKind, fields: { clusterId?: string; from?: string; to
   return helloFrame({ kind, clusterId: CLUSTER, from: A, to: B, ...fields })
 }
 
-/** A connection of member A to this one that has been accepted. */
+/** Opens a connection as member A and completes the handshake. */
 async function accepted(b: TcpMember, kind: StreamKind): Promise<RawConnection> {
   const raw = await dialRaw(b.port)
   raw.socket.write(hello(kind))
@@ -81,7 +81,7 @@ async function accepted(b: TcpMember, kind: StreamKind): Promise<RawConnection> 
 }
 
 describe('listening', () => {
-  test('an address in use is told in one sentence', async () => {
+  test('reports an address in use in one sentence', async () => {
     const b = await world.join(B)
     const url = `http://127.0.0.1:${b.port}`
     const again = await TcpTransport.listen({
@@ -105,7 +105,7 @@ describe('listening', () => {
   })
 })
 
-test('a member that is alone wakes up for nobody', async () => {
+test('a lone member runs no timer until someone connects', async () => {
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
   try {
     const b = await world.join(B)
@@ -118,7 +118,7 @@ test('a member that is alone wakes up for nobody', async () => {
 })
 
 describe('the handshake', () => {
-  test('with a member of another cluster is told of', async () => {
+  test('reports a peer of another cluster as foreign', async () => {
     const b = await world.join(B)
     const a = await world.join(A, { clusterId: 'ffffffffffffffff' })
     a.transport.setPeers([{ id: B, urls: [`http://127.0.0.1:${b.port}`] }])
@@ -127,11 +127,11 @@ describe('the handshake', () => {
   })
 
   test.each<[string, Parameters<typeof hello>[1], string]>([
-    ['another cluster', { clusterId: 'ffffffffffffffff' }, 'wrong-cluster'],
-    ['meant for another member', { to: C }, 'wrong-member'],
-    ['that says it is this very member', { from: B }, 'wrong-member'],
+    ['of another cluster', { clusterId: 'ffffffffffffffff' }, 'wrong-cluster'],
+    ['that wants another member', { to: C }, 'wrong-member'],
+    ['that claims this member’s id', { from: B }, 'wrong-member'],
     ['that has been removed', { from: C }, 'removed'],
-  ])('of a member of %s is refused, with a line', async (_name, fields, answer) => {
+  ])('refuses and logs a member %s', async (_name, fields, answer) => {
     const b = await world.join(B)
     b.transport.setRemoved([C])
     const raw = await dialRaw(b.port)
@@ -143,7 +143,7 @@ describe('the handshake', () => {
     expect(b.events.callbacks).toBe(0)
   })
 
-  test('of another version of the protocol is refused', async () => {
+  test('refuses another protocol version', async () => {
     const b = await world.join(B)
     const raw = await dialRaw(b.port)
     raw.socket.write(dataFrame(['quorate-peer', 2, 'something', 'new']))
@@ -158,10 +158,10 @@ describe('the handshake', () => {
     ['a huge length', Buffer.from([0xff, 0xff, 0xff, 0xff, 0])],
     ['a hello of 70 KiB', dataFrame(['quorate-peer', 1, 'x'.repeat(70_000)])],
     ['an unknown kind', dataFrame(['quorate-peer', 1, 'other', CLUSTER, A, B])],
-    ['an id that is none', dataFrame(['quorate-peer', 1, 'messages', CLUSTER, 'a', B])],
+    ['an invalid id', dataFrame(['quorate-peer', 1, 'messages', CLUSTER, 'a', B])],
     ['a message without a hello', dataFrame(packedMessages([heartbeat(A, B, 1)]))],
-    ['an array in its place', dataFrame([[['quorate-peer']]])],
-  ])('of %s is no handshake: the connection is dropped', async (_name, bytes) => {
+    ['a nested array', dataFrame([[['quorate-peer']]])],
+  ])('drops a connection that starts with %s', async (_name, bytes) => {
     const b = await world.join(B)
     const raw = await dialRaw(b.port)
     raw.socket.write(bytes)
@@ -174,7 +174,7 @@ describe('the handshake', () => {
     ['GET / HTTP/1.1\r\n\r\n', /an HTTP client: clients connect to .* --listen-client-urls/],
     ['PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n', /an HTTP client/],
     ['\x16\x03\x01\x02\0\x01', /it speaks TLS, and this address has an http URL/],
-  ])('of %j is told for what it is, with the address', async (text, reason) => {
+  ])('logs the protocol and address of a client that sends %j', async (text, reason) => {
     const b = await world.join(B)
     const raw = await dialRaw(b.port)
     await once(raw.socket, 'connect')
@@ -187,7 +187,7 @@ describe('the handshake', () => {
     })
   })
 
-  test('that fails again and again is told once in a while, counted', async () => {
+  test('logs repeated failures at intervals, with a count', async () => {
     world = new TcpWorld({ tickMs: 10 })
     let nowMs = 0
     const b = await world.join(B, { clock: { nowMs: () => nowMs } })
@@ -204,7 +204,7 @@ describe('the handshake', () => {
     expect(counts()).toEqual([1, 4])
   })
 
-  test('that does not come to its end is not waited for', async () => {
+  test('times out if it does not complete', async () => {
     world = new TcpWorld({ handshakeTimeoutMs: 100 })
     const b = await world.join(B)
     const silent = await dialRaw(b.port)
@@ -220,7 +220,7 @@ describe('the handshake', () => {
     expect(b.transport.closed.counts.get('peer-handshake')).toBe(2)
   })
 
-  test('is dialed again until it works, and told once', async () => {
+  test('dialing is retried until it succeeds, and the failure is logged once', async () => {
     const a = await world.join(A)
     world.setPeers(a, [B])
     await eventually(() => world.proxy(A, B).accepted > 6)
@@ -238,7 +238,7 @@ describe('the handshake', () => {
     expect(a.log.of('failed to connect to a peer')).toHaveLength(2)
   })
 
-  test('tells how long a probe took, while it is there', async () => {
+  test('a round-trip time is reported for as long as the peer is active', async () => {
     world = new TcpWorld({ tickMs: 10 })
     const [a, b] = [await world.join(A), await world.join(B)]
     world.setPeers(a, [B])
@@ -250,7 +250,7 @@ describe('the handshake', () => {
     expect(a.transport.roundTripMs(B)).toBeUndefined()
   })
 
-  test('is tried again after delays that grow, and are short again after a good connection', async () => {
+  test('dialing is retried with growing delays, which reset after a good connection', async () => {
     const bounds: number[] = []
     const below = (bound: number): number => {
       bounds.push(bound)
@@ -268,11 +268,11 @@ describe('the handshake', () => {
     await turns(5)
     bounds.length = 0
     world.cut(A, B)
-    // A connection for another kind of traffic may have been waiting for its next try all the time.
+    // The other stream may have been in its long backoff the whole time.
     await eventually(() => bounds.includes(2))
   })
 
-  test('is dialed at once when it comes back, however long the next attempt is away', async () => {
+  test('dialing is retried immediately when the peer connects, whatever the backoff', async () => {
     world = new TcpWorld({ reconnectMinMs: 10_000_000, reconnectMaxMs: 10_000_000 })
     const a = await world.join(A)
     world.setPeers(a, [B])
@@ -284,7 +284,7 @@ describe('the handshake', () => {
     await eventually(() => b.events.messages.length === 2)
   })
 
-  test('with a member of another cluster fails, with one line on each side', async () => {
+  test('fails with a member of another cluster, and each side logs it once', async () => {
     const a = await world.join(A)
     const b = await world.join(B, { clusterId: 'eeeeeeeeeeeeeeee' })
     world.setPeers(a, [B])
@@ -298,7 +298,7 @@ describe('the handshake', () => {
     expect(a.transport.activeSinceMs(B)).toBeUndefined()
   })
 
-  test('finds out that a port belongs to another member now', async () => {
+  test('detects that a port now belongs to another member', async () => {
     const a = await world.join(A)
     const c = await world.join(C)
     a.transport.setPeers([{ id: B, urls: [`http://127.0.0.1:${c.port}`] }])
@@ -310,21 +310,21 @@ describe('the handshake', () => {
   })
 })
 
-test('a peer that cannot be reached is no ended process while it is heard', async () => {
+test('an unreachable peer is not reported absent while its own connection is up', async () => {
   const a = await world.join(A)
   const b = await world.join(B)
   a.transport.setPeers([{ id: B, urls: ['http://127.0.0.1:1', 'http://127.0.0.1:2'] }])
   world.setPeers(b, [A])
   b.transport.send([heartbeat(B, A, 1)])
   await eventually(() => a.events.messages.length > 0)
-  const failed = a.events.absent.length // perhaps before it was heard
+  const failed = a.events.absent.length // it may have been reported before it connected
   await turns(100)
   expect(a.events.absent).toHaveLength(failed)
   await b.transport.stop()
   await eventually(() => a.events.absent.length === failed + 1)
 })
 
-test('a peer that stays away is in the log again and again, in the words of etcd', async () => {
+test("a peer that stays unreachable is logged repeatedly, in etcd's words", async () => {
   world = new TcpWorld({ tickMs: 1 })
   const a = await world.join(A)
   world.setPeers(a, [B])
@@ -333,8 +333,8 @@ test('a peer that stays away is in the log again and again, in the words of etcd
   expect(a.log.of(message)[0]).toMatchObject({ 'remote-peer-id': B })
 })
 
-describe('URLs of a peer', () => {
-  test('are tried in turn', async () => {
+describe("a peer's URLs", () => {
+  test('URLs are tried in order', async () => {
     const b = await world.join(B)
     const a = await world.join(A)
     world.setPeers(b, [A])
@@ -344,7 +344,7 @@ describe('URLs of a peer', () => {
     expect(await a.transport.sendSnapshot(B, outgoing(A, B, eachOf([])))).toBe(true)
   })
 
-  test('that changed are used for the next connection, and one that works stays', async () => {
+  test('can change without closing a working connection, and apply to the next', async () => {
     const [a, b] = (await pair(world)) as [TcpMember, TcpMember]
     const proxy = world.proxy(A, B)
     const sinceMs = a.transport.activeSinceMs(B)
@@ -364,7 +364,7 @@ describe('URLs of a peer', () => {
 })
 
 describe('a connection', () => {
-  test('on which nothing is heard any more is given up, on both ends', async () => {
+  test('a connection is closed at both ends when it goes silent', async () => {
     const [a, b] = await pair(world)
     world.proxy(A, B).set('silent')
     await eventually(() => a.transport.activeSinceMs(B) === undefined)
@@ -375,7 +375,7 @@ describe('a connection', () => {
     await connected(a, b)
   })
 
-  test('to a peer that restarts on the same port is made again', async () => {
+  test('a connection is reopened when the peer restarts on the same port', async () => {
     const [a, b] = (await pair(world)) as [TcpMember, TcpMember]
     a.transport.setPeers([{ id: B, urls: [`http://127.0.0.1:${b.port}`] }])
     await connected(a, b)
@@ -388,10 +388,10 @@ describe('a connection', () => {
     await eventually(() => again.events.messages.length === 1)
   })
 
-  test('of an idle pair stays', async () => {
+  test('stays open while idle', async () => {
     const [a, b] = (await pair(world)) as [TcpMember, TcpMember]
     const since = a.transport.activeSinceMs(B)
-    // Many times the silence that is put up with, ticked by the other member's own clock.
+    // Wait out the silence limit, by the other member's own clock.
     const raw = await dialRaw(b.port)
     raw.socket.write(hello('messages', { from: C }))
     await eventually(() => raw.isClosed)
@@ -408,7 +408,7 @@ describe('a connection', () => {
     ['a huge frame', 'append', Buffer.from([0x7f, 0xff, 0xff, 0xff, 0])],
     ['a huge call', 'call', Buffer.from([0x01, 0, 0, 0, 0])],
     ['an unknown frame', 'messages', Buffer.from([0, 0, 0, 1, 9, 1])],
-  ])('with %s is closed, and nothing else', async (_name, kind, bytes) => {
+  ])('a connection is closed after %s, and others stay open', async (_name, kind, bytes) => {
     const b = await world.join(B)
     const other = await accepted(b, kind === 'messages' ? 'append' : 'messages')
     const raw = await accepted(b, kind)
@@ -420,7 +420,7 @@ describe('a connection', () => {
     expect(other.isClosed).toBe(false)
   })
 
-  test('that ends within a frame ends without a message', async () => {
+  test('delivers no message from a truncated frame', async () => {
     const b = await world.join(B)
     const raw = await accepted(b, 'append')
     const frame = dataFrame(packedMessages([append(A, B, 1, 100_000)]))
@@ -431,7 +431,7 @@ describe('a connection', () => {
     expect(b.events.messages).toHaveLength(1)
   })
 
-  test('takes the place of an older one of its kind, of which nothing more is heard', async () => {
+  test('replaces an older one of its kind', async () => {
     const b = await world.join(B)
     const older = await accepted(b, 'messages')
     const newer = await accepted(b, 'messages')
@@ -441,7 +441,7 @@ describe('a connection', () => {
     expect(b.events.messages).toEqual([heartbeat(A, B, 2)])
   })
 
-  test('beyond the limit is refused, and there is room again later', async () => {
+  test('a connection is refused beyond the limit, and accepted once another closes', async () => {
     world = new TcpWorld({ maxConnections: 3 })
     const b = await world.join(B)
     const first = await accepted(b, 'messages')
@@ -467,7 +467,7 @@ describe('a connection', () => {
     expect(raw.received).toEqual([['ok']])
   })
 
-  test('to something that only takes bytes is given up', async () => {
+  test('a connection is abandoned if the other side never responds', async () => {
     world = new TcpWorld({ handshakeTimeoutMs: 60 })
     const a = await world.join(A)
     let count = 0
@@ -493,7 +493,7 @@ describe('a connection', () => {
     ['garbage', Buffer.from('HTTP/1.1 400 Bad Request\r\n\r\n')],
     ['an unknown word', dataFrame(['maybe'])],
     ['a huge length', Buffer.from([0xff, 0xff, 0xff, 0xff, 0])],
-  ])('whose other end answers %s is given up', async (_name, answer) => {
+  ])('a connection is abandoned if the other side responds with %s', async (_name, answer) => {
     const a = await world.join(A)
     const hellos: unknown[] = []
     const server = createServer((socket) => {
@@ -515,8 +515,8 @@ describe('a connection', () => {
   })
 })
 
-describe('bulk', () => {
-  test('of 64 MiB in flight does not hold up a heartbeat', async () => {
+describe('the bulk stream', () => {
+  test('does not delay a heartbeat with 64 MiB in flight', async () => {
     const [a, b] = await pair(world)
     const bulk = Array.from({ length: 63 }, (_, i) => append(A, B, i, 1024 * 1024))
     a.transport.send(bulk)
@@ -524,7 +524,7 @@ describe('bulk', () => {
     await eventually(() => b.events.messages.some(({ type }) => type === 'MsgHeartbeat'))
     const before = b.events.messages.length
     expect(before).toBeLessThan(8)
-    // And again in the midst of it.
+    // Again, in the middle of the transfer.
     await eventually(() => b.events.messages.length >= 20)
     a.transport.send([heartbeat(A, B, 2)])
     const sentAt = b.events.messages.length
@@ -539,7 +539,7 @@ describe('bulk', () => {
     expect(a.events.unreachable).toEqual([])
   })
 
-  test('beyond the queue is dropped, the newest first, and told once', async () => {
+  test('drops the newest messages when its queue is full, and reports it once', async () => {
     world = new TcpWorld({ bulkQueue: { messages: 10, bytes: 2 ** 30 } })
     const [a, b] = await pair(world)
     a.transport.send(Array.from({ length: 100 }, (_, i) => append(A, B, i)))
@@ -553,7 +553,7 @@ describe('bulk', () => {
     await eventually(() => a.events.unreachable.length === 2)
   })
 
-  test('is bounded by bytes too, but one message always may go', async () => {
+  test('limits its queue by bytes, but always accepts one message', async () => {
     world = new TcpWorld({ bulkQueue: { messages: 1000, bytes: 10_000 } })
     const [a, b] = await pair(world)
     a.transport.send([append(A, B, 0, 50_000), append(A, B, 1, 50_000)])
@@ -561,7 +561,7 @@ describe('bulk', () => {
     await eventually(() => a.events.unreachable.length === 1)
   })
 
-  test('to a receiver that does not read is bounded', async () => {
+  test('stays bounded when the receiver does not read', async () => {
     world = new TcpWorld({ bulkQueue: { messages: 1000, bytes: 4 * 1024 * 1024 } })
     const [a, b] = await pair(world)
     world.proxy(A, B).set('silent')
@@ -574,7 +574,7 @@ describe('bulk', () => {
     expect(b.events.messages.length).toBeLessThan(20)
   })
 
-  test('to a member that cannot be reached is told, once in a time', async () => {
+  test('reports an unreachable member once per outage', async () => {
     const a = await world.join(A)
     world.setPeers(a, [B])
     await eventually(() => a.log.of('failed to connect to a peer').length > 0)
@@ -585,7 +585,7 @@ describe('bulk', () => {
     expect(a.events.unreachable).toEqual([B])
   })
 
-  test('of a message that fits in no frame is dropped and told; others still go', async () => {
+  test('drops and reports an oversized message; later ones arrive', async () => {
     const [a, b] = await pair(world)
     a.transport.send([append(A, B, 0, 65 * 1024 * 1024)])
     await eventually(() => a.events.unreachable.length === 1)
@@ -605,7 +605,7 @@ describe('calls', () => {
     expect(third).toEqual({ ok: false, error: 'unreachable' })
   })
 
-  test('beyond the limit of the receiver are refused', async () => {
+  test("beyond the receiver's limit are refused", async () => {
     world = new TcpWorld({ maxCalls: 2 })
     const b = await world.join(B)
     b.events.answer = () => new Promise(() => undefined)
@@ -615,7 +615,7 @@ describe('calls', () => {
     expect(raw.received[1]).toEqual([3])
   })
 
-  test('too large a request is not sent, too large a response is refused', async () => {
+  test('fail if the request or the response is too large', async () => {
     world = new TcpWorld({ maxCallBytes: 1000 })
     const [a, b] = await pair(world)
     const big = Buffer.alloc(1001)
@@ -630,7 +630,7 @@ describe('calls', () => {
     expect(largest.ok).toBe(true)
   })
 
-  test('go through again after their connection broke', async () => {
+  test('succeed again after their connection broke', async () => {
     const [a, b] = await pair(world)
     expect((await a.transport.call(B, Buffer.from('x'), 10_000)).ok).toBe(true)
     world.cut(A, B)
@@ -642,7 +642,7 @@ describe('calls', () => {
     expect((await a.transport.call(B, Buffer.from('x'), 10_000)).ok).toBe(true)
   })
 
-  test('an answer to a call that nobody made is for nobody', async () => {
+  test('ignore a response with an unknown id', async () => {
     const [a] = await pair(world)
     const server = createServer((socket) => {
       sockets.push(socket)
@@ -664,7 +664,7 @@ describe('calls', () => {
 })
 
 describe('snapshots', () => {
-  test('with a byte changed on the way are thrown away', async () => {
+  test('snapshots are discarded if a byte changes in transit', async () => {
     const b = await world.join(B)
     const a = await world.join(A)
     const server = createServer((near) => {
@@ -691,11 +691,11 @@ describe('snapshots', () => {
     expect(await a.transport.sendSnapshot(B, outgoing(A, B, eachOf(records)))).toBe(false)
     await eventually(() => b.events.snapshots[0]?.state === 'aborted')
     expect(b.log.of('failed to receive a snapshot from a peer')[0]?.['reason']).toBe(
-      'its digest is wrong',
+      'its digest does not match',
     )
   })
 
-  test('whose sender falls silent are given up', async () => {
+  test('snapshots are aborted if the sender goes silent', async () => {
     world = new TcpWorld({ snapshotSilenceTicks: 5 })
     const [a, b] = await pair(world)
     async function* records() {
@@ -708,7 +708,7 @@ describe('snapshots', () => {
     await eventually(() => b.events.snapshots[0]?.state === 'aborted')
   })
 
-  test('are waited for while their receiver is slow, or makes them durable', async () => {
+  test('succeed although the receiver is slow to write and to finish', async () => {
     world = new TcpWorld({ snapshotSilenceTicks: 5, tickMs: 10, silenceTicks: 50 })
     const [a, b] = (await pair(world)) as [TcpMember, TcpMember]
     const ticksOf = async (count: number): Promise<void> => {
@@ -721,7 +721,7 @@ describe('snapshots', () => {
     expect(await a.transport.sendSnapshot(B, outgoing(A, B, eachOf(batches)))).toBe(true)
   })
 
-  test('whose receiver hangs are given up by the sender', async () => {
+  test('snapshots are aborted by the sender if the receiver hangs', async () => {
     world = new TcpWorld({ snapshotSilenceTicks: 5 })
     const [a, b] = await pair(world)
     let resume: () => void = () => undefined
@@ -734,7 +734,7 @@ describe('snapshots', () => {
     await eventually(() => b.events.snapshots[0]?.state === 'aborted')
   })
 
-  test('tell of their progress on both sides', async () => {
+  test('log their progress on both sides', async () => {
     world = new TcpWorld({ progressTicks: 1, tickMs: 5 })
     const [a, b] = (await pair(world)) as [TcpMember, TcpMember]
     b.events.onWrite = () =>
@@ -759,7 +759,7 @@ describe('snapshots', () => {
     expect(done).toMatchObject({ 'remote-peer-id': A, 'snapshot-index': 10, bytes: 2240 })
   })
 
-  test('that a new one takes the place of let go of their sink first', async () => {
+  test('release their sink before a replacement starts', async () => {
     const b = await world.join(B)
     const head = [0, [14, 3, 10, 2, [A, B], [], [], [], false], 0, 0]
     let resume: () => void = () => undefined
@@ -778,7 +778,7 @@ describe('snapshots', () => {
     expect(b.events.snapshots.map(({ state }) => state)).toEqual(['aborted', 'coming'])
   })
 
-  test('with a checkpoint longer than was said are refused', async () => {
+  test('snapshots are refused if the checkpoint is longer than announced', async () => {
     const b = await world.join(B)
     const raw = await accepted(b, 'snapshot')
     raw.socket.write(dataFrame([0, [14, 3, 10, 2, [A, B], [], [], [], false], 10, 0]))
@@ -789,7 +789,7 @@ describe('snapshots', () => {
     expect(line?.['reason']).toBe('the checkpoint is too long')
   })
 
-  test('with a checkpoint that is too long are refused before it comes', async () => {
+  test('snapshots are refused up front if the announced checkpoint exceeds the limit', async () => {
     world = new TcpWorld({ maxCheckpointBytes: 1000 })
     const [a, b] = await pair(world)
     const large = outgoing(A, B, eachOf([]), Buffer.alloc(1001))
@@ -802,7 +802,7 @@ describe('stop', () => {
   test('leaves no socket and no timer behind', async () => {
     const timers = (): number =>
       process.getActiveResourcesInfo().filter((kind) => kind === 'Timeout').length
-    // The test's own limit, and what other tests have left to end by itself.
+    // The test's own timeout, and timers left over from other tests.
     const before = timers()
     const [a, b] = await pair(world)
     await a.transport.call(B, Buffer.from('x'), 10_000)
@@ -812,7 +812,7 @@ describe('stop', () => {
     expect(timers()).toBeLessThanOrEqual(before)
   })
 
-  test('while dialing, while waiting to dial, and before any peer', async () => {
+  test('works while dialing, during a backoff, and without any peer', async () => {
     const alone = await world.join(A)
     await alone.transport.stop()
     const b = await world.join(B)

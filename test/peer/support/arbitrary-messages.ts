@@ -1,4 +1,4 @@
-/** Every message that members can send each other, for properties. */
+/** Generators of every message that members can exchange, for property tests. */
 
 import fc from 'fast-check'
 import type { StreamMessage } from '../../../src/peer/message-codec.ts'
@@ -27,7 +27,7 @@ function envelope(type: string, fields: Record<string, fc.Arbitrary<unknown>>) {
   return fc.record({ ...fixed, term: count, ...fields }) as fc.Arbitrary<StreamMessage>
 }
 
-/** Entries in runs of equal terms and types, contiguous. */
+/** Generates contiguous entries in runs of equal terms and types. */
 const append = fc
   .record({
     index: fc.nat(2 ** 40),

@@ -1,4 +1,4 @@
-/** TLS of a member whose certificates are those of a folder. */
+/** A member's TLS settings, using the certificates in a folder. */
 
 import type { Logger } from '../../../src/base/ports.ts'
 import type { PeerTls } from '../../../src/peer/tcp-transport.ts'
@@ -7,7 +7,7 @@ import type { TlsSettings } from '../../../src/tls/tls-settings.ts'
 import type { CertificateFolder } from '../../support/certificates.ts'
 import { LogRecorder } from './worlds.ts'
 
-/** `dialing` are settings for that direction alone. */
+/** `dialing` overrides settings for outgoing connections only. */
 export function memberTls(
   { certFile, keyFile, caFile }: CertificateFolder,
   settings: Partial<TlsSettings> = {},

@@ -1,4 +1,4 @@
-/** Messages to send, told apart by a number. */
+/** Test messages, each identified by a number. */
 
 import type { BackendRecord } from '../../../src/base/ports.ts'
 import type { OutgoingSnapshot } from '../../../src/peer/ports.ts'

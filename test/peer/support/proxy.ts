@@ -1,8 +1,8 @@
-/** A TCP connection's way through a network that a test can break. */
+/** A TCP proxy that a test can break. */
 
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 
-/** open: bytes pass. cut: connections are reset. silent: nothing passes, and nothing is said. */
+/** open: bytes pass. cut: connections are reset. silent: nothing passes, and nothing is reset. */
 type State = 'open' | 'cut' | 'silent'
 
 export class Proxy {
@@ -32,7 +32,7 @@ export class Proxy {
   set(state: State): void {
     this.#state = state
     if (state === 'cut') for (const socket of this.#sockets) socket.destroy()
-    // What was silent has lost its bytes: such a connection is of no use any more.
+    // A silenced connection loses bytes, so it cannot be used again.
     for (const socket of this.#sockets) if (state === 'silent') socket.pause()
   }
 

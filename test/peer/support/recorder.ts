@@ -1,4 +1,4 @@
-/** The server's side of a transport: writes down what it is told, and answers as a test says. */
+/** Records a transport's events, and responds as the test directs. */
 
 import type { BackendRecord } from '../../../src/base/ports.ts'
 import type { Peer, SnapshotSink, TransportEvents } from '../../../src/peer/ports.ts'
@@ -20,7 +20,7 @@ export class Recorder implements TransportEvents {
   removedCount = 0
   readonly foreign: MemberId[] = []
   readonly strangers: Peer[] = []
-  /** Handler calls of any kind. */
+  /** The number of handler calls of any kind. */
   callbacks = 0
   answer: (from: MemberId, request: Uint8Array) => Promise<Uint8Array> = async (_from, request) =>
     request
@@ -85,7 +85,7 @@ export class Recorder implements TransportEvents {
   }
 }
 
-/** Resolves in the first turn in which it holds. Tests fail by their own time limit. */
+/** Resolves in the first turn in which the condition holds. The test's timeout limits the wait. */
 export async function eventually(holds: () => boolean): Promise<void> {
   while (!holds()) await nextTurn()
 }

@@ -1,4 +1,4 @@
-/** Members that talk to each other, over TCP or in memory, through links that a test can cut. */
+/** Members connected over TCP or in memory, through links that a test can cut. */
 
 import { MemoryNetwork, type MemoryScheduler } from '../../../src/peer/memory-network.ts'
 import type { PeerLimits } from '../../../src/peer/limits.ts'
@@ -23,9 +23,9 @@ export interface Member {
 
 export interface World {
   join(id: MemberId): Promise<Member>
-  /** The peers of a member by their ids, whether they have joined or not. */
+  /** Sets a member's peers by id, whether or not they have joined. */
   setPeers(member: Member, ids: readonly MemberId[], strangers?: readonly MemberId[]): void
-  /** From now on nothing lies between these two that could be cut. */
+  /** Connects these two without a proxy, so the link cannot be cut. */
   joinDirectly(id: MemberId, other: MemberId): void
   cut(from: MemberId, to: MemberId): void
   heal(from: MemberId, to: MemberId): void
@@ -117,7 +117,7 @@ export class TcpWorld implements World {
   readonly #proxies = new Map<string, Proxy>()
   readonly #direct = new Set<string>()
 
-  /** With `tls` members speak it, unless one has settings of its own. */
+  /** With `tls`, members use these settings unless they have their own. */
   constructor(limits: Partial<PeerLimits> = {}, tls?: PeerTls) {
     this.#tls = tls
     this.#limits = { ...TEST_LIMITS, ...limits }
@@ -131,7 +131,7 @@ export class TcpWorld implements World {
       random?: Random
       clusterId?: string
       tls?: PeerTls
-      /** What is spoken at its port, if not the same as everywhere. */
+      /** The URL schemes of its port, if they differ from the world's. */
       schemes?: readonly string[]
     } = {},
   ): Promise<TcpMember> {
@@ -213,17 +213,17 @@ export class TcpWorld implements World {
   async #addProxy(from: MemberId, to: MemberId): Promise<void> {
     const name = `${from}>${to}`
     if (from === to || this.#proxies.has(name)) return
-    // Port 1 refuses: the member has not joined.
+    // Port 1 refuses connections, for a member that has not joined.
     this.#proxies.set(name, await Proxy.listen(() => this.#ports.get(to) ?? 1))
   }
 }
 
-/** What a member says of where it can be reached. */
+/** The URL that a member advertises. */
 export function advertised(id: MemberId): string {
   return `http://${id}:2380`
 }
 
-/** Two members that have each other as peers, connected both ways. */
+/** Returns two members that are peers of each other, connected both ways. */
 export async function pair<W extends World>(world: W): Promise<[Member, Member]> {
   const a = await world.join(A)
   const b = await world.join(B)
