@@ -1,7 +1,6 @@
 /**
- * Which pages in browsers may call the server, and under which names it may be called. Both are for
- * browsers alone: a page of another origin, or one whose name was made to point here, must not use
- * what its reader can reach.
+ * CORS and the host whitelist. Both defend against browsers: a page from another origin, or one
+ * whose name was rebound to this address, must not use its visitor's access to the server.
  */
 
 import { isIP } from 'node:net'
@@ -15,11 +14,11 @@ import {
 } from '../rpc/http-exchange.ts'
 
 export interface AccessRules {
-  /** Origins of pages, as --cors has them. `*` is every one. */
+  /** The allowed origins, from --cors. `*` allows all. */
   readonly cors: readonly string[]
   /**
-   * Names and addresses without ports, as --host-whitelist has them. `*` is every one. Without a list,
-   * programs may use any name, and so may pages unless `localNames` forbids it.
+   * The allowed names and addresses, without ports, from --host-whitelist. `*` allows all. If the
+   * list is empty, programs may use any name, and so may pages unless `localNames` forbids it.
    */
   readonly hostWhitelist: readonly string[]
   /**
@@ -32,17 +31,17 @@ export interface AccessRules {
 const ANY = '*'
 const PORTS: Readonly<Record<string, string>> = { http: ':80', https: ':443' }
 
-/** What a page may send without asking first, and what changes nothing. */
+/** Methods that a page may send without a preflight, and that change nothing. */
 const HARMLESS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS'])
 
-/** The same handler behind the rules. */
+/** Wraps a handler so that it enforces the rules. */
 export function withRules(handler: HttpHandler, rules: AccessRules): HttpHandler {
   const hosts = new Set(rules.hostWhitelist.map((host) => host.toLowerCase()))
   const origins = new Set(rules.cors.map(comparableOrigin))
   const allowsAllHosts = hosts.has(ANY)
-  const ofAll = origins.has(ANY) ? new AddedHeaders(corsHeaders(ANY)) : undefined
+  const forAnyOrigin = origins.has(ANY) ? new AddedHeaders(corsHeaders(ANY)) : undefined
   const isMisdirected = (request: HttpRequest, isTrustedPage: boolean): boolean => {
-    // A certificate names the host already.
+    // With TLS, the certificate already proves the host name.
     if (allowsAllHosts || request.isSecure) return false
     if (hosts.size > 0) return !hosts.has(hostOf(request))
     if (request.headers['origin'] === undefined || isTrustedPage) return false
@@ -51,43 +50,43 @@ export function withRules(handler: HttpHandler, rules: AccessRules): HttpHandler
   }
   return (request, body, response) => {
     const { origin } = request.headers
-    const added = ofAll ?? headersFor(origins, origin)
+    const added = forAnyOrigin ?? headersFor(origins, origin)
     if (isMisdirected(request, added !== undefined)) {
-      const reason = `${quoted(hostOf(request))} is no name of this server`
+      const reason = `${quoted(hostOf(request))} is not an allowed host name for this server`
       refuse(response, 421, reason, 'host-whitelist')
       return
     }
-    if (added !== undefined) handler(request, body, new RuledResponse(response, added))
+    if (added !== undefined) handler(request, body, new ResponseWithHeaders(response, added))
     else if (isHarmless(request) || isOwnPage(request)) {
       handler(request, body, response)
-    } else refuse(response, 403, `pages of ${quoted(origin ?? '')} may not use this server`, 'cors')
+    } else refuse(response, 403, `origin ${quoted(origin ?? '')} is not allowed`, 'cors')
   }
 }
 
-/** Nobody else can point an address, or a name below localhost, at this machine. */
+/** IP addresses and names under localhost cannot be rebound by an attacker. */
 function isLocalName(host: string, names: readonly string[]): boolean {
   const name = host.replace(/\.$/, '')
   return isIP(name) !== 0 || /(?:^|\.)localhost$/.test(name) || names.includes(name)
 }
 
-/** A browser lets every page open a WebSocket, and read what it says. */
+/** WebSockets are not harmless: a browser lets any page open one and read from it. */
 function isHarmless({ method, isWebSocket }: HttpRequest): boolean {
   return isWebSocket !== true && HARMLESS.has(method)
 }
 
-/** No page sent it, or one that came from this server. */
+/** Whether the request is same-origin, or did not come from a page at all. */
 export function isOwnPage({ headers }: HttpRequest): boolean {
   const { origin } = headers
   if (origin === undefined) return true
-  // A browser knows it, whatever name a proxy between them gives to the server.
+  // The browser knows this, even if a proxy rewrites the Host header.
   if (headers['sec-fetch-site'] === 'same-origin') return true
-  // The proxy may have taken off the TLS.
+  // Ignore the scheme, because a proxy may have terminated TLS.
   const own = comparableOrigin(origin)
   const scheme = own.slice(0, own.indexOf(':'))
   return own === comparableOrigin(`${scheme}://${headers['host'] ?? ''}`)
 }
 
-/** In lower case, without the port that browsers leave out. */
+/** Lowercases the origin and drops the default port, as browsers do. */
 function comparableOrigin(origin: string): string {
   const lower = origin.toLowerCase().replace(/\/$/, '')
   const port = PORTS[lower.slice(0, lower.indexOf(':'))]
@@ -101,10 +100,10 @@ function hostOf({ headers }: HttpRequest): string {
 
 function refuse(response: HttpResponse, status: number, reason: string, flag: string): void {
   const headers = { 'content-type': 'text/plain; charset=utf-8' }
-  sendReply(response, { status, headers, body: `${reason}; --${flag} can allow it\n` })
+  sendReply(response, { status, headers, body: `${reason}; add it to --${flag} to allow it\n` })
 }
 
-/** Whatever a client sends, it is one line of text. */
+/** Keeps the client's text on one line. */
 function quoted(text: string): string {
   return JSON.stringify(text)
 }
@@ -122,7 +121,9 @@ function corsHeaders(origin: string): HttpHeaders {
   }
 }
 
-/** Most answers have the same headers, so that they are put together once. */
+/**
+ * Merges extra headers into a response's. Most responses share a few header objects, so it caches.
+ */
 class AddedHeaders {
   readonly #added: HttpHeaders
   readonly #known = new WeakMap<HttpHeaders, HttpHeaders>()
@@ -140,8 +141,8 @@ class AddedHeaders {
   }
 }
 
-/** The same response with more headers. */
-class RuledResponse implements HttpResponse {
+/** Wraps a response to add headers. */
+class ResponseWithHeaders implements HttpResponse {
   readonly #response: HttpResponse
   readonly #added: AddedHeaders
 

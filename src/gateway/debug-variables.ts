@@ -1,6 +1,6 @@
 /**
- * What programs that read Go's variables find at /debug/vars: memory, and Raft under etcd's names. The
- * command line is left out: it may hold passwords, and nobody has to log in here.
+ * Serves /debug/vars for tools that read Go's expvar: memory and Raft status under etcd's names.
+ * The command line is omitted, because it may contain passwords and this path needs no login.
  */
 
 import type { RaftStatus } from '../raft/status.ts'

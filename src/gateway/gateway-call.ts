@@ -1,6 +1,6 @@
 /**
- * What all calls of the JSON API have in common: the context that a service sees, and when they are
- * over. A call is counted and refused like one that came by gRPC.
+ * The parts shared by all JSON API calls: the context that a service sees, deadlines and
+ * cancellation. These calls are counted and rejected just like gRPC calls.
  */
 
 import { CallState, type CallOptions } from '../rpc/call-state.ts'
@@ -19,15 +19,15 @@ export interface Route {
 }
 
 export interface GatewayOptions extends CallOptions {
-  /** The largest message, in protobuf. */
+  /** The maximum size of a request, encoded as protobuf. */
   readonly maxReceiveBytes: number
-  /** As an engine has it. */
+  /** See `EngineOptions`. */
   readonly maxUnreadBytes?: number
 }
 
-/** Begins the header of a token in requests that are HTTP alone. */
+/** The optional prefix of a token in the Authorization header. */
 const BEARER = 'Bearer '
-/** Headers that become metadata, without the rest of their names. */
+/** Headers with this prefix become metadata under the rest of their name. */
 const METADATA_PREFIX = 'grpc-metadata-'
 const TOKEN_HEADER = `${METADATA_PREFIX}token`
 
@@ -41,7 +41,9 @@ export class GatewayContext implements CallContext {
     this.state = new CallState(method, options)
   }
 
-  /** Tells when the client has gone or has waited long enough. Throws at a wrong time-out. */
+  /**
+   * Cancels the call when the client leaves or the deadline passes. Throws on a bad grpc-timeout.
+   */
   watchEnd(response: HttpResponse, onDeadline: (error: StatusError) => void): void {
     response.onGone(() => {
       this.finish()
@@ -64,7 +66,7 @@ export class GatewayContext implements CallContext {
     )
   }
 
-  /** No deadline is waited for any more. */
+  /** Clears the deadline timer. */
   finish(): void {
     clearTimeout(this.#deadline)
   }
@@ -91,7 +93,7 @@ export class GatewayContext implements CallContext {
   }
 }
 
-/** A request as the method's codec reads it. Throws the StatusError to answer with. */
+/** Converts a JSON request to protobuf. Throws a StatusError if it is invalid or too large. */
 export function encodeRequest({ types }: Route, text: string, maxBytes: number): Buffer {
   let bytes: Buffer
   try {
@@ -101,8 +103,8 @@ export function encodeRequest({ types }: Route, text: string, maxBytes: number):
     throw error
   }
   if (bytes.length <= maxBytes) return bytes
-  const text_ = `grpc: received message larger than max (${bytes.length} vs. ${maxBytes})`
-  throw new StatusError(STATUS.RESOURCE_EXHAUSTED, text_)
+  const reason = `grpc: received message larger than max (${bytes.length} vs. ${maxBytes})`
+  throw new StatusError(STATUS.RESOURCE_EXHAUSTED, reason)
 }
 
 export function badRequest({ message }: CodecError): StatusError {

@@ -1,13 +1,13 @@
 /**
- * How a call's error looks in the JSON API. etcd has changed the fields with its versions, and
- * clients of each look for theirs, so that all of them are there.
+ * Formats errors for the JSON API. etcd's field names have changed between versions, and clients
+ * look for their version's, so all of them are included.
  */
 
 import { STATUS_CODES } from 'node:http'
 import type { HttpReply } from '../rpc/http-exchange.ts'
 import { STATUS, type StatusError } from '../rpc/status.ts'
 
-/** By gRPC code. */
+/** Indexed by gRPC code. */
 const HTTP_STATUS = [
   200, 499, 500, 400, 504, 404, 409, 403, 429, 400, 409, 400, 501, 500, 503, 500, 401,
 ] as const
@@ -18,13 +18,13 @@ function httpStatusOf({ code }: StatusError): number {
   return HTTP_STATUS[code]
 }
 
-/** The answer of a call that has failed before it said anything. */
+/** The response to a call that failed before sending anything. */
 export function errorReply(error: StatusError): HttpReply {
   const { code, message } = error
   return jsonReply(httpStatusOf(error), { error: message, code, message })
 }
 
-/** What a stream that has begun ends with. */
+/** The last message of a stream that failed after it started. */
 export function streamError(error: StatusError): string {
   const { code, message } = error
   const status = httpStatusOf(error)

@@ -57,7 +57,7 @@ const ELECTION = {
   resign: 'Resign',
 }
 
-/** What comes after /v3/, to the path of the gRPC method. */
+/** Maps the path after /v3/ to the path of the gRPC method. */
 export const GATEWAY_PATHS: ReadonlyMap<string, string> = new Map([
   ...pathsOf('kv', 'etcdserverpb.KV', KV),
   ['watch', '/etcdserverpb.Watch/Watch'],

@@ -1,4 +1,4 @@
-/** The checks behind /health, /livez and /readyz. Each ends in undefined, or the reason why not. */
+/** The checks behind /health, /livez and /readyz. Each returns undefined, or why it failed. */
 
 import { NO_MEMBER } from '../raft/types.ts'
 import { AlarmType } from '../codec/etcdserverpb.ts'
@@ -8,7 +8,7 @@ import type { MemberView } from '../server/member-view.ts'
 export type CheckName =
   'serializable_read' | 'data_corruption' | 'linearizable_read' | 'non_learner'
 
-/** /livez asks whether this process should live on, /readyz whether it can serve. */
+/** /livez checks whether the process should keep running, /readyz whether it can serve. */
 export const LIVEZ_CHECKS: readonly CheckName[] = ['serializable_read']
 export const READYZ_CHECKS: readonly CheckName[] = [
   'data_corruption',
@@ -18,9 +18,9 @@ export const READYZ_CHECKS: readonly CheckName[] = [
 ]
 
 export interface HealthQuery {
-  /** Names of alarms that do not count. */
+  /** Names of alarms to ignore. */
   readonly exclude: readonly string[]
-  /** Asks about this member alone, without a quorum. */
+  /** Checks only this member, without a quorum. */
   readonly serializable: boolean
 }
 
@@ -35,7 +35,7 @@ export class Health {
     this.#readIndex = readIndex
   }
 
-  /** The reason that /health gives, or '' when all is well. */
+  /** Returns the reason that /health reports, or '' if healthy. */
   async reason({ exclude, serializable }: HealthQuery): Promise<string> {
     for (const [name, type] of Object.entries(AlarmType)) {
       if (type === AlarmType.NONE || exclude.includes(name)) continue

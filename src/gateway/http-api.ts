@@ -1,6 +1,6 @@
 /**
- * What the client port says over plain HTTP: health, version, metrics and variables. Paths and bodies
- * are etcd's.
+ * The client port's plain HTTP endpoints: health, version, metrics and debug variables. The paths
+ * and bodies match etcd's.
  */
 
 import type { Logger } from '../base/ports.ts'
@@ -66,7 +66,7 @@ export class HttpApi {
   }
 
   async #reply(method: string, target: string): Promise<Reply> {
-    // Load balancers ask so whether the server is there, and browsers what they may send.
+    // Load balancers use OPTIONS as a probe, and browsers as a CORS preflight.
     if (method === 'OPTIONS') return { status: 200, body: '', contentType: TEXT }
     const { pathname, searchParams } = readTarget(target)
     const handler = this.#routes.get(pathname)
@@ -108,7 +108,7 @@ export class HttpApi {
     return { status: 200, body: await this.#metrics.scrape(), contentType }
   }
 
-  /** The path itself runs all its checks; each check has a path of its own below it. */
+  /** The path itself runs all its checks, and each check has its own subpath. */
   #checkRoutes(path: CheckPath, names: readonly CheckName[]): [string, Handler][] {
     return [
       [

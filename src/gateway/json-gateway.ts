@@ -1,6 +1,6 @@
 /**
- * The JSON API: each path below /v3 is a call of a gRPC method, with its request as the body. It is
- * dispatched in this process, to the same guarded methods that the gRPC engine serves.
+ * The JSON API: each path below /v3 calls a gRPC method, with the request as the body. Calls are
+ * dispatched in-process, to the same methods and interceptors that the gRPC engine serves.
  */
 
 import { methodTypes } from '../codec/json-types.ts'
@@ -20,20 +20,20 @@ import { GATEWAY_PATHS } from './gateway-paths.ts'
 import { StreamCall } from './stream-call.ts'
 import { UnaryCall } from './unary-call.ts'
 
-/** Clients of etcd 3.3 use the other name. */
+/** Clients of etcd 3.3 use /v3beta. */
 const PREFIX = /^\/v3(?:beta)?\//
-/** Beside the base64 of the largest message, for names and other fields. */
+/** Room for field names and other fields, on top of the largest message in base64. */
 const JSON_OVERHEAD_BYTES = 16 * 1024
 
 export class JsonGateway {
   readonly #options: GatewayOptions & { readonly maxBodyBytes: number }
-  /** By what comes after the prefix. Undefined where the method is not served. */
+  /** Keyed by the path after the prefix. Undefined if the method is not served. */
   readonly #methods = new Map<string, Method | undefined>()
-  /** By path. They are made when they are first called. */
+  /** Keyed by full path, and created on first use. */
   readonly #routes = new Map<string, Route>()
   readonly #budgets: ResponseBudgets
 
-  /** `methods` as they are served, behind their guards. */
+  /** `methods` must already be wrapped in their interceptors. */
   constructor(methods: readonly Method[], options: GatewayOptions) {
     const maxBodyBytes = Math.ceil((options.maxReceiveBytes * 4) / 3) + JSON_OVERHEAD_BYTES
     this.#options = { ...options, maxBodyBytes }
@@ -42,7 +42,7 @@ export class JsonGateway {
     for (const [name, path] of GATEWAY_PATHS) this.#methods.set(name, served.get(path))
   }
 
-  /** False when the path is none of the API's; then nothing was answered. */
+  /** Returns false, without responding, if the path does not belong to the API. */
   handle(path: string, request: HttpRequest, body: HttpBody, response: HttpResponse): boolean {
     const known = this.#routes.get(path)
     if (known !== undefined && isCall(request, known)) {
@@ -82,7 +82,7 @@ export class JsonGateway {
   }
 }
 
-/** Streams are there for WebSockets too, which begin as GET. */
+/** Calls use POST. Streaming methods also accept WebSockets, which start as GET. */
 function isCall({ method, isWebSocket }: HttpRequest, route: Route | undefined): boolean {
   return isWebSocket === true ? route?.method.kind !== 'unary' : method === 'POST'
 }
@@ -92,6 +92,6 @@ function unimplemented(name: string): StatusError {
 }
 
 function tooLarge(maxBytes: number): StatusError {
-  const text = `the body is larger than ${maxBytes} bytes, which --max-request-bytes allows`
+  const text = `the body is larger than ${maxBytes} bytes, the limit that follows from --max-request-bytes`
   return new StatusError(STATUS.RESOURCE_EXHAUSTED, text)
 }

@@ -1,6 +1,6 @@
 /**
- * Cuts a request's body into the JSON objects that follow each other in it, with or without
- * something between them. Each is checked when it is parsed; here only its end is looked for.
+ * Splits a request body into consecutive JSON objects, with or without whitespace between them. It
+ * only finds where each one ends; the parser validates it.
  */
 
 import { CodecError } from '../codec/wire.ts'
@@ -15,8 +15,8 @@ const SPACES: ReadonlySet<number> = new Set([0x20, 0x09, 0x0a, 0x0d])
 export class JsonObjects {
   readonly #maxBytes: number
   readonly #onObject: (text: string) => void
-  /** What has come of the object that has begun. */
-  #begun = new GatheredBytes()
+  /** The bytes of the current, incomplete object. */
+  #partial = new GatheredBytes()
   #depth = 0
   #isInString = false
   #isEscaped = false
@@ -26,14 +26,14 @@ export class JsonObjects {
     this.#onObject = onObject
   }
 
-  /** Throws a CodecError at what is no object, and at one that is too large. */
+  /** Throws a CodecError for anything other than an object, and for an object that is too large. */
   push(bytes: Buffer): void {
     let start = 0
     for (let at = 0; at < bytes.length; at++) {
       const byte = bytes[at] ?? 0
       if (this.#depth === 0) {
         if (SPACES.has(byte)) continue
-        if (byte !== OPEN) throw new CodecError('the body has to be JSON objects')
+        if (byte !== OPEN) throw new CodecError('the body must consist of JSON objects')
         this.#depth = 1
         start = at
       } else if (this.#isInString) this.#onStringByte(byte)
@@ -44,9 +44,9 @@ export class JsonObjects {
     if (this.#depth > 0) this.#keep(bytes.subarray(start))
   }
 
-  /** The body is complete. */
+  /** Call when the body is complete. */
   end(): void {
-    if (this.#depth > 0) throw new CodecError('the body ends inside of a JSON object')
+    if (this.#depth > 0) throw new CodecError('the body ends inside a JSON object')
   }
 
   #onStringByte(byte: number): void {
@@ -57,14 +57,14 @@ export class JsonObjects {
 
   #finish(rest: Buffer): void {
     this.#keep(rest)
-    const text = this.#begun.whole.toString()
-    this.#begun = new GatheredBytes()
+    const text = this.#partial.whole.toString()
+    this.#partial = new GatheredBytes()
     this.#onObject(text)
   }
 
   #keep(part: Buffer): void {
-    const size = this.#begun.size + part.length
+    const size = this.#partial.size + part.length
     if (size > this.#maxBytes) throw new CodecError('a JSON object is too large')
-    this.#begun.add(part)
+    this.#partial.add(part)
   }
 }

@@ -1,4 +1,4 @@
-/** What a request asks for, out of a target that may be anything. */
+/** Parses an untrusted request target into its path and query. */
 
 import { posix } from 'node:path'
 
@@ -15,7 +15,7 @@ export function readTarget(target: string): RequestTarget {
   return { pathname: pathOf(target), searchParams: new URLSearchParams(query) }
 }
 
-/** Clients that take the server for a proxy send a whole URL (RFC 9112 §3.2.2). */
+/** Clients that treat the server as a proxy send an absolute URL (RFC 9112 §3.2.2). */
 export function pathOf(target: string): string {
   const url = target.startsWith('/') ? target : target.replace(WHOLE_URL, '')
   const mark = url.indexOf('?')
@@ -23,8 +23,8 @@ export function pathOf(target: string): string {
 }
 
 /**
- * Where a path with needless parts leads: `//health`, for one, which comes of a server's URL that ends
- * with a slash. Undefined when the path is plain.
+ * Returns the normalized target to redirect to, or undefined if it is already normal. For example,
+ * a base URL that ends with a slash produces `//health`.
  */
 export function plainTarget(target: string): string | undefined {
   const pathname = pathOf(target)

@@ -1,10 +1,10 @@
 /**
- * A call of the JSON API whose responses are a stream. Each is one line, and one chunk of HTTP/1.1:
+ * A JSON API call with a streaming response. Each message is one line, and one HTTP/1.1 chunk:
  *
  *     {"result":{…}}
- *     {"error":{…}}      the end, unless it comes first: then it is an answer like any other
+ *     {"error":{…}}      ends the stream; before any result, it is an ordinary error response
  *
- * Over a WebSocket each is a message.
+ * Over a WebSocket, each is one WebSocket message.
  */
 
 import { BidiRequests, type BidiHost } from '../rpc/bidi-requests.ts'
@@ -29,7 +29,7 @@ import {
 import { errorReply, streamError } from './gateway-errors.ts'
 import { JsonObjects } from './json-objects.ts'
 
-/** Requests that the service has not taken, before the client has to wait. */
+/** Reading the body pauses once this many request bytes are waiting for the service. */
 const WAITING_BYTES_MAX = 64 * 1024
 const HEADERS = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' }
 const WATCH = '/etcdserverpb.Watch/Watch'
@@ -46,11 +46,11 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
   #request: Buffer | undefined
   #waitingBytes = 0
   #isPaused = false
-  /** Something has come that the service can answer. */
-  #hasAsked = false
+  /** Whether at least one request has arrived. */
+  #hasRequest = false
   #hasStarted = false
 
-  /** `maxBodyBytes` is for one request of the stream. */
+  /** `maxBodyBytes` limits each request in the stream. */
   constructor(
     route: Route,
     request: HttpRequest,
@@ -82,7 +82,7 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
     })
   }
 
-  // The response stream.
+  // ResponseStream
 
   send(response: unknown): boolean {
     const { state } = this.#context
@@ -113,7 +113,7 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
     if (this.#context.state.finish(error.code)) this.#sendError(error)
   }
 
-  // From the requests.
+  // BidiHost
 
   get isOver(): boolean {
     return this.#context.state.isFinished
@@ -135,7 +135,7 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
     this.#body.resume()
   }
 
-  /** What waits is bounded by what is read of the body. */
+  /** Pausing the body already limits the buffered requests. */
   hold(): boolean {
     return true
   }
@@ -156,7 +156,7 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
       return
     }
     if (method.path === WATCH && bytes.length === 0) throw emptyWatch()
-    this.#hasAsked = true
+    this.#hasRequest = true
     this.#waitingBytes += bytes.length
     this.#requests.add(bytes)
     this.#requests.account(bytes.length)
@@ -165,7 +165,7 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
   #onBodyEnd(method: Method): void {
     if (this.isOver) return
     this.#objects.end()
-    if (method.path === WATCH && !this.#hasAsked) throw emptyWatch()
+    if (method.path === WATCH && !this.#hasRequest) throw emptyWatch()
     if (method.kind === 'server-stream') {
       const request = this.#context.state.decode(this.#request ?? Buffer.alloc(0))
       method.handle(request, this, this.#context)
@@ -201,7 +201,7 @@ export class StreamCall implements ResponseStream<unknown>, BidiHost {
   }
 }
 
-/** etcd leaves such a client waiting for ever. */
+/** etcd leaves such a client waiting forever. */
 function emptyWatch(): StatusError {
   const text = 'a watch request needs create_request, cancel_request or progress_request'
   return new StatusError(STATUS.INVALID_ARGUMENT, text)

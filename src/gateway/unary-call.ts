@@ -1,4 +1,4 @@
-/** A call of the JSON API with one request and one response. */
+/** A unary call of the JSON API. */
 
 import { listenTo, type PendingListener } from '../base/pending.ts'
 import { jsonOf, jsonPieces } from '../codec/json-writer.ts'
@@ -13,7 +13,7 @@ import { STATUS } from '../rpc/status.ts'
 import { encodeRequest, GatewayContext, type GatewayOptions, type Route } from './gateway-call.ts'
 import { errorReply } from './gateway-errors.ts'
 
-/** From here on a response is sent in pieces, with a turn for others after each. */
+/** Responses of this size or more are sent in pieces, yielding after each. */
 const LARGE_BYTES = 256 * 1024
 const HEADERS = { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' }
 
@@ -26,8 +26,8 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
   readonly #context: GatewayContext
   readonly #budgets: ResponseBudgets
   #isLargeWrite = false
-  /** Runs the handler of a call that may have to wait for room. */
-  #again: (() => void) | undefined
+  /** Runs the handler; set for calls that may have to wait for the response budget. */
+  #runHandler: (() => void) | undefined
 
   constructor(
     route: Route,
@@ -54,7 +54,7 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
       const request = state.decode(bytes)
       this.#isLargeWrite = isLargeWrite(method, request)
       if (this.#isLargeWrite || isRead(method, request)) {
-        this.#again = () => this.#handle(method, request)
+        this.#runHandler = () => this.#handle(method, request)
       }
       if (!this.#isLargeWrite || this.#enter()) this.#handle(method, request)
     } catch (thrown) {
@@ -64,7 +64,7 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
 
   onAdmitted(): void {
     if (this.#context.state.isFinished) this.#leave()
-    else this.#again?.()
+    else this.#runHandler?.()
   }
 
   #handle(method: UnaryMethod, request: unknown): void {
@@ -105,7 +105,7 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
       this.#sendCounted(Buffer.from(body))
       return
     }
-    this.#leave() // it was counted before it was read again
+    this.#leave() // it may hold a reservation from an earlier attempt
     sendReply(this.#response, { status: 200, headers: HEADERS, body })
   }
 
@@ -113,9 +113,9 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
     return length >= LARGE_BYTES || (this.#response.isCrowded ?? length >= LARGE_RESPONSE_BYTES)
   }
 
-  /** Without room on the connection, a read drops its answer and a write does not start yet. */
+  /** If the connection is over budget, a read discards its response and a write waits to start. */
   #enter(length?: number): boolean {
-    if (this.#again === undefined) return true
+    if (this.#runHandler === undefined) return true
     this.#response.onGone(() => {
       this.#leave()
       this.#response.end()
@@ -135,7 +135,7 @@ export class UnaryCall implements PendingListener<unknown>, WaitingCall {
     else this.#response.end()
   }
 
-  /** Has its room until the client has taken it. */
+  /** Sends a body that counts against the budget until the client has read it. */
   #sendCounted(body: Buffer): void {
     const response = this.#response
     const end = (): void => {

@@ -46,11 +46,11 @@ function ask(
   return answer!
 }
 
-test('without rules there are no headers for browsers', () => {
+test('no CORS headers are sent without --cors', () => {
   expect(ask({}, {})).toEqual({ status: 200, headers: { 'content-length': '6' }, body: 'served' })
 })
 
-test('every origin may be allowed', () => {
+test('--cors * allows every origin', () => {
   expect(ask({ cors: ['*'] }, { origin: 'http://a.b' })).toMatchObject({
     status: 200,
     headers: { ...CORS, 'access-control-allow-origin': '*' },
@@ -62,14 +62,14 @@ test.each([
   ['http://a.b:80', 'http://a.b'],
   ['https://A.b:443', 'https://a.b'],
   ['https://a.b/', 'https://a.b'],
-])('--cors %s allows pages of %s', (allowed, origin) => {
+])('--cors %s allows the origin %s', (allowed, origin) => {
   const { status, headers } = ask({ cors: ['http://x.y', allowed] }, { origin, host: 'c.d' })
   expect(status).toBe(200)
   expect(headers).toMatchObject({ ...CORS, 'access-control-allow-origin': origin, vary: 'Origin' })
 })
 
 test.each(['http://evil.example', 'https://a.b:8080', 'null'])(
-  'pages of %s are refused, because nobody allows them',
+  'the unlisted origin %s is refused',
   (origin) => {
     const refused = ask({ cors: ['http://a.b:8080'] }, { origin, host: 'c.d:2379' })
     expect([refused.status, refused.body]).toEqual([403, expect.stringContaining('--cors')])
@@ -77,12 +77,12 @@ test.each(['http://evil.example', 'https://a.b:8080', 'null'])(
   },
 )
 
-test('pages of the server itself may use it, behind a proxy too', () => {
+test('same-origin requests are allowed, even behind a proxy', () => {
   expect(ask({}, { origin: 'http://c.d:2379', host: 'c.d:2379' }).status).toBe(200)
   expect(ask({}, { origin: 'https://c.d', host: 'C.d' }).status).toBe(200)
 })
 
-test('reading /health changes nothing, but a WebSocket is no reading', () => {
+test('other origins may use GET and OPTIONS, but not WebSockets', () => {
   const foreign = { origin: 'http://evil.example', host: 'c.d' }
   expect(ask({}, foreign, { method: 'GET' }).status).toBe(200)
   expect(ask({}, foreign, { method: 'OPTIONS' }).status).toBe(200)
@@ -95,7 +95,7 @@ test.each([
   ['[::1]:2379', 200],
   ['localhost:2379', 421],
   ['', 421],
-])('with a list of hosts, %j is answered with %i', (host, status) => {
+])('with a host whitelist, the host %j gets %i', (host, status) => {
   const rules = { hostWhitelist: ['a.b', '::1'] }
   expect(ask(rules, { host }).status).toBe(status)
   expect(ask(rules, { host }, { isSecure: true }).status).toBe(200)

@@ -1,4 +1,4 @@
-/** A server in memory behind a listener, with all that the client port answers over HTTP. */
+/** An in-memory server behind a listener, with all the client port's HTTP endpoints. */
 
 import { Listener } from '../../src/rpc/listener.ts'
 import { NativeEngine } from '../../src/rpc/native/native-engine.ts'

@@ -17,8 +17,8 @@ interface Answer {
   readonly body: string
 }
 
-/** What the checks look at, to be set by a test. */
-class Situation {
+/** The member state that the checks read, which a test can set. */
+class FakeMember {
   readonly alarms = new Alarms()
   readonly membership = new Membership('c1')
   readonly metrics = new Metrics()
@@ -62,21 +62,21 @@ class Situation {
   }
 }
 
-let situation: Situation
+let fake: FakeMember
 beforeEach(() => {
-  situation = new Situation()
+  fake = new FakeMember()
 })
 
-const raise = (type: number): void => situation.alarms.activate({ memberId: 'a1', type })
+const raise = (type: number): void => fake.alarms.activate({ memberId: 'a1', type })
 const HEALTHY = [200, '{"health":"true","reason":""}']
 const sick = (reason: string): [number, string] => [
   503,
   `{"health":"false","reason":"${reason}"}\n`,
 ]
 
-test('/debug/vars tells of Raft under the names of etcd', async () => {
+test("/debug/vars reports Raft's status under etcd's names", async () => {
   const progress = { match: 4, next: 5, state: 'StateReplicate', paused: false } as ProgressStatus
-  situation.raft = {
+  fake.raft = {
     id: 'a1',
     role: 'leader',
     term: 2,
@@ -87,7 +87,7 @@ test('/debug/vars tells of Raft under the names of etcd', async () => {
     leadTransferee: '',
     progress: new Map([['a1', progress]]),
   }
-  const { status, body } = await situation.request('/debug/vars')
+  const { status, body } = await fake.request('/debug/vars')
   expect(status).toBe(200)
   expect(JSON.parse(body)).toMatchObject({
     memstats: { Sys: expect.any(Number) },
@@ -106,9 +106,9 @@ test('/debug/vars tells of Raft under the names of etcd', async () => {
 })
 
 describe('/health', () => {
-  test('is well with a leader, a read and no alarm', async () => {
-    expect(await situation.brief('/health')).toEqual(HEALTHY)
-    expect(situation.reads).toBe(1)
+  test('a member is healthy with a leader, a successful read and no alarm', async () => {
+    expect(await fake.brief('/health')).toEqual(HEALTHY)
+    expect(fake.reads).toBe(1)
   })
 
   test.each([
@@ -116,48 +116,46 @@ describe('/health', () => {
     ['CORRUPT', AlarmType.CORRUPT],
   ])('fails with the alarm %s, unless that one is excluded', async (name, type) => {
     raise(type)
-    expect(await situation.brief('/health')).toEqual(sick(`ALARM ${name}`))
-    expect(await situation.brief(`/health?exclude=${name}`)).toEqual(HEALTHY)
+    expect(await fake.brief('/health')).toEqual(sick(`ALARM ${name}`))
+    expect(await fake.brief(`/health?exclude=${name}`)).toEqual(HEALTHY)
     const other = name === 'NOSPACE' ? 'CORRUPT' : 'NOSPACE'
-    expect(await situation.brief(`/health?exclude=${other}`)).toEqual(sick(`ALARM ${name}`))
+    expect(await fake.brief(`/health?exclude=${other}`)).toEqual(sick(`ALARM ${name}`))
   })
 
-  test('excludes as many alarms as are named', async () => {
+  test('excludes every alarm that is named', async () => {
     raise(AlarmType.NOSPACE)
     raise(AlarmType.CORRUPT)
-    expect(await situation.brief('/health?exclude=NOSPACE')).toEqual(sick('ALARM CORRUPT'))
-    expect(await situation.brief('/health?exclude=NOSPACE&exclude=CORRUPT')).toEqual(HEALTHY)
+    expect(await fake.brief('/health?exclude=NOSPACE')).toEqual(sick('ALARM CORRUPT'))
+    expect(await fake.brief('/health?exclude=NOSPACE&exclude=CORRUPT')).toEqual(HEALTHY)
   })
 
   test('fails without a leader', async () => {
-    situation.leader = ''
-    expect(await situation.brief('/health')).toEqual(sick('RAFT NO LEADER'))
-    expect(situation.reads).toBe(0)
+    fake.leader = ''
+    expect(await fake.brief('/health')).toEqual(sick('RAFT NO LEADER'))
+    expect(fake.reads).toBe(0)
   })
 
-  test('fails when the read fails, with the reason that a client would be given', async () => {
-    situation.read = 'timeout'
-    expect(await situation.brief('/health')).toEqual(
-      sick('RANGE ERROR:etcdserver: request timed out'),
-    )
-    situation.read = 'stopped'
-    expect(await situation.brief('/health')).toEqual(sick('RANGE ERROR:etcdserver: server stopped'))
+  test('fails when the read fails, with the error that a client would get', async () => {
+    fake.read = 'timeout'
+    expect(await fake.brief('/health')).toEqual(sick('RANGE ERROR:etcdserver: request timed out'))
+    fake.read = 'stopped'
+    expect(await fake.brief('/health')).toEqual(sick('RANGE ERROR:etcdserver: server stopped'))
   })
 
-  test('serializable asks about this member alone', async () => {
-    situation.leader = ''
-    situation.read = 'timeout'
-    expect(await situation.brief('/health?serializable=true')).toEqual(HEALTHY)
-    expect(await situation.brief('/health?serializable=false')).toEqual(sick('RAFT NO LEADER'))
+  test('checks only this member with serializable=true', async () => {
+    fake.leader = ''
+    fake.read = 'timeout'
+    expect(await fake.brief('/health?serializable=true')).toEqual(HEALTHY)
+    expect(await fake.brief('/health?serializable=false')).toEqual(sick('RAFT NO LEADER'))
     raise(AlarmType.NOSPACE)
-    expect(await situation.brief('/health?serializable=true')).toEqual(sick('ALARM NOSPACE'))
+    expect(await fake.brief('/health?serializable=true')).toEqual(sick('ALARM NOSPACE'))
   })
 
-  test('counts the checks of the other paths by their names', async () => {
-    situation.read = 'timeout'
-    await situation.request('/readyz/linearizable_read')
-    await situation.request('/livez')
-    const metrics = await situation.metrics.registry.metrics()
+  test('counts the checks of /livez and /readyz by name', async () => {
+    fake.read = 'timeout'
+    await fake.request('/readyz/linearizable_read')
+    await fake.request('/livez')
+    const metrics = await fake.metrics.registry.metrics()
     const labels = (type: string, name: string): string => `type="${type}",name="${name}"`
     expect(metrics).toContain(`healthcheck{${labels('readyz', 'linearizable_read')}} 0`)
     expect(metrics).toContain(`healthcheck{${labels('livez', 'serializable_read')}} 1`)
@@ -165,34 +163,34 @@ describe('/health', () => {
   })
 
   test('counts successes and failures, and logs failures', async () => {
-    await situation.request('/health')
-    await situation.request('/health')
-    situation.leader = ''
-    await situation.request('/health')
-    const metrics = await situation.metrics.registry.metrics()
+    await fake.request('/health')
+    await fake.request('/health')
+    fake.leader = ''
+    await fake.request('/health')
+    const metrics = await fake.metrics.registry.metrics()
     expect(metrics).toMatch(/^etcd_server_health_success 2$/m)
     expect(metrics).toMatch(/^etcd_server_health_failures 1$/m)
-    expect(situation.logger.messages).toEqual(['/health error'])
+    expect(fake.logger.messages).toEqual(['/health error'])
   })
 })
 
 describe('/livez and /readyz', () => {
   const ALL = ['data_corruption', 'serializable_read', 'linearizable_read', 'non_learner']
 
-  test('say ok when all is well', async () => {
-    expect(await situation.brief('/livez')).toEqual([200, 'ok\n'])
-    expect(await situation.brief('/readyz')).toEqual([200, 'ok\n'])
+  test('respond ok when healthy', async () => {
+    expect(await fake.brief('/livez')).toEqual([200, 'ok\n'])
+    expect(await fake.brief('/readyz')).toEqual([200, 'ok\n'])
   })
 
-  test('list their checks when asked for details', async () => {
+  test('list their checks with ?verbose', async () => {
     const ready = ALL.map((name) => `[+]${name} ok\n`).join('')
-    expect(await situation.brief('/readyz?verbose')).toEqual([200, `${ready}ok\n`])
-    expect(await situation.brief('/livez?verbose')).toEqual([200, '[+]serializable_read ok\nok\n'])
+    expect(await fake.brief('/readyz?verbose')).toEqual([200, `${ready}ok\n`])
+    expect(await fake.brief('/livez?verbose')).toEqual([200, '[+]serializable_read ok\nok\n'])
   })
 
-  test('list all checks when one fails, whether asked for details or not', async () => {
-    situation.read = 'timeout'
-    const [status, body] = await situation.brief('/readyz')
+  test('list all checks when one fails, even without ?verbose', async () => {
+    fake.read = 'timeout'
+    const [status, body] = await fake.brief('/readyz')
     expect(status).toBe(503)
     expect(body.trimEnd().split('\n')).toEqual([
       '[+]data_corruption ok',
@@ -202,64 +200,64 @@ describe('/livez and /readyz', () => {
     ])
   })
 
-  test('/livez is no matter of quorum or alarms', async () => {
-    situation.read = 'timeout'
-    situation.leader = ''
+  test('/livez ignores the quorum and alarms', async () => {
+    fake.read = 'timeout'
+    fake.leader = ''
     raise(AlarmType.NOSPACE)
     raise(AlarmType.CORRUPT)
-    expect(await situation.brief('/livez')).toEqual([200, 'ok\n'])
+    expect(await fake.brief('/livez')).toEqual([200, 'ok\n'])
   })
 
-  test('/readyz minds corruption, but not a lack of space', async () => {
+  test('/readyz fails on CORRUPT, but not on NOSPACE', async () => {
     raise(AlarmType.NOSPACE)
-    expect(await situation.brief('/readyz')).toEqual([200, 'ok\n'])
+    expect(await fake.brief('/readyz')).toEqual([200, 'ok\n'])
     raise(AlarmType.CORRUPT)
-    const [status, body] = await situation.brief('/readyz')
+    const [status, body] = await fake.brief('/readyz')
     expect(status).toBe(503)
     expect(body).toContain('[-]data_corruption failed: alarm activated: CORRUPT\n')
   })
 
-  test('/readyz is not for learners; /livez and /health are', async () => {
-    situation.isLearner = true
-    const [status, body] = await situation.brief('/readyz')
+  test('a learner fails /readyz, but passes /livez and /health', async () => {
+    fake.isLearner = true
+    const [status, body] = await fake.brief('/readyz')
     expect(status).toBe(503)
     expect(body).toContain('[-]non_learner failed: not supported for learner\n')
-    expect((await situation.brief('/readyz/non_learner'))[0]).toBe(503)
-    expect((await situation.brief('/readyz?exclude=non_learner'))[0]).toBe(200)
-    expect(await situation.brief('/livez')).toEqual([200, 'ok\n'])
-    expect(await situation.brief('/health')).toEqual(HEALTHY)
+    expect((await fake.brief('/readyz/non_learner'))[0]).toBe(503)
+    expect((await fake.brief('/readyz?exclude=non_learner'))[0]).toBe(200)
+    expect(await fake.brief('/livez')).toEqual([200, 'ok\n'])
+    expect(await fake.brief('/health')).toEqual(HEALTHY)
   })
 
-  test('leave out the checks that are excluded, and only those', async () => {
-    situation.read = 'timeout'
+  test('skip exactly the excluded checks', async () => {
+    fake.read = 'timeout'
     raise(AlarmType.CORRUPT)
     const excluded = '/readyz?exclude=linearizable_read'
-    expect((await situation.brief(excluded))[0]).toBe(503)
-    expect(await situation.brief(`${excluded}&exclude=data_corruption`)).toEqual([200, 'ok\n'])
-    expect(situation.reads).toBe(0)
-    expect((await situation.brief('/readyz?exclude=no_such_check'))[0]).toBe(503)
+    expect((await fake.brief(excluded))[0]).toBe(503)
+    expect(await fake.brief(`${excluded}&exclude=data_corruption`)).toEqual([200, 'ok\n'])
+    expect(fake.reads).toBe(0)
+    expect((await fake.brief('/readyz?exclude=no_such_check'))[0]).toBe(503)
   })
 
-  test('each check has a path of its own', async () => {
-    situation.read = 'timeout'
+  test('serve each check at its own path', async () => {
+    fake.read = 'timeout'
     for (const name of ALL.filter((one) => one !== 'linearizable_read')) {
-      expect(await situation.brief(`/readyz/${name}`)).toEqual([200, 'ok\n'])
+      expect(await fake.brief(`/readyz/${name}`)).toEqual([200, 'ok\n'])
     }
-    expect((await situation.brief('/readyz/linearizable_read'))[0]).toBe(503)
-    expect(await situation.brief('/livez/serializable_read?verbose')).toEqual([
+    expect((await fake.brief('/readyz/linearizable_read'))[0]).toBe(503)
+    expect(await fake.brief('/livez/serializable_read?verbose')).toEqual([
       200,
       '[+]serializable_read ok\nok\n',
     ])
-    expect((await situation.brief('/livez/linearizable_read'))[0]).toBe(404)
+    expect((await fake.brief('/livez/linearizable_read'))[0]).toBe(404)
   })
 })
 
 describe('the other paths', () => {
-  test('/version tells the cluster’s version once it is decided', async () => {
+  test('/version reports the cluster version once it is decided', async () => {
     const version = async (): Promise<Record<string, string>> =>
-      JSON.parse((await situation.request('/version')).body) as Record<string, string>
+      JSON.parse((await fake.request('/version')).body) as Record<string, string>
     expect(await version()).toMatchObject({ etcdcluster: 'not_decided' })
-    situation.membership.setClusterVersion('3.6.0')
+    fake.membership.setClusterVersion('3.6.0')
     expect(await version()).toEqual({
       etcdserver: expect.stringMatching(/^3\.6\.\d+$/) as unknown,
       etcdcluster: '3.6.0',
@@ -267,19 +265,19 @@ describe('the other paths', () => {
     })
   })
 
-  test('/metrics is text for Prometheus; HEAD is allowed', async () => {
-    const full = await situation.request('/metrics')
+  test('/metrics serves Prometheus text and allows HEAD', async () => {
+    const full = await fake.request('/metrics')
     expect(full.headers).toMatchObject({
       'content-type': expect.stringMatching(/^text\/plain; version/) as unknown,
     })
     expect(full.body).toMatch(/^# TYPE etcd_disk_wal_fsync_duration_seconds histogram$/m)
-    expect((await situation.request('/metrics', 'HEAD')).status).toBe(200)
+    expect((await fake.request('/metrics', 'HEAD')).status).toBe(200)
   })
 
   test.each(['/', '/healthz', '/health/', '/v3/kv/put', '', '..', '/%zz'])(
     '%j is not found',
     async (url) => {
-      expect((await situation.request(url)).status).toBe(404)
+      expect((await fake.request(url)).status).toBe(404)
     },
   )
 
@@ -289,18 +287,18 @@ describe('the other paths', () => {
     ['/version/../health//', '/health/'],
     ['//elsewhere.example/..//', '/'],
     ['//[', '/['],
-  ])('%j leads to %j, as in etcd', async (url, location) => {
-    expect(await situation.request(url, 'POST')).toMatchObject({
+  ])('%j redirects to %j, as in etcd', async (url, location) => {
+    expect(await fake.request(url, 'POST')).toMatchObject({
       status: 307,
       headers: { location },
     })
   })
 
-  test('clients that take the server for a proxy are answered, and OPTIONS by every path', async () => {
-    expect(await situation.brief('http://a.b:2379/health?serializable=true')).toEqual(HEALTHY)
-    expect((await situation.request('HTTPS://a.b')).status).toBe(404)
+  test('absolute URLs are accepted, and OPTIONS works on every path', async () => {
+    expect(await fake.brief('http://a.b:2379/health?serializable=true')).toEqual(HEALTHY)
+    expect((await fake.request('HTTPS://a.b')).status).toBe(404)
     for (const url of ['/', '*', '/health', 'http://a.b/']) {
-      expect(await situation.brief(url, 'OPTIONS')).toEqual([200, ''])
+      expect(await fake.brief(url, 'OPTIONS')).toEqual([200, ''])
     }
   })
 
@@ -309,14 +307,14 @@ describe('the other paths', () => {
     ['/health', 'HEAD'],
     ['/readyz', 'PUT'],
     ['/version', 'DELETE'],
-  ])('%s does not take %s', async (url, method) => {
-    const { status, headers } = await situation.request(url, method)
+  ])('%s rejects %s', async (url, method) => {
+    const { status, headers } = await fake.request(url, method)
     expect(status).toBe(405)
     expect(headers).toMatchObject({ allow: 'GET' })
   })
 
-  test('the length of a body is its bytes, and its type is not to be guessed', async () => {
-    const { headers, body } = await situation.request('/health')
+  test('responses have a content-length and nosniff', async () => {
+    const { headers, body } = await fake.request('/health')
     expect(headers).toMatchObject({
       'content-length': String(body.length),
       'x-content-type-options': 'nosniff',

@@ -1,4 +1,4 @@
-/** The JSON API over HTTP, on a server in memory: paths, streams, errors and limits. */
+/** The JSON API over HTTP, on an in-memory server: paths, streams, errors and limits. */
 
 import { on, once } from 'node:events'
 import { connect } from 'node:net'
@@ -32,7 +32,7 @@ async function ask(
   return [response.status, (await response.json()) as Json]
 }
 
-/** The objects of a stream, line by line. */
+/** Yields the JSON object on each line of a stream. */
 async function* lines(response: Response): AsyncGenerator<Json> {
   let rest = ''
   for await (const chunk of response.body!) {
@@ -57,8 +57,8 @@ const failure = (status: number, code: number, message: unknown): [number, Json]
   { error: message, code, message },
 ]
 
-describe('calls with one answer', () => {
-  test('put and read', async () => {
+describe('unary calls', () => {
+  test('a put is read back', async () => {
     const kv = { key: btoa('a'), value: btoa('1') }
     const [status, put] = await ask('/v3/kv/put', kv)
     expect([status, put]).toEqual([200, { header: expect.objectContaining({ raft_term: '2' }) }])
@@ -68,12 +68,12 @@ describe('calls with one answer', () => {
     expect(read).toMatchObject({ kvs: [expected], count: '1' })
   })
 
-  test('an empty body is the request without fields', async () => {
+  test('an empty body is a request without fields', async () => {
     const [status, body] = await ask('/v3/cluster/member/list', '')
     expect([status, body['members']]).toEqual([200, [expect.objectContaining({ name: 'one' })]])
   })
 
-  test('errors have the fields of all versions', async () => {
+  test('errors include the fields of all etcd versions', async () => {
     expect(await ask('/v3/kv/put', { value: '' })).toEqual(
       failure(400, 3, 'etcdserver: key is not provided'),
     )
@@ -85,7 +85,7 @@ describe('calls with one answer', () => {
     )
   })
 
-  test('paths and methods that are not there', async () => {
+  test('unknown paths get 404, and wrong methods 405', async () => {
     expect(await ask('/v3/kv/get')).toEqual(failure(404, 5, 'Not Found'))
     expect(await ask('/v3/kv/range/')).toEqual(failure(404, 5, 'Not Found'))
     expect((await post('/v3alpha/kv/range', '')).status).toBe(404)
@@ -94,7 +94,7 @@ describe('calls with one answer', () => {
     expect((await fetch(`${url}/v3/kv/range`, { method: 'OPTIONS' })).status).toBe(200)
   })
 
-  test('too large a request is refused, by its text and by its message', async () => {
+  test('an oversized request is rejected, by JSON size or by protobuf size', async () => {
     const value = (bytes: number): object => ({ key: 'YQ==', value: btoa('x'.repeat(bytes)) })
     expect(await ask('/v3/kv/put', value(MAX_BYTES - 100))).toMatchObject([200, {}])
     expect(await ask('/v3/kv/put', value(MAX_BYTES))).toEqual(
@@ -105,7 +105,7 @@ describe('calls with one answer', () => {
     )
   })
 
-  test('a large answer comes in pieces, and whole', async () => {
+  test('a large response arrives intact', async () => {
     for (let i = 0; i < 8; i++) {
       await ask('/v3/kv/put', { key: btoa(`large${i}`), value: btoa(String(i).repeat(90_000)) })
     }
@@ -114,7 +114,7 @@ describe('calls with one answer', () => {
     expect(values).toEqual(Array.from({ length: 8 }, (_, i) => String(i).repeat(90_000)))
   })
 
-  test('a deadline is kept, and has to be one', async () => {
+  test('grpc-timeout is enforced and validated', async () => {
     const lease = await ask('/v3/lease/grant', { TTL: 60 })
     const name = btoa('lock')
     await ask('/v3/lock/lock', { name, lease: lease[1]['ID'] })
@@ -128,13 +128,13 @@ describe('calls with one answer', () => {
     )
   })
 
-  test('are counted like those of gRPC', async () => {
+  test('JSON calls are counted in the gRPC metrics', async () => {
     await ask('/v3/maintenance/hashkv')
     expect(await metric('grpc_server_handled_total{grpc_code="OK",grpc_method="HashKV".*}')).toBe(1)
   })
 })
 
-test('lua-resty-etcd, below APISIX, sends all fields, and numbers for names', async () => {
+test("accepts lua-resty-etcd's (APISIX) requests, with all fields set and numeric enums", async () => {
   const key = btoa('/apisix/routes/1')
   const nothing = { limit: 0, revision: 0, min_mod_revision: 0, max_mod_revision: 0 }
   const plain = { serializable: false, keys_only: false, count_only: false }
@@ -147,12 +147,12 @@ test('lua-resty-etcd, below APISIX, sends all fields, and numbers for names', as
   expect((await ask('/v3/kv/txn', created))[1]).not.toHaveProperty('succeeded')
   const [status, read] = await ask('/v3/kv/range', { ...range, ...nothing, ...plain })
   expect([status, read]).toMatchObject([200, { count: '1', kvs: [{ key }] }])
-  // It takes any answer with this word in it for a failure.
+  // That client treats any response that contains this word as a failure.
   expect(JSON.stringify(read)).not.toContain('error')
 })
 
 describe('streams', () => {
-  test('a watch says that it is there, and what happens, each in a line', async () => {
+  test('a watch sends its confirmation and each event on its own line', async () => {
     const key = btoa('watched')
     const response = await post('/v3/watch', { create_request: { key } })
     expect(response.headers.get('content-type')).toBe('application/json')
@@ -169,7 +169,7 @@ describe('streams', () => {
     })
   })
 
-  test('each message is a chunk of its own, which ends with its newline', async () => {
+  test('each message is one chunk that ends with a newline', async () => {
     const socket = connect(Number(new URL(url).port), '127.0.0.1')
     const body = JSON.stringify({ create_request: { key: btoa('chunks') } })
     socket.write(
@@ -182,7 +182,7 @@ describe('streams', () => {
     expect(parseInt(String(size), 16)).toBe(message?.length)
   })
 
-  test('several requests may follow each other in any form', async () => {
+  test('requests may follow each other with any whitespace or none', async () => {
     const create = (id: number): string =>
       JSON.stringify({ create_request: { key: btoa('{"\\'), watch_id: id } })
     const response = await post('/v3/watch', `${create(5)}\n\n ${create(6)}${create(7)}`)
@@ -194,13 +194,13 @@ describe('streams', () => {
   })
 
   test.each(['{}', '', '[]', '{"create_request":', '{"create_request":{"key":1}}'])(
-    'a watch of %j is refused at once',
+    'a watch with the body %j is rejected immediately',
     async (body) => {
       expect((await post('/v3/watch', body)).status).toBe(400)
     },
   )
 
-  test('a keep-alive is answered, and ends; a lease that is gone has no TTL', async () => {
+  test('a keep-alive stream responds and ends, without a TTL for an unknown lease', async () => {
     const [, { ID: id }] = await ask('/v3/lease/grant', { TTL: 60 })
     const answer = await (await post('/v3/lease/keepalive', { ID: id })).text()
     expect(answer.endsWith('\n')).toBe(true)
@@ -209,7 +209,7 @@ describe('streams', () => {
     expect([status, gone]).toEqual([200, { result: { header: expect.anything(), ID: '12' } }])
   })
 
-  test('an error before the first message is an answer like any other', async () => {
+  test('an error before the first message is an ordinary error response', async () => {
     expect(
       await ask('/v3/election/observe', { name: btoa('nobody') }, { 'grpc-timeout': '20m' }),
     ).toEqual(failure(504, 4, 'context deadline exceeded'))
@@ -220,7 +220,7 @@ describe('WebSockets', () => {
   const open = (path: string, options: ClientOptions = {}): WebSocket =>
     new WebSocket(url.replace('http', 'ws') + path, ['Bearer', 'a-token'], options)
 
-  test('a watch takes and gives messages, without lines', async () => {
+  test('a watch exchanges one JSON object per message, without newlines', async () => {
     const socket = open('/v3/watch')
     const messages = on(socket, 'message')
     const nextMessage = async (): Promise<string> => {
@@ -247,7 +247,7 @@ describe('WebSockets', () => {
     ['/v3/none', {}, 404],
     ['/health', {}, 200],
     ['/v3/watch', { origin: 'http://evil.example' }, 403],
-  ])('%s with %j is answered with %i', async (path, options, status) => {
+  ])('an upgrade of %s with %j gets %i', async (path, options, status) => {
     const socket = open(path, options)
     const [error] = (await once(socket, 'error')) as [Error]
     expect(error.message).toBe(`Unexpected server response: ${status}`)

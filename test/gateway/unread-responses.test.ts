@@ -1,4 +1,4 @@
-/** What the JSON API keeps for a client that asks and does not take the answers. */
+/** The JSON API's memory limit for a client that does not read its responses. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { expect, test } from 'vitest'
@@ -34,7 +34,7 @@ const BODY: HttpBody = {
   resume: () => undefined,
 }
 
-/** A client that takes a piece whenever it is told to. */
+/** A client that reads only when the test tells it to. */
 class SlowResponse implements HttpResponse {
   isGone = false
   hasStarted = false
@@ -66,11 +66,11 @@ class SlowResponse implements HttpResponse {
   }
 }
 
-/** An answer that is a large one, and one that is not. */
+/** Responses above and below the size at which the gateway sends in pieces. */
 const LARGE = { kvs: [Buffer.concat([Buffer.of(0x2a, 0x80, 0x80, 0x40), Buffer.alloc(2 ** 20)])] }
 const SMALL = { kvs: [Buffer.concat([Buffer.of(0x2a, 0x80, 0x80, 0x08), Buffer.alloc(2 ** 17)])] }
 
-/** Each connection has room for eight answers. */
+/** Each connection's budget admits eight responses. */
 function gatewayOf(answer: () => RangeResponseInput | Promise<RangeResponseInput>): JsonGateway {
   const { path, codec } = KVService.range
   const options = { logger: recordingLogger(), maxReceiveBytes: 1000, maxUnreadBytes: 1 }
@@ -83,7 +83,7 @@ function ask(gateway: JsonGateway, request: Partial<HttpRequest> = {}): SlowResp
   return response
 }
 
-test('large answers are made later when there are too many on a connection', async () => {
+test('large responses are deferred while a connection has too many unread', async () => {
   const gateway = gatewayOf(() => LARGE)
   const responses = Array.from({ length: 20 }, () => ask(gateway))
   const started = (): number => responses.filter(({ hasStarted }) => hasStarted).length
@@ -99,7 +99,7 @@ test('large answers are made later when there are too many on a connection', asy
   }
 })
 
-test('an answer that comes when the time is over takes no room', async () => {
+test('a response that comes after the deadline releases its reservation', async () => {
   const { promise: late, resolve } = deferred<RangeResponseInput>()
   let asked = 0
   const gateway = gatewayOf(() => (++asked === 10 ? late : LARGE))
@@ -112,7 +112,7 @@ test('an answer that comes when the time is over takes no room', async () => {
   expect(ask(gateway).hasStarted).toBe(true)
 })
 
-test('an answer that is small when it is made again takes no room', async () => {
+test('a read that is small when it runs again releases its reservation', async () => {
   let asked = 0
   const gateway = gatewayOf(() => (++asked === 10 ? { count: 0 } : LARGE))
   const [first] = Array.from({ length: 8 }, () => ask(gateway))
@@ -122,13 +122,13 @@ test('an answer that is small when it is made again takes no room', async () => 
   expect(ask(gateway).hasStarted).toBe(true)
 })
 
-test('clients of a Unix socket, which have no address, do not wait for each other', () => {
+test('Unix socket clients, which have no address, do not wait for each other', () => {
   const gateway = gatewayOf(() => LARGE)
   const responses = Array.from({ length: 9 }, () => ask(gateway, { peerAddress: 'unknown' }))
   expect(responses.every(({ hasStarted }) => hasStarted)).toBe(true)
 })
 
-test('small answers are made later when a client of HTTP/2 takes none of very many', async () => {
+test('small responses are deferred when an HTTP/2 client leaves very many unread', async () => {
   const maxUnreadBytes = 8 * 1024 * 1024
   let answered = 0
   const { path, codec } = KVService.range
