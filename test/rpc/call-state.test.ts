@@ -28,7 +28,7 @@ function newState(): {
   return { state, log, ends }
 }
 
-test('a call finishes once, and the observer hears of the first end alone', () => {
+test('a call finishes once, and the observer sees only the first status', () => {
   const { state, ends } = newState()
   expect(state.finish(STATUS.OK)).toBe(true)
   expect(state.finish(STATUS.UNKNOWN)).toBe(false)
@@ -51,7 +51,7 @@ test('every cancel listener runs, even when one of them throws', () => {
   expect(log).toHaveLength(1)
 })
 
-test('a broken invariant in a handler is thrown again where nobody catches it', () => {
+test('a failed assertion in a handler is rethrown where nothing catches it', () => {
   const { state } = newState()
   const later = vi.spyOn(globalThis, 'queueMicrotask').mockImplementation(() => undefined)
   state.statusOf(new TypeError('a bug'))

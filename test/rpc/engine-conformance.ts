@@ -1,4 +1,4 @@
-/** What every engine must do, as a suite over a factory: for plain clients, or for those of TLS. */
+/** The conformance suite for engines, with plaintext or TLS clients. */
 
 import { compressionAlgorithms, Metadata } from '@grpc/grpc-js'
 import { once } from 'node:events'
@@ -64,7 +64,7 @@ export function engineConformance(
     })
 
     describe('unary calls', () => {
-      test('a plain value and a promise are both answered', async () => {
+      test('a handler may return a plain value or a promise', async () => {
         const { client } = bind(
           await serve([
             unary((text) => `now ${text}`),
@@ -81,7 +81,7 @@ export function engineConformance(
         expect(await client().call('/test.Text/Unary', '')).toBe('')
       })
 
-      test('a StatusError, thrown or rejected, is its code and exact message', async () => {
+      test('a thrown or rejected StatusError arrives with its code and exact message', async () => {
         const error = new StatusError(STATUS.NOT_FOUND, 'etcdserver: 100% of "ключ" is missing')
         const { client } = bind(
           await serve([
@@ -97,7 +97,7 @@ export function engineConformance(
         expect(await connection.call('/test.Text/Later', '')).toEqual(expected)
       })
 
-      test('anything else thrown is UNKNOWN, without its text, and logged', async () => {
+      test('any other exception is logged and becomes UNKNOWN, without its text', async () => {
         const { client, log } = bind(
           await serve([
             unary((text) => {
@@ -129,7 +129,7 @@ export function engineConformance(
         expect(log).toHaveLength(1)
       })
 
-      test('metadata is read by lowercase name, the first of several values', async () => {
+      test('metadata is read by lowercase name, and yields the first of several values', async () => {
         const { client } = bind(
           await serve([
             unary((_text, context) =>
@@ -149,7 +149,7 @@ export function engineConformance(
         expect(await client().call('/test.Text/Unary', '')).toMatch(/^127\.0\.0\.1:\d+$/)
       })
 
-      test('the name in the client’s certificate is known', async () => {
+      test("the handler sees the name in the client's certificate", async () => {
         const { client } = bind(
           await serve([unary((_text, { certificateName }) => String(certificateName))]),
         )
@@ -157,7 +157,7 @@ export function engineConformance(
         expect(await client().call('/test.Text/Unary', '')).toBe(expected)
       })
 
-      test('a large response arrives whole', async () => {
+      test('a large response arrives intact', async () => {
         const { client } = bind(await serve([unary((text) => text.repeat(8 * 1024 * 1024))]))
         const result = await client().call('/test.Text/Unary', 'x')
         expect(result).toHaveLength(8 * 1024 * 1024)
@@ -199,7 +199,7 @@ export function engineConformance(
         }
       }
 
-      test('that are there when the handler returns are answered, failures too', async () => {
+      test('pending values are sent if they settle before the handler returns, including failures', async () => {
         const { client, log } = bind(
           await serve([
             defineUnary(PATH, TEXT_CODEC, (text) => {
@@ -213,7 +213,7 @@ export function engineConformance(
         expect(log.filter(({ level }) => level === 'error')).toHaveLength(2)
       })
 
-      test('that come later are answered, all of one turn, failures too', async () => {
+      test('pending values are sent if they settle together in a later turn, including failures', async () => {
         const waiting: (() => void)[] = []
         const { client, finished } = bind(
           await serve([
@@ -231,7 +231,7 @@ export function engineConformance(
         expect(finished).toHaveLength(4)
       })
 
-      test('that come when the client has gone are nobody’s, and the connection goes on', async () => {
+      test('pending values are discarded if the client has left, and the connection keeps working', async () => {
         const pending = new Pending<string>()
         const cancelled = deferred()
         let hasArrived = false
@@ -257,7 +257,7 @@ export function engineConformance(
     })
 
     describe('cancellation', () => {
-      test('a client that cancels is told to the handler once', async () => {
+      test('the handler is notified once when the client cancels', async () => {
         const seen = deferred<CallContext>()
         const cancelled = deferred()
         let times = 0
@@ -290,7 +290,7 @@ export function engineConformance(
         expect(times).toBe(1)
       })
 
-      test('a connection that breaks cancels its calls', async () => {
+      test('a broken connection cancels its calls', async () => {
         const seen = deferred()
         const cancelled = deferred()
         const { client } = bind(
@@ -310,7 +310,7 @@ export function engineConformance(
         await cancelled.promise
       })
 
-      test('a deadline that passes cancels the call', async () => {
+      test('an expired deadline cancels the call', async () => {
         const cancelled = deferred()
         let hasArrived = false
         const { client, finished } = bind(
@@ -350,7 +350,7 @@ export function engineConformance(
     })
 
     describe('streams', () => {
-      test('a server stream brings its messages in order, then OK', async () => {
+      test('a server stream delivers its messages in order, then OK', async () => {
         const { client } = bind(
           await serve([
             serverStream((text, stream) => {
@@ -364,7 +364,7 @@ export function engineConformance(
         expect(status.code).toBe(STATUS.OK)
       })
 
-      test('what was sent before a failure arrives before the status', async () => {
+      test('messages sent before a failure arrive before the status', async () => {
         const { client } = bind(
           await serve([
             serverStream((_text, stream) => {
@@ -438,7 +438,7 @@ export function engineConformance(
         stream.pause()
         stream.end(Buffer.alloc(5))
         await firstFalse.promise
-        // Others are served meanwhile, and a few round trips give the sender time to go too far.
+        // Other clients are still served. Their round trips give the sender time to overshoot.
         const other = client()
         for (let i = 0; i < 20; i++) await other.call('/test.Text/Unary', '')
         expect(sent).toBeLessThan(1000)
@@ -485,7 +485,7 @@ export function engineConformance(
         expect(status.code).toBe(STATUS.OK)
       })
 
-      test('a paused request stream brings nothing until it is resumed', async () => {
+      test('a paused request stream delivers nothing until it is resumed', async () => {
         const received: string[] = []
         const first = deferred()
         const all = deferred()
@@ -514,14 +514,14 @@ export function engineConformance(
       })
     })
 
-    describe('large answers that a client does not take', () => {
+    describe('large responses that a client does not read', () => {
       const PATH = '/test.Text/Read'
       const WRITE = '/test.Text/Write'
       const LENGTH = 256 * 1024
       const COUNT = 24
-      const ROOM = 16
+      const ADMITTED = 16
 
-      /** Asks `COUNT` times for a large answer, and reads nothing. */
+      /** Requests `COUNT` large responses, and reads nothing. */
       async function askAndWait(): Promise<{
         readonly ask: (text: string, path?: string) => ClientHttp2Stream
         readonly streams: readonly ClientHttp2Stream[]
@@ -540,7 +540,7 @@ export function engineConformance(
           (text) => text !== 'w',
         )
         const { client, finished } = bind(
-          await serve([read, write, unary((text) => text)], { maxUnreadBytes: ROOM * LENGTH }),
+          await serve([read, write, unary((text) => text)], { maxUnreadBytes: ADMITTED * LENGTH }),
         )
         const session = harness!.session()
         const ask = (text: string, path = PATH): ClientHttp2Stream => {
@@ -558,35 +558,35 @@ export function engineConformance(
         }
         const streams = Array.from({ length: COUNT }, () => ask('x'))
         await allWereHandled.promise
-        await client().call('/test.Text/Unary', '') // what can be answered is by then
+        await client().call('/test.Text/Unary', '') // by then, all admitted responses are sent
         const answered = (path = PATH): number => finished.filter((one) => one.path === path).length
-        expect(answered()).toBe(ROOM)
+        expect(answered()).toBe(ADMITTED)
         return { ask, streams, answered }
       }
 
       const lengthOf = async (stream: ClientHttp2Stream): Promise<number> =>
         Buffer.concat((await stream.toArray()) as Buffer[]).length
 
-      test('are made later when there are too many, and all come when it takes them', async () => {
+      test('large responses are deferred beyond the budget, and all arrive once it reads', async () => {
         const { ask, streams, answered } = await askAndWait()
         ask('small')
-        await until('a small answer waits for nobody', () => answered() === ROOM + 1)
+        await until('a small response is sent', () => answered() === ADMITTED + 1)
         ask('w', WRITE)
-        await until('nor does a write', () => answered(WRITE) === 1)
+        await until('a write is answered', () => answered(WRITE) === 1)
         const lengths = await Promise.all(streams.map(lengthOf))
         expect(lengths).toEqual(Array.from({ length: COUNT }, () => 5 + LENGTH))
         streams[0]?.session?.destroy()
       })
 
-      test('leave their room to others when it gives them up', async () => {
+      test('release their budget when the client cancels them', async () => {
         const { ask, streams } = await askAndWait()
         for (const stream of streams) stream.close()
         expect(await lengthOf(ask('y'))).toBe(5 + LENGTH)
       })
     })
 
-    describe('room for requests', () => {
-      test('does not run out for a handler that pauses at every one', async () => {
+    describe('the receive window', () => {
+      test('does not run out for a handler that pauses after every message', async () => {
         const method = defineBidi('/test.Text/Bidi', TEXT_CODEC, (requests, responses) => {
           requests.onMessage((text) => {
             requests.pause()
@@ -599,7 +599,7 @@ export function engineConformance(
         const { client } = bind(await serve([method]))
         const stream = client().bidi('/test.Text/Bidi')
         stream.on('error', () => undefined)
-        // Each fills a frame, and together they are more than a stream's window.
+        // Each message fills a frame, and together they exceed a stream's window.
         const text = Buffer.alloc(16 * 1024 - 5, 'x')
         for (let i = 0; i < 100; i++) {
           stream.write(text)
@@ -610,7 +610,7 @@ export function engineConformance(
     })
 
     describe('bad requests', () => {
-      test('unknown methods and services are UNIMPLEMENTED in the words of Go', async () => {
+      test("unknown methods and services are UNIMPLEMENTED, with Go's messages", async () => {
         const { client } = bind(
           await serve([unary((text) => text)], { services: ['etcdserverpb.Auth'] }),
         )
@@ -633,7 +633,7 @@ export function engineConformance(
         expect(await connection.call('/test.Text/Unary', 'still here')).toBe('still here')
       })
 
-      test('malformed messages are INTERNAL and leave the connection alone', async () => {
+      test('malformed messages are INTERNAL and do not affect the connection', async () => {
         const { client } = bind(await serve([unary((text) => text), echo]))
         const connection = client()
         const healthy = connection.bidi('/test.Text/Echo')
@@ -656,7 +656,7 @@ export function engineConformance(
         healthy.end()
       })
 
-      test('whoever serves a stream hears that a malformed message has ended it', async () => {
+      test("a stream's handler is cancelled when a malformed message ends the call", async () => {
         const cancelled = deferred<boolean>()
         const method = defineBidi('/test.Text/Bidi', TEXT_CODEC, (requests, responses, context) => {
           requests.onMessage((text) => responses.send(text))
@@ -682,7 +682,7 @@ export function engineConformance(
         expect(await connection.call('/test.Text/Unary', 'next')).toBe('4')
       })
 
-      test('a gzip-compressed request is taken, if it is within the limit when unpacked', async () => {
+      test('a gzip request is accepted if it is within the limit when decompressed', async () => {
         const { client } = bind(
           await serve([unary((text) => String(text.length))], { maxReceiveBytes: 100_000 }),
         )
@@ -695,7 +695,7 @@ export function engineConformance(
         expect(await connection.call('/test.Text/Unary', 'next')).toBe('4')
       })
 
-      test('the metadata of a service mesh is taken', async () => {
+      test('the large metadata of a service mesh is accepted', async () => {
         const { client } = bind(
           await serve([unary((_text, context) => String(context.metadata('x-a')?.length))]),
         )
@@ -705,7 +705,7 @@ export function engineConformance(
         expect(await client().call('/test.Text/Unary', '', { metadata })).toBe('300')
       })
 
-      test('headers above the limits are refused, and the server lives on', async () => {
+      test('headers above the limits are refused, and the server keeps serving', async () => {
         const { client } = bind(await serve([unary((text) => text)]))
         for (const [pairs, length] of [
           [600, 1],
@@ -734,7 +734,7 @@ export function engineConformance(
         session.destroy()
       })
 
-      test('a request that is not gRPC is one of HTTP', async () => {
+      test('a non-gRPC request goes to the HTTP handler', async () => {
         await serve([unary((text) => text)])
         const session = harness!.session()
         const request = session.request({ ':method': 'POST', ':path': '/test.Text/Unary' })
@@ -793,7 +793,7 @@ export function engineConformance(
     })
 
     describe('shutdown', () => {
-      test('drain lets the calls in flight end and refuses new connections', async () => {
+      test('drain lets the calls in flight finish and refuses new connections', async () => {
         const arrived = deferred()
         const release = deferred()
         const { client } = bind(
@@ -819,14 +819,14 @@ export function engineConformance(
         await drained
       })
 
-      test('drain ends idle connections', async () => {
+      test('drain closes idle connections', async () => {
         const { client } = bind(await serve([unary((text) => text)]))
         await client().call('/test.Text/Unary', '')
         await harness!.engine.drain()
         expect(harness!.listener.connectionCount).toBe(0)
       })
 
-      test('close ends what is left', async () => {
+      test('close aborts the remaining calls', async () => {
         const arrived = deferred()
         const { client } = bind(
           await serve([
@@ -858,8 +858,9 @@ export function engineConformance(
 
 const GOAWAY = 7
 
-/** The server closes the connection, or says that it is done with it. */
-/** A call whose deadline passes at the server: on a busy machine a short one passes on the way. */
+/**
+ * Lets a deadline expire at the server. On a busy machine a short one expires in transit, so retry.
+ */
 async function expire(client: TextClient, path: string, hasArrived: () => boolean): Promise<void> {
   for (let deadlineMs = 80; !hasArrived(); deadlineMs *= 2) {
     const status = (await client.call(path, 'x', { deadlineMs })) as Status

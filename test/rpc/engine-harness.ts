@@ -16,7 +16,7 @@ import { grpcCredentials, serverName } from '../support/grpc-client.ts'
 
 export type EngineFactory = (methods: readonly Method[], options: EngineOptions) => Engine
 
-/** Text both ways; bytes that begin with 0xff are malformed. */
+/** A codec for text. Input that starts with 0xff is malformed. */
 export const TEXT_CODEC: Codec<string, string> = {
   decode: (bytes) => {
     if (bytes[0] === 0xff) throw new CodecError('not text')
@@ -51,7 +51,7 @@ export interface Status {
   readonly message: string
 }
 
-/** With these clients have to show a certificate. */
+/** These settings require a client certificate. */
 export function tlsSettings(certificates: CertificateFolder): TlsSettings {
   return {
     certFile: certificates.certFile,
@@ -73,7 +73,7 @@ export class EngineHarness {
   readonly started: string[]
   readonly finished: Finished[]
   readonly #clients: TextClient[] = []
-  /** And what is below them. */
+  /** Maps each socket to the raw socket under it. */
   readonly #sockets = new Map<Socket, Socket>()
   readonly #certificates: CertificateFolder | undefined
 
@@ -93,7 +93,7 @@ export class EngineHarness {
     this.finished = records.finished
   }
 
-  /** With certificates listener and clients speak TLS. */
+  /** With `certificates`, the listener and the clients use TLS. */
   static async start(
     factory: EngineFactory,
     methods: readonly Method[],
@@ -104,7 +104,7 @@ export class EngineHarness {
   ): Promise<EngineHarness> {
     const records: Records = { log: [], started: [], finished: [] }
     const logger = recordingLogger(records.log)
-    // What came and went since the last call ended: exact where calls follow one another.
+    // Bytes since the last call finished. Exact only if calls do not overlap.
     let receivedBytes = 0
     let sentBytes = 0
     const observer = {
@@ -144,14 +144,14 @@ export class EngineHarness {
     return new EngineHarness(engine, result.listener, closed, records, certificates)
   }
 
-  /** A client with a connection of its own. */
+  /** Returns a client with its own connection. */
   client(options: grpc.ChannelOptions = {}): TextClient {
     const client = new TextClient(`127.0.0.1:${this.listener.port}`, this.#certificates, options)
     this.#clients.push(client)
     return client
   }
 
-  /** A socket for bytes of the test's own; its errors are its own too. */
+  /** Returns a socket for raw bytes, with its errors ignored. */
   socket(): Socket {
     const socket = connect(this.listener.port, '127.0.0.1')
     socket.on('error', () => undefined)
@@ -161,12 +161,12 @@ export class EngineHarness {
     return this.#keep(secured, socket)
   }
 
-  /** Closes a socket of `socket` as by a crash. */
+  /** Resets a socket from `socket()`, as a crashing client would. */
   reset(socket: Socket): void {
     this.#sockets.get(socket)!.resetAndDestroy()
   }
 
-  /** An HTTP/2 client that is not one of gRPC. */
+  /** Returns a plain HTTP/2 client. */
   session(): ClientHttp2Session {
     const authority = `127.0.0.1:${this.listener.port}`
     if (this.#certificates === undefined) return connectHttp2(`http://${authority}`)
@@ -186,7 +186,7 @@ export class EngineHarness {
   }
 }
 
-/** For a client that has a certificate. */
+/** TLS options for a client with a certificate. */
 export function clientTls({ authority, client }: ClientCertificates): ConnectionOptions {
   return { ca: authority.cert, cert: client.cert, key: client.key, servername: 'localhost' }
 }
@@ -217,7 +217,7 @@ export class TextClient {
     })
   }
 
-  /** For calls with a short deadline: on a busy machine a handshake alone may take as long. */
+  /** Call before using a short deadline, which the handshake alone may exceed on a busy machine. */
   connected(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.grpc.waitForReady(Date.now() + 20_000, (error) => {
@@ -227,7 +227,7 @@ export class TextClient {
     })
   }
 
-  /** The response's text, or the status. */
+  /** Resolves with the response's text, or the error status. */
   call(
     path: string,
     request: string | Buffer,
@@ -263,7 +263,7 @@ export class TextClient {
   }
 }
 
-/** Everything a stream brings, and how it ends. */
+/** Resolves with all of a stream's messages and its status. */
 export function collect(
   stream: grpc.ClientReadableStream<Buffer>,
 ): Promise<{ readonly messages: string[]; readonly status: Status }> {

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { GatheredBytes } from '../../src/rpc/gathered-bytes.ts'
 
-test('however they are cut, all bytes are there, and no piece but the first is kept', () => {
+test('GatheredBytes keeps all bytes however they are split, and copies all but the first chunk', () => {
   const pieces = fc.array(fc.uint8Array({ maxLength: 40 }).map((bytes) => Buffer.from(bytes)))
   fc.assert(
     fc.property(pieces, (cut) => {
@@ -11,7 +11,7 @@ test('however they are cut, all bytes are there, and no piece but the first is k
       let isBegun = false
       for (const piece of cut) {
         gathered.add(piece)
-        // What is copied may be overwritten.
+        // A chunk that was copied may be overwritten.
         if (isBegun) piece.fill(0)
         isBegun ||= piece.length > 0
       }

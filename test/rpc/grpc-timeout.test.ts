@@ -7,7 +7,7 @@ test.each([
   [99_999_999, '99999999m'],
   [100_000_001, '100001S'],
   [1e11, '1666667M'],
-])('%d ms is written as %s, which a server reads as no shorter', (ms, text) => {
+])('%d ms is written as %s, which never rounds down', (ms, text) => {
   expect(timeoutText(ms)).toBe(text)
   expect(timeoutMsOf(text)).toBeGreaterThanOrEqual(ms)
 })

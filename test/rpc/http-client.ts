@@ -1,4 +1,4 @@
-/** A client that asks the same over HTTP/1.1 and HTTP/2, and reads when the test wants. */
+/** A client that makes the same requests over HTTP/1.1 and HTTP/2, and reads only on demand. */
 
 import { once } from 'node:events'
 import { request as request1, type ClientRequest, type IncomingMessage } from 'node:http'
@@ -7,13 +7,13 @@ import { request as requestTls } from 'node:https'
 import type { Readable, Writable } from 'node:stream'
 import type { ConnectionOptions } from 'node:tls'
 
-/** A connection for one request ends with its answer; a kept one may go on with the next. */
+/** 'HTTP/1.1' closes the connection after one request; 'kept' uses keep-alive. */
 export type HttpProtocol = 'HTTP/1.1' | 'HTTP/1.1, kept' | 'HTTP/2'
 
 export interface HttpAnswer {
   readonly status: number
   readonly headers: Readonly<Record<string, unknown>>
-  /** Paused until somebody reads. */
+  /** Paused until the test reads it. */
   readonly stream: Readable
 }
 
@@ -23,11 +23,11 @@ export interface HttpAsked {
   readonly headers?: Record<string, string>
 }
 
-/** A request whose body the test writes, and ends. */
+/** A request whose body the test writes and ends. */
 export interface OpenRequest {
   readonly body: Writable
   readonly answer: Promise<HttpAnswer>
-  /** As by a client that crashes. */
+  /** Closes the connection as a crashing client would. */
   destroy(): void
 }
 

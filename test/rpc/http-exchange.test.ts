@@ -1,4 +1,4 @@
-/** What a handler of plain HTTP requests can rely on, whatever engine is below it. */
+/** The guarantees for an HTTP handler, on every transport and engine. */
 
 import { once } from 'node:events'
 import { afterAll, afterEach, describe, expect, test, vi } from 'vitest'
@@ -18,7 +18,7 @@ import { ask, open, type HttpTarget } from './http-client.ts'
 
 const ENGINES = { native: NativeEngine, 'grpc-js': GrpcJsEngine }
 const UNARY = defineUnary('/test.Text/Unary', TEXT_CODEC, (text: string) => text)
-/** More than all buffers on the way can hold. */
+/** More than all the buffers in between can hold. */
 const LARGE_BYTES = 16 * 1024 * 1024
 const PIECE = Buffer.alloc(64 * 1024, 'x')
 
@@ -30,7 +30,7 @@ afterEach(async () => {
   harness = undefined
 })
 
-/** HTTP/1.1 is the same beside both engines. */
+/** HTTP/1.1 does not depend on the engine. */
 const WIRES = [
   { protocol: 'HTTP/1.1', engine: 'native' },
   { protocol: 'HTTP/1.1, kept', engine: 'native' },
@@ -38,7 +38,7 @@ const WIRES = [
   { protocol: 'HTTP/2', engine: 'grpc-js' },
 ] as const
 
-describe.each(WIRES)('$protocol beside the $engine engine', ({ protocol, engine }) => {
+describe.each(WIRES)('$protocol with the $engine engine', ({ protocol, engine }) => {
   describe.each(['plain', 'TLS'] as const)('%s', (security) => {
     const files = security === 'TLS' ? certificates : undefined
 
@@ -59,7 +59,7 @@ describe.each(WIRES)('$protocol beside the $engine engine', ({ protocol, engine 
       }
     }
 
-    test('a handler sees the request and answers it as a whole', async () => {
+    test('a handler receives the request and sends a complete response', async () => {
       let seen: HttpRequest | undefined
       const target = await serve((request, body, response) => {
         seen = request
@@ -88,7 +88,7 @@ describe.each(WIRES)('$protocol beside the $engine engine', ({ protocol, engine 
       expect(seen?.headers['host']).toMatch(new RegExp(`^(127.0.0.1|localhost):${target.port}$`))
     })
 
-    test('an answer to HEAD has no body, and gRPC calls go on beside it', async () => {
+    test('a response to HEAD has no body, and gRPC calls still work', async () => {
       const target = await serve((_request, _body, response) => {
         sendReply(response, { status: 200, headers: {}, body: 'eight...' })
       })
@@ -98,7 +98,7 @@ describe.each(WIRES)('$protocol beside the $engine engine', ({ protocol, engine 
       expect(await harness!.client().call('/test.Text/Unary', 'grpc')).toBe('grpc')
     })
 
-    test('a body above the limit is refused, by its length and by what comes', async () => {
+    test('a body above the limit is refused, by its declared or its actual size', async () => {
       const target = await serve((request, body, response) => {
         readBody(request, body, 5, (bytes) => {
           const status = bytes === undefined ? 413 : 200
@@ -113,7 +113,7 @@ describe.each(WIRES)('$protocol beside the $engine engine', ({ protocol, engine 
     })
 
     test.runIf(security === 'plain')(
-      'a slow client holds the handler up, and gets everything',
+      'a slow client applies backpressure to the handler, and loses nothing',
       async () => {
         let written = 0
         const isHeldUp = deferred()
@@ -142,7 +142,7 @@ describe.each(WIRES)('$protocol beside the $engine engine', ({ protocol, engine 
     )
 
     test.runIf(security === 'plain')(
-      'a slow handler holds the client up, and gets everything',
+      'a slow handler applies backpressure to the client, and loses nothing',
       async () => {
         let received = 0
         const resume = deferred()
@@ -174,7 +174,7 @@ describe.each(WIRES)('$protocol beside the $engine engine', ({ protocol, engine 
       },
     )
 
-    test('a handler hears that its client has gone, once', async () => {
+    test('a handler is notified once when its client leaves', async () => {
       const gone: string[] = []
       const target = await serve((_request, _body, response) => {
         response.start(200, {})
@@ -193,7 +193,7 @@ describe.each(WIRES)('$protocol beside the $engine engine', ({ protocol, engine 
       expect(gone).toEqual(['true'])
     })
 
-    test('an answer that is cut short does not look complete', async () => {
+    test('an aborted response does not look complete', async () => {
       const target = await serve((_request, _body, response) => {
         response.start(200, {})
         response.write(Buffer.from('half'))

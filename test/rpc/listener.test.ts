@@ -21,7 +21,7 @@ const UNARY = defineUnary('/test.Text/Unary', TEXT_CODEC, (text: string) => text
 
 const OFFER = 'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n'
 
-/** What a close may wait for: so long that a test which waits for it ends by its own time limit. */
+/** So long that a test which waits for the grace period times out instead. */
 const GRACE_MS = 3_600_000
 
 let harness: EngineHarness | undefined
@@ -58,7 +58,7 @@ async function bodyOf(response: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks as Buffer[]).toString()
 }
 
-test('one port answers gRPC and HTTP/1.1', async () => {
+test('one port serves gRPC and HTTP/1.1', async () => {
   const { listener, client } = bound(await serve())
   expect(await client().call('/test.Text/Unary', 'grpc')).toBe('grpc')
   expect(await bodyOf(await httpGet(listener.port, '/health'))).toBe('GET /health\n')
@@ -91,7 +91,7 @@ test('several requests on one HTTP/1.1 connection are answered in order', async 
   expect((await answer).match(/GET \/\d/g)).toEqual(['GET /1', 'GET /2', 'GET /3'])
 })
 
-test('an offer of HTTP/2, as of Java and curl, is answered by HTTP/1.1', async () => {
+test('an h2c upgrade offer, as Java and curl send it, is answered over HTTP/1.1', async () => {
   const socket = (await serve()).socket()
   const answer = read(socket)
   const head = `POST /1 HTTP/1.1\r\nHost: x\r\n${OFFER}`
@@ -100,7 +100,7 @@ test('an offer of HTTP/2, as of Java and curl, is answered by HTTP/1.1', async (
   expect((await answer).match(/[A-Z]+ \/\d/g)).toEqual(['POST /1', 'GET /2'])
 })
 
-test('so is one whose body has no length', async () => {
+test('an h2c upgrade offer with a chunked body is answered over HTTP/1.1', async () => {
   const socket = (await serve()).socket()
   const first = once(socket, 'data')
   const head = `POST /1 HTTP/1.1\r\nHost: x\r\n${OFFER}`
@@ -111,7 +111,7 @@ test('so is one whose body has no length', async () => {
   expect(await answer).toContain('GET /2')
 })
 
-test('a client that says nothing, or not enough, is closed after the sniff timeout', async () => {
+test('a client that sends too little to detect its protocol is closed after the timeout', async () => {
   const { listener, socket } = bound(await serve({ sniffTimeoutMs: 50 }))
   const silent = socket()
   const partial = socket()
@@ -131,12 +131,12 @@ test('a connection that was recognised in time is not closed by the sniff timeou
   await once(stream, 'data')
   const other = harness!.socket()
   other.resume()
-  await once(other, 'close') // so much later
+  await once(other, 'close') // the timeout has now passed
   stream.end()
   expect((await ended).status.code).toBe(0)
 })
 
-test('a connection that is reset before it is recognised disturbs nobody', async () => {
+test('a connection that is reset before it is recognised does not affect others', async () => {
   const { listener, socket, client } = bound(await serve())
   const reset = socket()
   await once(reset, 'connect')
@@ -155,7 +155,7 @@ test('request headers that never end are cut off', async () => {
   expect(await read(slow)).toMatch(/^HTTP\/1\.1 4\d\d /)
 })
 
-test('connections above the limit are refused, those below are served', async () => {
+test('connections above the limit are refused, and existing ones are served', async () => {
   const { listener, socket } = bound(await serve({ maxConnections: 2 }))
   const keep = new Agent({ keepAlive: true })
   await bodyOf(await httpGet(listener.port, '/', keep))
@@ -175,7 +175,7 @@ test('connections above the limit are refused, those below are served', async ()
   keep.destroy()
 })
 
-test('a port that is taken is reported with its code', async () => {
+test('a port in use is reported with its error code', async () => {
   const other = createServer()
   other.listen(0, '127.0.0.1')
   await once(other, 'listening')
@@ -190,7 +190,7 @@ test('a port that is taken is reported with its code', async () => {
   other.close()
 })
 
-test('what comes before a held listener opens waits, and is served then', async () => {
+test('a held listener serves early connections once it opens', async () => {
   const logger = recordingLogger([])
   const engine = new GrpcJsEngine([], { logger, maxReceiveBytes: 1 })
   const result = await Listener.listen(
@@ -217,7 +217,7 @@ test('what comes before a held listener opens waits, and is served then', async 
   await listener.close(1000)
 })
 
-test('close ends idle and undecided connections at once', async () => {
+test('close ends idle and undecided connections immediately', async () => {
   const { listener, client, socket } = bound(await serve())
   const keep = new Agent({ keepAlive: true })
   await bodyOf(await httpGet(listener.port, '/', keep))
@@ -256,7 +256,7 @@ test('close waits for an HTTP/1.1 request in flight', async () => {
   keep.destroy()
 })
 
-test('close destroys what is left after the grace period', async () => {
+test('close destroys the remaining connections after the grace period', async () => {
   const { listener, client } = bound(await serve())
   const stream = client().bidi('/test.Text/Echo')
   const ended = collect(stream)

@@ -5,7 +5,7 @@ import { MessageParts } from '../../src/rpc/message-parts.ts'
 
 const parts = fc.array(fc.uint8Array({ maxLength: 9 }), { maxLength: 8 })
 
-test('a message read in whatever pieces has the bytes of its parts', () => {
+test('a message read in any pieces yields the bytes of its parts', () => {
   fc.assert(
     fc.property(parts, fc.array(fc.nat(12), { maxLength: 12 }), (own, steps) => {
       const expected = Buffer.concat(own)
@@ -26,7 +26,7 @@ test('a message read in whatever pieces has the bytes of its parts', () => {
   )
 })
 
-test('it is not read from the front a second time', () => {
+test('a message cannot be read twice', () => {
   const message = new MessageParts([Buffer.alloc(4), Buffer.alloc(4)])
   message.read(0, 6, () => undefined)
   expect(() => message.read(0, 8, () => undefined)).toThrow('front to back')

@@ -1,4 +1,4 @@
-/** The accept path where clients speak TLS. */
+/** The listener with TLS. */
 
 import { once } from 'node:events'
 import { rmSync, symlinkSync } from 'node:fs'
@@ -36,7 +36,7 @@ const ECHO = defineBidi('/test.Text/Echo', TEXT_CODEC, (requests, responses) => 
 })
 const REJECTED = 'rejected connection on client endpoint'
 
-/** What a close may wait for: so long that a test which waits for it ends by its own time limit. */
+/** So long that a test which waits for the grace period times out instead. */
 const GRACE_MS = 3_600_000
 
 const files = new CertificateFolder()
@@ -93,12 +93,12 @@ function kept<Kind extends Socket>(socket: Kind): Kind {
   return socket
 }
 
-/** `once` would fail for those that end in an error. */
+/** `once` would reject for a socket that closes with an error. */
 function closed(socket: Socket): Promise<void> {
   return new Promise((resolve) => void socket.on('close', () => resolve()))
 }
 
-/** The body, or why there is none. */
+/** Resolves with the body, or the error message. */
 function httpsGet(
   port: number,
   options: RequestOptions & ConnectionOptions = authenticated,
@@ -121,7 +121,7 @@ async function servedName(port: number, options: ConnectionOptions): Promise<str
   return String(socket.getPeerCertificate().subject.CN)
 }
 
-test('gRPC and HTTP/1.1 are served to clients that show a certificate', async () => {
+test('gRPC and HTTP/1.1 are served to clients that present a certificate', async () => {
   const port = await serve()
   const client = new TextClient(`127.0.0.1:${port}`, files)
   expect(await client.call('/test.Text/Unary', 'grpc')).toBe('grpc')
@@ -133,7 +133,7 @@ test('gRPC and HTTP/1.1 are served to clients that show a certificate', async ()
   expect(log).toEqual([])
 })
 
-test('a client that offers both is served HTTP/2', async () => {
+test('ALPN prefers HTTP/2 when a client offers both protocols', async () => {
   const port = await serve()
   const options = { port, host: '127.0.0.1', ...authenticated }
   const spoken = async (...ALPNProtocols: string[]): Promise<string | false | null> => {
@@ -146,13 +146,13 @@ test('a client that offers both is served HTTP/2', async () => {
   expect(await spoken('http/1.1')).toBe('http/1.1')
 })
 
-test('without authorities no certificate is asked for', async () => {
+test('no client certificate is requested without a trusted CA', async () => {
   const port = await serve({ tls: { trustedCaFile: '', clientCertAuth: false } })
   expect(await httpsGet(port, { ca: files.authority.cert })).toBe('answer to /a')
 })
 
 test.each(['TLSv1.2', 'TLSv1.3'] as const)(
-  'a client without a certificate, or with a stranger’s, is refused (%s)',
+  'a client with no certificate or an untrusted one is refused (%s)',
   async (maxVersion) => {
     const port = await serve({ tls: { clientCertAuth: false } })
     const stranger = signedBy(newAuthority(), 'client')
@@ -173,13 +173,13 @@ test.each(['TLSv1.2', 'TLSv1.3'] as const)(
   },
 )
 
-test('a handshake takes no longer than the sniff timeout, however busy it is', async () => {
+test('a TLS handshake times out even if bytes keep trickling in', async () => {
   const port = await serve({ limits: { sniffTimeoutMs: 100 } })
   const silent = kept(connect(port, '127.0.0.1'))
   const busy = kept(connect(port, '127.0.0.1'))
   silent.resume()
   busy.resume()
-  // The beginning of a long record, whose bytes come one by one.
+  // The start of a long record, whose bytes then arrive one by one.
   busy.write(Buffer.of(0x16, 3, 1, 0x20, 0, 1, 0, 0x1f, 0xfc))
   const trickle = setInterval(() => busy.write('\0'), 20)
   await Promise.all([closed(silent), closed(busy)])
@@ -189,7 +189,7 @@ test('a handshake takes no longer than the sniff timeout, however busy it is', a
   expect(reasons).toEqual([undefined, 'the TLS handshake timed out'])
 })
 
-test('a connection that is served is not closed by the timeout of its handshake', async () => {
+test('an established connection is not closed by the handshake timeout', async () => {
   const port = await serve({ limits: { sniffTimeoutMs: 1000 } })
   const client = new TextClient(`127.0.0.1:${port}`, files)
   const stream = client.bidi('/test.Text/Echo')
@@ -198,13 +198,13 @@ test('a connection that is served is not closed by the timeout of its handshake'
   await once(stream, 'data')
   const silent = kept(connect(port, '127.0.0.1'))
   silent.resume()
-  await closed(silent) // so much later
+  await closed(silent) // the timeout has now passed
   stream.end()
   expect((await ended).status.code).toBe(0)
   client.close()
 })
 
-test('garbage instead of a handshake is closed, and a flood of it is one line', async () => {
+test('garbage instead of a handshake closes the connection, with rate-limited logging', async () => {
   const port = await serve()
   const client = new TextClient(`127.0.0.1:${port}`, files)
   expect(await client.call('/test.Text/Unary', 'before')).toBe('before')
@@ -224,11 +224,11 @@ test('garbage instead of a handshake is closed, and a flood of it is one line', 
   reset.resetAndDestroy()
   expect(await client.call('/test.Text/Unary', 'after')).toBe('after')
   expect(log[0]).toEqual({ level: 'warn', message: REJECTED })
-  expect(log.length).toBeLessThan(2 * garbage.length) // one, on a machine that is not very slow
+  expect(log.length).toBeLessThan(2 * garbage.length) // just one, unless the machine is very slow
   client.close()
 })
 
-test('close ends a handshake that is under way at once', async () => {
+test('close aborts a handshake in progress immediately', async () => {
   const port = await serve()
   const socket = kept(connect(port, '127.0.0.1'))
   await once(socket, 'connect')
@@ -236,7 +236,7 @@ test('close ends a handshake that is under way at once', async () => {
   await listener!.close(GRACE_MS)
 })
 
-test('close waits for what is in flight', async () => {
+test('close waits for calls in flight', async () => {
   const port = await serve()
   const client = new TextClient(`127.0.0.1:${port}`, files)
   const stream = client.bidi('/test.Text/Echo')
@@ -264,7 +264,7 @@ test('a renewed certificate is served to new connections, a broken one is not', 
   expect(await servedName(port, { ca })).toBe('server')
 
   const renewed = signedBy(certificates.authority, 'renewed')
-  certificates.write('server.pem', renewed.cert) // and its key has not come yet
+  certificates.write('server.pem', renewed.cert) // its key has not been written yet
   expect(await servedName(port, { ca })).toBe('server')
   expect(await servedName(port, { ca })).toBe('server')
   expect(log).toEqual([{ level: 'warn', message: 'keeping the previous TLS certificate' }])
@@ -275,7 +275,7 @@ test('a renewed certificate is served to new connections, a broken one is not', 
   expect(await servedName(port, { ca })).toBe('renewed')
   rmSync(certificates.keyFile)
   expect(await servedName(port, { ca })).toBe('renewed')
-  symlinkSync(certificates.keyFile, certificates.keyFile) // nor can it be looked at
+  symlinkSync(certificates.keyFile, certificates.keyFile) // a symlink loop, so stat fails too
   expect(await servedName(port, { ca })).toBe('renewed')
   expect(await early.call('/test.Text/Unary', 'b')).toBe('b')
   expect(log.map(({ level }) => level)).toEqual(['warn', 'info', 'warn', 'warn'])
@@ -283,7 +283,7 @@ test('a renewed certificate is served to new connections, a broken one is not', 
   certificates.remove()
 })
 
-test('a certificate that has been revoked is refused from then on', async () => {
+test('a revoked certificate is refused from then on', async () => {
   const crlFile = files.write('crl', revocationList())
   const port = await serve({ tls: { crlFile } })
   const other = { ...authenticated, ...signedBy(files.authority, 'other') }
@@ -305,7 +305,7 @@ test('a certificate that has been revoked is refused from then on', async () => 
   expect(await httpsGet(port, other)).not.toContain('answer')
 })
 
-test('a version below the least is refused', async () => {
+test('a TLS version below the minimum is refused', async () => {
   const port = await serve({ tls: { minVersion: 'TLSv1.3' } })
   expect(await httpsGet(port, { ...authenticated, maxVersion: 'TLSv1.2' })).toContain(
     'protocol version',
@@ -313,7 +313,7 @@ test('a version below the least is refused', async () => {
   expect(await httpsGet(port)).toBe('answer to /a')
 })
 
-test('only the cipher suites that are named are spoken below TLS 1.3', async () => {
+test('only the configured cipher suites are used below TLS 1.3', async () => {
   const name = 'TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384'
   const port = await serve({ tls: { cipherSuites: [name] } })
   const connected = async (options: ConnectionOptions): Promise<TLSSocket> => {
@@ -327,7 +327,7 @@ test('only the cipher suites that are named are spoken below TLS 1.3', async () 
   await expect(connected(other)).rejects.toThrow()
 })
 
-test('where TLS is optional, both are served', async () => {
+test('with optional TLS, both TLS and plaintext clients are served', async () => {
   const port = await serve({ address: { isTlsOptional: true } })
   const secured = new TextClient(`127.0.0.1:${port}`, files)
   const plain = new TextClient(`127.0.0.1:${port}`)
@@ -344,7 +344,7 @@ test('where TLS is optional, both are served', async () => {
   plain.close()
 })
 
-test('files that are of no use are told before the address is taken', async () => {
+test('unusable certificate files are reported before the address is bound', async () => {
   const certFile = files.write('garbage.pem', 'garbage')
   await expect(serve({ tls: { certFile } })).rejects.toThrow(
     `${certFile} is not a certificate in PEM form`,

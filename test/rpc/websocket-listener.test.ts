@@ -26,7 +26,7 @@ async function open(handler: HttpHandler, ...more: [string[]?, object?]): Promis
   return new WebSocket(`ws://127.0.0.1:${harness.listener.port}/talk`, ...more)
 }
 
-test('it opens before anybody speaks, and messages stay what they are', async () => {
+test('a WebSocket opens before any message, and preserves message boundaries', async () => {
   const gone = deferred<void>()
   const socket = await open((_request, body, response) => {
     response.start(SWITCHING_PROTOCOLS, {})
@@ -47,7 +47,7 @@ test('it opens before anybody speaks, and messages stay what they are', async ()
   await gone.promise
 })
 
-test('it is refused with any other status', async () => {
+test('a WebSocket is refused with any status other than 101', async () => {
   const socket = await open((_request, _body, response) =>
     sendReply(response, { status: 403, headers: {}, body: 'no' }),
   )

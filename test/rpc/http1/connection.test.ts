@@ -1,4 +1,4 @@
-/** How long a connection of HTTP/1.1 lives, and what else may come on it. */
+/** The lifetime of an HTTP/1.1 connection: pipelining, half-close, backpressure and shutdown. */
 
 import type { Socket } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
@@ -15,7 +15,7 @@ afterEach(async () => {
   harness = undefined
 })
 
-/** More than the system keeps for a client that does not read. */
+/** More than the kernel buffers for a client that does not read. */
 const LARGE = Buffer.alloc(8 * 1024 * 1024)
 const SMALL = Buffer.alloc(60 * 1024)
 const BODIES: Readonly<Record<string, Buffer>> = { '/large': LARGE, '/small': SMALL }
@@ -23,12 +23,12 @@ const BODIES: Readonly<Record<string, Buffer>> = { '/large': LARGE, '/small': SM
 interface Served {
   socket(): Socket
   readonly held: Promise<HttpResponse>
-  /** How many requests for the path have been. */
+  /** The number of requests for the path that have reached the handler. */
   answered(path: string): number
   close(): Promise<void>
 }
 
-/** Answers with the path, to some with more; the first answer to `/held` is left to the test. */
+/** Responds with the path or its entry in BODIES. The test responds to the first `/held` itself. */
 async function serve(limits: Partial<ListenerLimits> = {}): Promise<Served> {
   const answered: string[] = []
   const { promise: held, resolve } = deferred<HttpResponse>()
@@ -61,7 +61,7 @@ async function readAll(socket: Socket): Promise<string> {
   return Buffer.concat((await socket.toArray()) as Buffer[]).toString()
 }
 
-test('an idle connection is closed, one that waits for its answer is not', async () => {
+test('an idle connection is closed, but not one that is waiting for a response', async () => {
   const { socket, held } = await serve({ keepAliveTimeoutMs: 50 })
   const waiting = socket()
   const answers = readAll(waiting)
@@ -77,22 +77,25 @@ test('an idle connection is closed, one that waits for its answer is not', async
 
 test.each([
   ['an idle connection', 'HTTP/1.1', false],
-  ['a client that has ended its side', 'HTTP/1.1', true],
-  ['a client of HTTP/1.0 that has', 'HTTP/1.0', true],
-])('the time for %s does not cut an answer that is taken late', async (_what, version, isEnded) => {
-  const { socket } = await serve({ keepAliveTimeoutMs: 50, halfClosedTimeoutMs: 50 })
-  const late = socket()
-  late.write(`GET /large ${version}\r\nHost: x\r\n\r\n`)
-  if (isEnded) late.end()
-  for (let times = 0; times < 3; times++) {
-    const idle = socket() // so that the time is over
-    ask(idle, '/idle')
-    await readAll(idle)
-  }
-  expect((await readAll(late)).length).toBeGreaterThan(LARGE.length)
-})
+  ['a half-closed client', 'HTTP/1.1', true],
+  ['a half-closed HTTP/1.0 client', 'HTTP/1.0', true],
+])(
+  'the timeout for %s does not truncate a response that is read late',
+  async (_what, version, isEnded) => {
+    const { socket } = await serve({ keepAliveTimeoutMs: 50, halfClosedTimeoutMs: 50 })
+    const late = socket()
+    late.write(`GET /large ${version}\r\nHost: x\r\n\r\n`)
+    if (isEnded) late.end()
+    for (let times = 0; times < 3; times++) {
+      const idle = socket() // wait until the timeout has passed
+      ask(idle, '/idle')
+      await readAll(idle)
+    }
+    expect((await readAll(late)).length).toBeGreaterThan(LARGE.length)
+  },
+)
 
-test('what comes before the answer is answered behind it', async () => {
+test('pipelined requests are answered after the pending one, in order', async () => {
   const { socket, held } = await serve()
   const one = socket()
   const answers = readAll(one)
@@ -100,14 +103,14 @@ test('what comes before the answer is answered behind it', async () => {
   const response = await held
   ask(one, '/second')
   ask(one, '/third', 'Connection: close\r\n')
-  const other = socket() // so that they have come
+  const other = socket() // wait until the server has read them
   ask(other, '/other', 'Connection: close\r\n')
   await readAll(other)
   sendReply(response, { status: 200, headers: {}, body: '/first' })
   expect((await answers).match(/\/\w+$|\/\w+(?=HTTP)/g)).toEqual(['/first', '/second', '/third'])
 })
 
-test('the end of a long body is still read when its beginning came before an answer', async () => {
+test('the rest of a long body is read even if its start was pipelined', async () => {
   const { socket, held } = await serve({ keepAliveTimeoutMs: 3000 })
   const one = socket()
   const answers = readAll(one)
@@ -117,7 +120,7 @@ test('the end of a long body is still read when its beginning came before an ans
   one.write(
     `POST /long HTTP/1.1\r\nHost: x\r\nContent-Length: ${body.length}\r\n\r\n${body.slice(1)}`,
   )
-  const other = socket() // so that it has come
+  const other = socket() // wait until the server has read it
   ask(other, '/other', 'Connection: close\r\n')
   await readAll(other)
   sendReply(response, { status: 200, headers: {}, body: '/first' })
@@ -127,15 +130,18 @@ test('the end of a long body is still read when its beginning came before an ans
 })
 
 test.each([
-  ['its body by itself', ['GET /a HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\n', 'body']],
-  ['more pieces', ['GET /a HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\n', 'b', 'o', 'dy']],
-])('a request may come with %s, as the next one', async (_what, pieces) => {
+  ['a separate body', ['GET /a HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\n', 'body']],
+  [
+    'a body in several pieces',
+    ['GET /a HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\n', 'b', 'o', 'dy'],
+  ],
+])('consecutive requests may each arrive with %s', async (_what, pieces) => {
   const { socket } = await serve()
   const one = socket()
   const answers = readAll(one)
   for (const piece of [...pieces, ...pieces]) {
     one.write(piece)
-    const other = socket() // so that it has come
+    const other = socket() // wait until the server has read it
     ask(other, '/other', 'Connection: close\r\n')
     await readAll(other)
   }
@@ -143,14 +149,14 @@ test.each([
   expect((await answers).match(/\/\w+$|\/\w+(?=HTTP)/g)).toEqual(['/a', '/a', '/last'])
 })
 
-test('a client that does not take its answers gets no more of them', async () => {
+test('a client that does not read its responses is not served further', async () => {
   const { socket, answered } = await serve()
   const slow = socket()
   slow.setNoDelay()
   const requests = 8
   for (let asked = 0; asked < requests; asked++) {
     ask(slow, '/large')
-    const other = socket() // so that it has come
+    const other = socket() // wait until the server has read it
     ask(other, '/other', 'Connection: close\r\n')
     await readAll(other)
   }
@@ -161,14 +167,14 @@ test('a client that does not take its answers gets no more of them', async () =>
 })
 
 test.each(['HTTP/1.1', 'HTTP/1.0'])(
-  'a client of %s that has ended its side gets its answer',
+  'a half-closed %s client gets its response',
   async (version) => {
     const { socket, held } = await serve({ halfClosedTimeoutMs: PATIENCE_MS })
     const one = socket()
     const answer = readAll(one)
     one.end(`GET /held ${version}\r\nHost: x\r\n\r\n`)
     const response = await held
-    const other = socket() // so that its end has come
+    const other = socket() // wait until the server has seen the half-close
     ask(other, '/other', 'Connection: close\r\n')
     await readAll(other)
     sendReply(response, { status: 200, headers: {}, body: 'late' })
@@ -178,64 +184,70 @@ test.each(['HTTP/1.1', 'HTTP/1.0'])(
 
 test.each([
   ['a plain request', 'GET /second HTTP/1.1\r\nHost: x\r\n\r\n'],
-  ['another one', 'PUT /second HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n'],
-])('%s before the answer and the end of the client is answered', async (_what, second) => {
+  [
+    'a chunked request',
+    'PUT /second HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n',
+  ],
+])('%s that is pipelined before a half-close is answered', async (_what, second) => {
   const { socket, held } = await serve({ halfClosedTimeoutMs: PATIENCE_MS })
   const one = socket()
   const answers = readAll(one)
   ask(one, '/held')
   const response = await held
   one.end(second)
-  const other = socket() // so that its end has come
+  const other = socket() // wait until the server has seen the half-close
   ask(other, '/other', 'Connection: close\r\n')
   await readAll(other)
   sendReply(response, { status: 200, headers: {}, body: '/first' })
   expect(await answers).toMatch(/keep-alive\r\n[^]*\/first[^]*\/second$/)
 })
 
-test('small answers that a client does not take are few, however many it asks for', async () => {
+test('unread small responses are bounded, however many the client requests', async () => {
   const { socket, answered } = await serve()
   const greedy = socket()
   const requests = 1000
   greedy.write('GET /small HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(requests))
-  const other = socket() // so that they have come
+  const other = socket() // wait until the server has read them
   ask(other, '/other', 'Connection: close\r\n')
   await readAll(other)
-  // What the system keeps for them is about 10 MiB.
+  // The kernel buffers about 10 MiB of them.
   expect(answered('/small')).toBeLessThan(requests / 2)
   ask(greedy, '/last', 'Connection: close\r\n')
   expect(await readAll(greedy)).toMatch(/\r\n\r\n\/last$/)
   expect(answered('/small')).toBe(requests)
 })
 
-test('an answer that has not left yet is not lost by the end of the request', async () => {
+test('a half-close does not discard an unsent response', async () => {
   const { socket } = await serve({ halfClosedTimeoutMs: PATIENCE_MS })
   const one = socket()
   one.end('GET /large HTTP/1.1\r\nHost: x\r\n\r\n')
-  const other = socket() // so that its end has come
+  const other = socket() // wait until the server has seen the half-close
   ask(other, '/other', 'Connection: close\r\n')
   await readAll(other)
   expect((await readAll(one)).length).toBeGreaterThan(LARGE.length)
 })
 
-test.each(['HTTP/1.1', 'HTTP/1.0'])('a client of %s that has gone is given up', async (version) => {
-  const { socket, held } = await serve({ halfClosedTimeoutMs: 10 })
-  const one = socket()
-  one.write(`GET /held ${version}\r\nHost: x\r\n\r\n`)
-  const response = await held
-  const { promise: gone, resolve } = deferred()
-  response.onGone(resolve)
-  one.destroy()
-  await gone
-  response.end()
-})
+test.each(['HTTP/1.1', 'HTTP/1.0'])(
+  'the handler is notified when an %s client disconnects',
+  async (version) => {
+    const { socket, held } = await serve({ halfClosedTimeoutMs: 10 })
+    const one = socket()
+    one.write(`GET /held ${version}\r\nHost: x\r\n\r\n`)
+    const response = await held
+    const { promise: gone, resolve } = deferred()
+    response.onGone(resolve)
+    one.destroy()
+    await gone
+    response.end()
+  },
+)
 
-test('a request that has begun is answered although the server is closed', async () => {
+test('a partly received request is answered during shutdown', async () => {
   const { socket, close } = await serve()
   const one = socket()
   const answer = readAll(one)
   one.write('POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\n')
-  const other = socket() // so that it has come
+  const other = socket() // wait until the server has read it
   ask(other, '/other', 'Connection: close\r\n')
   await readAll(other)
   const closed = close()
@@ -244,11 +256,11 @@ test('a request that has begun is answered although the server is closed', async
   await closed
 })
 
-test('what comes behind the last answer is forgotten, and takes nothing of it', async () => {
+test('input after the last response is discarded without truncating the response', async () => {
   const { socket, answered, close } = await serve()
   const deaf = socket()
   ask(deaf, '/large')
-  const other = socket() // so that it has come
+  const other = socket() // wait until the server has read it
   ask(other, '/other', 'Connection: close\r\n')
   await readAll(other)
   const closed = close()
@@ -264,7 +276,7 @@ test('what comes behind the last answer is forgotten, and takes nothing of it', 
   expect(answered('/more')).toBe(0)
 })
 
-test('a header that would begin another one is refused', async () => {
+test('a response header value with CRLF is refused', async () => {
   const { socket, held } = await serve()
   const one = socket()
   const answers = readAll(one)

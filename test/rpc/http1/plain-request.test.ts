@@ -1,4 +1,4 @@
-/** What is read as a plain request is what node:http reads, and nothing else is. */
+/** The plain request parser agrees with node:http on everything that it accepts. */
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { Duplex } from 'node:stream'
@@ -19,7 +19,7 @@ interface Seen {
   readonly body: string
 }
 
-/** What node:http makes of the bytes; undefined when it refuses them, or waits for more. */
+/** Parses the text with node:http. Returns undefined if that rejects it or needs more input. */
 async function readByNode(text: string): Promise<Seen | undefined> {
   const server = createServer()
   const socket = new Duplex({ read() {}, write: (_bytes, _encoding, done) => done() })
@@ -102,7 +102,7 @@ test('a plain request is read as node:http reads it', async () => {
 })
 
 test.each([
-  ['a large one', 'POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 99999\r\n\r\nab'],
+  ['large', 'POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 99999\r\n\r\nab'],
   ['without a host', 'GET / HTTP/1.1\r\nAccept: x\r\n\r\n'],
   ['chunked', 'POST / HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n'],
   ['the last of its connection', 'GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n'],
@@ -116,11 +116,11 @@ test.each([
   expect(read(text)).toBeUndefined()
 })
 
-test('the rest of a short body is waited for', () => {
+test('a short body that has not arrived is awaited', () => {
   expect(read('POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\n')).toBe('begun')
 })
 
-test('each of several requests has its own bytes, and the last may be cut anywhere', () => {
+test('pipelined requests are parsed one at a time, and the last may be split anywhere', () => {
   const requests = ['GET /a HTTP/1.1\r\nHost: x\r\n\r\n', 'GET /b HTTP/1.1\r\nHost: x\r\n\r\n']
   const bytes = requests.join('')
   const [first, second] = requests.map(({ length }) => length)

@@ -1,4 +1,4 @@
-/** Requests in whatever pieces get the answers that node:http gives them by itself. */
+/** However requests are split, they get the same responses as from node:http alone. */
 
 import { createServer, type Server } from 'node:http'
 import { connect, type AddressInfo } from 'node:net'
@@ -10,8 +10,8 @@ import { httpListener } from '../../../src/rpc/http-listener.ts'
 import { NativeEngine } from '../../../src/rpc/native/native-engine.ts'
 import { EngineHarness } from '../engine-harness.ts'
 
-/** Tells the request, at once or some turns later. */
-const tell: HttpHandler = (request, body, response) => {
+/** Echoes the request, immediately or some turns later. */
+const echo: HttpHandler = (request, body, response) => {
   readBody(request, body, 1000, (bytes) => {
     const { method, target, headers } = request
     const reply = {
@@ -38,9 +38,9 @@ beforeAll(async () => {
     {},
     {},
     undefined,
-    tell,
+    echo,
   )
-  nodes = createServer(httpListener(tell))
+  nodes = createServer(httpListener(echo))
   await new Promise<void>((resolve) => nodes.listen(0, '127.0.0.1', resolve))
 })
 afterAll(async () => {
@@ -64,12 +64,12 @@ const request = fc
   })
 const sent = fc.record({
   requests: fc.array(request, { minLength: 1, maxLength: 4 }),
-  /** Where the bytes are cut; at the ends of requests if none. */
+  /** The offsets at which to split the bytes; null splits between requests. */
   cuts: fc.option(fc.array(fc.nat(400), { maxLength: 4 })),
   turns: fc.nat(3),
 })
 
-/** Status and body of each answer, until the connection ends. */
+/** Returns the status and body of each response until the connection closes. */
 async function answersTo(port: number, pieces: readonly string[], turns: number): Promise<string> {
   const socket = connect(port, '127.0.0.1')
   socket.setNoDelay()
@@ -86,7 +86,7 @@ async function answersTo(port: number, pieces: readonly string[], turns: number)
   return ((await answers).match(/HTTP\/1\.1 \d+|\[[^\]]*\]/g) ?? []).join(' ')
 }
 
-test('requests in any pieces are answered as by node:http', async () => {
+test('requests split anywhere get the same responses as from node:http', async () => {
   await fc.assert(
     fc.asyncProperty(sent, async ({ requests, cuts, turns }) => {
       const all = [...requests, 'GET /0 HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n']

@@ -13,7 +13,7 @@ import { EngineHarness, recordingLogger } from '../engine-harness.ts'
 let harness: EngineHarness
 afterEach(() => harness.stop())
 
-/** `/stream` echoes each piece of the body at once; other paths echo all of it at its end. */
+/** `/stream` echoes each chunk of the body immediately; other paths echo it when it is complete. */
 const handler: HttpHandler = (request, body, response) => {
   if (request.target === '/stream') {
     response.start(200, {})
@@ -63,7 +63,7 @@ test('node:http does not limit how long a request takes', async () => {
   server.close()
 })
 
-test('a malformed chunk does not put a second answer inside the first', async () => {
+test('a malformed chunk does not put a second response inside the first', async () => {
   await serve()
   const stream = send(`${chunked('/stream')}1\r\na\r\n`)
   await once(stream, 'readable')
@@ -92,7 +92,7 @@ test.each([
   ['only the empty line', ['GET /a HTTP/1.0\r\n\n'], ['[/a ]']],
   ['lines that come one by one', ['GET /a HTTP/1.0\n', 'X: y\n', '\n'], ['[/a ]']],
   [
-    'heads, and the bodies stay as they are',
+    'head lines without changing the body',
     ['POST /a HTTP/1.1\nHost: x\nContent-Length: 4\n\n\n\nb\nGET /b HTTP/1.0\nX: y\r\n\r\n'],
     ['[/a \n\nb\n]', '[/b ]'],
   ],

@@ -1,4 +1,4 @@
-/** What a client may do, and what is made of its silence. */
+/** The limits on a client's pings, floods, silence and flow control. */
 
 import { describe, expect, test } from 'vitest'
 import { FloodGuard } from '../../../src/rpc/native/flood-guard.ts'
@@ -30,8 +30,8 @@ describe('the ping policy', () => {
   })
 })
 
-describe('keepalive of the server', () => {
-  test('pings a silent client, and gives it up when it stays silent', () => {
+describe("the server's keepalive", () => {
+  test('pings a silent client, and gives up if it stays silent', () => {
     const keepalive = new Keepalive(1000, 200, 0)
     expect(keepalive.check(999)).toBe('alive')
     expect(keepalive.check(1000)).toBe('ping')
@@ -39,7 +39,7 @@ describe('keepalive of the server', () => {
     expect(keepalive.check(1200)).toBe('dead')
   })
 
-  test('takes anything for a sign of life', () => {
+  test('treats any input as a sign of life', () => {
     const keepalive = new Keepalive(1000, 200, 0)
     expect(keepalive.check(1000)).toBe('ping')
     keepalive.onActivity()
@@ -50,7 +50,7 @@ describe('keepalive of the server', () => {
 })
 
 describe('the flood guard', () => {
-  test('lets a burst through, then what its rate allows, each kind for itself', () => {
+  test('allows a burst and then a steady rate, separately for each kind', () => {
     let nowMs = 0
     const guard = new FloodGuard(() => nowMs)
     const count = (): number => {
@@ -75,13 +75,13 @@ describe('the flood guard', () => {
 })
 
 describe('a receive window', () => {
-  test('says no to more than was announced', () => {
+  test('rejects more than was announced', () => {
     const window = new ReceiveWindow(100)
     expect(window.take(100)).toBe(true)
     expect(window.take(1)).toBe(false)
   })
 
-  test('is given back by halves, and never loses a byte', () => {
+  test('returns credit half a window at a time, and never loses a byte', () => {
     const window = new ReceiveWindow(100)
     let announced = 100
     for (let taken = 0; taken < 10_000; taken += 7) {

@@ -1,4 +1,4 @@
-/** The engine as RFC 9113 sees it, section by section, over real sockets. */
+/** Conformance to RFC 9113, section by section, over real sockets. */
 
 import { afterEach, describe, expect, test } from 'vitest'
 import {
@@ -35,7 +35,7 @@ const END = FLAG.END_STREAM
 const LAST = FLAG.END_HEADERS | FLAG.END_STREAM
 
 let harness: EngineHarness
-/** Of the calls of HANG and STREAM, in their order. */
+/** The contexts of calls to HANG and STREAM, in order. */
 let contexts: CallContext[]
 let streams: ResponseStream<string>[]
 let onCall: () => void
@@ -82,13 +82,13 @@ function another(...pairs: (readonly [id: number, value: number])[]): RawClient 
   return new RawClient(harness.socket()).greet(...pairs)
 }
 
-/** Other clients are served all the same. */
+/** Checks that other clients are still served. */
 async function expectHealthy(): Promise<void> {
   expect(await harness.client().call(UNARY, 'well')).toBe('well!')
 }
 
 describe('§3.4, the preface', () => {
-  test('settings come first from both sides, and are acknowledged', async () => {
+  test('both sides send SETTINGS first, and they are acknowledged', async () => {
     const client = await start()
     const first = await client.ofType(FRAME.SETTINGS)
     expect(client.frames[0]).toBe(first)
@@ -96,7 +96,7 @@ describe('§3.4, the preface', () => {
     await client.frame(({ type, flags }) => type === FRAME.SETTINGS && flags === FLAG.ACK)
   })
 
-  test('a client that begins with anything else is sent away', async () => {
+  test('a client that starts with any other frame gets a GOAWAY', async () => {
     await serve()
     for (const bytes of [
       frame(FRAME.PING, 0, 0, Buffer.alloc(8)),
@@ -110,7 +110,7 @@ describe('§3.4, the preface', () => {
   })
 })
 
-describe('§4 and §6, frames that end the connection', () => {
+describe('§4 and §6, connection errors', () => {
   const cases: [string, string, Buffer][] = [
     ['§4.2: a frame above the maximum', 'FRAME_SIZE_ERROR', frame(0, 0, 1, Buffer.alloc(16_385))],
     ['§6.1: DATA on stream 0', 'PROTOCOL_ERROR', data(0, message('x'))],
@@ -128,7 +128,7 @@ describe('§4 and §6, frames that end the connection', () => {
     ['§6.2: HEADERS on stream 0', 'PROTOCOL_ERROR', headers(0, UNARY)],
     ['§5.1.1: HEADERS on an even stream', 'PROTOCOL_ERROR', headers(2, UNARY)],
     [
-      '§5.1.1: HEADERS on an id that was passed over',
+      '§5.1.1: HEADERS on a skipped id',
       'PROTOCOL_ERROR',
       Buffer.concat([headers(5, UNARY), headers(3, UNARY)]),
     ],
@@ -144,7 +144,7 @@ describe('§4 and §6, frames that end the connection', () => {
     ],
     ['§6.3: PRIORITY on stream 0', 'PROTOCOL_ERROR', frame(FRAME.PRIORITY, 0, 0, Buffer.alloc(5))],
     [
-      '§6.3: PRIORITY of a wrong size',
+      '§6.3: PRIORITY with the wrong size',
       'FRAME_SIZE_ERROR',
       frame(FRAME.PRIORITY, 0, 1, Buffer.alloc(4)),
     ],
@@ -155,13 +155,13 @@ describe('§4 and §6, frames that end the connection', () => {
       frame(FRAME.RST_STREAM, 0, 1, uint32(8)),
     ],
     [
-      '§6.4: RST_STREAM of a wrong size',
+      '§6.4: RST_STREAM with the wrong size',
       'FRAME_SIZE_ERROR',
       frame(FRAME.RST_STREAM, 0, 1, Buffer.alloc(3)),
     ],
     ['§6.5: SETTINGS on a stream', 'PROTOCOL_ERROR', frame(FRAME.SETTINGS, 0, 1)],
     [
-      '§6.5: SETTINGS of a wrong size',
+      '§6.5: SETTINGS with the wrong size',
       'FRAME_SIZE_ERROR',
       frame(FRAME.SETTINGS, 0, 0, Buffer.alloc(5)),
     ],
@@ -188,10 +188,14 @@ describe('§4 and §6, frames that end the connection', () => {
     ],
     ['§6.6: PUSH_PROMISE', 'PROTOCOL_ERROR', frame(FRAME.PUSH_PROMISE, 4, 1, Buffer.alloc(8))],
     ['§6.7: PING on a stream', 'PROTOCOL_ERROR', frame(FRAME.PING, 0, 1, Buffer.alloc(8))],
-    ['§6.7: PING of a wrong size', 'FRAME_SIZE_ERROR', frame(FRAME.PING, 0, 0, Buffer.alloc(7))],
+    [
+      '§6.7: PING with the wrong size',
+      'FRAME_SIZE_ERROR',
+      frame(FRAME.PING, 0, 0, Buffer.alloc(7)),
+    ],
     ['§6.8: GOAWAY on a stream', 'PROTOCOL_ERROR', frame(FRAME.GOAWAY, 0, 1, Buffer.alloc(8))],
     [
-      '§6.8: GOAWAY of a wrong size',
+      '§6.8: GOAWAY with the wrong size',
       'FRAME_SIZE_ERROR',
       frame(FRAME.GOAWAY, 0, 0, Buffer.alloc(7)),
     ],
@@ -201,7 +205,7 @@ describe('§4 and §6, frames that end the connection', () => {
       frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(0)),
     ],
     [
-      '§6.9: WINDOW_UPDATE of a wrong size',
+      '§6.9: WINDOW_UPDATE with the wrong size',
       'FRAME_SIZE_ERROR',
       frame(FRAME.WINDOW_UPDATE, 0, 0, Buffer.alloc(3)),
     ],
@@ -215,19 +219,23 @@ describe('§4 and §6, frames that end the connection', () => {
       'FLOW_CONTROL_ERROR',
       frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(2 ** 31 - 1)),
     ],
-    ['§6.10: CONTINUATION of nothing', 'PROTOCOL_ERROR', frame(FRAME.CONTINUATION, 4, 1, '82')],
     [
-      '§6.10: another frame inside of a header block',
+      '§6.10: CONTINUATION without HEADERS',
+      'PROTOCOL_ERROR',
+      frame(FRAME.CONTINUATION, 4, 1, '82'),
+    ],
+    [
+      '§6.10: another frame inside a header block',
       'PROTOCOL_ERROR',
       Buffer.concat([headers(1, UNARY, {}, 0), frame(FRAME.PING, 0, 0, Buffer.alloc(8))]),
     ],
     [
-      "§6.10: another stream's CONTINUATION inside of a header block",
+      "§6.10: another stream's CONTINUATION inside a header block",
       'PROTOCOL_ERROR',
       Buffer.concat([headers(1, UNARY, {}, 0), frame(FRAME.CONTINUATION, 4, 3, '82')]),
     ],
     [
-      '§4.3: a header block that can not be decoded',
+      '§4.3: a header block that cannot be decoded',
       'COMPRESSION_ERROR',
       frame(FRAME.HEADERS, 4, 1, 'ff80'),
     ],
@@ -240,7 +248,7 @@ describe('§4 and §6, frames that end the connection', () => {
     await expectHealthy()
   })
 
-  test('the calls of the connection are cancelled', async () => {
+  test("a connection error cancels the connection's calls", async () => {
     const client = await start()
     const isCalled = deferred()
     onCall = isCalled.resolve
@@ -265,14 +273,14 @@ describe('§4 and §6, frames that end the connection', () => {
 })
 
 describe('§5.1 and §8, streams', () => {
-  test('§5.1: DATA behind the end of a request is STREAM_CLOSED', async () => {
+  test('§5.1: DATA after the end of a request is STREAM_CLOSED', async () => {
     const client = await start()
     client.write(call(1, HANG, ''), data(1, message('more')))
     expect(await client.reset(1)).toBe('STREAM_CLOSED')
     await expectHealthy()
   })
 
-  test('§5.1: DATA on a stream that was ended is STREAM_CLOSED, once', async () => {
+  test('§5.1: DATA on a closed stream is STREAM_CLOSED, once', async () => {
     const client = await start()
     client.write(call(1, UNARY, 'a'))
     await client.trailers(1)
@@ -282,13 +290,13 @@ describe('§5.1 and §8, streams', () => {
     expect(await client.reset(1)).toBe('STREAM_CLOSED')
   })
 
-  test('§5.1: HEADERS on a stream that was ended end the connection', async () => {
+  test('§5.1: HEADERS on a closed stream is a connection error', async () => {
     const client = await start()
     client.write(call(1, UNARY, 'a'), headers(1, UNARY))
     expect((await client.goAway()).code).toBe('STREAM_CLOSED')
   })
 
-  test('§5.1: what was on its way when the server reset a stream is ignored', async () => {
+  test('§5.1: frames in flight when the server reset a stream are ignored', async () => {
     const client = await start()
     client.write(headers(1, '/nothing/here'))
     expect(await client.reset(1)).toBe('NO_ERROR')
@@ -303,7 +311,7 @@ describe('§5.1 and §8, streams', () => {
     expect(client.frames.filter(({ type }) => type === FRAME.RST_STREAM)).toHaveLength(1)
   })
 
-  test('§5.1.2: calls above the limit are refused, and may come again', async () => {
+  test('§5.1.2: calls above the limit are refused, and may be retried', async () => {
     const client = await start({ maxConcurrentStreams: 2 })
     const { payload } = await client.ofType(FRAME.SETTINGS)
     expect(payload.includes(Buffer.from('000300000002', 'hex'))).toBe(true)
@@ -317,7 +325,7 @@ describe('§5.1 and §8, streams', () => {
   test.each([
     ['without a path', { ':path': '' }],
     ['with an uppercase name', { Token: 'x' }],
-    ['with a content-length that is no number', { 'content-length': 'x' }],
+    ['with a content-length that is not a number', { 'content-length': 'x' }],
   ])('§8.1.1: a request %s is PROTOCOL_ERROR', async (_name, more) => {
     const client = await start()
     client.write(headers(1, UNARY, more), call(3, UNARY, 'a'))
@@ -328,17 +336,20 @@ describe('§5.1 and §8, streams', () => {
   test.each([
     [7, 'longer', END],
     [5, 'shorter', END],
-    [5, 'longer before its end', 0],
-  ])('§8.1.1: content-length %d of a request that is %s', async (length, _name, flags) => {
-    const client = await start()
-    client.write(
-      headers(1, HANG, { 'content-length': String(length) }),
-      data(1, message('x'), flags),
-    )
-    expect(await client.reset(1)).toBe('PROTOCOL_ERROR')
-  })
+    [5, 'already longer before its end', 0],
+  ])(
+    '§8.1.1: content-length %d is PROTOCOL_ERROR if the body is %s',
+    async (length, _name, flags) => {
+      const client = await start()
+      client.write(
+        headers(1, HANG, { 'content-length': String(length) }),
+        data(1, message('x'), flags),
+      )
+      expect(await client.reset(1)).toBe('PROTOCOL_ERROR')
+    },
+  )
 
-  test('§8.1.1: a content-length that is right', async () => {
+  test('§8.1.1: a correct content-length is accepted', async () => {
     const client = await start()
     client.write(
       headers(1, UNARY, { 'content-length': '8' }),
@@ -348,7 +359,7 @@ describe('§5.1 and §8, streams', () => {
     expect((await client.trailers(1))['grpc-status']).toBe('0')
   })
 
-  test('§8.1: trailers of the client end its request', async () => {
+  test("§8.1: a client's trailers end its request", async () => {
     const client = await start()
     client.write(
       headers(1, UNARY),
@@ -370,13 +381,13 @@ describe('§5.1 and §8, streams', () => {
   test.each([
     ['trailers', block({ some: 'trailer' })],
     ['a second request', block(requestFields(UNARY))],
-  ])('§5.1: %s behind the end of a request are STREAM_CLOSED', async (_name, bytes) => {
+  ])('§5.1: sending %s after the end of a request is STREAM_CLOSED', async (_name, bytes) => {
     const client = await start()
     client.write(call(1, HANG, ''), frame(FRAME.HEADERS, LAST, 1, bytes))
     expect(await client.reset(1)).toBe('STREAM_CLOSED')
   })
 
-  test('§6.2 and §6.1: padding and priority are passed over', async () => {
+  test('§6.2 and §6.1: padding and priority are skipped', async () => {
     const client = await start()
     const fields = block(requestFields(UNARY))
     const padded = Buffer.concat([Buffer.of(3), Buffer.alloc(5), fields, Buffer.alloc(3)])
@@ -388,7 +399,7 @@ describe('§5.1 and §8, streams', () => {
     expect(client.dataOf(1)).toEqual(message('padded!'))
   })
 
-  test('§6.10: a header block in pieces', async () => {
+  test('§6.10: a header block may span several frames', async () => {
     const client = await start()
     const fields = block(requestFields(UNARY))
     client.write(
@@ -402,7 +413,7 @@ describe('§5.1 and §8, streams', () => {
     expect(client.dataOf(1)).toEqual(message('a!'))
   })
 
-  test('§4.3: the table is kept in step by requests that are refused', async () => {
+  test('§4.3: refused requests still update the dynamic table', async () => {
     const client = await start()
     const insertion = Buffer.concat([Buffer.of(0x40), plain('content-type'), plain('text/plain')])
     const { 'content-type': _type, ...fields } = requestFields(UNARY)
@@ -446,7 +457,7 @@ describe('§5.1 and §8, streams', () => {
 describe('§5.2 and §6.9, flow control', () => {
   const kilobytes = (count: number): string => 'x'.repeat(count * 1024)
 
-  test("the client's windows are obeyed, stream and connection", async () => {
+  test("the client's stream and connection windows are respected", async () => {
     const client = await start({}, [SETTING.INITIAL_WINDOW_SIZE, 100])
     const isCalled = deferred()
     onCall = isCalled.resolve
@@ -470,7 +481,7 @@ describe('§5.2 and §6.9, flow control', () => {
     expect(client.dataOf(1)).toHaveLength(total)
   })
 
-  test('small answers wait too when the connection has no room', async () => {
+  test('small responses also wait when the connection window is exhausted', async () => {
     const client = await start()
     client.write(...Array.from({ length: 100 }, (_, i) => call(2 * i + 1, UNARY, kilobytes(1))))
     const total = (): number =>
@@ -482,7 +493,7 @@ describe('§5.2 and §6.9, flow control', () => {
     await client.frame(() => total() === 100 * 1030)
   })
 
-  test('nothing more is sent of a stream that the client has reset', async () => {
+  test('nothing more is sent on a stream that the client has reset', async () => {
     const client = await start({}, [SETTING.INITIAL_WINDOW_SIZE, 1_000_000])
     const isCalled = deferred()
     onCall = isCalled.resolve
@@ -496,7 +507,7 @@ describe('§5.2 and §6.9, flow control', () => {
     expect(client.bytesOf(1)).toBe(65_535)
   })
 
-  test('frames are no larger than the client takes', async () => {
+  test("frames respect the client's maximum frame size", async () => {
     const client = await start({}, [SETTING.INITIAL_WINDOW_SIZE, 10_000_000])
     client.write(frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(10_000_000)))
     client.write(call(1, UNARY, kilobytes(100)))
@@ -513,7 +524,7 @@ describe('§5.2 and §6.9, flow control', () => {
     expect(largest(3)).toBe(32_768)
   })
 
-  test('§6.9.2: settings change the windows of open streams, also below zero', async () => {
+  test('§6.9.2: settings change the windows of open streams, even below zero', async () => {
     const client = await start({}, [SETTING.INITIAL_WINDOW_SIZE, 1000])
     const isCalled = deferred()
     onCall = isCalled.resolve
@@ -541,7 +552,7 @@ describe('§5.2 and §6.9, flow control', () => {
     expect((await client.goAway()).code).toBe('FLOW_CONTROL_ERROR')
   })
 
-  test('§6.9: a stream window grown by 0 or too far resets the stream', async () => {
+  test('§6.9: a zero or overflowing window increment resets the stream', async () => {
     const client = await start()
     client.write(headers(1, ECHO), frame(FRAME.WINDOW_UPDATE, 0, 1, uint32(0)))
     expect(await client.reset(1)).toBe('PROTOCOL_ERROR')
@@ -550,7 +561,7 @@ describe('§5.2 and §6.9, flow control', () => {
     await expectHealthy()
   })
 
-  test('room on a stream is given back while its message comes', async () => {
+  test('stream credit is returned while a large message is still arriving', async () => {
     const client = await start()
     const piece = Buffer.alloc(16_384)
     piece.writeUInt32BE(2 * 1024 * 1024, 1)
@@ -560,7 +571,7 @@ describe('§5.2 and §6.9, flow control', () => {
     expect(payload.readUInt32BE(0)).toBe(512 * 1024)
   })
 
-  test('a paused handler gives no room, and what is sent nevertheless resets the stream', async () => {
+  test('a paused handler returns no credit, and exceeding the window resets the stream', async () => {
     await serve()
     await harness.stop()
     let resume: () => void = () => undefined
@@ -590,7 +601,7 @@ describe('§5.2 and §6.9, flow control', () => {
     expect(await second.reset(1)).toBe('FLOW_CONTROL_ERROR')
   })
 
-  test('large requests go on and on: room is given back on both levels', async () => {
+  test('a 30 MB request completes, because both windows are replenished', async () => {
     await serve({ maxReceiveBytes: 40_000_000 })
     const text = kilobytes(30_000)
     const result = (await harness.client().call(UNARY, text)) as string
@@ -598,15 +609,15 @@ describe('§5.2 and §6.9, flow control', () => {
   })
 })
 
-describe('§6.7 and §6.8, pings and the end', () => {
-  test('a ping is answered with what it brought', async () => {
+describe('§6.7 and §6.8, pings and shutdown', () => {
+  test('a ping is acknowledged with its payload', async () => {
     const client = await start()
     client.write(frame(FRAME.PING, 0, 0, Buffer.from('whatever')))
     const answer = await client.ofType(FRAME.PING)
     expect([answer.flags, answer.payload.toString()]).toEqual([FLAG.ACK, 'whatever'])
   })
 
-  test('pings between answers are never too many', async () => {
+  test('pings between responses are not limited', async () => {
     const client = await start()
     for (let id = 1; id < 40; id += 2) {
       client.write(call(id, UNARY, 'a'))
@@ -617,7 +628,7 @@ describe('§6.7 and §6.8, pings and the end', () => {
     expect(client.isClosed).toBe(false)
   })
 
-  test('drain: what comes before the ping is answered is served, what comes later is not', async () => {
+  test('drain serves calls that start before its ping is acknowledged, and no later ones', async () => {
     const client = await start()
     client.write(call(1, HANG, ''))
     await client.roundTrip(1)
@@ -661,7 +672,7 @@ describe('§6.7 and §6.8, pings and the end', () => {
     await drained
   })
 
-  test('drain goes on without a client that does not answer its ping', async () => {
+  test('drain does not wait for a client that ignores its ping', async () => {
     const client = await start({ keepaliveTimeoutMs: 40 })
     await client.roundTrip(1)
     await harness.engine.drain()

@@ -58,7 +58,7 @@ class Deadline implements Timed {
 }
 
 describe('the deadline wheel', () => {
-  test('every deadline passes in its time, and none that was cleared', () => {
+  test('fires every deadline on time, unless it was cleared', () => {
     const act = fc.oneof(
       fc.record({ type: fc.constant('set' as const), ms: fc.oneof(fc.nat(100), fc.nat(60_000)) }),
       fc.record({ type: fc.constant('clear' as const), pick: fc.nat(100) }),
@@ -94,7 +94,7 @@ describe('the deadline wheel', () => {
     )
   })
 
-  test('a deadline may clear others of its slot, and set new ones', () => {
+  test('lets a callback clear other deadlines in its slot, and set new ones', () => {
     const timer = new FakeTimer()
     const wheel = new DeadlineWheel(timer)
     const [first, second, third] = [new Deadline(timer), new Deadline(timer), new Deadline(timer)]
@@ -111,7 +111,7 @@ describe('the deadline wheel', () => {
     expect(third.firedMs).not.toBe(undefined)
   })
 
-  test('calls that end in time cost no timers of their own', () => {
+  test('sets no extra timers for calls that finish in time', () => {
     const timer = new FakeTimer()
     const wheel = new DeadlineWheel(timer)
     for (let i = 0; i < 10_000; i++) {

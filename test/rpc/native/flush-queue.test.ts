@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { FlushQueue, type Flushable } from '../../../src/rpc/native/flush-queue.ts'
 
-test('everything is flushed once, behind all promises that the turn settles', async () => {
+test('each writer is flushed once, after all promises that the turn settles', async () => {
   const events: string[] = []
   const queue = new FlushQueue()
   const one: Flushable = { flush: () => void events.push('flush one') }
@@ -22,7 +22,7 @@ test('everything is flushed once, behind all promises that the turn settles', as
   expect(events).toEqual(['tick', 'short', 'long', 'flush one', 'flush two'])
 })
 
-test('what is written while flushing is flushed later', async () => {
+test('output written during a flush is flushed later', async () => {
   const queue = new FlushQueue()
   let flushes = 0
   const again: Flushable = {
@@ -36,7 +36,7 @@ test('what is written while flushing is flushed later', async () => {
   expect(flushes).toBe(3)
 })
 
-test('what is answered while sockets are read is flushed when all are read', async () => {
+test('output written while reading is flushed after all sockets are read', async () => {
   const queue = new FlushQueue()
   const events: string[] = []
   queue.afterReading({ flush: () => void events.push('first') })

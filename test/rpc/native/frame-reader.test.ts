@@ -21,7 +21,7 @@ function read(chunks: readonly Uint8Array[]): string[] {
   return frames
 }
 
-describe('frames out of a byte stream, RFC 9113 §4.1', () => {
+describe('the frame reader (RFC 9113 §4.1)', () => {
   const one = fc.record({
     type: fc.nat(255),
     flags: fc.nat(255),
@@ -32,7 +32,7 @@ describe('frames out of a byte stream, RFC 9113 §4.1', () => {
     ),
   })
 
-  test('are the same wherever the chunks are cut', () => {
+  test('emits the same frames however the chunks are split', () => {
     fc.assert(
       fc.property(
         fc.array(one, { maxLength: 8 }),
@@ -59,16 +59,16 @@ describe('frames out of a byte stream, RFC 9113 §4.1', () => {
     )
   })
 
-  test('come also byte by byte', () => {
+  test('handles input that arrives byte by byte', () => {
     const bytes = Buffer.concat([PREFACE, frame(4, 0, 0), frame(0, 1, 3, Buffer.from('hello'))])
     expect(read([...bytes].map((byte) => Buffer.of(byte)))).toEqual(['4/0/0/', '0/1/3/68656c6c6f'])
   })
 
-  test('the reserved bit of the stream id is ignored', () => {
+  test('ignores the reserved bit of the stream id', () => {
     expect(read([PREFACE, Buffer.from('000000040080000001', 'hex')])).toEqual(['4/0/1/'])
   })
 
-  test('a frame larger than the setting is FRAME_SIZE_ERROR, before its payload has come', () => {
+  test('rejects an oversized frame with FRAME_SIZE_ERROR before its payload arrives', () => {
     const largest = frame(0, 0, 1, Buffer.alloc(MAX_BYTES))
     expect(read([PREFACE, largest])).toHaveLength(1)
     const header = frame(0, 0, 1, Buffer.alloc(MAX_BYTES + 1)).subarray(0, 9)
@@ -78,13 +78,13 @@ describe('frames out of a byte stream, RFC 9113 §4.1', () => {
     }
   })
 
-  test('what is not the preface is PROTOCOL_ERROR', () => {
+  test('rejects a wrong preface with PROTOCOL_ERROR', () => {
     const wrong = Buffer.from(PREFACE)
     wrong[20] = 0
     expect(caught(() => read([wrong]))).toMatchObject({ code: ERROR.PROTOCOL_ERROR })
   })
 
-  test('a reader that was stopped hands on nothing more of its chunk', () => {
+  test('emits nothing more from its chunk once stopped', () => {
     let count = 0
     const reader: FrameReader = new FrameReader(
       {

@@ -8,7 +8,7 @@ import { ERROR, FLAG, FRAME, PREFACE } from '../../../src/rpc/native/protocol.ts
 import { SLAB_BYTES, SlabPool } from '../../../src/rpc/native/slab-pool.ts'
 import { TEST_FACTOR } from '../../support/test-factor.ts'
 
-/** A socket that takes bytes at once, or only when it is told to. */
+/** A socket that completes writes immediately, or only when the test releases them. */
 class FakeSocket extends Duplex {
   readonly chunks: Buffer[] = []
   writes = 0
@@ -28,7 +28,7 @@ class FakeSocket extends Duplex {
     )
   }
 
-  /** The system takes what it was given. */
+  /** Completes the pending write. */
   release(): void {
     const pending = this.#pending
     this.#pending = undefined
@@ -66,14 +66,14 @@ function setUp(): { socket: FakeSocket; writer: FrameWriter; dirty: () => number
   return { socket, writer, dirty: () => dirty }
 }
 
-/** Short parts, which are copied, between long ones, which are not. */
+/** Splits a message into short parts, which are copied, and long ones, which are not. */
 function inParts(message: Buffer): MessageParts {
   const cuts = [0, 1, 3, 9000, 9100, 20_000, message.length]
   return new MessageParts(cuts.map((cut, i) => message.subarray(cut, cuts[i + 1] ?? cut)))
 }
 
-describe('the frames of a turn', () => {
-  test('leave in one write, in order', () => {
+describe('the frame writer', () => {
+  test('sends the frames of a turn in one write, in order', () => {
     const { socket, writer, dirty } = setUp()
     writer.settings([[3, 100]])
     writer.settingsAck()
@@ -107,7 +107,7 @@ describe('the frames of a turn', () => {
     maxLength: 12,
   })
 
-  test('are whole, also large ones, and also while the socket is slow', () => {
+  test('keeps frames of any size intact, even while the socket is slow', () => {
     fc.assert(
       fc.property(
         sizes,
@@ -118,7 +118,7 @@ describe('the frames of a turn', () => {
           all.forEach((size, i) => {
             const message = Buffer.alloc(size, i + 1)
             const streamId = 2 * i + 1
-            // In two parts, cut inside or behind the prefix.
+            // Send it in two frames, split inside or after the prefix.
             const cut = Math.min((i % 7) + 1, size + 5)
             const sent = i % 2 === 0 ? message : inParts(message)
             writer.message(streamId, sent, 0, cut)
@@ -142,7 +142,7 @@ describe('the frames of a turn', () => {
     )
   })
 
-  test('what a slow socket has not passed on yet is not overwritten', () => {
+  test('does not overwrite bytes that a slow socket has not sent yet', () => {
     const { socket, writer } = setUp()
     socket.isSlow = true
     const expected: string[] = []
@@ -158,7 +158,7 @@ describe('the frames of a turn', () => {
     expect(socket.frames()).toEqual(expected)
   })
 
-  test('a slow socket leaves no room for messages until it has drained', () => {
+  test('the writer has no room for messages until a slow socket has drained', () => {
     const { socket, writer } = setUp()
     socket.isSlow = true
     const kilobyte = Buffer.alloc(1024)
@@ -176,7 +176,7 @@ describe('the frames of a turn', () => {
     expect(writer.hasRoom).toBe(true)
   })
 
-  test('a closed writer sends nothing more', () => {
+  test('sends nothing after it is closed', () => {
     const { socket, writer } = setUp()
     writer.settingsAck()
     writer.close()

@@ -1,4 +1,4 @@
-/** What gRPC asks of the engine beyond HTTP/2, in the words of Go's server. */
+/** The rules that gRPC adds to HTTP/2, with the error messages of Go's server. */
 
 import { gzipSync } from 'node:zlib'
 import { afterEach, describe, expect, test } from 'vitest'
@@ -33,8 +33,8 @@ let hangs: { readonly promise: Promise<void>; readonly resolve: () => void }
 
 afterEach(() => harness.stop())
 
-/** Nobody answers other requests of HTTP. */
-const grpcAlone: EngineFactory = (methods, options) => {
+/** An engine without a handler for non-gRPC requests. */
+const grpcOnly: EngineFactory = (methods, options) => {
   const engine = new NativeEngine(methods, options)
   return {
     handleConnection: (socket) => engine.handleConnection(socket),
@@ -72,7 +72,7 @@ async function start(
 }
 
 describe('messages', () => {
-  test('may be cut into DATA frames anywhere', async () => {
+  test('may be split across DATA frames anywhere', async () => {
     const client = await start()
     const whole = message('hello world')
     let streamId = 1
@@ -91,7 +91,7 @@ describe('messages', () => {
     }
   })
 
-  test('several may share a frame, and one may lie across two', async () => {
+  test('may share a frame or span several', async () => {
     const client = await start()
     const all = Buffer.concat(['a', 'bcd', '', 'e'.repeat(40_000), 'f'].map(message))
     client.write(headers(1, ECHO))
@@ -103,17 +103,17 @@ describe('messages', () => {
   })
 
   test.each([
-    ['none', Buffer.alloc(0)],
-    ['one cut short', message('abc').subarray(0, 6)],
-    ['a prefix cut short', message('abc').subarray(0, 3)],
-    ['two', Buffer.concat([message('a'), message('b')])],
-  ])('a unary request of %s is INTERNAL', async (_name, body) => {
+    ['no message', Buffer.alloc(0)],
+    ['a truncated message', message('abc').subarray(0, 6)],
+    ['a truncated prefix', message('abc').subarray(0, 3)],
+    ['two messages', Buffer.concat([message('a'), message('b')])],
+  ])('a unary request with %s is INTERNAL', async (_name, body) => {
     const client = await start()
     client.write(headers(1, UNARY), data(1, body, FLAG.END_STREAM))
     expect((await client.trailers(1))['grpc-status']).toBe(String(STATUS.INTERNAL))
   })
 
-  test('a stream that ends inside of a message is INTERNAL too', async () => {
+  test('a stream that ends inside a message is INTERNAL', async () => {
     const client = await start()
     client.write(headers(1, ECHO), data(1, message('abc').subarray(0, 7), FLAG.END_STREAM))
     expect((await client.trailers(1))['grpc-status']).toBe(String(STATUS.INTERNAL))
@@ -127,7 +127,7 @@ describe('messages', () => {
     expect((await client.trailers(3))['grpc-status']).toBe(String(STATUS.OK))
   })
 
-  test('one above the limit is refused by its prefix, before it comes', async () => {
+  test('an oversized message is refused by its prefix, before its body arrives', async () => {
     const client = await start({ maxReceiveBytes: 1000 })
     const prefix = Buffer.concat([Buffer.of(0), uint32(1001)])
     client.write(headers(1, UNARY), data(1, prefix))
@@ -140,7 +140,7 @@ describe('messages', () => {
     expect((await client.trailers(3))['grpc-status']).toBe(String(STATUS.RESOURCE_EXHAUSTED))
   })
 
-  test('a compressed one is unpacked, however it is cut', async () => {
+  test('a compressed message is decompressed, however it is split', async () => {
     const client = await start()
     const packed = gzipSync('abc')
     const compressed = Buffer.concat([Buffer.of(1), uint32(packed.length), packed])
@@ -154,7 +154,7 @@ describe('messages', () => {
     expect(client.dataOf(3)).toEqual(message('abc!'))
   })
 
-  test('a large compressed one holds up its own stream alone', async () => {
+  test('a large compressed message delays only its own stream', async () => {
     const client = await start({ maxReceiveBytes: 50_000 })
     const gzip = { 'grpc-encoding': 'gzip' }
     const packed = (bytes: number): Buffer => {
@@ -177,7 +177,7 @@ describe('messages', () => {
     expect(answered[0]).toBe(5)
   })
 
-  test('one that is compressed badly is INTERNAL', async () => {
+  test('a message with invalid gzip data is INTERNAL', async () => {
     const client = await start()
     const packed = Buffer.from('no gzip')
     const compressed = Buffer.concat([Buffer.of(1), uint32(packed.length), packed])
@@ -185,7 +185,7 @@ describe('messages', () => {
     expect((await client.trailers(1))['grpc-status']).toBe(String(STATUS.INTERNAL))
   })
 
-  test('a compressed one without a known encoding is INTERNAL', async () => {
+  test('a compressed message without a grpc-encoding is INTERNAL', async () => {
     const client = await start()
     const compressed = Buffer.from(message('abc'))
     compressed[0] = 1
@@ -201,7 +201,7 @@ describe('messages', () => {
 })
 
 describe('headers', () => {
-  test('a compression that is not there is UNIMPLEMENTED, and the client hears which are', async () => {
+  test('an unsupported encoding is UNIMPLEMENTED, and the response lists the supported ones', async () => {
     const client = await start()
     client.write(headers(1, UNARY, { 'grpc-encoding': 'snappy' }))
     expect(await client.trailers(1)).toEqual({
@@ -219,13 +219,13 @@ describe('headers', () => {
     [{ ':method': 'GET' }, '405'],
     [{ 'content-type': 'application/json' }, '415'],
     [{ 'content-type': 'application/grpc-web' }, '415'],
-  ])('%j is refused with HTTP status %s where gRPC is served alone', async (more, status) => {
-    const client = await start({}, grpcAlone)
+  ])('%j gets HTTP status %s if only gRPC is served', async (more, status) => {
+    const client = await start({}, grpcOnly)
     client.write(headers(1, UNARY, more))
     expect((await client.trailers(1))[':status']).toBe(status)
   })
 
-  test('above the limits they are RESOURCE_EXHAUSTED, and the connection lives on', async () => {
+  test('oversized headers are RESOURCE_EXHAUSTED, and the connection stays open', async () => {
     const client = await start({ maxHeaderBytes: 1000 })
     client.write(headers(1, UNARY, { long: 'x'.repeat(1000) }))
     expect((await client.trailers(1))['grpc-status']).toBe(String(STATUS.RESOURCE_EXHAUSTED))
@@ -233,7 +233,7 @@ describe('headers', () => {
     expect((await client.trailers(3))['grpc-status']).toBe('0')
   })
 
-  test('binary metadata comes decoded, one char per byte', async () => {
+  test('binary metadata is decoded to one character per byte', async () => {
     const client = await start()
     client.write(headers(1, META, { 'key-bin': 'aGk=' }), data(1, message('key-bin'), 1))
     await client.trailers(1)
@@ -242,7 +242,7 @@ describe('headers', () => {
 })
 
 describe('deadlines', () => {
-  test('one that passes ends the call and tells its handler', async () => {
+  test('an expired deadline ends the call and cancels its handler', async () => {
     const client = await start()
     client.write(headers(1, HANG, { 'grpc-timeout': '20m' }), data(1, message(''), 1))
     await hangs.promise
@@ -260,13 +260,13 @@ describe('deadlines', () => {
     expect(client.dataOf(1)).toHaveLength(0)
   })
 
-  test('one that passes before the request has come ends the call too', async () => {
+  test('a deadline that expires before the request arrives ends the call', async () => {
     const client = await start()
     client.write(headers(1, UNARY, { 'grpc-timeout': '1m' }))
     expect((await client.trailers(1))['grpc-status']).toBe(String(STATUS.DEADLINE_EXCEEDED))
   })
 
-  test('one that is not understood is INTERNAL', async () => {
+  test('a malformed grpc-timeout is INTERNAL', async () => {
     const client = await start()
     client.write(headers(1, UNARY, { 'grpc-timeout': '5 seconds' }))
     expect(await client.trailers(1)).toMatchObject({
@@ -275,7 +275,7 @@ describe('deadlines', () => {
     })
   })
 
-  test('a stream whose messages wait for room ends all the same', async () => {
+  test('a deadline ends a stream that is blocked by flow control', async () => {
     await start()
     const client = new RawClient(harness.socket()).greet([4, 10])
     client.write(headers(1, ECHO, { 'grpc-timeout': '50m' }), data(1, message('x'.repeat(100))))
@@ -296,7 +296,7 @@ describe('the end of a call', () => {
     })
   })
 
-  test('an answer to a call that was cancelled goes nowhere', async () => {
+  test('the response to a cancelled call is discarded', async () => {
     const client = await start()
     client.write(call(1, HANG, ''))
     await hangs.promise
@@ -309,7 +309,7 @@ describe('the end of a call', () => {
     expect(client.frames.some(({ streamId }) => streamId === 1)).toBe(false)
   })
 
-  test('handlers that go on without their call count as calls', async () => {
+  test('handlers that outlive their call count towards the stream limit', async () => {
     const client = await start({ maxConcurrentStreams: 1 })
     client.write(call(1, HANG, ''))
     await hangs.promise
@@ -321,7 +321,7 @@ describe('the end of a call', () => {
     expect((await client.trailers(5))['grpc-status']).toBe('0')
   })
 
-  test('the answers of one turn leave in one packet', async () => {
+  test('the responses of one turn are sent together', async () => {
     const client = await start()
     await client.roundTrip(3)
     let chunks = 0
@@ -331,7 +331,7 @@ describe('the end of a call', () => {
     expect(chunks).toBeLessThanOrEqual(2)
   })
 
-  test('what comes before a failure arrives before it, with grpc-js on the other side', async () => {
+  test('a grpc-js client receives earlier messages before the failure', async () => {
     await start()
     const stream = harness.client().bidi(ECHO)
     const ended = collect(stream)

@@ -31,7 +31,7 @@ function insertion(name: string, value: string): Buffer {
 }
 
 describe('header blocks', () => {
-  test('a block that is repeated has the same head', () => {
+  test('a repeated block returns the cached head', () => {
     const blocks = new Blocks()
     const head = blocks.read(request())
     expect(head).toMatchObject({ method: 'POST', path: PATH, isMalformed: false })
@@ -40,7 +40,7 @@ describe('header blocks', () => {
     expect(blocks.read(request())).toBe(head)
   })
 
-  test('a block with indices means something else when the table has changed', () => {
+  test('a block with indices is decoded again after the table changes', () => {
     const blocks = new Blocks()
     blocks.read(Buffer.concat([request(), insertion('token', 'first')]))
     const indexed = Buffer.concat([request(), Buffer.of(0xbe)])
@@ -52,7 +52,7 @@ describe('header blocks', () => {
     expect(() => blocks.read(indexed)).toThrow('neither table')
   })
 
-  test('a block that changes the table does so every time it comes', () => {
+  test('a block that changes the table does so every time', () => {
     const blocks = new Blocks()
     const bytes = Buffer.concat([request(), insertion('token', 'same')])
     blocks.read(bytes)
@@ -61,7 +61,7 @@ describe('header blocks', () => {
     expect(blocks.read(both).metadata.map(({ value }) => value)).toEqual(['same', 'same'])
   })
 
-  test('blocks that differ in one byte only are not taken for each other', () => {
+  test('blocks that differ in one byte are not confused', () => {
     const blocks = new Blocks()
     for (let i = 0; i < 200; i++) {
       const token = String.fromCharCode(33 + (i % 90))
@@ -69,7 +69,7 @@ describe('header blocks', () => {
     }
   })
 
-  test('fragments are one block, wherever they are cut', () => {
+  test('fragments form one block, wherever they are split', () => {
     const bytes = request({ token: 'abc' })
     for (let cut = 0; cut <= bytes.length; cut++) {
       const blocks = new Blocks()
@@ -79,7 +79,7 @@ describe('header blocks', () => {
     }
   })
 
-  test('too many fragments, or too long ones, are ENHANCE_YOUR_CALM', () => {
+  test('too many fragments, or too many bytes, are ENHANCE_YOUR_CALM', () => {
     const calm = expect.objectContaining({ code: ERROR.ENHANCE_YOUR_CALM }) as Error
     const many = new Blocks()
     expect(() => {
@@ -103,18 +103,18 @@ describe('a head', () => {
     ['1500u', 1.5],
     ['99999999n', 99.999999],
     ['0S', 0],
-  ])('timeout %s is %d ms', (text, ms) => {
+  ])('parses the timeout %s as %d ms', (text, ms) => {
     expect(read(request({ 'grpc-timeout': text })).timeoutMs).toBeCloseTo(ms, 9)
   })
 
   test.each(['', 'S', '5', '5s', '-5S', '5.5S', '123456789S', '5 S', '5SS'])(
-    'timeout %j is not understood',
+    'rejects the timeout %j',
     (text) => {
       expect(read(request({ 'grpc-timeout': text })).timeoutMs).toBe(undefined)
     },
   )
 
-  test('has no timeout when none was sent', () => {
+  test('a request has no timeout when none was sent', () => {
     expect(read(request()).timeoutMs).toBe(-1)
   })
 
@@ -125,11 +125,11 @@ describe('a head', () => {
     ['application/grpc-web', false],
     ['application/json', false],
     ['', false],
-  ])('content-type %j: %s', (type, isGrpc) => {
+  ])('with content-type %j has isGrpc %s', (type, isGrpc) => {
     expect(read(request({ 'content-type': type })).isGrpc).toBe(isGrpc)
   })
 
-  test('metadata: the first of several values, binary ones decoded', () => {
+  test('returns the first of several metadata values, and decodes binary ones', () => {
     const more = Buffer.concat([
       block({ token: 'a', 'key-bin': 'AAH/', 'padded-bin': 'YQ==,Yg==' }),
       block({ token: 'b' }),
@@ -156,13 +156,13 @@ describe('a head', () => {
     expect(read(request(more as Record<string, string>)).isMalformed).toBe(true)
   })
 
-  test('a pseudo field that is repeated, or comes late, is malformed (§8.3)', () => {
+  test('with a repeated or late pseudo-header is malformed (§8.3)', () => {
     const path = block({ ':path': PATH })
     expect(read(Buffer.concat([path, request()])).isMalformed).toBe(true)
     expect(read(Buffer.concat([block({ a: 'b' }), request()])).isMalformed).toBe(true)
   })
 
-  test('without method, path or scheme it is no request (§8.3.1)', () => {
+  test('without a method, path or scheme is not a request (§8.3.1)', () => {
     for (const name of [':method', ':path', ':scheme']) {
       const { [name]: _left, ...fields } = requestFields(PATH)
       expect(read(block(fields)).isRequest).toBe(false)
@@ -170,7 +170,7 @@ describe('a head', () => {
     expect(read(request()).isRequest).toBe(true)
   })
 
-  test('above the limits it says so and keeps no more', () => {
+  test('above the limits is marked too large and stores no more fields', () => {
     const pairs = Object.fromEntries(Array.from({ length: 100 }, (_, i) => [`n${i}`, 'v']))
     const many = read(request(pairs))
     expect(many.isTooLarge).toBe(true)
@@ -179,7 +179,7 @@ describe('a head', () => {
     expect(read(request({ long: 'x'.repeat(16_000) })).isTooLarge).toBe(false)
   })
 
-  test('a table entry that is named over and over costs no memory (HPACK bomb)', () => {
+  test('stays small when a table entry is referenced many times (HPACK bomb)', () => {
     const blocks = new Blocks()
     const bomb = Buffer.concat([
       request(),

@@ -24,7 +24,7 @@ class Decoding {
     const bytes =
       typeof block === 'string' ? Buffer.from(block.replaceAll(/\s/g, ''), 'hex') : block
     const fields: string[] = []
-    // Not at the beginning of its buffer, as in a frame.
+    // Decode at an offset into the buffer, as in a frame.
     const buffer = Buffer.concat([Buffer.of(0xff), bytes, Buffer.of(0xff)])
     this.#decoder.decode(buffer, 1, buffer.length - 1, {
       onField: ({ name, value }) => void fields.push(`${name}: ${value}`),
@@ -52,7 +52,7 @@ function codeOf(run: () => void): number | undefined {
 }
 
 describe('RFC 7541 appendix C', () => {
-  test('C.1: integers', () => {
+  test('C.1: integers are encoded as in the examples', () => {
     expect(prefixed(0, 5, 10).toString('hex')).toBe('0a')
     expect(prefixed(0, 5, 1337).toString('hex')).toBe('1f9a0a')
     expect(prefixed(0, 8, 42).toString('hex')).toBe('2a')
@@ -68,12 +68,12 @@ describe('RFC 7541 appendix C', () => {
   })
 })
 
-describe('what is refused, as COMPRESSION_ERROR', () => {
+describe('the HPACK decoder', () => {
   test.each([
     ['index 0 (§6.1)', '80'],
     ['an index in neither table', 'be'],
     ['a name index in neither table', '7f00 0161'],
-    ['an integer that goes on for ever (§5.1)', `ff${'ff'.repeat(20)}01`],
+    ['an integer that never ends (§5.1)', `ff${'ff'.repeat(20)}01`],
     ['an integer beyond any limit', 'ffffffffff7f'],
     ['an integer that would be small in 32 bits', 'ff83ffffff0f'],
     ['an integer that is cut short', 'ff80'],
@@ -83,12 +83,12 @@ describe('what is refused, as COMPRESSION_ERROR', () => {
     ['a value that is missing', '0001 61'],
     ['invalid Huffman code', '0081 18 0161'],
     ['a table larger than the setting (§6.3)', '3fe21f'],
-    ['a table size update behind a field (§4.2)', '8220'],
-  ])('%s', (_name, block) => {
+    ['a table size update after a field (§4.2)', '8220'],
+  ])('rejects %s with COMPRESSION_ERROR', (_name, block) => {
     expect(codeOf(() => new Decoding().decode(block))).toBe(ERROR.COMPRESSION_ERROR)
   })
 
-  test('any bytes are fields or a COMPRESSION_ERROR, and the table keeps its size', () => {
+  test('decodes or rejects random bytes, and keeps the table within its size', () => {
     const decoding = new Decoding(200)
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), (bytes) => {
@@ -101,7 +101,7 @@ describe('what is refused, as COMPRESSION_ERROR', () => {
   })
 })
 
-test('an index beyond the table is refused, also when the ring behind it is full', () => {
+test('an index beyond the table is refused, even after the ring has wrapped', () => {
   const decoding = new Decoding(320)
   for (let i = 0; i < 100; i++) decoding.decode('400001 61') // 33 bytes each
   expect(decoding.table.count).toBe(9)
@@ -115,7 +115,7 @@ test('an index beyond the table is refused, also when the ring behind it is full
   }
 })
 
-/** A dumb encoder and its table, as a client might be. */
+/** The operations of a naive encoder, such as a client might use. */
 type Step =
   | { readonly type: 'add'; readonly name: string; readonly value: string }
   | { readonly type: 'literal'; readonly name: string; readonly value: string }

@@ -25,8 +25,8 @@ const ALL_OCTETS =
   'ffff4fffff5fffffabffffa7ffffd7fffff9bffffecfffffb7fffff3fffffe8fffffd3fffffabfffff5fffffff7fff' +
   'fecfffffdbfffffbbfffff7ffffff0fffffbbf'
 
-describe('the Huffman code', () => {
-  test('strings of RFC 7541 appendix C.4 and C.6', () => {
+describe('the Huffman decoder', () => {
+  test('decodes the strings of RFC 7541 appendix C.4 and C.6', () => {
     expect(decode('f1e3 c2e5 f23a 6ba0 ab90 f4ff')).toBe('www.example.com')
     expect(decode('a8eb 1064 9cbf')).toBe('no-cache')
     expect(decode('25a8 49e9 5ba9 7d7f')).toBe('custom-key')
@@ -37,17 +37,17 @@ describe('the Huffman code', () => {
     expect(decode('9d29 ad17 1863 c78f 0b97 c8e9 ae82 ae43 d3')).toBe('https://www.example.com')
   })
 
-  test('every octet', () => {
+  test('decodes every octet', () => {
     expect(decode(ALL_OCTETS)).toBe(
       Buffer.from(Array.from({ length: 256 }, (_, i) => i)).toString('latin1'),
     )
   })
 
-  test('the empty string', () => {
+  test('decodes the empty string', () => {
     expect(decode('')).toBe('')
   })
 
-  test('padding is at most seven bits, all ones (§5.2)', () => {
+  test('accepts at most seven bits of padding, all ones (§5.2)', () => {
     expect(decode('1f')).toBe('a') // 00011 and 111
     expect(decode('18')).toBe(undefined) // 00011 and 000
     expect(decode('1e')).toBe(undefined)
@@ -55,12 +55,12 @@ describe('the Huffman code', () => {
     expect(decode('ff')).toBe(undefined)
   })
 
-  test('the end-of-string symbol is refused (§5.2)', () => {
+  test('rejects the end-of-string symbol (§5.2)', () => {
     expect(decode('ffffffff')).toBe(undefined)
     expect(decode('1ffffffffc')).toBe(undefined)
   })
 
-  test('any bytes are text or refused, never more than 8/5 of their number', () => {
+  test('never expands its input by more than 8/5', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 600 }), (bytes) => {
         const text = decoder.decode(bytes, 0, bytes.length)

@@ -1,4 +1,4 @@
-/** An HTTP/2 client that says exactly what a test wants, right or wrong, and hears everything. */
+/** An HTTP/2 client that sends exactly what a test wants, valid or not, and records every frame. */
 
 import type { Socket } from 'node:net'
 import { staticTable, HeaderTable } from '../../../src/rpc/native/header-table.ts'
@@ -50,7 +50,7 @@ export function settings(...pairs: (readonly [id: number, value: number])[]): Bu
   return frame(FRAME.SETTINGS, 0, 0, Buffer.concat(payload))
 }
 
-/** Literals without indexing: the same block always means the same. */
+/** Encodes literals without indexing, so the block does not depend on the table. */
 export function block(fields: Readonly<Record<string, string>>): Buffer {
   const parts = Object.entries(fields).flatMap(([name, value]) => [
     Buffer.of(0),
@@ -110,7 +110,7 @@ export function data(streamId: number, payload: Uint8Array, flags = 0): Buffer {
   return frame(FRAME.DATA, flags, streamId, payload)
 }
 
-/** A whole unary call, in frames of a size that every server takes. */
+/** A complete unary call, in frames of the size that every server accepts. */
 export function call(streamId: number, path: string, text: string): Buffer {
   const body = message(text)
   const parts = [headers(streamId, path)]
@@ -129,7 +129,7 @@ export class RawClient {
   #rest: Buffer = Buffer.alloc(0)
   readonly #dataBytes = new Map<number, number>()
   #waiters: (() => void)[] = []
-  /** Of all HEADERS so far, in order. */
+  /** The decoded fields of all HEADERS frames so far, in order. */
   readonly blocks: { readonly streamId: number; readonly fields: readonly Field[] }[] = []
 
   constructor(socket: Socket) {
@@ -142,7 +142,7 @@ export class RawClient {
     })
   }
 
-  /** Says hello, with these settings. */
+  /** Sends the preface with these settings. */
   greet(...pairs: (readonly [id: number, value: number])[]): this {
     return this.write(PREFACE, settings(...pairs))
   }
@@ -152,7 +152,9 @@ export class RawClient {
     return this
   }
 
-  /** The first frame from now on, or already there, that fits; fails when none can come any more. */
+  /**
+   * Resolves with the first matching frame, past or future. Rejects if the connection closes first.
+   */
   async frame(fits: (frame: Frame) => boolean): Promise<Frame> {
     for (let at = 0; ; at++) {
       while (at >= this.frames.length) {
@@ -200,12 +202,12 @@ export class RawClient {
     return Buffer.concat(ofStream.map(({ payload }) => payload))
   }
 
-  /** How much DATA of a stream has come so far. */
+  /** The number of DATA bytes received on a stream so far. */
   bytesOf(streamId: number): number {
     return this.#dataBytes.get(streamId) ?? 0
   }
 
-  /** When everything sent before has been dealt with. Few of them: the server counts pings. */
+  /** Resolves once all earlier frames were processed. Use sparingly: the server limits pings. */
   async roundTrip(mark: number): Promise<void> {
     const payload = Buffer.concat([uint32(0x7e57), uint32(mark)])
     this.write(frame(FRAME.PING, 0, 0, payload))

@@ -85,7 +85,7 @@ describe('response headers', () => {
     )
   })
 
-  test('the usual blocks are three bytes in all, once the client knows them', () => {
+  test('the common blocks take three bytes in total once they are in the table', () => {
     const headers = new ResponseHeaders()
     headers.headers()
     headers.okTrailers()
@@ -93,7 +93,7 @@ describe('response headers', () => {
     expect(headers.headers()).toBe(headers.headers())
   })
 
-  test('a client with a smaller table hears once that it is not used (RFC 7541 §4.2)', () => {
+  test('a client with a smaller table gets one table size update (RFC 7541 §4.2)', () => {
     const headers = new ResponseHeaders()
     headers.headers()
     headers.setTableBytes(100)
@@ -106,13 +106,13 @@ describe('response headers', () => {
 })
 
 describe('grpc-message', () => {
-  test('is percent-encoded UTF-8 but for printable ASCII', () => {
+  test('the text is percent-encoded UTF-8, except for printable ASCII', () => {
     expect(percentEncoded('etcdserver: key not found')).toBe('etcdserver: key not found')
     expect(percentEncoded('100% "ключ"\n')).toBe('100%25 "%D0%BA%D0%BB%D1%8E%D1%87"%0A')
     expect(percentEncoded('~ \u007f')).toBe('~ %7F')
   })
 
-  test('is what decodeURIComponent undoes', () => {
+  test('round-trips through decodeURIComponent', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (text) => {
         const encoded = percentEncoded(text)

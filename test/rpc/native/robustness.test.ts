@@ -1,4 +1,4 @@
-/** Clients that mean harm, or are broken: they are stopped, and others notice nothing. */
+/** Malicious or broken clients are stopped, and other clients are unaffected. */
 
 import fc from 'fast-check'
 import { once } from 'node:events'
@@ -33,7 +33,7 @@ const READ = '/test.Text/Read'
 const HANG = '/test.Text/Hang'
 
 const SMALL = 'x'.repeat(48 * 1024)
-const UNTAKEN_MAX = 8 * 1024 * 1024
+const UNREAD_MAX = 8 * 1024 * 1024
 
 let harness: EngineHarness
 let sentBytes: number
@@ -52,7 +52,7 @@ beforeEach(async () => {
     defineServerStream(WATCH, TEXT_CODEC, (text, stream) => void stream.send(text)),
     defineRead(READ, TEXT_CODEC, () => SMALL),
     defineUnary(HANG, TEXT_CODEC, () => new Promise<string>(() => undefined)),
-    // Sends as much as it may.
+    // Sends until it gets backpressure.
     defineServerStream(FLOOD, TEXT_CODEC, (_text, stream, context) => {
       const chunk = 'x'.repeat(16 * 1024)
       const fill = (): void => {
@@ -68,7 +68,7 @@ beforeEach(async () => {
   ]
   harness = await EngineHarness.start((all, given) => new NativeEngine(all, given), methods, {
     keepaliveTimeoutMs: 10_000,
-    maxUnreadBytes: UNTAKEN_MAX,
+    maxUnreadBytes: UNREAD_MAX,
     maxHeldBytes: 64 * 1024 * 1024,
   })
 })
@@ -152,7 +152,7 @@ describe('floods end in ENHANCE_YOUR_CALM', () => {
     expect(harness.log).toContainEqual({ level: 'warn', message })
   })
 
-  test('too many pings are told in the words that clients know', async () => {
+  test('excess pings get the too_many_pings text that clients recognise', async () => {
     const attacker = client()
     attacker.write(...Array.from({ length: 5 }, () => PING))
     expect((await attacker.goAway()).text).toBe('too_many_pings')
@@ -160,8 +160,8 @@ describe('floods end in ENHANCE_YOUR_CALM', () => {
   })
 })
 
-describe('honest clients that look like a flood', () => {
-  /** Sends the frames and one more call, and expects the answer to that call. */
+describe('well-behaved clients that look like a flood', () => {
+  /** Sends the frames and then one more message, and expects its echo. */
   async function expectServed(count: number, framesAt: (id: number) => Buffer[]): Promise<void> {
     const one = client([SETTING.INITIAL_WINDOW_SIZE, 2 ** 30])
     one.write(frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(2 ** 30)), headers(1, ECHO))
@@ -181,14 +181,14 @@ describe('honest clients that look like a flood', () => {
     ['a late reset and a priority', 7000, (id) => [CANCEL(id), frame(2, 0, id, Buffer.alloc(5))]],
     ['an empty DATA frame', 13_000, () => [data(1, Buffer.alloc(0))]],
   ]
-  test.each(followers)('a client may follow every answer with %s', (_name, count, after) =>
+  test.each(followers)('a client may follow every response with %s', (_name, count, after) =>
     expectServed(count, (id) => [call(id, UNARY, ''), ...after(id)]),
   )
 
   test('a proxy may forward a malformed request for every good one', () =>
     expectServed(600, (id) => [id % 4 === 1 ? call(id, UNARY, '') : headers(id, UNARY, { A: '' })]))
 
-  test('a client may cancel every other call at once', () =>
+  test('a client may cancel every other call immediately', () =>
     expectServed(26_000, (id) =>
       id % 4 === 1 ? [call(id, UNARY, '')] : [headers(id, UNARY), CANCEL(id)],
     ))
@@ -207,7 +207,7 @@ describe('honest clients that look like a flood', () => {
   test('a client may keep retrying while its cancelled calls still occupy the server', () =>
     expectServed(14_000, (id) => [call(id, HANG, ''), ...(id < 2003 ? [CANCEL(id)] : [])]))
 
-  test('12,000 watches opened and cancelled on one connection while another goes on', async () => {
+  test('a client may open and cancel 12,000 watches while another stream continues', async () => {
     const one = client([SETTING.INITIAL_WINDOW_SIZE, 2 ** 30])
     one.write(frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(2 ** 30)), headers(1, ECHO))
     let echoed = 0
@@ -223,7 +223,7 @@ describe('honest clients that look like a flood', () => {
     expect(harness.finished).toHaveLength(12_000)
   })
 
-  test('5,000 watches cancelled before they were answered, within ten seconds', async () => {
+  test('a client may quickly cancel 5,000 watches before they are answered', async () => {
     const one = client()
     one.write(headers(1, ECHO))
     for (let at = 1; at <= 5000; at++) one.write(headers(2 * at + 1, WATCH), CANCEL(2 * at + 1))
@@ -247,7 +247,7 @@ describe('honest clients that look like a flood', () => {
     for (const id of ids) expect(await one.trailers(id)).toMatchObject({ 'grpc-status': '0' })
   })
 
-  test('node:http2 as a client, with many streams at once', async () => {
+  test('a node:http2 client may open many streams at once', async () => {
     const session = connectHttp2(`http://127.0.0.1:${harness.listener.port}`)
     const all = Array.from({ length: 300 }, async (_, i) => {
       const request = session.request({
@@ -271,7 +271,7 @@ describe('honest clients that look like a flood', () => {
 })
 
 describe('memory is bounded', () => {
-  test('a client that gives no room holds a stream at a few windows', async () => {
+  test('a client with a zero window stops the sender within a few windows', async () => {
     const slow = client([SETTING.INITIAL_WINDOW_SIZE, 0])
     slow.write(call(1, FLOOD, ''))
     await slow.ofType(FRAME.HEADERS, 1)
@@ -281,7 +281,7 @@ describe('memory is bounded', () => {
     expect(await harness.client().call(UNARY, 'other')).toBe('other!')
   })
 
-  test('a client that gives endless room and reads nothing holds its streams too', async () => {
+  test('a client with a huge window that reads nothing also stops the sender', async () => {
     const slow = client([SETTING.INITIAL_WINDOW_SIZE, 2 ** 31 - 1])
     slow.write(frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(2 ** 31 - 1 - 65_535)))
     await slow.roundTrip(1)
@@ -290,13 +290,13 @@ describe('memory is bounded', () => {
     const healthy = harness.client()
     for (let i = 0; i < 50; i++) expect(await healthy.call(UNARY, 'other')).toBe('other!')
     expect(isFloodHeld).toBe(true)
-    // The system's own buffers take a few megabytes.
+    // The kernel's buffers hold a few megabytes.
     expect(sentBytes).toBeLessThan(32 * 1024 * 1024)
     slow.socket.resume()
     await slow.frame(() => sentBytes > 64 * 1024 * 1024)
   })
 
-  test('a client that asks on and on and reads nothing is not read any more', async () => {
+  test('the server stops reading from a client that sends requests and reads nothing', async () => {
     const deaf = client()
     await deaf.roundTrip(1)
     deaf.socket.pause()
@@ -312,7 +312,7 @@ describe('memory is bounded', () => {
       }
       return deaf.socket.write(bytes)
     }
-    // Each turn of another client gives the server time to read.
+    // Each round trip of another client gives the server time to read.
     const healthy = harness.client()
     let stalledTurns = 0
     while (stalledTurns < 50) {
@@ -328,8 +328,8 @@ describe('memory is bounded', () => {
 
   test.each([
     ['reads nothing', 2 ** 31 - 1],
-    ['gives no room', 0],
-  ])('small answers are made later for a client that %s', async (_what, window) => {
+    ['has a zero window', 0],
+  ])('small responses are deferred for a client that %s', async (_what, window) => {
     const greedy = client([SETTING.INITIAL_WINDOW_SIZE, window])
     greedy.write(frame(FRAME.WINDOW_UPDATE, 0, 0, uint32(2 ** 31 - 1 - 65_535)))
     await greedy.roundTrip(1)
@@ -340,15 +340,15 @@ describe('memory is bounded', () => {
     for (let i = 0; i < 50; i++) expect(await healthy.call(UNARY, 'other')).toBe('other!')
     const answered = (): number => harness.finished.filter(({ path }) => path === READ).length
     expect(answered()).toBeGreaterThan(0)
-    // The system's own buffers take a few megabytes.
-    expect(answered() * SMALL.length).toBeLessThan(UNTAKEN_MAX + 16 * 1024 * 1024)
+    // The kernel's buffers hold a few megabytes.
+    expect(answered() * SMALL.length).toBeLessThan(UNREAD_MAX + 16 * 1024 * 1024)
     greedy.write(settings([SETTING.INITIAL_WINDOW_SIZE, 2 ** 31 - 1]))
     greedy.socket.resume()
     for (let i = 0; i < count; i++) await greedy.trailers(2 * i + 1)
     expect(answered()).toBe(count)
   })
 
-  test('messages that never end are too many at 64 MiB', async () => {
+  test('unfinished messages are refused beyond 64 MiB', async () => {
     const hoarder = client()
     const piece = Buffer.alloc(16_384)
     piece.writeUInt32BE(2 * 1024 * 1024, 1)
@@ -369,12 +369,12 @@ describe('memory is bounded', () => {
     expect(await harness.client().call(UNARY, 'other')).toBe('other!')
   })
 
-  test('small requests that are large when unpacked, and never end, are too many there', async () => {
+  test('unfinished requests count with their decompressed size', async () => {
     const hoarder = client()
     const packed = gzipSync(Buffer.alloc(1024 * 1024))
     const compressed = Buffer.concat([Buffer.of(1), uint32(packed.length), packed])
     const gzip = { 'grpc-encoding': 'gzip' }
-    // Those that end give back what they took.
+    // Finished requests release their bytes.
     for (let id = 1; id < 200; id += 2) {
       hoarder.write(headers(id, LENGTH, gzip), data(id, compressed, FLAG.END_STREAM))
       expect(await hoarder.trailers(id)).toMatchObject({ 'grpc-status': '0' })
@@ -382,12 +382,12 @@ describe('memory is bounded', () => {
     for (let id = 201; id < 201 + 2 * 65; id += 2) {
       hoarder.write(headers(id, LENGTH, gzip), data(id, compressed))
     }
-    // What still waits to be unpacked counts, too.
+    // Messages that are waiting for decompression count too.
     const last = [201 + 2 * 63, 201 + 2 * 64].map((id) => hoarder.trailers(id))
     expect(await Promise.race(last)).toMatchObject({ 'grpc-status': '8' })
   })
 
-  test('a table entry named over and over does not multiply (HPACK bomb)', async () => {
+  test('a table entry that is referenced many times is refused (HPACK bomb)', async () => {
     const bomber = client()
     const insertion = Buffer.concat([Buffer.of(0x40), plain('bomb'), plain('x'.repeat(4000))])
     const bomb = Buffer.concat([block(requestFields(ECHO)), insertion, Buffer.alloc(12_000, 0xbe)])
@@ -398,7 +398,7 @@ describe('memory is bounded', () => {
   })
 })
 
-describe('connections that say nothing', () => {
+describe('silent connections', () => {
   test('a client that leaves a ping unanswered is closed', async () => {
     await harness.stop()
     harness = await EngineHarness.start((all, given) => new NativeEngine(all, given), [], {
@@ -412,7 +412,7 @@ describe('connections that say nothing', () => {
     expect(harness.closed.counts.get('keepalive-timeout')).toBe(1)
   })
 
-  test('a client that answers its pings stays', async () => {
+  test('a client that acknowledges pings stays connected', async () => {
     await harness.stop()
     harness = await EngineHarness.start((all, given) => new NativeEngine(all, given), [], {
       keepaliveMs: 20,
@@ -429,7 +429,7 @@ describe('connections that say nothing', () => {
   })
 })
 
-describe('nonsense', () => {
+describe('garbage input', () => {
   const junk = fc.oneof(
     fc.uint8Array({ maxLength: 200 }).map((bytes) => Buffer.from(bytes)),
     fc
@@ -456,7 +456,7 @@ describe('nonsense', () => {
     ),
   )
 
-  test('of any kind reaches no healthy client', async () => {
+  test('never affects a healthy client', async () => {
     const healthy = harness.client()
     const stream = healthy.bidi(ECHO)
     stream.on('error', () => undefined)
@@ -485,7 +485,7 @@ describe('nonsense', () => {
     expect(harness.log.filter(({ level }) => level === 'error')).toEqual([])
   })
 
-  test('leaves nothing behind', async () => {
+  test('leaks no connections or calls', async () => {
     for (let i = 0; i < 50; i++) {
       const one = client()
       one.write(headers(1, ECHO), frame(FRAME.PUSH_PROMISE, 0, 1))

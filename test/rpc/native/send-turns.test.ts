@@ -7,7 +7,7 @@ import { SendQueue } from '../../../src/rpc/native/send-queue.ts'
 import { SendTurns, TURN_BYTES } from '../../../src/rpc/native/send-turns.ts'
 import { SlabPool } from '../../../src/rpc/native/slab-pool.ts'
 
-/** The flow to a client that takes everything at once, however much it is. */
+/** Returns the flow to a client that reads any amount immediately. */
 function openFlow(turns: SendTurns): SendFlow {
   const socket = new Duplex({ write: (_chunk, _encoding, done) => done(), read: () => undefined })
   const flow = new SendFlow(new FrameWriter(socket, new SlabPool(), () => undefined), turns)
@@ -15,7 +15,7 @@ function openFlow(turns: SendTurns): SendFlow {
   return flow
 }
 
-/** Begins to send so much on a stream of its own. Tells how much of it has gone. */
+/** Starts sending `bytes` on a new stream. The returned function reports how many were sent. */
 function send(flow: SendFlow, bytes: number): () => number {
   const owner = {
     id: 1,
@@ -32,7 +32,7 @@ function send(flow: SendFlow, bytes: number): () => number {
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
-test('a client that takes a long answer at once gets it over several turns', async () => {
+test('a large response to a fast client is spread over several turns', async () => {
   const flow = openFlow(new SendTurns())
   send(flow, AT_ONCE_BYTES + 4 * TURN_BYTES)
   for (let left = 4; left >= 0; left--) {
@@ -41,7 +41,7 @@ test('a client that takes a long answer at once gets it over several turns', asy
   }
 })
 
-test('a page leaves at once, whoever else sends, and however many have left before', () => {
+test('a page is sent immediately, regardless of other senders and earlier pages', () => {
   const turns = new SendTurns()
   send(openFlow(turns), AT_ONCE_BYTES + TURN_BYTES)
   const flow = openFlow(turns)
@@ -51,7 +51,7 @@ test('a page leaves at once, whoever else sends, and however many have left befo
   }
 })
 
-test('clients with long answers take turns, and short ones go in between', async () => {
+test('clients with large responses take turns, and small responses are not delayed', async () => {
   const turns = new SendTurns()
   const flows = Array.from({ length: 3 }, () => openFlow(turns))
   for (const flow of flows) send(flow, AT_ONCE_BYTES + 2 * TURN_BYTES)
@@ -73,13 +73,13 @@ test('clients with long answers take turns, and short ones go in between', async
   ])
 })
 
-test('no stream of a connection waits until those before it have all they want', async () => {
+test('the streams of a connection are served round-robin', async () => {
   const flow = openFlow(new SendTurns())
   const frameBytes = 64 * 1024
   flow.setMaxFrameBytes(frameBytes)
   send(flow, AT_ONCE_BYTES + TURN_BYTES)
   const framesATurn = TURN_BYTES / frameBytes
-  // The first one takes turns with them, too.
+  // The first stream takes turns with these too.
   const streams = Array.from({ length: 3 * framesATurn - 1 }, () => send(flow, 4 * frameBytes))
   for (let turn = 0; turn < 3; turn++) await nextTurn()
   expect(streams.map((sent) => sent())).toEqual(streams.map(() => frameBytes))

@@ -1,4 +1,4 @@
-/** Writes that return records wait while their client does not read its answers. */
+/** Writes that return records wait while their client does not read its responses. */
 
 import type { ClientHttp2Stream } from 'node:http2'
 import { afterEach, expect, test } from 'vitest'
@@ -17,8 +17,8 @@ import { uint32 } from './native/raw-client.ts'
 const VALUE = Buffer.alloc(1024 * 1024)
 const RECORD = Buffer.concat([Buffer.from('2a808040', 'hex'), VALUE]) // a KeyValue with that value
 const COUNT = 30
-/** Calls that have room on a connection whatever their size. */
-const ROOM = 8
+/** The number of calls per connection that are admitted whatever their size. */
+const ADMITTED = 8
 
 let harness: EngineHarness | undefined
 afterEach(async () => {
@@ -63,9 +63,9 @@ test.each([
     return stream.pause().end(isJson ? JSON.stringify(request) : framed)
   }
   const streams = Array.from({ length: COUNT }, () => ask({ key: 'aw==', prev_kv: true }))
-  await until('the first puts have run', () => ran >= ROOM)
+  await until('the first puts have run', () => ran >= ADMITTED)
   await ask({ key: 'aw==' }).toArray() // a plain put does not wait
-  expect(ran).toBe(ROOM)
+  expect(ran).toBe(ADMITTED)
   const answers = await Promise.all(streams.map((stream) => stream.toArray()))
   for (const chunks of answers) {
     expect(Buffer.concat(chunks as Buffer[]).length).toBeGreaterThan(VALUE.length)

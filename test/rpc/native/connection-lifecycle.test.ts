@@ -1,4 +1,4 @@
-/** What a connection does when time passes, with a clock and a socket of the test's own. */
+/** A connection's lifecycle, with a fake clock and a fake socket. */
 
 import { Duplex } from 'node:stream'
 import { expect, test } from 'vitest'
@@ -41,7 +41,7 @@ class FakeSocket extends Duplex {
     return frames
   }
 
-  /** As if the client had sent it; in this turn. */
+  /** Delivers the bytes synchronously, as if the client had sent them. */
   receive(...parts: Buffer[]): void {
     this.emit('data', Buffer.concat(parts))
   }
@@ -83,7 +83,7 @@ function connect(nowMs = (): number => 0): {
 const goAways = (socket: FakeSocket): Buffer[] =>
   socket.frames().flatMap(({ type, payload }) => (type === FRAME.GOAWAY ? [payload] : []))
 
-test('a client whose settings do not come in 20 seconds is sent away', () => {
+test('a client that sends no SETTINGS for 20 seconds gets a GOAWAY', () => {
   const { socket, connection } = connect()
   socket.receive(PREFACE)
   connection.tick(19_999)
@@ -96,7 +96,7 @@ test('a client that does not close after a GOAWAY is closed a second later', () 
   const { socket, connection } = connect()
   socket.receive(PREFACE, settings(), frame(FRAME.PUSH_PROMISE, 0, 1))
   expect(goAways(socket)[0]?.readUInt32BE(4)).toBe(ERROR.PROTOCOL_ERROR)
-  socket.receive(frame(FRAME.PING, 0, 0, Buffer.alloc(8))) // is not looked at any more
+  socket.receive(frame(FRAME.PING, 0, 0, Buffer.alloc(8))) // is ignored
   connection.tick(999)
   expect(socket.destroyed).toBe(false)
   connection.tick(1000)
@@ -104,7 +104,7 @@ test('a client that does not close after a GOAWAY is closed a second later', () 
   expect(socket.frames().some(({ type }) => type === FRAME.PING)).toBe(false)
 })
 
-test('a client that does not answer the ping of a drain has a second for more calls', () => {
+test('a client that ignores the drain ping may start calls for one more second', () => {
   const { socket, connection } = connect()
   socket.receive(PREFACE, settings())
   connection.drain()
@@ -116,20 +116,20 @@ test('a client that does not answer the ping of a drain has a second for more ca
   expect(goAways(socket)[1]?.readUInt32BE(0)).toBe(1)
 })
 
-test('a client that answers the ping of a drain has known: the calls in flight are the last', () => {
+test('a client that acknowledges the drain ping gets the final GOAWAY', () => {
   const { socket, connection } = connect()
   socket.receive(PREFACE, settings(), headers(1, UNARY))
   connection.drain()
   connection.flush()
   const ping = socket.frames().find(({ type }) => type === FRAME.PING)!
-  socket.receive(frame(FRAME.PING, FLAG.ACK, 0, Buffer.alloc(8))) // the answer to another
+  socket.receive(frame(FRAME.PING, FLAG.ACK, 0, Buffer.alloc(8))) // acknowledges a different ping
   connection.flush()
   expect(goAways(socket)).toHaveLength(1)
   socket.receive(frame(FRAME.PING, FLAG.ACK, 0, ping.payload))
   connection.flush()
   expect(goAways(socket)[1]?.readUInt32BE(0)).toBe(1)
   expect(socket.writableEnded).toBe(false)
-  // The last call ends: what comes behind it is not looked at any more.
+  // The last call ends, so later frames are ignored.
   const reset = frame(FRAME.RST_STREAM, 0, 1, Buffer.of(0, 0, 0, 8))
   socket.receive(reset, frame(FRAME.PING, 0, 0, Buffer.alloc(8)))
   expect(socket.writableEnded).toBe(true)
@@ -137,7 +137,7 @@ test('a client that answers the ping of a drain has known: the calls in flight a
   expect(socket.frames().filter(({ type }) => type === FRAME.PING)).toHaveLength(1)
 })
 
-test('a client that ends its half of the connection ends all of it', async () => {
+test('a half-close by the client closes the whole connection', async () => {
   const { socket, isGone } = connect()
   socket.receive(PREFACE, settings())
   socket.push(null)
@@ -164,14 +164,14 @@ test('a silent client is pinged after two hours, and closed 20 seconds later', (
   expect(socket.destroyed).toBe(true)
 })
 
-test('whoever owns the connection hears of its end', async () => {
+test('the engine is notified when a connection closes', async () => {
   const { connection, isGone } = connect()
   connection.destroy()
   await new Promise(setImmediate)
   expect(isGone()).toBe(true)
 })
 
-test('the deadline of a call does not outlive it, however it ends', () => {
+test("a call's deadline is cleared however the call ends", () => {
   const { socket, deadlines } = connect()
   socket.receive(PREFACE, settings())
   for (let id = 1; id <= 7; id += 2) socket.receive(headers(id, UNARY, { 'grpc-timeout': '10S' }))
@@ -186,7 +186,7 @@ test('the deadline of a call does not outlive it, however it ends', () => {
   expect(deadlines.count).toBe(0)
 })
 
-test('answers given while sockets are read leave when all are read, or when they are many', async () => {
+test('responses made while reading are flushed after all reads, or earlier if large', async () => {
   const { socket } = connect()
   socket.receive(PREFACE, settings())
   await new Promise(setImmediate)
@@ -210,7 +210,7 @@ test('answers given while sockets are read leave when all are read, or when they
 
 const PING = frame(FRAME.PING, 0, 0, Buffer.alloc(8))
 
-test('a client may time out on any number of calls that get no answer', () => {
+test('a client may time out on any number of unanswered calls', () => {
   let nowMs = 0
   const { socket, connection } = connect(() => nowMs)
   socket.receive(PREFACE, settings())
