@@ -1,4 +1,4 @@
-/** `startServer` and `startCluster` of the build, which has the console's pages; the sources do not. */
+/** Loads the built `startServer` and `startCluster`. Only the build has the console's pages. */
 
 import { createRequire } from 'node:module'
 import type * as Embed from '../../src/embed.ts'

@@ -20,11 +20,11 @@ const named = fc.oneof(
     .map((text) => Buffer.from(text).toString('latin1') as Bytes),
 )
 
-test('a name that was shown is read back as the same bytes', () => {
+test('a displayed key parses back to the same bytes', () => {
   fc.assert(fc.property(named, (name) => fromShown(shown(name)) === name))
 })
 
-test('text is shown as it is, and what would not be seen by its number', () => {
+test('printable text is displayed as is, and other bytes as escapes', () => {
   expect(shown(fromShown('/registry/pods/é 中'))).toBe('/registry/pods/é 中')
   expect(shown('a\0\xff' as Bytes)).toBe('a\\x00\\xff')
 })
@@ -33,7 +33,7 @@ test('bytes pass through base64 unchanged', () => {
   fc.assert(fc.property(bytes, (some) => fromBase64(toBase64(some)) === some))
 })
 
-test('a key is below the end of a prefix only if it begins with the prefix', () => {
+test('a key is in a prefix range exactly when it starts with the prefix', () => {
   const law = fc.property(bytes, bytes, (prefix, key) => {
     const end = endOfPrefix(prefix)
     const isInside = key >= prefix && (end === '\0' || key < end)

@@ -1,4 +1,4 @@
-/** The console of a cluster that loses members, in a browser. */
+/** Browser tests of the console while its cluster loses members. */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Cluster } from '../../src/embed.ts'
@@ -21,7 +21,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the console of a cluster', chrom
     await cluster.stop()
   })
 
-  test('what could not be read is there when the server is back', async () => {
+  test('pages that failed to load recover when the server is back', async () => {
     const leader = await cluster.leader()
     const member = cluster.members.find((one) => one !== leader) ?? leader
     const [url = ''] = member.endpoints
@@ -34,7 +34,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the console of a cluster', chrom
     await member.kill()
     for (const [i, person] of people.entries()) {
       await person.goTo(pages[i] ?? '')
-      await person.sees('The server does not answer.')
+      await person.sees('The server is not responding.')
     }
     await member.restart()
     for (const person of people) {
@@ -43,7 +43,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the console of a cluster', chrom
     }
   })
 
-  test('changes go on coming, and the overview says who is missing', async () => {
+  test('live changes continue after a failover, and the overview names the lost member', async () => {
     const leader = await cluster.leader()
     const [first, second] = cluster.members.filter((member) => member !== leader)
     const url = first?.endpoints[0] ?? ''
@@ -51,15 +51,15 @@ describe.skipIf(isMissing(chromium))(suiteName('the console of a cluster', chrom
       browser.open(url, '#live'),
       browser.open(url, '#overview'),
     ])
-    await overview.sees(`All is well: ${leader.name} leads, and all 3 members answer.`)
+    await overview.sees(`Healthy: ${leader.name} is the leader, and all 3 members are reachable.`)
     await leader.kill()
-    await overview.sees(`${leader.name} cannot be reached from here.`)
+    await overview.sees(`Cannot reach ${leader.name} from this member.`)
     const next = await cluster.leader()
     expect(next.name).not.toBe(leader.name)
     await new JsonClient(second?.endpoints[0] ?? '').put('/after', 'the fall')
     await live.sees('the fall')
     await second?.kill()
-    await overview.sees('No member leads: writes wait. 1 of 3 members can be reached from here')
+    await overview.sees('No leader: writes are blocked. 1 of 3 members is reachable from here')
     await live.close()
     await overview.close()
   })

@@ -10,7 +10,7 @@ const bytes = fc.oneof(
 const latin1 = bytes.map((some) => some.toString('latin1') as Bytes)
 const pair = fc.record({ key: latin1.filter((key) => key !== ''), value: latin1 })
 
-test('what was exported is imported as the same bytes', () => {
+test('exported keys import as the same bytes', () => {
   const law = fc.property(fc.array(pair, { maxLength: 5 }), (pairs) => {
     expect(importedKeys(`[${pairs.map(exportedKey).join(',')}]`)).toEqual(pairs)
   })
@@ -18,7 +18,7 @@ test('what was exported is imported as the same bytes', () => {
 })
 
 test.each(['{}', '[1]', '[{"key":""}]', '[{"key":"a"}]', '[{"key":"a","value":1}]', 'no'])(
-  'the file %s is refused',
+  'import rejects the file %s',
   (file) => {
     expect(() => importedKeys(file)).toThrow()
   },

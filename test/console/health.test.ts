@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest'
-import type { MemberAnswer } from '../../src/console/answers.ts'
+import type { MemberResponse } from '../../src/console/api-types.ts'
 import { healthOf } from '../../src/console/page/health.ts'
 
 const quiet = { writes: 0, reads: 0, syncMs: 2, delayMs: 1 }
 
-/** Members a, b, c, of which a answers and leads; `absent` cannot be reached. */
-function answer(absent: string, fields: Partial<MemberAnswer> = {}): MemberAnswer {
+/** Members a, b and c as seen from the leader a. Those in `absent` are unreachable. */
+function answer(absent: string, fields: Partial<MemberResponse> = {}): MemberResponse {
   const members = ['a', 'b', 'c'].map((id) => ({
     id,
     name: `member ${id}`,
@@ -56,16 +56,16 @@ test.each([
     { seconds: [{ ...quiet, delayMs: 700 }] },
     { level: 'warn', text: 'slowThread', values: { ms: 700 } },
   ],
-])('without "%s" and with %o, the worst is told with its cause', (absent, fields, expected) => {
+])('reports the worst problem with "%s" unreachable and %o', (absent, fields, expected) => {
   expect(healthOf(answer(absent, fields))).toEqual(expected)
 })
 
-test('what is over for a minute is told no more', () => {
+test('a problem that ended over a minute ago is no longer reported', () => {
   const seconds = [{ ...quiet, syncMs: 9000 }, ...Array.from({ length: 60 }, () => quiet)]
   expect(healthOf(answer('', { seconds }))).toHaveProperty('text', 'healthy')
 })
 
-test('a member alone is well when it leads', () => {
+test('a single member is healthy when it is the leader', () => {
   const { members } = answer('')
   const alone = answer('', { members: members.slice(0, 1) })
   expect(healthOf(alone)).toEqual({ level: 'good', text: 'healthyAlone' })

@@ -1,4 +1,4 @@
-/** Keys of a server by its JSON API, as text. */
+/** A client of the JSON API for text keys and values. */
 
 import type { Message } from '../support/grpc-client.ts'
 
@@ -23,7 +23,9 @@ export class JsonClient {
     this.#token = answer['token'] as string
   }
 
-  /** Switches authentication on: root, and ann, who may read below `prefix`. Passwords are names. */
+  /**
+   * Enables auth with users root and ann, who may read `prefix`. Each password is the user's name.
+   */
   async enableAuth(prefix: string, end: string): Promise<void> {
     const user = (path: string, more: object): Promise<Message> =>
       this.call(`v3/auth/user/${path}`, more)
@@ -40,7 +42,7 @@ export class JsonClient {
     await this.call('v3/kv/put', { key: base64(key), value: base64(value), ...more })
   }
 
-  /** In transactions of 100, as many as it takes. */
+  /** Puts the entries in transactions of 100. */
   async putAll(entries: readonly (readonly [key: string, value: string])[]): Promise<void> {
     const puts = entries.map(([key, value]) => ({
       request_put: { key: base64(key), value: base64(value) },

@@ -7,7 +7,7 @@ const structure = fc.oneof(
   fc.dictionary(fc.string(), fc.jsonValue({ maxDepth: 3 }), { maxKeys: 4 }),
 )
 
-test('JSON is indented as JavaScript does it, and put back into one line', () => {
+test('JSON is indented and compacted like JSON.stringify', () => {
   const law = fc.property(structure, (value) => {
     const [compact, indented] = [JSON.stringify(value), JSON.stringify(value, null, 2)]
     expect(indentedJson(compact)).toBe(indented)
@@ -16,12 +16,12 @@ test('JSON is indented as JavaScript does it, and put back into one line', () =>
   fc.assert(law)
 })
 
-test('numbers, escapes and fields that stand twice stay as they were written', () => {
+test('reformatting preserves numbers, escapes and duplicate fields', () => {
   const text = '{"id":12345678901234567890,"a":1.0e5,"a":"\\u00e9"}'
   expect(compactJson(indentedJson(text) ?? '')).toBe(text)
 })
 
-test('what is no object or array is no JSON to look at', () => {
+test('only objects and arrays are formatted as JSON', () => {
   for (const text of ['', '17', '"text"', 'null', '{', '[1,]', 'name: x']) {
     expect(indentedJson(text)).toBeUndefined()
   }

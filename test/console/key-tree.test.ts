@@ -1,14 +1,14 @@
 import { beforeEach, expect, test } from 'vitest'
-import type { FolderAnswer, FolderQuestion } from '../../src/console/answers.ts'
+import type { FolderResponse, FolderRequest } from '../../src/console/api-types.ts'
 import { fromText, toBase64 } from '../../src/console/page/bytes.ts'
 import { KeyTree } from '../../src/console/page/key-tree.ts'
 
 let keys: string[]
-let asked: FolderQuestion[]
+let asked: FolderRequest[]
 let tree: KeyTree
 
-/** The server's answer, found the long way. */
-async function answer(question: FolderQuestion): Promise<FolderAnswer> {
+/** A naive implementation of the server's folder listing. */
+async function answer(question: FolderRequest): Promise<FolderResponse> {
   asked.push(question)
   const textOf = (bytes = ''): string => Buffer.from(bytes, 'base64').toString()
   const [prefix, after] = [textOf(question.prefix), textOf(question.after)]
@@ -47,7 +47,7 @@ beforeEach(() => {
   keys = ['/a/b/1', '/a/b/2', '/a/c', 'd']
 })
 
-test('the way to a key is opened, and folders that are alone', async () => {
+test('the tree opens the path to a key, and any folder that is an only child', async () => {
   await tree.reveal(fromText('/a/b/2'))
   expect(rows()).toEqual(['- /a/', '  - /a/b/', '    /a/b/1', '    /a/b/2', '  /a/c', 'd'])
   tree.close(fromText('/a/'))
@@ -58,7 +58,7 @@ test('the way to a key is opened, and folders that are alone', async () => {
   expect(rows()).toEqual(['- /a/', '  - /a/b/', '    - /a/b/c/', '      /a/b/c/1'])
 })
 
-test('after a change only the folders above the key are asked for again', async () => {
+test('a change reloads only the folders that contain the key', async () => {
   await tree.reveal(fromText('/a/b/1'))
   keys = ['/a/b/1', '/a/c', '/a/d', 'd']
   asked = []
@@ -67,14 +67,14 @@ test('after a change only the folders above the key are asked for again', async 
   expect(rows()).toContain('  /a/d')
 })
 
-test('a folder that has become empty is gone', async () => {
+test('a folder disappears when it becomes empty', async () => {
   await tree.reveal(fromText('/a/b/1'))
   keys = ['d']
   await tree.refresh(fromText('/a/b/1'))
   expect(rows()).toEqual(['d'])
 })
 
-test('however many keys a folder has, a thousand of them are kept', async () => {
+test('the tree keeps at most 1,000 entries of a folder', async () => {
   keys = Array.from({ length: 5000 }, (_, i) => `k${String(i).padStart(4, '0')}`)
   await tree.open(fromText(''))
   expect(rows()).toHaveLength(201)

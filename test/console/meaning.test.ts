@@ -23,11 +23,11 @@ test.each([
   ['corrupt', 'corruptError'],
   ['stopped', 'stoppedError'],
   ['not-supported-for-learner', 'learnerError'],
-] as const)('the error %j has the meaning %j', (name, meaning) => {
+] as const)('the error %j is explained by the text %j', (name, meaning) => {
   expect(meaningOf(errorText(name))).toBe(meaning)
 })
 
-test('the same is found where a watch ends with it, and nothing in other texts', () => {
+test('an error that ends a watch is explained too, and an unknown error is not', () => {
   expect(meaningOf(goErrorText('permission-denied'))).toBe('permissionError')
   expect(meaningOf('invalid JSON: Unexpected end')).toBeUndefined()
 })

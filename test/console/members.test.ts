@@ -1,8 +1,8 @@
-/** What the console tells of members that talk over a network, in a browser. */
+/** Browser tests of the console for members that communicate over TCP. */
 
 import type { Route } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { MemberAnswer } from '../../src/console/answers.ts'
+import type { MemberResponse } from '../../src/console/api-types.ts'
 import { ProcessCluster } from '../support/cluster.ts'
 import { programUnderTest } from '../support/cluster-program.ts'
 import { findChromium, isMissing, suiteName } from '../support/programs.ts'
@@ -31,7 +31,7 @@ describe.skipIf(isMissing(chromium))(suiteName('members in the console', chromiu
     await bed.cleanUp()
   })
 
-  test('the overview has the round trip to each of the others', async () => {
+  test('the overview shows the round-trip time to each peer', async () => {
     const person = await browser.open(leaderUrl, '#overview')
     const measured = person.page.getByRole('cell', { name: /^[\d.]+ ms$/ })
     await measured.nth(1).waitFor()
@@ -39,7 +39,7 @@ describe.skipIf(isMissing(chromium))(suiteName('members in the console', chromiu
     await person.close()
   })
 
-  test('the leader tells what is in flight, and how far a snapshot is', async () => {
+  test('the leader shows in-flight messages and snapshot progress', async () => {
     const person = await browser.open(leaderUrl, '#raft')
     await person.page.getByRole('cell', { name: 'Replicate' }).nth(1).waitFor()
     await person.page.route('**/api/member', sendSnapshot)
@@ -49,12 +49,12 @@ describe.skipIf(isMissing(chromium))(suiteName('members in the console', chromiu
   })
 })
 
-/** The server's answer, as it is while the first follower is sent the state and the other entries. */
+/** Rewrites the response so that one follower is receiving a snapshot, and the other entries. */
 async function sendSnapshot(route: Route): Promise<void> {
   const response = await route.fetch()
-  const answer = (await response.json()) as MemberAnswer
+  const answer = (await response.json()) as MemberResponse
   const [first, second] = answer.members.filter(({ id }) => id !== answer.memberId)
-  const members = answer.members.map((member): MemberAnswer['members'][number] => {
+  const members = answer.members.map((member): MemberResponse['members'][number] => {
     const { progress } = member
     if (progress === null) return member
     if (member === second) {

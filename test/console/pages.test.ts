@@ -32,7 +32,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
     await bed.cleanUp()
   })
 
-  test('a key is found in the tree, and changed after a look at the difference', async () => {
+  test('finds a key in the tree, edits it, and saves it after showing the diff', async () => {
     const person = await browser.open(server.clientUrl)
     await person.row('/shop/').focus()
     await person.page.keyboard.press('ArrowRight')
@@ -42,7 +42,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
     const text = await person.field('Value').inputValue()
     expect(text).toContain('"id": 12345678901234567890')
     await person.field('Value').fill(text.replace('EUR', 'CNY'))
-    await person.button('Review the change').click()
+    await person.button('Review changes').click()
     await person.sees('"currency": "CNY"')
     await person.button('Save').click()
     await person.sees(/Saved at revision/)
@@ -52,7 +52,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
     await person.close()
   })
 
-  test('of two people who change one key, the second sees what the first has done', async () => {
+  test("shows the other user's change when two users edit one key", async () => {
     await client.put('/shop/offer', 'apples')
     const [first, second] = await Promise.all([
       browser.open(server.clientUrl, '#keys?key=/shop/offer'),
@@ -60,58 +60,58 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
     ])
     await second.button('Edit').click()
     await second.field('Value').fill('cherries')
-    // What is reviewed now is not what this would be saved over.
-    await second.button('Review the change').click()
+    // This review becomes outdated when the first user saves.
+    await second.button('Review changes').click()
     await first.button('Edit').click()
     await first.field('Value').fill('pears')
-    await first.button('Review the change').click()
+    await first.button('Review changes').click()
     await first.button('Save').click()
-    await second.sees(/Somebody else has changed this key/)
+    await second.sees(/Someone else changed this key/)
     expect(await client.get('/shop/offer')).toBe('pears')
-    await second.button('Review the change').click()
-    await second.button('Save mine all the same').click()
+    await second.button('Review changes').click()
+    await second.button('Overwrite').click()
     await first.sees('cherries')
     expect(await client.get('/shop/offer')).toBe('cherries')
     await first.close()
     await second.close()
   })
 
-  test('keys are created, searched for and deleted', async () => {
+  test('creates, searches for and deletes keys', async () => {
     const person = await browser.open(server.clientUrl)
     await person.link('New key').click()
     await person.field('Name').fill('/shop/carts/19')
     await person.field('Value').fill('three lemons')
     await person.button('Create').click()
     await person.sees('three lemons')
-    await person.field('in values too').check()
-    await person.field('Search the names of keys').fill('LEMON')
+    await person.field('Also search values').check()
+    await person.field('Search key names').fill('LEMON')
     await person.link('/shop/carts/19').click()
     await person.button('Delete').click()
     await person.page.getByRole('alertdialog').getByRole('button', { name: 'Delete' }).click()
-    await person.sees('There is no such key.')
+    await person.sees('This key does not exist.')
     expect(await client.get('/shop/carts/19')).toBeUndefined()
     await person.close()
   })
 
-  test('what was deleted is found in the history, and put back', async () => {
+  test('restores deleted keys from the history', async () => {
     await client.put('/lost/1', 'a treasure')
     await client.call('v3/kv/deleterange', { key: base64('/lost/1') })
     const person = await browser.open(server.clientUrl, '#history?folder=/lost/')
     await person.sees('a treasure')
-    await person.button('Put back').first().click()
-    await person.sees(/Put back at revision/)
+    await person.button('Restore').first().click()
+    await person.sees(/Restored at revision/)
     expect(await client.get('/lost/1')).toBe('a treasure')
 
     await client.putAll([['/lost/2', 'a second one']])
     await client.call('v3/kv/deleterange', { key: base64('/lost/'), range_end: base64('/lost0') })
     await person.page.reload()
-    await person.button('Put back all 2 deleted keys').click()
-    await person.sees('2 keys were put.')
+    await person.button('Restore all 2 deleted keys').click()
+    await person.sees('Wrote 2 keys.')
     expect(await client.get('/lost/2')).toBe('a second one')
     await person.close()
   })
 
-  test('changes are seen as they come, and held back during a pause', async () => {
+  test('shows live changes, and holds them back while paused', async () => {
     const person = await browser.open(server.clientUrl, '#live?folder=/news/')
     await expect
       .poll(async () => {
@@ -119,26 +119,26 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
         return await person.page.getByText('first').count()
       })
       .toBeGreaterThan(0)
-    // Behind all that was put until then.
+    // Wait until all earlier puts are on screen.
     await client.put('/news/1', 'the last of them')
     await person.sees('the last of them')
     await person.button('Pause').click()
     await client.put('/news/2', 'second')
-    await person.sees('1 more since the pause')
+    await person.sees('1 new change while paused')
     expect(await person.page.getByText('second').count()).toBe(0)
-    await person.button('Go on').click()
+    await person.button('Resume').click()
     await person.sees('second')
     await person.close()
   })
 
-  test('a lock shows who holds it and who waits, until its lease is revoked', async () => {
+  test("shows a lock's holder, and the next one after its lease is revoked", async () => {
     const leases = [1001, 1002]
     for (const ID of leases) {
       await client.call('v3/lease/grant', { ID, TTL: 600 })
       await client.put(`/lock/${ID.toString(16)}`, '', { lease: ID })
     }
     const person = await browser.open(server.clientUrl, '#locks')
-    const holder = person.page.locator('li', { hasText: 'holds it' })
+    const holder = person.page.locator('li', { hasText: 'holder' })
     await holder.getByText('lease 3e9').waitFor()
     await person.page.getByRole('row', { name: '3e9' }).getByText('Revoke').click()
     await person.page.getByRole('row', { name: '3e9' }).getByText('Revoke', { exact: true }).click()
@@ -146,9 +146,9 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
     await person.close()
   })
 
-  test('a service is there while its check passes, and then among those that went', async () => {
+  test('lists a service as passing, failing and then removed', async () => {
     const person = await browser.open(server.clientUrl, '#services')
-    await person.sees('DNS has no service here.')
+    await person.sees('No services found.')
     let isWell = true
     await using web = await builtEmbed().registerService({
       endpoints: server.clientUrl,
@@ -160,25 +160,25 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
     })
     const name = 'web.skydns.local one 10.0.0.1:8080'
     const row = person.page.getByRole('row', { name })
-    await row.getByText('passes').waitFor()
+    await row.getByText('passing').waitFor()
     isWell = false
     const section = (title: string): Locator => person.page.locator('section', { hasText: title })
-    await section('Not well, and so not found').getByRole('row', { name }).waitFor()
-    await row.getByText('fails ill').waitFor()
+    await section('Failing checks').getByRole('row', { name }).waitFor()
+    await row.getByText('failing ill').waitFor()
     expect(await row.count()).toBe(1)
     isWell = true
-    await row.getByText('passes').waitFor()
+    await row.getByText('passing').waitFor()
     await web.close()
-    await section('Gone lately').getByRole('row', { name }).waitFor()
+    await section('Recently removed').getByRole('row', { name }).waitFor()
     expect(await row.count()).toBe(1)
-    await person.field('Names below').fill('db.skydns.local')
+    await person.field('Domain').fill('db.skydns.local')
     await person.page.keyboard.press('Enter')
-    await person.sees('DNS has no service here.')
+    await person.sees('No services found.')
     expect(await row.count()).toBe(0)
     await person.close()
   })
 
-  test('a folder with very many keys opens like any other', async () => {
+  test('opens and searches a folder with 10,000 keys', async () => {
     const count = 10_000
     await client.putAll(Array.from({ length: count }, (_, i) => [`/many/${1e6 + i}`, ''] as const))
     const person = await browser.open(server.clientUrl, '#keys?folder=/many/')
@@ -188,12 +188,12 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
     expect(await rows.count()).toBe(200)
     await person.row('more').click()
     await person.row('1000399').waitFor()
-    await person.field('Search the names of keys').fill('1009999')
+    await person.field('Search key names').fill('1009999')
     await person.link('/many/1009999').waitFor()
     await person.close()
   })
 
-  test('a folder is saved as a file, and put from one', async () => {
+  test('exports a folder to a file and imports it again', async () => {
     await client.putAll([
       ['/moved/1', '=cmd()'],
       ['/moved/é', '{"a":1}'],
@@ -211,21 +211,21 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
     const buffer = Buffer.from(file.replace('=cmd()', 'changed'))
     const input = person.page.locator('input[type=file]')
     await input.setInputFiles({ name: 'keys.json', mimeType: 'application/json', buffer })
-    await person.sees('Put 2 keys? 1 of them are there already')
+    await person.sees('Import 2 keys? This overwrites 1 existing key.')
     await person.page.getByRole('alertdialog').getByRole('button', { name: 'Import' }).click()
-    await person.sees('2 keys were put.')
+    await person.sees('Wrote 2 keys.')
     expect(await client.get('/moved/1')).toBe('changed')
     await person.close()
   })
 
-  test("users' text stays text", async () => {
+  test('shows markup in keys and values as text', async () => {
     const person = await browser.open(server.clientUrl)
     await person.row('<script>alert(1)').click()
     await person.sees('<img src=x onerror=alert(2)>')
     await person.close()
   })
 
-  test('a read-only console offers no change', async () => {
+  test('offers no editing controls when read-only', async () => {
     const readOnly = await bed.startQuorate({ args: ['--console', 'read-only'] })
     await new JsonClient(readOnly.clientUrl).put('/a', 'one')
     const person = await browser.open(readOnly.clientUrl, '#keys?key=/a', { locale: 'zh-CN' })

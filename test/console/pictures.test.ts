@@ -1,6 +1,6 @@
 /**
- * The pictures in docs/console.md. Each page is looked at in every run; with
- * QUORATE_TEST_WRITE_FIXTURES=1 the pictures are written.
+ * The screenshots in docs/console.md. Every run renders each page, and
+ * QUORATE_TEST_WRITE_FIXTURES=1 also saves the screenshots.
  */
 
 import { writeFileSync } from 'node:fs'
@@ -13,7 +13,7 @@ import { base64, JsonClient } from './json-client.ts'
 import { TestBrowser, type TestPage } from './test-page.ts'
 
 const FOLDER = fileURLToPath(new URL('../../docs/images', import.meta.url))
-/** Those that the page has; the others are only looked at. */
+/** The scenes that the docs use; the others are only rendered. */
 const WRITTEN = ['keys', 'history', 'locks', 'overview']
 const isWriting = process.env['QUORATE_TEST_WRITE_FIXTURES'] === '1'
 const chromium = findChromium()
@@ -21,7 +21,7 @@ const chromium = findChromium()
 interface Scene {
   readonly name: string
   readonly hash: string
-  /** What has to be there before it is taken. */
+  /** The text to wait for before taking the screenshot. */
   readonly text: string | RegExp
   readonly isDark?: boolean
 }
@@ -30,12 +30,12 @@ const SCENES: readonly Scene[] = [
   { name: 'keys', hash: '#keys?key=/shop/config', text: '"currency"' },
   { name: 'history', hash: '#history?folder=/shop/', text: 'deleted' },
   { name: 'all changes', hash: '#history', text: 'deleted' },
-  { name: 'locks', hash: '#locks', text: 'holds it' },
-  { name: 'services', hash: '#services', text: 'Gone lately' },
-  { name: 'overview', hash: '#overview', text: /All is well/, isDark: true },
+  { name: 'locks', hash: '#locks', text: 'holder' },
+  { name: 'services', hash: '#services', text: 'Recently removed' },
+  { name: 'overview', hash: '#overview', text: /^Healthy/, isDark: true },
   { name: 'raft', hash: '#raft', text: 'Replicate' },
-  // On a busy machine some were.
-  { name: 'slow', hash: '#slow', text: /^No request was slow|^[\d,]+ ms$/ },
+  // A busy machine may have slow requests.
+  { name: 'slow', hash: '#slow', text: /^No slow requests|^[\d,]+ ms$/ },
   { name: 'live', hash: '#live', text: 'Waiting for changes' },
 ]
 
@@ -46,7 +46,7 @@ const INSTANCES = [
   [3, 'web', 8080],
 ] as const
 
-describe.skipIf(isMissing(chromium))(suiteName('pictures of the console', chromium), () => {
+describe.skipIf(isMissing(chromium))(suiteName('console screenshots', chromium), () => {
   let cluster: Cluster
   let browser: TestBrowser
   let person: TestPage
@@ -54,7 +54,7 @@ describe.skipIf(isMissing(chromium))(suiteName('pictures of the console', chromi
   beforeAll(async () => {
     ;[cluster, browser] = await Promise.all([builtEmbed().startCluster(3), TestBrowser.launch()])
     const [url = ''] = (await cluster.leader()).endpoints
-    await furnish(new JsonClient(url))
+    await seed(new JsonClient(url))
     person = await browser.open(url)
   })
   afterAll(async () => {
@@ -63,7 +63,7 @@ describe.skipIf(isMissing(chromium))(suiteName('pictures of the console', chromi
     await cluster.stop()
   })
 
-  test.each(SCENES)('$name', async ({ name, hash, text, isDark = false }) => {
+  test.each(SCENES)('renders the scene $name', async ({ name, hash, text, isDark = false }) => {
     await person.page.emulateMedia({ colorScheme: isDark ? 'dark' : 'light' })
     await person.goTo(hash)
     await person.sees(text)
@@ -72,10 +72,10 @@ describe.skipIf(isMissing(chromium))(suiteName('pictures of the console', chromi
     if (isWriting && WRITTEN.includes(name)) writeFileSync(`${FOLDER}/console-${name}.png`, picture)
   })
 
-  test('a telephone has room for the page below the menu', async () => {
+  test('the menu and the page fit on a phone', async () => {
     const { page } = person
     await page.setViewportSize({ width: 390, height: 844 })
-    // Those with tables.
+    // These pages have tables.
     for (const { hash, text } of SCENES.filter(({ name }) =>
       ['locks', 'overview'].includes(name),
     )) {
@@ -88,7 +88,7 @@ describe.skipIf(isMissing(chromium))(suiteName('pictures of the console', chromi
   })
 })
 
-async function furnish(client: JsonClient): Promise<void> {
+async function seed(client: JsonClient): Promise<void> {
   const config = (items: number): string => JSON.stringify({ currency: 'EUR', limits: { items } })
   await client.putAll([
     ['/shop/config', config(50)],

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 
 const FOLDER = new URL('../../dist/server/console/', import.meta.url)
 
-test('the whole console takes at most 60 kB on its way to the browser', () => {
+test('the whole console is under 60 kB gzipped', () => {
   const sizes = readdirSync(FOLDER).map(
     (name) => gzipSync(readFileSync(new URL(name, FOLDER))).length,
   )

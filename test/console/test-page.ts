@@ -1,6 +1,6 @@
 /**
- * The console in a browser, as a person has it. Whatever the page says on its console, throws, or asks
- * another host for is a fault of every test.
+ * Drives the console in a browser, as a user would. Any console error or warning, uncaught
+ * exception, or request to another host fails the test.
  */
 
 import { chromium, type Browser, type Locator, type Page } from 'playwright-core'
@@ -9,9 +9,9 @@ import { PATIENCE_MS } from '../support/patience.ts'
 import { findChromium, programOf } from '../support/programs.ts'
 
 export interface PageOptions {
-  /** Of the browser: `en` if absent. */
+  /** The browser's locale; `en` by default. */
   readonly locale?: string
-  /** The server refuses something in this test, or is gone for a while, which a browser writes to its console. */
+  /** Ignores the browser's errors about failed requests, which this test causes on purpose. */
   readonly isRefused?: boolean
 }
 
@@ -26,12 +26,12 @@ export class TestBrowser {
 
   static async launch(): Promise<TestBrowser> {
     const executablePath = programOf(findChromium()).path
-    // Everything runs as root in a container.
+    // In a container, everything runs as root.
     const args = ['--no-sandbox', '--disable-dev-shm-usage']
     return new TestBrowser(await chromium.launch({ executablePath, args, timeout: PATIENCE_MS }))
   }
 
-  /** A window of its own at the console of that server. */
+  /** Opens the server's console in a new window. */
   async open(serverUrl: string, hash = '', options: PageOptions = {}): Promise<TestPage> {
     const context = await this.#browser.newContext({
       viewport: { width: 1100, height: 680 },
@@ -67,7 +67,7 @@ export class TestPage {
     })
   }
 
-  /** `hash` begins with `#`; the page is loaded once. */
+  /** `hash` starts with `#`. The page is loaded only once. */
   async goTo(hash: string): Promise<void> {
     await this.page.goto(this.#url + hash)
   }
@@ -88,12 +88,12 @@ export class TestPage {
     return this.page.getByRole('treeitem', { name })
   }
 
-  /** Waits until the text is there to be seen. */
+  /** Waits until the text is visible. */
   async sees(text: string | RegExp): Promise<void> {
     await this.page.getByText(text).first().waitFor()
   }
 
-  /** Ends the window, and says what was wrong in it. */
+  /** Closes the window, and fails the test if the page had any faults. */
   async close(): Promise<void> {
     await this.page.context().close()
     expect(this.#faults).toEqual([])

@@ -1,7 +1,7 @@
-/** The console of a server that asks who somebody is. */
+/** The console of a server with authentication enabled. */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import type { ServicesAnswer } from '../../src/console/answers.ts'
+import type { ServicesResponse } from '../../src/console/api-types.ts'
 import { findChromium, isMissing, suiteName } from '../support/programs.ts'
 import { TestBed, type RunningServer } from '../support/test-bed.ts'
 import { base64, JsonClient } from './json-client.ts'
@@ -24,7 +24,7 @@ beforeAll(async () => {
 })
 afterAll(() => bed.cleanUp())
 
-test('each user is told what he may read, and no more', async () => {
+test('the console API returns only the keys that the user may read', async () => {
   const ann = new JsonClient(server.clientUrl)
   const ask = (path: string, question: object): Promise<unknown> =>
     ann.call(`ui/api/${path}`, question)
@@ -40,7 +40,7 @@ test('each user is told what he may read, and no more', async () => {
   expect(await ask('member', {})).toHaveProperty('keyCount', 3)
 })
 
-test('data centres are told to those who may read their services', async () => {
+test('data centres are listed only for users who may read their services', async () => {
   const root = new JsonClient(server.clientUrl)
   await root.logIn('root', 'root')
   const ann = new JsonClient(server.clientUrl)
@@ -49,7 +49,7 @@ test('data centres are told to those who may read their services', async () => {
   await ann.logIn('ann', 'ann')
   const namesFor = async (client: JsonClient): Promise<readonly string[]> => {
     const answer = await client.call('ui/api/services', { prefix: base64('/skydns/') })
-    return (answer as ServicesAnswer).datacenters.map(({ name }) => name)
+    return (answer as ServicesResponse).datacenters.map(({ name }) => name)
   }
   expect(await namesFor(root)).toEqual(['dc2'])
   expect(await namesFor(ann)).toEqual([])
@@ -63,7 +63,7 @@ describe.skipIf(isMissing(chromium))(suiteName('logged in to the console', chrom
   })
   afterAll(() => browser.close())
 
-  test('errors are told in Chinese and as the server has them, and the menu stays in one line', async () => {
+  test('shows errors translated and verbatim, and keeps the menu on one line', async () => {
     const person = await browser.open(server.clientUrl, '#keys?key=/vault/1', {
       locale: 'zh',
       isRefused: true,
@@ -84,7 +84,7 @@ describe.skipIf(isMissing(chromium))(suiteName('logged in to the console', chrom
     await person.close()
   })
 
-  test('a reader sees his folder, and gets more when root gives it', async () => {
+  test('a user sees only the permitted folder until root grants another', async () => {
     const open = async (name: string): Promise<TestPage> => {
       const person = await browser.open(server.clientUrl, '', { isRefused: true })
       await person.field('User').fill(name)
@@ -97,18 +97,18 @@ describe.skipIf(isMissing(chromium))(suiteName('logged in to the console', chrom
     await ann.row('/shop/').click()
     await ann.sees('1 key')
     expect(await ann.row('/vault/').count()).toBe(0)
-    await ann.field('Search the names of keys').fill('1')
+    await ann.field('Search key names').fill('1')
     await ann.sees('1 found')
-    await ann.field('Search the names of keys').fill('')
+    await ann.field('Search key names').fill('')
 
     await root.link('Access').click()
-    await root.page.getByLabel(/^May/).selectOption('ann')
-    await root.page.getByLabel('the key').first().fill('/vault/1')
-    await root.sees('No.')
+    await root.page.getByLabel(/^User/).selectOption('ann')
+    await root.page.getByLabel('Key', { exact: true }).first().fill('/vault/1')
+    await root.sees('Not allowed.')
     const reader = root.page.getByRole('row', { name: /^reader/ })
-    await reader.getByLabel('the key').fill('/vault/')
-    await reader.getByRole('button', { name: 'Give a right' }).click()
-    await root.sees('Yes, by the role reader.')
+    await reader.getByLabel('Key', { exact: true }).fill('/vault/')
+    await reader.getByRole('button', { name: 'Grant permission' }).click()
+    await root.sees('Allowed by the role reader.')
 
     await ann.goTo('#keys?key=/vault/1')
     await ann.sees('gold')

@@ -1,11 +1,11 @@
-/** What an editor makes of a value, and what comes back from it. */
+/** Converting a value to the editor's text and back. */
 
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { fromText } from '../../src/console/page/bytes.ts'
 import { editable, fromEditor } from '../../src/console/page/value-format.ts'
 
-/** As a browser's text area gives back what was put into it. */
+/** Normalizes line endings as a browser's text area does. */
 const throughTextArea = (text = ''): string => text.replaceAll(/\r\n?/g, '\n')
 
 function edited(value: string, change: (text: string) => string): string {
@@ -13,7 +13,7 @@ function edited(value: string, change: (text: string) => string): string {
   return fromEditor(change(throughTextArea(editable(before))), before)
 }
 
-test('a value that nobody has changed stays as it is, however it is written', () => {
+test('an unedited value keeps its exact bytes', () => {
   const text = fc.string({ unit: fc.constantFrom('a', ' ', '\n', '\r', '\r\n', '"', '1') })
   const json = fc.json().chain((one) => fc.constantFrom(one, ` ${one}\n`, one.replace(/,/g, ', ')))
   const law = fc.property(fc.oneof(text, json), (value) => {
@@ -23,11 +23,11 @@ test('a value that nobody has changed stays as it is, however it is written', ()
 })
 
 test.each([
-  ['line breaks of Windows', 'a=1\r\nb=1\r\n', 'a=2\r\nb=2\r\n'],
-  ['line breaks', 'a=1\nb=1\n', 'a=2\nb=2\n'],
+  ['CRLF line endings', 'a=1\r\nb=1\r\n', 'a=2\r\nb=2\r\n'],
+  ['LF line endings', 'a=1\nb=1\n', 'a=2\nb=2\n'],
   ['compact JSON', '{"a":1,"b":[1]}', '{"a":2,"b":[2]}'],
   ['JSON in one line', '{"a": 1, "b": [1]}', '{"a":2,"b":[2]}'],
-  ['JSON in lines', '{\n  "a": 1\n}', '{\n  "a": 2\n}'],
-])('%s are kept when something else is changed', (_, before, after) => {
+  ['indented JSON', '{\n  "a": 1\n}', '{\n  "a": 2\n}'],
+])('an edit preserves the format: %s', (_, before, after) => {
   expect(edited(before, (text) => text.replaceAll('1', '2'))).toBe(after)
 })

@@ -1,6 +1,6 @@
 /**
- * Keys and values are bytes, and most of them text. Inside the page they are strings with one
- * character for each byte, so that none is lost on the way between the server, a person and back.
+ * Keys and values are bytes, though usually text. The page holds them as strings with one character
+ * per byte, so that they survive the round trip from the server to the user and back.
  */
 
 declare const bytesBrand: unique symbol
@@ -9,8 +9,8 @@ export type Bytes = string & { readonly [bytesBrand]: true }
 
 export const NO_BYTES = '' as Bytes
 
-/** What would not be seen, or would change how the rest is shown. */
-const UNSEEN = /[\p{Cc}\p{Cf}\p{Co}\p{Cn}\u2028\u2029]/u
+/** Characters that are invisible, or that change how the surrounding text is displayed. */
+const INVISIBLE = /[\p{Cc}\p{Cf}\p{Co}\p{Cn}\u2028\u2029]/u
 const ESCAPED = /\\x([0-9a-f]{2})/gi
 
 export function fromBase64(text: string | undefined): Bytes {
@@ -30,9 +30,9 @@ export function fromText(text: string): Bytes {
   return chunks.join('') as Bytes
 }
 
-/** Undefined when it is no UTF-8. */
+/** Returns undefined if the bytes are not valid UTF-8. */
 export function toText(bytes: Bytes): string | undefined {
-  // ASCII is the same in both.
+  // ASCII needs no decoding.
   if (/^[\0-\x7f]*$/.test(bytes)) return bytes
   try {
     const units = Uint8Array.from(bytes, (unit) => unit.charCodeAt(0))
@@ -42,10 +42,12 @@ export function toText(bytes: Bytes): string | undefined {
   }
 }
 
-/** A name in one line: as text, or with `\x00` for what is none. `fromShown` reads it back. */
+/**
+ * Formats a key on one line, with `\x00` escapes unless it is printable. `fromShown` reverses it.
+ */
 export function shown(bytes: Bytes): string {
   const text = toText(bytes)
-  if (text !== undefined && !UNSEEN.test(text) && !text.includes('\\x')) return text
+  if (text !== undefined && !INVISIBLE.test(text) && !text.includes('\\x')) return text
   return bytes.replace(
     /[^ -[\]-~]/g,
     (unit) => `\\x${unit.charCodeAt(0).toString(16).padStart(2, '0')}`,
@@ -59,7 +61,7 @@ export function fromShown(text: string): Bytes {
     .join('') as Bytes
 }
 
-/** Offsets, bytes and characters, sixteen to a line. */
+/** Formats offsets, bytes and characters, sixteen bytes per line. */
 export function hexDump(bytes: Bytes): string {
   const lines: string[] = []
   for (let at = 0; at < bytes.length; at += 16) {
@@ -71,7 +73,7 @@ export function hexDump(bytes: Bytes): string {
   return lines.join('\n')
 }
 
-/** The first key behind all that begin with `prefix`, as the API wants it. */
+/** Returns the API's `range_end` for a prefix: the first key after all that start with it. */
 export function endOfPrefix(prefix: Bytes): Bytes {
   const kept = prefix.replace(/\xff+$/, '')
   if (kept === '') return '\0' as Bytes

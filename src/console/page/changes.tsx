@@ -1,8 +1,8 @@
-/** The changes of a key, or of all below a prefix, each with its difference and a way back. */
+/** Lists the changes of a key or a prefix, each with a diff and a restore button. */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
-import type { Change, HistoryAnswer, HistoryQuestion } from '../answers.ts'
+import type { Change, HistoryResponse, HistoryRequest } from '../api-types.ts'
 import { fromBase64, NO_BYTES, shown, toBase64, type Bytes } from './bytes.ts'
 import { Difference } from './difference.tsx'
 import { putKeys, readKey, saveKey } from './key-value.ts'
@@ -14,43 +14,43 @@ import { IS_READ_ONLY } from './shell-mode.ts'
 import { t } from './texts.ts'
 
 const FIRST = 50
-/** What the server tells at most. */
+/** The most changes that the server returns. */
 const MOST = 1000
-/** Operations that a server takes in one transaction, unless --max-txn-ops says otherwise. */
+/** The default of --max-txn-ops. */
 const TXN_MAX = 128
-/** Changes whose difference is open from the start. */
+/** The number of diffs that start expanded. */
 const OPEN = 10
 
 interface ChangesProps {
   readonly name: Bytes
   readonly isFolder: boolean
-  /** How many are asked for at first. */
+  /** The number of changes to load initially. */
   readonly first?: number
 }
 
 export function Changes({ name, isFolder, first = FIRST }: ChangesProps): JSX.Element {
-  const answer = useSignal<HistoryAnswer | undefined>(undefined)
+  const response = useSignal<HistoryResponse | undefined>(undefined)
   const limit = useSignal(first)
   const notice = useSignal('')
   const error = useSignal<unknown>(undefined)
   const load = async (): Promise<void> => {
-    const question: HistoryQuestion = { key: toBase64(name), isFolder, limit: limit.value }
-    answer.value = await ask<HistoryAnswer>('api/history', question)
+    const request: HistoryRequest = { key: toBase64(name), isFolder, limit: limit.value }
+    response.value = await ask<HistoryResponse>('api/history', request)
   }
   const onError = (thrown: unknown): void => void (error.value = thrown)
   useLoaded(load, error, [limit.value])
 
-  const putBack = async (change: Change): Promise<void> => {
+  const restore = async (change: Change): Promise<void> => {
     const key = fromBase64(change.key)
     const { found } = await readKey(key)
     const value = change.value === null ? NO_BYTES : fromBase64(change.value)
     const result = await saveKey(key, value, found?.modRevision ?? 0)
     if (result.type === 'saved') {
-      notice.value = t('putBackDone', { revision: String(result.revision) })
+      notice.value = t('restored', { revision: String(result.revision) })
     }
     await load()
   }
-  const putBackAll = async (deleted: readonly Change[]): Promise<void> => {
+  const restoreAll = async (deleted: readonly Change[]): Promise<void> => {
     const values = deleted.map(({ key, value }) => ({
       key: fromBase64(key),
       value: fromBase64(value ?? ''),
@@ -59,14 +59,14 @@ export function Changes({ name, isFolder, first = FIRST }: ChangesProps): JSX.El
     notice.value = isDone ? t('imported', { count: values.length }) : t('existsAlready')
     await load()
   }
-  const { changes = [], more = false, compactedRevision = 0 } = answer.value ?? {}
+  const { changes = [], more = false, compactedRevision = 0 } = response.value ?? {}
   const deleted = isFolder ? deletedKeys(changes) : []
   const newest = new Set<string>()
   const end =
     compactedRevision > 0
       ? t('compacted', { revision: String(compactedRevision) })
       : changes.length > 0
-        ? t('wasNever')
+        ? t('startOfHistory')
         : ''
   return (
     <>
@@ -78,8 +78,8 @@ export function Changes({ name, isFolder, first = FIRST }: ChangesProps): JSX.El
       )}
       {!IS_READ_ONLY && deleted.length > 1 && (
         <p class="actions">
-          <button type="button" onClick={() => void putBackAll(deleted).catch(onError)}>
-            {t('putBackAll', { count: deleted.length })}
+          <button type="button" onClick={() => void restoreAll(deleted).catch(onError)}>
+            {t('restoreAll', { count: deleted.length })}
           </button>
         </p>
       )}
@@ -94,16 +94,18 @@ export function Changes({ name, isFolder, first = FIRST }: ChangesProps): JSX.El
               isNamed={isFolder}
               isOpen={i < OPEN}
               isCurrent={isCurrent}
-              onPutBack={() => void putBack(change).catch(onError)}
+              onRestore={() => void restore(change).catch(onError)}
             />
           )
         })}
       </ol>
-      {answer.value !== undefined && changes.length === 0 && <p class="empty">{t('noHistory')}</p>}
+      {response.value !== undefined && changes.length === 0 && (
+        <p class="empty">{t('noHistory')}</p>
+      )}
       {more
         ? limit.value < MOST && (
             <button type="button" onClick={() => (limit.value = Math.min(MOST, limit.value * 4))}>
-              {t('more')} …
+              {t('more')}…
             </button>
           )
         : end !== '' && <p class="cut quiet">{end}</p>}
@@ -111,7 +113,9 @@ export function Changes({ name, isFolder, first = FIRST }: ChangesProps): JSX.El
   )
 }
 
-/** The last deletions of keys that are not there now: as many as one transaction may create. */
+/**
+ * Returns the latest deletion of each key that is still deleted, as many as fit in a transaction.
+ */
 function deletedKeys(changes: readonly Change[]): Change[] {
   const newest = new Map<string, Change>()
   for (const change of changes) if (!newest.has(change.key)) newest.set(change.key, change)
@@ -125,13 +129,13 @@ interface ChangeViewProps {
   readonly change: Change
   readonly isNamed: boolean
   readonly isOpen: boolean
-  /** Nothing has changed this key since. */
+  /** This is the key's latest change. */
   readonly isCurrent: boolean
-  readonly onPutBack: () => void
+  readonly onRestore: () => void
 }
 
 function ChangeView(props: ChangeViewProps): JSX.Element {
-  const { change, isNamed, isOpen, isCurrent, onPutBack } = props
+  const { change, isNamed, isOpen, isCurrent, onRestore } = props
   const { revision, version, value, previous, lease, time } = change
   const isDeletion = version === 0
   const kind = isDeletion ? 'deletedAt' : version === 1 ? 'createdAt' : 'changedAt'
@@ -154,10 +158,10 @@ function ChangeView(props: ChangeViewProps): JSX.Element {
               type="button"
               onClick={(event) => {
                 event.preventDefault()
-                onPutBack()
+                onRestore()
               }}
             >
-              {t('putBack')}
+              {t('restore')}
             </button>
           )}
         </summary>

@@ -1,4 +1,4 @@
-/** Leads to the console of another member, by the URL that it gives to clients. */
+/** Links to another member's console through its client URL. */
 
 import type { JSX } from 'preact'
 import { linkTo, type Page } from './route.ts'
@@ -6,7 +6,7 @@ import { linkTo, type Page } from './route.ts'
 interface ConsoleLinkProps {
   readonly url: string
   readonly page: Page
-  /** The URL itself when absent. */
+  /** Defaults to the URL. */
   readonly text?: string
 }
 

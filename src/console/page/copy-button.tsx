@@ -1,4 +1,4 @@
-/** Copies a text, and says so for a moment. */
+/** A button that copies a text and briefly confirms it. */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
@@ -8,7 +8,7 @@ const SHOWN_MS = 1500
 
 export function CopyButton({ text }: { readonly text: string }): JSX.Element | null {
   const isCopied = useSignal(false)
-  // Browsers have it for pages that came over TLS or from this machine.
+  // Browsers offer the clipboard only to pages served over TLS or from localhost.
   const clipboard = navigator.clipboard as Clipboard | undefined
   if (clipboard === undefined) return null
   const copy = async (): Promise<void> => {

@@ -1,17 +1,17 @@
-/** The lines that tell two texts apart. */
+/** Computes a line diff of two texts. */
 
 import { diffLines, type ChangeObject } from 'diff'
 
-/** Unchanged lines that are shown around a change. */
+/** Lines of context around each change. */
 const AROUND = 3
-/** Beyond it the comparison would hold up the page. */
+/** A larger diff would freeze the page. */
 const EDITS_MAX = 1000
 
 export type DifferenceLine =
   | { readonly type: 'same' | 'added' | 'removed'; readonly text: string }
   | { readonly type: 'folded'; readonly count: number }
 
-/** Empty when the texts are the same. */
+/** Returns no lines if the texts are equal. */
 export function differenceOf(before: string, after: string): DifferenceLine[] {
   if (before === after) return []
   const parts = diffLines(withEnd(before), withEnd(after), { maxEditLength: EDITS_MAX }) ?? [
@@ -37,7 +37,7 @@ function linesOf(part: ChangeObject<string>, isFirst: boolean, isLast: boolean):
   ]
 }
 
-/** An empty text has no line. */
+/** Adds a final newline, unless the text is empty. */
 function withEnd(text: string): string {
   return text === '' || text.endsWith('\n') ? text : `${text}\n`
 }

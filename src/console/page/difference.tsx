@@ -1,4 +1,4 @@
-/** What has changed between two values, line by line, with the unchanged rest folded away. */
+/** Shows a line diff of two values, with unchanged lines collapsed. */
 
 import type { JSX } from 'preact'
 import { hexDump, NO_BYTES, type Bytes } from './bytes.ts'
@@ -6,7 +6,7 @@ import { differenceOf } from './difference-lines.ts'
 import { t } from './texts.ts'
 import { editable } from './value-format.ts'
 
-/** Lines that a browser shows without a pause. */
+/** A browser renders this many lines without a noticeable delay. */
 const SHOWN_MAX = 2000
 
 interface DifferenceProps {
@@ -39,7 +39,7 @@ export function Difference({ before, after }: DifferenceProps): JSX.Element {
   )
 }
 
-/** As text where both are. */
+/** Returns text if both values are text, and a hex dump otherwise. */
 function readable(value = NO_BYTES, other = NO_BYTES): string {
   const text = editable(value)
   return text === undefined || editable(other) === undefined ? hexDump(value) : text

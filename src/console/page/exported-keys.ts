@@ -1,9 +1,9 @@
 /**
- * Keys as a file that people can read and change:
+ * The export format, which is meant to be read and edited by people:
  *
  *     [{ "key": "/a", "value": "text" }, { "key": "/b\\xff", "base64": "AAE=" }]
  *
- * Names are written as the page shows them, values that are no text as base64.
+ * Keys are written as the page shows them, and binary values as base64.
  */
 
 import { fromBase64, fromShown, fromText, shown, toBase64, toText, type Bytes } from './bytes.ts'
@@ -13,14 +13,14 @@ export interface KeyPair {
   readonly value: Bytes
 }
 
-/** One entry, to stand in a list. */
+/** Serializes one entry of the file's array. */
 export function exportedKey({ key, value }: KeyPair): string {
   const text = toText(value)
   const told = text === undefined ? { base64: toBase64(value) } : { value: text }
   return JSON.stringify({ key: shown(key), ...told })
 }
 
-/** Throws an error that says what is wrong with the file. */
+/** Throws if the file is malformed. */
 export function importedKeys(file: string): KeyPair[] {
   const list: unknown = JSON.parse(file)
   if (!Array.isArray(list)) throw new Error('[{ "key": …, "value": … }, …]')

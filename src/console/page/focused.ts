@@ -1,4 +1,4 @@
-/** For `ref`: the element has the focus as soon as it is there. */
+/** A `ref` callback that focuses the element when it mounts. */
 export function focused(element: HTMLElement | null): void {
   element?.focus()
 }

@@ -1,28 +1,28 @@
 /**
- * Follows keys for as long as somebody looks. A browser has six connections for a server without TLS,
- * shared by all tabs: one that nobody sees gives its connection back.
+ * Watches keys while the tab is visible. Without TLS a browser allows six connections per server
+ * across all tabs, so a hidden tab gives up its connection.
  */
 
 import type { Bytes } from './bytes.ts'
-import { watchKeys, type WatchNews } from './key-value.ts'
+import { watchKeys, type WatchUpdate } from './key-value.ts'
 
 const RETRY_MS = 1000
 
 export interface Follower {
-  /** Reads what is there, and tells the revision to go on from. */
+  /** Reads the current state and returns the revision to watch from. */
   readonly begin: (abort: AbortSignal) => Promise<number>
-  readonly onNews: (news: WatchNews) => void
+  readonly onUpdate: (update: WatchUpdate) => void
   readonly onError: (error: unknown) => void
 }
 
-/** Returns what ends it. */
+/** Returns a function that stops watching. */
 export function followKeys(key: Bytes, isPrefix: boolean, follower: Follower): () => void {
   let abort: AbortController | undefined
   let retry: number | undefined
 
   const run = async (signal: AbortSignal): Promise<void> => {
     const revision = await follower.begin(signal)
-    for await (const news of watchKeys(key, isPrefix, revision, signal)) follower.onNews(news)
+    for await (const update of watchKeys(key, isPrefix, revision, signal)) follower.onUpdate(update)
   }
   const start = (): void => {
     const controller = (abort = new AbortController())

@@ -1,6 +1,6 @@
-/** How the cluster is, in one sentence: the worst that is known, with its cause. */
+/** Summarizes the cluster's health in one sentence: the worst known problem and its cause. */
 
-import type { MemberAnswer, Second } from '../answers.ts'
+import type { MemberResponse, Second } from '../api-types.ts'
 import type { TextName } from './texts-en.ts'
 
 export interface Health {
@@ -9,30 +9,30 @@ export interface Health {
   readonly values?: Readonly<Record<string, string | number>>
 }
 
-/** From here on people notice it: etcd warns of syncs that take as long. */
+/** Users notice syncs this slow, and etcd warns at the same threshold. */
 const SLOW_SYNC_MS = 1000
-/** Half of the time after which a member that hears nothing stands for election. */
-const HELD_UP_MS = 500
+/** Half the election timeout. */
+const STALL_MS = 500
 const NEARLY_FULL = 0.8
 const MINUTE = 60
 
-export function healthOf(answer: MemberAnswer): Health {
+export function healthOf(response: MemberResponse): Health {
   return (
-    refusalOf(answer) ??
-    absenceOf(answer) ??
-    slownessOf(answer.seconds.slice(-MINUTE)) ??
-    fullnessOf(answer) ??
-    soundness(answer)
+    refusalOf(response) ??
+    absenceOf(response) ??
+    slownessOf(response.seconds.slice(-MINUTE)) ??
+    fullnessOf(response) ??
+    healthySummary(response)
   )
 }
 
-/** The name, or the id until there is one. */
-export function nameOf({ members }: MemberAnswer, id: string): string {
+/** Returns the member's name, or its id if it has no name yet. */
+export function nameOf({ members }: MemberResponse, id: string): string {
   return members.find((member) => member.id === id)?.name || id
 }
 
-/** Why writes are not taken. */
-function refusalOf({ leader, alarms, members }: MemberAnswer): Health | undefined {
+/** Returns the reason why writes are refused, if they are. */
+function refusalOf({ leader, alarms, members }: MemberResponse): Health | undefined {
   if (alarms.includes('CORRUPT')) return { level: 'bad', text: 'corrupt' }
   if (leader === '') {
     const voters = members.filter(({ isLearner }) => !isLearner)
@@ -44,12 +44,12 @@ function refusalOf({ leader, alarms, members }: MemberAnswer): Health | undefine
   return alarms.includes('NOSPACE') ? { level: 'bad', text: 'noSpace' } : undefined
 }
 
-function absenceOf(answer: MemberAnswer): Health | undefined {
-  const absent = answer.members.filter(({ isReachable }) => !isReachable)
+function absenceOf(response: MemberResponse): Health | undefined {
+  const absent = response.members.filter(({ isReachable }) => !isReachable)
   if (absent.length === 0) return undefined
-  const voters = answer.members.filter(({ isLearner }) => !isLearner)
+  const voters = response.members.filter(({ isLearner }) => !isLearner)
   const present = voters.filter(({ isReachable }) => isReachable).length
-  const names = absent.map(({ id }) => nameOf(answer, id)).join(', ')
+  const names = absent.map(({ id }) => nameOf(response, id)).join(', ')
   const isLast = present <= majorityOf(voters.length)
   return { level: 'warn', text: isLast ? 'lastOne' : 'unreachable', values: { names } }
 }
@@ -60,20 +60,20 @@ function slownessOf(seconds: readonly Second[]): Health | undefined {
     return { level: 'warn', text: 'slowDisk', values: { ms: Math.round(syncMs) } }
   }
   const delayMs = Math.max(0, ...seconds.map((second) => second.delayMs))
-  if (delayMs < HELD_UP_MS) return undefined
+  if (delayMs < STALL_MS) return undefined
   return { level: 'warn', text: 'slowThread', values: { ms: Math.round(delayMs) } }
 }
 
-function fullnessOf({ usedBytes, quotaBytes }: MemberAnswer): Health | undefined {
+function fullnessOf({ usedBytes, quotaBytes }: MemberResponse): Health | undefined {
   const part = quotaBytes === 0 ? 0 : usedBytes / quotaBytes
   if (part < NEARLY_FULL) return undefined
   return { level: 'warn', text: 'nearlyFull', values: { percent: Math.round(part * 100) } }
 }
 
-function soundness(answer: MemberAnswer): Health {
-  const count = answer.members.length
+function healthySummary(response: MemberResponse): Health {
+  const count = response.members.length
   if (count === 1) return { level: 'good', text: 'healthyAlone' }
-  const leader = nameOf(answer, answer.leader)
+  const leader = nameOf(response, response.leader)
   return { level: 'good', text: 'healthy', values: { leader, count } }
 }
 

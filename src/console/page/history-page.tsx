@@ -1,4 +1,4 @@
-/** What became of a key, or of all keys below a prefix. */
+/** The history of a key, or of all keys below a prefix. */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
@@ -12,7 +12,7 @@ export function HistoryPage(): JSX.Element {
   const { parameters } = route.value
   const [key, folder] = [parameters.get('key'), parameters.get('folder')]
   const name = key ?? folder ?? ''
-  // Whoever has to log in may not be allowed to see all.
+  // A logged-in user may not be allowed to read every key.
   const isShown = name !== '' || user.value === ''
   return (
     <div class="page">

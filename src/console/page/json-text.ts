@@ -1,12 +1,12 @@
 /**
- * JSON as text, indented or compact. It is never read into numbers and back: a 64-bit id would come
- * out as another one.
+ * Reformats JSON as text, indented or compact. Numbers are never parsed, because that would round
+ * 64-bit ids.
  */
 
 const STRING = /"(?:[^"\\]|\\.)*"/y
 const LITERAL = /[^\s,:[\]{}"]+/y
 
-/** Undefined when it is no JSON object or array. */
+/** Returns undefined unless the text is a JSON object or array. */
 export function indentedJson(text: string): string | undefined {
   return isStructure(text) ? written(text, '  ') : undefined
 }
@@ -15,7 +15,7 @@ export function compactJson(text: string): string | undefined {
   return isStructure(text) ? written(text, '') : undefined
 }
 
-/** Why it is no JSON; undefined when it is. */
+/** Returns the parse error, or undefined for valid JSON. */
 export function problemWithJson(text: string): string | undefined {
   try {
     JSON.parse(text)
@@ -29,7 +29,7 @@ function isStructure(text: string): boolean {
   return /^\s*[[{]/.test(text) && problemWithJson(text) === undefined
 }
 
-/** `text` is valid. */
+/** `text` must be valid JSON. */
 function written(text: string, step: string): string {
   const out: string[] = []
   const newline = (depth: number): string => (step === '' ? '' : `\n${step.repeat(depth)}`)

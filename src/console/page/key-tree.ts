@@ -1,15 +1,15 @@
 /**
- * The tree of keys as far as it was opened. Each folder has a window on its entries, so that one with
- * a million of them costs no more than another.
+ * The expanded part of the key tree. Each folder keeps only a window of its entries, so a folder
+ * with a million keys costs no more than any other.
  */
 
 import { signal, type ReadonlySignal } from '@preact/signals'
-import type { FolderAnswer, FolderQuestion } from '../answers.ts'
+import type { FolderResponse, FolderRequest } from '../api-types.ts'
 import { fromBase64, NO_BYTES, toBase64, type Bytes } from './bytes.ts'
 
-/** Entries that are asked for at a time. */
+/** Entries per request. */
 const STEP = 200
-/** Entries of a folder that are kept; what came first goes first. */
+/** The most entries kept per folder; the earliest are dropped first. */
 const WINDOW = 1000
 
 export type TreeRow =
@@ -27,7 +27,7 @@ export type TreeRow =
       readonly parent: Bytes
       readonly depth: number
     }
-  /** Stand for what the folder `parent` has before and behind its window. */
+  /** Placeholders for the entries of `parent` before and after its window. */
   | { readonly type: 'start' | 'more'; readonly parent: Bytes; readonly depth: number }
 
 interface Entry {
@@ -38,11 +38,11 @@ interface Entry {
 interface Folder {
   readonly entries: readonly Entry[]
   readonly next: string | null
-  /** The window has left the beginning. */
+  /** The window no longer includes the folder's first entries. */
   readonly isCut: boolean
 }
 
-export type AskFolder = (question: FolderQuestion) => Promise<FolderAnswer>
+export type AskFolder = (request: FolderRequest) => Promise<FolderResponse>
 
 export class KeyTree {
   readonly #ask: AskFolder
@@ -54,17 +54,17 @@ export class KeyTree {
     this.#ask = ask
   }
 
-  /** From top to bottom. */
+  /** In display order. */
   get rows(): ReadonlySignal<readonly TreeRow[]> {
     return this.#rows
   }
 
-  /** Keys in the whole store; undefined until they are known. */
+  /** The number of keys in the store; undefined until loaded. */
   get count(): ReadonlySignal<number | undefined> {
     return this.#count
   }
 
-  /** Opens a folder, and what is alone in it. */
+  /** Opens a folder. If its only entry is a folder, opens that too. */
   async open(folder: Bytes): Promise<void> {
     if (this.#folders.has(folder)) return
     const { entries } = await this.#load(folder)
@@ -78,39 +78,39 @@ export class KeyTree {
     this.#show()
   }
 
-  /** Goes on behind the last entry of a folder. */
+  /** Loads the folder's next page of entries. */
   async more(folder: Bytes): Promise<void> {
     const known = this.#folders.get(folder)
     if (known === undefined || known.next === null) return
-    const answer = await this.#ask({ ...questionFor(folder), after: known.next })
-    const entries = [...known.entries, ...entriesOf(answer)]
+    const response = await this.#ask({ ...requestFor(folder), after: known.next })
+    const entries = [...known.entries, ...entriesOf(response)]
     this.#folders.set(folder, {
       entries: entries.slice(-WINDOW),
-      next: answer.next,
+      next: response.next,
       isCut: known.isCut || entries.length > WINDOW,
     })
     this.#show()
   }
 
-  /** Shows the beginning of a folder again. */
+  /** Moves the window back to the start of the folder. */
   async restart(folder: Bytes): Promise<void> {
     await this.#load(folder)
     this.#show()
   }
 
-  /** After a change of `key`: asks again for the folders that it is in. */
+  /** Reloads the open folders that contain `key`, after it has changed. */
   async refresh(key: Bytes): Promise<void> {
     const above = [...this.#folders.keys()].filter((folder) => key.startsWith(folder))
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       above.map((folder) => this.#load(folder, this.#folders.get(folder)?.entries.length)),
     )
     above.forEach((folder, i) => {
-      if (answers[i]?.entries.length === 0 && folder !== '') this.#folders.delete(folder)
+      if (responses[i]?.entries.length === 0 && folder !== '') this.#folders.delete(folder)
     })
     this.#show()
   }
 
-  /** Opens the folders that lead to a key, and a folder itself. */
+  /** Opens the folders above a key, and the key itself if it is a folder. */
   async reveal(key: Bytes): Promise<void> {
     await this.open(NO_BYTES)
     for (;;) {
@@ -124,10 +124,10 @@ export class KeyTree {
 
   async #load(folder: Bytes, entryCount = 0): Promise<Folder> {
     const limit = Math.max(STEP, entryCount)
-    const answer = await this.#ask({ ...questionFor(folder), limit })
-    const loaded = { entries: entriesOf(answer), next: answer.next, isCut: false }
+    const response = await this.#ask({ ...requestFor(folder), limit })
+    const loaded = { entries: entriesOf(response), next: response.next, isCut: false }
     this.#folders.set(folder, loaded)
-    if (folder === '') this.#count.value = answer.count
+    if (folder === '') this.#count.value = response.count
     return loaded
   }
 
@@ -152,10 +152,10 @@ export class KeyTree {
   }
 }
 
-function questionFor(folder: Bytes): FolderQuestion {
+function requestFor(folder: Bytes): FolderRequest {
   return { prefix: toBase64(folder), limit: STEP }
 }
 
-function entriesOf({ entries }: FolderAnswer): Entry[] {
+function entriesOf({ entries }: FolderResponse): Entry[] {
   return entries.map(({ key, count }) => ({ key: fromBase64(key), count }))
 }

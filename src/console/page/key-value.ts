@@ -1,4 +1,4 @@
-/** One key through the JSON API: read, followed, and changed only as long as nobody else has. */
+/** Reads, watches and writes keys through the JSON API. Writes are compare-and-swap. */
 
 import { endOfPrefix, fromBase64, toBase64, type Bytes } from './bytes.ts'
 import { ask, stream } from './server.ts'
@@ -13,7 +13,7 @@ export interface KeyValue {
   readonly lease: string
 }
 
-/** As in the API: what is zero or empty is left out. */
+/** The API omits fields that are zero or empty. */
 export interface WireKeyValue {
   readonly key?: string
   readonly value?: string
@@ -26,7 +26,7 @@ export interface WireKeyValue {
 export interface KeyEvent {
   readonly isDeletion: boolean
   readonly now: KeyValue
-  /** What was there before; undefined for a new key. */
+  /** The previous version; undefined for a new key. */
   readonly before: KeyValue | undefined
 }
 
@@ -43,24 +43,24 @@ interface WatchMessage {
   }[]
 }
 
-export interface WatchNews {
-  /** The server's revision when it said so. */
+export interface WatchUpdate {
+  /** The server's revision at the time of the message. */
   readonly revision: number
   readonly events: readonly KeyEvent[]
 }
 
 export type SaveResult =
   | { readonly type: 'saved'; readonly revision: number }
-  /** Somebody else was quicker; undefined when the key is gone. */
+  /** Someone else changed the key first. `current` is undefined if they deleted it. */
   | { readonly type: 'changed'; readonly current: KeyValue | undefined }
 
-interface RangeAnswer {
+interface RangeResponse {
   readonly header: { readonly revision: string }
   readonly kvs?: readonly WireKeyValue[]
   readonly more?: boolean
 }
 
-interface TxnAnswer {
+interface TxnResponse {
   readonly header: { readonly revision: string }
   readonly succeeded?: boolean
   readonly responses?: readonly {
@@ -81,20 +81,20 @@ function fromWire(kv: WireKeyValue): KeyValue {
   }
 }
 
-/** From this member alone: it is there without a leader too. */
+/** Uses a serializable read, which works without a leader. */
 export async function readKey(
   key: Bytes,
   abort?: AbortSignal,
 ): Promise<{ readonly revision: number; readonly found: KeyValue | undefined }> {
-  const question = { key: toBase64(key), serializable: true }
-  const answer = await ask<RangeAnswer>('v3/kv/range', question, abort)
-  const [kv] = answer.kvs ?? []
-  return { revision: Number(answer.header.revision), found: kv && fromWire(kv) }
+  const request = { key: toBase64(key), serializable: true }
+  const response = await ask<RangeResponse>('v3/kv/range', request, abort)
+  const [kv] = response.kvs ?? []
+  return { revision: Number(response.header.revision), found: kv && fromWire(kv) }
 }
 
 /**
- * Puts a value where `modRevision` still is the key's, and 0 where there is no such key. A lease
- * that the key hangs on stays.
+ * Puts a value if the key's mod revision is still `modRevision` (0 means that it must not exist).
+ * The key keeps its lease.
  */
 export function saveKey(key: Bytes, value: Bytes, modRevision: number): Promise<SaveResult> {
   const put = { key: toBase64(key), value: toBase64(value), ignore_lease: modRevision !== 0 }
@@ -107,27 +107,27 @@ export function deleteKey(key: Bytes, modRevision: number): Promise<SaveResult> 
 
 async function changeKey(key: Bytes, modRevision: number, change: object): Promise<SaveResult> {
   const own = { key: toBase64(key) }
-  const answer = await ask<TxnAnswer>('v3/kv/txn', {
+  const response = await ask<TxnResponse>('v3/kv/txn', {
     compare: [{ ...own, target: 'MOD', mod_revision: modRevision }],
     success: [change],
     failure: [{ request_range: own }],
   })
-  if (answer.succeeded === true) {
-    return { type: 'saved', revision: Number(answer.header.revision) }
+  if (response.succeeded === true) {
+    return { type: 'saved', revision: Number(response.header.revision) }
   }
-  const [kv] = answer.responses?.[0]?.response_range?.kvs ?? []
+  const [kv] = response.responses?.[0]?.response_range?.kvs ?? []
   return { type: 'changed', current: kv && fromWire(kv) }
 }
 
 /**
- * Puts keys, all of them or none, in one transaction; no more than a server takes in one. False when
- * one is not any more what `modRevisions` say, 0 for none. Leases stay.
+ * Puts keys in one transaction, so their number must fit --max-txn-ops. Returns false if any mod
+ * revision differs from `modRevisions` (0 for a new key). The keys keep their leases.
  */
 export async function putKeys(
   pairs: readonly { readonly key: Bytes; readonly value: Bytes }[],
   modRevisions: readonly number[],
 ): Promise<boolean> {
-  const answer = await ask<TxnAnswer>('v3/kv/txn', {
+  const response = await ask<TxnResponse>('v3/kv/txn', {
     compare: pairs.map(({ key }, i) => ({
       key: toBase64(key),
       target: 'MOD',
@@ -141,54 +141,54 @@ export async function putKeys(
       },
     })),
   })
-  return answer.succeeded === true
+  return response.succeeded === true
 }
 
-/** 0 for a key that is not there. */
+/** Returns 0 for a key that does not exist. */
 export async function readModRevisions(keys: readonly Bytes[]): Promise<number[]> {
   const success = keys.map((key) => ({
     request_range: { key: toBase64(key), keys_only: true, serializable: true },
   }))
-  const { responses = [] } = await ask<TxnAnswer>('v3/kv/txn', { success })
+  const { responses = [] } = await ask<TxnResponse>('v3/kv/txn', { success })
   return keys.map((_key, i) => {
     const [kv] = responses[i]?.response_range?.kvs ?? []
     return Number(kv?.mod_revision ?? 0)
   })
 }
 
-/** All keys below a prefix as they are at one revision, some at a time. */
+/** Yields all keys below a prefix in pages, all read at the same revision. */
 export async function* readFolder(folder: Bytes): AsyncGenerator<readonly KeyValue[], void> {
   const end = toBase64(endOfPrefix(folder))
   let [start, revision] = [folder === '' ? ('\0' as Bytes) : folder, 0]
   for (;;) {
-    const answer = await ask<RangeAnswer>('v3/kv/range', {
+    const response = await ask<RangeResponse>('v3/kv/range', {
       key: toBase64(start),
       range_end: end,
       limit: KEYS_AT_ONCE,
       revision,
       serializable: true,
     })
-    const keys = (answer.kvs ?? []).map(fromWire)
+    const keys = (response.kvs ?? []).map(fromWire)
     yield keys
     const last = keys.at(-1)
-    if (last === undefined || answer.more !== true) return
+    if (last === undefined || response.more !== true) return
     start = `${last.key}\0` as Bytes
-    if (revision === 0) revision = Number(answer.header.revision)
+    if (revision === 0) revision = Number(response.header.revision)
   }
 }
 
-/** Changes of a key, or of all below a prefix, from `startRevision` on. */
+/** Yields the changes of a key or a prefix, starting at `startRevision`. */
 export async function* watchKeys(
   key: Bytes,
   isPrefix: boolean,
   startRevision: number,
   abort: AbortSignal,
-): AsyncGenerator<WatchNews, void> {
+): AsyncGenerator<WatchUpdate, void> {
   const range = isPrefix
     ? { key: key === '' ? 'AA==' : toBase64(key), range_end: toBase64(endOfPrefix(key)) }
     : { key: toBase64(key) }
-  const question = { create_request: { ...range, start_revision: startRevision, prev_kv: true } }
-  for await (const message of stream<WatchMessage>('v3/watch', question, abort)) {
+  const request = { create_request: { ...range, start_revision: startRevision, prev_kv: true } }
+  for await (const message of stream<WatchMessage>('v3/watch', request, abort)) {
     if (message.canceled === true) throw new Error(message.cancel_reason ?? 'canceled')
     const events = (message.events ?? []).map((event) => ({
       isDeletion: event.type === 'DELETE',

@@ -1,4 +1,4 @@
-/** Changes below a prefix as they come. */
+/** Shows changes below a prefix as they happen. */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
@@ -10,7 +10,7 @@ import { Problem } from './problem.tsx'
 import { goTo, linkTo, route } from './route.ts'
 import { t } from './texts.ts'
 
-/** Changes that are kept, and characters of each value. */
+/** The number of changes kept, and of characters shown per value. */
 const KEPT = 500
 const PREVIEW = 200
 const RATE_MS = 5000
@@ -62,7 +62,7 @@ function Changes({
   readonly filter: string
 }): JSX.Element {
   const lines = useSignal<readonly Line[]>([])
-  /** What came during a pause. */
+  /** Changes that arrived while paused. */
   const held = useSignal<readonly Line[]>([])
   const heldCount = useSignal(0)
   const isPaused = useSignal(false)
@@ -74,7 +74,7 @@ function Changes({
     () =>
       followKeys(fromShown(prefix), true, {
         begin: () => Promise.resolve(next.current.revision),
-        onNews: ({ revision, events }) => {
+        onUpdate: ({ revision, events }) => {
           error.value = undefined
           next.current.revision = revision + 1
           const come = events.map((event) => lineOf(event, next.current.id++)).reverse()
@@ -84,7 +84,7 @@ function Changes({
         },
         onError: (thrown) => {
           error.value = thrown
-          // What came meanwhile may have been compacted away.
+          // Restart from the current revision, since the missed ones may have been compacted.
           next.current.revision = 0
         },
       }),

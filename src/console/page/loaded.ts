@@ -1,4 +1,4 @@
-/** What a page asks for once: again only while the server does not answer. */
+/** Loads data once, and retries only while the server is unreachable. */
 
 import type { Signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
@@ -6,7 +6,9 @@ import { ServerError } from './server.ts'
 
 const RETRY_MS = 1000
 
-/** Calls `load` at first, and when one of `reasons` has changed. `error` has what went wrong last. */
+/**
+ * Calls `load` on mount and whenever one of `reasons` changes. `error` receives the last failure.
+ */
 export function useLoaded(
   load: () => Promise<void>,
   error: Signal<unknown>,

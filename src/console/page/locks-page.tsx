@@ -1,8 +1,8 @@
-/** Who holds a lock and who waits for it, and which keys live as long as which lease. */
+/** Shows the holders and waiters of each lock, and the keys attached to each lease. */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
-import type { LeaseState, LockQueue, LocksAnswer } from '../answers.ts'
+import type { LeaseState, LockQueue, LocksResponse } from '../api-types.ts'
 import { fromBase64, shown } from './bytes.ts'
 import { usePolled } from './polled.ts'
 import { Problem } from './problem.tsx'
@@ -14,22 +14,22 @@ import { keyCount as countText, t } from './texts.ts'
 const POLL_MS = 2000
 
 export function LocksPage(): JSX.Element {
-  const { answer, error } = usePolled<LocksAnswer>('api/locks', POLL_MS).value
+  const { response, error } = usePolled<LocksResponse>('api/locks', POLL_MS).value
   return (
     <div class="page">
       <Problem error={error} />
-      {answer && (
+      {response && (
         <>
           <section>
             <h2>{t('queues')}</h2>
-            {answer.queues.length === 0 && <p class="quiet">{t('noQueues')}</p>}
-            {answer.queues.map((queue) => (
+            {response.queues.length === 0 && <p class="quiet">{t('noQueues')}</p>}
+            {response.queues.map((queue) => (
               <Queue key={queue.name} queue={queue} />
             ))}
           </section>
           <section>
             <h2>{t('leases')}</h2>
-            <Leases answer={answer} />
+            <Leases response={response} />
           </section>
         </>
       )}
@@ -58,8 +58,8 @@ function Queue({ queue: { name, places } }: { readonly queue: LockQueue }): JSX.
   )
 }
 
-function Leases({ answer }: { readonly answer: LocksAnswer }): JSX.Element {
-  const { leases, leaseCount } = answer
+function Leases({ response }: { readonly response: LocksResponse }): JSX.Element {
+  const { leases, leaseCount } = response
   if (leases.length === 0) return <p class="quiet">{t('noLeases')}</p>
   return (
     <>
@@ -130,7 +130,7 @@ function Revocation({ lease: { id, keyCount } }: { readonly lease: LeaseState })
   }
   return (
     <div class="ask">
-      <p>{t('sureToRevoke', { keys: countText(keyCount) })}</p>
+      <p>{t('confirmRevoke', { keys: countText(keyCount) })}</p>
       <Problem error={error.value} />
       <p class="actions">
         <button

@@ -1,4 +1,4 @@
-/** Asks who somebody is. The token that comes of it is in the memory of this tab alone. */
+/** The login form. The token is kept only in this tab's memory. */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'

@@ -1,4 +1,4 @@
-/** The console: starts the page in the browser. */
+/** The console's entry point in the browser. */
 
 import { render } from 'preact'
 import { Shell } from './shell.tsx'

@@ -1,8 +1,8 @@
-/** What an error of the server means to a person. Texts are etcd's, and the same in every language. */
+/** Maps the server's error texts, which are etcd's and never translated, to plain explanations. */
 
 import type { TextName } from './texts-en.ts'
 
-/** The first that fits counts. */
+/** The first match wins. */
 const MEANINGS: readonly (readonly [text: RegExp, meaning: TextName])[] = [
   [/no leader|leader changed|not leader/, 'noLeaderError'],
   [/timed out|deadline exceeded/, 'timeoutError'],
@@ -23,7 +23,7 @@ const MEANINGS: readonly (readonly [text: RegExp, meaning: TextName])[] = [
   [/not supported for learner/, 'learnerError'],
 ]
 
-/** Undefined where the text has to speak for itself. */
+/** Returns undefined if there is no explanation for this text. */
 export function meaningOf(text: string): TextName | undefined {
   return MEANINGS.find(([pattern]) => pattern.test(text))?.[1]
 }

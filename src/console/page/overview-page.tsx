@@ -1,17 +1,17 @@
-/** How the cluster is: a sentence, its members, and the last five minutes. */
+/** Shows a health summary, the members, and charts of the last five minutes. */
 
 import type { JSX } from 'preact'
-import type { MemberAnswer, MemberState, Second } from '../answers.ts'
+import type { MemberResponse, MemberState, Second } from '../api-types.ts'
 import { ConsoleLink } from './console-link.tsx'
 import { healthOf } from './health.ts'
-import { Picture } from './picture.tsx'
+import { Chart } from './chart.tsx'
 import { usePolled } from './polled.ts'
 import { Problem } from './problem.tsx'
 import { keyCount as countText, sizeText, t } from './texts.ts'
 
 const POLL_MS = 1000
-const PICTURES = ['writes', 'reads', 'sync', 'delay'] as const
-const FIGURE_OF: Readonly<Record<(typeof PICTURES)[number], (second: Second) => number>> = {
+const CHARTS = ['writes', 'reads', 'sync', 'delay'] as const
+const FIGURE_OF: Readonly<Record<(typeof CHARTS)[number], (second: Second) => number>> = {
   writes: ({ writes }) => writes,
   reads: ({ reads }) => reads,
   sync: ({ syncMs }) => syncMs,
@@ -19,30 +19,30 @@ const FIGURE_OF: Readonly<Record<(typeof PICTURES)[number], (second: Second) => 
 }
 
 export function OverviewPage(): JSX.Element {
-  const { answer, error } = usePolled<MemberAnswer>('api/member', POLL_MS).value
-  if (answer === undefined) {
+  const { response, error } = usePolled<MemberResponse>('api/member', POLL_MS).value
+  if (response === undefined) {
     return (
       <div class="page">
         <Problem error={error} />
       </div>
     )
   }
-  const { level, text, values } = healthOf(answer)
+  const { level, text, values } = healthOf(response)
   return (
     <div class="page">
       <div class={`health ${error === undefined ? level : 'bad'}`} role="status">
         <h1>{error === undefined ? t(text, values) : t('silent')}</h1>
       </div>
-      <Members answer={answer} />
+      <Members response={response} />
       <section>
         <h2>{t('database')}</h2>
-        <Space answer={answer} />
+        <Space response={response} />
       </section>
       <section>
         <h2>{t('lastMinutes')}</h2>
-        <div class="pictures">
-          {PICTURES.map((name) => (
-            <Picture key={name} title={t(name)} values={answer.seconds.map(FIGURE_OF[name])} />
+        <div class="charts">
+          {CHARTS.map((name) => (
+            <Chart key={name} title={t(name)} values={response.seconds.map(FIGURE_OF[name])} />
           ))}
         </div>
       </section>
@@ -50,8 +50,8 @@ export function OverviewPage(): JSX.Element {
   )
 }
 
-function Members({ answer }: { readonly answer: MemberAnswer }): JSX.Element {
-  const isMeasured = answer.members.some(({ roundTripMs }) => roundTripMs !== null)
+function Members({ response }: { readonly response: MemberResponse }): JSX.Element {
+  const isMeasured = response.members.some(({ roundTripMs }) => roundTripMs !== null)
   return (
     <section>
       <h2>{t('members')}</h2>
@@ -66,14 +66,14 @@ function Members({ answer }: { readonly answer: MemberAnswer }): JSX.Element {
           </tr>
         </thead>
         <tbody>
-          {answer.members.map((member) => (
+          {response.members.map((member) => (
             <tr key={member.id} class={member.isReachable ? undefined : 'absent'}>
               <td>
                 {member.name || member.id}{' '}
-                {member.id === answer.memberId && <span class="badge">{t('thisMember')}</span>}
+                {member.id === response.memberId && <span class="badge">{t('thisMember')}</span>}
               </td>
-              <td>{roleOf(member, answer)}</td>
-              <td>{lagOf(member, answer)}</td>
+              <td>{roleOf(member, response)}</td>
+              <td>{lagOf(member, response)}</td>
               {isMeasured && <td class="number">{roundTripOf(member)}</td>}
               <td class="code">
                 {member.clientUrls.map((url) => (
@@ -90,12 +90,12 @@ function Members({ answer }: { readonly answer: MemberAnswer }): JSX.Element {
   )
 }
 
-function roleOf({ id, isLearner, isReachable }: MemberState, { leader }: MemberAnswer): string {
+function roleOf({ id, isLearner, isReachable }: MemberState, { leader }: MemberResponse): string {
   if (!isReachable) return ''
   return id === leader ? t('leader') : isLearner ? t('learner') : t('follower')
 }
 
-function lagOf({ isReachable, progress }: MemberState, { raft }: MemberAnswer): string {
+function lagOf({ isReachable, progress }: MemberState, { raft }: MemberResponse): string {
   if (!isReachable) return t('notReachable')
   if (progress === null) return ''
   const behind = raft.lastIndex - progress.match
@@ -106,8 +106,8 @@ function roundTripOf({ roundTripMs }: MemberState): string {
   return roundTripMs === null ? '' : t('milliseconds', { ms: Number(roundTripMs.toPrecision(2)) })
 }
 
-function Space({ answer }: { readonly answer: MemberAnswer }): JSX.Element {
-  const { usedBytes, quotaBytes, keyCount, revision } = answer
+function Space({ response }: { readonly response: MemberResponse }): JSX.Element {
+  const { usedBytes, quotaBytes, keyCount, revision } = response
   return (
     <p class="space">
       <span>{t('keysAtRevision', { keys: countText(keyCount), revision: String(revision) })}</span>

@@ -1,4 +1,4 @@
-/** What went wrong, where it did: in words of the page, and in the server's, which can be searched for. */
+/** Shows an error inline: an explanation, and the server's own text, which users can search for. */
 
 import type { JSX } from 'preact'
 import { meaningOf } from './meaning.ts'

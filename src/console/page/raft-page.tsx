@@ -1,7 +1,12 @@
-/** The Raft log as this member has it, and for a leader as its followers have it. */
+/** Shows this member's Raft log and, on the leader, each follower's progress. */
 
 import type { JSX } from 'preact'
-import type { FollowerProgress, MemberAnswer, MemberState, SnapshotProgress } from '../answers.ts'
+import type {
+  FollowerProgress,
+  MemberResponse,
+  MemberState,
+  SnapshotProgress,
+} from '../api-types.ts'
 import { ConsoleLink } from './console-link.tsx'
 import { nameOf } from './health.ts'
 import { usePolled } from './polled.ts'
@@ -9,26 +14,26 @@ import { Problem } from './problem.tsx'
 import { number, sizeText, t } from './texts.ts'
 
 const POLL_MS = 1000
-/** A time without a leader that is worth a word. */
+/** Shorter periods without a leader are not mentioned. */
 const GAP_MS = 10
 
 export function RaftPage(): JSX.Element {
-  const { answer, error } = usePolled<MemberAnswer>('api/member', POLL_MS).value
+  const { response, error } = usePolled<MemberResponse>('api/member', POLL_MS).value
   return (
     <div class="page">
       <Problem error={error} />
-      {answer && <Log answer={answer} />}
-      {answer && <Followers answer={answer} />}
+      {response && <Log response={response} />}
+      {response && <Followers response={response} />}
       <p class="quiet">{t('raftHelp')}</p>
-      {answer && <Elections answer={answer} />}
+      {response && <Elections response={response} />}
     </div>
   )
 }
 
-function Log({ answer }: { readonly answer: MemberAnswer }): JSX.Element {
-  const { raft, term, memberId } = answer
+function Log({ response }: { readonly response: MemberResponse }): JSX.Element {
+  const { raft, term, memberId } = response
   const facts = [
-    [t('member'), nameOf(answer, memberId)],
+    [t('member'), nameOf(response, memberId)],
     [t('role'), roleText(raft.role)],
     [t('term'), String(term)],
     [t('commit'), number(raft.commit)],
@@ -47,15 +52,16 @@ function Log({ answer }: { readonly answer: MemberAnswer }): JSX.Element {
   )
 }
 
-function Followers({ answer }: { readonly answer: MemberAnswer }): JSX.Element | null {
-  const followers = answer.members.filter(({ id }) => id !== answer.memberId)
+function Followers({ response }: { readonly response: MemberResponse }): JSX.Element | null {
+  const followers = response.members.filter(({ id }) => id !== response.memberId)
   if (followers.length === 0) return null
-  if (answer.leader !== answer.memberId) {
-    if (answer.leader === '') return null
-    const [url = ''] = answer.members.find(({ id }) => id === answer.leader)?.clientUrls ?? []
+  if (response.leader !== response.memberId) {
+    if (response.leader === '') return null
+    const [url = ''] = response.members.find(({ id }) => id === response.leader)?.clientUrls ?? []
     return (
       <p>
-        {t('onlyLeader')} <ConsoleLink url={url} page="raft" text={nameOf(answer, answer.leader)} />
+        {t('onlyLeader')}{' '}
+        <ConsoleLink url={url} page="raft" text={nameOf(response, response.leader)} />
       </p>
     )
   }
@@ -72,7 +78,7 @@ function Followers({ answer }: { readonly answer: MemberAnswer }): JSX.Element |
       </thead>
       <tbody>
         {followers.map((member) => (
-          <Follower key={member.id} member={member} name={nameOf(answer, member.id)} />
+          <Follower key={member.id} member={member} name={nameOf(response, member.id)} />
         ))}
       </tbody>
     </table>
@@ -106,7 +112,7 @@ function inFlightText({ inFlight, inFlightBytes }: FollowerProgress): string {
   return inFlight === 0 ? '0' : `${number(inFlight)} (${sizeText(inFlightBytes)})`
 }
 
-/** The total is an estimate, which nobody is to see passed. */
+/** The total is an estimate, so the progress is capped at it. */
 function Sent({ snapshot }: { readonly snapshot: SnapshotProgress }): JSX.Element {
   const { totalBytes } = snapshot
   const sentBytes = Math.min(snapshot.sentBytes, totalBytes)
@@ -119,16 +125,16 @@ function Sent({ snapshot }: { readonly snapshot: SnapshotProgress }): JSX.Elemen
   )
 }
 
-function Elections({ answer }: { readonly answer: MemberAnswer }): JSX.Element {
+function Elections({ response }: { readonly response: MemberResponse }): JSX.Element {
   return (
     <section>
       <h2>{t('elections')}</h2>
       <table>
         <tbody>
-          {answer.raft.elections.map(({ time, term, leader, reason, withoutMs }) => (
+          {response.raft.elections.map(({ time, term, leader, reason, withoutMs }) => (
             <tr key={term}>
               <td class="quiet">{new Date(time).toLocaleString()}</td>
-              <td>{t('leads', { name: nameOf(answer, leader), term: String(term) })}</td>
+              <td>{t('leads', { name: nameOf(response, leader), term: String(term) })}</td>
               <td>
                 {t(`${reason}Reason`)}
                 {withoutMs >= GAP_MS && ` ${t('without', { ms: Math.round(withoutMs) })}`}

@@ -1,8 +1,8 @@
-/** Which page is shown, and of what: the part of the address behind `#`, as in `#keys?key=/a`. */
+/** Keeps the current page and its parameters in the URL fragment, as in `#keys?key=/a`. */
 
 import { signal } from '@preact/signals'
 
-/** In the order of the menu. */
+/** In menu order. */
 export const PAGES = [
   ...(['keys', 'history', 'live', 'locks', 'services'] as const),
   ...(['overview', 'raft', 'slow', 'access'] as const),
@@ -26,7 +26,7 @@ function readRoute(hash: string): Route {
   return { page, parameters: new URLSearchParams(query) }
 }
 
-/** For links, which can be opened in another tab. */
+/** Returns an href, so that links can be opened in another tab. */
 export function linkTo(page: Page, parameters: Parameters = {}): string {
   const given = Object.entries(parameters).filter(([, value]) => value !== undefined)
   const query = new URLSearchParams(given as [string, string][]).toString()

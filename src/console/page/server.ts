@@ -1,23 +1,23 @@
 /**
- * The page's way to its server: the JSON API of etcd below `v3/`, and what that cannot tell below
- * `api/`. Both are relative to the page, wherever a proxy has put it.
+ * The page's HTTP client: etcd's JSON API is at `v3/`, and the console's own API at `api/`. Both
+ * paths are relative, so they work wherever a proxy mounts the page.
  */
 
 import { signal } from '@preact/signals'
 
-/** gRPC's codes that say who is asked to log in. */
+/** The errors that mean the user must log in. */
 const UNAUTHENTICATED = 16
 const NO_USER = 'etcdserver: user name is empty'
 
-/** In memory alone: it is gone with the tab. */
+/** Kept only in memory, so it is gone when the tab closes. */
 const token = signal('')
-/** The user that logged in; empty while nobody has. */
+/** The logged-in user; empty if there is none. */
 export const user = signal('')
-/** The server wants to know who asks. */
+/** Whether the server requires a login. */
 export const needsLogin = signal(false)
 
 export class ServerError extends Error {
-  /** gRPC's; 0 when the server did not answer. */
+  /** The gRPC code; 0 if the server did not respond. */
   readonly code: number
 
   constructor(message: string, code: number) {
@@ -26,18 +26,14 @@ export class ServerError extends Error {
   }
 }
 
-export async function ask<Answer>(
-  path: string,
-  question: object,
-  abort?: AbortSignal,
-): Promise<Answer> {
-  const response = await send(path, question, abort)
-  return (await response.json()) as Answer
+export async function ask<Body>(path: string, payload: object, abort?: AbortSignal): Promise<Body> {
+  const response = await send(path, payload, abort)
+  return (await response.json()) as Body
 }
 
 export async function logIn(name: string, password: string): Promise<void> {
-  const answer = await ask<{ token?: string }>('v3/auth/authenticate', { name, password })
-  token.value = answer.token ?? ''
+  const result = await ask<{ token?: string }>('v3/auth/authenticate', { name, password })
+  token.value = result.token ?? ''
   user.value = name
   needsLogin.value = false
 }
@@ -48,13 +44,13 @@ export function logOut(): void {
   needsLogin.value = true
 }
 
-/** Each message of a stream as it comes. Ends when `abort` says so; throws when the stream breaks. */
+/** Yields each message of a stream. Stops on `abort`, and throws if the stream breaks. */
 export async function* stream<Message>(
   path: string,
-  question: object,
+  payload: object,
   abort: AbortSignal,
 ): AsyncGenerator<Message, void> {
-  const response = await send(path, question, abort)
+  const response = await send(path, payload, abort)
   const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader()
   if (reader === undefined) return
   let rest = ''
@@ -67,10 +63,10 @@ export async function* stream<Message>(
   }
 }
 
-async function send(path: string, question: object, abort?: AbortSignal): Promise<Response> {
+async function send(path: string, payload: object, abort?: AbortSignal): Promise<Response> {
   const headers: Record<string, string> = { 'content-type': 'application/json' }
   if (token.value !== '') headers['authorization'] = token.value
-  const body = JSON.stringify(question)
+  const body = JSON.stringify(payload)
   const request = { method: 'POST', headers, body, ...(abort && { signal: abort }) }
   let response: Response
   try {

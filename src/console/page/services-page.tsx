@@ -1,9 +1,9 @@
-/** Services that DNS answers for: who is there, since when, and who has gone. */
+/** Shows the services in DNS: registered, failing and recently removed instances. */
 
 import { useSignal, type ReadonlySignal, type Signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
-import type { ServicesAnswer, ServicesQuestion, ServiceState } from '../answers.ts'
+import type { ServicesResponse, ServicesRequest, ServiceState } from '../api-types.ts'
 import { fromBase64, fromText, shown, toBase64, type Bytes } from './bytes.ts'
 import { followKeys } from './follow.ts'
 import type { Polled } from './polled.ts'
@@ -12,16 +12,16 @@ import { goTo, linkTo, route } from './route.ts'
 import { ask } from './server.ts'
 import { t } from './texts.ts'
 
-type Datacenter = ServicesAnswer['datacenters'][number]
+type Datacenter = ServicesResponse['datacenters'][number]
 
-/** An import tells every ten seconds that it is in step. */
+/** An import reports its progress every ten seconds. */
 const BEHIND_SECONDS = 30
 const REFRESH_MS = 10_000
 
 export function ServicesPage(): JSX.Element {
   const { parameters } = route.value
   const [domain, datacenter] = [parameters.get('domain') ?? '', parameters.get('dc') ?? '']
-  const datacenters = useSignal<ServicesAnswer['datacenters']>([])
+  const datacenters = useSignal<ServicesResponse['datacenters']>([])
   return (
     <div class="page">
       <div class="choice">
@@ -64,7 +64,7 @@ export function ServicesPage(): JSX.Element {
   )
 }
 
-/** How young the copy is that the page shows. */
+/** Shows how fresh the copy from another data centre is. */
 function Copy({ of: copy }: { readonly of: Datacenter | undefined }): JSX.Element | null {
   if (copy === undefined) return null
   const { lagSeconds } = copy
@@ -80,34 +80,34 @@ function Copy({ of: copy }: { readonly of: Datacenter | undefined }): JSX.Elemen
 interface ServicesProps {
   readonly folder: Bytes
   readonly isCopy: boolean
-  readonly datacenters: Signal<ServicesAnswer['datacenters']>
+  readonly datacenters: Signal<ServicesResponse['datacenters']>
 }
 
 function Services({ folder, isCopy, datacenters }: ServicesProps): JSX.Element {
-  const { answer, error } = useServices(folder).value
+  const { response, error } = useServices(folder).value
   useEffect(() => {
-    if (answer !== undefined) datacenters.value = answer.datacenters
-  }, [answer])
+    if (response !== undefined) datacenters.value = response.datacenters
+  }, [response])
   return (
     <>
       <Problem error={error} />
-      {answer !== undefined && answer.failing.length > 0 && (
+      {response !== undefined && response.failing.length > 0 && (
         <section>
           <h2>{t('failingServices')}</h2>
-          <Instances instances={answer.failing} since="failingSince" />
+          <Instances instances={response.failing} since="failingSince" />
         </section>
       )}
-      {answer?.instances.length === 0 && <p class="empty quiet">{t('noServices')}</p>}
-      {answer && (
-        <Instances instances={answer.instances} since={isCopy ? 'copiedSince' : 'listedSince'} />
+      {response?.instances.length === 0 && <p class="empty quiet">{t('noServices')}</p>}
+      {response && (
+        <Instances instances={response.instances} since={isCopy ? 'copiedSince' : 'listedSince'} />
       )}
-      {answer?.more === true && (
-        <p class="quiet">{t('servicesShown', { count: answer.instances.length })}</p>
+      {response?.more === true && (
+        <p class="quiet">{t('servicesShown', { count: response.instances.length })}</p>
       )}
-      {answer !== undefined && answer.removed.length > 0 && (
+      {response !== undefined && response.removed.length > 0 && (
         <section>
-          <h2>{t('goneServices')}</h2>
-          <Instances instances={answer.removed} since="goneSince" />
+          <h2>{t('removedServices')}</h2>
+          <Instances instances={response.removed} since="removedAt" />
         </section>
       )}
     </>
@@ -116,15 +116,15 @@ function Services({ folder, isCopy, datacenters }: ServicesProps): JSX.Element {
 
 interface InstancesProps {
   readonly instances: readonly ServiceState[]
-  /** What their times tell. */
-  readonly since: 'listedSince' | 'copiedSince' | 'failingSince' | 'goneSince'
+  /** The heading of the time column. */
+  readonly since: 'listedSince' | 'copiedSince' | 'failingSince' | 'removedAt'
 }
 
 function Instances({ instances, since }: InstancesProps): JSX.Element | null {
   if (instances.length === 0) return null
-  // A copy has no lease, and checks only where they are copied, too.
+  // Copied instances have no lease, and have a check result only if those are copied too.
   const isCopy = since === 'copiedSince'
-  const hasState = isCopy ? instances.some(({ check }) => check) : since !== 'goneSince'
+  const hasState = isCopy ? instances.some(({ check }) => check) : since !== 'removedAt'
   return (
     <section>
       <table class="services">
@@ -157,7 +157,7 @@ function Instances({ instances, since }: InstancesProps): JSX.Element | null {
   )
 }
 
-/** What the check has said last. Without one an instance is there for as long as its lease. */
+/** Shows the latest check result or, without a check, the instance's lease. */
 function State({ instance }: { readonly instance: ServiceState }): JSX.Element {
   const { leaseSeconds, check } = instance
   if (check !== undefined) {
@@ -180,19 +180,19 @@ function State({ instance }: { readonly instance: ServiceState }): JSX.Element {
   )
 }
 
-/** What is there, and again after each change. */
-function useServices(folder: Bytes): ReadonlySignal<Polled<ServicesAnswer>> {
-  const state = useSignal<Polled<ServicesAnswer>>({ answer: undefined, error: undefined })
+/** Loads the services, and reloads them after each change. */
+function useServices(folder: Bytes): ReadonlySignal<Polled<ServicesResponse>> {
+  const state = useSignal<Polled<ServicesResponse>>({ response: undefined, error: undefined })
   useEffect(() => {
     let isLoading = false
-    /** Something has changed since the last question. */
+    /** Whether something has changed since the last request. */
     let isStale = false
     const onError = (error: unknown): void => void (state.value = { ...state.value, error })
     const load = async (abort?: AbortSignal): Promise<number> => {
-      const question: ServicesQuestion = { prefix: toBase64(folder) }
-      const answer = await ask<ServicesAnswer>('api/services', question, abort)
-      state.value = { answer, error: undefined }
-      return answer.revision
+      const request: ServicesRequest = { prefix: toBase64(folder) }
+      const response = await ask<ServicesResponse>('api/services', request, abort)
+      state.value = { response, error: undefined }
+      return response.revision
     }
     const loadAgain = async (): Promise<void> => {
       isStale = true
@@ -209,12 +209,12 @@ function useServices(folder: Bytes): ReadonlySignal<Polled<ServicesAnswer>> {
     }
     const unfollow = followKeys(folder, true, {
       begin: async (abort) => (await load(abort)) + 1,
-      onNews: ({ events }) => {
+      onUpdate: ({ events }) => {
         if (events.length > 0) loadAgain().catch(onError)
       },
       onError,
     })
-    // What changes beside the keys: a check that fails in another way, a copy that falls behind.
+    // Also poll for changes outside these keys: new check output, or a copy that lags.
     const timer = setInterval(() => {
       if (!document.hidden) loadAgain().catch(onError)
     }, REFRESH_MS)
@@ -226,7 +226,7 @@ function useServices(folder: Bytes): ReadonlySignal<Polled<ServicesAnswer>> {
   return state
 }
 
-/** Where the keys of all names below a domain are: `/skydns/local/skydns/` for `skydns.local`. */
+/** Returns a domain's key prefix: `/skydns/local/skydns/` for `skydns.local`. */
 function folderOf(domain: string, datacenter: string): Bytes {
   const labels = domain.toLowerCase().split('.').reverse()
   const root = datacenter === '' ? '/skydns' : `quorate/services/${datacenter}`

@@ -1,3 +1,3 @@
-/** What --console says, as the server has written it into the page. */
+/** The value of --console, which the server writes into the page. */
 
 export const IS_READ_ONLY = document.documentElement.dataset['console'] === 'read-only'

@@ -1,4 +1,4 @@
-/** What stands around every page: the way to the others, the language, and who is logged in. */
+/** The frame around every page: navigation, language switch and logged-in user. */
 
 import { useSignalEffect } from '@preact/signals'
 import type { ComponentType, JSX } from 'preact'
@@ -76,7 +76,7 @@ export function Shell(): JSX.Element {
   )
 }
 
-/** Nobody logs in where there are no users. */
+/** Hides the access page unless a user is logged in. */
 function isShown(name: Page): boolean {
   return name !== 'access' || user.value !== ''
 }

@@ -1,7 +1,7 @@
-/** Requests that took long, and where each was while it waited. */
+/** Shows slow requests, and where each one spent its time. */
 
 import type { JSX } from 'preact'
-import type { SlowAnswer, SlowCall } from '../answers.ts'
+import type { SlowResponse, SlowCall } from '../api-types.ts'
 import { usePolled } from './polled.ts'
 import { Problem } from './problem.tsx'
 import { linkTo } from './route.ts'
@@ -9,7 +9,7 @@ import { number, t } from './texts.ts'
 import { Traffic } from './traffic.tsx'
 
 const POLL_MS = 2000
-/** In the order of the way; by the names that the log has too. */
+/** In the order that a request passes them, keyed by their names in the log. */
 const STAGES = {
   'no-leader-ms': 'noLeaderStage',
   'read-index-ms': 'leaderStage',
@@ -23,7 +23,7 @@ const STAGES = {
 type StageText = (typeof STAGES)[keyof typeof STAGES]
 
 export function SlowPage(): JSX.Element {
-  const { answer, error } = usePolled<SlowAnswer>('api/slow', POLL_MS).value
+  const { response, error } = usePolled<SlowResponse>('api/slow', POLL_MS).value
   return (
     <div class="page">
       <Problem error={error} />
@@ -35,11 +35,11 @@ export function SlowPage(): JSX.Element {
           </span>
         ))}
       </p>
-      {answer?.calls.length === 0 && <p class="notice">{t('nothingSlow')}</p>}
-      {answer && answer.calls.length > 0 && (
+      {response?.calls.length === 0 && <p class="notice">{t('nothingSlow')}</p>}
+      {response && response.calls.length > 0 && (
         <table>
           <tbody>
-            {answer.calls.map((call, i) => (
+            {response.calls.map((call, i) => (
               <Call key={`${call.time} ${i}`} call={call} />
             ))}
           </tbody>

@@ -1,4 +1,4 @@
-/** The texts of the page in Chinese. */
+/** The console's Chinese texts. */
 
 import type { Texts } from './texts-en.ts'
 
@@ -16,20 +16,16 @@ export const CHINESE: Texts = {
   readOnly: '只读',
   skip: '跳到正文',
 
-  search: '搜索',
   searchKeys: '搜索键名',
   inValues: '同时搜索值',
-  looked: '已检查 {looked} 个键',
   looking: '已检查 {looked} 个键……',
   found: '找到 {count} 个',
   nothingFound: '没有找到。',
   stop: '停止',
-  goOn: '继续',
-  clear: '清除',
+  continue: '继续',
 
   newKey: '新建键',
   keyCount: '{count} 个键',
-  oneKey: '1 个键',
   noKeys: '还没有任何键。',
   more: '更多',
   toStart: '回到开头',
@@ -65,7 +61,7 @@ export const CHINESE: Texts = {
   back: '返回编辑',
   saved: '已保存，修订版本 {revision}。',
   deleted: '已删除，修订版本 {revision}。',
-  sureToDelete: '删除这个键吗？',
+  confirmDelete: '删除这个键吗？',
   noLongerJson: '原来的值是 JSON，现在不是了：{problem}',
   changedMeanwhile: '其他人已把这个键改到修订版本 {revision}：',
   deletedMeanwhile: '其他人已删除这个键。',
@@ -81,7 +77,7 @@ export const CHINESE: Texts = {
   folder: '文件夹',
   newHere: '在此新建键',
   deleteFolder: '全部删除',
-  sureToDeleteFolder: '删除此文件夹下的 {count} 个键吗？请输入文件夹名称以确认：',
+  confirmDeleteFolder: '删除此文件夹下的 {count} 个键吗？请输入文件夹名称以确认：',
   deletedKeys: '已删除 {count} 个键。',
 
   noHistory: '没有任何记录。',
@@ -91,12 +87,12 @@ export const CHINESE: Texts = {
   deletedAt: '已删除',
   createdAt: '已创建',
   changedAt: '已修改',
-  putBack: '恢复此值',
-  putBackAll: '恢复全部 {count} 个已删除的键',
-  putBackDone: '已恢复，修订版本 {revision}。',
+  restore: '恢复此值',
+  restoreAll: '恢复全部 {count} 个已删除的键',
+  restored: '已恢复，修订版本 {revision}。',
   isCurrent: '当前',
   compacted: '早于修订版本 {revision} 的历史已被压缩清除。',
-  wasNever: '没有更早的记录。',
+  startOfHistory: '没有更早的记录。',
   unknownValue: '该值已无从得知。',
 
   livePrefix: '监视前缀',
@@ -173,7 +169,7 @@ export const CHINESE: Texts = {
   leasesShown: '共 {count} 个租约，显示最先到期的 {shown} 个',
   andMore: '另有 {count} 个',
   revoke: '撤销',
-  sureToRevoke: '撤销此租约吗？这将删除 {keys}。',
+  confirmRevoke: '撤销此租约吗？这将删除 {keys}。',
 
   domain: '此域名之下',
   service: '服务',
@@ -189,22 +185,22 @@ export const CHINESE: Texts = {
   failingServices: '检查未通过，因此无法被发现',
   passes: '通过',
   fails: '未通过',
-  goneSince: '下线时间',
+  removedAt: '下线时间',
   alive: '在线',
   leaseOf: '租约 {count} 秒',
   noLease: '保留到被删除为止',
   noServices: 'DNS 在此没有任何服务。可用 “quorate service run” 登记。',
   servicesShown: '只显示前 {count} 个。输入更具体的域名可查看其他实例。',
-  goneServices: '最近下线',
+  removedServices: '最近下线',
   servicesHelp:
     '带健康检查的实例只在检查通过时列出。程序结束时即被移除；所在机器宕机时，随租约到期移除。',
 
   accessHelp: '用户拥有角色，角色拥有对键的权限。root 角色可以做任何事。',
   users: '用户',
   roles: '角色',
-  rights: '权限',
+  permissions: '权限',
   noRoles: '没有角色',
-  noRights: '没有权限',
+  noPermissions: '没有权限',
   everything: '全部',
   everyKey: '所有键',
   from: '从 {key} 开始的所有键',
@@ -216,15 +212,15 @@ export const CHINESE: Texts = {
   mayOn: '键',
   mayYes: '允许，来自角色 {role}。',
   mayNo: '不允许。',
-  ownRights: '您的权限',
+  ownPermissions: '您的权限',
   addUser: '添加用户',
   addRole: '添加角色',
   take: '收回',
-  giveRole: '授予角色',
-  giveRight: '授予权限',
+  grantRole: '授予角色',
+  grantPermission: '授予权限',
   prefix: '以此开头的所有键',
   remove: '删除',
-  sureToRemove: '删除 {name} 吗？',
+  confirmRemove: '删除 {name} 吗？',
 
   slowHelp:
     '在此成员上耗时过长的最近请求，以及时间花在哪里。--warning-unary-request-duration 决定何为过长。',
@@ -246,7 +242,7 @@ export const CHINESE: Texts = {
 
   export: '导出',
   import: '导入',
-  sureToImport: '写入 {count} 个键吗？其中 {known} 个已存在，将被修改。',
+  confirmImport: '写入 {count} 个键吗？其中 {known} 个已存在，将被修改。',
   imported: '已写入 {count} 个键。',
   importStopped: '其他人已修改其中某个键。此前已写入 {count} 个键。',
 
@@ -261,7 +257,6 @@ export const CHINESE: Texts = {
   password: '密码',
   loginAsked: '此服务器需要登录。',
   notReached: '服务器没有响应。',
-  tryAgain: '重试',
 
   noLeaderError: '暂时没有领导者，请稍后重试。',
   timeoutError: '请求超时。改动可能仍已生效。',

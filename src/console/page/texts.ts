@@ -1,4 +1,4 @@
-/** What the page says, in each of its languages. */
+/** Translation and number formatting. */
 
 import { signal } from '@preact/signals'
 import { ENGLISH, type TextName, type Texts } from './texts-en.ts'
@@ -8,6 +8,7 @@ export type Language = 'en' | 'zh'
 
 const TEXTS: Readonly<Record<Language, Texts>> = { en: ENGLISH, zh: CHINESE }
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const
+const PLACEHOLDER = /\{(\w+)(?:\|(\w+)\|(\w+))?\}/g
 const STORED = 'quorate.language'
 
 export const language = signal<Language>(firstLanguage())
@@ -17,10 +18,12 @@ export function changeLanguage(): void {
   localStorage.setItem(STORED, language.value)
 }
 
-/** The text in the language of the page, with `{name}` replaced. Numbers get their separators. */
+/** Returns a text in the current language with its placeholders filled in and numbers formatted. */
 export function t(name: TextName, values: Readonly<Record<string, string | number>> = {}): string {
-  return TEXTS[language.value][name].replace(/\{(\w+)\}/g, (mark, key: string) => {
+  const text = TEXTS[language.value][name]
+  return text.replace(PLACEHOLDER, (mark, key: string, singular?: string, plural?: string) => {
     const value = values[key]
+    if (singular !== undefined && plural !== undefined) return value === 1 ? singular : plural
     return typeof value === 'number' ? number(value) : (value ?? mark)
   })
 }
@@ -36,7 +39,7 @@ export function sizeText(bytes: number): string {
 }
 
 export function keyCount(count: number): string {
-  return count === 1 ? t('oneKey') : t('keyCount', { count })
+  return t('keyCount', { count })
 }
 
 function firstLanguage(): Language {

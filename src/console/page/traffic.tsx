@@ -1,7 +1,7 @@
-/** Where the last changes were, and the largest values among them. */
+/** Shows the busiest folders and the largest values among recent changes. */
 
 import type { JSX } from 'preact'
-import type { TrafficAnswer } from '../answers.ts'
+import type { TrafficResponse } from '../api-types.ts'
 import { fromBase64, shown } from './bytes.ts'
 import { usePolled } from './polled.ts'
 import { linkTo } from './route.ts'
@@ -10,9 +10,9 @@ import { number, t } from './texts.ts'
 const POLL_MS = 10_000
 
 export function Traffic(): JSX.Element | null {
-  const { answer } = usePolled<TrafficAnswer>('api/traffic', POLL_MS).value
-  if (answer === undefined || answer.changes === 0) return null
-  const { changes, folders, values } = answer
+  const { response } = usePolled<TrafficResponse>('api/traffic', POLL_MS).value
+  if (response === undefined || response.changes === 0) return null
+  const { changes, folders, values } = response
   return (
     <section>
       <h2>{t('lastChanges', { count: changes })}</h2>

@@ -1,4 +1,4 @@
-/** The forms in which a value can be looked at, and the one in which it is changed. */
+/** The formats for viewing and editing a value. */
 
 import { dump, load } from 'js-yaml'
 import { fromText, hexDump, toText, type Bytes } from './bytes.ts'
@@ -7,7 +7,7 @@ import { compactJson, indentedJson, problemWithJson } from './json-text.ts'
 export const FORMATS = ['json', 'yaml', 'text', 'hex'] as const
 export type Format = (typeof FORMATS)[number]
 
-/** What each form shows; a form that does not fit the value is missing. */
+/** The value in each format that applies to it. */
 export type Views = Readonly<Partial<Record<Format, string>>>
 
 /** Numbers that JavaScript would round. */
@@ -28,20 +28,20 @@ export function viewsOf(value: Bytes): Views {
   }
 }
 
-/** The one to begin with. */
+/** Returns the format to show first. */
 export function naturalFormat(views: Views): Format {
   return views.json !== undefined ? 'json' : views.text !== undefined ? 'text' : 'hex'
 }
 
-/** What to put into an editor: JSON is easier to change with its lines. */
+/** Returns the text for the editor. JSON is indented, which makes it easier to edit. */
 export function editable(value: Bytes): string | undefined {
   const text = toText(value)
   return text === undefined ? undefined : (indentedJson(text) ?? text)
 }
 
 /**
- * The value that an editor's text stands for: JSON that was in one line goes back into one, and lines
- * end as they did, which a text area does not tell.
+ * Converts the editor's text back to a value. One-line JSON stays on one line, and CRLF line
+ * endings, which a text area normalizes, are restored.
  */
 export function fromEditor(text: string, before: Bytes): Bytes {
   if (withPlainBreaks(text) === withPlainBreaks(editable(before) ?? '')) return before
@@ -57,8 +57,8 @@ function withPlainBreaks(text: string): string {
   return text.replaceAll(/\r\n?/g, '\n')
 }
 
-/** Why a text is not what its key had before; undefined when there is nothing to say. */
-export function doubtAbout(text: string, before: Bytes): string | undefined {
+/** Returns the parse error if the old value was JSON and the new text is not. */
+export function jsonWarning(text: string, before: Bytes): string | undefined {
   const old = toText(before)
   if (old === undefined || indentedJson(old) === undefined) return undefined
   return problemWithJson(text)
@@ -68,7 +68,7 @@ function fromJson(text: string): string {
   return dump(JSON.parse(text), { lineWidth: -1 })
 }
 
-/** The text itself when it is a YAML document with more to it than one word. */
+/** Returns the text if it is a YAML mapping or list. */
 function yamlOf(text: string): string | undefined {
   if (!/^[^\n]*:(\s|$)|^\s*- /m.test(text)) return undefined
   try {

@@ -1,4 +1,4 @@
-/** One question of the console's page: JSON in, JSON out, and errors as in the JSON API. */
+/** One call to the console's API: JSON in, JSON out, and errors as in the JSON API. */
 
 import { awaitable } from '../../base/pending.ts'
 import type { Logger } from '../../base/ports.ts'
@@ -16,7 +16,7 @@ import { errorReply } from '../../gateway/gateway-errors.ts'
 
 type UnaryMethod = Extract<Method, { kind: 'unary' }>
 
-/** Questions have a key and a few words. */
+/** Requests contain only a key and a few short fields. */
 const BODY_MAX = 256 * 1024
 const HEADERS = {
   'content-type': 'application/json',
@@ -34,7 +34,7 @@ export class ConsoleCall {
     this.#method = method
     this.#request = request
     this.#response = response
-    // Without an observer: what the page asks does not count among the calls of clients.
+    // No observer, so that the console's calls do not count in the client metrics.
     this.#context = new GatewayContext({ method }, request, { logger })
   }
 
@@ -48,7 +48,8 @@ export class ConsoleCall {
   }
 
   async #answer(bytes: Buffer | undefined): Promise<Uint8Array> {
-    if (bytes === undefined) throw new StatusError(STATUS.INVALID_ARGUMENT, 'too long a question')
+    if (bytes === undefined)
+      throw new StatusError(STATUS.INVALID_ARGUMENT, 'the request is too large')
     const { codec } = this.#method
     this.#context.watchEnd(this.#response, (error) => sendReply(this.#response, errorReply(error)))
     const answer = this.#method.handle(codec.decode(bytes), this.#context)

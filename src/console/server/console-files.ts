@@ -1,4 +1,4 @@
-/** The files of the console's page, as the build made them, read once and kept compressed. */
+/** Serves the console's built files, which are read and compressed once. */
 
 import { createHash } from 'node:crypto'
 import { readdir, readFile } from 'node:fs/promises'
@@ -13,10 +13,10 @@ import {
   type HttpResponse,
 } from '../../rpc/http-exchange.ts'
 
-/** Beside the built server; the sources have none. */
+/** Next to the built server. The folder does not exist in the source tree. */
 const FOLDER = new URL('./console/', import.meta.url)
 const INDEX = 'index.html'
-/** In the page, for what the server knows when it sends it. */
+/** A placeholder in index.html for the value of --console. */
 const MODE_MARK = 'data-console="on"'
 
 const TYPES: Readonly<Record<string, string>> = {
@@ -26,9 +26,7 @@ const TYPES: Readonly<Record<string, string>> = {
   '.svg': 'image/svg+xml',
 }
 
-/**
- * The page may load and call what comes from here and nothing else, and no text can become a script.
- */
+/** The page may load and call only this server, and no string can become a script. */
 const POLICY = [
   "default-src 'none'",
   "script-src 'self'",
@@ -63,7 +61,7 @@ export class ConsoleFiles {
   readonly #folder: URL
   #files: Promise<ReadonlyMap<string, File>> | undefined
 
-  /** `mode` is what --console says; the page reads it. */
+  /** `mode` is the value of --console, which the page reads. */
   constructor(mode: string, logger: Logger, folder = FOLDER) {
     this.#mode = mode
     this.#logger = logger
@@ -77,8 +75,8 @@ export class ConsoleFiles {
       (files) => answer(files.get(name === '' ? INDEX : name), request, response),
       (error) => {
         this.#files = undefined
-        this.#logger.error('the console cannot be read', { error })
-        sendReply(response, text(500, 'the console cannot be read: see the log\n'))
+        this.#logger.error('failed to read the console files', { error })
+        sendReply(response, text(500, 'failed to read the console files; see the log\n'))
       },
     )
   }

@@ -1,8 +1,8 @@
 /**
- * What the page of the console asks its server, beside the calls that every client has. They are
- * methods like those, behind the same guards, but no gRPC client can call them: see `http/console`.
+ * The console's own API. Its methods run behind the same interceptors as etcd's, but only the
+ * console can call them (see console.ts); gRPC clients cannot.
  *
- * All of them tell what this member has, so that they answer without a leader too.
+ * They all report this member's local state, so they work without a leader.
  */
 
 import { EMPTY_KEY, type Key } from '../../base/key.ts'
@@ -22,13 +22,13 @@ import { searchKeys } from './key-search.ts'
 import { viewLocks } from './lock-view.ts'
 import { viewMember } from './member-view.ts'
 import { pairOfKey, pairOfPrefix, type KeyPair } from './prefix.ts'
-import { Question, wrong } from './question.ts'
+import { ConsoleRequest, invalidArgument } from './console-request.ts'
 import { viewServices } from './service-view.ts'
 import { viewSlow } from './slow-view.ts'
 import { viewTraffic } from './traffic-view.ts'
 
-const CODEC: Codec<Question, object> = {
-  decode: (bytes) => new Question(parsed(Buffer.from(bytes).toString())),
+const CODEC: Codec<ConsoleRequest, object> = {
+  decode: (bytes) => new ConsoleRequest(parsed(Buffer.from(bytes).toString())),
   encode: (answer) => Buffer.from(JSON.stringify(answer)),
 }
 
@@ -36,7 +36,7 @@ export interface ConsolePorts extends MemberView {
   readonly datacenters: Datacenters
 }
 
-type Read = (question: Question, giveWay: GiveWay, call: ClientCall) => Promise<object>
+type Read = (request: ConsoleRequest, giveWay: GiveWay, call: ClientCall) => Promise<object>
 
 export class ConsoleService {
   readonly #ports: ConsolePorts
@@ -45,22 +45,22 @@ export class ConsoleService {
     this.#ports = ports
   }
 
-  /** The page asks for them by the last part of their paths. */
+  /** The page calls each method by the last segment of its path. */
   methods(): ServiceMethod[] {
     const { applier, clock, figures, access, datacenters } = this.#ports
     const { store, leases } = applier
     return [
-      this.#read('/quorate.Keys/folder', belowPrefix, (question, giveWay) =>
-        folderPage(store, question, giveWay),
+      this.#read('/quorate.Keys/folder', belowPrefix, (request, giveWay) =>
+        folderPage(store, request, giveWay),
       ),
-      this.#read('/quorate.Keys/search', belowPrefix, (question, giveWay) =>
-        searchKeys(store, question, clock, giveWay),
+      this.#read('/quorate.Keys/search', belowPrefix, (request, giveWay) =>
+        searchKeys(store, request, clock, giveWay),
       ),
-      this.#read('/quorate.Keys/history', ofKeyOrFolder, (question, giveWay) =>
-        keyHistory(store, figures, question, giveWay),
+      this.#read('/quorate.Keys/history', ofKeyOrFolder, (request, giveWay) =>
+        keyHistory(store, figures, request, giveWay),
       ),
-      this.#read('/quorate.Keys/services', belowPrefix, (question, giveWay, { identity }) => {
-        const prefix = question.key('prefix')
+      this.#read('/quorate.Keys/services', belowPrefix, (request, giveWay, { identity }) => {
+        const prefix = request.key('prefix')
         const mayRead = (start: string): boolean => {
           const value = pairOfPrefix(start as Key)
           return access.problemWith({ case: 'range', value }, identity) === undefined
@@ -68,24 +68,24 @@ export class ConsoleService {
         const copies = datacenters.list.filter(({ name }) => mayRead(keyIn(name, homeKey(prefix))))
         const showsChecks = mayRead(checkKeyOf(prefix))
         const ports = { store, times: figures, leases, datacenters: copies, showsChecks }
-        return viewServices(ports, question, giveWay)
+        return viewServices(ports, request, giveWay)
       }),
-      this.#read('/quorate.Keys/traffic', everything, (_question, giveWay) =>
+      this.#read('/quorate.Keys/traffic', everything, (_request, giveWay) =>
         viewTraffic(store, giveWay),
       ),
-      own('/quorate.Keys/locks', (_question, call) => this.#locks(call)),
+      own('/quorate.Keys/locks', (_request, call) => this.#locks(call)),
       own('/quorate.Member/member', () => viewMember(this.#ports)),
       own('/quorate.Member/slow', () => viewSlow(this.#ports)),
     ]
   }
 
-  /** A read of the keys that `reach` tells, by a caller who may read them all. */
-  #read(path: ConsolePath, reach: (question: Question) => KeyPair, read: Read): ServiceMethod {
+  /** Defines a read that requires permission on the whole key range that `reach` returns. */
+  #read(path: ConsolePath, reach: (request: ConsoleRequest) => KeyPair, read: Read): ServiceMethod {
     const { reads, access } = this.#ports
-    return own(path, (question, call) =>
+    return own(path, (request, call) =>
       reads.run(call, (giveWay) => {
-        access.check({ case: 'range', value: reach(question) }, call)
-        return read(question, giveWay, call)
+        access.check({ case: 'range', value: reach(request) }, call)
+        return read(request, giveWay, call)
       }),
     )
   }
@@ -102,28 +102,28 @@ export class ConsoleService {
 
 function own(
   path: ConsolePath,
-  answer: (question: Question, call: ClientCall) => Promise<object> | object,
+  answer: (request: ConsoleRequest, call: ClientCall) => Promise<object> | object,
 ): ServiceMethod {
   return unary({ path, codec: CODEC }, answer)
 }
 
-function belowPrefix(question: Question): KeyPair {
-  return pairOfPrefix(question.key('prefix'))
+function belowPrefix(request: ConsoleRequest): KeyPair {
+  return pairOfPrefix(request.key('prefix'))
 }
 
 function everything(): KeyPair {
   return pairOfPrefix(EMPTY_KEY)
 }
 
-function ofKeyOrFolder(question: Question): KeyPair {
-  const key = question.key('key')
-  return question.flag('isFolder') ? pairOfPrefix(key) : pairOfKey(key)
+function ofKeyOrFolder(request: ConsoleRequest): KeyPair {
+  const key = request.key('key')
+  return request.flag('isFolder') ? pairOfPrefix(key) : pairOfKey(key)
 }
 
 function parsed(text: string): unknown {
   try {
     return JSON.parse(text === '' ? '{}' : text)
   } catch {
-    throw wrong('a question is JSON')
+    throw invalidArgument('the request must be JSON')
   }
 }

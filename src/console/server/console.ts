@@ -1,12 +1,12 @@
 /**
- * The console: pages for people, at /ui/ on the client port.
+ * Routes the web console, at /ui/ on the client port.
  *
- *     /, /ui        lead browsers to /ui/
- *     /ui/          the page, and the files that belong to it
- *     /ui/v3/…      the JSON API, for this page alone: there too while --enable-grpc-gateway is off
- *     /ui/api/…     what the JSON API cannot tell: see `services/console`
+ *     /, /ui        redirect browsers to /ui/
+ *     /ui/          the page and its assets
+ *     /ui/v3/…      the JSON API, same-origin only; works even with --enable-grpc-gateway=false
+ *     /ui/api/…     the console's own API (console-service.ts)
  *
- * All is found by relative addresses, so that a proxy may put it below any path.
+ * All URLs are relative, so a proxy may mount the console under any path.
  */
 
 import type { Logger } from '../../base/ports.ts'
@@ -29,7 +29,7 @@ const ROOT = '/ui/'
 const JSON_API = '/ui/v3/'
 const OWN_API = '/ui/api/'
 
-/** Calls of the JSON API that change nothing. */
+/** The read-only calls of the JSON API. */
 const READING: ReadonlySet<string> = new Set([
   ...['kv/range', 'watch', 'lease/timetolive', 'lease/leases'],
   ...['cluster/member/list', 'maintenance/status'],
@@ -40,7 +40,7 @@ const READING: ReadonlySet<string> = new Set([
 export interface ConsoleParts {
   readonly files: ConsoleFiles
   readonly gateway: JsonGateway
-  /** Methods of `services/console`, behind their guards. */
+  /** The methods of `ConsoleService`, wrapped in their interceptors. */
   readonly methods: readonly Method[]
   readonly isReadOnly: boolean
   readonly logger: Logger
@@ -57,7 +57,7 @@ export class Console {
     )
   }
 
-  /** False when the path is none of the console's; then nothing was answered. */
+  /** Returns false, without responding, if the path does not belong to the console. */
   handle(path: string, request: HttpRequest, body: HttpBody, response: HttpResponse): boolean {
     if (path === '/ui' || (path === '/' && isBrowser(request))) {
       sendReply(response, { status: 302, headers: { location: 'ui/', vary: 'Accept' }, body: '' })
@@ -86,12 +86,12 @@ export class Console {
   }
 }
 
-/** Programs that look whether something is there get what etcd answers. */
+/** Only browsers are redirected. Other clients, such as probes, get etcd's response. */
 function isBrowser({ method, headers }: HttpRequest): boolean {
   return method === 'GET' && headers['accept']?.includes('text/html') === true
 }
 
-const FOREIGN = forbidden('pages of other origins may not use the console')
+const FOREIGN = forbidden('the console does not accept cross-origin requests')
 const READ_ONLY = forbidden('the console is read-only: see --console')
 
 function forbidden(message: string): HttpReply {

@@ -1,36 +1,36 @@
 /**
- * The keys and folders right below a prefix. Each costs one search of the index and one count,
- * whatever a folder holds: after an entry the walk goes on behind all that belongs to it.
+ * Lists the keys and folders directly below a prefix. Each entry costs one index lookup and one
+ * count, whatever the folder's size, because the walk skips the folder's contents.
  */
 
-import type { FolderAnswer, FolderEntry } from '../answers.ts'
+import type { FolderResponse, FolderEntry } from '../api-types.ts'
 import { endOfPrefix, prefixRange } from '../../base/key-range.ts'
 import { keyFromText, type Key } from '../../base/key.ts'
 import type { Store } from '../../mvcc/store.ts'
 import type { GiveWay } from '../../server/consensus/sliced-reads.ts'
 import { base64, startOfPage } from './prefix.ts'
-import type { Question } from './question.ts'
+import type { ConsoleRequest } from './console-request.ts'
 
 const ENTRIES = 200
 const ENTRIES_MAX = 1000
-/** Entries found between two turns of the event loop: about half a millisecond of work. */
+/** Entries per slice: about half a millisecond of work. */
 const SLICE_ENTRIES = 100
 
 export async function folderPage(
   store: Store,
-  question: Question,
+  request: ConsoleRequest,
   giveWay: GiveWay,
-): Promise<FolderAnswer> {
-  const prefix = question.key('prefix')
-  const separator = question.key('separator') || keyFromText('/')
-  const limit = question.limit('limit', ENTRIES, ENTRIES_MAX)
+): Promise<FolderResponse> {
+  const prefix = request.key('prefix')
+  const separator = request.key('separator') || keyFromText('/')
+  const limit = request.limit('limit', ENTRIES, ENTRIES_MAX)
   const revision = store.currentRevision
   const count = store.count(prefixRange(prefix), revision)
   const end = endOfPrefix(prefix)
   const firstFrom = (start: Key | undefined): Key | undefined =>
     start === undefined ? undefined : store.versionsAt(start, end, store.currentRevision, 1)[0]?.key
   const entries: FolderEntry[] = []
-  let key = firstFrom(startOfPage(prefix, question.key('after')))
+  let key = firstFrom(startOfPage(prefix, request.key('after')))
   while (key !== undefined && entries.length < limit) {
     const folder = folderOf(key, prefix, separator)
     if (folder === undefined) {

@@ -1,9 +1,9 @@
 /**
- * The search for a text in the names of keys, or in their values too. One question gets a bounded
- * time, and says where the next one is to go on.
+ * Searches key names and, optionally, values for a text. Each request has a time budget, and
+ * returns a cursor for the next one.
  */
 
-import type { SearchAnswer } from '../answers.ts'
+import type { SearchResponse } from '../api-types.ts'
 import { endOfPrefix } from '../../base/key-range.ts'
 import { keyFromBytes, type Key } from '../../base/key.ts'
 import type { Clock } from '../../base/ports.ts'
@@ -11,33 +11,33 @@ import { valueOf } from '../../mvcc/kv.ts'
 import type { KeyVersion, Store } from '../../mvcc/store.ts'
 import type { GiveWay } from '../../server/consensus/sliced-reads.ts'
 import { base64, startOfPage } from './prefix.ts'
-import { wrong, type Question } from './question.ts'
+import { invalidArgument, type ConsoleRequest } from './console-request.ts'
 
 const FOUND = 100
 const FOUND_MAX = 1000
-const QUESTION_MS = 250
-/** A regular expression has an end, too. */
+const REQUEST_MS = 250
+/** The text becomes a regular expression, whose size is limited. */
 const TEXT_MAX = 1000
-/** Keys looked at between two turns of the event loop: about half a millisecond of work. */
+/** Keys per slice: about half a millisecond of work. */
 const SLICE_KEYS = 1000
-/** With values; fewer when they are long. */
+/** Keys per slice when searching values; fewer if the values are long. */
 const SLICE_VALUES = 100
 const SLICE_BYTES = 256 * 1024
 
 export async function searchKeys(
   store: Store,
-  question: Question,
+  request: ConsoleRequest,
   clock: Clock,
   giveWay: GiveWay,
-): Promise<SearchAnswer> {
-  const prefix = question.key('prefix')
-  const text = question.key('text')
-  if (text === '') throw wrong('text is missing: what is to be found')
-  if (text.length > TEXT_MAX) throw wrong(`text is longer than ${TEXT_MAX} bytes`)
-  const limit = question.limit('limit', FOUND, FOUND_MAX)
-  const search = new KeySearch(store, endOfPrefix(prefix), text, question.flag('inValues'))
-  const endMs = clock.nowMs() + QUESTION_MS
-  let start: Key | undefined = startOfPage(prefix, question.key('after'))
+): Promise<SearchResponse> {
+  const prefix = request.key('prefix')
+  const text = request.key('text')
+  if (text === '') throw invalidArgument('text is required')
+  if (text.length > TEXT_MAX) throw invalidArgument(`text is longer than ${TEXT_MAX} bytes`)
+  const limit = request.limit('limit', FOUND, FOUND_MAX)
+  const search = new KeySearch(store, endOfPrefix(prefix), text, request.flag('inValues'))
+  const endMs = clock.nowMs() + REQUEST_MS
+  let start: Key | undefined = startOfPage(prefix, request.key('after'))
   while (start !== undefined) {
     start = search.step(start, limit)
     if (search.found.length >= limit || clock.nowMs() >= endMs) break
@@ -62,7 +62,7 @@ class KeySearch {
     this.#inValues = inValues
   }
 
-  /** One slice; returns where the next begins, or undefined at the end. */
+  /** Scans one slice. Returns the next slice's start, or undefined at the end. */
   step(start: Key, limit: number): Key | undefined {
     const max = this.#inValues ? SLICE_VALUES : SLICE_KEYS
     const versions = this.#store.versionsAt(start, this.#end, this.#store.currentRevision, max)
@@ -77,7 +77,7 @@ class KeySearch {
     return last === undefined || versions.length < max ? undefined : (`${last.key}\0` as Key)
   }
 
-  /** Returns how much there was to look at. */
+  /** Searches a key's value, and returns its length. */
   #lookInside({ key, modRevision }: KeyVersion): number {
     const value = valueOf(this.#store.record(modRevision))
     if (this.#text.test(keyFromBytes(value))) this.found.push(key)
@@ -85,7 +85,7 @@ class KeySearch {
   }
 }
 
-/** Bytes are compared. Only in ASCII is a letter one byte in both cases. */
+/** Matches bytes, so it can ignore case only for ASCII. */
 function patternOf(text: Key): RegExp {
   const isAscii = /^[\0-\x7f]*$/.test(text)
   return new RegExp(text.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&'), isAscii ? 'i' : '')

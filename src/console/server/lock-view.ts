@@ -1,9 +1,9 @@
 /**
- * Leases, and who holds and who waits: locks and elections are queues of keys that are named after
- * their leases, as `name/694d81417acd4756`. The oldest key has its turn.
+ * Lists leases, locks and elections. A lock or an election is a queue of keys named after their
+ * leases, such as `name/694d81417acd4756`. The oldest key is the holder.
  */
 
-import type { LeaseState, LockPlace, LocksAnswer } from '../answers.ts'
+import type { LeaseState, LockPlace, LocksResponse } from '../api-types.ts'
 import type { Key } from '../../base/key.ts'
 import type { Lease } from '../../lease/lease-table.ts'
 import type { Store } from '../../mvcc/store.ts'
@@ -14,15 +14,15 @@ import type { LeaseLoop } from '../../server/upkeep/lease-loop.ts'
 import type { RevisionTimes } from './key-history.ts'
 import { base64 } from './prefix.ts'
 
-/** What is told of it: leases, keys of each, queues, and places in each. */
+/** Response limits: leases, keys per lease, queues, and entries per queue. */
 const LEASES_MAX = 100
 const KEYS_MAX = 10
 const QUEUES_MAX = 200
 const PLACES_MAX = 100
-/** Keys looked at between two turns of the event loop. */
+/** Keys per slice. */
 const SLICE_KEYS = 1000
-/** How long the leader may take to tell what the leases have left. */
-const ANSWER_MS = 1000
+/** How long to wait for the leader to report the remaining TTLs. */
+const LEADER_TIMEOUT_MS = 1000
 
 export interface LockViewPorts {
   readonly store: Store
@@ -30,15 +30,15 @@ export interface LockViewPorts {
   readonly leaseLoop: Pick<LeaseLoop, 'list' | 'lookUp'>
   readonly hasLeader: () => boolean
   readonly reads: SlicedReads
-  /** Whether the caller may read all keys of the lease; others are not told. */
+  /** Whether the caller may read all keys of the lease. Other leases are omitted. */
   readonly mayRead: (lease: Lease) => boolean
 }
 
-export async function viewLocks(ports: LockViewPorts, caller: Caller): Promise<LocksAnswer> {
+export async function viewLocks(ports: LockViewPorts, caller: Caller): Promise<LocksResponse> {
   const leases = ports.leaseLoop.list().filter(ports.mayRead)
   const queues = await ports.reads.run(caller, (giveWay) => queuesOf(ports, leases, giveWay))
   const shown = leases.slice(0, LEASES_MAX)
-  const tooLate = delay(ANSWER_MS)
+  const tooLate = delay(LEADER_TIMEOUT_MS)
   const left = await Promise.all(shown.map((lease) => leftSeconds(ports, lease, tooLate)))
   return {
     queues: [...queues].slice(0, QUEUES_MAX).map(([name, places]) => ({
@@ -76,7 +76,7 @@ async function queuesOf(
   return queues
 }
 
-/** Only the leader knows. */
+/** Asks the leader, the only member that knows the remaining TTL. */
 async function leftSeconds(
   { leaseLoop, hasLeader }: LockViewPorts,
   { id }: Lease,

@@ -1,6 +1,6 @@
-/** This member, and the others as it sees them. */
+/** Reports this member's state, and its view of the others. */
 
-import type { FollowerProgress, MemberAnswer } from '../answers.ts'
+import type { FollowerProgress, MemberResponse } from '../api-types.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
 import type { RaftStatus } from '../../raft/status.ts'
@@ -8,7 +8,7 @@ import type { Member } from '../../server/apply/membership.ts'
 import type { MemberView } from '../../server/member-view.ts'
 import { ETCD_VERSION } from '../../config/version.ts'
 
-export async function viewMember(ports: MemberView): Promise<MemberAnswer> {
+export async function viewMember(ports: MemberView): Promise<MemberResponse> {
   const { applier, peers, state, figures, quotaBackendBytes } = ports
   const { store, membership, alarms } = applier
   const diskBytes = await state.diskBytes()

@@ -1,14 +1,14 @@
-/** Keys and prefixes as the page asks for them, and as it is told them. */
+/** Conversions between the console's keys and prefixes and the store's. */
 
 import { endOfPrefix } from '../../base/key-range.ts'
 import { EMPTY_KEY, keyToBytes, ZERO_KEY, type Key } from '../../base/key.ts'
 
-/** Where a page that goes on from `after` begins: the caller may read nothing before the prefix. */
+/** Clamps the cursor to the prefix, because the caller may not be allowed to read earlier keys. */
 export function startOfPage(prefix: Key, after: Key): Key {
   return after > prefix ? after : prefix
 }
 
-/** What a request asks to read, in the API's form. */
+/** A key range in the API's form. */
 export interface KeyPair {
   readonly key: Key
   readonly rangeEnd: Key

@@ -1,6 +1,6 @@
-/** Services as DNS answers for them: their instances, and those that were taken out lately. */
+/** Lists the service instances that DNS serves, and the failing and recently removed ones. */
 
-import type { ServiceState, ServicesAnswer } from '../answers.ts'
+import type { ServiceState, ServicesResponse } from '../api-types.ts'
 import { endOfPrefix, prefixRange, rangeEnd, rangeStart } from '../../base/key-range.ts'
 import type { Key } from '../../base/key.ts'
 import type { LeaseTable } from '../../lease/lease-table.ts'
@@ -20,15 +20,15 @@ import {
 } from '../../discovery/service-keys.ts'
 import type { RevisionTimes } from './key-history.ts'
 import { base64 } from './prefix.ts'
-import { wrong, type Question } from './question.ts'
+import { invalidArgument, type ConsoleRequest } from './console-request.ts'
 
 const INSTANCES = 1000
-/** The last changes, among which those are looked for that took an instance out. */
+/** The number of recent changes to scan for removed instances. */
 const CHANGES = 100
-/** Records read between two turns of the event loop; fewer when they are long. */
+/** Records per slice; fewer if they are long. */
 const SLICE_RECORDS = 100
 const SLICE_BYTES = 256 * 1024
-/** Results among which those are looked for that say no. */
+/** The most check results to scan for failures. */
 const CHECKS_MAX = 20_000
 const CRITICAL = Buffer.from('"critical"')
 
@@ -36,23 +36,23 @@ export interface ServiceViewPorts {
   readonly store: Store
   readonly times: RevisionTimes
   readonly leases: Pick<LeaseTable, 'get'>
-  /** Whose services the caller may see. */
+  /** The data centres whose services the caller may read. */
   readonly datacenters: readonly Datacenter[]
-  /** The caller may see what checks say. */
+  /** Whether the caller may read check results. */
   readonly showsChecks: boolean
 }
 
 export async function viewServices(
   ports: ServiceViewPorts,
-  question: Question,
+  request: ConsoleRequest,
   giveWay: GiveWay,
-): Promise<ServicesAnswer> {
-  const prefix = question.key('prefix')
+): Promise<ServicesResponse> {
+  const prefix = request.key('prefix')
   if (!prefix.startsWith(SERVICE_PREFIX) && !prefix.startsWith(COPIES)) {
-    throw wrong(`prefix has to begin with ${SERVICE_PREFIX} or ${COPIES}`)
+    throw invalidArgument(`prefix must start with ${SERVICE_PREFIX} or ${COPIES}`)
   }
   const { store } = ports
-  // Who follows the changes behind it misses none, whatever comes between the slices.
+  // A client that watches from this revision misses no change made between the slices.
   const revision = store.currentRevision
   const removed = removedBelow(ports, prefix)
   const instances: ServiceState[] = []
@@ -85,7 +85,7 @@ export async function viewServices(
   }
 }
 
-/** Those whose check says that they are not well, and that are not there. */
+/** Returns the unregistered instances whose health check is critical. */
 async function failingBelow(
   { store }: ServiceViewPorts,
   prefix: Key,
@@ -100,12 +100,12 @@ async function failingBelow(
     for (const { key: checkKey, modRevision } of versions) {
       start = `${checkKey}\0` as Key
       const record = store.record(modRevision)
-      // Most are well, and need not be read any further.
+      // Most checks pass, and need not be decoded.
       if (!Buffer.from(record.buffer, record.byteOffset, record.length).includes(CRITICAL)) continue
       const key = keyIn(datacenterOfKey(checkKey), homeKey(checkKey)) as Key
       const check = readCheck(decodeKeyValue(record).value)
       const instance = instanceOf(record, '')
-      if (check?.status !== 'critical' || instance === undefined || isThere(store, key)) continue
+      if (check?.status !== 'critical' || instance === undefined || exists(store, key)) continue
       const { service, id, host, port } = instance
       const time = Date.parse(check.since) || null
       failing.push({ key: base64(key), service, id, host, port, time, leaseSeconds: null, check })
@@ -117,7 +117,7 @@ async function failingBelow(
   return failing
 }
 
-function isThere(store: Store, key: Key): boolean {
+function exists(store: Store, key: Key): boolean {
   return store.versionsAt(key, `${key}\0` as Key, store.currentRevision, 1).length > 0
 }
 
@@ -141,7 +141,7 @@ function removedBelow(ports: ServiceViewPorts, prefix: Key): ServiceState[] {
   })
 }
 
-/** Nothing for what is no instance. */
+/** Returns an empty list if the record is not a service instance. */
 function stateIn(
   ports: ServiceViewPorts,
   key: Key,

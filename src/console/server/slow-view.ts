@@ -1,6 +1,6 @@
-/** Requests that took long: what was asked for, and where the time went. */
+/** Lists slow requests, and where their time went. */
 
-import type { SlowAnswer } from '../answers.ts'
+import type { SlowResponse } from '../api-types.ts'
 import type { Clock } from '../../base/ports.ts'
 import type { SlowRequests } from '../../server/monitoring/slow-requests.ts'
 
@@ -10,7 +10,7 @@ export interface SlowViewPorts {
   readonly wallMs: () => number
 }
 
-export function viewSlow({ slowRequests, clock, wallMs }: SlowViewPorts): SlowAnswer {
+export function viewSlow({ slowRequests, clock, wallMs }: SlowViewPorts): SlowResponse {
   const startMs = wallMs() - clock.nowMs()
   const calls = slowRequests.last.map(({ atMs, tookMs, about, stages }) => ({
     time: startMs + atMs,

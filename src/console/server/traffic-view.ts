@@ -1,20 +1,20 @@
-/** What was written lately: in which folders the most, and the largest values. */
+/** Summarizes recent writes: the busiest folders and the largest values. */
 
-import type { TrafficAnswer } from '../answers.ts'
+import type { TrafficResponse } from '../api-types.ts'
 import type { Key } from '../../base/key.ts'
 import type { Store } from '../../mvcc/store.ts'
 import type { GiveWay } from '../../server/consensus/sliced-reads.ts'
 import { base64 } from './prefix.ts'
 
-/** The last changes that are looked at. */
+/** The number of recent changes to scan. */
 const CHANGES = 1000
 const SLICE_CHANGES = 200
-/** Folders and values that are told. */
-const TOLD = 10
-/** `/registry/pods/default` counts for `/registry/pods/`. */
+/** The number of folders and values to report. */
+const TOP_COUNT = 10
+/** `/registry/pods/default` counts towards `/registry/pods/`. */
 const FOLDER = /^.?[^/]*\/(?:[^/]*\/)?/s
 
-export async function viewTraffic(store: Store, giveWay: GiveWay): Promise<TrafficAnswer> {
+export async function viewTraffic(store: Store, giveWay: GiveWay): Promise<TrafficResponse> {
   const pin = store.pin(store.compactedRevision)
   try {
     const changes = store.newestChanges({ type: 'all' }, CHANGES)
@@ -37,5 +37,5 @@ export async function viewTraffic(store: Store, giveWay: GiveWay): Promise<Traff
 }
 
 function largest<Name>(amounts: ReadonlyMap<Name, number>): [Name, number][] {
-  return [...amounts].toSorted(([, a], [, b]) => b - a).slice(0, TOLD)
+  return [...amounts].toSorted(([, a], [, b]) => b - a).slice(0, TOP_COUNT)
 }

@@ -41,7 +41,7 @@ function ask(name: string, headers: HttpHeaders = {}, method = 'GET'): Promise<A
   })
 }
 
-test('the page knows what --console says, and may load nothing from elsewhere', async () => {
+test('the page carries the --console mode, and may load nothing from other origins', async () => {
   const { status, headers, body } = await ask('')
   expect([status, body.toString()]).toEqual([200, '<html data-console="read-only">'])
   const policy = headers['content-security-policy']?.split('; ')
@@ -50,7 +50,7 @@ test('the page knows what --console says, and may load nothing from elsewhere', 
   expect(policy?.filter((rule) => /\*|http|unsafe|data:/.test(rule))).toEqual([])
 })
 
-test('a file is sent compressed to who takes that, and once', async () => {
+test('files are gzipped for clients that accept it, and revalidated by ETag', async () => {
   const { headers, body } = await ask('main.js', { 'accept-encoding': 'gzip, br' })
   expect(headers).toMatchObject({ 'content-encoding': 'gzip' })
   expect(gunzipSync(body).toString()).toBe('start()')
@@ -58,7 +58,7 @@ test('a file is sent compressed to who takes that, and once', async () => {
   expect([again.status, again.body.length]).toEqual([304, 0])
 })
 
-test('nothing else is there', async () => {
+test('other files get 404, and other methods 405', async () => {
   for (const name of ['notes.txt', '../main.js', 'nothing.js']) {
     expect((await ask(name)).status).toBe(404)
   }

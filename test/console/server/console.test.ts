@@ -1,13 +1,13 @@
-/** What the console's page asks, and what nobody else may ask, on whole servers in memory. */
+/** The console's API and its access rules, on complete in-memory servers. */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type {
-  FolderAnswer,
-  HistoryAnswer,
-  SearchAnswer,
-  ServicesAnswer,
-  TrafficAnswer,
-} from '../../../src/console/answers.ts'
+  FolderResponse,
+  HistoryResponse,
+  SearchResponse,
+  ServicesResponse,
+  TrafficResponse,
+} from '../../../src/console/api-types.ts'
 import { startServer, type Server } from '../../../src/embed.ts'
 import { base64, JsonClient } from '../json-client.ts'
 
@@ -26,7 +26,7 @@ afterAll(() => server.stop())
 
 const textOf = (bytes: string): string => Buffer.from(bytes, 'base64').toString()
 
-/** By pages of `limit`, as `name` for keys and `name count` for folders. */
+/** Lists a folder in pages of `limit`, as `name` for keys and `name count` for folders. */
 async function list(prefix: string, limit: number): Promise<string[]> {
   const found: string[] = []
   let after: string | null = ''
@@ -35,7 +35,7 @@ async function list(prefix: string, limit: number): Promise<string[]> {
       prefix: base64(prefix),
       after,
       limit,
-    })) as FolderAnswer
+    })) as FolderResponse
     expect(answer.entries.length).toBeLessThanOrEqual(limit)
     for (const { key, count } of answer.entries) found.push([textOf(key), count].join(' ').trim())
     after = answer.next
@@ -49,7 +49,7 @@ describe.each([1, 2, 100])('in pages of %i', (limit) => {
     ['/a/', ['/a/1', '/a/2', '/a/b/ 2']],
     ['d/', ['d/', 'd//e']],
     ['nothing', []],
-  ])('what is right below "%s"', async (prefix, expected) => {
+  ])('lists the entries directly below "%s"', async (prefix, expected) => {
     expect(await list(prefix, limit)).toEqual(expected)
   })
 })
@@ -60,35 +60,35 @@ test.each([
   [{ text: 'É' }, ['É']],
   [{ text: 'value of /C', inValues: true }, ['/c']],
   [{ text: '1', prefix: base64('/a/b') }, ['/a/b/1']],
-])('a search for %o', async ({ text, ...more }, expected) => {
+])('a search for %o finds the matching keys', async ({ text, ...more }, expected) => {
   const question = { text: base64(text), ...more }
-  const answer = (await client.call('ui/api/search', question)) as SearchAnswer
+  const answer = (await client.call('ui/api/search', question)) as SearchResponse
   expect(answer.keys.map(textOf)).toEqual(expected)
   expect(answer.next).toBeNull()
 })
 
-test.each(['/a/1', '/d'])('pages that go on from "%s" stay in their folder', async (after) => {
+test.each(['/a/1', '/d'])('a cursor of "%s" cannot leave its folder', async (after) => {
   const question = { prefix: base64('/b/'), after: base64(after), text: base64('1') }
   const searched = client.call('ui/api/search', { ...question, inValues: true })
   expect(await searched).toMatchObject({ keys: [], next: null })
   expect(await client.call('ui/api/folder', question)).toMatchObject({ entries: [], next: null })
 })
 
-test('the traffic names the busiest folders and the largest values', async () => {
+test('traffic reports the busiest folders and the largest values', async () => {
   await client.putAll(
     Array.from({ length: 20 }, (_, i) => [`/busy/a/${i}`, 'x'.repeat(i)] as const),
   )
   await client.put('/large', 'x'.repeat(5000))
-  const { folders, values } = (await client.call('ui/api/traffic', {})) as TrafficAnswer
+  const { folders, values } = (await client.call('ui/api/traffic', {})) as TrafficResponse
   expect(folders[0]).toEqual({ key: base64('/busy/a/'), count: 20 })
   expect(values[0]).toMatchObject({ key: base64('/large') })
 })
 
-test('the history of a key has its values, and what a deletion took away', async () => {
+test("a key's history includes its values, even the deleted one", async () => {
   await client.put('/h', 'one')
   await client.put('/h', 'two')
   await client.call('v3/kv/deleterange', { key: base64('/h') })
-  const answer = (await client.call('ui/api/history', { key: base64('/h') })) as HistoryAnswer
+  const answer = (await client.call('ui/api/history', { key: base64('/h') })) as HistoryResponse
   const told = answer.changes.map(({ version, value, previous }) => [
     version,
     textOf(value ?? ''),
@@ -103,7 +103,7 @@ test('the history of a key has its values, and what a deletion took away', async
   expect(answer.changes[0]?.time).toBeGreaterThan(0)
 })
 
-test('services are told with their instances, and those that went and did not come back', async () => {
+test('services lists the current instances, and removed ones that have not returned', async () => {
   const { ID: lease } = await client.call('v3/lease/grant', { TTL: 60 })
   const folder = '/skydns/local/skydns/'
   await client.put(`${folder}web/a`, '{"host":"10.0.0.1","port":80}', { lease })
@@ -116,7 +116,7 @@ test('services are told with their instances, and those that went and did not co
   }
   await client.put(`${folder}web/b`, '{"host":"10.0.0.3","port":80}')
   const question = { prefix: base64('/skydns/') }
-  const answer = (await client.call('ui/api/services', question)) as ServicesAnswer
+  const answer = (await client.call('ui/api/services', question)) as ServicesResponse
   expect(answer).toMatchObject({
     instances: [
       { service: 'web.skydns.local', id: 'a', host: '10.0.0.1', port: 80, leaseSeconds: 60 },
@@ -129,7 +129,7 @@ test('services are told with their instances, and those that went and did not co
   for (const { time } of [...answer.instances, ...answer.removed]) expect(time).toBeGreaterThan(0)
 })
 
-test('services of another data centre have the checks that are copied with them', async () => {
+test('services of another data centre include their copied check results', async () => {
   const check = { status: 'passing', output: 'it serves', since: '2026-01-31T12:00:00.000Z' }
   const valueOf = (said?: object): string =>
     JSON.stringify({ host: '10.2.0.1', port: 80, check: said })
@@ -144,12 +144,12 @@ test('services of another data centre have the checks that are copied with them'
   })
 })
 
-test('of very many instances the first thousand are told', async () => {
+test('services lists at most 1,000 instances', async () => {
   const folder = '/skydns/local/many/web/'
   const names = Array.from({ length: 1001 }, (_, i) => `${folder}${1000 + i}`)
   await client.putAll(names.map((name) => [name, '{"host":"10.0.0.1"}'] as const))
-  const ask = async (): Promise<ServicesAnswer> =>
-    (await client.call('ui/api/services', { prefix: base64(folder) })) as ServicesAnswer
+  const ask = async (): Promise<ServicesResponse> =>
+    (await client.call('ui/api/services', { prefix: base64(folder) })) as ServicesResponse
   const { instances, more } = await ask()
   expect([instances.length, instances[0]?.id, instances.at(-1)?.id]).toEqual([1000, '1000', '1999'])
   expect(more).toBe(true)
@@ -158,19 +158,19 @@ test('of very many instances the first thousand are told', async () => {
 })
 
 test.each([
-  ['services', { prefix: base64('/a/') }, 'prefix has to begin with /skydns/ or quorate/services/'],
-  ['folder', { prefix: '%' }, 'prefix has to be base64'],
-  ['folder', { limit: 0 }, 'limit has to be a whole number above 0'],
-  ['search', {}, 'text is missing: what is to be found'],
+  ['services', { prefix: base64('/a/') }, 'prefix must start with /skydns/ or quorate/services/'],
+  ['folder', { prefix: '%' }, 'prefix must be base64'],
+  ['folder', { limit: 0 }, 'limit must be a positive integer'],
+  ['search', {}, 'text is required'],
   ['search', { text: base64('x'.repeat(1001)) }, 'text is longer than 1000 bytes'],
-  ['history', [], 'a question is an object'],
-])('%s refuses %o in a sentence', async (name, question, message) => {
+  ['history', [], 'the request must be a JSON object'],
+])('%s rejects %o with a clear message', async (name, question, message) => {
   const body = JSON.stringify(question)
   const answer = await fetch(`${url}/ui/api/${name}`, { method: 'POST', body })
   expect([answer.status, await answer.json()]).toEqual([400, expect.objectContaining({ message })])
 })
 
-test('browsers are led from the root to the page, and programs are not', async () => {
+test('the root path redirects browsers to the console, but not programs', async () => {
   const ask = (accept: string): Promise<Response> =>
     fetch(`${url}/`, { headers: { accept }, redirect: 'manual' })
   const answer = await ask('text/html,*/*')
@@ -178,24 +178,24 @@ test('browsers are led from the root to the page, and programs are not', async (
   expect((await ask('*/*')).status).toBe(404)
 })
 
-describe('pages of other origins', () => {
+describe('cross-origin requests', () => {
   const put = (headers: Record<string, string>, to = url): Promise<Response> =>
     fetch(`${to}/ui/v3/kv/put`, { method: 'POST', headers, body: '{"key":"YQ=="}' })
 
-  test('may not write, whatever --cors allows', async () => {
+  test('cannot write, whatever --cors allows', async () => {
     await using open = await startServer({ cors: ['*'] })
     const [openUrl = ''] = open.endpoints
     expect((await put({ origin: 'http://evil.example' }, openUrl)).status).toBe(403)
   })
 
-  test('are told from its own behind a proxy, which has another name', async () => {
+  test("foreign origins are distinguished from the console's own behind a proxy with another name", async () => {
     const origin = 'https://console.example'
     expect((await put({ origin })).status).toBe(403)
     expect((await put({ origin, 'sec-fetch-site': 'same-origin' })).status).toBe(200)
   })
 })
 
-test('--console read-only lets nothing be changed, and everything be read', async () => {
+test('--console read-only rejects changes and allows reads', async () => {
   await using readOnly = await startServer({ console: 'read-only' })
   const own = new JsonClient(readOnly.endpoints[0] ?? '')
   for (const path of ['kv/put', 'kv/txn', 'lease/revoke', 'maintenance/alarm', 'nothing']) {
@@ -204,7 +204,7 @@ test('--console read-only lets nothing be changed, and everything be read', asyn
   expect(await own.call('ui/v3/kv/range', { key: 'YQ==' })).toHaveProperty('header')
 })
 
-test('--console off answers as if there were no such paths', async () => {
+test('--console off responds with 404', async () => {
   await using without = await startServer({ console: 'off' })
   const [own = ''] = without.endpoints
   expect((await fetch(`${own}/ui/`)).status).toBe(404)

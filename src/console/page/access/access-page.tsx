@@ -1,4 +1,4 @@
-/** Users, roles and rights; for who may not see them, his own. */
+/** Shows users, roles and permissions. Non-administrators see only their own. */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
@@ -8,7 +8,7 @@ import { ask } from '../server.ts'
 import { IS_READ_ONLY } from '../shell-mode.ts'
 import { t } from '../texts.ts'
 import { readAccess, type Access, type Change } from './access.ts'
-import { Question } from './question.tsx'
+import { PermissionCheck } from './permission-check.tsx'
 import { Roles } from './roles.tsx'
 import { Users } from './users.tsx'
 
@@ -32,9 +32,9 @@ export function AccessPage(): JSX.Element {
       <Problem error={error.value} />
       {known && (
         <>
-          <Question access={known} />
+          <PermissionCheck access={known} />
           <section>
-            <h2>{t(known.isAdministrator ? 'users' : 'ownRights')}</h2>
+            <h2>{t(known.isAdministrator ? 'users' : 'ownPermissions')}</h2>
             <Users access={known} change={mayChange ? change : undefined} />
           </section>
           <section>

@@ -1,6 +1,6 @@
-/** Users, their roles and the rights of these, as far as whoever is logged in may see them. */
+/** Loads the users, roles and permissions that the logged-in user may see. */
 
-import { readRole, readRoles, type Role } from '../rights.ts'
+import { readRole, readRoles, type Role } from '../permissions.ts'
 import { ask, ServerError, user } from '../server.ts'
 
 const PERMISSION_DENIED = 7
@@ -16,7 +16,7 @@ export interface Access {
   readonly isAdministrator: boolean
 }
 
-/** Does a call, and shows what came of it. */
+/** Makes an auth API call, then reloads the page's data or shows the error. */
 export type Change = (path: string, request: object) => void
 
 export async function readAccess(): Promise<Access> {

@@ -1,4 +1,4 @@
-/** Adds somebody or something by a name. */
+/** A form that adds a user or a role. */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'

@@ -1,19 +1,19 @@
-/** One of several things that somebody has. */
+/** A removable tag for one role or permission. */
 
 import type { JSX } from 'preact'
 import { t } from '../texts.ts'
 
 interface ChipProps {
   readonly text: string
-  readonly onTake: (() => void) | undefined
+  readonly onRevoke: (() => void) | undefined
 }
 
-export function Chip({ text, onTake }: ChipProps): JSX.Element {
+export function Chip({ text, onRevoke }: ChipProps): JSX.Element {
   return (
     <span class="badge">
       {text}
-      {onTake && (
-        <button type="button" class="link" aria-label={`${t('take')}: ${text}`} onClick={onTake}>
+      {onRevoke && (
+        <button type="button" class="link" aria-label={`${t('take')}: ${text}`} onClick={onRevoke}>
           ×
         </button>
       )}

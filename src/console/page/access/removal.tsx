@@ -1,4 +1,4 @@
-/** Removes something after a question. */
+/** A remove button that asks for confirmation. */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
@@ -11,22 +11,22 @@ export function Removal({
   readonly name: string
   readonly onRemove: () => void
 }): JSX.Element {
-  const isAsked = useSignal(false)
-  if (isAsked.value) {
+  const isConfirming = useSignal(false)
+  if (isConfirming.value) {
     return (
       <>
-        {t('sureToRemove', { name })}{' '}
+        {t('confirmRemove', { name })}{' '}
         <button type="button" class="danger primary" onClick={onRemove}>
           {t('remove')}
         </button>{' '}
-        <button type="button" onClick={() => (isAsked.value = false)}>
+        <button type="button" onClick={() => (isConfirming.value = false)}>
           {t('cancel')}
         </button>
       </>
     )
   }
   return (
-    <button type="button" class="link danger" onClick={() => (isAsked.value = true)}>
+    <button type="button" class="link danger" onClick={() => (isConfirming.value = true)}>
       {t('remove')}
     </button>
   )

@@ -1,13 +1,13 @@
-/** Roles and their rights on keys. */
+/** Roles and their permissions. */
 
 import type { JSX } from 'preact'
 import { shown, toBase64 } from '../bytes.ts'
-import { isOnPrefix, ROOT_ROLE, type Right, type Role } from '../rights.ts'
+import { isOnPrefix, ROOT_ROLE, type Permission, type Role } from '../permissions.ts'
 import { t } from '../texts.ts'
 import type { Change } from './access.ts'
 import { Addition } from './addition.tsx'
 import { Chip } from './chip.tsx'
-import { NewRight } from './new-right.tsx'
+import { NewPermission } from './new-permission.tsx'
 import { Removal } from './removal.tsx'
 
 interface RolesProps {
@@ -20,7 +20,7 @@ export function Roles({ roles, change }: RolesProps): JSX.Element {
     <>
       <table>
         <tbody>
-          {roles.map(({ name, rights }) => (
+          {roles.map(({ name, permissions }) => (
             <tr key={name}>
               <th scope="row">{name}</th>
               <td>
@@ -28,25 +28,25 @@ export function Roles({ roles, change }: RolesProps): JSX.Element {
                   {name === ROOT_ROLE ? (
                     <span>{t('everything')}</span>
                   ) : (
-                    rights.length === 0 && <span class="quiet">{t('noRights')}</span>
+                    permissions.length === 0 && <span class="quiet">{t('noPermissions')}</span>
                   )}
-                  {rights.map((right) => (
+                  {permissions.map((permission) => (
                     <Chip
-                      key={`${right.key} ${right.rangeEnd}`}
-                      text={`${t(right.type)}: ${reachOf(right)}`}
-                      onTake={
+                      key={`${permission.key} ${permission.rangeEnd}`}
+                      text={`${t(permission.type)}: ${reachOf(permission)}`}
+                      onRevoke={
                         change &&
                         (() =>
                           change('role/revoke', {
                             role: name,
-                            key: toBase64(right.key),
-                            range_end: toBase64(right.rangeEnd),
+                            key: toBase64(permission.key),
+                            range_end: toBase64(permission.rangeEnd),
                           }))
                       }
                     />
                   ))}
                 </div>
-                {change && name !== ROOT_ROLE && <NewRight role={name} change={change} />}
+                {change && name !== ROOT_ROLE && <NewPermission role={name} change={change} />}
               </td>
               <td class="number">
                 {change && (
@@ -62,9 +62,10 @@ export function Roles({ roles, change }: RolesProps): JSX.Element {
   )
 }
 
-function reachOf(right: Right): string {
-  const [key, end] = [shown(right.key), shown(right.rangeEnd)]
-  if (right.rangeEnd === '') return key
-  if (right.rangeEnd === '\0') return right.key === '\0' ? t('everyKey') : t('from', { key })
-  return isOnPrefix(right) ? `${key}…` : t('until', { key, end })
+function reachOf(permission: Permission): string {
+  const [key, end] = [shown(permission.key), shown(permission.rangeEnd)]
+  if (permission.rangeEnd === '') return key
+  if (permission.rangeEnd === '\0')
+    return permission.key === '\0' ? t('everyKey') : t('from', { key })
+  return isOnPrefix(permission) ? `${key}…` : t('until', { key, end })
 }

@@ -1,7 +1,7 @@
 /** Users and their roles. */
 
 import type { JSX } from 'preact'
-import { ROOT_ROLE } from '../rights.ts'
+import { ROOT_ROLE } from '../permissions.ts'
 import { t } from '../texts.ts'
 import type { Access, Change } from './access.ts'
 import { Addition } from './addition.tsx'
@@ -10,7 +10,7 @@ import { Removal } from './removal.tsx'
 
 interface UsersProps {
   readonly access: Access
-  /** Absent for who may not. */
+  /** Undefined if the user may not make changes. */
   readonly change: Change | undefined
 }
 
@@ -29,18 +29,18 @@ export function Users({ access: { users, roles }, change }: UsersProps): JSX.Ele
                   <Chip
                     key={role}
                     text={role}
-                    onTake={change && (() => change('user/revoke', { name, role }))}
+                    onRevoke={change && (() => change('user/revoke', { name, role }))}
                   />
                 ))}
                 {change && (
                   <select
-                    aria-label={t('giveRole')}
+                    aria-label={t('grantRole')}
                     value=""
                     onChange={(event) =>
                       change('user/grant', { user: name, role: event.currentTarget.value })
                     }
                   >
-                    <option value="">{t('giveRole')} …</option>
+                    <option value="">{t('grantRole')}…</option>
                     {names
                       .filter((role) => !own.includes(role))
                       .map((role) => (

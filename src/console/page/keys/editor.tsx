@@ -1,6 +1,6 @@
 /**
- * Changes a value: write, look at the difference, save. It is saved only where nobody else has
- * changed the key meanwhile; what somebody has done is shown beside one's own.
+ * Edits a value in three steps: edit, review the diff, save. Saving succeeds only if nobody else
+ * has changed the key; otherwise their change is shown next to the user's.
  */
 
 import { useSignal } from '@preact/signals'
@@ -11,13 +11,13 @@ import { focused } from '../focused.ts'
 import { saveKey, type KeyValue } from '../key-value.ts'
 import { Problem } from '../problem.tsx'
 import { t } from '../texts.ts'
-import { doubtAbout, editable, fromEditor } from '../value-format.ts'
+import { jsonWarning, editable, fromEditor } from '../value-format.ts'
 
 interface EditorProps {
-  /** As it is now: others may change it while this is open. */
+  /** The latest version, which may change while the editor is open. */
   readonly current: KeyValue
   readonly onSaved: (revision: number) => void
-  /** Somebody else was quicker, and this is what is there now. */
+  /** Called with the current version if someone else saved first. */
   readonly onOutdated: (current: KeyValue) => void
   readonly onCancel: () => void
 }
@@ -25,7 +25,7 @@ interface EditorProps {
 export function Editor({ current, onSaved, onOutdated, onCancel }: EditorProps): JSX.Element {
   const base = useRef(current)
   const text = useSignal(editable(current.value))
-  /** What the difference was shown to: a change that comes just before the click is looked at first. */
+  /** The revision that the diff was reviewed against. A later change forces a new review. */
   const reviewedRevision = useSignal(0)
   const error = useSignal<unknown>(undefined)
   if (text.value === undefined) {
@@ -42,7 +42,7 @@ export function Editor({ current, onSaved, onOutdated, onCancel }: EditorProps):
   const after = fromEditor(text.value, before)
   const isOutdated = current.modRevision !== base.current.modRevision
   const isReviewed = reviewedRevision.value === current.modRevision
-  const doubt = doubtAbout(text.value, before)
+  const doubt = jsonWarning(text.value, before)
 
   const save = async (): Promise<void> => {
     const result = await saveKey(current.key, after, current.modRevision)

@@ -1,8 +1,8 @@
-/** A folder: all keys that begin alike. */
+/** Shows a folder: all keys with a common prefix. */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
-import type { FolderAnswer } from '../../answers.ts'
+import type { FolderResponse } from '../../api-types.ts'
 import { endOfPrefix, shown, toBase64, type Bytes } from '../bytes.ts'
 import { Changes } from '../changes.tsx'
 import { focused } from '../focused.ts'
@@ -14,7 +14,7 @@ import { IS_READ_ONLY } from '../shell-mode.ts'
 import { keyCount, t } from '../texts.ts'
 import { Transfer } from './transfer.tsx'
 
-/** Changes of the folder that are shown below it. */
+/** The number of recent changes to show. */
 const CHANGES = 10
 
 interface FolderViewProps {
@@ -28,16 +28,16 @@ export function FolderView({ folder, onChanged }: FolderViewProps): JSX.Element 
   const notice = useSignal('')
   const error = useSignal<unknown>(undefined)
   const load = async (): Promise<void> => {
-    const question = { prefix: toBase64(folder), limit: 1 }
-    count.value = (await ask<FolderAnswer>('api/folder', question)).count
+    const request = { prefix: toBase64(folder), limit: 1 }
+    count.value = (await ask<FolderResponse>('api/folder', request)).count
   }
   const onError = (thrown: unknown): void => void (error.value = thrown)
   useLoaded(load, error, [])
 
   const remove = async (): Promise<void> => {
     const range = { key: toBase64(folder), range_end: toBase64(endOfPrefix(folder)) }
-    const answer = await ask<{ deleted?: string }>('v3/kv/deleterange', range)
-    notice.value = t('deletedKeys', { count: Number(answer.deleted ?? 0) })
+    const response = await ask<{ deleted?: string }>('v3/kv/deleterange', range)
+    notice.value = t('deletedKeys', { count: Number(response.deleted ?? 0) })
     isDeleting.value = false
     onChanged(folder)
     await load()
@@ -109,7 +109,7 @@ interface ConfirmationProps {
   readonly onCancel: () => void
 }
 
-/** Many keys at once are not deleted by one click. */
+/** Makes the user type the folder's name, so that one click cannot delete many keys. */
 function Confirmation({ name, count, onConfirmed, onCancel }: ConfirmationProps): JSX.Element {
   const typed = useSignal('')
   return (
@@ -121,7 +121,7 @@ function Confirmation({ name, count, onConfirmed, onCancel }: ConfirmationProps)
       }}
     >
       <label>
-        {t('sureToDeleteFolder', { count })}
+        {t('confirmDeleteFolder', { count })}
         <input
           ref={focused}
           autocomplete="off"

@@ -1,4 +1,4 @@
-/** One key: its value, and what can be done to it. It follows what others do to it. */
+/** Shows a key's value and actions, and updates when others change it. */
 
 import { useSignal, type Signal } from '@preact/signals'
 import type { JSX } from 'preact'
@@ -17,25 +17,25 @@ import { ValueView } from './value-view.tsx'
 
 interface KeyViewProps {
   readonly name: Bytes
-  /** This page has changed it. */
+  /** Called when the user has changed the key. */
   readonly onChanged: (key: Bytes) => void
 }
 
-type Doing = 'look' | 'edit' | 'delete'
+type Mode = 'look' | 'edit' | 'delete'
 
-/** `undefined` until it is known, `null` when there is no such key. */
+/** `undefined` while loading, `null` if the key does not exist. */
 type Known = KeyValue | null | undefined
 
 export function KeyView({ name, onChanged }: KeyViewProps): JSX.Element {
   const known = useSignal<Known>(undefined)
   const error = useSignal<unknown>(undefined)
   const notice = useSignal('')
-  const doing = useSignal<Doing>('look')
+  const mode = useSignal<Mode>('look')
   useFollowed(name, known, error)
 
   const tell = (text: string): void => {
     notice.value = text
-    doing.value = 'look'
+    mode.value = 'look'
     onChanged(name)
   }
   const kv = known.value
@@ -56,21 +56,21 @@ export function KeyView({ name, onChanged }: KeyViewProps): JSX.Element {
       {kv && (
         <>
           <Facts kv={kv} />
-          {doing.value === 'edit' ? (
+          {mode.value === 'edit' ? (
             <Editor
               current={kv}
               onSaved={(revision) => tell(t('saved', { revision: String(revision) }))}
               onOutdated={(current) => (known.value = current)}
-              onCancel={() => (doing.value = 'look')}
+              onCancel={() => (mode.value = 'look')}
             />
           ) : (
             <>
-              <Actions name={name} doing={doing} />
-              {doing.value === 'delete' && (
+              <Actions name={name} mode={mode} />
+              {mode.value === 'delete' && (
                 <Deletion
                   kv={kv}
                   onDeleted={(revision) => tell(t('deleted', { revision: String(revision) }))}
-                  onCancel={() => (doing.value = 'look')}
+                  onCancel={() => (mode.value = 'look')}
                 />
               )}
               <ValueView value={kv.value} />
@@ -82,7 +82,7 @@ export function KeyView({ name, onChanged }: KeyViewProps): JSX.Element {
   )
 }
 
-/** Reads the key, and then hears of each change. */
+/** Reads the key, then watches it. */
 function useFollowed(name: Bytes, known: Signal<Known>, error: Signal<unknown>): void {
   useEffect(
     () =>
@@ -93,7 +93,7 @@ function useFollowed(name: Bytes, known: Signal<Known>, error: Signal<unknown>):
           error.value = undefined
           return revision + 1
         },
-        onNews: ({ events }) => {
+        onUpdate: ({ events }) => {
           const last = events.at(-1)
           if (last !== undefined) known.value = last.isDeletion ? null : last.now
         },
@@ -135,15 +135,15 @@ function Facts({ kv }: { readonly kv: KeyValue }): JSX.Element {
 
 function Actions({
   name,
-  doing,
+  mode,
 }: {
   readonly name: Bytes
-  readonly doing: Signal<Doing>
+  readonly mode: Signal<Mode>
 }): JSX.Element {
   return (
     <p class="actions">
       {!IS_READ_ONLY && (
-        <button type="button" class="primary" onClick={() => (doing.value = 'edit')}>
+        <button type="button" class="primary" onClick={() => (mode.value = 'edit')}>
           {t('edit')}
         </button>
       )}
@@ -151,7 +151,7 @@ function Actions({
         {t('history')}
       </a>
       {!IS_READ_ONLY && (
-        <button type="button" class="danger" onClick={() => (doing.value = 'delete')}>
+        <button type="button" class="danger" onClick={() => (mode.value = 'delete')}>
           {t('delete')}
         </button>
       )}
@@ -165,7 +165,7 @@ interface DeletionProps {
   readonly onCancel: () => void
 }
 
-/** Deletes what is shown, and nothing that somebody has put there since. */
+/** Deletes the key only if it is still the version on screen. */
 function Deletion({ kv, onDeleted, onCancel }: DeletionProps): JSX.Element {
   const error = useSignal<unknown>(undefined)
   const remove = async (): Promise<void> => {
@@ -174,8 +174,8 @@ function Deletion({ kv, onDeleted, onCancel }: DeletionProps): JSX.Element {
     else error.value = t('changedMeanwhile', { revision: String(result.current?.modRevision ?? 0) })
   }
   return (
-    <div class="card ask" role="alertdialog" aria-label={t('sureToDelete')}>
-      <p>{t('sureToDelete')}</p>
+    <div class="card ask" role="alertdialog" aria-label={t('confirmDelete')}>
+      <p>{t('confirmDelete')}</p>
       <Problem error={error.value} />
       <p class="actions">
         <button

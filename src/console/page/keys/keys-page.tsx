@@ -1,4 +1,4 @@
-/** All keys: a tree and a search on the left, one key or folder on the right. */
+/** The key browser: a tree and a search on the left, one key or folder on the right. */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'

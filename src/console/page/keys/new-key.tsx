@@ -1,4 +1,4 @@
-/** Creates a key that is not there yet. */
+/** A form that creates a key. It never overwrites an existing one. */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
@@ -10,7 +10,7 @@ import { linkTo } from '../route.ts'
 import { t } from '../texts.ts'
 
 interface NewKeyProps {
-  /** What its name begins with. */
+  /** The prefix to prefill the name with. */
   readonly start: Bytes
   readonly onCreated: (key: Bytes) => void
 }

@@ -1,12 +1,12 @@
 /**
- * Finds keys by a part of their names, or of their values. The server gives each question a moment;
- * the page asks on until there is enough, or nothing left.
+ * Searches key names and, optionally, values. The server limits the time per request, so the page
+ * keeps requesting until it has enough matches or reaches the end.
  */
 
 import { useSignal, type Signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
-import type { SearchAnswer, SearchQuestion } from '../../answers.ts'
+import type { SearchResponse, SearchRequest } from '../../api-types.ts'
 import { fromBase64, fromShown, shown, toBase64 } from '../bytes.ts'
 import { searchablePlaces } from '../folders.ts'
 import { Problem } from '../problem.tsx'
@@ -14,16 +14,16 @@ import { linkTo } from '../route.ts'
 import { ask } from '../server.ts'
 import { t } from '../texts.ts'
 
-/** Names that are found at a time. */
+/** The search pauses after this many matches. */
 const ENOUGH = 200
 const TYPING_MS = 200
 
 interface Found {
   readonly keys: readonly string[]
   readonly looked: number
-  /** The places that are still to be looked through. */
+  /** The prefixes that remain to be searched. */
   readonly places: readonly string[] | undefined
-  /** Where to go on in the first of them. */
+  /** The cursor within the first of them. */
   readonly next: string | null
   readonly isBusy: boolean
   readonly error?: unknown
@@ -41,9 +41,9 @@ export function Search({ isActive }: { readonly isActive: Signal<boolean> }): JS
   const run = (before: Found): void => {
     abort.current?.abort()
     const controller = (abort.current = new AbortController())
-    const question = { text: toBase64(fromShown(text.value)), inValues: inValues.value }
-    void search(question, before, controller.signal, (state) => {
-      // Another one may have taken its place.
+    const request = { text: toBase64(fromShown(text.value)), inValues: inValues.value }
+    void search(request, before, controller.signal, (state) => {
+      // A newer search may have replaced this one.
       if (abort.current === controller) found.value = state
     })
   }
@@ -82,7 +82,7 @@ export function Search({ isActive }: { readonly isActive: Signal<boolean> }): JS
         <Results
           found={found.value}
           onStop={() => abort.current?.abort()}
-          onGoOn={() => run(found.value)}
+          onContinue={() => run(found.value)}
         />
       )}
     </search>
@@ -92,10 +92,10 @@ export function Search({ isActive }: { readonly isActive: Signal<boolean> }): JS
 interface ResultsProps {
   readonly found: Found
   readonly onStop: () => void
-  readonly onGoOn: () => void
+  readonly onContinue: () => void
 }
 
-function Results({ found, onStop, onGoOn }: ResultsProps): JSX.Element {
+function Results({ found, onStop, onContinue }: ResultsProps): JSX.Element {
   const { keys, looked, places, isBusy, error } = found
   return (
     <>
@@ -124,8 +124,8 @@ function Results({ found, onStop, onGoOn }: ResultsProps): JSX.Element {
           </button>
         ) : (
           places?.length !== 0 && (
-            <button type="button" onClick={onGoOn}>
-              {t('goOn')}
+            <button type="button" onClick={onContinue}>
+              {t('continue')}
             </button>
           )
         )}
@@ -135,7 +135,7 @@ function Results({ found, onStop, onGoOn }: ResultsProps): JSX.Element {
 }
 
 async function search(
-  question: SearchQuestion,
+  request: SearchRequest,
   before: Found,
   abort: AbortSignal,
   tell: (found: Found) => void,
@@ -149,13 +149,13 @@ async function search(
     while (found.isBusy) {
       const [prefix = ''] = places
       const after = found.next === null ? {} : { after: found.next }
-      const asked = { ...question, ...after, prefix, limit: ENOUGH }
-      const answer = await ask<SearchAnswer>('api/search', asked, abort)
-      if (answer.next === null) places = places.slice(1)
-      const keys = [...found.keys, ...answer.keys]
+      const asked = { ...request, ...after, prefix, limit: ENOUGH }
+      const response = await ask<SearchResponse>('api/search', asked, abort)
+      if (response.next === null) places = places.slice(1)
+      const keys = [...found.keys, ...response.keys]
       const isBusy = places.length > 0 && keys.length < enough
-      const looked = found.looked + answer.looked
-      found = { keys, looked, places, next: answer.next, isBusy }
+      const looked = found.looked + response.looked
+      found = { keys, looked, places, next: response.next, isBusy }
       tell(found)
     }
   } catch (error) {
@@ -163,7 +163,7 @@ async function search(
   }
 }
 
-/** The key that goes to the search on most pages. */
+/** Focuses the search field on `/`, as most sites do. */
 function useSlash(field: { readonly current: HTMLInputElement | null }): void {
   useEffect(() => {
     const onKey = (event: KeyboardEvent): void => {

@@ -1,4 +1,4 @@
-/** What is shown beside the tree: a key, a folder, the form for a new key, or what to do first. */
+/** The pane beside the tree: a key, a folder, the form for a new key, or a hint. */
 
 import type { JSX } from 'preact'
 import { fromShown, shown, type Bytes } from '../bytes.ts'
@@ -9,14 +9,14 @@ import { FolderView } from './folder-view.tsx'
 import { KeyView } from './key-view.tsx'
 import { NewKey } from './new-key.tsx'
 
-/** What the page's address says. */
+/** Reads the selection from the URL. */
 export function selected(name: 'key' | 'folder' | 'new'): Bytes | undefined {
   const text = route.value.parameters.get(name)
   return text === null ? undefined : fromShown(text)
 }
 
 interface SelectionProps {
-  /** There is no key at all. */
+  /** The store has no keys. */
   readonly isEmpty: boolean
   readonly onChanged: (key: Bytes) => void
 }

@@ -1,4 +1,4 @@
-/** Saves a folder as a file, and puts the keys of such a file. */
+/** Exports a folder to a file, and imports such files. */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
@@ -9,14 +9,14 @@ import { Problem } from '../problem.tsx'
 import { IS_READ_ONLY } from '../shell-mode.ts'
 import { t } from '../texts.ts'
 
-/** Keys that go into a file: the browser holds it in memory. */
+/** Limits an export, because the browser builds the file in memory. */
 const EXPORTED_MAX = 100_000
-/** Operations that a server takes in one transaction, unless --max-txn-ops says otherwise. */
+/** The default of --max-txn-ops. */
 const TXN_MAX = 128
 
 interface Plan {
   readonly pairs: readonly KeyPair[]
-  /** The revision of each, as it was when the file was chosen; 0 for a new one. */
+  /** Each key's mod revision when the file was chosen; 0 for a new key. */
   readonly modRevisions: readonly number[]
 }
 
@@ -62,7 +62,7 @@ export function Transfer({ folder, count, onImported }: TransferProps): JSX.Elem
         </button>
         {!IS_READ_ONLY && (
           <label class="button">
-            {t('import')} …
+            {t('import')}…
             <input
               class="hidden"
               type="file"
@@ -98,7 +98,7 @@ function Confirmation({ plan, onConfirmed, onCancel }: ConfirmationProps): JSX.E
   const known = plan.modRevisions.filter((revision) => revision !== 0).length
   return (
     <div class="card ask" role="alertdialog" aria-label={t('import')}>
-      <p>{t('sureToImport', { count: plan.pairs.length, known })}</p>
+      <p>{t('confirmImport', { count: plan.pairs.length, known })}</p>
       <p class="actions">
         <button type="button" class="primary" onClick={() => onConfirmed(plan)}>
           {t('import')}

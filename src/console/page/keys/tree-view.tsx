@@ -1,4 +1,4 @@
-/** The tree of keys, with the keyboard as in every other tree. */
+/** The key tree, with standard keyboard navigation. */
 
 import type { JSX } from 'preact'
 import { useRef } from 'preact/hooks'
@@ -22,7 +22,7 @@ export function TreeView({ tree, selected }: TreeViewProps): JSX.Element {
     else void tree.open(key)
   }
   const activate = (row: TreeRow): void => {
-    // One that is looked at is open; the second click closes it.
+    // Selecting a folder opens it; a second click closes it.
     if (row.type === 'folder') {
       if (row.key === selected) toggle(row)
       else goTo('keys', { folder: shown(row.key) })
@@ -69,7 +69,7 @@ export function TreeView({ tree, selected }: TreeViewProps): JSX.Element {
 
 function RowText({ row }: { readonly row: TreeRow }): JSX.Element {
   if (row.type !== 'folder' && row.type !== 'key') {
-    return <span>{row.type === 'more' ? `${t('more')} …` : `↑ ${t('toStart')}`}</span>
+    return <span>{row.type === 'more' ? `${t('more')}…` : `↑ ${t('toStart')}`}</span>
   }
   return (
     <>
@@ -79,7 +79,7 @@ function RowText({ row }: { readonly row: TreeRow }): JSX.Element {
   )
 }
 
-/** The row to go to, or what to do with the one that has the focus. */
+/** Maps a key press to the row to focus, or to an action on the focused row. */
 function targetOf(
   key: string,
   row: TreeRow,

@@ -1,4 +1,4 @@
-/** A value in the forms that fit it. */
+/** Shows a value in each format that applies to it. */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
@@ -8,7 +8,7 @@ import { CopyButton } from '../copy-button.tsx'
 import { t } from '../texts.ts'
 import { FORMATS, naturalFormat, viewsOf, type Format } from '../value-format.ts'
 
-/** Characters that are shown at first: a browser takes long for millions. */
+/** The number of characters shown initially. Browsers are slow to render millions. */
 const SHOWN_MAX = 100_000
 
 export function ValueView({ value }: { readonly value: Bytes }): JSX.Element {
@@ -45,7 +45,7 @@ export function ValueView({ value }: { readonly value: Bytes }): JSX.Element {
   )
 }
 
-/** Names, texts and the rest of JSON, told apart for the eye. */
+/** Highlights JSON field names and strings. */
 function Colored({ text }: { readonly text: string }): JSX.Element {
   const parts = text.split(/("(?:[^"\\]|\\.)*"(?:\s*:)?)/)
   return (

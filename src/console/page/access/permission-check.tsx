@@ -1,21 +1,21 @@
-/** "May ann write the key /a/b?" */
+/** A form that responses "Can ann write the key /a/b?" */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { fromShown } from '../bytes.ts'
-import { allowingRole } from '../rights.ts'
+import { allowingRole } from '../permissions.ts'
 import { user } from '../server.ts'
 import { t } from '../texts.ts'
 import type { Access } from './access.ts'
 
-export function Question({ access }: { readonly access: Access }): JSX.Element {
+export function PermissionCheck({ access }: { readonly access: Access }): JSX.Element {
   const { users, roles } = access
   const name = useSignal(user.value)
   const type = useSignal<'READ' | 'WRITE'>('READ')
   const key = useSignal('')
   const own = users.find((one) => one.name === name.value)?.roles ?? []
   const known = own.map(
-    (role) => roles.find((one) => one.name === role) ?? { name: role, rights: [] },
+    (role) => roles.find((one) => one.name === role) ?? { name: role, permissions: [] },
   )
   const role = allowingRole(known, type.value, fromShown(key.value))
   return (
@@ -30,7 +30,7 @@ export function Question({ access }: { readonly access: Access }): JSX.Element {
           </select>
         </label>
         <label>
-          {t('rights')}
+          {t('permissions')}
           <select
             value={type.value}
             onChange={(event) => (type.value = event.currentTarget.value as 'READ' | 'WRITE')}

@@ -1,68 +1,68 @@
 /**
- * What the page asks its server beyond etcd's JSON API, and what it is answered. Keys, parts of them
- * and values are base64, as there; what is not given has its default.
+ * The requests and responses of the console's own API, which covers what etcd's JSON API cannot. As
+ * there, keys, prefixes and values are base64, and omitted fields have their defaults.
  */
 
-/** The keys and folders right below a prefix. */
-export interface FolderQuestion {
+/** Lists the keys and folders directly below a prefix. */
+export interface FolderRequest {
   readonly prefix?: string
-  /** What ends the name of a folder. */
+  /** The string that ends a folder name. */
   readonly separator?: string
-  /** `next` of the answer before. */
+  /** The previous response's `next`. */
   readonly after?: string
   readonly limit?: number
 }
 
-export interface FolderAnswer {
+export interface FolderResponse {
   readonly revision: number
-  /** All keys below the prefix, however deep. */
+  /** The number of keys below the prefix, at any depth. */
   readonly count: number
   /** In key order. */
   readonly entries: readonly FolderEntry[]
-  /** Where more are; null at the end. */
+  /** The cursor for the next page; null at the end. */
   readonly next: string | null
 }
 
 export interface FolderEntry {
-  /** A key as a whole, or what all keys of a folder begin with. */
+  /** A complete key, or a folder's prefix. */
   readonly key: string
-  /** How many keys a folder has; a key has no count. */
+  /** The number of keys in a folder; absent for a key. */
   readonly count?: number
 }
 
-/** Keys below a prefix whose name, or value, has a text in it. */
-export interface SearchQuestion {
+/** Finds keys below a prefix whose name or value contains a text. */
+export interface SearchRequest {
   readonly prefix?: string
-  /** Letters of ASCII are found in both cases. */
+  /** Case-insensitive if it is all ASCII. */
   readonly text: string
   readonly inValues?: boolean
   readonly after?: string
   readonly limit?: number
 }
 
-/** What was found in the time that one question gets. */
-export interface SearchAnswer {
+/** The matches found within one request's time budget. */
+export interface SearchResponse {
   readonly keys: readonly string[]
-  /** How many keys were looked at. */
+  /** The number of keys scanned. */
   readonly looked: number
-  /** Where to go on; null at the end. */
+  /** The cursor for the next request; null at the end. */
   readonly next: string | null
 }
 
-/** The last changes of a key, or of all below a prefix, that compaction has left. */
-export interface HistoryQuestion {
+/** Lists the latest uncompacted changes of a key, or of all keys below a prefix. */
+export interface HistoryRequest {
   readonly key: string
   /** `key` is a prefix. */
   readonly isFolder?: boolean
   readonly limit?: number
 }
 
-export interface HistoryAnswer {
+export interface HistoryResponse {
   /** Newest first. */
   readonly changes: readonly Change[]
-  /** There were more than the limit, or than the answer has room for. */
+  /** The list was truncated by the limit or by the maximum response size. */
   readonly more: boolean
-  /** What is older was compacted away; 0 when nothing was. */
+  /** Older history has been compacted; 0 if there was no compaction. */
   readonly compactedRevision: number
 }
 
@@ -71,19 +71,19 @@ export interface Change {
   readonly revision: number
   /** 0 for a deletion. */
   readonly version: number
-  /** What was put, or what a deletion took away; null when that is not known any more. */
+  /** The value that was put or deleted; null if it is no longer known. */
   readonly value: string | null
-  /** The value before a put; null when there was none, or it is not known any more. */
+  /** The value before a put; null if there was none or it is no longer known. */
   readonly previous: string | null
   /** Decimal; 0 for none. */
   readonly lease: string
-  /** Milliseconds since 1970, about; null for what came before the member was started. */
+  /** Approximate Unix time in milliseconds; null for changes from before the member started. */
   readonly time: number | null
 }
 
-/** The member that answers, and what it sees of the others. */
-export interface MemberAnswer {
-  /** Ids of members, as 16 hex digits; empty when no member leads. */
+/** The serving member, and its view of the others. */
+export interface MemberResponse {
+  /** Member ids are 16 hex digits. Empty if there is no leader. */
   readonly leader: string
   readonly memberId: string
   readonly term: number
@@ -94,11 +94,11 @@ export interface MemberAnswer {
   readonly usedBytes: number
   /** 0 for none. */
   readonly quotaBytes: number
-  /** The names that etcd gives them, each once. */
+  /** The active alarms by their etcd names, without duplicates. */
   readonly alarms: readonly string[]
   readonly members: readonly MemberState[]
   readonly raft: RaftState
-  /** A row for each of the last five minutes' seconds, oldest first. */
+  /** One sample per second for the last five minutes, oldest first. */
   readonly seconds: readonly Second[]
 }
 
@@ -108,13 +108,13 @@ export interface MemberState {
   readonly name: string
   readonly clientUrls: readonly string[]
   readonly isLearner: boolean
-  /** From the member that answers. */
+  /** As seen from the serving member. */
   readonly isReachable: boolean
-  /** From there too, a moment ago; null when it was not measured. */
+  /** The latest round-trip time from the serving member; null if not measured. */
   readonly roundTripMs: number | null
-  /** Told by the leader alone. */
+  /** Reported only by the leader. */
   readonly progress: FollowerProgress | null
-  /** The whole state, while the member that answers sends it there. */
+  /** Set while the serving member is sending this member a snapshot. */
   readonly snapshot: SnapshotProgress | null
 }
 
@@ -123,14 +123,14 @@ export interface FollowerProgress {
   readonly next: number
   readonly state: string
   readonly isPaused: boolean
-  /** Messages with entries, and the bytes of these entries. */
+  /** The number of append messages in flight, and the bytes of their entries. */
   readonly inFlight: number
   readonly inFlightBytes: number
 }
 
 export interface SnapshotProgress {
   readonly sentBytes: number
-  /** About. */
+  /** An estimate. */
   readonly totalBytes: number
 }
 
@@ -140,7 +140,7 @@ export interface RaftState {
   readonly applied: number
   readonly firstIndex: number
   readonly lastIndex: number
-  /** As the member saw them, newest first. */
+  /** As observed by this member, newest first. */
   readonly elections: readonly Election[]
 }
 
@@ -149,7 +149,7 @@ export interface Election {
   readonly term: number
   readonly leader: string
   readonly reason: 'started' | 'unreachable' | 'resigned' | 'replaced'
-  /** How long no leader was known before. */
+  /** How long there was no known leader before this election. */
   readonly withoutMs: number
 }
 
@@ -160,75 +160,75 @@ export interface Second {
   readonly delayMs: number
 }
 
-/** Leases, and the queues that locks and elections make of keys with leases. */
-export interface LocksAnswer {
+/** Leases, and the queues of leased keys behind locks and elections. */
+export interface LocksResponse {
   readonly queues: readonly LockQueue[]
-  /** The leases that end first, as far as the member knows. */
+  /** The leases that expire first, as far as this member knows. */
   readonly leases: readonly LeaseState[]
   readonly leaseCount: number
 }
 
 export interface LockQueue {
   readonly name: string
-  /** The first one has its turn. */
+  /** The first entry holds the lock. */
   readonly places: readonly LockPlace[]
 }
 
 export interface LockPlace {
   readonly key: string
-  /** In hex digits, as etcdctl writes it. */
+  /** In hex, as etcdctl prints it. */
   readonly lease: string
   readonly createRevision: number
   readonly time: number | null
 }
 
 export interface LeaseState {
-  /** In hex digits, as etcdctl writes it. */
+  /** In hex, as etcdctl prints it. */
   readonly id: string
   readonly ttlSeconds: number
-  /** Null when no leader has said so. */
+  /** Null if the leader has not reported it. */
   readonly leftSeconds: number | null
   readonly keys: readonly string[]
   readonly keyCount: number
 }
 
-/** What DNS answers from, below a prefix such as `/skydns/local/`. */
-export interface ServicesQuestion {
+/** Lists the service records that DNS serves, below a prefix such as `/skydns/local/`. */
+export interface ServicesRequest {
   readonly prefix: string
 }
 
-export interface ServicesAnswer {
-  /** All changes up to it are in the answer, and maybe later ones. */
+export interface ServicesResponse {
+  /** The response includes all changes up to this revision, and possibly later ones. */
   readonly revision: number
-  /** In key order: those of one service are together. */
+  /** In key order, so the instances of a service are adjacent. */
   readonly instances: readonly ServiceState[]
-  /** There are others than these. */
+  /** The list was truncated. */
   readonly more: boolean
-  /** Instances that are not found now, for their check fails. */
+  /** Instances that are out of DNS because their health check is failing. */
   readonly failing: readonly ServiceState[]
-  /** Instances that went lately and are not back, newest first. */
+  /** Recently removed instances that have not returned, newest first. */
   readonly removed: readonly ServiceState[]
-  /** Others, whose services are copied here. */
+  /** Other data centres whose services are copied here. */
   readonly datacenters: readonly {
     readonly name: string
-    /** How far the copy is behind; null while the first one is being made. */
+    /** How far the copy lags; null during the initial copy. */
     readonly lagSeconds: number | null
   }[]
 }
 
 export interface ServiceState {
   readonly key: string
-  /** As DNS names it, with its zone. */
+  /** The DNS name, including its zone. */
   readonly service: string
   readonly id: string
   readonly host: string
   /** 0 for none. */
   readonly port: number
-  /** When it came or, if it was removed, went; null for what was before the member started. */
+  /** When it was registered or removed; null if that was before the member started. */
   readonly time: number | null
-  /** The time to live of the lease that it ends with; null for none. */
+  /** The TTL of its lease; null if it has none. */
   readonly leaseSeconds: number | null
-  /** What its check has said last. */
+  /** The latest result of its health check. */
   readonly check?: {
     readonly status: 'passing' | 'critical'
     readonly output: string
@@ -236,26 +236,26 @@ export interface ServiceState {
   }
 }
 
-/** The last requests that took long, newest first. */
-export interface SlowAnswer {
+/** The latest slow requests, newest first. */
+export interface SlowResponse {
   readonly calls: readonly SlowCall[]
 }
 
 export interface SlowCall {
-  /** Milliseconds since 1970, when it was done. */
+  /** When it finished, as Unix time in milliseconds. */
   readonly time: number
   readonly tookMs: number
-  /** As in the log: `request`, `key` and more. */
+  /** The same fields as in the log: `request`, `key` and others. */
   readonly about: Readonly<Record<string, unknown>>
-  /** Milliseconds by what was waited for, in order, as `disk-ms`. */
+  /** Milliseconds spent in each stage, in order, under names such as `disk-ms`. */
   readonly stages: Readonly<Record<string, number>>
 }
 
-/** What the last thousand changes were. */
-export interface TrafficAnswer {
+/** A summary of the last 1,000 changes. */
+export interface TrafficResponse {
   readonly changes: number
-  /** Where most of them were. */
+  /** The folders with the most changes. */
   readonly folders: readonly { readonly key: string; readonly count: number }[]
-  /** The largest records that they wrote. */
+  /** The largest records written. */
   readonly values: readonly { readonly key: string; readonly bytes: number }[]
 }

@@ -1,44 +1,45 @@
-/** A question of the console's page: an object of JSON, read without trust. */
+/** A request to the console's API: an untrusted JSON object, validated field by field. */
 
 import { EMPTY_KEY, keyFromBytes, type Key } from '../../base/key.ts'
 import { STATUS, StatusError } from '../../rpc/status.ts'
 
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/
 
-export class Question {
+export class ConsoleRequest {
   readonly #fields: Readonly<Record<string, unknown>>
 
   constructor(fields: unknown) {
     if (typeof fields !== 'object' || fields === null || Array.isArray(fields)) {
-      throw wrong('a question is an object')
+      throw invalidArgument('the request must be a JSON object')
     }
     this.#fields = fields as Readonly<Record<string, unknown>>
   }
 
-  /** Empty when it is absent. */
+  /** Returns the empty key if the field is absent. */
   key(name: string): Key {
     const text = this.#fields[name]
     if (text === undefined) return EMPTY_KEY
-    if (typeof text !== 'string' || !BASE64.test(text)) throw wrong(`${name} has to be base64`)
+    if (typeof text !== 'string' || !BASE64.test(text))
+      throw invalidArgument(`${name} must be base64`)
     return keyFromBytes(Buffer.from(text, 'base64'))
   }
 
   flag(name: string): boolean {
     const value = this.#fields[name] ?? false
-    if (typeof value !== 'boolean') throw wrong(`${name} has to be true or false`)
+    if (typeof value !== 'boolean') throw invalidArgument(`${name} must be true or false`)
     return value
   }
 
-  /** A whole number from 1 on; what is above `max` counts as that. */
+  /** Returns a positive integer, capped at `max`. */
   limit(name: string, whenAbsent: number, max: number): number {
     const value = this.#fields[name] ?? whenAbsent
     if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 1) {
-      throw wrong(`${name} has to be a whole number above 0`)
+      throw invalidArgument(`${name} must be a positive integer`)
     }
     return Math.min(value, max)
   }
 }
 
-export function wrong(message: string): StatusError {
+export function invalidArgument(message: string): StatusError {
   return new StatusError(STATUS.INVALID_ARGUMENT, message)
 }

@@ -1,38 +1,38 @@
-/** Gives a role a right on a key, or on all that begin alike. */
+/** A form that grants a role a permission on a key or a prefix. */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { fromShown } from '../bytes.ts'
-import { rightOf, type RightType } from '../rights.ts'
+import { permissionOf, type PermissionType } from '../permissions.ts'
 import { t } from '../texts.ts'
 import type { Change } from './access.ts'
 
-const RIGHT_TYPES: readonly RightType[] = ['READ', 'WRITE', 'READWRITE']
+const PERMISSION_TYPES: readonly PermissionType[] = ['READ', 'WRITE', 'READWRITE']
 
-export function NewRight({
+export function NewPermission({
   role,
   change,
 }: {
   readonly role: string
   readonly change: Change
 }): JSX.Element {
-  const type = useSignal<RightType>('READ')
+  const type = useSignal<PermissionType>('READ')
   const key = useSignal('')
   const isPrefix = useSignal(true)
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
-    const perm = rightOf(type.value, fromShown(key.value), isPrefix.value)
+    const perm = permissionOf(type.value, fromShown(key.value), isPrefix.value)
     change('role/grant', { name: role, perm })
     key.value = ''
   }
   return (
     <form class="inline" onSubmit={submit}>
       <select
-        aria-label={t('rights')}
+        aria-label={t('permissions')}
         value={type.value}
-        onChange={(event) => (type.value = event.currentTarget.value as RightType)}
+        onChange={(event) => (type.value = event.currentTarget.value as PermissionType)}
       >
-        {RIGHT_TYPES.map((one) => (
+        {PERMISSION_TYPES.map((one) => (
           <option key={one} value={one}>
             {t(one)}
           </option>
@@ -54,7 +54,7 @@ export function NewRight({
         />
         {t('prefix')}
       </label>
-      <button>{t('giveRight')}</button>
+      <button>{t('grantPermission')}</button>
     </form>
   )
 }

@@ -1,19 +1,19 @@
-/** A row of numbers as a picture, with its newest one in words. */
+/** A small chart of a time series, with its latest value. */
 
 import type { JSX } from 'preact'
 import { number } from './texts.ts'
 
-/** Seconds that a picture has room for. */
+/** The chart is this many seconds wide. */
 const WIDTH = 300
 const HEIGHT = 60
 
-interface PictureProps {
+interface ChartProps {
   readonly title: string
-  /** Oldest first; the newest stands at the right edge. */
+  /** Oldest first; the newest is at the right edge. */
   readonly values: readonly number[]
 }
 
-export function Picture({ title, values }: PictureProps): JSX.Element {
+export function Chart({ title, values }: ChartProps): JSX.Element {
   const shown = values.slice(-WIDTH)
   const top = scaleOf(Math.max(...shown, 0))
   const start = WIDTH - shown.length
@@ -41,7 +41,7 @@ export function Picture({ title, values }: PictureProps): JSX.Element {
   )
 }
 
-/** The next 1, 2 or 5 with zeros. */
+/** Rounds up to 1, 2 or 5 times a power of ten. */
 function scaleOf(largest: number): number {
   const power = 10 ** Math.floor(Math.log10(Math.max(largest, 1)))
   return ([1, 2, 5, 10].find((step) => step * power >= largest) ?? 10) * power
