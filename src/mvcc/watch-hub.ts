@@ -130,7 +130,7 @@ export class WatchHub {
     }
     this.#revision = revision
     // This must come after the revision is updated, so that this sweep's watchers count as behind.
-    if (this.#deferred !== undefined && this.#deferred.bytes > this.#limits.lateBytes)
+    if (this.#deferred !== undefined && this.#deferred.bytes > this.#limits.deferredBytes)
       this.endDeferred()
     for (const stream of this.#awaiting) stream.onRevision()
   }

@@ -11,7 +11,7 @@ export interface WatchLimits {
   readonly recentRevisions: number
   readonly recentBytes: number
   /** Bytes of records kept for deferred watchers. Above this, they catch up from history. */
-  readonly lateBytes: number
+  readonly deferredBytes: number
   /** Revisions read from the store per round, so that other watchers do not wait long. */
   readonly roundRevisions: number
 }
@@ -22,6 +22,6 @@ export const WATCH_LIMITS: WatchLimits = {
   outputBytes: 64 * 1024,
   recentRevisions: 4096,
   recentBytes: 8 * 1024 * 1024,
-  lateBytes: 64 * 1024 * 1024,
+  deferredBytes: 64 * 1024 * 1024,
   roundRevisions: 10_000,
 }

@@ -24,7 +24,7 @@ const LIMITS = {
   outputBytes: 120,
   recentRevisions: 3,
   recentBytes: 100,
-  lateBytes: 30,
+  deferredBytes: 30,
   roundRevisions: 4,
 }
 const STREAMS = 3

@@ -452,7 +452,7 @@ test("a sweep's deletions arrive in order with their values, despite a compactio
 })
 
 test('a watcher that cannot be deferred any longer gets the sweep from history', async () => {
-  const setting = new Setting({ lateBytes: 10 })
+  const setting = new Setting({ deferredBytes: 10 })
   setting.put()
   const stream = setting.open({ range: { type: 'all' } })
   drain(stream)

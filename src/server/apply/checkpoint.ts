@@ -46,7 +46,7 @@ export const AUTH_FORMAT = 2
 
 export const EMPTY_CONF_STATE: ConfState = { voters: [], learners: [] }
 
-/** The stored form has fields for joint consensus. They are always empty, but 0.2.0 requires them. */
+/** The stored form has joint consensus fields. They are always empty, but 0.2.0 needs them. */
 interface StoredConfState extends ConfState {
   readonly votersOutgoing: readonly []
   readonly learnersNext: readonly []

@@ -115,7 +115,7 @@ export class Peers implements TransportEvents {
     })
   }
 
-  /** Starts dialling. `onAllForeign` reports that every other member's URL leads to another cluster. */
+  /** Starts dialling. Calls `onAllForeign` if every peer's URL leads to another cluster. */
   start(answers: PeerHandlers, onAllForeign: () => void): void {
     this.#onAllForeign = onAllForeign
     this.#answers = answers

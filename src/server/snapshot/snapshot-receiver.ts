@@ -102,7 +102,7 @@ export class SnapshotReceiver {
           isOver = true
           return
         }
-        this.#ports.logger.info('discarded an outdated snapshot', {
+        this.#ports.logger.info('an outdated snapshot was discarded', {
           'snapshot-index': message.snapshot.index,
         })
         this.#arrived = undefined
