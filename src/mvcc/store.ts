@@ -418,10 +418,10 @@ export class Store {
   }
 
   async #finishSweeps(onSlice: () => Promise<void>): Promise<void> {
-    const giveWay = this.#guarded(onSlice)
+    const yieldTurn = this.#guarded(onSlice)
     while (this.hasPendingSweeps) {
       this.writeSwept(SWEEP_BATCH)
-      await giveWay()
+      await yieldTurn()
     }
   }
 

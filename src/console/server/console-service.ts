@@ -10,7 +10,7 @@ import { NO_MEMBER } from '../../raft/types.ts'
 import type { Lease } from '../../lease/lease-table.ts'
 import type { Codec } from '../../rpc/engine.ts'
 import type { ClientCall } from '../../server/caller.ts'
-import type { GiveWay } from '../../server/consensus/sliced-reads.ts'
+import type { Yield } from '../../server/consensus/sliced-reads.ts'
 import type { Datacenters } from '../../discovery/datacenters.ts'
 import { checkKeyOf, homeKey, keyIn } from '../../discovery/service-keys.ts'
 import type { ConsolePath } from '../../server/services/auth/call-rights.ts'
@@ -36,7 +36,7 @@ export interface ConsolePorts extends MemberView {
   readonly datacenters: Datacenters
 }
 
-type Read = (request: ConsoleRequest, giveWay: GiveWay, call: ClientCall) => Promise<object>
+type Read = (request: ConsoleRequest, yieldTurn: Yield, call: ClientCall) => Promise<object>
 
 export class ConsoleService {
   readonly #ports: ConsolePorts
@@ -50,16 +50,16 @@ export class ConsoleService {
     const { applier, clock, figures, access, datacenters } = this.#ports
     const { store, leases } = applier
     return [
-      this.#read('/quorate.Keys/folder', belowPrefix, (request, giveWay) =>
-        folderPage(store, request, giveWay),
+      this.#read('/quorate.Keys/folder', belowPrefix, (request, yieldTurn) =>
+        folderPage(store, request, yieldTurn),
       ),
-      this.#read('/quorate.Keys/search', belowPrefix, (request, giveWay) =>
-        searchKeys(store, request, clock, giveWay),
+      this.#read('/quorate.Keys/search', belowPrefix, (request, yieldTurn) =>
+        searchKeys(store, request, clock, yieldTurn),
       ),
-      this.#read('/quorate.Keys/history', ofKeyOrFolder, (request, giveWay) =>
-        keyHistory(store, figures, request, giveWay),
+      this.#read('/quorate.Keys/history', ofKeyOrFolder, (request, yieldTurn) =>
+        keyHistory(store, figures, request, yieldTurn),
       ),
-      this.#read('/quorate.Keys/services', belowPrefix, (request, giveWay, { identity }) => {
+      this.#read('/quorate.Keys/services', belowPrefix, (request, yieldTurn, { identity }) => {
         const prefix = request.key('prefix')
         const mayRead = (start: string): boolean => {
           const value = pairOfPrefix(start as Key)
@@ -68,10 +68,10 @@ export class ConsoleService {
         const copies = datacenters.list.filter(({ name }) => mayRead(keyIn(name, homeKey(prefix))))
         const showsChecks = mayRead(checkKeyOf(prefix))
         const ports = { store, times: figures, leases, datacenters: copies, showsChecks }
-        return viewServices(ports, request, giveWay)
+        return viewServices(ports, request, yieldTurn)
       }),
-      this.#read('/quorate.Keys/traffic', everything, (_request, giveWay) =>
-        viewTraffic(store, giveWay),
+      this.#read('/quorate.Keys/traffic', everything, (_request, yieldTurn) =>
+        viewTraffic(store, yieldTurn),
       ),
       own('/quorate.Keys/locks', (_request, call) => this.#locks(call)),
       own('/quorate.Member/member', () => viewMember(this.#ports)),
@@ -83,9 +83,9 @@ export class ConsoleService {
   #read(path: ConsolePath, reach: (request: ConsoleRequest) => KeyPair, read: Read): ServiceMethod {
     const { reads, access } = this.#ports
     return own(path, (request, call) =>
-      reads.run(call, (giveWay) => {
+      reads.run(call, (yieldTurn) => {
         access.check({ case: 'range', value: reach(request) }, call)
-        return read(request, giveWay, call)
+        return read(request, yieldTurn, call)
       }),
     )
   }

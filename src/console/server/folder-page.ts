@@ -7,7 +7,7 @@ import type { FolderResponse, FolderEntry } from '../api-types.ts'
 import { endOfPrefix, prefixRange } from '../../base/key-range.ts'
 import { keyFromText, type Key } from '../../base/key.ts'
 import type { Store } from '../../mvcc/store.ts'
-import type { GiveWay } from '../../server/consensus/sliced-reads.ts'
+import type { Yield } from '../../server/consensus/sliced-reads.ts'
 import { base64, startOfPage } from './prefix.ts'
 import type { ConsoleRequest } from './console-request.ts'
 
@@ -19,7 +19,7 @@ const SLICE_ENTRIES = 100
 export async function folderPage(
   store: Store,
   request: ConsoleRequest,
-  giveWay: GiveWay,
+  yieldTurn: Yield,
 ): Promise<FolderResponse> {
   const prefix = request.key('prefix')
   const separator = request.key('separator') || keyFromText('/')
@@ -41,7 +41,7 @@ export async function folderPage(
       entries.push({ key: base64(folder), count: keys })
       key = firstFrom(endOfPrefix(folder))
     }
-    if (entries.length % SLICE_ENTRIES === 0) await giveWay()
+    if (entries.length % SLICE_ENTRIES === 0) await yieldTurn()
   }
   return { revision, count, entries, next: key === undefined ? null : base64(key) }
 }

@@ -4,7 +4,7 @@ import type { Change, HistoryResponse } from '../api-types.ts'
 import { prefixRange, type KeyRange } from '../../base/key-range.ts'
 import { leaseOf, valueOf, type EncodedKeyValue } from '../../mvcc/kv.ts'
 import type { PastChange, Store } from '../../mvcc/store.ts'
-import type { GiveWay } from '../../server/consensus/sliced-reads.ts'
+import type { Yield } from '../../server/consensus/sliced-reads.ts'
 import { base64 } from './prefix.ts'
 import type { ConsoleRequest } from './console-request.ts'
 
@@ -24,13 +24,13 @@ export async function keyHistory(
   store: Store,
   times: RevisionTimes,
   request: ConsoleRequest,
-  giveWay: GiveWay,
+  yieldTurn: Yield,
 ): Promise<HistoryResponse> {
   const limit = request.limit('limit', CHANGES, CHANGES_MAX)
   // Pin the history, because reading it takes several turns.
   const pin = store.pin(store.compactedRevision)
   try {
-    return await readHistory(store, times, historyRange(request), limit, giveWay)
+    return await readHistory(store, times, historyRange(request), limit, yieldTurn)
   } finally {
     pin.release()
   }
@@ -41,7 +41,7 @@ async function readHistory(
   times: RevisionTimes,
   range: KeyRange,
   limit: number,
-  giveWay: GiveWay,
+  yieldTurn: Yield,
 ): Promise<HistoryResponse> {
   const found = store.newestChanges(range, limit + 1)
   const changes: Change[] = []
@@ -55,7 +55,7 @@ async function readHistory(
     slice += read
     if (slice < SLICE_BYTES && changes.length % SLICE_CHANGES !== 0) continue
     slice = 0
-    await giveWay()
+    await yieldTurn()
   }
   const compactedRevision = Math.max(0, store.compactedRevision)
   return { changes, more: found.length > changes.length, compactedRevision }

@@ -9,7 +9,7 @@ import { keyFromBytes, type Key } from '../../base/key.ts'
 import type { Clock } from '../../base/ports.ts'
 import { valueOf } from '../../mvcc/kv.ts'
 import type { KeyVersion, Store } from '../../mvcc/store.ts'
-import type { GiveWay } from '../../server/consensus/sliced-reads.ts'
+import type { Yield } from '../../server/consensus/sliced-reads.ts'
 import { base64, startOfPage } from './prefix.ts'
 import { invalidArgument, type ConsoleRequest } from './console-request.ts'
 
@@ -28,7 +28,7 @@ export async function searchKeys(
   store: Store,
   request: ConsoleRequest,
   clock: Clock,
-  giveWay: GiveWay,
+  yieldTurn: Yield,
 ): Promise<SearchResponse> {
   const prefix = request.key('prefix')
   const text = request.key('text')
@@ -41,7 +41,7 @@ export async function searchKeys(
   while (start !== undefined) {
     start = search.step(start, limit)
     if (search.found.length >= limit || clock.nowMs() >= endMs) break
-    if (start !== undefined) await giveWay()
+    if (start !== undefined) await yieldTurn()
   }
   const next = start === undefined ? null : base64(start)
   return { keys: search.found.map(base64), looked: search.looked, next }

@@ -8,7 +8,7 @@ import type { Key } from '../../base/key.ts'
 import type { Lease } from '../../lease/lease-table.ts'
 import type { Store } from '../../mvcc/store.ts'
 import type { Caller } from '../../server/caller.ts'
-import type { GiveWay, SlicedReads } from '../../server/consensus/sliced-reads.ts'
+import type { Yield, SlicedReads } from '../../server/consensus/sliced-reads.ts'
 import { delay } from '../../server/turn.ts'
 import type { LeaseLoop } from '../../server/upkeep/lease-loop.ts'
 import type { RevisionTimes } from './key-history.ts'
@@ -36,7 +36,7 @@ export interface LockViewPorts {
 
 export async function viewLocks(ports: LockViewPorts, caller: Caller): Promise<LocksResponse> {
   const leases = ports.leaseLoop.list().filter(ports.mayRead)
-  const queues = await ports.reads.run(caller, (giveWay) => queuesOf(ports, leases, giveWay))
+  const queues = await ports.reads.run(caller, (yieldTurn) => queuesOf(ports, leases, yieldTurn))
   const shown = leases.slice(0, LEASES_MAX)
   const tooLate = delay(LEADER_TIMEOUT_MS)
   const left = await Promise.all(shown.map((lease) => leftSeconds(ports, lease, tooLate)))
@@ -53,14 +53,14 @@ export async function viewLocks(ports: LockViewPorts, caller: Caller): Promise<L
 async function queuesOf(
   { store, times }: LockViewPorts,
   leases: readonly Lease[],
-  giveWay: GiveWay,
+  yieldTurn: Yield,
 ): Promise<ReadonlyMap<Key, LockPlace[]>> {
   const queues = new Map<Key, LockPlace[]>()
   let looked = 0
   for (const { id, keys } of leases) {
     const lease = id.toString(16)
     for (const key of keys.inOrder()) {
-      if (++looked % SLICE_KEYS === 0) await giveWay()
+      if (++looked % SLICE_KEYS === 0) await yieldTurn()
       if (!key.endsWith(`/${lease}`)) continue
       const version = store.versionAt(key, store.currentRevision)
       if (version === undefined) continue

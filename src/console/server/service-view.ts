@@ -6,7 +6,7 @@ import type { Key } from '../../base/key.ts'
 import type { LeaseTable } from '../../lease/lease-table.ts'
 import { decodeKeyValue, leaseOf, type EncodedKeyValue } from '../../mvcc/kv.ts'
 import type { Store } from '../../mvcc/store.ts'
-import type { GiveWay } from '../../server/consensus/sliced-reads.ts'
+import type { Yield } from '../../server/consensus/sliced-reads.ts'
 import { readCheck, type CheckResult } from '../../discovery/check-results.ts'
 import type { Datacenter } from '../../discovery/datacenters.ts'
 import { SERVICE_PREFIX } from '../../discovery/dns-name.ts'
@@ -45,7 +45,7 @@ export interface ServiceViewPorts {
 export async function viewServices(
   ports: ServiceViewPorts,
   request: ConsoleRequest,
-  giveWay: GiveWay,
+  yieldTurn: Yield,
 ): Promise<ServicesResponse> {
   const prefix = request.key('prefix')
   if (!prefix.startsWith(SERVICE_PREFIX) && !prefix.startsWith(COPIES)) {
@@ -69,11 +69,11 @@ export async function viewServices(
       start = `${key}\0` as Key
       if (bytes >= SLICE_BYTES || instances.length === INSTANCES) break
     }
-    if (start !== undefined) await giveWay()
+    if (start !== undefined) await yieldTurn()
   }
   const more =
     start !== undefined && store.versionsAt(start, end, store.currentRevision, 1).length > 0
-  const failing = ports.showsChecks ? await failingBelow(ports, prefix, giveWay) : []
+  const failing = ports.showsChecks ? await failingBelow(ports, prefix, yieldTurn) : []
   const failingKeys = new Set(failing.map(({ key }) => key))
   return {
     revision,
@@ -89,7 +89,7 @@ export async function viewServices(
 async function failingBelow(
   { store }: ServiceViewPorts,
   prefix: Key,
-  giveWay: GiveWay,
+  yieldTurn: Yield,
 ): Promise<ServiceState[]> {
   const failing: ServiceState[] = []
   const range = prefixRange(checkKeyOf(prefix) as Key)
@@ -112,7 +112,7 @@ async function failingBelow(
       if (failing.length === INSTANCES) return failing
     }
     if (versions.length < SLICE_RECORDS) break
-    await giveWay()
+    await yieldTurn()
   }
   return failing
 }

@@ -3,7 +3,7 @@
 import type { TrafficResponse } from '../api-types.ts'
 import type { Key } from '../../base/key.ts'
 import type { Store } from '../../mvcc/store.ts'
-import type { GiveWay } from '../../server/consensus/sliced-reads.ts'
+import type { Yield } from '../../server/consensus/sliced-reads.ts'
 import { base64 } from './prefix.ts'
 
 /** The number of recent changes to scan. */
@@ -14,7 +14,7 @@ const TOP_COUNT = 10
 /** `/registry/pods/default` counts towards `/registry/pods/`. */
 const FOLDER = /^.?[^/]*\/(?:[^/]*\/)?/s
 
-export async function viewTraffic(store: Store, giveWay: GiveWay): Promise<TrafficResponse> {
+export async function viewTraffic(store: Store, yieldTurn: Yield): Promise<TrafficResponse> {
   const pin = store.pin(store.compactedRevision)
   try {
     const changes = store.newestChanges({ type: 'all' }, CHANGES)
@@ -24,7 +24,7 @@ export async function viewTraffic(store: Store, giveWay: GiveWay): Promise<Traff
       const folder = FOLDER.exec(key)?.[0] ?? key
       folders.set(folder, (folders.get(folder) ?? 0) + 1)
       if (version > 0 && !sizes.has(key)) sizes.set(key, store.record({ main, sub }).length)
-      if (i % SLICE_CHANGES === SLICE_CHANGES - 1) await giveWay()
+      if (i % SLICE_CHANGES === SLICE_CHANGES - 1) await yieldTurn()
     }
     return {
       changes: changes.length,

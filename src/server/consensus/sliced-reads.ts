@@ -13,7 +13,7 @@ import { nextTurn } from '../turn.ts'
 import type { Caller } from '../caller.ts'
 
 /** Yields to the event loop. Throws if the caller has canceled or the server is stopping. */
-export type GiveWay = () => Promise<void>
+export type Yield = () => Promise<void>
 
 /**
  * Waits for something external, such as a slow client, without blocking a snapshot installation.
@@ -47,13 +47,13 @@ export class SlicedReads {
 
   async run<Result>(
     caller: Caller,
-    read: (giveWay: GiveWay, waitOutside: WaitOutside) => Promise<Result>,
+    read: (yieldTurn: Yield, waitOutside: WaitOutside) => Promise<Result>,
   ): Promise<Result> {
     if (!this.isOpen) await this.admission()
     if (this.#isStopped) throw etcdError('stopped')
     let inside = true
     this.#insideCount++
-    const giveWay = async (): Promise<void> => {
+    const yieldTurn = async (): Promise<void> => {
       await nextTurn()
       if (this.#isStopped) throw etcdError('stopped')
       if (caller.cancelled) throw new StatusError(STATUS.CANCELLED, 'context canceled')
@@ -70,7 +70,7 @@ export class SlicedReads {
       this.#insideCount++
     }
     try {
-      return await read(giveWay, waitOutside)
+      return await read(yieldTurn, waitOutside)
     } finally {
       if (inside) this.#leave()
     }

@@ -119,7 +119,7 @@ export class MaintenanceService {
     const { applier, headers, reads, measureHash } = this.#parts
     const header = headers.at(applier.store.currentRevision)
     const hash = await measureHash(() =>
-      reads.run(caller, (giveWay) => applier.store.hashAll(giveWay)),
+      reads.run(caller, (yieldTurn) => applier.store.hashAll(yieldTurn)),
     )
     return { header, hash }
   }
@@ -128,7 +128,7 @@ export class MaintenanceService {
     const { applier, headers, reads, measureHashRevision } = this.#parts
     const revision = applier.store.currentRevision
     const result = await measureHashRevision(() =>
-      reads.run(caller, (giveWay) => applier.store.hash(request.revision, giveWay)),
+      reads.run(caller, (yieldTurn) => applier.store.hash(request.revision, yieldTurn)),
     )
     if (!result.ok) throw etcdError(result.error)
     const { hash, compactRevision, hashRevision } = result

@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest'
-import { SlicedReads, type GiveWay } from '../../../src/server/consensus/sliced-reads.ts'
+import { SlicedReads, type Yield } from '../../../src/server/consensus/sliced-reads.ts'
 import { isSettled, turns } from '../support/doubles.ts'
 import { SERVER } from '../../../src/server/caller.ts'
 
 /** A read that takes as many slices as it is given turns. */
-async function endless(giveWay: GiveWay): Promise<never> {
-  for (;;) await giveWay()
+async function endless(yieldTurn: Yield): Promise<never> {
+  for (;;) await yieldTurn()
 }
 
 test('a read continues while its caller waits', async () => {
   const reads = new SlicedReads()
-  const result = reads.run(SERVER, async (giveWay) => {
-    for (let i = 0; i < 3; i++) await giveWay()
+  const result = reads.run(SERVER, async (yieldTurn) => {
+    for (let i = 0; i < 3; i++) await yieldTurn()
     return 'done'
   })
   expect(await result).toBe('done')
@@ -28,9 +28,9 @@ test('a read ends at its next slice after its caller cancels', async () => {
 test('stop ends running reads, waits for the last one, and rejects new ones', async () => {
   const reads = new SlicedReads()
   let hasEnded = false
-  const slow = reads.run(SERVER, async (giveWay) => {
+  const slow = reads.run(SERVER, async (yieldTurn) => {
     try {
-      await endless(giveWay)
+      await endless(yieldTurn)
     } finally {
       await new Promise((resolve) => setImmediate(resolve))
       hasEnded = true

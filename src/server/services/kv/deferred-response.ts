@@ -21,7 +21,7 @@ import { delimitedHead } from '../../../codec/wire.ts'
 import { MessageParts } from '../../../rpc/message-parts.ts'
 import { etcdError, type DeferredValues } from '../../errors.ts'
 import type { IsOver } from '../../apply/range.ts'
-import type { GiveWay } from '../../consensus/sliced-reads.ts'
+import type { Yield } from '../../consensus/sliced-reads.ts'
 import { ANSWER_BYTES_MAX, RecordParts } from './record-parts.ts'
 
 /** Keys read per slice, as for a range. */
@@ -45,14 +45,14 @@ type ValuesByResponse = ReadonlyMap<object, Parts>
 export async function encodeDeferred(
   response: DeleteRangeResponseInput | TxnResponseInput,
   deferred: readonly DeferredValues[],
-  giveWay: GiveWay,
+  yieldTurn: Yield,
   newSlice: () => IsOver,
   bytesMax = ANSWER_BYTES_MAX,
 ): Promise<{ readonly parts: MessageParts }> {
   const read = new Map<object, Parts>()
   let room = bytesMax
   for (const values of deferred) {
-    const parts = await readParts(values, giveWay, newSlice, room)
+    const parts = await readParts(values, yieldTurn, newSlice, room)
     room -= sizeOf(parts)
     read.set(values.response, parts)
   }
@@ -66,13 +66,13 @@ export async function encodeDeferred(
 
 async function readParts(
   values: DeferredValues,
-  giveWay: GiveWay,
+  yieldTurn: Yield,
   newSlice: () => IsOver,
   bytesMax: number,
 ): Promise<Parts> {
   const parts = new RecordParts(values.field, bytesMax)
   for (;;) {
-    await giveWay()
+    await yieldTurn()
     const read = values.next(READ_KEYS, newSlice())
     if (read === undefined) return parts.finish()
     parts.add(read)

@@ -46,7 +46,7 @@ import {
   checkTxnRequest,
 } from './request-check.ts'
 import type { ResponseHeaders } from '../../consensus/response-header.ts'
-import { type GiveWay, type SlicedReads } from '../../consensus/sliced-reads.ts'
+import { type Yield, type SlicedReads } from '../../consensus/sliced-reads.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
 import type { SpaceGuard } from '../space-guard.ts'
 import {
@@ -168,11 +168,11 @@ export class KvService {
       onRange(request, result, waitedMs, clock.nowMs() - startMs)
       return { header, ...result }
     }
-    return this.#readPinned(checked.revision, caller, async (giveWay) => {
+    return this.#readPinned(checked.revision, caller, async (yieldTurn) => {
       const encoder = new RangeEncoder(header)
       do {
         encoder.add(execution.takeRecords())
-        await giveWay()
+        await yieldTurn()
       } while (!execution.step(SLICE_KEYS, this.#newSlice()))
       const result = execution.result()
       const response = encoder.finish(result)
@@ -199,8 +199,8 @@ export class KvService {
       const maxBytes = this.#options.maxRequestBytes
       const target = { header, maxBytes, stream, context: call }
       this.#checkAdmitted()
-      await reads.run(call, (giveWay, waitOutside) =>
-        streamRange(store, request, checked.revision, target, giveWay, waitOutside),
+      await reads.run(call, (yieldTurn, waitOutside) =>
+        streamRange(store, request, checked.revision, target, yieldTurn, waitOutside),
       )
     } catch (error) {
       if (!(error instanceof StatusError)) throw error
@@ -248,9 +248,9 @@ export class KvService {
     const isRefused = access.problemWith(proposed, caller.identity) !== undefined
     const known = isRefused
       ? []
-      : await this.#readPinned(store.currentRevision, caller, (giveWay) =>
+      : await this.#readPinned(store.currentRevision, caller, (yieldTurn) =>
           precomputeCompares(store, request, this.#options.manyKeys, (execution) =>
-            runToEnd(execution, giveWay),
+            runToEnd(execution, yieldTurn),
           ),
         )
     return this.#propose<TxnResponseInput>(proposed, caller, known).promise()
@@ -261,8 +261,8 @@ export class KvService {
     await this.#awaitReadable(isSerializable(request))
     access.check({ case: 'txn', value: request }, caller)
     const header = headers.at(store.currentRevision)
-    return this.#readPinned(store.compactedRevision, caller, async (giveWay) => {
-      const run = (execution: Steppable): Promise<void> => runToEnd(execution, giveWay)
+    return this.#readPinned(store.compactedRevision, caller, async (yieldTurn) => {
+      const run = (execution: Steppable): Promise<void> => runToEnd(execution, yieldTurn)
       const prepared = await prepareReadTxn(store, request, run)
       if (!prepared.ok) throw etcdError(prepared.error)
       for (const execution of prepared.txn.executions) await run(execution)
@@ -274,7 +274,7 @@ export class KvService {
   async #readPinned<Result>(
     revision: number,
     caller: Caller,
-    read: (giveWay: GiveWay) => Promise<Result>,
+    read: (yieldTurn: Yield) => Promise<Result>,
   ): Promise<Result> {
     const { store, reads } = this.#parts
     this.#checkAdmitted()
@@ -320,8 +320,8 @@ export class KvService {
     const { reads, store } = this.#parts
     // Replacing the state loses these values. The write did happen, so report an unknown outcome.
     if (!reads.isOpen) throw etcdError('timeout')
-    const { parts } = await this.#readPinned(store.compactedRevision, caller, (giveWay) =>
-      encodeDeferred(response, deferred, giveWay, () => this.#newSlice()),
+    const { parts } = await this.#readPinned(store.compactedRevision, caller, (yieldTurn) =>
+      encodeDeferred(response, deferred, yieldTurn, () => this.#newSlice()),
     )
     return { ...response, parts }
   }
@@ -353,6 +353,6 @@ function inParts<Request, Response extends object>({
 }
 
 /** Steps to the end, yielding after each slice. The caller pins the history that it needs. */
-async function runToEnd(execution: Steppable, giveWay: GiveWay): Promise<void> {
-  while (!execution.step(SLICE_KEYS)) await giveWay()
+async function runToEnd(execution: Steppable, yieldTurn: Yield): Promise<void> {
+  while (!execution.step(SLICE_KEYS)) await yieldTurn()
 }

@@ -15,7 +15,7 @@ import {
   type ResponseHeaderInput,
 } from '../../../codec/etcdserverpb.ts'
 import { type ErrorName, etcdError } from '../../errors.ts'
-import type { GiveWay, WaitOutside } from '../../consensus/sliced-reads.ts'
+import type { Yield, WaitOutside } from '../../consensus/sliced-reads.ts'
 import { nextTurn } from '../../turn.ts'
 import { RangeExecution } from '../../apply/range.ts'
 import type { RangeCursor } from '../../../mvcc/range-cursor.ts'
@@ -52,14 +52,14 @@ export async function streamRange(
   request: RangeRequest,
   revision: number,
   target: RangeStreamTarget,
-  giveWay: GiveWay = nextTurn,
+  yieldTurn: Yield = nextTurn,
   waitOutside: WaitOutside = (wait) => wait,
 ): Promise<void> {
   const { stream, context, header, maxBytes } = target
   const history = new PinnedHistory(store, revision, waitOutside)
   try {
     const source = sourceOf(store, request, revision)
-    while (source.prepare?.() === false) await giveWay()
+    while (source.prepare?.() === false) await yieldTurn()
     let chunkKeys = FIRST_CHUNK_KEYS
     let kvs = source.next(chunkKeys)
     while (!context.cancelled) {
@@ -72,7 +72,7 @@ export async function streamRange(
         stream.end()
         return
       }
-      if (stream.send({ rangeResponse: { kvs } })) await giveWay()
+      if (stream.send({ rangeResponse: { kvs } })) await yieldTurn()
       else await history.unpinDuring(drained(stream, context))
       kvs = following
     }

@@ -11,7 +11,7 @@ import type { DeferredValues } from '../../../../src/server/errors.ts'
 import { encodeDeferred } from '../../../../src/server/services/kv/deferred-response.ts'
 
 const header = { clusterId: '00000000000000c1', memberId: '0000000000000001', revision: 7 }
-const giveWay = (): Promise<void> => Promise.resolve()
+const yieldTurn = (): Promise<void> => Promise.resolve()
 const newSlice = () => () => false
 
 /** `count` values of so many bytes, read a few at a time. */
@@ -35,7 +35,7 @@ test('an answer made of slices has the bytes that it has in one piece', async ()
   ]
   for (const [count, bytes] of sizes) {
     const { late, whole } = deletion(count, bytes)
-    const { parts } = await encodeDeferred(late.response, [late], giveWay, newSlice)
+    const { parts } = await encodeDeferred(late.response, [late], yieldTurn, newSlice)
     expect(Buffer.from(encodeDeleteRangeResponse(whole)).equals(parts.whole())).toBe(true)
   }
 })
@@ -60,7 +60,7 @@ test('in the answer to a transaction every value is in its place', async () => {
     }
   }
   const response = txnOf(first.late.response, second.late.response)
-  const { parts } = await encodeDeferred(response, [first.late, second.late], giveWay, newSlice)
+  const { parts } = await encodeDeferred(response, [first.late, second.late], yieldTurn, newSlice)
   const encoded = parts.whole()
   const whole = encodeTxnResponse(txnOf(first.whole, second.whole))
   expect(decodeTxnResponse(encoded)).toEqual(decodeTxnResponse(whole))
@@ -69,7 +69,7 @@ test('in the answer to a transaction every value is in its place', async () => {
 
 test('values that no answer has room for end it, and are not read to the last', async () => {
   const { late } = deletion(100, 200_000)
-  const answer = encodeDeferred(late.response, [late], giveWay, newSlice, 5_000_000)
+  const answer = encodeDeferred(late.response, [late], yieldTurn, newSlice, 5_000_000)
   await expect(answer).rejects.toThrow('trying to send message larger than max')
   expect(late.next(1)).toHaveLength(1)
 })
