@@ -5,7 +5,8 @@ import type { Config } from '../config/config.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import { openStorage, type StorageResult } from '../main/surroundings.ts'
 import { removeMember } from '../storage/log/log-place.ts'
-import { newMemoryDisks, openMemoryDisks } from '../storage/memory/memory-disks.ts'
+import { MemoryFiles } from '../storage/memory/memory-files.ts'
+import { openStores } from '../storage/stores.ts'
 
 export interface Disk {
   open(onFatal: (error: Error) => void): Promise<StorageResult>
@@ -20,20 +21,25 @@ export interface Disk {
 
 /** Outlives the servers that use it. */
 export class MemoryDisk implements Disk {
-  #disks = newMemoryDisks()
+  readonly #log: Log
+  #files = new MemoryFiles()
 
-  async open(): Promise<StorageResult> {
-    return { ok: true, storage: openMemoryDisks(this.#disks) }
+  constructor(log: Log) {
+    this.#log = log
+  }
+
+  open(onFatal: (error: Error) => void): Promise<StorageResult> {
+    const options = { onFatal, logger: this.#log.logger('storage'), files: this.#files.open() }
+    return openStores({ log: 'log', state: 'state' }, options)
   }
 
   crash(): boolean {
-    this.#disks.log.crash()
-    this.#disks.state.crash()
+    this.#files.kill()
     return true
   }
 
   async wipe(): Promise<void> {
-    this.#disks = newMemoryDisks()
+    this.#files = new MemoryFiles()
   }
 }
 

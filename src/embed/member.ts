@@ -51,7 +51,7 @@ export class EmbeddedMember {
     this.#config = hasPeerPort ? config : { ...config, listenPeerUrls: [] }
     this.#log = openLogOf(settings)
     for (const warning of settings.warnings) this.#log.logger('server').warn(warning)
-    this.#disk = isInMemory ? new MemoryDisk() : new FolderDisk(config, this.#log)
+    this.#disk = isInMemory ? new MemoryDisk(this.#log) : new FolderDisk(config, this.#log)
     this.failed = new Promise((resolve) => (this.#onFailed = resolve))
   }
 

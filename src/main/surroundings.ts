@@ -15,8 +15,7 @@ import { askAsNewcomer } from '../peer/newcomer-query.ts'
 import type { Transport } from '../peer/ports.ts'
 import { TcpTransport } from '../peer/tcp-transport.ts'
 import { openDataDirectory } from '../storage/data-directory.ts'
-import { openRaftLogStore } from '../storage/log/raft-log-store.ts'
-import { openStateStore } from '../storage/state/state-store.ts'
+import { openStores } from '../storage/stores.ts'
 import { ensureSelfSigned } from '../tls/self-signed.ts'
 import { TlsDialer } from '../tls/tls-dialer.ts'
 import { bindHost, type Addresses } from './addresses.ts'
@@ -159,29 +158,17 @@ export async function openStorage(
   const unwritten = await makeCertificates(config, log)
   if (unwritten !== undefined) return unwritten
   const startMs = CLOCK.nowMs()
-  const raftLog = await openRaftLogStore(opened.directory.log, {
-    ...options,
-    unsafeNoFsync: config.unsafeNoFsync,
-  })
-  if (!raftLog.ok) return raftLog
-  const state = await openStateStore(opened.directory.state, options)
-  if (!state.ok) {
-    await raftLog.store.close()
-    return state
-  }
+  const { unsafeNoFsync } = config
+  const stores = await openStores(opened.directory, { ...options, unsafeNoFsync })
+  if (!stores.ok) return stores
+  const { entries, bytes } = stores.storage.recoveredLog
   options.logger.info('opened the data directory', {
     path: config.dataDirectory,
-    'log-entries': raftLog.recovered.entries.length,
-    'log-bytes': raftLog.recovered.bytes,
+    'log-entries': entries.length,
+    'log-bytes': bytes,
     'took-ms': Math.round(CLOCK.nowMs() - startMs),
   })
-  const storage = {
-    log: raftLog.store,
-    recoveredLog: raftLog.recovered,
-    state: state.store,
-    recoveredCheckpoint: state.checkpoint,
-  }
-  return { ok: true, storage }
+  return stores
 }
 
 /** Self-signed certificates are kept in the data directory, as in etcd. */

@@ -1,6 +1,6 @@
 /**
- * The stores' interface to the file system and LevelDB. The simulator replaces it with one that
- * crashes, fails and loses writes like a real disk.
+ * The stores' interface to the file system and LevelDB. memory/ implements it in memory, and the
+ * simulator adds crashes, failures and lost writes to that.
  */
 
 import { close, open as openCallback, write } from 'node:fs'

@@ -1,7 +1,6 @@
 /**
  * The server's interface to storage: a Raft log that is durable when a write completes, and a state
- * store whose writes become durable with the next checkpoint. Each has a LevelDB and an in-memory
- * implementation, and one contract suite tests both.
+ * store whose writes become durable with the next checkpoint.
  */
 
 import type { Backend, BackendRecord, Logger } from '../base/ports.ts'

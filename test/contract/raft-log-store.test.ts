@@ -2,14 +2,11 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 
 import type { Entry, HardState } from '../../src/raft/types.ts'
-import {
-  MemoryLogDisk,
-  openMemoryRaftLogStore,
-} from '../../src/storage/memory/memory-raft-log-store.ts'
 import type { RaftLogStore, RecoveredLog } from '../../src/storage/ports.ts'
 import { entriesFrom, mustOpenLog, plain, temporaryDirectory } from '../support/storage.ts'
 import { WatchedFiles } from '../support/watched-files.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
+import { MemoryFiles } from '../../src/storage/memory/memory-files.ts'
 
 interface Opened {
   readonly store: RaftLogStore
@@ -21,8 +18,8 @@ type Place = () => Promise<Opened>
 
 const places: Readonly<Record<string, () => Promise<Place>>> = {
   memory: async () => {
-    const disk = new MemoryLogDisk()
-    return async () => openMemoryRaftLogStore(disk)
+    const disk = new MemoryFiles()
+    return () => mustOpenLog('log', disk.open())
   },
   LevelDB: async () => {
     const directory = await temporaryDirectory()

@@ -1,15 +1,12 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 
-import {
-  MemoryStateDisk,
-  openMemoryStateStore,
-} from '../../src/storage/memory/memory-state-store.ts'
 import type { BackendRecord } from '../../src/base/ports.ts'
 import type { RecordView, StagedState, StateStore } from '../../src/storage/ports.ts'
 import { StagingError, ViewEndedError } from '../../src/storage/transfer-errors.ts'
 import { bytes, mustOpenState, temporaryDirectory } from '../support/storage.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
+import { MemoryFiles } from '../../src/storage/memory/memory-files.ts'
 
 interface Opened {
   readonly store: StateStore
@@ -22,8 +19,8 @@ const MAX_PENDING_BYTES = 256 * 1024
 
 const places: Readonly<Record<string, () => Promise<Place>>> = {
   memory: async () => {
-    const disk = new MemoryStateDisk()
-    return async () => openMemoryStateStore(disk)
+    const disk = new MemoryFiles()
+    return () => mustOpenState('state', disk.open())
   },
   LevelDB: async () => {
     const directory = await temporaryDirectory()

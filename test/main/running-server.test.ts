@@ -12,8 +12,8 @@ import { parseCommandLine, type Config } from '../../src/config/config.ts'
 import { openLog, type Log } from '../../src/server/monitoring/logger.ts'
 import { RunningServer, type StartedServer } from '../../src/main/running-server.ts'
 import { realSurroundings, type Surroundings } from '../../src/main/surroundings.ts'
-import { newMemoryDisks, openMemoryDisks } from '../../src/storage/memory/memory-disks.ts'
 import { temporaryDirectory } from '../support/storage.ts'
+import { Disks } from '../support/disks.ts'
 
 const ANY_PORT = 'http://127.0.0.1:0'
 
@@ -264,7 +264,7 @@ describe('a disk that fails', () => {
     return {
       ...realSurroundings(config, silentLog()),
       openStorage: async (onFatal) => {
-        const storage = openMemoryDisks(newMemoryDisks())
+        const storage = await new Disks().open()
         const { log } = storage
         const append = log.append.bind(log)
         log.append = (block) => {

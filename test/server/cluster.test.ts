@@ -19,7 +19,7 @@ import {
 import { DEFAULT_OPTIONS as CORRUPTION_CHECK } from '../../src/server/cluster/corruption-check.ts'
 import { isSettled } from './support/doubles.ts'
 import { CLUSTER_ID } from './support/member.ts'
-import { Call, Caller } from './support/recipe-bench.ts'
+import { follow } from './support/recipe-bench.ts'
 import { fakeTimers, memberId, status, TestCluster } from './support/test-cluster.ts'
 import type { TestMember } from './support/test-cluster.ts'
 import { WatchClient } from './support/watch-client.ts'
@@ -27,10 +27,6 @@ import { WatchClient } from './support/watch-client.ts'
 fakeTimers()
 
 const TIMED_OUT = 'etcdserver: request timed out'
-
-function follow<Response>(call: Promise<Response>): Call<Response> {
-  return new Call(new Caller(), call)
-}
 
 async function start(options = {}): Promise<TestCluster> {
   return TestCluster.start({ options })

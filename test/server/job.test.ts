@@ -12,12 +12,12 @@ import { OwnPromotion } from '../../src/server/cluster/own-promotion.ts'
 import { PeerCalls } from '../../src/server/cluster/peer-calls.ts'
 import { Proposer } from '../../src/server/consensus/proposer.ts'
 import { Job } from '../../src/server/job.ts'
-import { MemoryStateStore } from '../../src/storage/memory/memory-state-store.ts'
 import { compact, grant, put } from './support/client.ts'
 import { ManualClock, turns } from './support/doubles.ts'
 import { deleteRequest, k } from './support/requests.ts'
 import { fakeTimers, TestCluster, type TestMember } from './support/test-cluster.ts'
 import { WatchClient } from './support/watch-client.ts'
+import { LevelStateStore } from '../../src/storage/state/state-store.ts'
 
 fakeTimers()
 
@@ -69,7 +69,7 @@ const LAGGING = {
 
 const FATAL: Readonly<Record<string, Fault>> = {
   'the checkpoint': {
-    inject: () => vi.spyOn(MemoryStateStore.prototype, 'saveCheckpoint').mockImplementation(fail),
+    inject: () => vi.spyOn(LevelStateStore.prototype, 'saveCheckpoint').mockImplementation(fail),
     trigger: (leader) => compact(leader, 3),
   },
   'the compaction': {
@@ -103,11 +103,11 @@ const FATAL: Readonly<Record<string, Fault>> = {
   },
   'the sending of a snapshot': {
     ...LAGGING,
-    inject: () => vi.spyOn(MemoryStateStore.prototype, 'exportRecords').mockImplementation(fail),
+    inject: () => vi.spyOn(LevelStateStore.prototype, 'exportRecords').mockImplementation(fail),
   },
   'the installation of a snapshot': {
     ...LAGGING,
-    inject: () => vi.spyOn(MemoryStateStore.prototype, 'install').mockImplementation(fail),
+    inject: () => vi.spyOn(LevelStateStore.prototype, 'install').mockImplementation(fail),
   },
   'the corruption check': {
     size: 2,
@@ -118,12 +118,12 @@ const FATAL: Readonly<Record<string, Fault>> = {
 const RETRIED: Readonly<Record<string, Fault>> = {
   'the saving of the key index': {
     options: { indexSavedFrom: 1 },
-    inject: () => vi.spyOn(MemoryStateStore.prototype, 'saveIndex').mockRejectedValue(FAULT),
+    inject: () => vi.spyOn(LevelStateStore.prototype, 'saveIndex').mockRejectedValue(FAULT),
     trigger: (leader) => put(leader, 'd'),
   },
   'the receiving of a snapshot': {
     ...LAGGING,
-    inject: () => vi.spyOn(MemoryStateStore.prototype, 'stage').mockRejectedValue(FAULT),
+    inject: () => vi.spyOn(LevelStateStore.prototype, 'stage').mockRejectedValue(FAULT),
   },
   'an expiry that times out': {
     prepare: (leader) => grant(leader, 1, 2),

@@ -1,15 +1,20 @@
 import fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { Pulse, REST_MS } from '../../src/server/pulse.ts'
-import { MemoryStateStore } from '../../src/storage/memory/memory-state-store.ts'
 import { isSettled, ManualClock } from './support/doubles.ts'
 import { k, putRequest, rangeRequest } from './support/requests.ts'
-import { newDisks, TestServer } from './support/test-server.ts'
+import { TestServer } from './support/test-server.ts'
+import { LevelStateStore } from '../../src/storage/state/state-store.ts'
 
 const HEARTBEAT_MS = 100
 const STEP_MS = 10
 
-beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] }))
+beforeEach(
+  () =>
+    void vi.useFakeTimers({
+      toFake: ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval'],
+    }),
+)
 afterEach(() => void vi.useRealTimers())
 
 function pass(clock: ManualClock, ms: number): void {
@@ -82,7 +87,7 @@ describe('a single server', () => {
     clock = new ManualClock()
     ticks = 0
     const pause = { allowsTick: () => ++ticks > 0, method: <T>(method: T) => method }
-    server = await TestServer.start(newDisks(), undefined, { clock, pause, mayRest: true })
+    server = await TestServer.start({ clock, pause, mayRest: true })
     await ticksWithin(2 * REST_MS)
   })
   afterEach(() => server.server.stop())
@@ -92,7 +97,7 @@ describe('a single server', () => {
   })
 
   test('resumes a write blocked on the state store as promptly as without resting', async () => {
-    const unwritten = vi.spyOn(MemoryStateStore.prototype, 'pendingBytes', 'get')
+    const unwritten = vi.spyOn(LevelStateStore.prototype, 'pendingBytes', 'get')
     unwritten.mockReturnValue(2 ** 30)
     while ((await ticksWithin(HEARTBEAT_MS)) === 0) {
       // Without a wake, the next tick would come a full rest later.

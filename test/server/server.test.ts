@@ -11,8 +11,9 @@ import { turns } from './support/doubles.ts'
 import { MEMBER_ID } from './support/member.ts'
 import { plainRange } from './support/plain.ts'
 import { bytes, k, putRequest, rangeRequest } from './support/requests.ts'
-import { newDisks, TestServer, type Disks } from './support/test-server.ts'
+import { TestServer } from './support/test-server.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
+import { Disks } from '../support/disks.ts'
 
 const EVERYTHING = rangeRequest({ key: k('\0'), rangeEnd: k('\0') })
 
@@ -27,7 +28,7 @@ async function contents(server: TestServer): Promise<Map<string, string>> {
 
 describe('a single server', () => {
   test('leads, publishes itself and sets the cluster version', async () => {
-    const server = await TestServer.start(newDisks())
+    const server = await TestServer.start()
     const status = await server.call<StatusResponseInput>('Maintenance.Status', {})
     expect(status).toMatchObject({ leader: MEMBER_ID, errors: [], raftTerm: 2 })
     const { members } = await server.call<MemberListResponseInput>('Cluster.MemberList', {
@@ -40,25 +41,25 @@ describe('a single server', () => {
   })
 
   test('serves the same data after a restart, and does not publish the version twice', async () => {
-    const disks = newDisks()
-    const first = await TestServer.start(disks)
+    const disks = new Disks()
+    const first = await TestServer.start({ disks })
     await Promise.all(['a', 'b', 'c'].map((key) => put(first, key, key)))
     await first.server.stop()
-    const second = await TestServer.start(disks)
+    const second = await TestServer.start({ disks })
     expect([...(await contents(second)).keys()]).toEqual(['a', 'b', 'c'])
     expect(await put(second, 'd', 'd')).toMatchObject({ header: { revision: 5, raftTerm: 3 } })
     await second.server.stop()
   })
 
   test('checkpoints everything applied when it stops', async () => {
-    const disks = newDisks()
-    const first = await TestServer.start(disks, undefined, { snapshotCount: 1_000_000 })
+    const disks = new Disks()
+    const first = await TestServer.start({ disks, snapshotCount: 1_000_000 })
     await put(first, 'a', 'v')
     await first.server.stop()
-    const before = disks.state.volatileCount
-    disks.state.crash()
+    const before = disks.unsyncedCount
+    disks.crash()
     expect(before).toBe(0)
-    const second = await TestServer.start(disks)
+    const second = await TestServer.start({ disks })
     expect(await contents(second)).toEqual(new Map([['a', 'v']]))
     await second.server.stop()
   })
@@ -91,10 +92,10 @@ const round: fc.Arbitrary<Round> = fc.record({
 test('after any crash, every acknowledged write is present and no unrequested one', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(round, { minLength: 1, maxLength: 4 }), async (rounds) => {
-      const disks = newDisks()
+      const disks = new Disks()
       const known = new Knowledge()
       for (const one of rounds) await runRound(disks, one, known)
-      const server = await TestServer.start(disks)
+      const server = await TestServer.start({ disks })
       known.check(await contents(server))
       await server.server.stop()
     }),
@@ -136,7 +137,7 @@ async function runRound(disks: Disks, one: Round, known: Knowledge): Promise<voi
     if (direct) queueMicrotask(finish)
     else steps.push(finish)
   }
-  const server = await TestServer.start(disks, schedule, { snapshotCount: 4 })
+  const server = await TestServer.start({ disks, schedule, snapshotCount: 4 })
   known.check(await contents(server))
   direct = false
   for (const { key, compacts } of one.writes) {
@@ -157,8 +158,7 @@ async function runRound(disks: Disks, one: Round, known: Knowledge): Promise<voi
     steps.shift()?.()
     await turns(1)
   }
-  disks.log.crash(one)
-  disks.state.crash((position) => ((one.kept >> (position % 16)) & 1) === 1)
+  disks.crash({ ...one, keeps: (position) => ((one.kept >> (position % 16)) & 1) === 1 })
   void server.server.stop()
   await turns(2)
 }

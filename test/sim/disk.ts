@@ -1,8 +1,8 @@
 /** When the writes of one disk are done: each takes its time, in order, and none during a stall. */
 
-import type { DiskSchedule } from '../../src/storage/memory/memory-raft-log-store.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 import type { Owner, World } from './world.ts'
+import type { DiskSchedule } from '../support/disks.ts'
 
 export class SimDisk {
   readonly #world: World

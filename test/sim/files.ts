@@ -9,23 +9,20 @@
  *                     durable or not done
  */
 
-import { basename, dirname } from 'node:path'
 import type { Files, RewrittenFile } from '../../src/storage/files.ts'
 import type { LevelDatabase } from '../../src/storage/leveldb/level.ts'
-import type { DiskSchedule } from '../../src/storage/memory/memory-raft-log-store.ts'
-import type { StoreOptions } from '../../src/storage/ports.ts'
 import { decodeAnchor } from '../../src/storage/log/log-block.ts'
 import { readUint64 } from '../../src/storage/uint64.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 import { ANCHOR_KEY, DurableLog, sequenceOf } from './durable-log.ts'
-import { LevelHandle, type LevelHost } from './level-handle.ts'
+import { LevelDisk, type CrashChoice, type CrashEffect, type DiskFailure } from './level.ts'
+import type { DiskSchedule } from '../support/disks.ts'
 import {
-  LevelDisk,
-  type CrashChoice,
-  type CrashEffect,
-  type DiskFailure,
+  openMemoryLevel,
+  type LevelWriter,
   type Write,
-} from './level.ts'
+} from '../../src/storage/memory/memory-level.ts'
+import { MemoryTree, type TreeChange } from '../../src/storage/memory/memory-tree.ts'
 
 export const LOG = 'disk/log'
 export const STATE = 'disk/state'
@@ -70,19 +67,13 @@ export interface DiskHost {
   readonly onPoint: (point: DiskPoint, phase: Phase) => boolean
 }
 
-export interface LifeOfDisk {
-  readonly files: Files
-}
-
 export class SimFiles {
   readonly durableLog = new DurableLog()
   readonly #sizes: SeededRandom
   readonly #logSegmentBytes: number
-  #levels = new Map<string, LevelDisk>()
+  readonly #tree = new MemoryTree<LevelDisk>()
   /** What the mark beside the log has been, newest last; none of it was ever synced. */
   #marks: Buffer[] = []
-  /** Files that are there whole or not at all. */
-  readonly #whole = new Map<string, Buffer>()
   #failures = new Map<DiskPart, DiskFailure>()
   #host: DiskHost | undefined
   #failed = 0
@@ -93,32 +84,43 @@ export class SimFiles {
   }
 
   /** For one life of the member. */
-  open(host: DiskHost, log: DiskSchedule, state: DiskSchedule): NonNullable<StoreOptions['files']> {
+  open(host: DiskHost, log: DiskSchedule, state: DiskSchedule): Files {
     this.#host = host
     this.durableLog.load(new Map(this.#logParts().flatMap(([, { base }]) => [...base])))
     const scheduleOf = (path: string): DiskSchedule => (partOf(path) === 'log' ? log : state)
     const inUse = new Set<LevelDisk>()
-    const handleOn = (directory: string, disk: LevelDisk): LevelHandle => {
+    const handleOn = (directory: string, disk: LevelDisk): LevelDatabase => {
       inUse.add(disk)
       const onClose = (): void => void inUse.delete(disk)
-      return new LevelHandle(disk, this.#hostOf(directory, scheduleOf(directory), onClose))
+      return openMemoryLevel(disk, {
+        ...this.#writerOf(directory, disk, scheduleOf(directory)),
+        onClose,
+      })
     }
     return {
+      ...this.#tree.operations((change, path, effect) =>
+        this.#step(scheduleOf(path), treePointOf(change, path), () => {
+          const failure = change === 'write-file' ? this.#failureAt(path) : undefined
+          if (failure !== undefined) return this.#errorOf(failure)
+          effect()
+          return undefined
+        }),
+      ),
       openLevel: async (directory) => {
         if (this.#failureAt(directory) === 'full') {
           this.#failed++
           const message = `data directory ${directory} is not writable: No space left on device`
           return { ok: false, error: 'unwritable', message }
         }
-        const disk = this.#levels.get(directory) ?? this.#create(directory)
+        const disk = this.#tree.databases.get(directory) ?? this.#create(directory)
         if (inUse.has(disk)) {
           const message = `data directory ${directory} is in use by another process`
           return { ok: false, error: 'in-use', message }
         }
-        return { ok: true, db: handleOn(directory, disk) as unknown as LevelDatabase }
+        return { ok: true, db: handleOn(directory, disk) }
       },
       openAppender: async (directory, isSynced) => {
-        const disk = this.#levels.get(directory)
+        const disk = this.#tree.databases.get(directory)
         if (disk === undefined || inUse.has(disk))
           throw new Error(`${directory} is not there alone`)
         const handle = handleOn(directory, disk)
@@ -127,54 +129,13 @@ export class SimFiles {
           close: () => handle.close(),
         }
       },
-      findDamage: async () => undefined,
-      // Sizes of files are nothing that its databases have.
-      extendLogFile: async () => undefined,
       logSegmentBytes: this.#logSegmentBytes,
-      directoryBytes: async (directory) => {
-        let bytes = 0
-        for (const [key, value] of this.#levels.get(directory)?.live ?? []) {
-          bytes += key.length + value.length
-        }
-        return bytes
-      },
-      names: async (directory) => {
-        const inner = [...this.#levels.keys()].filter((one) => dirname(one) === directory)
-        const own = this.#levels.get(directory)
-        return [...inner.map((one) => basename(one)), ...(own === undefined ? [] : [own.logName])]
-      },
-      move: (from, to) =>
-        this.#step(scheduleOf(to), moveOf(to), () => {
-          const moved = this.#below(from)
-          if (moved.length === 0) return new Error(`ENOENT: ${from}`)
-          for (const [path, disk] of moved) {
-            this.#levels.delete(path)
-            this.#levels.set(to + path.slice(from.length), disk)
-          }
-          for (const [path, content] of this.#whole) {
-            if (!path.startsWith(`${from}/`)) continue
-            this.#whole.delete(path)
-            this.#whole.set(to + path.slice(from.length), content)
-          }
-          return undefined
-        }),
-      remove: async (path) => {
-        if (this.#below(path).length === 0) return
-        const point = partOf(path) === 'log' ? 'segment-remove' : 'remove'
-        await this.#step(scheduleOf(path), point, () => {
-          for (const [removed] of this.#below(path)) this.#levels.delete(removed)
-          for (const file of this.#whole.keys()) {
-            if (file.startsWith(`${path}/`)) this.#whole.delete(file)
-          }
-          return undefined
-        })
-      },
       syncTree: (path) => {
         const point = partOf(path) === 'log' ? 'segment-sync' : 'staging-sync'
         return this.#step(scheduleOf(path), point, () => {
           const failure = this.#failureAt(path)
           if (failure !== undefined) return this.#errorOf(failure)
-          for (const [, disk] of this.#below(path)) disk.syncAll()
+          for (const [, disk] of this.#tree.below(path)) disk.syncAll()
           return undefined
         })
       },
@@ -186,23 +147,7 @@ export class SimFiles {
         },
         close: async () => undefined,
       }),
-      writeWhole: async (path, pieces) => {
-        const content: Uint8Array[] = []
-        for await (const piece of pieces) content.push(Uint8Array.from(piece))
-        await this.#step(scheduleOf(path), 'index', () => {
-          const failure = this.#failureAt(path)
-          if (failure !== undefined) return this.#errorOf(failure)
-          this.#whole.set(path, Buffer.concat(content))
-          return undefined
-        })
-      },
-      readPieces: (path) => this.#piecesOf(path),
     }
-  }
-
-  async *#piecesOf(path: string): AsyncGenerator<Uint8Array> {
-    const content = this.#whole.get(path)
-    if (content !== undefined) yield content
   }
 
   /** Writes fail from now on. */
@@ -227,12 +172,14 @@ export class SimFiles {
 
   /** The process has ended, the system has not: what was written is there. */
   settle(): void {
-    for (const disk of this.#levels.values()) disk.settle()
+    for (const disk of this.#tree.databases.values()) disk.settle()
   }
 
   /** Power is cut. */
   crash(choice: CrashChoice): { readonly log: CrashEffect; readonly state: CrashEffect } {
-    const effects = new Map([...this.#levels].map(([path, disk]) => [path, disk.crash(choice)]))
+    const effects = new Map(
+      [...this.#tree.databases].map(([path, disk]) => [path, disk.crash(choice)]),
+    )
     const { draws } = choice
     const mark = draws.chance(0.5)
       ? this.#marks.at(-1)
@@ -267,17 +214,17 @@ export class SimFiles {
   }
 
   corruptRecord(draws: SeededRandom): boolean {
-    const base = this.#levels.get(STATE)?.base
+    const base = this.#tree.databases.get(STATE)?.base
     const records = [...(base?.keys() ?? [])].filter((key) => key[0] === '\u0002')
     if (base === undefined || records.length === 0) return false
     flip(base, draws.pick(records), draws)
     // A start that has a saved index reads no record: what finds the damage is the audit of tables.
-    this.#whole.clear()
+    this.#tree.files.clear()
     return true
   }
 
   corruptCheckpoint(copies: readonly (1 | 2)[], draws: SeededRandom): boolean {
-    const base = this.#levels.get(CHECKPOINT)?.base
+    const base = this.#tree.databases.get(CHECKPOINT)?.base
     if (base === undefined) return false
     const keys = copies.map((copy) => String.fromCharCode(copy))
     if (keys.some((key) => !base.has(key))) return false
@@ -285,15 +232,32 @@ export class SimFiles {
     return true
   }
 
-  #hostOf(directory: string, schedule: DiskSchedule, onClose: () => void): LevelHost {
+  #writerOf(directory: string, disk: LevelDisk, schedule: DiskSchedule): LevelWriter {
     return {
-      step: (point, effect) => this.#step(schedule, point, effect),
-      pointOf: (writes, isSync) => pointOf(directory, writes, isSync),
-      barrierPoint: barrierPointOf(directory),
-      failure: () => this.#failureAt(directory),
-      errorOf: (failure) => this.#errorOf(failure),
-      onAppended: (block) => this.durableLog.add(block),
-      onClose,
+      write: (writes, isSync) => {
+        const finish = disk.begin(writes, isSync)
+        const point = pointOf(directory, writes, isSync)
+        return this.#step(schedule, point, () => {
+          const failure = this.#failureAt(directory)
+          if (!finish(failure)) return this.#errorOf(failure ?? 'failed-sync')
+          const block = writes[0]?.value
+          if (point === 'append' && block !== undefined) this.durableLog.add(block)
+          return undefined
+        })
+      },
+      // Like LevelDB, this reports no error. On a full disk the only sign is that no new log file
+      // appears. Any other failure is sticky.
+      compact: () => {
+        const isFull = this.#failureAt(directory) === 'full'
+        if (isFull) this.#failed++
+        else disk.rotate()
+        return this.#step(schedule, barrierPointOf(directory), () => {
+          if (isFull) return undefined
+          if (this.#failureAt(directory) === undefined) disk.flushOld()
+          else disk.die()
+          return undefined
+        })
+      },
     }
   }
 
@@ -324,23 +288,17 @@ export class SimFiles {
 
   /** The databases of the log that a start reads, the oldest blocks first. */
   #logParts(): [path: string, disk: LevelDisk][] {
-    return this.#below(LOG)
+    return this.#tree
+      .below(LOG)
       .filter(([path]) => !/\.(new|old)$/.test(path))
       .sort(([a], [b]) => (a < b ? -1 : 1))
-  }
-
-  /** The database in a directory and those in directories below it. */
-  #below(directory: string): [path: string, disk: LevelDisk][] {
-    return [...this.#levels].filter(
-      ([path]) => path === directory || path.startsWith(`${directory}/`),
-    )
   }
 
   #create(directory: string): LevelDisk {
     const segmentBytes = this.#sizes.pick([2000, 20_000, 400_000])
     const blockBytes = this.#sizes.pick([512, 4096, 32_768])
     const disk = new LevelDisk(segmentBytes, blockBytes, this.#sizes.pick([1, 5, 30]))
-    this.#levels.set(directory, disk)
+    this.#tree.databases.set(directory, disk)
     return disk
   }
 }
@@ -379,10 +337,13 @@ function pointOf(directory: string, writes: readonly Write[], isSync: boolean): 
   return writes[0]?.key === '\u0001' ? 'first-checkpoint-copy' : 'second-checkpoint-copy'
 }
 
-function moveOf(to: string): DiskPoint {
-  if (partOf(to) === 'log') return to.endsWith('.old') ? 'segment-out' : 'segment-in'
-  if (to.endsWith('.staged')) return 'publish'
-  return to.endsWith('.old') ? 'switch-out' : 'switch-in'
+function treePointOf(change: TreeChange, path: string): DiskPoint {
+  const isLog = partOf(path) === 'log'
+  if (change === 'write-file') return 'index'
+  if (change === 'remove') return isLog ? 'segment-remove' : 'remove'
+  if (path.endsWith('.old')) return isLog ? 'segment-out' : 'switch-out'
+  if (isLog) return 'segment-in'
+  return path.endsWith('.staged') ? 'publish' : 'switch-in'
 }
 
 function flip(records: Map<string, Buffer>, key: string, draws: SeededRandom): void {

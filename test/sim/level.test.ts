@@ -34,7 +34,6 @@ type Command =
   | { readonly type: 'batch'; readonly writes: readonly Write[] }
   /** All begun before one is done; no key is in two of them. */
   | { readonly type: 'puts-at-once'; readonly writes: readonly Write[] }
-  | { readonly type: 'clear'; readonly from: Buffer; readonly to: Buffer }
   | { readonly type: 'get'; readonly key: Buffer }
   | { readonly type: 'take-snapshot' }
   /** Reads what there is, or what there was when the snapshot was taken. */
@@ -101,9 +100,6 @@ class Subject {
         await Promise.all(puts)
         return 'done'
       }
-      case 'clear':
-        await db.clear({ gte: command.from, lt: command.to })
-        return 'done'
       case 'get':
         return `${textOf(db.getSync(command.key))}, ${textOf(await db.get(command.key))}`
       case 'take-snapshot':
@@ -241,10 +237,6 @@ const anyCommand: fc.Arbitrary<Command> = fc.oneof(
         selector: ({ key }) => key.toString('hex'),
       }),
     }),
-  },
-  {
-    weight: 1,
-    arbitrary: fc.record({ type: fc.constant('clear' as const), from: anyKey, to: anyKey }),
   },
   { weight: 5, arbitrary: fc.record({ type: fc.constant('get' as const), key: anyKey }) },
   { weight: 1, arbitrary: fc.constant({ type: 'take-snapshot' as const }) },

@@ -15,12 +15,7 @@
  */
 
 import type { SeededRandom } from '../support/seeded-random.ts'
-
-export interface Write {
-  readonly key: string
-  /** Undefined deletes. */
-  readonly value: Buffer | undefined
-}
+import { applyWrites, type Write } from '../../src/storage/memory/memory-level.ts'
 
 interface Batch {
   readonly writes: readonly Write[]
@@ -94,9 +89,8 @@ export class LevelDisk {
     return this.#base
   }
 
-  /** The name of the log file in use. */
-  get logName(): string {
-    return `${String(this.#rotations + 1).padStart(6, '0')}.log`
+  get logNumber(): number {
+    return this.#rotations + 1
   }
 
   get isDead(): boolean {
@@ -129,7 +123,7 @@ export class LevelDisk {
       // LevelDB makes tables of what memory has, not of what it wrote to the file.
       const [oldest] = this.#segments
       if (oldest?.batches.some(({ isInFlight }) => isInFlight) === true) return
-      for (const { writes } of oldest?.batches ?? []) applyAll(this.#base, writes)
+      for (const { writes } of oldest?.batches ?? []) applyWrites(this.#base, writes)
       this.#segments.shift()
     }
   }
@@ -179,7 +173,7 @@ export class LevelDisk {
       this.#isDead = true
       return false
     }
-    applyAll(this.live, batch.writes)
+    applyWrites(this.live, batch.writes)
     if (--this.#writesToFlush === 0) this.flushOld()
     if (isSync) segment.durable = Math.max(segment.durable, segment.batches.indexOf(batch) + 1)
     return true
@@ -219,7 +213,7 @@ export class LevelDisk {
       const keeps = keepsOf(segment)
       segment.batches.forEach((batch, i) => {
         const isKept = keeps[i] === true && !batch.isLost
-        if (isKept) applyAll(this.#base, batch.writes)
+        if (isKept) applyWrites(this.#base, batch.writes)
         if (batch.isInFlight && isKept) inFlightKept++
         else if (batch.isInFlight) inFlightLost++
         else if (!isKept) lost++
@@ -244,44 +238,4 @@ function sizeOf(writes: readonly Write[]): number {
   let bytes = BATCH_BYTES
   for (const { key, value } of writes) bytes += WRITE_BYTES + key.length + (value?.length ?? 0)
   return bytes
-}
-
-function applyAll(records: Map<string, Buffer>, writes: readonly Write[]): void {
-  for (const { key, value } of writes) {
-    if (value === undefined) records.delete(key)
-    else records.set(key, value)
-  }
-}
-
-/** An iterator of LevelDB over the records of one moment. It ends with its database. */
-export class LevelRows {
-  readonly #rows: [Buffer, Buffer][]
-  readonly #checkOpen: () => void
-  #at = 0
-  #isClosed = false
-
-  /** `checkOpen` throws once the database is closed. */
-  constructor(
-    records: ReadonlyMap<string, Buffer>,
-    start: string,
-    end: string | undefined,
-    checkOpen: () => void,
-  ) {
-    const found = [...records].filter(([key]) => key >= start && (end === undefined || key < end))
-    found.sort(([a], [b]) => (a < b ? -1 : 1))
-    this.#rows = found.map(([key, value]) => [Buffer.from(key, 'latin1'), value])
-    this.#checkOpen = checkOpen
-  }
-
-  async nextv(count: number): Promise<[Buffer, Buffer][]> {
-    this.#checkOpen()
-    if (this.#isClosed) throw new Error('Iterator is not open')
-    const rows = this.#rows.slice(this.#at, this.#at + count)
-    this.#at += rows.length
-    return rows
-  }
-
-  async close(): Promise<void> {
-    this.#isClosed = true
-  }
 }

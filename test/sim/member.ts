@@ -4,16 +4,17 @@ import type { Logger, LogFields } from '../../src/base/ports.ts'
 import type { RawNode } from '../../src/raft/raw-node.ts'
 import type { MemberId } from '../../src/raft/types.ts'
 import type { RaftStatus } from '../../src/raft/status.ts'
-import { bootstrap, type OpenedStorage } from '../../src/server/bootstrap/bootstrap.ts'
+import type { OpenedStorage } from '../../src/server/bootstrap/bootstrap.ts'
 import type { Origin } from '../../src/server/bootstrap/origin.ts'
 import type { Member as ClusterMember } from '../../src/server/apply/membership.ts'
 import { DEFAULT_AUTH_SETTINGS } from '../../src/config/auth-settings.ts'
-import { PeerGateway } from '../../src/server/cluster/peer-gateway.ts'
-import { Server } from '../../src/server/server.ts'
 import type { Transport } from '../../src/peer/ports.ts'
-import { openRaftLogStore } from '../../src/storage/log/raft-log-store.ts'
-import { openStateStore } from '../../src/storage/state/state-store.ts'
-import { bootstrapOptions, serverOptions, TestServer } from '../server/support/test-server.ts'
+import {
+  TestServer,
+  BootError,
+  bootServer,
+  type BootOptions,
+} from '../server/support/test-server.ts'
 import type { Census } from './census.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 import { SimDisk } from './disk.ts'
@@ -25,6 +26,8 @@ import type { Plan } from './plan.ts'
 import type { Timeline } from './timeline.ts'
 import { Owner, type World } from './world.ts'
 import type { StorageFailure } from '../../src/storage/failure.ts'
+import { openStores } from '../../src/storage/stores.ts'
+import type { ServerOptions } from '../../src/config/server-options.ts'
 
 export const HEARTBEAT_MS = 100
 export const ELECTION_MS = 1000
@@ -351,68 +354,50 @@ export class SimMember {
     const storage = await this.#openStorage(owner, logger)
     if (storage === undefined) return
     invariants.promises.onStart(this.id, owner.name, storage.log, storage.recoveredLog)
-    const booted = await bootstrap(
-      storage,
-      bootstrapOptions({
-        origin: async () => this.#origin,
-        clock: owner,
-        random,
-        logger,
-        preVote: plan.preVote,
-        ...plan.tightLimits,
-        ...(plan.messageBytes !== undefined && { maxBytesPerMessage: plan.messageBytes }),
-        ...(plan.inflightMessages !== undefined && { maxInflightMessages: plan.inflightMessages }),
-      }),
-    )
-    if (!booted.ok) {
-      if (this.#isDamaged) return this.#refused(booted.message)
-      if (!booted.message.includes('removed')) {
-        report('start-refused', `${this.name} does not start: ${booted.message}`)
-      }
-      this.#end('gone')
-      return
+    const boot: BootOptions = {
+      origin: this.#origin,
+      preVote: plan.preVote,
+      ...plan.tightLimits,
+      ...(plan.messageBytes !== undefined && { maxBytesPerMessage: plan.messageBytes }),
+      ...(plan.inflightMessages !== undefined && { maxInflightMessages: plan.inflightMessages }),
+      connect: (gateway, { raw }) => {
+        invariants.watch(raw, owner, this.files.durableLog, plan.tightLimits !== undefined)
+        invariants.rules.watch(raw, owner.name)
+        this.#raw = raw
+        return (this.#transport = network.join(owner, this.id, gateway))
+      },
     }
-    const { raw } = booted.member
-    invariants.watch(raw, owner, this.files.durableLog, plan.tightLimits !== undefined)
-    invariants.rules.watch(raw, owner.name)
-    const gateway = new PeerGateway()
-    const transport = network.join(owner, this.id, gateway)
-    this.#transport = transport
-    const server = new Server(
-      storage,
-      booted.member,
-      serverOptions({
-        name: this.name,
-        advertiseClientUrls: [{ href: `http://c:${this.number}` }],
-        heartbeatIntervalMs: HEARTBEAT_MS,
-        electionTimeoutMs: ELECTION_MS,
-        snapshotCount: plan.snapshotCount,
-        snapshotCatchUpEntries: plan.catchUpEntries,
-        initialElectionTickAdvance: plan.initialAdvance,
-        watchProgressNotifyIntervalMs: 2000,
-        watchLimits: plan.limits.watch,
-        manyKeys: (this.number % 2 > 0 ? plan.limits.manyKeys : undefined) ?? Infinity,
-        watchFragmentBytes: plan.limits.fragmentBytes,
-        indexSavedFrom: plan.seed % 3 === 0 ? Infinity : 10,
-        leaseCheckpointIntervalMs: plan.limits.leaseCheckpointMs,
-        mayRest: plan.seed % 4 > 0,
-        auth: { ...DEFAULT_AUTH_SETTINGS, usesCertificateNames: plan.hasUsers },
-        rejoinAfterLoss: plan.faults.some(({ kind }) => kind === 'lose-disks'),
-        clock: owner,
-        random,
-        logger,
-        quotaBackendBytes: plan.quotaBytes === 0 ? Infinity : plan.quotaBytes,
-        startWallMs: wallMs(),
-        wallMs,
-        transport,
-        onRemoved: () => this.#onRemoved(),
-        onForeign: () => undefined,
-      }),
-    )
-    gateway.open(server.peers)
+    const options: Partial<ServerOptions> = {
+      name: this.name,
+      advertiseClientUrls: [{ href: `http://c:${this.number}` }],
+      heartbeatIntervalMs: HEARTBEAT_MS,
+      electionTimeoutMs: ELECTION_MS,
+      snapshotCount: plan.snapshotCount,
+      snapshotCatchUpEntries: plan.catchUpEntries,
+      initialElectionTickAdvance: plan.initialAdvance,
+      watchProgressNotifyIntervalMs: 2000,
+      watchLimits: plan.limits.watch,
+      manyKeys: (this.number % 2 > 0 ? plan.limits.manyKeys : undefined) ?? Infinity,
+      watchFragmentBytes: plan.limits.fragmentBytes,
+      indexSavedFrom: plan.seed % 3 === 0 ? Infinity : 10,
+      leaseCheckpointIntervalMs: plan.limits.leaseCheckpointMs,
+      mayRest: plan.seed % 4 > 0,
+      auth: { ...DEFAULT_AUTH_SETTINGS, usesCertificateNames: plan.hasUsers },
+      rejoinAfterLoss: plan.faults.some(({ kind }) => kind === 'lose-disks'),
+      clock: owner,
+      random,
+      logger,
+      quotaBackendBytes: plan.quotaBytes === 0 ? Infinity : plan.quotaBytes,
+      wallMs,
+      onRemoved: () => this.#onRemoved(),
+    }
+    const server = await bootServer(storage, options, boot).catch((error: unknown) => {
+      if (!(error instanceof BootError)) throw error
+      this.#notBooted(error.message)
+    })
+    if (server === undefined) return
     // Whoever does not say otherwise administers.
     this.#test = new TestServer(server, 'root')
-    this.#raw = raw
     await server.start()
     if (this.#owner !== owner) return
     this.state = this.#isAbandoned ? 'gone' : 'up'
@@ -427,18 +412,18 @@ export class SimMember {
       this.#stateDisk.open(owner),
     )
     const onFatal = (error: Error): void => this.#onFatal(owner, error)
-    const log = await openRaftLogStore(LOG, { onFatal, logger, files })
-    const state = log.ok ? await openStateStore(STATE, { onFatal, logger, files }) : log
-    if (log.ok && state.ok) {
-      return {
-        log: log.store,
-        recoveredLog: log.recovered,
-        state: state.store,
-        recoveredCheckpoint: state.checkpoint,
-      }
-    }
-    if (!state.ok) this.#notOpened(state)
+    const opened = await openStores({ log: LOG, state: STATE }, { onFatal, logger, files })
+    if (opened.ok) return opened.storage
+    this.#notOpened(opened)
     return undefined
+  }
+
+  #notBooted(message: string): void {
+    if (this.#isDamaged) return this.#refused(message)
+    if (!message.includes('removed')) {
+      this.#around.report('start-refused', `${this.name} does not start: ${message}`)
+    }
+    this.#end('gone')
   }
 
   #notOpened({ error, message }: StorageFailure): void {

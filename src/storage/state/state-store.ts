@@ -79,7 +79,7 @@ async function openRecovered(
   return openStateDatabase(directory.files, live, logger, hasNewTables)
 }
 
-class LevelStateStore implements StateStore {
+export class LevelStateStore implements StateStore {
   readonly #directory: StateDirectory
   readonly #options: StoreOptions
   readonly #failStop: FailStop

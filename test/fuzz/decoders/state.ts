@@ -15,7 +15,7 @@ import { sampled } from './peer.ts'
 import { bytes as latin1, putRequest } from '../../server/support/requests.ts'
 import { entryDraft, toEntry } from '../../server/support/arbitrary-entries.ts'
 import { Member, MEMBER_ID } from '../../server/support/member.ts'
-import { newDisks, TestServer } from '../../server/support/test-server.ts'
+import { TestServer } from '../../server/support/test-server.ts'
 import { messageArbitrary } from '../../peer/support/arbitrary-messages.ts'
 import { Finding, hold, isSame, type Decoder, unlessRefused } from '../decoder.ts'
 import { codecOf, loadProto, seedsOf, type MessageCodec } from './messages.ts'
@@ -100,7 +100,7 @@ function callsDecoder(): Decoder {
     run: async (bytes) => {
       if (calls++ % LIFE === 0) {
         await server?.server.stop()
-        server = await TestServer.start(newDisks())
+        server = await TestServer.start()
       }
       const { path, codec } = methods[(bytes[0] ?? 0) % methods.length]!
       const message = unlessRefused(CodecError, () => codec.decode(Buffer.from(bytes.subarray(1))))
@@ -209,7 +209,7 @@ function peerInputDecoder(): Decoder {
     run: async (bytes) => {
       if (inputs++ % LIFE === 0) {
         await server?.server.stop()
-        server = await TestServer.start(newDisks())
+        server = await TestServer.start()
       }
       const body = Buffer.from(bytes.subarray(1))
       const peers = server!.server.peers

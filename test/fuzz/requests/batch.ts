@@ -7,11 +7,11 @@ import { descriptionFrame, queryResultOf } from '../../../src/peer/cluster-query
 import { FRAME_HEAD_BYTES } from '../../../src/peer/frame.ts'
 import type { Member } from '../../../src/server/apply/membership.ts'
 import { CLUSTER_ID, MEMBER_ID } from '../../server/support/member.ts'
-import { newDisks, openDisks, type Disks } from '../../server/support/test-server.ts'
 import { KEYS, LEASES, RPCS, type Call, type Live } from './arbitrary-calls.ts'
 import { JSON_PATHS, type Answer, type Client, type Exchange } from './client.ts'
 import { asJson, asProtobuf } from './encoding.ts'
 import { Members, type Running } from './members.ts'
+import { Disks } from '../../support/disks.ts'
 
 /** Counts the calls of each method that succeeded. */
 export type Census = Map<string, number>
@@ -22,7 +22,7 @@ const EVERYTHING = { key: Buffer.of(0), range_end: Buffer.of(0) }
 
 export class Batch {
   readonly members: Members
-  readonly disks = newDisks()
+  readonly disks = new Disks()
   /** The step in progress, for the message of a finding. */
   step = 'the start'
   founder!: Running
@@ -43,7 +43,7 @@ export class Batch {
 
   /** Starts the founder with some keys, leases and users, and a learner. */
   async begin(hasUsersOn: boolean): Promise<void> {
-    this.founder = await this.members.start(openDisks(this.disks))
+    this.founder = await this.members.start(await this.disks.open())
     const { client } = this
     for (const [i, id] of LEASES.entries()) {
       await client.ok('Lease.LeaseGrant', { ID: String(id), TTL: i % 2 === 0 ? 5 : 600 })
@@ -90,7 +90,7 @@ export class Batch {
   /** Starts a member that was just added. */
   async join(id: string, disks: Disks): Promise<Running> {
     const { members } = await this.client.ok('Cluster.MemberList')
-    return this.members.start(openDisks(disks), {
+    return this.members.start(await disks.open(), {
       ok: true,
       type: 'joined',
       clusterId: CLUSTER_ID,
@@ -142,7 +142,7 @@ export class Batch {
     }
     for (const { ID, isLearner } of members) {
       if (hexOf(ID) === MEMBER_ID) continue
-      if (!this.#others.has(ID)) this.#others.set(ID, await this.join(ID, newDisks()))
+      if (!this.#others.has(ID)) this.#others.set(ID, await this.join(ID, new Disks()))
       if (!isLearner) await this.#remove(ID)
     }
   }

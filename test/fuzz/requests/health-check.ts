@@ -13,10 +13,10 @@ import type { Log } from '../../../src/server/monitoring/logger.ts'
 import { decodeCheckpoint, type Checkpoint } from '../../../src/server/apply/checkpoint.ts'
 import { restoreSnapshot } from '../../../src/server/etcd-files/etcd-restore.ts'
 import { recordingLogger } from '../../server/support/doubles.ts'
-import { newDisks, openDisks } from '../../server/support/test-server.ts'
 import type { Batch } from './batch.ts'
 import { succeeded, type Answer, type Client } from './client.ts'
 import type { Running } from './members.ts'
+import { Disks } from '../../support/disks.ts'
 
 const RESTORED_ID = '00000000000000ee'
 
@@ -53,12 +53,11 @@ async function restart(batch: Batch, crashes: boolean): Promise<void> {
     await client.ok('Maintenance.Alarm', { ...alarm, action: 'DEACTIVATE' })
   const before = await summaryOf(client)
   if (crashes) {
-    disks.log.crash()
-    disks.state.crash()
+    disks.crash()
     // It gets no further than its dead disks.
     void batch.founder.stop()
   } else await batch.founder.stop()
-  batch.founder = await batch.members.start(openDisks(disks))
+  batch.founder = await batch.members.start(await disks.open())
   // Cancelled locks delete their keys in the background, so there may be later revisions.
   const after = await summaryOf(batch.client, before['hash_revision'])
   deepStrictEqual(after, before, 'the restart changed the state')
@@ -104,7 +103,7 @@ async function open(dataDirectory: string): Promise<OpenedStorage> {
 /** Stops both members in the end, and returns their last checkpoint. */
 async function addMember(batch: Batch, expected: Answer): Promise<Checkpoint> {
   const { client, members } = batch
-  const disks = newDisks()
+  const disks = new Disks()
   const { member } = await client.ok('Cluster.MemberAdd', { peerURLs: ['http://newcomer:1'] })
   const newcomer = await batch.join(member.ID, disks)
   ok(newcomer.server.view.applier.store.generation > 0, 'the new member was sent no snapshot')
@@ -116,7 +115,7 @@ async function addMember(batch: Batch, expected: Answer): Promise<Checkpoint> {
     return new Set(all.flatMap((one) => [one['raftIndex'], one['raftAppliedIndex']])).size === 1
   })
   await Promise.all([batch.founder.stop(), newcomer.stop()])
-  const [own, other] = [batch.disks, disks].map(({ state }) => decodeCheckpoint(state.checkpoint!)!)
+  const [own, other] = [batch.disks, disks].map(({ checkpoint }) => decodeCheckpoint(checkpoint!)!)
   deepStrictEqual(replicated(other!), replicated(own!), 'the checkpoints differ')
   return own!
 }

@@ -8,14 +8,12 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Passwords } from '../../../src/auth/passwords.ts'
 import type { Logger } from '../../../src/base/ports.ts'
 import { DEFAULT_AUTH_SETTINGS } from '../../../src/config/auth-settings.ts'
-import { MemoryNetwork } from '../../../src/peer/memory-network.ts'
-import { bootstrap, type OpenedStorage } from '../../../src/server/bootstrap/bootstrap.ts'
+import type { OpenedStorage } from '../../../src/server/bootstrap/bootstrap.ts'
 import type { Origin } from '../../../src/server/bootstrap/origin.ts'
-import { PeerGateway } from '../../../src/server/cluster/peer-gateway.ts'
-import { Server } from '../../../src/server/server.ts'
-import { ManualClock } from '../../server/support/doubles.ts'
-import { bootstrapOptions, serverOptions } from '../../server/support/test-server.ts'
+import type { Server } from '../../../src/server/server.ts'
+import { ManualClock, REAL_CLOCK, realTimeNetwork } from '../../server/support/doubles.ts'
 import { Client } from './client.ts'
+import { bootServer } from '../../server/support/test-server.ts'
 
 export interface Running {
   readonly server: Server
@@ -23,8 +21,6 @@ export interface Running {
   /** Cuts it off from the others and stops it. */
   readonly stop: () => Promise<void>
 }
-
-const CLOCK = { nowMs: () => performance.now() }
 
 /** In the form of bcrypt, without its cost. */
 const PASSWORDS: Passwords = {
@@ -40,14 +36,7 @@ export class Members {
   readonly #running = new Set<Running>()
   #wallMs = 1_900_000_000_000
   #isClosed = false
-  readonly #network = new MemoryNetwork({
-    nowMs: CLOCK.nowMs,
-    schedule: (step) => void setImmediate(step),
-    after: (delayMs, step) => {
-      const timer = setTimeout(step, delayMs).unref()
-      return () => clearTimeout(timer)
-    },
-  })
+  readonly #network = realTimeNetwork()
 
   constructor(logger: Logger) {
     this.#logger = logger
@@ -55,20 +44,11 @@ export class Members {
 
   /** Resolves when the member has caught up. `origin` is for empty storage; the default founds a cluster. */
   async start(storage: OpenedStorage, origin?: Origin): Promise<Running> {
-    const shared = { clock: CLOCK, logger: this.#logger }
-    const from = origin === undefined ? {} : { origin: async () => origin }
-    const electionTicks = origin === undefined ? 200 : 1_000_000
-    const options = bootstrapOptions({ ...shared, ...from, electionTicks })
-    const booted = await bootstrap(storage, options)
-    if (!booted.ok) throw new Error(booted.message)
-    const gateway = new PeerGateway()
-    const transport = this.#network.join(booted.member.checkpoint.memberId, gateway)
-    const server = new Server(
+    const server = await bootServer(
       storage,
-      booted.member,
-      serverOptions({
-        ...shared,
-        transport,
+      {
+        clock: REAL_CLOCK,
+        logger: this.#logger,
         ageClock: this.ageClock,
         heartbeatIntervalMs: 2,
         initialElectionTickAdvance: origin === undefined,
@@ -81,9 +61,13 @@ export class Members {
         wallMs: () => (this.#wallMs += 1000),
         passwords: PASSWORDS,
         auth: { ...DEFAULT_AUTH_SETTINGS, usesCertificateNames: true },
-      }),
+      },
+      {
+        origin,
+        electionTicks: origin === undefined ? 200 : 1_000_000,
+        connect: (gateway, { checkpoint }) => this.#network.join(checkpoint.memberId, gateway),
+      },
     )
-    gateway.open(server.peers)
     const stop = (): Promise<void> => {
       this.#running.delete(running)
       server.endStreams()

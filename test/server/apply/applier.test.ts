@@ -604,8 +604,9 @@ async function suffer(member: Member, { type, kept, slices }: Incident): Promise
     for (let i = 0; i < slices; i++) cut?.step(1)
     return type === 'save' ? member : Member.start(disk, 1)
   }
-  if (type === 'crash-inside-save') disk.barrier(disk.volatileCount)
-  disk.crash((position) => ((kept >> (position % 16)) & 1) === 1)
+  // A save has made all records durable before it writes the checkpoint.
+  const keepsAll = type === 'crash-inside-save'
+  await member.crash((position) => keepsAll || ((kept >> (position % 16)) & 1) === 1)
   return Member.start(disk, 1)
 }
 

@@ -23,22 +23,17 @@ import { changeEntry, requestEntry } from '../support/arbitrary-entries.ts'
 import { isSettled, recordingLogger, turns } from '../support/doubles.ts'
 import { CLUSTER_ID, Member, MEMBER_ID } from '../support/member.ts'
 import { k, putRequest } from '../support/requests.ts'
-import {
-  bootstrapOptions,
-  foundedBy,
-  newDisks,
-  openDisks,
-  type Disks,
-} from '../support/test-server.ts'
+import { bootstrapOptions, foundedBy } from '../support/test-server.ts'
+import { Disks } from '../../support/disks.ts'
 
 async function boot(disks: Disks, fields: Partial<BootstrapOptions> = {}): Promise<Bootstrapped> {
-  const result = await bootstrap(openDisks(disks), bootstrapOptions(fields))
+  const result = await bootstrap(await disks.open(), bootstrapOptions(fields))
   if (!result.ok) throw new Error(result.message)
   return result.member
 }
 
 async function refusal(disks: Disks, fields: Partial<BootstrapOptions> = {}): Promise<string> {
-  const result = await bootstrap(openDisks(disks), bootstrapOptions(fields))
+  const result = await bootstrap(await disks.open(), bootstrapOptions(fields))
   if (result.ok) throw new Error('it boots')
   return result.message
 }
@@ -48,23 +43,23 @@ const put = (index: number): Entry =>
 
 /** Disks of a booted member with puts 2..last in the log, and a checkpoint at `applied`. */
 async function used(last: number, applied: number): Promise<Disks> {
-  const disks = newDisks()
+  const disks = new Disks()
   await boot(disks)
-  const { log } = openDisks(disks)
+  const { log } = await disks.open()
   const entries = Array.from({ length: last - 1 }, (_, i) => put(i + 2))
   await log.append({ entries, hardState: { term: 1, vote: MEMBER_ID, commit: last } })
   if (applied === 0) return disks
-  const member = await Member.start(disks.state)
-  for (const entry of disks.log.state.entries.slice(0, applied)) member.apply(entry)
+  const member = await Member.start(disks)
+  for (const entry of (await disks.readLog()).entries.slice(0, applied)) member.apply(entry)
   await member.save()
   return disks
 }
 
 /** Overwrites fields of the saved checkpoint. */
 async function rewrite(disks: Disks, fields: Partial<Checkpoint>): Promise<void> {
-  const saved = decodeCheckpoint(disks.state.checkpoint ?? new Uint8Array(0))
+  const saved = decodeCheckpoint(disks.checkpoint ?? new Uint8Array(0))
   if (saved === undefined) throw new Error('there is no checkpoint')
-  await openDisks(disks).state.saveCheckpoint(encodeCheckpoint({ ...saved, ...fields }))
+  await (await disks.open()).state.saveCheckpoint(encodeCheckpoint({ ...saved, ...fields }))
 }
 
 /** Returns the indexes that Raft hands out to be applied after a start. */
@@ -82,6 +77,11 @@ function entriesToApply({ raw }: Bootstrapped): number[] {
   return indexes
 }
 
+async function compactLog(disks: Disks, index: number): Promise<void> {
+  const { log } = await disks.open()
+  await log.compact(index)
+}
+
 const neverAsked = (): Promise<Origin> => Promise.reject(new Error('the origin was asked for'))
 
 describe('a new directory', () => {
@@ -91,9 +91,9 @@ describe('a new directory', () => {
   const begin = (...members: FoundingMember[]) => ({ origin: async () => foundedBy(members) })
 
   test('starts with its members as configuration changes in term 1, which a leader will settle', async () => {
-    const disks = newDisks()
+    const disks = new Disks()
     const member = await boot(disks, begin(one, two))
-    const { entries, hardState } = disks.log.state
+    const { entries, hardState } = await disks.readLog()
     expect(entries).toMatchObject([
       { index: 1, term: 1, type: 'EntryConfChange' },
       { index: 2, term: 1, type: 'EntryConfChange' },
@@ -109,7 +109,7 @@ describe('a new directory', () => {
     ['is alone', [one], {}],
     ['cannot send its entries in one message', [one, two], { maxBytesPerMessage: 200 }],
   ])('commits its members immediately when it %s', async (_why, members, options) => {
-    const member = await boot(newDisks(), { ...begin(...members), ...options })
+    const member = await boot(new Disks(), { ...begin(...members), ...options })
     expect(member.founders).toEqual([])
     expect(member.raw.committed).toBe(members.length)
   })
@@ -122,9 +122,9 @@ describe('a new directory', () => {
     ]
     const logs = []
     for (const order of orders) {
-      const disks = newDisks()
+      const disks = new Disks()
       const member = await boot(disks, begin(...order))
-      logs.push(disks.log.state)
+      logs.push(await disks.readLog())
       expect(member.checkpoint.memberId).toBe(order[0]?.id)
       const others = order.slice(1).map(({ id, peerUrls }) => ({ id, urls: peerUrls }))
       expect(member.initialPeers).toHaveLength(2)
@@ -137,39 +137,39 @@ describe('a new directory', () => {
   })
 
   test('stays new when its origin cannot be determined', async () => {
-    const disks = newDisks()
+    const disks = new Disks()
     const origin = async (): Promise<Origin> => ({ ok: false, message: 'nobody knows us' })
     expect(await refusal(disks, { origin })).toBe('nobody knows us')
-    expect(disks.log.state.entries).toEqual([])
-    expect(disks.state.checkpoint).toBeUndefined()
+    expect((await disks.readLog()).entries).toEqual([])
+    expect(disks.checkpoint).toBeUndefined()
   })
 
   test('ignores --force-new-cluster', async () => {
-    const disks = newDisks()
+    const disks = new Disks()
     await boot(disks, { ...begin(one, two), forceNewCluster: true })
-    expect(disks.log.state.entries).toHaveLength(2)
+    expect((await disks.readLog()).entries).toHaveLength(2)
   })
 
   test('gets an empty checkpoint', async () => {
-    const disks = newDisks()
+    const disks = new Disks()
     const member = await boot(disks)
     const initial = initialCheckpoint(CLUSTER_ID, MEMBER_ID)
-    expect(decodeCheckpoint(disks.state.checkpoint ?? new Uint8Array(0))).toEqual(initial)
+    expect(decodeCheckpoint(disks.checkpoint ?? new Uint8Array(0))).toEqual(initial)
     expect(member.checkpoint).toEqual(initial)
     expect(member.store.currentRevision).toBe(1)
   })
 
   test('writes its log before its checkpoint', async () => {
-    const disks = newDisks()
+    const disks = new Disks()
     const steps: (() => void)[] = []
-    const storage = openDisks(disks, (finish) => void steps.push(finish))
+    const storage = await disks.open((finish) => void steps.push(finish))
     const booting = bootstrap(storage, bootstrapOptions())
     await turns(2)
     expect(steps).toHaveLength(1)
     steps.shift()?.()
     await turns(2)
-    expect(disks.log.state.entries).toHaveLength(1)
-    expect(disks.state.checkpoint).toBeUndefined()
+    expect((await disks.readLog()).entries).toHaveLength(1)
+    expect(disks.checkpoint).toBeUndefined()
     expect(await isSettled(booting)).toBe(false)
   })
 
@@ -178,23 +178,19 @@ describe('a new directory', () => {
     ['between log and checkpoint', 1],
     ['inside the checkpoint', 2],
   ])('starts as new after a crash %s', async (_when, stepsDone) => {
-    const disks = newDisks()
+    const disks = new Disks()
     const steps: (() => void)[] = []
-    void bootstrap(
-      openDisks(disks, (finish) => void steps.push(finish)),
-      bootstrapOptions(),
-    )
+    void bootstrap(await disks.open((finish) => void steps.push(finish)), bootstrapOptions())
     for (let i = 0; i < stepsDone; i++) {
       await turns(2)
       steps.shift()?.()
     }
     await turns(2)
-    disks.log.crash()
-    disks.state.crash()
+    disks.crash()
     const member = await boot(disks)
-    expect(disks.log.state.entries).toHaveLength(1)
+    expect((await disks.readLog()).entries).toHaveLength(1)
     expect(member.lastIndex).toBe(1)
-    expect(disks.state.checkpoint).toBeDefined()
+    expect(disks.checkpoint).toBeDefined()
   })
 })
 
@@ -215,9 +211,9 @@ describe('a new directory that joins a cluster', () => {
   const third = { ...leader, id: '00000000000000bb', peerUrls: ['http://p:3'], isLearner: false }
 
   test('waits with an empty log for what the leader sends', async () => {
-    const disks = newDisks()
+    const disks = new Disks()
     const member = await boot(disks, joining)
-    expect(disks.log.state).toMatchObject({ entries: [], hardState: { term: 0, commit: 0 } })
+    expect(await disks.readLog()).toMatchObject({ entries: [], hardState: { term: 0, commit: 0 } })
     expect(member).toMatchObject({ lastIndex: 0, initialPeers: peers })
     const initial = initialCheckpoint(CLUSTER_ID, MEMBER_ID)
     expect(member.checkpoint).toEqual({ ...initial, joinedPeers: peers })
@@ -226,14 +222,14 @@ describe('a new directory that joins a cluster', () => {
   })
 
   test('finds the others again when it starts a second time', async () => {
-    const disks = newDisks()
+    const disks = new Disks()
     await boot(disks, joining)
     const member = await boot(disks, { origin: neverAsked })
     expect(member.initialPeers).toEqual(peers)
   })
 
   test('trusts its log over the members it was given when joining', async () => {
-    const disks = newDisks()
+    const disks = new Disks()
     const joined = await joining.origin()
     if (!joined.ok || joined.type !== 'joined') throw new Error('it joins')
     const origin = async (): Promise<Origin> => ({ ...joined, members: [...members, third] })
@@ -246,7 +242,7 @@ describe('a new directory that joins a cluster', () => {
       changeEntry({ type: ConfChangeType.ADD_VOTER, member: { id: third.id } }, 2),
       changeEntry({ type: ConfChangeType.REMOVE, member: { id: third.id } }, 3),
     ]
-    await openDisks(disks).log.append({ entries, hardState: { term: 1, vote: '', commit: 0 } })
+    await (await disks.open()).log.append({ entries, hardState: { term: 1, vote: '', commit: 0 } })
     const member = await boot(disks)
     expect(member.initialPeers).toEqual([{ id: leader.id, urls: peerUrls }])
   })
@@ -293,20 +289,20 @@ describe('an existing directory', () => {
 
   test('writes nothing when it starts', async () => {
     const disks = await used(9, 6)
-    const before = [disks.log.state, disks.state.checkpoint]
+    const before = [await disks.readLog(), disks.checkpoint]
     await boot(disks)
-    expect([disks.log.state, disks.state.checkpoint]).toEqual(before)
+    expect([await disks.readLog(), disks.checkpoint]).toEqual(before)
   })
 
   test('drops records newer than the checkpoint, which the log replays', async () => {
     const disks = await used(9, 6)
-    const ahead = await Member.start(disks.state)
-    for (const entry of disks.log.state.entries.slice(6, 8)) ahead.apply(entry)
-    expect(disks.state.records().size).toBe(7)
-    const storage = openDisks(disks)
+    const ahead = await Member.start(disks)
+    for (const entry of (await disks.readLog()).entries.slice(6, 8)) ahead.apply(entry)
+    expect((await disks.records()).size).toBe(7)
+    const storage = await disks.open()
     const merged = vi.spyOn(storage.state, 'defragment')
     const result = await bootstrap(storage, bootstrapOptions())
-    expect(disks.state.records().size).toBe(5)
+    expect((await disks.records()).size).toBe(5)
     expect(result.ok && result.member.store.currentRevision).toBe(6)
     // Compact from the first dropped record on, so that no deletion can hide a replayed one.
     expect(merged.mock.calls).toEqual([[encodeRevisionParts(7, 0, false)]])
@@ -314,9 +310,12 @@ describe('an existing directory', () => {
 
   test('counts the bytes of what it kept', async () => {
     const disks = await used(9, 6)
-    const storage = openDisks(disks)
+    const storage = await disks.open()
     await bootstrap(storage, bootstrapOptions())
-    const bytes = [...disks.state.records()].map(([key, value]) => key.length + value.length)
+    const bytes = []
+    for await (const batch of storage.state.readAll()) {
+      bytes.push(...batch.map(({ key, value }) => key.length + value.length))
+    }
     expect(bytes).toHaveLength(5)
     expect(storage.state.bytesInUse).toBe(bytes.reduce((sum, one) => sum + one, 0))
   })
@@ -328,14 +327,14 @@ describe('an existing directory', () => {
     ['a log compacted to the checkpoint', 6],
   ])('with %s replays every entry after the checkpoint', async (_name, compacted) => {
     const disks = await used(9, 6)
-    if (compacted > 0) disks.log.compact(compacted)
+    if (compacted > 0) await compactLog(disks, compacted)
     expect(entriesToApply(await boot(disks))).toEqual([7, 8, 9, 10])
   })
 
   test('replays nothing when the log ends at the checkpoint or is empty', async () => {
     const disks = await used(6, 6)
     expect(entriesToApply(await boot(disks))).toEqual([7])
-    disks.log.compact(6)
+    await compactLog(disks, 6)
     const member = await boot(disks)
     expect(member.lastIndex).toBe(6)
     expect(entriesToApply(member)).toEqual([7])
@@ -345,35 +344,36 @@ describe('an existing directory', () => {
 describe('bootstrap', () => {
   test('refuses a log that starts after the checkpoint', async () => {
     const disks = await used(9, 6)
-    disks.log.compact(7)
+    await compactLog(disks, 7)
     expect(await refusal(disks)).toMatch(/starts after index 7.* ends at 6.* missing/)
   })
 
   test('refuses a log that ends before the checkpoint', async () => {
     const disks = await used(9, 6)
-    const shorter = { ...newDisks(), state: disks.state }
-    const { log } = openDisks(shorter)
-    await log.append({ entries: disks.log.state.entries.slice(0, 4) })
-    expect(await refusal(shorter)).toMatch(/ends at index 4.* 6.* missing/)
+    const { entries } = await disks.readLog()
+    disks.lose('log')
+    const { log } = await disks.open()
+    await log.append({ entries: entries.slice(0, 4) })
+    expect(await refusal(disks)).toMatch(/ends at index 4.* 6.* missing/)
   })
 
   test("refuses a founder's empty log, with which it would wait forever", async () => {
     const disks = await used(3, 0)
-    const lost = { ...newDisks(), state: disks.state }
-    expect(await refusal(lost)).toMatch(/is empty.* founded the cluster are missing/)
+    disks.lose('log')
+    expect(await refusal(disks)).toMatch(/is empty.* founded the cluster are missing/)
   })
 
   test('refuses a missing checkpoint when the log is compacted', async () => {
     const disks = await used(9, 6)
-    disks.log.compact(3)
-    const lost = { ...newDisks(), log: disks.log }
-    expect(await refusal(lost)).toMatch(/checkpoint is missing.* not complete/)
+    await compactLog(disks, 3)
+    disks.lose('state')
+    expect(await refusal(disks)).toMatch(/checkpoint is missing.* not complete/)
   })
 
   test('refuses a checkpoint in an unknown format', async () => {
     const disks = await used(3, 3)
     const initial = initialCheckpoint(CLUSTER_ID, MEMBER_ID)
-    disks.state.saveCheckpoint(pack({ ...initial, format: 99 as never }))
+    await (await disks.open()).state.saveCheckpoint(pack({ ...initial, format: 99 as never }))
     expect(await refusal(disks)).toMatch(/format that this version cannot read/)
   })
 
@@ -396,17 +396,17 @@ describe('bootstrap', () => {
 
   test('refuses in one line and without touching the disk', async () => {
     const disks = await used(9, 6)
-    disks.log.compact(7)
-    const before = [disks.log.state, disks.state.checkpoint, disks.state.records()]
+    await compactLog(disks, 7)
+    const before = [await disks.readLog(), disks.checkpoint, await disks.records()]
     expect(await refusal(disks)).not.toMatch(/\n/)
-    expect([disks.log.state, disks.state.checkpoint, disks.state.records()]).toEqual(before)
+    expect([await disks.readLog(), disks.checkpoint, await disks.records()]).toEqual(before)
   })
 })
 
 test('a complete log makes up for a lost checkpoint', async () => {
   const disks = await used(9, 6)
-  const lost = { ...newDisks(), log: disks.log }
-  const member = await boot(lost)
+  disks.lose('state')
+  const member = await boot(disks)
   expect(member.checkpoint.appliedIndex).toBe(0)
   expect(member.raw.committed).toBe(9)
 })
@@ -423,9 +423,9 @@ describe('a checkpoint that came from another member', () => {
 
   test('changes nothing if the log has reached it', async () => {
     const disks = await installed(8)
-    const before = disks.log.state
+    const before = await disks.readLog()
     expect(entriesToApply(await boot(disks))).toEqual([9, 10])
-    expect(disks.log.state).toEqual(before)
+    expect(await disks.readLog()).toEqual(before)
   })
 
   test.each([
@@ -435,8 +435,8 @@ describe('a checkpoint that came from another member', () => {
   ])('resets the log if it %s', async (_name, index, term) => {
     const disks = await installed(index, term)
     const member = await boot(disks)
-    expect(disks.log.state).toMatchObject({ entries: [], compacted: index })
-    expect(disks.log.state.hardState.term).toBe(term)
+    expect(await disks.readLog()).toMatchObject({ entries: [], compacted: index })
+    expect((await disks.readLog()).hardState.term).toBe(term)
     expect(member.raw.status()).toMatchObject({ lastIndex: index, commit: index, term })
     expect(member.lastIndex).toBe(index)
     const again = await boot(disks)
@@ -447,23 +447,23 @@ describe('a checkpoint that came from another member', () => {
   test('keeps entries appended after the log was reset', async () => {
     const disks = await installed(20)
     await boot(disks)
-    await openDisks(disks).log.append({ entries: [put(21), put(22)] })
+    await (await disks.open()).log.append({ entries: [put(21), put(22)] })
     const member = await boot(disks)
-    expect(disks.log.state.entries).toHaveLength(2)
+    expect((await disks.readLog()).entries).toHaveLength(2)
     expect(entriesToApply(member)).toEqual([21, 22, 23])
   })
 
   test('keeps a vote in a term that the log knows', async () => {
     const disks = await installed(20)
     const hardState = { term: 4, vote: '00000000000000aa', commit: 9 }
-    await openDisks(disks).log.append({ entries: [], hardState })
+    await (await disks.open()).log.append({ entries: [], hardState })
     await boot(disks)
-    expect(disks.log.state.hardState).toEqual(hardState)
+    expect((await disks.readLog()).hardState).toEqual(hardState)
   })
 
   test('fails the start when the log is compacted beyond it', async () => {
     const disks = await installed(7)
-    disks.log.compact(8)
+    await compactLog(disks, 8)
     expect(await refusal(disks)).toMatch(/entries between them are missing/)
   })
 })

@@ -16,13 +16,8 @@ import { changeEntry, requestEntry } from '../support/arbitrary-entries.ts'
 import { recordingLogger } from '../support/doubles.ts'
 import { CLUSTER_ID, MEMBER_ID } from '../support/member.ts'
 import { k, putRequest } from '../support/requests.ts'
-import {
-  bootstrapOptions,
-  foundedBy,
-  newDisks,
-  openDisks,
-  type Disks,
-} from '../support/test-server.ts'
+import { bootstrapOptions, foundedBy } from '../support/test-server.ts'
+import { Disks } from '../../support/disks.ts'
 
 const idOf = (n: number): string => n.toString(16).padStart(16, '0')
 const FOUNDERS = [1, 2, 3].map((n) => ({
@@ -33,7 +28,7 @@ const FOUNDERS = [1, 2, 3].map((n) => ({
 
 async function boot(disks: Disks, forceNewCluster = false, logger = recordingLogger()) {
   const origin = async () => foundedBy(FOUNDERS)
-  return bootstrap(openDisks(disks), bootstrapOptions({ origin, forceNewCluster, logger }))
+  return bootstrap(await disks.open(), bootstrapOptions({ origin, forceNewCluster, logger }))
 }
 
 async function booted(disks: Disks, forceNewCluster = false): Promise<Bootstrapped> {
@@ -64,16 +59,19 @@ function settle(member: Bootstrapped, limit = Infinity, applier = applierOf(memb
 
 /** Creates a member whose log continues with `tail`, with a checkpoint at `applied`. */
 async function history(tail: readonly Entry[], applied: number, commit: number): Promise<Disks> {
-  const disks = newDisks()
+  const disks = new Disks()
   await booted(disks)
-  const { log, state } = openDisks(disks)
   const last = FOUNDERS.length + tail.length
-  await log.append({ entries: tail, hardState: { term: 2, vote: idOf(2), commit: last } })
+  await (
+    await disks.open()
+  ).log.append({ entries: tail, hardState: { term: 2, vote: idOf(2), commit: last } })
   if (applied > 0) {
     const applier = settle(await booted(disks), applied)
-    await state.saveCheckpoint(encodeCheckpoint(applier.checkpoint()))
+    await (await disks.open()).state.saveCheckpoint(encodeCheckpoint(applier.checkpoint()))
   }
-  await log.append({ entries: [], hardState: { term: 2, vote: idOf(2), commit } })
+  await (
+    await disks.open()
+  ).log.append({ entries: [], hardState: { term: 2, vote: idOf(2), commit } })
   return disks
 }
 
@@ -96,7 +94,7 @@ describe('the survivor of a cluster', () => {
       const result = await boot(disks, true, logger)
       if (!result.ok) throw new Error(result.message)
       expect(logger.messages).toContain('forcing restart member')
-      const { entries, hardState } = disks.log.state
+      const { entries, hardState } = await disks.readLog()
       expect(entries.map(({ index, term }) => [index, term]).slice(-3)).toEqual([
         [7, 1],
         [8, 2],
@@ -123,24 +121,27 @@ describe('the survivor of a cluster', () => {
   test('writes nothing on a second forced start', async () => {
     const disks = await history([put(4)], 3, 4)
     await booted(disks, true)
-    const before = disks.log.state
+    const before = await disks.readLog()
     settle(await booted(disks, true))
-    expect(disks.log.state).toEqual(before)
+    expect(await disks.readLog()).toEqual(before)
   })
 
   test('persists its log as committed, even if it was already the only member', async () => {
     const disks = await history([put(4)], 3, 4)
     await booted(disks, true)
     const tail = [put(7), put(8)].map((entry) => ({ ...entry, term: 2 }))
-    await openDisks(disks).log.append({ entries: tail })
+    await (await disks.open()).log.append({ entries: tail })
     await booted(disks, true)
-    expect(disks.log.state).toMatchObject({ hardState: { commit: 8 }, entries: { length: 8 } })
+    expect(await disks.readLog()).toMatchObject({
+      hardState: { commit: 8 },
+      entries: { length: 8 },
+    })
   })
 
   test('refuses to start while another member runs, unless it is in another cluster', async () => {
-    const force = (disks: Disks, clusterId: string, url: string) =>
+    const force = async (disks: Disks, clusterId: string, url: string) =>
       bootstrap(
-        openDisks(disks),
+        await disks.open(),
         bootstrapOptions({
           forceNewCluster: true,
           query: async (asked) =>
@@ -150,12 +151,12 @@ describe('the survivor of a cluster', () => {
         }),
       )
     const disks = await history([put(4)], 3, 4)
-    const before = disks.log.state
+    const before = await disks.readLog()
     expect(await force(disks, CLUSTER_ID, 'http://p:3')).toEqual({
       ok: false,
       message: expect.stringMatching(/would remove member 0{15}3.*http:\/\/p:3: stop it first/),
     })
-    expect(disks.log.state).toEqual(before)
+    expect(await disks.readLog()).toEqual(before)
     for (const [clusterId, url] of [
       [CLUSTER_ID, 'http://p:1'],
       ['00000000000000ff', 'http://p:3'],
@@ -177,8 +178,8 @@ describe('the survivor of a cluster', () => {
         maxLearners: 1,
       }),
     }
-    const disks = newDisks()
-    const { log } = openDisks(disks)
+    const disks = new Disks()
+    const { log } = await disks.open()
     await log.append({
       entries: [...demoted, learner],
       hardState: { term: 1, vote: '', commit: 3 },
@@ -197,17 +198,17 @@ describe('the survivor of a cluster', () => {
 })
 
 test('refuses to start if its log does not list it as a member', async () => {
-  const disks = newDisks()
+  const disks = new Disks()
   const origin = async () => ({ ...foundedBy(FOUNDERS), memberId: idOf(9) })
   const options = bootstrapOptions({ origin })
-  await bootstrap(openDisks(disks), options)
-  const before = disks.log.state
-  const result = await bootstrap(openDisks(disks), { ...options, forceNewCluster: true })
+  await bootstrap(await disks.open(), options)
+  const before = await disks.readLog()
+  const result = await bootstrap(await disks.open(), { ...options, forceNewCluster: true })
   expect(result).toMatchObject({
     ok: false,
     message: expect.stringMatching(/has not been in its cluster yet/),
   })
-  expect(disks.log.state).toEqual(before)
+  expect(await disks.readLog()).toEqual(before)
 })
 
 describe('after any history', () => {
@@ -238,7 +239,7 @@ describe('after any history', () => {
           }
           if (!result.ok) throw new Error(result.message)
           const applier = settle(result.member)
-          expect(applier.appliedIndex).toBe(disks.log.state.entries.at(-1)?.index)
+          expect(applier.appliedIndex).toBe((await disks.readLog()).entries.at(-1)?.index)
           expect(applier.confState).toEqual(alone)
           expect(applier.membership.members.map(({ id, isLearner }) => [id, isLearner])).toEqual([
             [MEMBER_ID, false],
@@ -246,9 +247,9 @@ describe('after any history', () => {
           expect(applier.store.keyCount).toBe(
             tail.filter(({ type }) => type === 'EntryNormal').length,
           )
-          const { entries } = disks.log.state
+          const { entries } = await disks.readLog()
           await booted(disks, true)
-          expect(disks.log.state.entries).toEqual(entries)
+          expect((await disks.readLog()).entries).toEqual(entries)
         },
       ),
     )

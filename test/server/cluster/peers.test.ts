@@ -2,19 +2,13 @@ import { describe, expect, test } from 'vitest'
 
 import type { Peer, Transport } from '../../../src/peer/ports.ts'
 import { encodePeerRequest } from '../../../src/codec/quoratepb.ts'
-import { bootstrap } from '../../../src/server/bootstrap/bootstrap.ts'
 import { PeerGateway } from '../../../src/server/cluster/peer-gateway.ts'
-import { Server } from '../../../src/server/server.ts'
+import type { Server } from '../../../src/server/server.ts'
 import { SOLO_TRANSPORT } from '../../support/solo-transport.ts'
 import { ManualClock, turns } from '../support/doubles.ts'
 import { CLUSTER_ID, MEMBER_ID } from '../support/member.ts'
-import {
-  bootstrapOptions,
-  foundedBy,
-  newDisks,
-  openDisks,
-  serverOptions,
-} from '../support/test-server.ts'
+import { foundedBy, bootServer } from '../support/test-server.ts'
+import { Disks } from '../../support/disks.ts'
 
 const ONE = { id: MEMBER_ID, name: 'one', peerUrls: ['http://p:1'] }
 const TWO = { id: '0000000000000002', name: 'two', peerUrls: ['http://p:2'] }
@@ -26,7 +20,6 @@ class Setting {
   removed: readonly string[] = []
   readonly active = new Set<string>()
   readonly clock = new ManualClock()
-  readonly disks = newDisks()
   readonly server: Promise<Server>
 
   constructor(origin = foundedBy([ONE])) {
@@ -34,16 +27,13 @@ class Setting {
   }
 
   async #boot(origin: ReturnType<typeof foundedBy>): Promise<Server> {
-    const storage = openDisks(this.disks)
-    const booted = await bootstrap(storage, bootstrapOptions({ origin: async () => origin }))
-    if (!booted.ok) throw new Error(booted.message)
     const transport: Transport = {
       ...SOLO_TRANSPORT,
       setPeers: (peers) => (this.peers = peers),
       setRemoved: (ids) => (this.removed = ids),
       activeSinceMs: (id) => (this.active.has(id) ? 0 : undefined),
     }
-    return new Server(storage, booted.member, serverOptions({ transport, clock: this.clock }))
+    return bootServer(await new Disks().open(), { transport, clock: this.clock }, { origin })
   }
 
   get urls(): string[] {

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest'
 import { AlarmRequest_AlarmAction, AlarmType } from '../../../src/codec/etcdserverpb.ts'
 import { MEMBER_ID } from '../support/member.ts'
-import { newDisks, TestServer } from '../support/test-server.ts'
+import { TestServer } from '../support/test-server.ts'
 import { recordingLogger } from '../support/doubles.ts'
 import { k, putRequest } from '../support/requests.ts'
 
 test('the log says once that space is used up, and once that writes are taken again', async () => {
   const logger = recordingLogger()
-  const server = await TestServer.start(newDisks(), undefined, { quotaBackendBytes: 1000, logger })
+  const server = await TestServer.start({ quotaBackendBytes: 1000, logger })
   const told = (): number =>
     logger.messages.filter((one) => /writes that need space/.test(one)).length
   const put = putRequest({ key: k('full'), value: new Uint8Array(2000) })

@@ -97,7 +97,7 @@ describe('a turn', () => {
   })
 
   test('applies a bounded batch of entries, and leaves the rest to the next turn', async () => {
-    const harness = new NodeHarness(undefined, 0, 100)
+    const harness = await NodeHarness.start({ maxBytes: 100 })
     harness.node.campaign()
     await harness.settle()
     harness.events.length = 0
@@ -121,7 +121,7 @@ describe('a turn', () => {
 
 describe('leadership', () => {
   test('is won by a single voter once its vote is on disk, and reported once', async () => {
-    const harness = new NodeHarness()
+    const harness = await NodeHarness.start()
     expect(harness.node).toMatchObject({ isLeader: false, leader: '', leaderChanges: 0 })
     harness.node.campaign()
     await turns(5)
@@ -134,7 +134,7 @@ describe('leadership', () => {
   })
 
   test('is reported early enough for held proposals to join the first block of the term', async () => {
-    const harness = new NodeHarness()
+    const harness = await NodeHarness.start()
     harness.whenLed = () => harness.propose('waited')
     harness.node.campaign()
     await harness.settle()
@@ -143,14 +143,14 @@ describe('leadership', () => {
   })
 
   test('is won through ticks alone', async () => {
-    const harness = new NodeHarness()
+    const harness = await NodeHarness.start()
     for (let i = 0; i < 20; i++) harness.node.tick()
     await harness.settle()
     expect(harness.node.isLeader).toBe(true)
   })
 
-  test('a proposal without a leader is refused', () => {
-    const harness = new NodeHarness()
+  test('a proposal without a leader is refused', async () => {
+    const harness = await NodeHarness.start()
     expect(harness.node.propose('EntryNormal', Buffer.from('a'))).toMatchObject({ ok: false })
   })
 })
@@ -189,7 +189,7 @@ describe('the disk', () => {
     before.propose('a', 'b', 'c')
     await before.settle()
     before.disk.crash()
-    const after = new NodeHarness(before.disk, 2)
+    const after = await NodeHarness.start({ disk: before.disk, applied: 2 })
     after.node.campaign()
     await after.settle()
     expect(after.committedTexts).toEqual(['b', 'c', ''])
@@ -200,8 +200,8 @@ describe('the disk', () => {
     harness.propose('a', 'b', 'c')
     await harness.settle()
     await harness.node.compactLog(3)
-    expect(harness.disk.state.compacted).toBe(3)
-    expect(harness.disk.state.entries.map(({ index }) => index)).toEqual([4])
+    expect((await harness.disk.readLog()).compacted).toBe(3)
+    expect((await harness.disk.readLog()).entries.map(({ index }) => index)).toEqual([4])
     expect(harness.raw.status().firstIndex).toBe(4)
     harness.propose('d')
     await harness.settle()
@@ -371,8 +371,8 @@ describe('a late tick', () => {
     expect(harness.logger.messages).toContain(late)
   })
 
-  test('is ignored on a follower', () => {
-    const harness = new NodeHarness()
+  test('is ignored on a follower', async () => {
+    const harness = await NodeHarness.start()
     harness.node.tick()
     harness.clock.advance(5000)
     harness.node.tick()
@@ -395,10 +395,10 @@ describe('a received snapshot', () => {
       },
     },
   })
-  const follower = (): NodeHarness => new NodeHarness(undefined, 0, undefined, [VOTER, ...OTHERS])
+  const follower = (): Promise<NodeHarness> => NodeHarness.start({ voters: [VOTER, ...OTHERS] })
 
   test('waits for the write in flight, and resets the log only after it is installed', async () => {
-    const harness = follower()
+    const harness = await follower()
     const { disk, node } = harness
     const entries = [{ index: 1, term: 4, type: 'EntryNormal', data: Buffer.from('a') } as const]
     const fields = { from: SECOND, to: VOTER, term: 4, index: 0, logTerm: 0, commit: 0 }
@@ -411,20 +411,20 @@ describe('a received snapshot', () => {
     await harness.settle()
     expect(harness.events).toContain('snapshot at 10')
     expect(node.isInstalling).toBe(true)
-    expect(disk.state.compacted).toBe(0)
+    expect((await disk.readLog()).compacted).toBe(0)
     harness.events.length = 0
     harness.putInPlace()
     await turns(3)
     expect(harness.events).toEqual([])
     await harness.finishWrite()
-    expect(disk.state).toMatchObject({ compacted: 10, entries: [] })
+    expect(await disk.readLog()).toMatchObject({ compacted: 10, entries: [] })
     expect(harness.events.slice(0, 2)).toEqual(['installed', 'advanced'])
     expect(harness.events).toContain(`sent MsgAppResp to ${SECOND}`)
     expect(node).toMatchObject({ isInstalling: false, committedIndex: 10 })
   })
 
   test('is ignored unless it is newer', async () => {
-    const harness = follower()
+    const harness = await follower()
     expect(harness.node.offerSnapshot(snapshot(10))).toBe(true)
     expect(harness.node.offerSnapshot(snapshot(20))).toBe(false)
     await harness.settle()
@@ -435,7 +435,7 @@ describe('a received snapshot', () => {
   })
 
   test('finishes installing before the loop stops', async () => {
-    const harness = follower()
+    const harness = await follower()
     harness.node.offerSnapshot(snapshot(10))
     await harness.settle()
     let stopped = false
@@ -445,6 +445,6 @@ describe('a received snapshot', () => {
     harness.putInPlace()
     await harness.settle()
     expect(stopped).toBe(true)
-    expect(harness.disk.state.compacted).toBe(10)
+    expect((await harness.disk.readLog()).compacted).toBe(10)
   })
 })

@@ -1,11 +1,11 @@
 /** Disk metrics are recorded by the member that does the work. */
 
 import { expect, test, vi } from 'vitest'
-import { MemoryStateStore } from '../../../src/storage/memory/memory-state-store.ts'
 import { newMemoryServer } from '../../support/memory-server.ts'
 import { bytes, k, putRequest } from '../support/requests.ts'
 import { download } from '../support/snapshot-download.ts'
 import { fakeTimers, TestCluster, type TestMember } from '../support/test-cluster.ts'
+import { LevelStateStore } from '../../../src/storage/state/state-store.ts'
 
 fakeTimers()
 
@@ -59,7 +59,7 @@ test('hashes, compactions and snapshots are measured on the member that does the
 
 test('a scrape measures the data size once and reports it under both names', async () => {
   const { metrics } = await newMemoryServer()
-  const look = vi.spyOn(MemoryStateStore.prototype, 'diskBytes').mockResolvedValue(4711)
+  const look = vi.spyOn(LevelStateStore.prototype, 'diskBytes').mockResolvedValue(4711)
   const text = await metrics.registry.metrics()
   expect(text.match(/^etcd_\w*mvcc_db_total_size_in_bytes 4711$/gm)).toHaveLength(2)
   expect(look).toHaveBeenCalledTimes(1)

@@ -4,7 +4,7 @@ import type { LogFields } from '../../../src/base/ports.ts'
 import { BlockWrites } from '../../../src/server/consensus/write-stages.ts'
 import { ManualClock, recordingLogger } from '../support/doubles.ts'
 import { bytes, deleteRequest, k, putRequest, rangeRequest } from '../support/requests.ts'
-import { newDisks, TestServer } from '../support/test-server.ts'
+import { TestServer } from '../support/test-server.ts'
 
 describe('the time of a write', () => {
   const times = { askedMs: 100, takenMs: 130, committedMs: 200, appliedMs: 207 }
@@ -54,7 +54,7 @@ test('a slow request is logged with its key and a breakdown of its time', async 
   const logger = { ...recordingLogger(), warn }
   // Negative limits make every request slow.
   const limits = { warningApplyMs: -1, warningRequestMs: -1 }
-  const subject = await TestServer.start(newDisks(), undefined, { clock, logger, ...limits })
+  const subject = await TestServer.start({ clock, logger, ...limits })
   onTestFinished(() => subject.server.stop())
   const logged = async (method: string, request: object): Promise<LogFields | undefined> => {
     clock.advance(1000)

@@ -7,7 +7,8 @@ import { DatabaseReader } from '../../../src/bbolt/database-reader.ts'
 import { keyFromBytes } from '../../../src/base/key.ts'
 import { sourceOf } from '../../bbolt/support.ts'
 import { download } from '../support/snapshot-download.ts'
-import { newDisks, TestServer } from '../support/test-server.ts'
+import { TestServer } from '../support/test-server.ts'
+import { Disks } from '../../support/disks.ts'
 
 const HASH_BYTES = 32
 
@@ -28,7 +29,7 @@ function hashOfKeys(database: Uint8Array): number {
 
 describe('a snapshot for a client', () => {
   it('is a database with its hash behind it, and what remains told with each blob', async () => {
-    const server = await TestServer.start(newDisks())
+    const server = await TestServer.start()
     await fill(server, 120, 1000)
     const { blobs, remaining } = await download(server)
     const all = Buffer.concat(blobs)
@@ -48,7 +49,7 @@ describe('a snapshot for a client', () => {
   })
 
   it('is of one moment, whatever is written while a slow client reads', async () => {
-    const server = await TestServer.start(newDisks())
+    const server = await TestServer.start()
     await fill(server, 200, 6000)
     const { hash } = await server.call<{ hash: number }>('Maintenance.HashKV', { revision: 0 })
     const writes: Promise<void>[] = []
@@ -60,8 +61,8 @@ describe('a snapshot for a client', () => {
   })
 
   it('ends when the client leaves, and lets go of the records', async () => {
-    const disks = newDisks()
-    const server = await TestServer.start(disks)
+    const disks = new Disks()
+    const server = await TestServer.start({ disks })
     await fill(server, 100, 2000)
     let leave = (): void => undefined
     const context = {

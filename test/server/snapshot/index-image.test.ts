@@ -12,7 +12,6 @@ import {
 } from '../../../src/server/snapshot/index-image.ts'
 import { RecountingBackend } from '../../../src/server/snapshot/recounting-backend.ts'
 import { restoreState } from '../../../src/server/snapshot/restore-state.ts'
-import { MemoryStateStore } from '../../../src/storage/memory/memory-state-store.ts'
 import { TEST_FACTOR } from '../../support/test-factor.ts'
 import { entryDraft, requestEntry, toEntry, type EntryDraft } from '../support/arbitrary-entries.ts'
 import { recordingLogger } from '../support/doubles.ts'
@@ -91,7 +90,7 @@ describe('a saved index', () => {
         expect(image === undefined).toBe(isCut)
         if (image === undefined) return
         imagesUsed++
-        const state = new MemoryStateStore(member.disk)
+        const { state } = await member.disk.open()
         const plain = new RecountingBackend(state)
         const expected = await restoreState(plain, checkpoint)
         const { bytesInUse, recordsInUse } = state

@@ -5,16 +5,13 @@ import type { OutgoingSnapshot } from '../../../src/peer/ports.ts'
 import { unmeasured } from '../../../src/server/monitoring/measure.ts'
 import { SnapshotSender } from '../../../src/server/snapshot/snapshot-sender.ts'
 import { Sweeper } from '../../../src/server/upkeep/sweeper.ts'
-import {
-  openMemoryStateStore,
-  MemoryStateDisk,
-} from '../../../src/storage/memory/memory-state-store.ts'
 import type { StateStore } from '../../../src/storage/ports.ts'
 import { ViewEndedError } from '../../../src/storage/transfer-errors.ts'
 import { requestEntry } from '../support/arbitrary-entries.ts'
 import { ManualClock, recordingLogger, turns } from '../support/doubles.ts'
 import { Member } from '../support/member.ts'
 import { deleteRequest, k, putRequest } from '../support/requests.ts'
+import { Disks } from '../../support/disks.ts'
 
 interface Sending {
   readonly sender: SnapshotSender
@@ -42,7 +39,7 @@ function putAndSweep(member: Member): void {
 
 /** A leader of term 5; `meanwhile` happens before the records can be had. */
 async function sending(meanwhile: () => void = () => undefined): Promise<Sending> {
-  const { store } = openMemoryStateStore(new MemoryStateDisk())
+  const { state: store } = await new Disks().open()
   const replica = await Member.start(undefined, 1)
   putAndSweep(replica)
   const { applier } = replica

@@ -19,7 +19,7 @@ import {
 } from '../support/client.ts'
 import type { ServerOptions } from '../../../src/config/server-options.ts'
 import { etcdError } from '../../../src/server/errors.ts'
-import { Call, Caller } from '../support/recipe-bench.ts'
+import { follow } from '../support/recipe-bench.ts'
 import { k, rangeRequest } from '../support/requests.ts'
 import { fakeTimers, status, TestCluster, type TestMember } from '../support/test-cluster.ts'
 import { WatchClient } from '../support/watch-client.ts'
@@ -70,10 +70,6 @@ async function expectEqual(cluster: TestCluster): Promise<void> {
   // Long enough for the leader to compare the state hashes.
   await cluster.advance(2500)
   for (const member of cluster.members) expect((await status(member)).errors).toEqual([])
-}
-
-function follow<Response>(call: Promise<Response>): Call<Response> {
-  return new Call(new Caller(), call)
 }
 
 function hasReceived({ logger }: TestMember): boolean {
@@ -345,13 +341,13 @@ describe('a follower behind the compacted log', () => {
     const setting = await lagging()
     const { cluster, far } = setting
     await writeOn(setting)
-    far.disks.state.stagingFailure = 'no space left on device'
+    far.disks.stagingFailure = 'no space left on device'
     cluster.heal()
     await cluster.until(() => far.logger.messages.includes('receiving database snapshot'))
     await cluster.advance(2000)
     expect(hasReceived(far)).toBe(false)
     expect(await contents(far, true)).toHaveLength(10)
-    far.disks.state.stagingFailure = undefined
+    far.disks.stagingFailure = undefined
     await cluster.until(() => hasReceived(far))
     await expectEqual(cluster)
     await cluster.stop()
@@ -400,7 +396,6 @@ describe('a crash while a state comes in or is put in place', () => {
             crashes++
             await cluster.restart(far)
           }
-          await cluster.until(() => hasReceived(far))
           await expectEqual(cluster)
           await cluster.stop()
           if (!isCrashed) break

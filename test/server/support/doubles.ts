@@ -1,6 +1,21 @@
 /** Stand-ins for the ports: a clock that tests advance, a log that keeps quiet, turns of the loop. */
 
 import type { Clock, Logger } from '../../../src/base/ports.ts'
+import { MemoryNetwork } from '../../../src/peer/memory-network.ts'
+
+export const REAL_CLOCK: Clock = { nowMs: () => performance.now() }
+
+/** An in-memory network that delivers in real time. */
+export function realTimeNetwork(): MemoryNetwork {
+  return new MemoryNetwork({
+    nowMs: () => REAL_CLOCK.nowMs(),
+    schedule: (step) => void setImmediate(step),
+    after: (delayMs, step) => {
+      const timer = setTimeout(step, delayMs).unref()
+      return () => clearTimeout(timer)
+    },
+  })
+}
 
 export class ManualClock implements Clock {
   #nowMs = 1000

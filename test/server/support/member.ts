@@ -11,18 +11,16 @@ import {
   initialCheckpoint,
   type Checkpoint,
 } from '../../../src/server/apply/checkpoint.ts'
-import {
-  MemoryStateDisk,
-  MemoryStateStore,
-} from '../../../src/storage/memory/memory-state-store.ts'
 import { restoreState } from '../../../src/server/snapshot/restore-state.ts'
+import type { StateStore } from '../../../src/storage/ports.ts'
+import { Disks } from '../../support/disks.ts'
 
 export const CLUSTER_ID = '00000000000000c1'
 export const MEMBER_ID = '0000000000000001'
 
 export class Member {
-  readonly disk: MemoryStateDisk
-  readonly state: MemoryStateStore
+  readonly disk: Disks
+  readonly state: StateStore
   readonly applier: Applier
   readonly commits: Commit[]
   /** What Raft was asked to change, in order. */
@@ -30,8 +28,8 @@ export class Member {
   #confState: ConfState
 
   private constructor(
-    disk: MemoryStateDisk,
-    state: MemoryStateStore,
+    disk: Disks,
+    state: StateStore,
     restored: { readonly store: Store; readonly leases: LeaseTable },
     from: Checkpoint,
     sweptKeysMin: number,
@@ -50,13 +48,14 @@ export class Member {
     this.#confState = from.confState
   }
 
-  static async start(disk = new MemoryStateDisk(), sweptKeysMin = Infinity): Promise<Member> {
+  static async start(disk = new Disks(), sweptKeysMin = Infinity): Promise<Member> {
     const saved = disk.checkpoint
     const from =
       saved === undefined ? initialCheckpoint(CLUSTER_ID, MEMBER_ID) : decodeCheckpoint(saved)
     if (from === undefined) throw new Error('the checkpoint cannot be read')
-    const state = new MemoryStateStore(disk)
+    const { state } = await disk.open()
     const { store, leaseOfKey } = await restoreState(state, from)
+    state.setRecordsInUse((await disk.records()).size)
     const leases = new LeaseTable(from.leases, leaseOfKey)
     return new Member(disk, state, { store, leases }, from, sweptKeysMin)
   }
@@ -64,6 +63,27 @@ export class Member {
   apply(entry: Entry): Applied | undefined {
     if (entry.type === 'EntryNormal') return this.applier.applyNormal(entry)
     return this.applier.applyConfChange(entry, (change) => this.#changeConf(change))
+  }
+
+  /**
+   * From now on a checkpoint takes two steps, its barrier and its record. Each waits in the
+   * returned queue until the test runs it.
+   */
+  holdDisk(): (() => void)[] {
+    const steps: (() => void)[] = []
+    const step = (): Promise<void> => new Promise((finish) => steps.push(finish))
+    const save = this.state.saveCheckpoint.bind(this.state)
+    this.state.saveCheckpoint = (checkpoint) =>
+      step()
+        .then(step)
+        .then(() => save(checkpoint))
+    return steps
+  }
+
+  /** Cuts the power after all writes have reached the database. `keeps` picks the survivors. */
+  async crash(keeps?: (position: number) => boolean): Promise<void> {
+    await this.state.flush()
+    this.disk.crash({ keeps })
   }
 
   save(): Promise<void> {

@@ -4,13 +4,10 @@ import { LeaseTable } from '../../../src/lease/lease-table.ts'
 import type { Commit } from '../../../src/mvcc/store.ts'
 import { Store } from '../../../src/mvcc/store.ts'
 import type { KvState } from '../../../src/server/apply/apply-txn.ts'
-import {
-  MemoryStateDisk,
-  MemoryStateStore,
-} from '../../../src/storage/memory/memory-state-store.ts'
+import { MemoryBackend } from '../../support/memory-backend.ts'
 
 export class MemoryKv implements KvState {
-  readonly disk = new MemoryStateDisk()
+  readonly #backend = new MemoryBackend()
   readonly commits: Commit[] = []
   readonly leases = new LeaseTable()
   /** Few, so that tests meet sweeps. */
@@ -19,7 +16,7 @@ export class MemoryKv implements KvState {
 
   constructor(leases: readonly bigint[] = []) {
     for (const [i, id] of leases.entries()) this.leases.grant(id, 60, i + 1)
-    this.store = new Store(new MemoryStateStore(this.disk))
+    this.store = new Store(this.#backend)
   }
 
   onCommit(commit: Commit): void {
@@ -30,7 +27,7 @@ export class MemoryKv implements KvState {
   async restart(): Promise<void> {
     this.store.writeSwept()
     const { currentRevision, compactedRevision, finishedCompactRevision } = this.store
-    this.store = await Store.restore(new MemoryStateStore(this.disk), {
+    this.store = await Store.restore(this.#backend, {
       revision: currentRevision,
       compactedRevision,
       finishedCompactRevision,

@@ -3,35 +3,28 @@
 import { RawNode } from '../../../src/raft/raw-node.ts'
 import type { Entry, Message, ReadState, SnapshotMetadata } from '../../../src/raft/types.ts'
 import { RaftNode, type RaftNodeEvents } from '../../../src/server/consensus/raft-node.ts'
-import {
-  MemoryLogDisk,
-  MemoryRaftLogStore,
-} from '../../../src/storage/memory/memory-raft-log-store.ts'
 import type { LogBlock } from '../../../src/storage/ports.ts'
 import { ManualClock, recordingLogger, turns, type RecordingLogger } from './doubles.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
+import type { Stores } from '../../../src/storage/stores.ts'
+import { Disks } from '../../support/disks.ts'
 
 export const VOTER = '00000000000000a1'
 export const OTHERS = ['00000000000000a2', '00000000000000a3'] as const
 
-/** Keeps the blocks as they were handed to the disk. */
-class RecordingLogStore extends MemoryRaftLogStore {
-  readonly blocks: LogBlock[] = []
-  /** Of each block, whether its write may hold up the thread. */
-  readonly mayBlock: boolean[] = []
-
-  override append(block: LogBlock, mayBlock = false): Promise<void> {
-    this.blocks.push(block)
-    this.mayBlock.push(mayBlock)
-    return super.append(block)
-  }
+interface NodeSettings {
+  readonly disk?: Disks
+  readonly applied?: number
+  readonly maxBytes?: number
+  readonly voters?: readonly string[]
 }
 
 export class NodeHarness implements RaftNodeEvents {
   readonly clock = new ManualClock()
   readonly logger: RecordingLogger = recordingLogger()
-  readonly disk: MemoryLogDisk
-  readonly log: RecordingLogStore
+  readonly disk: Disks
+  /** The appended blocks, and whether each append was allowed to block the thread. */
+  readonly log = { blocks: [] as LogBlock[], mayBlock: [] as boolean[] }
   readonly raw: RawNode
   readonly node: RaftNode
   readonly synced: number[] = []
@@ -42,18 +35,24 @@ export class NodeHarness implements RaftNodeEvents {
   leaderChanges = 0
   /** Calls that clients have made so far. */
   callCount = 0
-  readonly #writes: (() => void)[] = []
+  readonly #writes: (() => void)[]
   #putInPlace: () => void = () => undefined
 
-  constructor(
-    disk = new MemoryLogDisk(),
-    applied = 0,
-    maxBytes = 1_000_000,
-    voters: readonly string[] = [VOTER],
+  private constructor(
+    disk: Disks,
+    { log, recoveredLog }: Stores,
+    writes: (() => void)[],
+    { applied = 0, maxBytes = 1_000_000, voters = [VOTER] }: NodeSettings,
   ) {
     this.disk = disk
-    this.log = new RecordingLogStore(disk, (finish) => void this.#writes.push(finish))
-    const { hardState, entries, compacted } = disk.state
+    this.#writes = writes
+    const append = log.append.bind(log)
+    log.append = (block, mayBlock = false) => {
+      this.log.blocks.push(block)
+      this.log.mayBlock.push(mayBlock)
+      return append(block)
+    }
+    const { hardState, entries, compacted } = recoveredLog
     this.raw = new RawNode({
       id: VOTER,
       electionTicks: 10,
@@ -79,7 +78,7 @@ export class NodeHarness implements RaftNodeEvents {
       },
     })
     const onSynced = (seconds: number): void => void this.synced.push(seconds)
-    this.node = new RaftNode(this.raw, this.log, {
+    this.node = new RaftNode(this.raw, log, {
       clock: this.clock,
       logger: this.logger,
       onSynced,
@@ -90,9 +89,15 @@ export class NodeHarness implements RaftNodeEvents {
     this.node.listen(this)
   }
 
+  static async start({ disk = new Disks(), ...settings }: NodeSettings = {}): Promise<NodeHarness> {
+    const writes: (() => void)[] = []
+    const stores = await disk.open((finish) => void writes.push(finish))
+    return new NodeHarness(disk, stores, writes, settings)
+  }
+
   /** A node that leads and has applied its own first entry. */
   static async leading(): Promise<NodeHarness> {
-    const harness = new NodeHarness()
+    const harness = await NodeHarness.start()
     harness.node.campaign()
     await harness.settle()
     harness.log.blocks.length = 0
@@ -103,7 +108,7 @@ export class NodeHarness implements RaftNodeEvents {
 
   /** One of three voters, elected by the others, with its first entry committed. */
   static async leadingOthers(): Promise<NodeHarness> {
-    const harness = new NodeHarness(undefined, 0, undefined, [VOTER, ...OTHERS])
+    const harness = await NodeHarness.start({ voters: [VOTER, ...OTHERS] })
     harness.node.campaign()
     const vote = { from: OTHERS[0], to: VOTER, reject: false, commit: 0, commitTerm: 0 } as const
     await harness.settle()

@@ -13,7 +13,7 @@ import { StatusError } from '../../../src/rpc/status.ts'
 import type { ServerOptions } from '../../../src/config/server-options.ts'
 import { ManualClock } from './doubles.ts'
 import { bytes, k, putRequest, rangeRequest, text } from './requests.ts'
-import { newDisks, TestServer } from './test-server.ts'
+import { TestServer } from './test-server.ts'
 
 export class Caller implements CallContext {
   readonly peerAddress = 'caller:1'
@@ -70,6 +70,10 @@ export class Call<Response> {
   }
 }
 
+export function follow<Response>(call: Promise<Response>): Call<Response> {
+  return new Call(new Caller(), call)
+}
+
 /** A client of Observe, with an engine that takes as much as the test lets it. */
 export class Observer extends Caller implements ResponseStream<LeaderResponseInput> {
   readonly heard: LeaderResponseInput[] = []
@@ -109,7 +113,7 @@ export class RecipeBench {
 
   static async start(fields: Partial<ServerOptions> = {}): Promise<RecipeBench> {
     const bench = new RecipeBench()
-    bench.#test = await TestServer.start(newDisks(), undefined, { clock: bench.clock, ...fields })
+    bench.#test = await TestServer.start({ clock: bench.clock, ...fields })
     return bench
   }
 

@@ -10,27 +10,19 @@
 
 import { afterEach, beforeEach, vi } from 'vitest'
 import type { ServerOptions } from '../../../src/config/server-options.ts'
-import { Server } from '../../../src/server/server.ts'
+import type { Server } from '../../../src/server/server.ts'
 import { decodePeerRequest } from '../../../src/codec/quoratepb.ts'
 import { MemoryNetwork, type MemoryScheduler } from '../../../src/peer/memory-network.ts'
 import type { Transport, TransportEvents } from '../../../src/peer/ports.ts'
 import type { MemberId, Message } from '../../../src/raft/types.ts'
-import { bootstrap } from '../../../src/server/bootstrap/bootstrap.ts'
 import type { FoundingMember, Origin } from '../../../src/server/bootstrap/origin.ts'
 import type { Member as ClusterMember } from '../../../src/server/apply/membership.ts'
-import { PeerGateway } from '../../../src/server/cluster/peer-gateway.ts'
 import { ManualClock, recordingLogger, turns } from './doubles.ts'
 import type { RecordingLogger } from './doubles.ts'
 import { CLUSTER_ID } from './member.ts'
-import {
-  bootstrapOptions,
-  newDisks,
-  openDisks,
-  serverOptions,
-  TestServer,
-  type Disks,
-} from './test-server.ts'
+import { TestServer, bootServer } from './test-server.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
+import { Disks } from '../../support/disks.ts'
 
 const STEP_MS = 20
 /** Turns without any work of ours after which everything is taken to be done. */
@@ -138,7 +130,7 @@ export class TestMember {
   readonly id: MemberId
   readonly name: string
   readonly peerUrls: readonly string[]
-  readonly disks: Disks = newDisks()
+  readonly disks = new Disks()
   readonly options: Partial<ServerOptions>
   logDisk = new DiskGate()
   stateDisk = new DiskGate()
@@ -188,33 +180,22 @@ export class TestMember {
     this.stateDisk = new DiskGate()
     const { logger } = this
     const random = new SeededRandom(this.#seed * 7919 + clock.nowMs())
-    const storage = openDisks(this.disks, this.logDisk.schedule, this.stateDisk.schedule)
-    const booted = await bootstrap(
+    const storage = await this.disks.open(this.logDisk.schedule, this.stateDisk.schedule)
+    const server = await bootServer(
       storage,
-      bootstrapOptions({ origin: async () => origin, clock, logger, random }),
-    )
-    if (!booted.ok) throw new Error(booted.message)
-    const gateway = new PeerGateway()
-    const transport = join(this.#filtered(gateway))
-    const server = new Server(
-      storage,
-      booted.member,
-      serverOptions({
+      {
         name: this.name,
         advertiseClientUrls: [{ href: `http://c:${this.#seed}` }],
         snapshotCount: 1_000_000,
         clock,
         random,
         logger,
-        startWallMs: wallMs(),
         wallMs,
-        transport,
         onRemoved: () => this.removedCount++,
         ...this.options,
-      }),
+      },
+      { origin, connect: (gateway) => (this.transport = join(this.#filtered(gateway))) },
     )
-    gateway.open(server.peers)
-    this.transport = transport
     this.isStarted = false
     const current = new TestServer(server)
     this.#current = current
@@ -250,8 +231,7 @@ export class TestMember {
     this.#current = undefined
     this.isStarted = false
     void this.transport?.stop()
-    this.disks.log.crash({ keepInFlight })
-    this.disks.state.crash(keeps)
+    this.disks.crash({ keeps, keepInFlight })
     server.endStreams()
     // It goes no further than to its dead disks, but its timers end.
     void server.stop()

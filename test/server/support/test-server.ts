@@ -2,23 +2,23 @@
 
 import { Pending } from '../../../src/base/pending.ts'
 import type { CallContext, Method, RequestStream, ResponseStream } from '../../../src/rpc/engine.ts'
-import { bootstrap, type BootstrapOptions } from '../../../src/server/bootstrap/bootstrap.ts'
+import {
+  bootstrap,
+  type BootstrapOptions,
+  type Bootstrapped,
+  type OpenedStorage,
+} from '../../../src/server/bootstrap/bootstrap.ts'
 import type { FoundingMember, Origin } from '../../../src/server/bootstrap/origin.ts'
 import { Server } from '../../../src/server/server.ts'
 import type { ServerOptions } from '../../../src/config/server-options.ts'
-import {
-  newMemoryDisks as newDisks,
-  openMemoryDisks as openDisks,
-  type MemoryDisks as Disks,
-} from '../../../src/storage/memory/memory-disks.ts'
-import type { DiskSchedule } from '../../../src/storage/memory/memory-raft-log-store.ts'
 import { SOLO_TRANSPORT } from '../../support/solo-transport.ts'
 import { ManualClock, recordingLogger } from './doubles.ts'
 import { CLUSTER_ID, MEMBER_ID } from './member.ts'
 import { parseCommandLine } from '../../../src/config/config.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
-
-export { newDisks, openDisks, type Disks }
+import { Disks, type DiskSchedule } from '../../support/disks.ts'
+import { PeerGateway } from '../../../src/server/cluster/peer-gateway.ts'
+import type { Transport } from '../../../src/peer/ports.ts'
 
 export function bootstrapOptions(fields: Partial<BootstrapOptions> = {}): BootstrapOptions {
   return {
@@ -41,7 +41,7 @@ export function foundedBy(members: readonly FoundingMember[]): Origin {
 }
 
 /** The defaults of the command line, with small sizes. */
-export function serverOptions(fields: Partial<ServerOptions> = {}): ServerOptions {
+function serverOptions(fields: Partial<ServerOptions> = {}): ServerOptions {
   const parsed = parseCommandLine([], {}, () => Buffer.alloc(0))
   if (parsed.type !== 'run') throw new Error('the defaults are no configuration')
   return {
@@ -65,6 +65,45 @@ export function serverOptions(fields: Partial<ServerOptions> = {}): ServerOption
 
 let startWallMs = 1_000_000
 
+export interface BootOptions extends Partial<Omit<BootstrapOptions, 'origin'>> {
+  /** Used only if the storage is empty. By default the member founds a cluster of one. */
+  readonly origin?: Origin | undefined
+  /** Connects the member to a network. It runs after bootstrap, before the server is built. */
+  readonly connect?: (gateway: PeerGateway, member: Bootstrapped) => Transport
+}
+
+/** Bootstrap has rejected the storage. */
+export class BootError extends Error {}
+
+/** Every in-process server of the tests is built here. The caller starts and stops it. */
+export async function bootServer(
+  storage: OpenedStorage,
+  fields: Partial<ServerOptions> = {},
+  { origin, connect, ...own }: BootOptions = {},
+): Promise<Server> {
+  const options = serverOptions(fields)
+  const { clock, random, logger } = options
+  const from = origin && { origin: async () => origin }
+  const booted = await bootstrap(
+    storage,
+    bootstrapOptions({ clock, random, logger, ...from, ...own }),
+  )
+  if (!booted.ok) throw new BootError(booted.message)
+  const gateway = new PeerGateway()
+  const server = new Server(storage, booted.member, {
+    ...options,
+    startWallMs: fields.startWallMs ?? fields.wallMs?.() ?? options.startWallMs,
+    transport: connect?.(gateway, booted.member) ?? options.transport,
+  })
+  gateway.open(server.peers)
+  return server
+}
+
+interface StartOptions extends Partial<ServerOptions> {
+  readonly disks?: Disks
+  readonly schedule?: DiskSchedule
+}
+
 const CONTEXT: CallContext = {
   metadata: () => undefined,
   peerAddress: 'test:1',
@@ -84,15 +123,13 @@ export class TestServer {
     this.#methods = new Map(server.methods().map((method) => [method.path, method]))
   }
 
-  static async start(
-    disks: Disks,
-    schedule?: DiskSchedule,
-    fields: Partial<ServerOptions> = {},
-  ): Promise<TestServer> {
-    const storage = openDisks(disks, schedule)
-    const booted = await bootstrap(storage, bootstrapOptions())
-    if (!booted.ok) throw new Error(booted.message)
-    const server = new Server(storage, booted.member, serverOptions(fields))
+  /** Starts a single member, by default on new disks. */
+  static async start({
+    disks = new Disks(),
+    schedule,
+    ...fields
+  }: StartOptions = {}): Promise<TestServer> {
+    const server = await bootServer(await disks.open(schedule), fields)
     await server.start()
     return new TestServer(server)
   }

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest'
 import { decodeCheckpoint } from '../../../src/server/apply/checkpoint.ts'
 import { Compactor } from '../../../src/server/upkeep/compactor.ts'
 import { Snapshotter } from '../../../src/server/upkeep/snapshotter.ts'
-import { MemoryStateStore } from '../../../src/storage/memory/memory-state-store.ts'
 import { requestEntry } from '../support/arbitrary-entries.ts'
 import { isSettled, ManualClock, recordingLogger, turns, turnsUntil } from '../support/doubles.ts'
 import { Member } from '../support/member.ts'
@@ -13,14 +12,13 @@ import { snapshotterOptions } from '../support/snapshotter.ts'
 class Harness {
   readonly member: Member
   readonly compactor: Compactor
-  readonly state: MemoryStateStore
-  readonly #steps: (() => void)[] = []
+  readonly #steps: (() => void)[]
 
   constructor(member: Member) {
     this.member = member
     const logger = recordingLogger()
-    this.state = new MemoryStateStore(member.disk, (finish) => void this.#steps.push(finish))
-    const { state } = this
+    this.#steps = member.holdDisk()
+    const { state } = member
     const forget = async (): Promise<void> => undefined
     const snapshotter = new Snapshotter(member.applier, state, forget, snapshotterOptions(), logger)
     const { store } = member.applier
@@ -39,7 +37,7 @@ class Harness {
   }
 
   get records(): number {
-    return this.member.disk.records().size
+    return this.member.state.recordsInUse
   }
 
   /** The compacted revision of the checkpoint on disk. */
@@ -142,7 +140,7 @@ describe('the cut', () => {
 
   test.each(['exported', 'scanned'])('waits while records are %s', async (how) => {
     const harness = await Harness.filled(2000, 2)
-    const { state } = harness
+    const { state } = harness.member
     state.put(Buffer.of(1), Buffer.of(1))
     const read = async (): Promise<() => Promise<unknown>> => {
       if (how === 'exported') {
@@ -171,14 +169,15 @@ describe('the cut', () => {
 
   test('goes on between scans that follow on each other', async () => {
     const harness = await Harness.filled(2000, 2)
-    harness.state.put(Buffer.of(1), Buffer.of(1))
+    harness.member.state.put(Buffer.of(1), Buffer.of(1))
     harness.compact(4001)
     await harness.runUntil(() => harness.records < 4000)
     let isOver = false
     let scans = 0
     const scanning = (async () => {
       for (; !isOver; scans++) {
-        for await (const _ of harness.state.scan(Buffer.of(0), Buffer.of(255))) await turns(50)
+        for await (const _ of harness.member.state.scan(Buffer.of(0), Buffer.of(255)))
+          await turns(50)
         await turns(1)
       }
     })()
@@ -198,7 +197,7 @@ describe('the cut', () => {
     await stopped
     expect(before.store.finishedCompactRevision).toBe(-1)
     expect(before.records).toBeGreaterThan(2000)
-    before.member.disk.crash()
+    await before.member.crash()
     const after = new Harness(await Member.start(before.member.disk))
     after.compactor.schedule()
     await after.runUntil(() => after.store.finishedCompactRevision === 4001)

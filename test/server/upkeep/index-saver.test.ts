@@ -1,3 +1,4 @@
+import { Readable } from 'node:stream'
 import { describe, expect, test } from 'vitest'
 
 import { decodeCheckpoint } from '../../../src/server/apply/checkpoint.ts'
@@ -114,7 +115,7 @@ describe('the index saver', () => {
     expect(await saveIdly()).toBe(2000)
     await saver.pause()
     // What is installed brings no index along.
-    member.disk.saveIndex([])
+    await member.state.saveIndex(Readable.from([]))
     expect(await saveIdly()).toBeUndefined()
     saver.resume()
     expect(await saveIdly()).toBe(2000)

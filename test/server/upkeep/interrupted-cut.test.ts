@@ -73,7 +73,7 @@ describe.each(STEPS)('a cut that is interrupted after %i steps', (steps) => {
   test.each(SUBSETS)('by a crash that keeps the deletes %i', async (kept) => {
     const { member } = await sample(steps)
     const before = visible(member)
-    member.disk.crash((position) => ((kept >> position) & 1) === 1)
+    await member.crash((position) => ((kept >> position) & 1) === 1)
     expect(visible(await Member.start(member.disk))).toEqual(before)
   })
 })

@@ -4,7 +4,6 @@ import { describe, expect, test } from 'vitest'
 import { decodeCheckpoint } from '../../../src/server/apply/checkpoint.ts'
 import type { Entry } from '../../../src/raft/types.ts'
 import { Snapshotter } from '../../../src/server/upkeep/snapshotter.ts'
-import { MemoryStateStore } from '../../../src/storage/memory/memory-state-store.ts'
 import { requestEntry } from '../support/arbitrary-entries.ts'
 import { isSettled, recordingLogger, turns } from '../support/doubles.ts'
 import { Member } from '../support/member.ts'
@@ -20,14 +19,14 @@ class Harness {
   readonly snapshotter: Snapshotter
   /** How far the log was compacted, call by call, beside the checkpoint durable at that time. */
   readonly compactions: { readonly index: number; readonly durable: number }[] = []
-  readonly #steps: (() => void)[] = []
+  readonly #steps: (() => void)[]
 
   constructor(member: Member, snapshotCount: number) {
     this.member = member
-    const state = new MemoryStateStore(member.disk, (finish) => void this.#steps.push(finish))
+    this.#steps = member.holdDisk()
     this.snapshotter = new Snapshotter(
       member.applier,
-      state,
+      member.state,
       async (index) => void this.compactions.push({ index, durable: this.durableOnDisk }),
       snapshotterOptions({ snapshotCount }),
       recordingLogger(),
@@ -89,7 +88,7 @@ describe('when it saves', () => {
       await harness.diskStep()
     }
     expect(harness.durableOnDisk).toBe(301)
-    member.disk.crash(() => false)
+    await member.crash()
     const restarted = await Member.start(member.disk)
     expect(restarted.applier.appliedIndex).toBe(301)
     for (const entry of entries.slice(301)) restarted.apply(entry)
@@ -114,7 +113,8 @@ describe('when it saves', () => {
   test('counts from the checkpoint that the member started from', async () => {
     const first = await Harness.start(10)
     first.apply(8)
-    await first.member.save()
+    void first.member.save()
+    await first.finishSave()
     const again = new Harness(await Member.start(first.member.disk), 10)
     expect(again.snapshotter.durableIndex).toBe(8)
     again.apply(9)

@@ -32,7 +32,8 @@ import {
   rangeRequest,
   txnRequest,
 } from '../../support/requests.ts'
-import { newDisks, openDisks, TestServer } from '../../support/test-server.ts'
+import { TestServer } from '../../support/test-server.ts'
+import { Disks } from '../../../support/disks.ts'
 
 const EVERYTHING = { key: k('\0'), rangeEnd: k('\0') }
 /** More than what is read in one slice. */
@@ -40,7 +41,7 @@ const MANY_KEYS = 1000
 
 let server: TestServer
 beforeEach(async () => {
-  server = await TestServer.start(newDisks(), undefined, {
+  server = await TestServer.start({
     maxTxnOps: 4,
     quotaBackendBytes: 200_000,
     maxRequestBytes: 100_000,
@@ -153,8 +154,8 @@ describe('KV', () => {
   })
 
   test('a compare over many keys is made before its transaction goes into the log', async () => {
-    const disks = newDisks()
-    const own = await TestServer.start(disks, undefined, { manyKeys: 3 })
+    const disks = new Disks()
+    const own = await TestServer.start({ disks, manyKeys: 3 })
     for (const key of ['a', 'b', 'c']) await own.call('KV.Put', putRequest({ key: k(key) }))
     const first = compareRequest({ key: k('a'), targetUnion: { case: 'version', value: 1 } })
     const all = {
@@ -170,7 +171,7 @@ describe('KV', () => {
     expect(await own.call('KV.Txn', request)).toMatchObject({ succeeded: true })
     expect(await own.call('KV.Txn', request)).toMatchObject({ succeeded: false })
     await own.server.stop()
-    const { entries } = openDisks(disks).recoveredLog
+    const { entries } = (await disks.open()).recoveredLog
     const known = entries.slice(-2).map(({ data }) => decodeInternalRequest(data).knownCompares)
     expect(known).toEqual([
       [{ position: 1, revision: 4, key: '' }],
@@ -234,11 +235,11 @@ describe('KV', () => {
   })
 
   test('a physical compaction answers when the records are gone', async () => {
-    const disks = newDisks()
-    const other = await TestServer.start(disks)
+    const disks = new Disks()
+    const other = await TestServer.start({ disks })
     for (let i = 0; i < 5; i++) await other.call('KV.Put', putRequest({ key: k('a') }))
     await other.call('KV.Compact', { revision: 6, physical: true })
-    expect(disks.state.records().size).toBe(1)
+    expect((await disks.records()).size).toBe(1)
     await other.server.stop()
   })
 })
@@ -289,8 +290,8 @@ describe('a corrupt cluster', () => {
 
 describe('HashKV', () => {
   test('is the same before and after a restart, and while a cut is under way', async () => {
-    const disks = newDisks()
-    const first = await TestServer.start(disks)
+    const disks = new Disks()
+    const first = await TestServer.start({ disks })
     for (let i = 0; i < 20; i++) await first.call('KV.Put', putRequest({ key: k(`k${i % 7}`) }))
     await first.call('KV.Compact', { revision: 15, physical: false })
     const hash = (of: TestServer): Promise<HashKVResponseInput> =>
@@ -301,7 +302,7 @@ describe('HashKV', () => {
     expect(again.hash).toBe(early.hash)
     const late = await hash(first)
     await first.server.stop()
-    const second = await TestServer.start(disks)
+    const second = await TestServer.start({ disks })
     const restarted = await hash(second)
     expect(early).toMatchObject({ compactRevision: 15, hashRevision: 21 })
     expect(restarted).toMatchObject({ hash: late.hash, compactRevision: 15, hashRevision: 22 })

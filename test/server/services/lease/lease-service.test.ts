@@ -8,7 +8,8 @@ import type {
 } from '../../../../src/codec/etcdserverpb.ts'
 import { ManualClock } from '../../support/doubles.ts'
 import { k, putRequest, rangeRequest } from '../../support/requests.ts'
-import { newDisks, TestServer, type Disks } from '../../support/test-server.ts'
+import { TestServer } from '../../support/test-server.ts'
+import { Disks } from '../../../support/disks.ts'
 
 /** A whole server on a virtual clock; its ticks are timers of vitest's. */
 class Node {
@@ -22,7 +23,7 @@ class Node {
 
   static async start(disks: Disks, fields: { quotaBackendBytes?: number } = {}): Promise<Node> {
     const clock = new ManualClock()
-    return new Node(await TestServer.start(disks, undefined, { clock, ...fields }), clock)
+    return new Node(await TestServer.start({ disks, clock, ...fields }), clock)
   }
 
   /** Time passes, and the server ticks as often as it would. */
@@ -71,13 +72,13 @@ describe('the Lease service', () => {
   afterEach(() => void vi.useRealTimers())
 
   test('raises a short TTL to the smallest one, and says so', async () => {
-    const node = await Node.start(newDisks())
+    const node = await Node.start(new Disks())
     for (const ttl of [0, 1, -5]) expect(await node.grant(ttl)).toMatchObject({ ttl: 2 })
     expect(await node.grant(3)).toMatchObject({ ttl: 3 })
   })
 
   test('chooses an id where none is given: positive, and not one in use', async () => {
-    const node = await Node.start(newDisks())
+    const node = await Node.start(new Disks())
     const { id: first = 0n } = await node.grant(10)
     expect(first > 0n).toBe(true)
     await node.grant(10, first + 1n)
@@ -89,13 +90,13 @@ describe('the Lease service', () => {
     [7n, 10, 'etcdserver: lease already exists', 9],
     [8n, 9_000_000_001, 'etcdserver: too large lease TTL', 11],
   ])('refuses a grant with %s for %s s', async (id, ttl, message, code) => {
-    const node = await Node.start(newDisks())
+    const node = await Node.start(new Disks())
     await node.grant(10, 7n)
     await expect(node.grant(ttl, id)).rejects.toMatchObject({ message, code })
   })
 
   test('tells what a lease has left in whole seconds, and its keys when asked', async () => {
-    const node = await Node.start(newDisks())
+    const node = await Node.start(new Disks())
     await node.grant(10, 7n)
     await node.put('b', 7n)
     await node.put('a', 7n)
@@ -108,7 +109,7 @@ describe('the Lease service', () => {
   })
 
   test('an expired lease goes with its keys in one revision', async () => {
-    const node = await Node.start(newDisks())
+    const node = await Node.start(new Disks())
     await node.grant(2, 7n)
     for (const key of ['a', 'b', 'c']) await node.put(key, 7n)
     await node.advance(1900)
@@ -119,7 +120,7 @@ describe('the Lease service', () => {
   })
 
   test('a revocation answers with the revision it made', async () => {
-    const node = await Node.start(newDisks())
+    const node = await Node.start(new Disks())
     await node.grant(2, 7n)
     await node.put('a', 7n)
     expect(await node.revoke(7n)).toMatchObject({ header: { revision: 3 } })
@@ -130,7 +131,7 @@ describe('the Lease service', () => {
   })
 
   test('lists leases by expiry', async () => {
-    const node = await Node.start(newDisks())
+    const node = await Node.start(new Disks())
     for (const [id, ttl] of [
       [1n, 30],
       [2n, 10],
@@ -142,7 +143,7 @@ describe('the Lease service', () => {
   })
 
   test('a grant that does not fit the quota raises the alarm', async () => {
-    const node = await Node.start(newDisks(), { quotaBackendBytes: 60 })
+    const node = await Node.start(new Disks(), { quotaBackendBytes: 60 })
     await expect(node.grant(10)).rejects.toMatchObject({
       message: 'etcdserver: mvcc: database space exceeded',
       code: 8,
@@ -152,7 +153,7 @@ describe('the Lease service', () => {
   })
 
   test('after a restart a lease has its TTL, or what was left at its last checkpoint', async () => {
-    const disks = newDisks()
+    const disks = new Disks()
     const first = await Node.start(disks)
     await first.grant(1000, 1n)
     await first.grant(20, 2n)

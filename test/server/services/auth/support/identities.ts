@@ -15,7 +15,7 @@ import { methodTypes } from '../../../../../src/codec/json-types.ts'
 import { loadMethods, type Message } from '../../../../support/grpc-client.ts'
 import { ManualClock, recordingLogger } from '../../../support/doubles.ts'
 import { Caller } from '../../../support/recipe-bench.ts'
-import { newDisks, TestServer } from '../../../support/test-server.ts'
+import { TestServer } from '../../../support/test-server.ts'
 
 /** What the roles of the same names allow, all below "k/". */
 const ROLES = {
@@ -82,7 +82,7 @@ export class GuardedServer {
       passwords: PASSWORDS,
       ...more,
     }
-    const guarded = new GuardedServer(await TestServer.start(newDisks(), undefined, options))
+    const guarded = new GuardedServer(await TestServer.start(options))
     await guarded.#fill()
     const old = await guarded.#logIn('root')
     clock.advance(TTL_MS)

@@ -1,0 +1,34 @@
+/** Opens a member's Raft log and state store together. */
+
+import type { StorageFailure } from './failure.ts'
+import { openRaftLogStore } from './log/raft-log-store.ts'
+import type { RaftLogStore, RecoveredLog, StateStore, StoreOptions } from './ports.ts'
+import { openStateStore } from './state/state-store.ts'
+
+export interface Stores {
+  readonly log: RaftLogStore
+  readonly recoveredLog: RecoveredLog
+  readonly state: StateStore
+  readonly recoveredCheckpoint: Uint8Array | undefined
+}
+
+/** Leaves nothing open if it fails. The log comes first, because its lock protects both. */
+export async function openStores(
+  paths: { readonly log: string; readonly state: string },
+  options: StoreOptions,
+): Promise<{ readonly ok: true; readonly storage: Stores } | StorageFailure> {
+  const log = await openRaftLogStore(paths.log, options)
+  if (!log.ok) return log
+  const state = await openStateStore(paths.state, options)
+  if (!state.ok) {
+    await log.store.close()
+    return state
+  }
+  const storage = {
+    log: log.store,
+    recoveredLog: log.recovered,
+    state: state.store,
+    recoveredCheckpoint: state.checkpoint,
+  }
+  return { ok: true, storage }
+}
