@@ -13,7 +13,7 @@ import { PartialMessage } from '../rpc/native/partial-message.ts'
 import { MESSAGE_PREFIX_BYTES } from '../rpc/native/protocol.ts'
 import { STATUS } from '../rpc/status.ts'
 
-/** A call ended with another status than OK. The message is the server's. */
+/** A call ended with a status other than OK. The message usually comes from the server. */
 export class CallError extends Error {
   override readonly name = 'CallError'
   readonly code: number
@@ -38,7 +38,7 @@ export interface MessageLimits {
 }
 
 interface CallParts extends CallOptions {
-  /** From the login. */
+  /** The auth token, if there is one. */
   readonly token: string | undefined
   /** Runs before the caller gets the error. */
   readonly onFailure: (error: CallError) => void
@@ -50,7 +50,7 @@ export class ClientCall {
   readonly #deadline: NodeJS.Timeout | undefined
   readonly #onFailure: (error: CallError) => void
   readonly #limits: MessageLimits | undefined
-  #isLate = false
+  #hasTimedOut = false
   #status: CallError | undefined
 
   constructor(session: ClientHttp2Session, path: string, parts: CallParts) {
@@ -75,9 +75,9 @@ export class ClientCall {
     if (timeoutMs !== undefined) this.#deadline = setTimeout(() => this.expire(), timeoutMs)
   }
 
-  /** Fails the call as one that has timed out. */
+  /** Fails the call with a timeout. */
   expire(): void {
-    this.#isLate = true
+    this.#hasTimedOut = true
     this.#stream.close(constants.NGHTTP2_CANCEL)
     // The reset cannot be written while a frozen member leaves the socket full.
     this.#stream.destroy()
@@ -94,7 +94,7 @@ export class ClientCall {
     this.#stream.end()
   }
 
-  /** Throws a CallError when the call did not end well. */
+  /** Yields the responses. Throws a CallError if the call fails. */
   async *answers(): AsyncGenerator<Uint8Array, void> {
     let failure: unknown
     try {
@@ -124,7 +124,8 @@ export class ClientCall {
   }
 
   #errorWithoutStatus(failure: unknown): CallError {
-    if (this.#isLate) return new CallError(STATUS.DEADLINE_EXCEEDED, 'context deadline exceeded')
+    if (this.#hasTimedOut)
+      return new CallError(STATUS.DEADLINE_EXCEEDED, 'context deadline exceeded')
     const reason = failure instanceof Error ? `: ${failure.message}` : ''
     return new CallError(STATUS.UNAVAILABLE, `the connection was lost${reason}`)
   }
@@ -138,7 +139,7 @@ export class ClientCall {
     }
     const status = headers[constants.HTTP2_HEADER_STATUS]
     if (status === undefined || Number(status) === 200) return
-    const text = `the answer is HTTP status ${String(status)}: this is no etcd server`
+    const text = `the response has HTTP status ${String(status)}: this is not an etcd server`
     this.#status = new CallError(STATUS.UNKNOWN, text)
   }
 }
@@ -147,12 +148,12 @@ function openStream(session: ClientHttp2Session, headers: OutgoingHttpHeaders): 
   try {
     return session.request(headers)
   } catch (error) {
-    // The session has ended, and its event has not come yet.
+    // The session has ended, but has not emitted its event yet.
     throw new CallError(STATUS.UNAVAILABLE, `the connection was lost: ${reasonOf(error)}`)
   }
 }
 
-/** The messages of a response, however its DATA frames cut them. */
+/** Yields the messages of a response, however they are split across DATA frames. */
 async function* messagesIn(stream: AsyncIterable<Buffer>): AsyncGenerator<Uint8Array, void> {
   let partial = new PartialMessage()
   for await (const chunk of stream) {

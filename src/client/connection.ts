@@ -44,7 +44,7 @@ export class Connection {
 
   /**
    * Waits for the next event-loop turn: if a session with an open stream is destroyed in the turn
-   * that reads an answer, Node's HTTP/2 writes to freed memory and the process dies.
+   * that reads a response, Node's HTTP/2 writes to freed memory and the process dies.
    */
   async close(): Promise<void> {
     await nextTurn()

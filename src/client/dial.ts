@@ -1,4 +1,4 @@
-/** Connections to servers, by the endpoints that people write: `host:port`, or a URL. */
+/** Opens connections to endpoints, which are written as `host:port` or as a URL. */
 
 import { connect, type ClientHttp2Session } from 'node:http2'
 import { connect as connectSocket, type Socket } from 'node:net'
@@ -12,7 +12,7 @@ export interface DialOptions {
   readonly dialTimeoutMs: number
 }
 
-/** Node's names: https and http2 both take them. */
+/** These are Node's option names, which https and http2 both accept. */
 export interface DialTls {
   readonly secureContext?: SecureContext
   readonly rejectUnauthorized: boolean
@@ -23,10 +23,10 @@ export interface DialTls {
 const DEFAULT_PORT = 2379
 const HOST_ALONE = /^(?:[^:/[]+|\[[^\]]*\])(?=\/|$)/
 
-/** What may be on its way to us: a copy from another continent would else wait for each 64 KiB. */
+/** The receive window. With the default of 64 KiB, a copy from another continent would crawl. */
 const WINDOW_BYTES = 8 * 1024 * 1024
 
-/** No endpoint took a connection. */
+/** No endpoint accepted a connection. */
 export class DialError extends Error {
   override readonly name = 'DialError'
   readonly reason: string
@@ -69,7 +69,7 @@ function dial(endpoint: string, { tls, dialTimeoutMs }: DialOptions): Promise<Cl
     const session = connect(url, options)
     session.once('connect', (_session, socket) => {
       session.setLocalWindowSize(WINDOW_BYTES)
-      // TLS 1.3 refuses a client when it believes to be connected, which the session keeps to itself.
+      // TLS 1.3 rejects a client after the client's handshake is done, and only the socket reports it.
       socket.once('error', fail)
     })
     const fail = (error: Error): void => {
@@ -80,13 +80,13 @@ function dial(endpoint: string, { tls, dialTimeoutMs }: DialOptions): Promise<Cl
     const deadline = setTimeout(() => {
       fail(new Error(`no answer from ${endpoint} after ${dialTimeoutMs} ms`))
     }, dialTimeoutMs)
-    // Stays: what happens to the session later is told by the streams on it.
+    // This listener stays, to swallow later errors: the session's streams report them.
     session.on('error', fail)
     session.once('close', () => {
       const cause = 'does it want https:// and --cacert, or is it the port for members?'
       fail(new Error(`${endpoint} closed the connection; ${cause}`))
     })
-    // The server's first frame tells that it speaks HTTP/2; a TLS port takes the connection too.
+    // Only the server's first frame proves that it speaks HTTP/2: a TLS port accepts TCP too.
     session.once('remoteSettings', () => {
       clearTimeout(deadline)
       resolve(session)
@@ -94,7 +94,7 @@ function dial(endpoint: string, { tls, dialTimeoutMs }: DialOptions): Promise<Cl
   })
 }
 
-/** Where an endpoint is: its URL, and the path of the socket that is to be used in place of TCP. */
+/** An endpoint's URL, and the path of its Unix socket if it does not use TCP. */
 export interface Place {
   readonly url: string
   readonly socketPath?: string
@@ -112,7 +112,7 @@ export function placeOf(endpoint: string, isSecure: boolean): Place {
 
 const UNKNOWN_AUTHORITY = 'no known authority has signed its certificate; name one with --cacert'
 
-/** By the code of the error: what Node and OpenSSL say helps nobody who runs a command. */
+/** Replaces the messages of Node and OpenSSL, which do not say what to do. Keyed by error code. */
 const TLS_REASONS: Readonly<Record<string, string>> = {
   DEPTH_ZERO_SELF_SIGNED_CERT: UNKNOWN_AUTHORITY,
   SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_AUTHORITY,
@@ -122,7 +122,7 @@ const TLS_REASONS: Readonly<Record<string, string>> = {
     'it wants a certificate; name one with --cert and --key',
 }
 
-/** localhost has two addresses, and so two errors without a message of their own. */
+/** A host with several addresses, such as localhost, fails with an AggregateError without a message. */
 export function connectionReason(error: unknown): string {
   if (error instanceof AggregateError) return error.errors.map(connectionReason).join(', ')
   if (!(error instanceof Error)) return String(error)
@@ -132,15 +132,15 @@ export function connectionReason(error: unknown): string {
   return TLS_REASONS[code] ?? error.message
 }
 
-/** As Node throws it. */
+/** Node's ERR_TLS_CERT_ALTNAME_INVALID. */
 type OtherNameError = Error & { readonly host: string; readonly cert: PeerCertificate }
 
-/** A certificate may be for very many hosts: a few of them tell where to look. */
+/** A certificate may list many hosts; a few are enough as a hint. */
 const SHOWN_HOSTS = 3
 
 function otherNameReason({ host, cert }: OtherNameError): string {
   const hosts = [...(cert.subjectaltname ?? '').matchAll(/(?:DNS|IP Address):([^,]+)/g)]
   const names = hosts.slice(0, SHOWN_HOSTS).map(([, name]) => name)
-  const wayOut = names.length === 0 ? 'it names no host' : `call the server ${names.join(' or ')}`
-  return `its certificate is not for ${host}; ${wayOut}`
+  const advice = names.length === 0 ? 'it names no host' : `call the server ${names.join(' or ')}`
+  return `its certificate is not for ${host}; ${advice}`
 }

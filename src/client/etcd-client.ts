@@ -1,7 +1,7 @@
 /**
  * The client of the commands: gRPC calls over Node's HTTP/2, to one member at a time. When that
- * member fails, the next call goes to the next endpoint. Requests and answers are encoded messages;
- * the generated codecs make and read them.
+ * member fails, the next call goes to the next endpoint. Requests and responses are encoded messages;
+ * the generated codecs encode and decode them.
  */
 
 import { setTimeout as elapse } from 'node:timers/promises'
@@ -29,9 +29,9 @@ import {
 
 export interface ClientOptions extends DialOptions {
   readonly user: Login | undefined
-  /** For an answer, retries included. Streams have no time limit. */
+  /** Limits a unary call, including its retries. */
   readonly callTimeoutMs: number
-  /** A ping every 10 seconds when absent. */
+  /** Defaults to a ping every 10 seconds. */
   readonly keepalive?: Keepalive
   /** Sent with every call, instead of a token from a login. */
   readonly token?: string | undefined
@@ -45,7 +45,7 @@ interface Login {
   readonly password: string
 }
 
-/** The server's answer when it needs no login: the call goes on without one. */
+/** The response to a login while authentication is off. The client then continues without one. */
 const AUTH_IS_OFF = 'etcdserver: authentication is not enabled'
 
 export class EtcdClient {
@@ -100,7 +100,7 @@ export class EtcdClient {
     }
   }
 
-  /** The answers of a streaming call, until the server ends it. */
+  /** Yields the responses of a streaming call until the server ends it. */
   async *stream(
     path: string,
     request: Uint8Array,
@@ -153,7 +153,7 @@ export class EtcdClient {
     return opened
   }
 
-  /** Dials and logs in. `onLeft` runs when the connection is to get no more calls. */
+  /** Dials and logs in. `onLeft` runs when the connection must get no new calls. */
   async #open(onLeft: () => void): Promise<Connection> {
     const { user, keepalive, token, trace } = this.#options
     const closings = this.#closings
@@ -219,7 +219,7 @@ async function unaryCall(
   call.end()
   let answer: Uint8Array | undefined
   for await (const message of call.answers()) answer ??= message
-  if (answer === undefined) throw new CallError(STATUS.INTERNAL, 'the server sent no answer')
+  if (answer === undefined) throw new CallError(STATUS.INTERNAL, 'the server sent no response')
   return answer
 }
 

@@ -1,18 +1,18 @@
 /**
  * Detects that the other side of a connection has gone silent, as when its process is frozen or its
- * machine has lost power: a stream that only listens would wait for ever.
+ * machine has lost power: a stream that only listens would wait forever.
  */
 
 import type { ClientHttp2Session } from 'node:http2'
 
 export interface Keepalive {
-  /** Between two pings. */
+  /** The time between two pings. */
   readonly intervalMs: number
   /** How long the connection may stay silent after a ping. */
   readonly timeoutMs: number
 }
 
-/** As in etcdctl. By default a server accepts a ping every 5 seconds. */
+/** etcdctl uses the same values. By default a server accepts a ping every 5 seconds. */
 export const DEFAULT_KEEPALIVE: Keepalive = { intervalMs: 10_000, timeoutMs: 6000 }
 
 /**
@@ -25,7 +25,7 @@ export function keepAlive(
   { intervalMs, timeoutMs }: Keepalive = DEFAULT_KEEPALIVE,
 ): void {
   let silence: NodeJS.Timeout | undefined
-  // Any byte counts: on a slow link the ping's answer queues behind megabytes of a download.
+  // Any byte counts: on a slow link the ping's response queues behind megabytes of a download.
   const expectBytes = (): void => {
     const { bytesRead } = session.socket
     const check = (): void => {

@@ -1,6 +1,6 @@
 /**
  * Renews leases over one stream that stays open: a stream for each renewal costs the server several
- * times as much. Answers come in the order of the requests.
+ * times as much. Responses arrive in the order of the requests.
  */
 
 import {
@@ -22,15 +22,15 @@ export class LeaseRenewals {
   readonly #client: EtcdClient
   readonly #timeoutMs: number
   #call: Promise<ClientCall> | undefined
-  #waiting: Renewal[] = []
+  #pending: Renewal[] = []
 
-  /** `timeoutMs` is for an answer. Without one the stream fails, and the next uses another member. */
+  /** If a response takes longer than `timeoutMs`, the stream fails and the next uses another member. */
   constructor(client: EtcdClient, timeoutMs: number) {
     this.#client = client
     this.#timeoutMs = timeoutMs
   }
 
-  /** The lease's time to live in seconds; 0 when it has ended. */
+  /** Returns the lease's TTL in seconds, or 0 if the lease is gone. */
   async renew(id: bigint): Promise<number> {
     return (await this.request(id)).ttl
   }
@@ -42,7 +42,7 @@ export class LeaseRenewals {
     const timer = setTimeout(() => call.expire(), this.#timeoutMs)
     try {
       return await new Promise<LeaseKeepAliveResponse>((resolve, reject) => {
-        this.#waiting.push({ resolve, reject })
+        this.#pending.push({ resolve, reject })
         call.send(encodeLeaseKeepAliveRequest({ id }))
       })
     } finally {
@@ -62,15 +62,15 @@ export class LeaseRenewals {
   }
 
   async #listen(call: ClientCall): Promise<void> {
-    let reason: unknown = new CallError(STATUS.UNAVAILABLE, 'the server has ended the renewals')
+    let reason: unknown = new CallError(STATUS.UNAVAILABLE, 'the server closed the renewal stream')
     try {
       for await (const answer of call.answers()) {
-        this.#waiting.shift()?.resolve(decodeLeaseKeepAliveResponse(answer))
+        this.#pending.shift()?.resolve(decodeLeaseKeepAliveResponse(answer))
       }
     } catch (error) {
       reason = error
     }
     this.#call = undefined
-    for (const { reject } of this.#waiting.splice(0)) reject(reason)
+    for (const { reject } of this.#pending.splice(0)) reject(reason)
   }
 }

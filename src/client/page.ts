@@ -1,4 +1,4 @@
-/** What a server says over plain HTTP, on the same port as its API. */
+/** Reads a server's HTTP pages, such as /health, from its client port. */
 
 import { request as httpRequest } from 'node:http'
 import { request as httpsRequest } from 'node:https'
@@ -11,7 +11,7 @@ export interface Page {
   readonly body: string
 }
 
-/** Nobody logs in for it. Throws when there is no answer. */
+/** Sends no login. Rejects if the server does not respond. */
 export function readPage(
   endpoint: string,
   path: string,

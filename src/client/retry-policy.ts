@@ -47,7 +47,7 @@ export function isMemberFailure(error: unknown): boolean {
   return isLate || isUnavailable(error) || isLearnerRefusal(error)
 }
 
-/** The pause after `failures` failures in a row; none until every endpoint has had its turn. */
+/** The pause after `failures` failures in a row; none until every endpoint has been tried. */
 export function retryPauseMs(failures: number, endpoints: number): number {
   if (failures < endpoints) return 0
   return Math.min(FIRST_PAUSE_MS * 2 ** (failures - endpoints), LONGEST_PAUSE_MS)

@@ -47,7 +47,7 @@ export async function* watchAndResume(
   onBreak: (error: unknown) => void,
 ): AsyncGenerator<WatchAnswer, never> {
   const remaining = [...watches]
-  let hasBegun = false
+  let hasStarted = false
   for (let failures = 0; ;) {
     try {
       for await (const answer of watchOnce(client, remaining)) {
@@ -57,13 +57,13 @@ export async function* watchAndResume(
           const startRevision = nextRevision(watch.startRevision ?? 0, answer.response)
           remaining[index] = { ...watch, startRevision }
         }
-        hasBegun = true
+        hasStarted = true
         failures = 0
         yield answer
       }
     } catch (error) {
-      const isHopeless = !hasBegun && isLearnerRefusal(error) && failures >= client.endpointCount
-      const mayResume = error instanceof DialError ? hasBegun : isMemberFailure(error)
+      const isHopeless = !hasStarted && isLearnerRefusal(error) && failures >= client.endpointCount
+      const mayResume = error instanceof DialError ? hasStarted : isMemberFailure(error)
       if (!mayResume || isHopeless) throw error
       if (failures === 0 && !isLearnerRefusal(error)) onBreak(error)
       await elapse(retryPauseMs(++failures, client.endpointCount))
@@ -76,7 +76,7 @@ export function cancelReasonOf({ compactRevision, cancelReason }: WatchResponse)
   return `the history before revision ${compactRevision} is compacted`
 }
 
-/** The first revision that a watch has not seen after this response. 0 stands for "from now". */
+/** The first revision that a watch has not seen after this response. 0 means "from now". */
 function nextRevision(before: number, { header, created, events }: WatchResponse): number {
   const last = events.at(-1)?.kv
   // The header of a response with events may be ahead of them.

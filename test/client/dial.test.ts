@@ -1,4 +1,4 @@
-/** Where an endpoint leads, as people write it. */
+/** How endpoints are turned into URLs. */
 
 import { expect, test } from 'vitest'
 import { placeOf } from '../../src/client/dial.ts'
@@ -10,6 +10,6 @@ test.each([
   ['[::1]:80', 'http://[::1]:80'],
   ['127.0.0.1:12379', 'http://127.0.0.1:12379'],
   ['https://db.example', 'https://db.example'],
-])('%s is %s', (endpoint, url) => {
+])('the endpoint %s has the URL %s', (endpoint, url) => {
   expect(placeOf(endpoint, false)).toEqual({ url })
 })

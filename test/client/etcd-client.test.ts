@@ -31,7 +31,7 @@ async function grant(client: EtcdClient, ttl: number): Promise<bigint> {
   return decodeLeaseGrantResponse(await client.call(LeaseService.leaseGrant.path, request)).id
 }
 
-test('a session ends outside of the turn that reads an answer', async () => {
+test('closes a session in a later turn than the one that reads a response', async () => {
   const client = await newClient()
   await grant(client, 60)
   let isLater = false
@@ -40,7 +40,7 @@ test('a session ends outside of the turn that reads an answer', async () => {
   expect(isLater).toBe(true)
 })
 
-test('leases are renewed over one stream, and again over another one when it is lost', async () => {
+test('renews leases over one stream, and opens another when it is lost', async () => {
   const client = await newClient()
   const renewals = new LeaseRenewals(client, PATIENCE_MS)
   const ids = [await grant(client, 60), await grant(client, 70), await grant(client, 80)]

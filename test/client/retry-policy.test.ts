@@ -1,4 +1,4 @@
-/** Which calls the client sends again, against servers that fail as each test tells them to. */
+/** Tests which calls the client retries, against servers with scripted failures. */
 
 import { once } from 'node:events'
 import { createServer, type ServerHttp2Stream } from 'node:http2'
