@@ -8,6 +8,7 @@ import { clientOptions } from './client-options.ts'
 import { addConnectionFlags, globalFlagOf } from './command-builder.ts'
 import { parseFlags } from './flag-forms.ts'
 import { warn } from './output.ts'
+import { withVariableInHelp } from './tables/global-flags.ts'
 import { UsageError } from './usage-error.ts'
 
 // Standalone commands import all that they need from this module.
@@ -78,5 +79,5 @@ export function endWhenAsked(): void {
 
 /** Declares a connection flag of a standalone command. Its `ETCDCTL_*` variable works too. */
 export function option(syntax: string, help: string): Option {
-  return globalFlagOf({ syntax, help }).helpGroup('Connection:')
+  return globalFlagOf(withVariableInHelp({ syntax, help })).helpGroup('Connection:')
 }

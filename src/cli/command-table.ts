@@ -29,7 +29,7 @@ export function commandList(): string {
     )
     return `  ${title}\n${rows.join('\n')}\n`
   })
-  return `\nCommands, with the flags of etcdctl; each has its own --help:\n${sections.join('')}`
+  return `\nAll commands (those of etcdctl have the same flags and output):\n${sections.join('')}`
 }
 
 /** Lists every command and subcommand by its full name, such as `lease grant`. */

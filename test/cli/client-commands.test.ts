@@ -1,10 +1,8 @@
-/** The commands for clients, run in this process against a server in memory. */
+/** The client commands, run in this process against an in-memory server. */
 
-import { execFile } from 'node:child_process'
 import { createServer } from 'node:http2'
 import { tmpdir } from 'node:os'
 import { Readable } from 'node:stream'
-import { promisify } from 'node:util'
 import { Command } from 'commander'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { startCluster, startServer, type Server } from '../../src/embed.ts'
@@ -13,9 +11,7 @@ import { inFlags, runCommand } from '../../src/cli/commands.ts'
 import { parseFlags } from '../../src/cli/flag-forms.ts'
 import { counted } from '../../src/cli/output.ts'
 import { CertificateFolder, signedBy } from '../support/certificates.ts'
-import { cleanEnvironment } from '../support/child-process.ts'
 import { freePort } from '../support/free-port.ts'
-import { findEtcdctl, isMissing, programOf, suiteName } from '../support/programs.ts'
 import { until } from '../support/until.ts'
 
 interface Ended {
@@ -24,18 +20,16 @@ interface Ended {
   readonly stderr: string
 }
 
-const etcdctl = findEtcdctl()
 let server: Server
 let endpoint: string
 
 beforeAll(async () => {
   server = await startServer()
   endpoint = server.endpoints[0] ?? ''
-  process.stdout.setMaxListeners(0)
 })
 afterAll(() => server.stop())
 
-/** What is written to a stream of the process until the test ends. */
+/** Collects the writes to one of the process's streams until the test ends. */
 function captured(stream: NodeJS.WriteStream): Buffer[] {
   const chunks: Buffer[] = []
   const spy = vi.spyOn(stream, 'write').mockImplementation((chunk) => {
@@ -56,7 +50,7 @@ function textOf(chunks: readonly Buffer[]): string {
   return Buffer.concat(chunks).toString()
 }
 
-/** With the server's address. */
+/** Runs a command against the shared server. */
 function ask(...words: string[]): Promise<Ended> {
   return run(...words, '--endpoints', endpoint)
 }
@@ -65,7 +59,7 @@ function ok(stdout: string): Ended {
   return { code: 0, stdout, stderr: '' }
 }
 
-describe('words that ask for help', () => {
+describe('help', () => {
   test.each([
     ...allCommands().map(([name]) => name),
     ...['run', 'register', 'list', 'watch'].map((one) => `service ${one}`),
@@ -76,7 +70,7 @@ describe('words that ask for help', () => {
     expect(stdout.split('\n').filter((line) => line.length > 80)).toEqual([])
   })
 
-  test('a command that is not there is named, with the nearest one or a way out', async () => {
+  test('reports an unknown command with the nearest name or a hint', async () => {
     for (const [word, hint] of [
       ['putt', 'did you mean put?'],
       ['serve', '"quorate" alone starts the server'],
@@ -89,29 +83,29 @@ describe('words that ask for help', () => {
     expect(await run('--name', 'put')).toMatchObject({ code: undefined, stderr: '' })
   })
 
-  test('a folder is no snapshot', async () => {
+  test('restore rejects a folder', async () => {
     expect(await run('restore', tmpdir())).toMatchObject({
       code: 1,
       stderr: `cannot restore ${tmpdir()}: it is a folder; name a file in it\n`,
     })
   })
 
-  test('help and version are flags too', () => {
+  test('"help" as the first word means --help', () => {
     expect(inFlags(['help', 'get'])).toEqual(['get', '--help'])
     expect(inFlags(['put', 'help', 'version'])).toEqual(['put', 'help', 'version'])
     expect(inFlags([])).toEqual([])
   })
 })
 
-describe('the commands for keys', () => {
-  test('put, get and del', async () => {
+describe('key commands', () => {
+  test('get finds a key after put, and not after del', async () => {
     expect(await ask('put', 'hello', 'world')).toEqual(ok('OK\n'))
     expect(await ask('get', 'hello')).toEqual(ok('hello\nworld\n'))
     expect(await ask('del', 'hello')).toEqual(ok('1\n'))
     expect(await ask('get', 'hello')).toEqual(ok(''))
   })
 
-  test('put reads a value from standard input, and takes one that begins with a dash', async () => {
+  test('put reads a value from standard input, and accepts one that starts with a dash', async () => {
     const stdin = vi.spyOn(process, 'stdin', 'get')
     onTestFinished(() => stdin.mockRestore())
     stdin.mockReturnValue(Readable.from([Buffer.from('from '), Buffer.from('a file')]) as never)
@@ -121,7 +115,7 @@ describe('the commands for keys', () => {
     expect((await ask('get', 'dash')).stdout).toBe('dash\n-1\n')
   })
 
-  test('a watch prints what has been and what comes, until an error that lasts', async () => {
+  test('a watch prints past and new events until a permanent error', async () => {
     const own = await startServer()
     const [address = ''] = own.endpoints
     await run('put', 'watched', 'old', '--endpoints', address)
@@ -142,7 +136,7 @@ describe('the commands for keys', () => {
     expect(lines).toBe(
       'PUT\nwatched\nold\nPUT\nwatched\nold\nwatched\nnew\nDELETE\nwatched\nnew\nwatched\n\n',
     )
-    expect(textOf(stderr)).toMatch(/^quorate: .+; reconnecting\nError: .+ no etcd server\n$/)
+    expect(textOf(stderr)).toMatch(/^quorate: .+; reconnecting\nError: .+ not an etcd server\n$/)
   })
 
   test('a watch from compacted history says so', async () => {
@@ -159,8 +153,8 @@ describe('the commands for keys', () => {
   })
 })
 
-describe('which server is meant', () => {
-  test('flags may come first, and from the environment', async () => {
+describe('connection flags', () => {
+  test('flags may come before the command or from the environment', async () => {
     await ask('put', 'where', 'here')
     expect(await run(`--endpoints=${endpoint}`, '-w', 'json', 'get', 'where')).toMatchObject({
       stdout: expect.stringMatching(/^\{"header":\{.*"value":"aGVyZQ=="\}\],"count":1\}\n$/),
@@ -170,11 +164,11 @@ describe('which server is meant', () => {
     expect((await run('get', 'where')).stdout).toBe('where\nhere\n')
   })
 
-  test('a user is let in where nobody needs a name', async () => {
+  test('--user works while authentication is off', async () => {
     expect((await ask('get', 'a', '--user', 'root:secret')).code).toBe(0)
   })
 
-  test('where users have to log in, the flag for it is named', async () => {
+  test('suggests --user when a login is required', async () => {
     const own = await startServer()
     onTestFinished(() => own.stop())
     const [address = ''] = own.endpoints
@@ -195,14 +189,14 @@ describe('which server is meant', () => {
     expect(stderr).toContain('user name is empty: log in with --user name:password')
   })
 
-  test('an address where nobody listens is named, with the flag', async () => {
+  test('reports a refused connection with the address and the flag', async () => {
     const address = `127.0.0.1:${await freePort()}`
     const { code, stderr } = await run('get', 'a', '--endpoints', address)
     expect(code).toBe(1)
     expect(stderr).toContain(`--endpoints (connect ECONNREFUSED ${address})`)
   })
 
-  test.each(['unix', 'unixs'])('a server may be at a socket, by %s://', async (scheme) => {
+  test.each(['unix', 'unixs'])('connects to a socket by %s://', async (scheme) => {
     const files = new CertificateFolder()
     onTestFinished(() => files.remove())
     const url = `${scheme}://${files.path}/socket`
@@ -215,7 +209,7 @@ describe('which server is meant', () => {
     expect((await run('health', ...there)).stdout).toMatch(/socket is healthy/)
   })
 
-  test('what no server can read is told in its words', async () => {
+  test("prints the server's own error text", async () => {
     const { code, stderr } = await ask('get', 'a', '--rev', '1000')
     expect({ code, stderr }).toEqual({
       code: 1,
@@ -229,13 +223,13 @@ describe('which server is meant', () => {
     [['get', 'a', '--limit', 'many']],
     [['get', 'a', '--prefix', '--from-key']],
     [['get', 'a', '--cert', 'a.pem']],
-  ])('%j ends with code 2 and a sentence', async (words) => {
+  ])('%j exits with code 2 and a message', async (words) => {
     const { code, stdout, stderr } = await ask(...words)
     expect({ code, stdout }).toEqual({ code: 2, stdout: '' })
     expect(stderr).toMatch(/^error: .+\n/i)
   })
 
-  test('over TLS: with the authority, without it, and without TLS', async () => {
+  test('connects over TLS, and explains each wrong TLS setup', async () => {
     const files = new CertificateFolder()
     onTestFinished(() => files.remove())
     const clientCert = files.write('client.pem', files.client.cert)
@@ -273,7 +267,7 @@ describe('which server is meant', () => {
     expect(missing).toMatchObject({ code: 1, stderr: expect.stringMatching(/read nowhere\.pem/) })
   })
 
-  test('over TLS, by a name that its certificate does not have', async () => {
+  test("lists the certificate's hosts when the endpoint is not among them", async () => {
     const files = new CertificateFolder()
     onTestFinished(() => files.remove())
     const { cert, key } = signedBy(files.authority, 'elsewhere', ['db.example', '10.0.0.1'])
@@ -343,7 +337,7 @@ describe('forms of flags', () => {
     expect(await ask('health', ...timeouts)).toMatchObject({ code: 0 })
   })
 
-  test('restore takes them too', async () => {
+  test('restore accepts the same forms', async () => {
     const words = ['--skip-hash-check=true', '--bump-revision=1_000', '--mark-compacted=T']
     expect((await run(...words, 'restore', tmpdir())).stderr).toContain('it is a folder')
   })
@@ -354,7 +348,7 @@ describe('forms of flags', () => {
     [['get', 'a', '--endpoints=a:1,b\u200b:2'], 'an invisible character, <U+200B>'],
     [['get', 'a', '--endpoints', 'a:1,', 'b:2'], 'the list of --endpoints has a space'],
     [['--endpoints=a:1,', 'b:2', 'get', 'a'], 'the list of --endpoints has a space'],
-  ])('%j is refused with the wrong part in sight', async (words, part) => {
+  ])('%j is rejected with a message that shows the mistake', async (words, part) => {
     expect(await run(...words)).toMatchObject({ code: 2, stderr: expect.stringContaining(part) })
   })
 
@@ -363,8 +357,8 @@ describe('forms of flags', () => {
   })
 })
 
-describe('how servers are', () => {
-  test('health is told for each, and the code is 1 when one is not well', async () => {
+describe('health and status', () => {
+  test('health reports each server, and exits with 1 if one is unhealthy', async () => {
     const gone = `127.0.0.1:${await freePort()}`
     expect(await ask('health')).toMatchObject({
       code: 0,
@@ -375,7 +369,7 @@ describe('how servers are', () => {
     expect(both.stdout).toMatch(/ is healthy: .*\n.* is unhealthy: connect ECONNREFUSED .*\n$/)
   })
 
-  test('an alarm makes a server unwell, and is named', async () => {
+  test('health reports an alarm as unhealthy', async () => {
     const alone = await startServer({ quotaBackendBytes: 20_000 })
     onTestFinished(() => alone.stop())
     const [address = ''] = alone.endpoints
@@ -389,7 +383,7 @@ describe('how servers are', () => {
     })
   })
 
-  test('without a majority, the call that waits in vain names the command that tells', async () => {
+  test('a timeout without a majority suggests the health command', async () => {
     const cluster = await startCluster(3)
     onTestFinished(() => cluster.stop())
     const [alive, ...others] = cluster.members
@@ -401,7 +395,7 @@ describe('how servers are', () => {
     expect(stdout.match(/is unhealthy/g)).toHaveLength(3)
   })
 
-  test('status is a line, a table or JSON', async () => {
+  test('status prints a line, a table or JSON', async () => {
     const line = await ask('status', '--cluster')
     expect(line.stdout).toMatch(
       /^http\S+, [0-9a-f]+, 3\.\d+\.\d+, 3\.6\.0, \d\S* k?B, .*, true, false, \d/,
@@ -417,33 +411,5 @@ describe('how servers are', () => {
     ).toBe(1)
     const [{ Status }] = JSON.parse((await ask('status', '-w', 'json')).stdout)
     expect(Status).toMatchObject({ raftTerm: expect.any(Number), version: expect.any(String) })
-  })
-})
-
-describe.skipIf(isMissing(etcdctl))(suiteName('beside etcdctl', etcdctl), () => {
-  test.each([
-    ['get', 'k1'],
-    ['get', 'k', '--prefix', '--keys-only'],
-    ['get', 'k', '--prefix', '--limit=1', '--write-out=json'],
-    ['get', 'k', '--prefix', '--limit=2', '--order=DESCEND', '--sort-by=VALUE'],
-    ['get', 'k2', 'k9', '-w', 'json'],
-    ['get', 'k2', '--from-key', '--print-value-only'],
-    ['get', 'k', '--prefix=true', '--keys-only=0', '--limit=0b1_0'],
-    ['get', 'k1', '--prefix', '--prefix=F', '--help=false', '-w=json'],
-    ['get', 'k', '--prefix=1', '--order=descend', '--sort-by', 'Value', '--limit', '-1'],
-    ['get', 'k', '--prefix=T', '--order=', '--rev=0x3', '--limit=9223372036854775807'],
-    ['--limit', '1', '-wjson', '--prefix=t', 'get', 'k'],
-    ['get', 'k1', '--dial-timeout=1000h', '--endpoints=127.0.0.1:1'],
-    ['put', 'k1', 'again', '--prev-kv'],
-    ['del', 'none', '--prev-kv'],
-  ])('%s %s %s %s prints the same', async (...words) => {
-    await server.clear()
-    for (const [i, value] of ['c', 'a', 'b', ''].entries()) await ask('put', `k${i + 1}`, value)
-    const ours = await ask(...words)
-    if (words[0] === 'put') await ask('put', 'k1', 'c')
-    const { path } = programOf(etcdctl)
-    const options = { env: cleanEnvironment() }
-    const theirs = await promisify(execFile)(path, [...words, '--endpoints', endpoint], options)
-    expect(ours).toEqual(ok(theirs.stdout))
   })
 })

@@ -3,7 +3,12 @@
 import { versionText } from '../../config/version.ts'
 import { clientCommand, flagOf } from '../command-builder.ts'
 import { print } from '../output.ts'
-import { CONNECTION_FLAGS, HEX_FLAG, variableOf, writeOutFlag } from '../tables/global-flags.ts'
+import {
+  CONNECTION_FLAGS,
+  HEX_FLAG,
+  withVariableInHelp,
+  writeOutFlag,
+} from '../tables/global-flags.ts'
 
 /** Scripts read the first two lines to learn which etcdctl's flags and output they can expect. */
 export async function version(): Promise<void> {
@@ -14,7 +19,7 @@ export async function options(): Promise<void> {
   const description = 'All client commands accept these flags, or their variables.'
   const command = clientCommand('<command>', description).helpOption(false)
   for (const flag of [...CONNECTION_FLAGS, writeOutFlag(), HEX_FLAG]) {
-    command.addOption(flagOf({ ...flag, help: `${flag.help} [${variableOf(flag)}]` }))
+    command.addOption(flagOf(withVariableInHelp(flag)))
   }
   command.outputHelp()
 }

@@ -34,9 +34,10 @@ export function alarmName(member: pb.AlarmMember): string {
   return Object.entries(pb.AlarmType).find(([, type]) => type === member.alarm)?.[0] ?? 'UNKNOWN'
 }
 
+/** Go's protobuf library prints one space or two, depending on the build. This follows 3.7.4. */
 function alarmText(member: pb.AlarmMember): string {
   const id = BigInt(`0x0${member.memberId}`)
-  return `${id === 0n ? '' : `memberID:${id} `}alarm:${alarmName(member)}`
+  return `${id === 0n ? '' : `memberID:${id}  `}alarm:${alarmName(member)}`
 }
 
 export function downgrade(step: 'validate' | 'enable' | 'cancel'): Action {

@@ -91,7 +91,7 @@ async function follow(
 function printEvents(response: pb.WatchResponse, flags: OutputFlags): void {
   const { header, events, canceled, compactRevision, created } = response
   // Go's client reports a refused watch without the server's response.
-  const shown = created ? { canceled } : { header, events, canceled, compactRevision }
+  const shown = created ? { header: {}, canceled } : { header, events, canceled, compactRevision }
   printResponse(flags, pb.WatchService.watch, pb.encodeWatchResponse(shown), {
     simple: () => events.flatMap((one) => [typeOf(one), ...pairLines([one.prevKv, one.kv], flags)]),
   })

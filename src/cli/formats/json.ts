@@ -14,8 +14,8 @@ const SHAPES: Readonly<Record<string, Shape>> = {
     return withoutZeros({ ...response, responses })
   },
   WatchResponse: (response) => ({
-    Header: withoutZeros(response['header']) ?? null,
-    Events: withoutZeros(response['events']),
+    Header: inline(response['header']),
+    Events: isZero(response['events']) ? null : withoutZeros(response['events']),
     CompactRevision: response['compact_revision'],
     Canceled: response['canceled'],
     Created: response['created'],

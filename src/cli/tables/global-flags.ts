@@ -84,6 +84,10 @@ export function writeOutFlag(choices: readonly Format[] = FORMATS): FlagSpec {
   return { syntax: '-w, --write-out <format>', help: 'output format', choices, default: 'simple' }
 }
 
+export function withVariableInHelp(flag: FlagSpec): FlagSpec {
+  return { ...flag, help: `${flag.help} [${variableOf(flag)}]` }
+}
+
 /** `--dial-timeout` has `ETCDCTL_DIAL_TIMEOUT`. */
 export function variableOf({ syntax }: FlagSpec): string {
   const [, name = ''] = /--([a-z-]+)/.exec(syntax) ?? []

@@ -1,0 +1,37 @@
+/** Runs a command in the test's own process, which is far cheaper than starting Node. */
+
+import { Readable } from 'node:stream'
+import { vi } from 'vitest'
+import { runCommand } from '../../src/cli/commands.ts'
+
+export interface Ended {
+  readonly code: number | undefined
+  readonly stdout: Buffer
+  readonly stderr: string
+}
+
+export async function runInProcess(
+  words: readonly string[],
+  stdin: string | Buffer = '',
+  env: Readonly<Record<string, string>> = {},
+): Promise<Ended> {
+  const stdout: Buffer[] = []
+  const stderr: Buffer[] = []
+  const spies = [
+    vi
+      .spyOn(process.stdout, 'write')
+      .mockImplementation((one) => stdout.push(Buffer.from(one)) > 0),
+    vi
+      .spyOn(process.stderr, 'write')
+      .mockImplementation((one) => stderr.push(Buffer.from(one)) > 0),
+    vi.spyOn(process, 'stdin', 'get').mockReturnValue(Readable.from([Buffer.from(stdin)]) as never),
+  ]
+  for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value)
+  try {
+    const code = await runCommand(words)
+    return { code, stdout: Buffer.concat(stdout), stderr: Buffer.concat(stderr).toString() }
+  } finally {
+    for (const spy of spies) spy.mockRestore()
+    vi.unstubAllEnvs()
+  }
+}
