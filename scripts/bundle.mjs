@@ -1,32 +1,33 @@
 /**
- * Makes dist from src: a few files that hold the program with the packages it uses, so that a start
- * reads ten files and not three hundred, and runs the very versions that the tests ran.
+ * Bundles src and the packages it uses into dist, so that a start reads ten files instead of three
+ * hundred, and users run the versions that the tests ran.
  *
- *     dist/server/index.js     the program; the others in the folder are loaded as they are needed
- *     dist/server/console/     the pages for the browser
- *     dist/embed.js            what `import … from 'quorate'` gives, with its types beside it
- *     dist/vitest.js           the same for 'quorate/vitest'
- *     dist/licenses.txt        of the packages in there
+ *     dist/server/index.js     the program; it loads the folder's other files on demand
+ *     dist/server/console/     the console's pages
+ *     dist/embed.js            the module 'quorate'
+ *     dist/vitest.js           the module 'quorate/vitest'
+ *     dist/licenses.txt        the licences of the bundled packages
  *
- * A file of src whose name ends in -worker.ts is the program of a thread. Like all that was split
- * off it stands in dist/server, so `new URL('./x-worker.js', import.meta.url)` finds it.
+ * A file of src whose name ends in -worker.ts is a worker thread's entry point. Like every
+ * chunk it goes to dist/server, so `new URL('./x-worker.js', import.meta.url)` finds it.
  */
 
 import { spawn } from 'node:child_process'
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { readdirSync, writeFileSync } from 'node:fs'
+import { basename, join, relative } from 'node:path'
 import { rolldown } from 'rolldown'
 import { bundleConsole } from './console.mjs'
+import { joinLicenses, packageAt } from './licenses.mjs'
 import { ROOT } from './setup.mjs'
 import { writeTypes } from './types.mjs'
 
 const OUTPUT = join(ROOT, 'dist')
 /** The id of an empty module. */
-const NOTHING = '\0nothing'
+const EMPTY_MODULE = '\0nothing'
 const UNUSED = {
-  // Nobody pushes metrics, which takes node:https, or links them to traces.
+  // The server neither pushes metrics, which would load node:https, nor links them to traces.
   'prom-client': /\/pushgateway$|^@opentelemetry\/api$/,
-  // The log is written by the thread that speaks.
+  // The thread that logs also writes the log.
   pino: /\/transport$/,
 }
 
@@ -35,7 +36,7 @@ writeLicenses([...output, ...page])
 writeFileSync(join(OUTPUT, 'package.json'), '{ "type": "commonjs" }\n')
 if (!isTyped) process.exitCode = 1
 else writeTypes()
-// vitest takes the default export of a CommonJS module for the set-up.
+// vitest would mistake a CommonJS module's default export for the setup function.
 const reexport = "export { setup, teardown } from '../vitest.js'\n"
 if (isTyped) writeFileSync(join(OUTPUT, 'esm', 'vitest.js'), reexport)
 
@@ -50,11 +51,11 @@ async function bundle() {
     },
     platform: 'node',
     external: ['yaml', '@node-rs/crc32'],
-    // Its entry for Node looks for native code that is no part of the bundle, at every start.
+    // msgpackr's Node entry point would search for native code at every start.
     resolve: { alias: { msgpackr: join(ROOT, 'node_modules', 'msgpackr', 'index.js') } },
     plugins: [
       { name: 'native-code', resolveId: nativeCode },
-      { name: 'unused-code', resolveId: unusedCode, load: nothing },
+      { name: 'unused-code', resolveId: unusedCode, load: emptyModule },
     ],
   })
   const { output } = await program.write({
@@ -73,24 +74,24 @@ async function bundle() {
   return output
 }
 
-/** Only the native part of classic-level stays a package: its JavaScript is as many files again. */
+/** Keeps only the native part of classic-level external: its JavaScript is many small files. */
 function nativeCode(source, importer) {
   return source === './binding' && /\/classic-level\/[^/]+$/.test(importer ?? '')
     ? { id: 'classic-level/binding.js', external: true }
     : null
 }
 
-/** What packages would load into every server without need. */
+/** Replaces the modules in UNUSED with an empty one. */
 function unusedCode(source, importer) {
   const [, name] = /\/node_modules\/([^/]+)\//.exec(importer ?? '') ?? []
-  return UNUSED[name]?.test(source) ? NOTHING : null
+  return UNUSED[name]?.test(source) ? EMPTY_MODULE : null
 }
 
-function nothing(id) {
-  return id === NOTHING ? 'export {}' : null
+function emptyModule(id) {
+  return id === EMPTY_MODULE ? 'export {}' : null
 }
 
-/** For the sake of one dash in a text all of a file would take two bytes a character in memory. */
+/** Escapes characters above U+00FF. One of them would make V8 store the whole file as UTF-16. */
 function oneByteCode(code) {
   return code.replace(
     /[^\0-\xff]/g,
@@ -106,28 +107,23 @@ function workers() {
   )
 }
 
-/** Checks the types and writes the declarations. Resolves to whether there was nothing wrong. */
+/** Checks the types and writes the declarations. Resolves to whether that succeeded. */
 function compile() {
   const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
-  const words = [compiler, '-p', 'tsconfig.build.json']
-  const child = spawn(process.execPath, words, { cwd: ROOT, stdio: 'inherit' })
+  const args = [compiler, '-p', 'tsconfig.build.json']
+  const child = spawn(process.execPath, args, { cwd: ROOT, stdio: 'inherit' })
   return new Promise((resolve, reject) => {
     child.on('error', reject)
     child.on('exit', (code) => resolve(code === 0))
   })
 }
 
-/** The licences ask that their text goes where the code goes. */
+/** Records the bundled packages: their licences for users, and their folders for the SBOM. */
 function writeLicenses(output) {
   const modules = output.flatMap((file) => file.moduleIds ?? [])
-  const folders = modules.flatMap((id) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id) ?? [])
-  const texts = [...new Set(folders)]
-    .sort((a, b) => (a < b ? -1 : 1))
-    .map((folder) => {
-      const { name, version } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
-      const file = readdirSync(folder).find((entry) => /^licen[cs]e/i.test(entry))
-      if (file === undefined) throw new Error(`${name} is bundled and has no licence file`)
-      return `${name} ${version}\n\n${readFileSync(join(folder, file), 'utf8').trim()}\n`
-    })
-  writeFileSync(join(OUTPUT, 'licenses.txt'), texts.join(`\n${'-'.repeat(80)}\n\n`))
+  const found = modules.flatMap((id) => /^.*\/node_modules\/(?:@[^/]+\/)?[^/]+/.exec(id) ?? [])
+  const folders = [...new Set(found)].sort((a, b) => (a < b ? -1 : 1))
+  writeFileSync(join(OUTPUT, 'licenses.txt'), joinLicenses(folders.map(packageAt)))
+  const paths = folders.map((folder) => relative(ROOT, folder))
+  writeFileSync(join(OUTPUT, '.packages'), JSON.stringify(paths))
 }

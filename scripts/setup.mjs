@@ -1,8 +1,7 @@
 /**
- * What has to be there before the server or the tests can run, made when it is missing or stale:
- * the right Node, the locked packages, the build. Plain JavaScript without packages, because it
- * runs before any are installed. Says nothing when there is nothing to do; what it does say goes to
- * stderr, so that the output of the server stays its own.
+ * Prepares what the server and the tests need: the right Node, the locked packages and a current
+ * build. It imports no packages, because it runs before any are installed. It is silent when there
+ * is nothing to do, and otherwise writes to stderr, so stdout stays the server's.
  */
 
 import { spawnSync } from 'node:child_process'
@@ -24,7 +23,7 @@ export const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..')
 export const SERVER = join(ROOT, 'dist', 'server', 'index.js')
 const MAX_SHOWN_LINES = 20
 const PROGRESS_INTERVAL_MS = 5000
-const BUNDLERS = ['scripts/bundle.mjs', 'scripts/console.mjs', 'scripts/types.mjs']
+const BUNDLERS = ['bundle', 'console', 'licenses', 'types'].map((name) => `scripts/${name}.mjs`)
 const STAMP = join(ROOT, 'dist', '.inputs')
 
 export function checkNode() {
@@ -33,20 +32,20 @@ export function checkNode() {
   fail(`Quorate needs Node 20.19 or newer, and this is ${process.version}`)
 }
 
-/** Installs what package-lock.json names, unless it is all there: the tools too if `withTools`. */
+/** Runs `npm ci` when a locked package is missing. Dev packages count only if `withTools`. */
 export function ensurePackages(withTools) {
   if (packagesAreInstalled(withTools)) return
-  const words = ['ci', '--include=dev', '--loglevel=error', '--no-audit', '--no-fund']
-  // Under npm, the same npm again; it is a script for the running Node.
+  const args = ['ci', '--include=dev', '--loglevel=error', '--no-audit', '--no-fund']
+  // Under npm, run that same npm with the current Node.
   const npm = process.env.npm_execpath
   const usable = npm !== undefined && /npm-cli\.c?js$/.test(npm)
   const problem = withProgress('installing packages (npm ci) and building', () =>
-    usable ? run(process.execPath, [npm, ...words]) : run('npm', words),
+    usable ? run(process.execPath, [npm, ...args]) : run('npm', args),
   )
   if (problem !== undefined) fail(`the packages cannot be installed:\n${problem}`)
 }
 
-/** Compiles src to dist, unless dist was made from the very same files. */
+/** Builds dist unless it was built from the same files. */
 export function ensureBuild() {
   if (isBuilt()) return
   ensurePackages(true)
@@ -54,8 +53,8 @@ export function ensureBuild() {
 }
 
 /**
- * Compiles the programs of `project`, such as `test/sim`, to a folder of dist-bench, unless that was
- * made from the very same files. `sources` are the folders it imports from. Returns the folder.
+ * Compiles `project`, such as `test/sim`, into a folder of dist-bench unless that is current, and
+ * returns the folder. `sources` are the folders that the project imports from.
  */
 export function ensureCompiled(project, sources) {
   const settings = `${project}/tsconfig.json`
@@ -64,7 +63,8 @@ export function ensureCompiled(project, sources) {
   const inputs = digestOf([project, ...sources], ['package-lock.json', 'tsconfig.json'])
   if (existsSync(stamp) && readFileSync(stamp, 'utf8') === inputs) return output
   say(`building ${project}`)
-  // Without a stamp nobody knows what is there: start anew. With one, the compiler reuses its work.
+  // Without a stamp the contents are unknown, so start over. With one, the compiler reuses its
+  // work.
   rmSync(existsSync(stamp) ? stamp : output, { recursive: true, force: true })
   const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
   const problem = run(process.execPath, [compiler, '-p', settings])
@@ -87,13 +87,13 @@ export function isBuilt() {
   return existsSync(SERVER) && existsSync(STAMP) && readFileSync(STAMP, 'utf8') === digestOfBuild()
 }
 
-/** Announces `work` and reports now and then that it goes on: from a thread, because `work` blocks. */
+/** Announces `work` and reports its progress from a thread, because `work` blocks this one. */
 export function withProgress(text, work, intervalMs = PROGRESS_INTERVAL_MS) {
   say(text)
   const isOver = new Int32Array(new SharedArrayBuffer(4))
   const workerData = { text, intervalMs, isOver }
   new Worker(new URL('progress.mjs', import.meta.url), { workerData, execArgv: [] })
-    // Progress lines are not worth a failed start.
+    // A failure to report progress must not fail the start.
     .on('error', () => undefined)
     .unref()
   try {
@@ -120,7 +120,7 @@ function packagesAreInstalled(withTools) {
   if (wanted === undefined) return true
   if (installed === undefined) return false
   return Object.entries(wanted).every(([path, entry]) => {
-    // Packages for other platforms are locked, too, and tools may be left out on purpose.
+    // The lock also lists packages for other platforms, and tools may be omitted on purpose.
     const required = !entry.optional && !entry.devOptional && (withTools || !entry.dev)
     const found = installed[path]
     if (found === undefined) return path === '' || !required
@@ -141,7 +141,7 @@ function digestOfBuild() {
   return digestOf(['src'], [...settings, ...BUNDLERS])
 }
 
-/** Names and contents of all that something is made from; times of files mean nothing after a clone. */
+/** Hashes names and contents, because file times mean nothing after a clone. */
 function digestOf(folders, files) {
   const hash = createHash('sha256')
   const sources = folders.flatMap((folder) =>
@@ -158,9 +158,9 @@ function digestOf(folders, files) {
   return hash.digest('hex')
 }
 
-/** What went wrong, in the command's own first words, or undefined. */
-function run(command, words) {
-  const { status, error, stdout, stderr } = spawnSync(command, words, {
+/** Returns the first lines of a failed command's output, or undefined on success. */
+function run(command, args) {
+  const { status, error, stdout, stderr } = spawnSync(command, args, {
     cwd: ROOT,
     encoding: 'utf8',
     maxBuffer: 64 * 1024 * 1024,

@@ -1,0 +1,23 @@
+/** Collects licence texts, which have to ship with the code that they cover. */
+
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+/** A package of native code, such as crc32-linux-x64-gnu, is covered by its parent's licence. */
+const PLATFORM_SUFFIX = /-linux-\w+-gnu$/
+
+/** Describes the package that is installed in `folder`. */
+export function packageAt(folder) {
+  const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
+  const parent = folder.replace(PLATFORM_SUFFIX, '')
+  const file = readdirSync(parent).find((entry) => /^licen[cs]e/i.test(entry))
+  if (file === undefined) throw new Error(`${name} is bundled and has no licence file`)
+  return { name, version, license, licenseFile: join(parent, file) }
+}
+
+export function joinLicenses(packages) {
+  const texts = packages.map(({ name, version, licenseFile }) => {
+    return `${name} ${version}\n\n${readFileSync(licenseFile, 'utf8').trim()}\n`
+  })
+  return texts.join(`\n${'-'.repeat(80)}\n\n`)
+}

@@ -1,0 +1,84 @@
+/** Lists the third-party software in a release, as an SBOM and as licence texts. */
+
+import { randomUUID } from 'node:crypto'
+import { existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { packageAt } from '../licenses.mjs'
+import { ROOT } from '../setup.mjs'
+import { MANIFEST, readJson } from './tools.mjs'
+
+const LEVEL_SOURCES = join(ROOT, 'node_modules/classic-level/deps')
+
+/** Returns the folders of the packages that `npm install quorate` would add on this machine. */
+export function runtimePackages() {
+  const { packages } = readJson(join(ROOT, 'package-lock.json'))
+  return Object.keys(packages).filter((folder) => {
+    const { dev, devOptional } = packages[folder]
+    const isUsed = folder !== '' && !dev && !devOptional && !folder.endsWith('-musl')
+    return isUsed && existsSync(join(ROOT, folder))
+  })
+}
+
+export function componentsOf(node) {
+  const folders = [...readJson(join(ROOT, 'dist/.packages')), ...runtimePackages()]
+  const packages = folders.map((folder) => {
+    const found = packageAt(join(ROOT, folder))
+    return { ...found, purl: `pkg:npm/${found.name.replace('@', '%40')}@${found.version}` }
+  })
+  const all = [nodeComponent(node), ...linkedLibraries(), ...packages]
+  return [...new Map(all.map((component) => [component.purl, component])).values()]
+}
+
+function nodeComponent({ version, license }) {
+  return {
+    type: 'platform',
+    name: 'node',
+    version,
+    license: 'MIT',
+    // This file also has the licences of V8, OpenSSL and Node's other parts.
+    licenseFile: license,
+    purl: `pkg:generic/node@${version}`,
+    cpe: `cpe:2.3:a:nodejs:node.js:${version}:*:*:*:*:*:*:*`,
+  }
+}
+
+/** The native part of classic-level has LevelDB and Snappy linked in. */
+function linkedLibraries() {
+  const header = readFileSync(join(LEVEL_SOURCES, 'snappy/linux/snappy-stubs-public.h'), 'utf8')
+  const snappy = header.match(/(?<=#define SNAPPY_(?:MAJOR|MINOR|PATCHLEVEL) )\d+/g).join('.')
+  return [
+    ['leveldb', '1.20', 'leveldb/leveldb-1.20/LICENSE'],
+    ['snappy', snappy, 'snappy/snappy/COPYING'],
+  ].map(([name, version, file]) => ({
+    name,
+    version,
+    license: 'BSD-3-Clause',
+    licenseFile: join(LEVEL_SOURCES, file),
+    purl: `pkg:github/google/${name}@${version}`,
+  }))
+}
+
+/** Returns a CycloneDX 1.6 document. `time` is in seconds. */
+export function sbomOf(components, time) {
+  const { name, version, license } = MANIFEST
+  const purl = `pkg:generic/${name}@${version}`
+  const sbom = {
+    bomFormat: 'CycloneDX',
+    specVersion: '1.6',
+    serialNumber: `urn:uuid:${randomUUID()}`,
+    version: 1,
+    metadata: {
+      timestamp: new Date(time * 1000).toISOString(),
+      component: entryOf({ type: 'application', name, version, license, purl }),
+    },
+    components: components.map(entryOf),
+    dependencies: [{ ref: purl, dependsOn: components.map((component) => component.purl) }],
+  }
+  return `${JSON.stringify(sbom, undefined, 2)}\n`
+}
+
+function entryOf({ type = 'library', name, version, license, purl, cpe }) {
+  if (typeof license !== 'string') throw new Error(`${name} does not declare its licence`)
+  const licenses = [license.includes(' ') ? { expression: license } : { license: { id: license } }]
+  return { type, 'bom-ref': purl, name, version, licenses, purl, cpe }
+}

@@ -1,0 +1,55 @@
+/**
+ * Assembles the folder that the archive unpacks to:
+ *
+ *     bin/quorate      the launcher
+ *     lib/             Node, the build, and the packages that stay outside the bundle
+ *     docs/, deploy/   as in the repository
+ */
+
+import { chmodSync, cpSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
+import { ROOT } from '../setup.mjs'
+import { runtimePackages } from './components.mjs'
+import { MANIFEST } from './tools.mjs'
+
+const PAGES = ['README', 'CHANGELOG', 'ARCHITECTURE', 'CONTRIBUTING', 'SECURITY']
+const DEPLOYED = ['systemd', 'prometheus', 'grafana'].map((name) => `deploy/${name}`)
+
+export function copyProgram(folder, node) {
+  const lib = join(folder, 'lib')
+  copy(join(ROOT, 'deploy/archive/quorate'), join(folder, 'bin/quorate'))
+  copy(node.path, join(lib, 'node'))
+  for (const file of ['bin/quorate', 'lib/node']) chmodSync(join(folder, file), 0o755)
+  // The program reads its version from here.
+  const { name, version, license } = MANIFEST
+  write(join(lib, 'package.json'), `${JSON.stringify({ name, version, license })}\n`)
+  for (const path of ['dist/server', 'dist/package.json']) {
+    copy(join(ROOT, path), join(lib, path), (file) => !/^\.cache|\.map$/.test(file))
+  }
+  for (const path of runtimePackages()) copyPackage(join(ROOT, path), join(lib, path), node.cpu)
+  for (const path of [...PAGES.map((page) => `${page}.md`), 'LICENSE', 'docs', ...DEPLOYED]) {
+    copy(join(ROOT, path), join(folder, path))
+  }
+}
+
+/** Copies only the code that runs on this platform. licenses.txt has the licence. */
+function copyPackage(from, to, cpu) {
+  const unused = new RegExp(
+    `^(deps|test|browser|node_modules|\\..*|prebuilds/(?!linux-${cpu}$)[^/]+)$|\\.musl\\.node$`,
+  )
+  copy(from, to, (file) => {
+    if (unused.test(file)) return false
+    return /\.(c?js|json|node)$/.test(file) || statSync(join(from, file)).isDirectory()
+  })
+}
+
+/** `keeps` receives paths relative to `from`. */
+export function copy(from, to, keeps = () => true) {
+  const filter = (path) => keeps(relative(from, path))
+  cpSync(from, to, { recursive: true, dereference: true, filter })
+}
+
+export function write(path, content) {
+  mkdirSync(dirname(path), { recursive: true })
+  writeFileSync(path, content)
+}

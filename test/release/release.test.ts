@@ -1,0 +1,250 @@
+/** Builds one release, and uses its files as their users do. */
+
+import { execFileSync, spawnSync } from 'node:child_process'
+import * as fs from 'node:fs'
+import { dirname, join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { ROOT } from '../deploy/files.ts'
+import { missingTool } from '../deploy/tools.ts'
+import { Child } from '../support/child-process.ts'
+import { freePort } from '../support/free-port.ts'
+import { isMissing, suiteName } from '../support/programs.ts'
+import { findPython, pythonWith } from '../support/python.ts'
+import { READY } from '../support/test-bed.ts'
+
+interface Sbom {
+  readonly components: readonly { name: string; version: string; licenses: readonly object[] }[]
+}
+
+const { version } = JSON.parse(fs.readFileSync(join(ROOT, 'package.json'), 'utf8'))
+const ARCH = process.arch === 'x64' ? 'amd64' : process.arch
+const NAME = `quorate-${version}-linux-${ARCH}`
+const DEB = `quorate_${version.replaceAll('-', '~')}_${ARCH}.deb`
+const PIP_TIMEOUT_MS = 300_000
+const AS_NOBODY = ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups']
+
+const { node_shared: isShared } = process.config.variables as { node_shared?: boolean }
+const unfit =
+  isShared === true ? ' (skipped: this Node needs libnode)' : missingTool('dpkg-deb', '--version')
+
+// The run's scratch folder is closed to other users, and its file system may not run programs.
+const folder = fs.mkdtempSync('/tmp/quorate-release-test-')
+const out = join(folder, 'out')
+const read = (...path: string[]): string => fs.readFileSync(join(...path), 'utf8')
+const run = (program: string, args: readonly string[], cwd = folder): string =>
+  execFileSync(program, args, { cwd, encoding: 'utf8', stdio: 'pipe' })
+
+afterAll(() => {
+  run('chmod', ['-R', 'u+w', folder])
+  fs.rmSync(folder, { recursive: true })
+})
+
+function release(...args: string[]): ReturnType<typeof spawnSync> {
+  const options = { encoding: 'utf8', env: { ...process.env, TMPDIR: folder } } as const
+  return spawnSync(process.execPath, [join(ROOT, 'scripts/release.mjs'), ...args], options)
+}
+
+/** Runs a program without privileges, and with only these variables. PATH is empty by default. */
+function asUser(command: readonly string[], variables: readonly string[] = []): Child {
+  const user = process.getuid?.() === 0 ? AS_NOBODY : []
+  const [program, ...args] = [...user, 'env', '-i', 'PATH=', ...variables, ...command]
+  const child = new Child(program!, args, { cwd: '/' })
+  onTestFinished(async () => void (await child.kill9()))
+  return child
+}
+
+/** Starts a server, and returns it with a function that runs client commands against it. */
+async function serve(command: readonly string[], variables: readonly string[]) {
+  const url = `http://127.0.0.1:${await freePort()}`
+  const server = asUser(command, [
+    ...variables,
+    `ETCD_LISTEN_CLIENT_URLS=${url}`,
+    `ETCD_ADVERTISE_CLIENT_URLS=${url}`,
+    `ETCD_LISTEN_PEER_URLS=http://127.0.0.1:${await freePort()}`,
+  ])
+  await server.waitForOutput(READY)
+  const call = async (...args: string[]): Promise<string> => {
+    const client = asUser([...command, `--endpoints=${url}`, ...args], variables)
+    await client.waitForExit()
+    return client.output
+  }
+  return { server, url, call }
+}
+
+function writableFolder(path: string): string {
+  fs.mkdirSync(path, { recursive: true })
+  fs.chmodSync(path, 0o777)
+  return path
+}
+
+describe.skipIf(unfit !== undefined)(`a release${unfit ?? ''}`, () => {
+  const installed = join(folder, 'with blanks', NAME)
+
+  beforeAll(() => {
+    fs.chmodSync(folder, 0o755)
+    const { status, stderr } = release('--quick', '--out', out)
+    expect(status, String(stderr)).toBe(0)
+    fs.mkdirSync(dirname(installed))
+    run('tar', ['-xzf', join(out, `${NAME}.tar.gz`)], dirname(installed))
+    run('chmod', ['-R', 'a-w', installed])
+  })
+
+  test('has a correct checksum for each of its files', () => {
+    const checked = run('sha256sum', ['--check', 'SHA256SUMS'], out).trim().split('\n')
+    const files = [
+      ...['tar.gz', 'sbom.cdx.json', 'licenses.txt'].map((ending) => `${NAME}.${ending}`),
+      ...[DEB, `quorate-${version}.tgz`, `quorate-chart-${version}.tgz`],
+    ]
+    expect(checked.toSorted()).toEqual(files.map((file) => `${file}: OK`).toSorted())
+  })
+
+  test('lists Node, the bundled packages and the installed ones, each with its licence', () => {
+    const { components } = JSON.parse(read(installed, 'sbom.cdx.json')) as Sbom
+    const listed = components.map((one) => `${one.name} ${one.version}`)
+    const bundled = read(ROOT, 'dist/licenses.txt').match(/^[@a-z]\S* \d+\.\d+\.\d+$/gm) ?? []
+    const modules = join(installed, 'lib/node_modules')
+    const copied = fs
+      .readdirSync(modules, { recursive: true, encoding: 'utf8' })
+      .filter((path) => /^(@[^/]+\/)?[^/]+\/package\.json$/.test(path))
+      .map((path) => JSON.parse(read(modules, path)))
+      .map((one) => `${one.name} ${one.version}`)
+    const wanted = [`node ${process.versions.node}`, 'leveldb 1.20', ...bundled, ...copied]
+    expect(listed).toEqual(expect.arrayContaining(wanted))
+    const licenses = read(installed, 'licenses.txt')
+    expect(listed.filter((title) => !licenses.includes(`${title}\n\n`))).toEqual([])
+    expect(licenses).toContain('Copyright Node.js contributors')
+  })
+
+  const python = findPython()
+  test.skipIf(isMissing(python))(
+    suiteName('has an SBOM that follows the CycloneDX schema', python),
+    { timeout: PIP_TIMEOUT_MS },
+    () => {
+      const own = pythonWith(folder, ['cyclonedx-python-lib[json-validation]'], PIP_TIMEOUT_MS)
+      const code = `import sys
+from cyclonedx.schema import SchemaVersion
+from cyclonedx.validation.json import JsonStrictValidator
+print(JsonStrictValidator(SchemaVersion.V1_6).validate_str(sys.argv[1]))`
+      const sbom = read(installed, 'sbom.cdx.json')
+      expect(run(own, ['-c', code, sbom])).toBe('None\n')
+      expect(run(own, ['-c', code, sbom.replace('"MIT"', '"made-up"')])).toContain('made-up')
+    },
+  )
+
+  test('unpacks to one folder with the compile cache', () => {
+    expect(fs.readdirSync(dirname(installed))).toEqual([NAME])
+    expect(fs.readdirSync(join(installed, 'lib/dist/server/.cache'))).not.toEqual([])
+  })
+
+  test('serves from a read-only folder through links, with no PATH, and stops on SIGTERM', async () => {
+    fs.symlinkSync(`with blanks/${NAME}/bin`, join(folder, 'bin'))
+    fs.symlinkSync('bin/quorate', join(folder, 'etcd'))
+    const data = writableFolder(join(folder, 'data'))
+    const { server, url, call } = await serve([join(folder, 'etcd')], [`ETCD_DATA_DIR=${data}`])
+    expect(fs.readlinkSync(`/proc/${server.pid}/exe`)).toBe(join(installed, 'lib/node'))
+    expect(await call('put', 'a key', ' "$1" * ')).toBe('OK\n')
+    expect(await call('get', 'a key')).toBe('a key\n "$1" * \n')
+    // These need the console's files and a worker thread.
+    expect((await fetch(`${url}/ui/main.js`)).status).toBe(200)
+    expect(await call('user', 'add', 'ann:secret')).toBe('User ann created\n')
+    expect(await server.stop()).toMatchObject({ code: 0, signal: null })
+  })
+
+  test('has the native checksum, whose absence would only slow the server down', () => {
+    const lib = join(installed, 'lib')
+    const code = `require('@node-rs/crc32').crc32c('123456789').toString(16)`
+    expect(run(join(lib, 'node'), ['-p', code], lib)).toBe('e3069283\n')
+  })
+
+  test('reads a YAML settings file, whose parser is outside the bundle', async () => {
+    const file = join(folder, 'settings.yaml')
+    fs.writeFileSync(file, 'heartbeat-interval: soon\n')
+    const server = asUser([join(installed, 'bin/quorate'), '--config-file', file])
+    expect((await server.waitForExit()).code).toBe(2)
+    expect(server.output).toContain('soon')
+  })
+
+  test('has a Debian package that keeps data and settings through upgrade and removal', async () => {
+    const root = join(folder, 'root')
+    const calls = join(folder, 'calls')
+    const mocks = writableFolder(join(folder, 'mocks'))
+    for (const name of ['systemctl', 'deb-systemd-invoke']) {
+      fs.writeFileSync(join(mocks, name), `#!/bin/sh\necho "$*" >> ${calls}\n`, { mode: 0o755 })
+    }
+    for (const path of ['run/systemd/system', 'var/lib/dpkg']) writableFolder(join(root, path))
+    /** Returns the calls to systemd. The root has no libc package, hence --force-depends. */
+    const dpkg = (...args: string[]): string => {
+      fs.writeFileSync(calls, '')
+      const flags = [`--root=${root}`, '--log=/dev/null', '--force-script-chrootless']
+      const force = '--force-depends,not-root,unsafe-io'
+      run('env', [`PATH=${mocks}:/usr/sbin:/usr/bin:/sbin:/bin`, 'dpkg', ...flags, force, ...args])
+      return read(calls)
+    }
+    const data = join(root, 'var/lib/quorate')
+    const startUnit = () => {
+      const unit = read(root, 'usr/lib/systemd/system/quorate.service')
+      const command = /^ExecStart=(.*)$/m.exec(unit)?.[1]?.split(' ') ?? []
+      return serve(command, [`PATH=${root}/usr/bin`, `ETCD_DATA_DIR=${data}`])
+    }
+
+    expect(dpkg('--install', join(out, DEB))).toBe('--system daemon-reload\n')
+    writableFolder(data)
+    const first = await startUnit()
+    expect(await first.call('put', 'color', 'blue')).toBe('OK\n')
+    await first.server.stop()
+    const settings = join(root, 'etc/quorate/quorate.env')
+    fs.appendFileSync(settings, 'ETCD_LOG_LEVEL=warn\n')
+
+    expect(dpkg('--install', nextVersionOf(join(out, DEB)))).toContain(
+      'try-restart quorate.service',
+    )
+    expect(read(settings)).toContain('ETCD_LOG_LEVEL=warn')
+    const second = await startUnit()
+    expect(await second.call('get', 'color')).toBe('color\nblue\n')
+    await second.server.stop()
+
+    fs.writeFileSync(join(root, 'usr/lib/quorate/lib/dist/server/.cache/added-by-root'), '')
+    const stored = fs.readdirSync(data, { recursive: true })
+    expect(dpkg('--remove', 'quorate')).toContain('stop quorate.service')
+    expect(fs.existsSync(join(root, 'usr'))).toBe(false)
+    expect(fs.existsSync(settings)).toBe(true)
+    dpkg('--purge', 'quorate')
+    expect(fs.existsSync(settings)).toBe(false)
+    expect(fs.readdirSync(data, { recursive: true })).toEqual(stored)
+  })
+
+  function nextVersionOf(deb: string): string {
+    run('dpkg-deb', ['--raw-extract', deb, 'next'])
+    const control = join(folder, 'next/DEBIAN/control')
+    fs.writeFileSync(control, read(control).replace(/^Version: .*/m, '$&+next'))
+    run('dpkg-deb', ['-Znone', '--root-owner-group', '--build', 'next', 'next.deb'])
+    return 'next.deb'
+  }
+
+  describe('is refused', () => {
+    const expectRefusal = (args: string[], message: RegExp): void => {
+      const result = release('--out', join(folder, 'refused'), ...args)
+      expect(result).toMatchObject({ status: 1, stderr: expect.stringMatching(message) })
+    }
+
+    test('for a Node that loads a shared libnode', () => {
+      const [libm = ''] = /\S+\/libm[.-]\S+/.exec(read('/proc/self/maps')) ?? []
+      const library = join(folder, 'libnode.so.115')
+      fs.copyFileSync(libm, library)
+      const node = join(folder, 'shared-node')
+      const script = `#!/bin/sh\nLD_PRELOAD=${library} exec "${process.execPath}" "$@"\n`
+      fs.writeFileSync(node, script, { mode: 0o755 })
+      expectRefusal(['--node', node], /needs libnode\.so\.115, .* --node/)
+    })
+
+    test('for a program that is not Node', () => expectRefusal(['--node', 'true'], /is not Node/))
+
+    test("without Node's licence", () => {
+      expectRefusal(['--node-license', join(folder, 'absent')], /cannot find the licence/)
+    })
+
+    test('for an output folder that has other files', () => {
+      expectRefusal(['--out', folder], /is not empty/)
+    })
+  })
+})
