@@ -1,10 +1,21 @@
-# Three members with a volume each. Clients use http://quorate:2379 in the same namespace.
+# Generated from deploy/helm/quorate by "npm run generate:deploy".
+#
+# Three members with a volume each. Clients in the same namespace use http://quorate:2379.
+# Build the image from deploy/docker/Dockerfile, push it to your registry, and name it below.
 #
 #   kubectl apply -f deploy/kubernetes/quorate.yaml
-#
-# The image is that of deploy/docker/Dockerfile, in a registry that the cluster reaches. For another
-# number of members change replicas, ETCD_INITIAL_CLUSTER and maxUnavailable, before the first start.
-
+---
+# A drain evicts one member at a time, so a majority keeps running.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: quorate
+  labels: { app: quorate }
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app: quorate }
+---
 apiVersion: v1
 kind: Service
 metadata:
@@ -15,7 +26,7 @@ spec:
   ports:
     - { name: client, port: 2379 }
 ---
-# Gives each member a name of its own, by which the others find it before it is ready.
+# Gives each member a DNS name, by which the others find it before it is ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -30,16 +41,6 @@ spec:
     - { name: peer, port: 2380 }
     - { name: metrics, port: 2381 }
 ---
-# A node that is drained takes one member along at most: two of three are a majority.
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: quorate
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: { app: quorate }
----
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -48,7 +49,7 @@ metadata:
 spec:
   serviceName: quorate-members
   replicas: 3
-  # All at once: a member is ready when there is a leader, for which it needs a second one.
+  # Members start together, because none is ready until they have elected a leader.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app: quorate }
@@ -59,8 +60,14 @@ spec:
         prometheus.io/scrape: 'true'
         prometheus.io/port: '2381'
     spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        fsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
       terminationGracePeriodSeconds: 10
-      securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000 }
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -71,7 +78,11 @@ spec:
                   matchLabels: { app: quorate }
       containers:
         - name: quorate
-          image: quorate
+          image: quorate:0.2.0
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
           ports:
             - { name: client, containerPort: 2379 }
             - { name: peer, containerPort: 2380 }
@@ -80,6 +91,9 @@ spec:
             - name: ETCD_NAME
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef: { fieldPath: metadata.namespace }
             - name: ETCD_DATA_DIR
               value: /data/quorate
             - name: ETCD_LISTEN_CLIENT_URLS
@@ -89,20 +103,17 @@ spec:
             - name: ETCD_LISTEN_METRICS_URLS
               value: http://0.0.0.0:2381
             - name: ETCD_ADVERTISE_CLIENT_URLS
-              value: http://$(ETCD_NAME).quorate-members:2379
+              value: http://$(ETCD_NAME).quorate-members.$(POD_NAMESPACE).svc:2379
             - name: ETCD_INITIAL_ADVERTISE_PEER_URLS
               value: http://$(ETCD_NAME).quorate-members:2380
             - name: ETCD_INITIAL_CLUSTER
-              value: >-
-                quorate-0=http://quorate-0.quorate-members:2380,
-                quorate-1=http://quorate-1.quorate-members:2380,
-                quorate-2=http://quorate-2.quorate-members:2380
+              value: quorate-0=http://quorate-0.quorate-members:2380,quorate-1=http://quorate-1.quorate-members:2380,quorate-2=http://quorate-2.quorate-members:2380
             # A pod that has lost its volume replaces its member by itself.
             - name: ETCD_REJOIN_AFTER_LOSS
               value: 'true'
             - name: ETCD_AUTO_COMPACTION_RETENTION
-              value: 1h
-          # A member may wait long for the others: only then is it asked whether it lives.
+              value: "1h"
+          # Allows five minutes for the start before the liveness probe takes over.
           startupProbe:
             httpGet: { path: /livez, port: metrics }
             periodSeconds: 5
@@ -112,13 +123,15 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # Waits for the leader, and so does the answer.
+          # The response waits for the leader, hence the long timeout.
           readinessProbe:
             httpGet: { path: /readyz, port: metrics }
             periodSeconds: 5
             timeoutSeconds: 5
           resources:
-            requests: { cpu: 500m, memory: 512Mi }
+            requests:
+              cpu: 500m
+              memory: 512Mi
           volumeMounts:
             - { name: data, mountPath: /data }
   volumeClaimTemplates:

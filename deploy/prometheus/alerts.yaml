@@ -1,5 +1,5 @@
-# Alerts for Prometheus (rule_files). They expect the scrape job to be called quorate, and one job for
-# each cluster. docs/deployment.md says what to do about each.
+# Alerts for Prometheus (rule_files). They expect one scrape job per cluster, with "quorate" in its
+# name. docs/deployment.md explains what to do about each.
 
 groups:
   - name: quorate
@@ -9,7 +9,7 @@ groups:
         for: 3m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} does not answer'
+          summary: '{{ $labels.instance }} is not responding'
 
       - alert: QuorateMajorityAtRisk
         expr: sum by (job) (up{job=~".*quorate.*"}) < floor(count by (job) (up{job=~".*quorate.*"}) / 2) + 1
@@ -23,7 +23,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} finds no leader'
+          summary: '{{ $labels.instance }} has no leader'
 
       - alert: QuorateLeaderChanges
         expr: increase(etcd_server_leader_changes_seen_total[15m]) > 4
@@ -44,7 +44,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} and {{ $labels.To }} are {{ $value | humanizeDuration }} apart'
+          summary: '{{ $labels.instance }} and {{ $labels.To }} have a round trip of {{ $value | humanizeDuration }}'
 
       - alert: QuorateSpaceLow
         expr: etcd_mvcc_db_total_size_in_use_in_bytes / (etcd_server_quota_backend_bytes > 0) > 0.9
@@ -58,11 +58,11 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} has more to do than one core can'
+          summary: '{{ $labels.instance }} needs more CPU time than one core has'
 
       - alert: QuorateOpenFiles
         expr: os_fd_used / os_fd_limit > 0.8
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.instance }} has {{ $value | humanizePercentage }} of its files open'
+          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors'

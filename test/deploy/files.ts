@@ -1,4 +1,4 @@
-/** The files below `deploy`, and what the program makes of the settings in them. */
+/** Reads the files in `deploy`, and parses their settings as the server does. */
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,16 +12,20 @@ export function readDeployed(name: string): string {
   return readFileSync(join(ROOT, 'deploy', name), 'utf8')
 }
 
-/** The documents of a YAML file; the test knows their shape. */
+/** Returns the documents of a YAML file. The caller knows their shape. */
 export function yamlOf<Shape>(name: string): Shape[] {
-  return parseAllDocuments(readDeployed(name), { merge: true }).map((document) => {
+  return parseDocuments(readDeployed(name))
+}
+
+export function parseDocuments<Shape>(text: string): Shape[] {
+  return parseAllDocuments(text, { merge: true }).map((document) => {
     const [error] = document.errors
     if (error !== undefined) throw error
     return document.toJS() as Shape
   })
 }
 
-/** Throws when the server would not start with these variables, or would have a doubt. */
+/** Throws when the server would reject these variables or warn about them. */
 export function configOf(variables: Readonly<Record<string, string>>): Config {
   const parsed = parseCommandLine([], variables, () => Buffer.alloc(0))
   if (parsed.type !== 'run') throw new Error(JSON.stringify(parsed))
@@ -29,7 +33,7 @@ export function configOf(variables: Readonly<Record<string, string>>): Config {
   return parsed.config
 }
 
-/** The members that a settings' initial cluster names, with their URLs. */
+/** Returns the peer URLs of the initial cluster by member name. */
 export function membersOf({ initialCluster }: Config): Readonly<Record<string, string>> {
   if (!initialCluster.ok) throw new Error(initialCluster.message)
   const { members } = initialCluster

@@ -1,0 +1,83 @@
+{{/* Leaves room for suffixes within the 63 characters of a DNS label. */}}
+{{- define "quorate.name" -}}
+{{- $name := .Release.Name | replace "." "-" -}}
+{{- if not (contains "quorate" $name) }}{{ $name = printf "%s-quorate" $name }}{{ end -}}
+{{- if gt (len $name) 48 }}{{ fail "the release name is too long: use at most 40 characters" }}{{ end -}}
+{{- $name -}}
+{{- end }}
+
+{{- define "quorate.scheme" -}}
+{{ ternary "https" "http" .Values.tls.enabled }}
+{{- end }}
+
+{{- define "quorate.memberSecret" -}}
+{{ .Values.tls.memberSecret | default (printf "%s-member-tls" (include "quorate.name" .)) }}
+{{- end }}
+
+{{- define "quorate.clientSecret" -}}
+{{ .Values.tls.clientSecret | default (printf "%s-client-tls" (include "quorate.name" .)) }}
+{{- end }}
+
+{{- define "quorate.passwordSecret" -}}
+{{ required "auth.enabled needs auth.passwordSecret" .Values.auth.passwordSecret }}
+{{- end }}
+
+{{/* Quotes a value as one word for the shell. */}}
+{{- define "quorate.word" -}}
+'{{ replace "'" "'\\''" . }}'
+{{- end }}
+
+{{/* The fields that every pod has. */}}
+{{- define "quorate.pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 1000
+  fsGroup: 1000
+  seccompProfile: { type: RuntimeDefault }
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets: {{ toJson . }}
+{{- end }}
+{{- with .Values.nodeSelector }}
+nodeSelector: {{ toJson . }}
+{{- end }}
+{{- with .Values.tolerations }}
+tolerations: {{ toJson . }}
+{{- end }}
+{{- end }}
+
+{{/* The fields that every container has. */}}
+{{- define "quorate.container" -}}
+image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: { drop: [ALL] }
+{{- end }}
+
+{{/* The variables with which a job connects as root. */}}
+{{- define "quorate.clientEnv" -}}
+- name: ETCDCTL_ENDPOINTS
+  value: {{ include "quorate.scheme" . }}://{{ include "quorate.name" . }}:2379
+{{- if .Values.tls.enabled }}
+- { name: ETCDCTL_CACERT, value: /tls/ca.crt }
+- { name: ETCDCTL_CERT, value: /tls/tls.crt }
+- { name: ETCDCTL_KEY, value: /tls/tls.key }
+{{- end }}
+{{- if .Values.auth.enabled }}
+- { name: ETCDCTL_USER, value: root }
+- name: ETCDCTL_PASSWORD
+  valueFrom:
+    secretKeyRef: { name: {{ include "quorate.passwordSecret" . | quote }}, key: root }
+{{- end }}
+{{- end }}
+
+{{- define "quorate.claim" -}}
+accessModes: [ReadWriteOnce]
+{{- with .className }}
+storageClassName: {{ quote . }}
+{{- end }}
+resources:
+  requests: { storage: {{ .size }} }
+{{- end }}

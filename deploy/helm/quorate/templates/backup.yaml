@@ -1,0 +1,61 @@
+{{- if .Values.backup.enabled }}
+{{- $name := printf "%s-backup" (include "quorate.name" .) -}}
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: {{ $name }}
+  labels: { app: {{ $name }} }
+  annotations:
+    helm.sh/resource-policy: keep
+spec:
+  {{- include "quorate.claim" .Values.backup.storage | nindent 2 }}
+---
+# Unlike a CronJob, a running process can report the age of the last backup to Prometheus.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ $name }}
+  labels: { app: {{ $name }} }
+spec:
+  replicas: 1
+  strategy: { type: Recreate }
+  selector:
+    matchLabels: { app: {{ $name }} }
+  template:
+    metadata:
+      labels: { app: {{ $name }} }
+      annotations:
+        prometheus.io/scrape: 'true'
+        prometheus.io/port: '2381'
+    spec:
+      {{- include "quorate.pod" . | nindent 6 }}
+      containers:
+        - name: backup
+          {{- include "quorate.container" . | nindent 10 }}
+          args:
+            - backup
+            - /backups
+            - --every={{ .Values.backup.every }}
+            {{- range $period, $count := .Values.backup.keep }}
+            - --keep-{{ $period }}={{ $count }}
+            {{- end }}
+            - --listen-metrics-url=http://0.0.0.0:2381
+          ports:
+            - { name: metrics, containerPort: 2381 }
+          env:
+            {{- include "quorate.clientEnv" . | nindent 12 }}
+          resources:
+            {{- toYaml .Values.backup.resources | nindent 12 }}
+          volumeMounts:
+            - { name: backups, mountPath: /backups }
+            {{- if .Values.tls.enabled }}
+            - { name: tls, mountPath: /tls, readOnly: true }
+            {{- end }}
+      volumes:
+        - name: backups
+          persistentVolumeClaim: { claimName: {{ $name }} }
+        {{- if .Values.tls.enabled }}
+        - name: tls
+          secret: { secretName: {{ include "quorate.clientSecret" . | quote }} }
+        {{- end }}
+{{- end }}

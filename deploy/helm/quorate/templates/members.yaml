@@ -1,0 +1,121 @@
+{{- $name := include "quorate.name" . }}
+{{- $scheme := include "quorate.scheme" . }}
+{{- $cluster := list }}
+{{- range until (int .Values.members) }}
+{{- $cluster = append $cluster (printf "%s-%d=%s://%s-%d.%s-members:2380" $name . $scheme $name . $name) }}
+{{- end -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ $name }}
+  labels: { app: {{ $name }} }
+spec:
+  serviceName: {{ $name }}-members
+  replicas: {{ .Values.members }}
+  # Members start together, because none is ready until they have elected a leader.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: { app: {{ $name }} }
+  template:
+    metadata:
+      labels: { app: {{ $name }} }
+      annotations:
+        prometheus.io/scrape: 'true'
+        prometheus.io/port: '2381'
+    spec:
+      {{- include "quorate.pod" . | nindent 6 }}
+      terminationGracePeriodSeconds: 10
+      affinity:
+        {{- with .Values.affinity }}
+        {{- toYaml . | nindent 8 }}
+        {{- else }}
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: { app: {{ $name }} }
+        {{- end }}
+      containers:
+        - name: quorate
+          {{- include "quorate.container" . | nindent 10 }}
+          ports:
+            - { name: client, containerPort: 2379 }
+            - { name: peer, containerPort: 2380 }
+            - { name: metrics, containerPort: 2381 }
+          env:
+            - name: ETCD_NAME
+              valueFrom:
+                fieldRef: { fieldPath: metadata.name }
+            - name: POD_NAMESPACE
+              valueFrom:
+                fieldRef: { fieldPath: metadata.namespace }
+            - name: ETCD_DATA_DIR
+              value: /data/quorate
+            - name: ETCD_LISTEN_CLIENT_URLS
+              value: {{ $scheme }}://0.0.0.0:2379
+            - name: ETCD_LISTEN_PEER_URLS
+              value: {{ $scheme }}://0.0.0.0:2380
+            - name: ETCD_LISTEN_METRICS_URLS
+              value: http://0.0.0.0:2381
+            - name: ETCD_ADVERTISE_CLIENT_URLS
+              value: {{ $scheme }}://$(ETCD_NAME).{{ $name }}-members.$(POD_NAMESPACE).svc:2379
+            - name: ETCD_INITIAL_ADVERTISE_PEER_URLS
+              value: {{ $scheme }}://$(ETCD_NAME).{{ $name }}-members:2380
+            - name: ETCD_INITIAL_CLUSTER
+              value: {{ join "," $cluster }}
+            # A pod that has lost its volume replaces its member by itself.
+            - name: ETCD_REJOIN_AFTER_LOSS
+              value: 'true'
+            {{- if .Values.tls.enabled }}
+            - { name: ETCD_CERT_FILE, value: /tls/tls.crt }
+            - { name: ETCD_KEY_FILE, value: /tls/tls.key }
+            {{- if .Values.tls.clientAuth }}
+            - { name: ETCD_TRUSTED_CA_FILE, value: /tls/ca.crt }
+            - { name: ETCD_CLIENT_CERT_AUTH, value: 'true' }
+            {{- end }}
+            - { name: ETCD_PEER_CERT_FILE, value: /tls/tls.crt }
+            - { name: ETCD_PEER_KEY_FILE, value: /tls/tls.key }
+            - { name: ETCD_PEER_TRUSTED_CA_FILE, value: /tls/ca.crt }
+            - { name: ETCD_PEER_CLIENT_CERT_AUTH, value: 'true' }
+            # Clients share the authority, so a peer has to present the members' certificate.
+            # Its address is not checked, because DNS lags behind a pod that has moved.
+            - { name: ETCD_PEER_CERT_ALLOWED_HOSTNAME, value: {{ $name }}-0.{{ $name }}-members }
+            - { name: ETCD_PEER_SKIP_CLIENT_SAN_VERIFICATION, value: 'true' }
+            {{- end }}
+            {{- range $variable, $value := .Values.settings }}
+            - name: {{ $variable }}
+              {{- /* Helm would print a large number with an exponent, and JSON does not. */}}
+              value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
+            {{- end }}
+          # Allows five minutes for the start before the liveness probe takes over.
+          startupProbe:
+            httpGet: { path: /livez, port: metrics }
+            periodSeconds: 5
+            failureThreshold: 60
+          livenessProbe:
+            httpGet: { path: /livez, port: metrics }
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          # The response waits for the leader, hence the long timeout.
+          readinessProbe:
+            httpGet: { path: /readyz, port: metrics }
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources:
+            {{- toYaml .Values.resources | nindent 12 }}
+          volumeMounts:
+            - { name: data, mountPath: /data }
+            {{- if .Values.tls.enabled }}
+            - { name: tls, mountPath: /tls, readOnly: true }
+      volumes:
+        - name: tls
+          secret: { secretName: {{ include "quorate.memberSecret" . | quote }} }
+            {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        {{- include "quorate.claim" .Values.storage | nindent 8 }}

@@ -1,0 +1,70 @@
+{{- define "quorate.usersScript" -}}
+until quorate health; do sleep 2; done
+has() { quorate "$1" get -- "$2" >/dev/null 2>&1; }
+
+has user root || quorate user add --new-user-password="$ETCDCTL_PASSWORD" root
+has role root || quorate role add root
+quorate user grant-role root root
+{{- range $role, $permissions := .Values.auth.roles }}
+{{- $word := include "quorate.word" $role }}
+has role {{ $word }} || quorate role add -- {{ $word }}
+{{- range $permissions }}
+quorate role grant-permission {{ if hasKey . "prefix" }}--prefix {{ end }}-- {{ $word }} {{ .access }} {{ include "quorate.word" (.key | default .prefix | default "") }}
+{{- end }}
+{{- end }}
+{{- range $index, $user := keys .Values.auth.users | sortAlpha }}
+{{- $word := include "quorate.word" $user }}
+{{- $settings := get $.Values.auth.users $user }}
+has user {{ $word }} || quorate user add {{ if $settings.noPassword }}--no-password{{ else }}--new-user-password="$PASSWORD_{{ $index }}"{{ end }} -- {{ $word }}
+{{- range $settings.roles }}
+quorate user grant-role -- {{ $word }} {{ include "quorate.word" . }}
+{{- end }}
+{{- end }}
+quorate auth enable
+{{- end }}
+
+{{- if .Values.auth.enabled }}
+{{- $name := printf "%s-users" (include "quorate.name" .) -}}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}
+  labels: { app: {{ $name }} }
+  annotations:
+    helm.sh/hook: post-install,post-upgrade
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+spec:
+  activeDeadlineSeconds: 900
+  template:
+    metadata:
+      labels: { app: {{ $name }} }
+    spec:
+      {{- include "quorate.pod" . | nindent 6 }}
+      restartPolicy: Never
+      containers:
+        - name: users
+          {{- include "quorate.container" . | nindent 10 }}
+          command: [/bin/sh, -ec]
+          # Kubernetes turns $$ into $.
+          args:
+            - |
+              {{- include "quorate.usersScript" . | replace "$" "$$" | nindent 14 }}
+          env:
+            {{- include "quorate.clientEnv" . | nindent 12 }}
+            {{- range $index, $user := keys .Values.auth.users | sortAlpha }}
+            {{- if not (get $.Values.auth.users $user).noPassword }}
+            - name: PASSWORD_{{ $index }}
+              valueFrom:
+                secretKeyRef: { name: {{ include "quorate.passwordSecret" $ | quote }}, key: {{ quote $user }} }
+            {{- end }}
+            {{- end }}
+          resources:
+            requests: { cpu: 100m, memory: 128Mi }
+      {{- if .Values.tls.enabled }}
+          volumeMounts:
+            - { name: tls, mountPath: /tls, readOnly: true }
+      volumes:
+        - name: tls
+          secret: { secretName: {{ include "quorate.clientSecret" . | quote }} }
+      {{- end }}
+{{- end }}

@@ -1,0 +1,74 @@
+# The number of members: 1, 3 or 5. To change it later, see docs/deployment.md.
+members: 3
+
+# Build the image from deploy/docker/Dockerfile and push it to a registry of yours.
+image:
+  repository: quorate
+  # Defaults to the chart's appVersion.
+  tag: ''
+  pullSecrets: []
+
+# The volume of each member. Kubernetes does not let you change these after the installation.
+storage:
+  size: 10Gi
+  className: ''
+
+resources:
+  requests: { cpu: 500m, memory: 512Mi }
+
+nodeSelector: {}
+tolerations: []
+# Replaces the default, which prefers a separate node for each member.
+affinity: {}
+
+# More server settings, as variables: --quota-backend-bytes is ETCD_QUOTA_BACKEND_BYTES.
+settings:
+  ETCD_AUTO_COMPACTION_RETENTION: 1h
+
+# Lets a drain evict only one member at a time. Needs at least three members.
+disruptionBudget:
+  enabled: true
+
+# TLS for clients and between members. Choose before the first start: members keep their peer URLs.
+tls:
+  enabled: false
+  # Requires a certificate from every client.
+  clientAuth: true
+  # Secrets with tls.crt, tls.key and ca.crt. They default to NAME-member-tls and NAME-client-tls.
+  # The backup and users jobs use the second.
+  memberSecret: ''
+  clientSecret: ''
+  # Lets cert-manager fill both secrets, as in { name: our-ca, kind: ClusterIssuer }.
+  issuerRef: {}
+
+# A job creates these users and roles after each installation and upgrade, and enables
+# authentication. It never deletes anything and never changes a password.
+auth:
+  enabled: false
+  # A secret of yours with a password for root and for each user, under the user's name.
+  passwordSecret: ''
+  # config:
+  #   - { access: readwrite, prefix: /config/ }
+  #   - { access: read, key: /version }
+  roles: {}
+  # app: { roles: [config] }
+  # agent: { roles: [config], noPassword: true }    # identified by its certificate's common name
+  users: {}
+
+# Runs "quorate backup" with a volume of its own, which "helm uninstall" keeps.
+backup:
+  enabled: false
+  every: 1h
+  keep: { hourly: 24, daily: 7, weekly: 4 }
+  storage:
+    size: 50Gi
+    className: ''
+  resources:
+    requests: { cpu: 100m, memory: 256Mi }
+
+# Pods always have prometheus.io annotations. These objects are for the Prometheus Operator.
+monitoring:
+  podMonitor: false
+  alerts: false
+  # The labels by which your Prometheus selects them.
+  labels: {}
