@@ -1,4 +1,4 @@
-/** `npm run bench -- [options]`: the benchmarks, against the server as it is built now. */
+/** `npm run bench -- [options]`: runs the benchmarks against the current build. */
 
 import { join } from 'node:path'
 import { checkNode, ensureBuild, ensureCompiled, ensurePackages } from './setup.mjs'

@@ -1,7 +1,4 @@
-/**
- * Certificates for a cluster on this machine, made on the spot: an authority, and below it one for
- * the members and one for clients.
- */
+/** Creates certificates for a local cluster: an authority, one for members and one for clients. */
 
 import { generateKeyPairSync, randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
@@ -25,7 +22,7 @@ const LEAF = [
   },
 ]
 
-/** Makes `folder` with them, unless it is there. Returns the paths. */
+/** Creates the certificates in `folder` unless they exist, and returns their paths. */
 export function ensureCertificates(folder) {
   const path = (name) => join(folder, name)
   const paths = {
@@ -33,7 +30,7 @@ export function ensureCertificates(folder) {
     member: { cert: path('member.pem'), key: path('member-key.pem') },
     client: { cert: path('client.pem'), key: path('client-key.pem') },
   }
-  // Written last: with it all of them are there.
+  // ca.pem is written last, so the other files exist when it does.
   if (existsSync(paths.ca)) return paths
   mkdirSync(folder, { recursive: true, mode: 0o700 })
   const authority = newCertificate('quorate test authority', AUTHORITY)
@@ -56,7 +53,7 @@ function newCertificate(name, extensions, authority) {
   const certificate = forge.pki.createCertificate()
   certificate.publicKey = forge.pki.publicKeyFromPem(publicKey)
   certificate.serialNumber = `1${randomBytes(8).toString('hex')}`
-  certificate.validity.notBefore = new Date(Date.now() - DAY_MS) // clocks differ
+  certificate.validity.notBefore = new Date(Date.now() - DAY_MS) // allows for clock skew
   certificate.validity.notAfter = new Date(Date.now() + DAYS * DAY_MS)
   certificate.setSubject([{ name: 'commonName', value: name }])
   const issuer = authority && forge.pki.certificateFromPem(authority.cert)

@@ -1,6 +1,6 @@
 /**
- * `npm run chaos -- [options]`: real servers under faults. With `disks` as the first word: servers
- * whose data was damaged while they were down.
+ * `npm run chaos -- [options]`: runs real servers under faults. With `disks` as the first argument,
+ * it damages their data while they are down.
  */
 
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ const output = ensureCompiled('test/chaos', SOURCES)
 const [first, ...others] = process.argv.slice(2)
 const isDisks = first === 'disks'
 const entry = join(output, 'test', 'chaos', isDisks ? 'rigs' : '', 'cli.js')
-// The compiled program stands elsewhere than its source, from where it would find these.
+// The compiled tool is in dist-bench, so it cannot find these relative to itself.
 runTool(entry, isDisks ? others : process.argv.slice(2), {
   QUORATE_TEST_SERVER: process.env.QUORATE_TEST_SERVER ?? SERVER,
   QUORATE_TEST_PROTO: process.env.QUORATE_TEST_PROTO ?? join(ROOT, 'proto'),

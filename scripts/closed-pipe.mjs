@@ -1,5 +1,5 @@
-// Preloaded by the commands that print much: they end quietly when nobody reads on, as behind
-// `| head`. What they have running ends with them, as on every exit.
+// Preloaded into commands with long output, so that they exit quietly when the reader closes the
+// pipe, as `| head` does. Their child processes stop with them, as on any exit.
 for (const stream of [process.stdout, process.stderr]) {
   stream.on('error', (error) => {
     if (error.code !== 'EPIPE') throw error

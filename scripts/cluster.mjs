@@ -1,20 +1,20 @@
 /**
- * `npm run cluster -- [--tls] [--data-dir folder] [--port number] [flags]`: three members on this
- * machine, n1, n2 and n3, on the ports of etcd's own Procfile, with their logs in one stream.
+ * `npm run cluster -- [--tls] [--data-dir folder] [--port number] [flags]`: runs three members on
+ * this machine, on the ports of etcd's own Procfile, and merges their logs.
  *
  *            clients        members
- *   n1   --port = 2379       2380     data in n1.etcd, in --data-dir or where it is started
+ *   n1   --port = 2379       2380     data in n1.etcd, below --data-dir or the current folder
  *   n2         22379        22380             n2.etcd
  *   n3         32379        32380             n3.etcd
  *
- * With --tls, clients and members need certificates; those it makes lie beside the data, in
- * `certificates`.
+ * With --tls, clients and members need certificates. The script creates them in `certificates`,
+ * next to the data.
  *
- * Members keep the peer URLs of their first start, so a cluster with another scheme or port than the
- * one in n1.etcd gets folders of its own, such as n1-https-2379.etcd.
+ * Members keep the peer URLs of their first start, so a cluster whose scheme or port differs
+ * from that in n1.etcd gets folders of its own, such as n1-https-2379.etcd.
  *
- * All other flags go to each of the members. Ctrl-C stops all of them; the next start goes on with
- * their data. A member that ends by itself leaves the others running.
+ * All other flags go to every member. Ctrl-C stops them all, and the next start reuses their data.
+ * If one member exits, the others keep running.
  */
 
 import { spawn } from 'node:child_process'
@@ -45,7 +45,7 @@ const OWN_FLAGS = [
 ]
 
 let stopping = false
-const { dataDirectory, port, isSecure, words } = readWords(process.argv.slice(2))
+const { dataDirectory, port, isSecure, flags } = parseArguments(process.argv.slice(2))
 const scheme = isSecure ? 'https' : 'http'
 const address = `${scheme}-${port}`
 const addressFile = join(dataDirectory, 'cluster.etcd', 'address')
@@ -64,22 +64,22 @@ ensurePackages(isSecure)
 ensureBuild()
 await checkPorts()
 const certificates = isSecure ? await makeCertificates() : undefined
-noteFolders()
+recordAddress()
 const children = members.map(start)
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => stop(signal))
 const ends = Promise.all(children.map(ended))
-void tellWhenReady()
+void reportWhenReady()
 process.exit(exitCode(await ends))
 
-function readWords(argv) {
+function parseArguments(argv) {
   const found = { 'data-dir': '', port: String(DEFAULT_PORT) }
-  const words = []
+  const flags = []
   let isSecure = false
   for (let i = 0; i < argv.length; i++) {
     const [, name = '', value] = /^--?([^=]+)(?:=(.*))?$/s.exec(argv[i]) ?? []
     if (OWN_FLAGS.includes(name)) fail(`--${name} is set for each member by itself`)
     if (name === 'tls' && value === undefined) isSecure = true
-    else if (!Object.hasOwn(found, name)) words.push(argv[i])
+    else if (!Object.hasOwn(found, name)) flags.push(argv[i])
     else found[name] = value ?? argv[++i] ?? fail(`--${name} needs a value`)
   }
   const port = Number(found.port)
@@ -87,24 +87,24 @@ function readWords(argv) {
   if (!Number.isInteger(port) || port < 1 || port > highest) {
     fail(`--port is the first client port, from 1 to ${highest}`)
   }
-  return { dataDirectory: found['data-dir'], port, isSecure, words }
+  return { dataDirectory: found['data-dir'], port, isSecure, flags }
 }
 
 function folderSuffix() {
   const exists = (name) => existsSync(join(dataDirectory, name))
   if (exists(`n1-${address}.etcd`)) return `-${address}`
   if (!exists('n1.etcd')) return ''
-  // Folders of 0.2.0 and earlier have no address; a cluster with TLS has left its certificates.
+  // Folders of 0.2.0 and earlier have no address file, but a TLS cluster has left certificates.
   const fits = existsSync(addressFile)
     ? readFileSync(addressFile, 'utf8') === address
     : !isSecure || exists('certificates')
   return fits ? '' : `-${address}`
 }
 
-function noteFolders() {
+function recordAddress() {
   const [{ directory }] = members
   if (suffix !== '') {
-    say(`n1.etcd is of a cluster with other URLs; this one keeps its data in n*${suffix}.etcd`)
+    say(`n1.etcd belongs to a cluster with other URLs; this one keeps its data in n*${suffix}.etcd`)
   } else if (!existsSync(directory)) {
     try {
       mkdirSync(dirname(addressFile), { recursive: true })
@@ -115,7 +115,7 @@ function noteFolders() {
   }
 }
 
-/** Better one sentence now than three members that cannot find each other. */
+/** Fails early with one sentence, instead of starting members that cannot find each other. */
 async function checkPorts() {
   for (const { name, clientPort, peerPort } of members) {
     for (const port of [clientPort, peerPort]) {
@@ -135,14 +135,14 @@ function problemWithPort(port) {
   })
 }
 
-/** Late: the package that makes them may just have been installed. */
+/** Imports on demand, because node-forge may have been installed only a moment ago. */
 async function makeCertificates() {
   const { ensureCertificates } = await import('./certificates.mjs')
   return ensureCertificates(join(dataDirectory, 'certificates'))
 }
 
 function start(member) {
-  const child = spawn(process.execPath, [SERVER, ...words, ...flagsOf(member)], {
+  const child = spawn(process.execPath, [SERVER, ...flags, ...flagsOf(member)], {
     stdio: ['ignore', 'pipe', 'pipe'],
   })
   copyLines(child.stdout, process.stdout, member)
@@ -152,7 +152,7 @@ function start(member) {
 
 function flagsOf({ name, clientUrl, peerUrl, directory }) {
   const cluster = members.map((member) => `${member.name}=${member.peerUrl}`).join(',')
-  const flags = {
+  const own = {
     name,
     'data-dir': directory,
     'listen-client-urls': clientUrl,
@@ -161,10 +161,10 @@ function flagsOf({ name, clientUrl, peerUrl, directory }) {
     'initial-advertise-peer-urls': peerUrl,
     'initial-cluster': cluster,
     ...(certificates === undefined ? {} : securityFlags(certificates)),
-    // Behind a pipe a member takes its terminal for a file.
-    ...(process.stderr.isTTY && !gives('log-format') ? { 'log-format': 'console' } : {}),
+    // A member writes to a pipe, so it cannot detect the terminal itself.
+    ...(process.stderr.isTTY && !hasFlag('log-format') ? { 'log-format': 'console' } : {}),
   }
-  return Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)
+  return Object.entries(own).map(([flag, value]) => `--${flag}=${value}`)
 }
 
 function securityFlags({ ca, member: { cert, key } }) {
@@ -180,8 +180,8 @@ function securityFlags({ ca, member: { cert, key } }) {
   }
 }
 
-function gives(flag) {
-  return words.some((word) => word.replace(/^--?|=.*$/gs, '') === flag)
+function hasFlag(flag) {
+  return flags.some((word) => word.replace(/^--?|=.*$/gs, '') === flag)
 }
 
 function copyLines(from, to, { name, color }) {
@@ -192,13 +192,13 @@ function copyLines(from, to, { name, color }) {
   )
 }
 
-/** From a terminal each member gets a Ctrl-C of its own as well; it knows that it may come twice. */
+/** In a terminal each member also gets the Ctrl-C directly. Members tolerate the duplicate. */
 function stop(signal) {
   stopping = true
   for (const child of children) child.kill(signal === 'SIGHUP' ? 'SIGTERM' : signal)
 }
 
-/** Resolves when the process has ended and all it wrote has been read. */
+/** Resolves when the process has exited and its output has been read. */
 function ended(child, i) {
   const { name } = members[i]
   return new Promise((resolve) => {
@@ -211,14 +211,14 @@ function ended(child, i) {
   })
 }
 
-/** A user who ends the cluster wants to know how that went, not what became of a member before. */
+/** Reports how the requested shutdown went, and ignores members that exited before it. */
 function exitCode(ends) {
   const asked = ends.filter(({ wasAsked }) => wasAsked)
   const counting = asked.length > 0 ? asked : ends
   return counting.find(({ code }) => code !== 0)?.code ?? 0
 }
 
-async function tellWhenReady() {
+async function reportWhenReady() {
   for (const { clientUrl } of members) {
     while (!(await isHealthy(clientUrl))) {
       await new Promise((resolve) => setTimeout(resolve, HEALTH_INTERVAL_MS))
@@ -228,18 +228,18 @@ async function tellWhenReady() {
   const endpoints = members.map(({ clientUrl }) => clientUrl).join(',')
   say(`open ${members[0].clientUrl}/ui/ in a browser to look inside`)
   say(
-    `all members are ready; try: etcdctl --endpoints ${endpoints}${clientWords()} endpoint status -w table`,
+    `all members are ready; try: etcdctl --endpoints ${endpoints}${clientFlags()} endpoint status -w table`,
   )
 }
 
-function clientWords() {
+function clientFlags() {
   if (certificates === undefined) return ''
   const { ca, client } = certificates
-  return ` --cacert ${shown(ca)} --cert ${shown(client.cert)} --key ${shown(client.key)}`
+  return ` --cacert ${shellPath(ca)} --cert ${shellPath(client.cert)} --key ${shellPath(client.key)}`
 }
 
-/** As a shell in any folder takes it. */
-function shown(path) {
+/** Returns the absolute path, quoted for a shell if necessary. */
+function shellPath(path) {
   const absolute = resolve(path)
   return /^[\w./-]+$/.test(absolute) ? absolute : `'${absolute.replaceAll("'", String.raw`'\''`)}'`
 }

@@ -1,7 +1,4 @@
-/**
- * Makes dist/server/console, the pages for the browser, from src/console/page: one script, with the
- * packages it uses, and the files that are served as they are.
- */
+/** Builds dist/server/console from src/console/page: one bundled script, and the static files. */
 
 import { copyFileSync, mkdirSync, readdirSync } from 'node:fs'
 import { extname, join } from 'node:path'
@@ -12,7 +9,7 @@ const SOURCE = join(ROOT, 'src', 'console', 'page')
 const OUTPUT = join(ROOT, 'dist', 'server', 'console')
 const SERVED = ['.css', '.html', '.svg']
 
-/** Resolves to what rolldown made, for the licences of the packages in it. */
+/** Resolves to rolldown's output, from which the licences are collected. */
 export async function bundleConsole() {
   mkdirSync(OUTPUT, { recursive: true })
   for (const name of readdirSync(SOURCE)) {

@@ -1,9 +1,8 @@
 /**
- * Programs that the tests compare or check with: real etcd and etcdctl, and promtool, which knows
- * what Prometheus reads. When they are not there and this is a Debian, its packages are fetched and
- * unpacked beside node_modules' own cache, not installed: nothing of the system changes, and no
- * service starts that would take port 2379. Without them the tests that need them are skipped, so a
- * failure here is one line and no more.
+ * Provides etcd, etcdctl and promtool for the tests. On Debian, missing ones are downloaded and
+ * unpacked into node_modules/.cache. They are not installed, so the system stays unchanged and no
+ * service takes port 2379. Tests that need a missing program are skipped, so a failure here only
+ * prints one line.
  */
 
 import { spawnSync } from 'node:child_process'
@@ -20,7 +19,7 @@ const PROGRAMS = [
 ]
 const TIME_LIMIT_MS = 60_000
 
-/** The folder to add to PATH, if any was needed. */
+/** Returns the folder to add to PATH, or undefined when all programs are there already. */
 export function ensureDebianPrograms() {
   const binaries = join(CACHE, 'usr', 'bin')
   const missing = PROGRAMS.filter(
@@ -38,17 +37,17 @@ export function ensureDebianPrograms() {
   return binaries
 }
 
-/** Why it did not work, or undefined. */
+/** Returns the reason for a failure, or undefined. */
 function fetchPackages(packages) {
   if (process.platform !== 'linux' || !inPath('apt-get') || !inPath('dpkg-deb')) {
-    return 'this is not a Debian'
+    return 'this system is not Debian'
   }
   say(`fetching Debian's ${packages.join(', ')}`)
   const downloads = mkdtempSync(join(tmpdir(), 'quorate-packages-'))
   try {
     const problem = download(packages, downloads)
     if (problem === undefined) return unpack(downloads)
-    // The lists of packages may be missing or old; only root can renew them.
+    // The package lists may be missing or stale, and only root can update them.
     if (process.getuid() !== 0) return problem
     return (
       run('apt-get', ['-qq', 'update'], downloads) ??
@@ -73,8 +72,8 @@ function unpack(folder) {
   return undefined
 }
 
-export function run(command, words, cwd) {
-  const result = spawnSync(command, words, {
+export function run(command, args, cwd) {
+  const result = spawnSync(command, args, {
     cwd,
     timeout: TIME_LIMIT_MS,
     encoding: 'utf8',

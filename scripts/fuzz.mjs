@@ -1,4 +1,4 @@
-/** `npm run fuzz -- [options]`: random bytes for everything that reads them. */
+/** `npm run fuzz -- [options]`: feeds random bytes to every decoder. */
 
 import { join } from 'node:path'
 import { checkNode, ensureCompiled, ensurePackages } from './setup.mjs'

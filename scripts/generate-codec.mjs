@@ -1,9 +1,8 @@
 /**
  * Writes src/codec/*.ts from proto/*.proto: `node scripts/generate-codec.mjs`.
  *
- * The output is checked in, and a test fails when it is not what this program writes. protobufjs
- * reads the .proto files; nothing of it is needed at run time. How a field looks inside the program
- * is decided in one place, `mappingOf`.
+ * The output is checked in, and a test fails when it is stale. protobufjs only parses the .proto
+ * files and is not needed at run time. `mappingOf` alone decides each field's TypeScript type.
  */
 
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -15,7 +14,7 @@ import { jsonSchemaCode } from './json-schema.mjs'
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..')
 
-/** .proto file to the module generated from it. */
+/** Maps each .proto file to its generated module. */
 const MODULES = new Map([
   ['kv.proto', 'mvccpb'],
   ['auth.proto', 'authpb'],
@@ -27,11 +26,11 @@ const MODULES = new Map([
   ['etcd.proto', 'etcdpb'],
 ])
 
-/** Bytes that are keys or prefixes of keys, by field name, in the packages where they are. */
+/** Bytes fields that hold keys. In the two packages below, `name` holds a key prefix. */
 const KEY_FIELDS = new Set(['key', 'range_end', 'keys'])
 const KEY_PREFIX_PACKAGES = new Set(['v3lockpb', 'v3electionpb'])
 
-/** Integers that a client may mint and gets back as they are. */
+/** Integers that a client may choose, and that must come back unchanged. */
 const BIGINT_FIELDS = new Set(['lease', 'watch_id'])
 const LEASE_ID_MESSAGES = /^Lease/
 
@@ -39,7 +38,7 @@ const LEASE_ID_MESSAGES = /^Lease/
 const HEX_ID_FIELDS = new Set(['cluster_id', 'member_id', 'memberID', 'targetID', 'proposer'])
 const MEMBER_ID_MESSAGES = /^Member/
 
-/** Messages that stay encoded where another message holds them. */
+/** Messages that stay encoded when they are nested in another. */
 const OPAQUE_MESSAGES = new Set(['.mvccpb.KeyValue'])
 
 const MAPPINGS = {
@@ -75,7 +74,7 @@ function isNotEmpty(value) {
   return `${value}.length !== 0`
 }
 
-/** The table of rules from a field in the .proto to its type in the program. */
+/** Maps a .proto field to its type in the program. */
 function mappingOf(field) {
   const { name, type, parent } = field
   const inPackage = parent.fullName.split('.')[1]
@@ -146,7 +145,9 @@ class Module {
     this.#imports.get(path).add(name)
   }
 
-  /** The imports of the body: what of the wire functions appears in it, and what `use` collected. */
+  /**
+   * Returns the imports for `body`: the wire functions it names, and those that `use` collected.
+   */
   imports(body) {
     const wordOf = (name) => new RegExp(`\\b${name}\\b`)
     for (const name of WIRE_NAMES) if (wordOf(name).test(body)) this.use('wire', name)
@@ -244,7 +245,7 @@ function messageCode(message, module) {
   ].join('\n')
 }
 
-/** Fields in the order of their numbers, with what the code for each needs to know. */
+/** Returns the fields ordered by number, with the details that the generated code needs. */
 function fieldsOf(message, module) {
   return message.fieldsArray
     .toSorted((a, b) => a.id - b.id)
@@ -291,7 +292,7 @@ function interfaceCode(message, fields, suffix) {
   return `export interface ${name} {\n${lines.join('\n')}\n}\n`
 }
 
-/** Property name to the fields that share it: more than one for a oneof. */
+/** Groups the fields by property name. The fields of a oneof share one property. */
 function groupOneofs(fields) {
   const groups = new Map()
   for (const field of fields) {
@@ -433,7 +434,7 @@ function valueSize(mapping, value) {
   }
 }
 
-/** The part of the wire functions' names that tells the encoding. */
+/** Returns the encoding's name as it appears in the wire functions' names. */
 function writerOf({ read }) {
   const writers = { key: 'Key', view: 'Bytes', string: 'String', bigint: 'Bigint', hexId: 'HexId' }
   return writers[read] ?? 'Int'
@@ -457,7 +458,7 @@ function unionCode(key, members, code) {
   return `switch (${key}?.case) {\n${cases.join('\n')}\n}`
 }
 
-// Writing: everything in reverse, because it goes backwards.
+// Writing. The buffer is filled from its end, so fields are written in reverse order.
 
 function writeCode(message, fields) {
   const name = typeName(message)
@@ -488,11 +489,11 @@ function writeCode(message, fields) {
   }\n`
 }
 
-/** One switch writes a oneof, which is in the order of numbers only if its members are neighbours. */
+/** One switch writes a oneof, which keeps field order only if its numbers are adjacent. */
 function checkNeighbours(message, members, fields) {
   const first = fields.indexOf(members[0])
   const together = members.every((field, i) => fields[first + i] === field)
-  if (!together) throw new Error(`${message.fullName}: other numbers lie inside a oneof's`)
+  if (!together) throw new Error(`${message.fullName}: a oneof's field numbers are not adjacent`)
 }
 
 function writePacked(field) {
@@ -516,7 +517,7 @@ function writeField(field, value) {
 }
 
 function writeValue(mapping, value) {
-  // A false is never written, except inside a oneof or a list, where no bool is.
+  // False is written only inside a oneof or a list, and neither has a bool.
   if (mapping.read === 'bool') return 'buffer[--pos] = 1'
   return `pos = write${writerOf(mapping)}(buffer, pos, ${value})`
 }
@@ -539,7 +540,7 @@ function hex(value) {
   return `0x${value.toString(16).padStart(2, '0')}`
 }
 
-// What the rest of the program calls.
+// The encode and decode functions that the program calls.
 
 function topLevelCode(message) {
   const name = typeName(message)
@@ -555,9 +556,9 @@ function topLevelCode(message) {
   }\n`
 }
 
-// The whole.
+// All modules.
 
-/** The messages, enums and services of each file, nested ones after their parents. */
+/** Returns the messages, enums and services of each file, nested ones after their parents. */
 function loadProtos() {
   const root = new protobuf.Root()
   const byFile = new Map()
@@ -582,7 +583,7 @@ function allTypes(namespace) {
   })
 }
 
-/** Module name to the text of its file. */
+/** Returns the text of each generated file by its path. */
 export async function generate() {
   const byFile = loadProtos()
   const options = await prettier.resolveConfig(join(ROOT, 'package.json'))

@@ -1,6 +1,6 @@
 /**
- * The table by which clients' JSON becomes protobuf and back: `src/codec/json-schema.ts`, for
- * `generate-codec.mjs`. It has every message that a service of the API takes or gives.
+ * Generates src/codec/json-schema.ts for generate-codec.mjs: the table that converts between JSON
+ * and protobuf. It covers every request and response of the API.
  */
 
 import protobuf from 'protobufjs'

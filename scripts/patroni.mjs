@@ -1,6 +1,6 @@
 /**
- * Patroni for the test that runs its client: the packages are unpacked beside node_modules' own
- * cache. Without them that test is skipped, so a failure here is one line and no more.
+ * Unpacks Patroni into node_modules/.cache for the test that runs its client. Without it that test
+ * is skipped, so a failure here only prints one line.
  */
 
 import { existsSync, rmSync } from 'node:fs'
@@ -9,7 +9,7 @@ import { inPath, run } from './debian-programs.mjs'
 import { ROOT, say } from './setup.mjs'
 
 const FOLDER = join(ROOT, 'node_modules', '.cache', 'patroni')
-/** Without those that its client never loads. */
+/** Omits the dependencies that Patroni's etcd client never loads. */
 const PACKAGES = [
   'patroni==4.1.5',
   'dnspython',
@@ -24,12 +24,12 @@ const PACKAGES = [
   'urllib3',
 ]
 
-/** The folder for PYTHONPATH, if it is there. */
+/** Returns the folder for PYTHONPATH, or undefined when Patroni cannot be installed. */
 export function ensurePatroni() {
   if (existsSync(join(FOLDER, 'patroni'))) return FOLDER
-  const words = ['-m', 'pip', 'install', '--quiet', '--no-deps', '--no-compile', '--target', FOLDER]
+  const args = ['-m', 'pip', 'install', '--quiet', '--no-deps', '--no-compile', '--target', FOLDER]
   const problem = inPath('python3')
-    ? run('python3', [...words, ...PACKAGES], ROOT)
+    ? run('python3', [...args, ...PACKAGES], ROOT)
     : 'there is no python3'
   if (problem === undefined) return FOLDER
   rmSync(FOLDER, { recursive: true, force: true })

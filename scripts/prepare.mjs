@@ -1,6 +1,6 @@
 /**
- * npm runs this behind `npm install` and before it makes a package, also when it installs one from
- * git. Builds what is stale, if the tools are there: `npm ci --omit=dev` leaves dist as it is.
+ * npm runs this after `npm install`, before `npm pack`, and when it installs from git. It rebuilds
+ * a stale dist if the tools are installed, so `npm ci --omit=dev` leaves dist alone.
  */
 
 import { existsSync } from 'node:fs'

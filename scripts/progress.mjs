@@ -1,4 +1,7 @@
-/** The thread of `withProgress` in setup.mjs. It writes directly, because the main thread is blocked. */
+/**
+ * The thread behind `withProgress` in setup.mjs. It writes to the file descriptor directly, because
+ * the main thread is blocked.
+ */
 
 import { writeSync } from 'node:fs'
 import { workerData } from 'node:worker_threads'

@@ -1,6 +1,6 @@
 /**
- * `npm run sim -- [options]`: the simulator. With `mutants` as the first word: against servers with
- * known bugs in them; with `check`: the judge of saved histories.
+ * `npm run sim -- [options]`: runs the simulator. With `mutants` as the first argument, it runs
+ * against servers with known bugs; with `check`, it checks saved histories.
  */
 
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
 /**
- * `npm start -- [flags]`: makes what is missing, then is the server, in this very process, so that
- * signals and exit codes need no forwarding.
+ * `npm start -- [flags]`: installs and builds what is missing, then runs the server in this
+ * process, so signals and exit codes need no forwarding.
  */
 
 import { pathToFileURL } from 'node:url'

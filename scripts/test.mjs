@@ -1,6 +1,6 @@
 /**
- * `npm test -- [arguments of vitest]`: makes what is missing, finds real etcd and etcdctl for the
- * tests that compare with them, and runs the tests against the build.
+ * `npm test -- [vitest arguments]`: installs and builds what is missing, finds etcd and etcdctl for
+ * the comparison tests, and runs the tests against the build.
  */
 
 import { spawn } from 'node:child_process'
@@ -22,7 +22,7 @@ const child = spawn(process.execPath, [vitest, 'run', ...process.argv.slice(2)],
   stdio: 'inherit',
   env: { QUORATE_TEST_PATRONI: patroni, ...process.env, PATH: path },
 })
-// A terminal signals the child by itself; others signal this process alone.
+// A terminal sends SIGINT to the child too. Other signals reach only this process.
 for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))
 process.on('SIGINT', () => {})
 child.on('exit', (code, signal) => {

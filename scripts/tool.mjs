@@ -1,4 +1,4 @@
-/** Runs a compiled program of the tests or the benchmarks, and ends as it ends. */
+/** Runs a compiled test tool or benchmark, and exits with its exit code. */
 
 import { spawn } from 'node:child_process'
 import { constants } from 'node:os'
@@ -6,13 +6,13 @@ import { ROOT } from './setup.mjs'
 
 const FLAGS = ['--enable-source-maps', '--import', new URL('closed-pipe.mjs', import.meta.url).href]
 
-export function runTool(entry, words, env = {}) {
-  const child = spawn(process.execPath, [...FLAGS, entry, ...words], {
+export function runTool(entry, args, env = {}) {
+  const child = spawn(process.execPath, [...FLAGS, entry, ...args], {
     cwd: ROOT,
     stdio: 'inherit',
     env: { ...process.env, ...env },
   })
-  // A terminal interrupts the child by itself.
+  // A terminal sends SIGINT to the child too.
   process.on('SIGINT', () => process.stdin.isTTY || child.kill('SIGINT'))
   process.on('SIGTERM', () => child.kill('SIGTERM'))
   child.on('exit', (code, signal) => {

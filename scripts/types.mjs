@@ -1,18 +1,18 @@
 /**
- * The types of what can be imported: the declarations that src/embed.ts and src/vitest.ts lead to,
- * and no others.
+ * Writes the package's types: only the declarations that src/embed.ts and src/vitest.ts reach.
  *
- *     dist/esm/embed.d.ts     for programs that import
- *     dist/cjs/embed.d.ts     the same for those that require: a declaration counts as the kind of
- *                             module that the package.json above it names, and TypeScript lets no
- *                             CommonJS file require what counts as ESM before version 5.8
+ *     dist/esm/embed.d.ts     for import
+ *     dist/cjs/embed.d.ts     for require
+ *
+ * There are two copies because the nearest package.json decides a declaration's module kind, and
+ * before 5.8 TypeScript does not let a CommonJS file require an ES module.
  */
 
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { ROOT } from './setup.mjs'
 
-/** Where the compiler writes all declarations (tsconfig.build.json), and finds them the next time. */
+/** The compiler writes all declarations here (tsconfig.build.json) and reuses them next time. */
 const DECLARATIONS = join(ROOT, 'node_modules', '.cache', 'quorate', 'types')
 const RELATIVE_IMPORT = /(\bfrom |\bimport\()(['"])(\.[^'"]*)\.ts\2/g
 
@@ -32,7 +32,7 @@ export function writeTypes() {
   }
 }
 
-/** The declarations that `entries` lead to, by their path without an extension. */
+/** Returns the declarations that `entries` reach, keyed by path without the extension. */
 function reachable(entries) {
   const texts = new Map()
   const names = [...entries]

@@ -1,4 +1,4 @@
-# From the root of the project:
+# Run these in the project's root folder:
 #
 #   docker build -f deploy/docker/Dockerfile -t quorate .
 #   docker run -p 2379:2379 -v quorate:/data quorate \

@@ -1,4 +1,4 @@
-# Three members on one machine, for a look; each would have a machine of its own in production.
+# Three members on one machine, for trying things out. In production, give each its own machine.
 #
 #   docker compose -f deploy/docker/compose.yaml up --build
 #   quorate --endpoints 127.0.0.1:2379,127.0.0.1:22379,127.0.0.1:32379 status

@@ -1,4 +1,4 @@
-/** The image and the compose file, as far as they can be held against the program without an engine. */
+/** Checks the Dockerfile and the compose file as far as is possible without a Docker engine. */
 
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
@@ -27,7 +27,7 @@ interface Compose {
 }
 
 const FILE = 'deploy/docker/compose.yaml'
-/** The program of the library that docker compose reads such files with. */
+/** The command of the library with which docker compose parses these files. */
 const SPECIFICATION = 'github.com/compose-spec/compose-go/v2/cmd@v2.12.1'
 const BUILD_LIMIT_MS = 600_000
 
@@ -35,8 +35,8 @@ const [compose] = yamlOf<Compose>('docker/compose.yaml') as [Compose]
 const services = Object.entries(compose.services)
 const dockerfile = readDeployed('docker/Dockerfile')
 
-/** The words of the last instruction of this name. */
-function wordsOf(instruction: string): readonly string[] {
+/** Returns the arguments of the last instruction with this name. */
+function argumentsOf(instruction: string): readonly string[] {
   const found = [...dockerfile.matchAll(new RegExp(`^${instruction} (.*)$`, 'gm'))].at(-1)?.[1]
   return (/\[.*\]/.exec(found ?? '')?.[0] ?? found ?? '')
     .replaceAll(/["[\],]/g, ' ')
@@ -45,7 +45,7 @@ function wordsOf(instruction: string): readonly string[] {
 }
 
 describe('the image', () => {
-  test('is made of files that are there', () => {
+  test('copies only files that exist', () => {
     const kept = readDeployed('docker/Dockerfile.dockerignore').match(/^!.*$/gm) ?? []
     const missing = kept
       .map((pattern) => pattern.slice(1))
@@ -53,12 +53,12 @@ describe('the image', () => {
     expect(missing).toEqual([])
   })
 
-  test('runs the program, and asks it for its health', () => {
+  test('runs the program and uses its health command', () => {
     const { bin } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { bin: object }
-    const [program = '', ...rest] = wordsOf('ENTRYPOINT')
+    const [program = '', ...rest] = argumentsOf('ENTRYPOINT')
     expect(rest).toEqual([])
     expect(bin).toHaveProperty(program)
-    const [prober, command] = wordsOf('HEALTHCHECK')
+    const [prober, command] = argumentsOf('HEALTHCHECK')
     expect(prober).toBe(program)
     expect(Object.keys(COMMANDS)).toContain(command)
   })
@@ -75,10 +75,10 @@ describe('the compose file', () => {
     }
   })
 
-  test('keeps the data of each, and gives each a port of its own', () => {
+  test('gives each member its own volume and port', () => {
     const mounts = services.flatMap(([, { volumes }]) => volumes)
     expect(mounts).toEqual(Object.keys(compose.volumes).map((name) => `${name}:/data`))
-    expect(wordsOf('WORKDIR')).toEqual(['/data'])
+    expect(argumentsOf('WORKDIR')).toEqual(['/data'])
     const ports = services.flatMap(([, service]) => service.ports)
     expect(new Set(ports).size).toBe(services.length)
     for (const { build } of Object.values(compose.services)) {
@@ -87,9 +87,9 @@ describe('the compose file', () => {
   })
 
   const missing = missingTool('docker', 'compose', 'version')
-  test.skipIf(missing !== undefined)(`is one to docker compose${missing ?? ''}`, () => {
-    const words = ['compose', '-f', FILE, 'config', '--quiet']
-    execFileSync('docker', words, { cwd: ROOT, stdio: 'pipe' })
+  test.skipIf(missing !== undefined)(`is accepted by docker compose${missing ?? ''}`, () => {
+    const args = ['compose', '-f', FILE, 'config', '--quiet']
+    execFileSync('docker', args, { cwd: ROOT, stdio: 'pipe' })
   })
 
   const modules = findGoModules()

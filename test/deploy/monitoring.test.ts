@@ -1,4 +1,4 @@
-/** Dashboard and alerts ask for metrics that are there, from the first scrape on. */
+/** The dashboard and the alerts use metrics that exist from the first scrape on. */
 
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -29,7 +29,7 @@ collectDefaultMetrics({ register: registry })
 registerOpenFiles(registry)
 const known = new Set((await registry.getMetricsAsJSON()).map(({ name }) => name))
 
-/** The metrics in an expression that no server has. */
+/** Returns the metrics in an expression that the server does not have. */
 function unknownIn(expression: string): readonly string[] {
   const names = expression.match(/\b(?:etcd|grpc|nodejs|process|os)_\w+/g) ?? []
   const labels = /^(?:grpc_(?:code|method|service|type))$/
@@ -40,41 +40,41 @@ function unknownIn(expression: string): readonly string[] {
 const [alerts] = yamlOf<Alerts>('prometheus/alerts.yaml') as [Alerts]
 const { panels } = JSON.parse(readDeployed('grafana/quorate.json')) as Dashboard
 
-test('every alert is about metrics that are there', () => {
+test('every alert uses metrics that exist', () => {
   const rules = alerts.groups.flatMap((group) => group.rules)
   expect(rules.length).toBeGreaterThan(5)
   expect(rules.flatMap(({ expr }) => unknownIn(expr))).toEqual([])
 })
 
-test('every panel shows metrics that are there', () => {
+test('every panel uses metrics that exist', () => {
   const targets = panels.flatMap((panel) => panel.targets ?? [])
   expect(targets.length).toBeGreaterThan(20)
   expect(targets.flatMap(({ expr }) => unknownIn(expr))).toEqual([])
 })
 
 const missing = missingTool('promtool', '--version')
-describe.skipIf(missing !== undefined)(`Prometheus understands${missing ?? ''}`, () => {
+describe.skipIf(missing !== undefined)(`promtool${missing ?? ''}`, () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-prometheus-'))
   afterAll(() => rmSync(folder, { recursive: true }))
 
-  /** Throws with the tool's own words. */
+  /** Throws with promtool's message. */
   function check(kind: 'rules' | 'config', text: string): void {
     const file = join(folder, `${kind}.yaml`)
     writeFileSync(file, text)
     execFileSync('promtool', ['check', kind, file], { stdio: 'pipe' })
   }
 
-  test('the alerts', () => check('rules', readDeployed('prometheus/alerts.yaml')))
+  test('accepts the alerts', () => check('rules', readDeployed('prometheus/alerts.yaml')))
 
-  test('what the panels ask for', () => {
+  test("accepts the panels' queries", () => {
     const rules = panels
       .flatMap((panel) => panel.targets ?? [])
-      // Grafana writes a time in this place.
+      // Grafana replaces these variables with a duration.
       .map(({ expr }, i) => ({ record: `panel:${i}`, expr: expr.replaceAll(/\$__\w+/g, '5m') }))
     check('rules', JSON.stringify({ groups: [{ name: 'panels', rules }] }))
   })
 
-  test('the settings on the page about metrics', () => {
+  test('accepts the scrape configuration in docs/metrics.md', () => {
     const page = readFileSync(join(ROOT, 'docs/metrics.md'), 'utf8')
     check('config', /```yaml\n(.*?)```/s.exec(page)?.[1] ?? 'no settings')
   })

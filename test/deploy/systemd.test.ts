@@ -1,4 +1,4 @@
-/** The unit and the snippet for logrotate. */
+/** The systemd unit and the logrotate configuration. */
 
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -14,28 +14,28 @@ function valuesOf(key: string): readonly string[] {
   return [...unit.matchAll(new RegExp(`^${key}=(.*)$`, 'gm'))].map(([, value]) => value ?? '')
 }
 
-test('the settings in the unit are some of the program, and keep the data where it may write', () => {
+test("the unit's settings are valid and keep the data in a folder that it may write to", () => {
   const pairs = valuesOf('Environment').map((text) => text.split('=') as [string, string])
   const { dataDirectory } = configOf(Object.fromEntries(pairs))
   expect(dataDirectory).toBe(`/var/lib/${valuesOf('StateDirectory')[0]}`)
 })
 
-test('the unit waits for a word of readiness that comes from another process', () => {
+test('the unit accepts the readiness message from a child process', () => {
   expect([valuesOf('Type'), valuesOf('NotifyAccess')]).toEqual([['notify'], ['all']])
 })
 
 const missing = missingTool('systemd-analyze', '--version')
-test.skipIf(missing !== undefined)(`systemd has nothing to say against it${missing ?? ''}`, () => {
+test.skipIf(missing !== undefined)(`systemd-analyze accepts the unit${missing ?? ''}`, () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-unit-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const path = join(folder, 'quorate.service')
   writeFileSync(path, unit)
-  const words = ['verify', '--man=no', '--recursive-errors=no', path]
-  const said = execFileSync('systemd-analyze', words, { encoding: 'utf8', stdio: 'pipe' })
-  expect(said).toBe('')
+  const args = ['verify', '--man=no', '--recursive-errors=no', path]
+  const report = execFileSync('systemd-analyze', args, { encoding: 'utf8', stdio: 'pipe' })
+  expect(report).toBe('')
 })
 
-test('rotated logs are opened again by the same service, and lie where it writes them', () => {
+test('logrotate covers the log folder and signals the service to reopen its logs', () => {
   const snippet = readDeployed('systemd/quorate.logrotate')
   expect(snippet).toContain('--signal=HUP quorate.service')
   expect(snippet).toMatch(new RegExp(`^/var/log/${valuesOf('LogsDirectory')[0]}/`, 'm'))

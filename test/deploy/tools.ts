@@ -1,14 +1,14 @@
-/** Tools that check a kind of file, where the machine has them. */
+/** Detects optional tools that check a kind of file. */
 
 import { execFileSync } from 'node:child_process'
 
-/** Undefined when the tool answers; else words for the name of the test that is skipped. */
-export function missingTool(tool: string, ...words: string[]): string | undefined {
+/** Returns undefined when the tool runs, or else a suffix for the skipped test's name. */
+export function missingTool(tool: string, ...args: string[]): string | undefined {
   try {
-    execFileSync(tool, words, { stdio: 'ignore' })
+    execFileSync(tool, args, { stdio: 'ignore' })
     return undefined
   } catch {
-    const reason = `no ${[tool, ...words].join(' ')} here`
+    const reason = `no ${[tool, ...args].join(' ')} here`
     console.warn(`skipped: ${reason}`)
     return ` (skipped: ${reason})`
   }

@@ -1,6 +1,6 @@
 /**
- * The package as its users get it: packed, and unpacked into a project that has only the packages it
- * depends on. Those are links to the checkout's, so no registry is needed.
+ * Packs the package and unpacks it into a project that has only its dependencies, as a user's
+ * would. The dependencies are links into the checkout, so no registry is needed.
  */
 
 import { execFileSync } from 'node:child_process'
@@ -29,8 +29,8 @@ export class Installation {
   /** `checkout` must be built. */
   constructor(checkout = ROOT) {
     this.#checkout = checkout
-    const words = ['pack', '--ignore-scripts', '--silent', '--pack-destination', this.project]
-    const name = execFileSync('npm', words, { cwd: checkout, encoding: 'utf8' }).trim()
+    const args = ['pack', '--ignore-scripts', '--silent', '--pack-destination', this.project]
+    const name = execFileSync('npm', args, { cwd: checkout, encoding: 'utf8' }).trim()
     const archive = join(this.project, name)
     mkdirSync(this.folder, { recursive: true })
     execFileSync('tar', ['-xzf', archive, '--strip-components=1', '-C', this.folder])
@@ -46,9 +46,9 @@ export class Installation {
   }
 
   /** Runs Node in the project and returns its output. Throws unless it exits with 0. */
-  node(...words: string[]): string {
+  node(...args: string[]): string {
     const options = { cwd: this.project, env: cleanEnvironment(), stdio: 'pipe' } as const
-    return execFileSync(process.execPath, words, options).toString()
+    return execFileSync(process.execPath, args, options).toString()
   }
 
   remove(): void {

@@ -1,4 +1,4 @@
-/** The installed package: its files, its entry points, and all that earlier releases offered. */
+/** The installed package: its files, its entry points, and everything earlier releases offered. */
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,10 +13,10 @@ beforeAll(() => void (installed = new Installation()))
 afterAll(() => installed.remove())
 
 describe('the package', () => {
-  test('has no tests, maps or stamps, and the licences of what is in it', () => {
+  test('includes the bundled licences, and no tests, source maps or build records', () => {
     const files = readdirSync(installed.folder, { recursive: true, encoding: 'utf8' })
     expect(
-      files.filter((file) => /\.test\.|\.map$|\.inputs|\.cache|tsbuildinfo/.test(file)),
+      files.filter((file) => /\.test\.|\.map$|\.inputs|\.packages|\.cache|tsbuildinfo/.test(file)),
     ).toEqual([])
     expect(readFileSync(join(installed.folder, 'dist/licenses.txt'), 'utf8')).toContain('\npino ')
   })
@@ -50,7 +50,7 @@ describe('the package', () => {
     expect(installed.node(`--input-type=${type}`, '-e', code)).toBe('1\n')
   })
 
-  test('has types for both', () => {
+  test('provides types for both import and require', () => {
     installed.link('@types/node')
     installed.link('undici-types')
     const code = `import { startServer } from 'quorate'
@@ -59,10 +59,10 @@ describe('the package', () => {
       void startServer({ port: 'x' })\n`
     for (const name of ['a.mts', 'b.cts']) writeFileSync(join(installed.project, name), code)
     const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
-    const words = ['--noEmit', '--strict', '--types', 'node', '--target', 'es2023']
-    installed.node(compiler, ...words, '--skipLibCheck', '--module', 'node16', 'a.mts', 'b.cts')
+    const args = ['--noEmit', '--strict', '--types', 'node', '--target', 'es2023']
+    installed.node(compiler, ...args, '--skipLibCheck', '--module', 'node16', 'a.mts', 'b.cts')
     const bundled = ['--module', 'esnext', '--moduleResolution', 'bundler']
-    installed.node(compiler, ...words, '--skipLibCheck', ...bundled, 'a.mts')
+    installed.node(compiler, ...args, '--skipLibCheck', ...bundled, 'a.mts')
   })
 })
 
@@ -111,7 +111,7 @@ describe('the surface of earlier releases', () => {
     expect(releases.flatMap(optionsOf).filter((one) => !offered.includes(one))).toEqual([])
   })
 
-  test('is checked by probes that reject made-up names', () => {
+  test('does not include the made-up names that test the probes', () => {
     expect(JSON.stringify(today)).not.toContain('made-up')
   })
 })

@@ -1,5 +1,5 @@
 /**
- * The public surface of a release, and probes that tell which part of it an installed package serves.
+ * The public surface of a release, and probes that find which part of it an installed package serves.
  * The same probes record a release and check today's build.
  */
 

@@ -33,9 +33,9 @@ test.skipIf(release === '' || !isWriting)('records the surface of the release', 
   writeFileSync(join(folder, 'surface.json'), `${JSON.stringify(surface, undefined, 2)}\n`)
 })
 
-/** Everything that the release may offer, by its own files and help texts and by today's tables. */
+/** Lists everything the release may offer, from its files, its help and today's tables. */
 function candidatesFor(installed: Installation): Surface {
-  const help = (...words: string[]): string => installed.node(installed.program, ...words, '--help')
+  const help = (...args: string[]): string => installed.node(installed.program, ...args, '--help')
   const files = readdirSync(installed.folder, { recursive: true, encoding: 'utf8' })
   // The modules in dist are internal: no release documents them.
   const shipped = files.filter((file) => /^(proto\/.*|[A-Z]+(\.md)?)$/.test(file))
