@@ -267,7 +267,7 @@ export class Store {
   /** Reads the changes with first <= main <= last, in order. The caller must pin `first`. */
   history(first: number, last: number): AsyncGenerator<readonly HistoricChange[]> {
     this.#checkNotCut(first)
-    this.writeSwept()
+    this.writeSweeps()
     return historyOf(this.#backend, first, last, this.#generationCheck())
   }
 
@@ -304,7 +304,7 @@ export class Store {
   }
 
   /** Writes the next `max` records of pending sweeps; by default, all of them. */
-  writeSwept(max = Infinity): void {
+  writeSweeps(max = Infinity): void {
     for (let left = max; left > 0;) {
       const [sweep] = this.#sweeps
       if (sweep === undefined) return
@@ -420,7 +420,7 @@ export class Store {
   async #finishSweeps(onSlice: () => Promise<void>): Promise<void> {
     const yieldTurn = this.#guarded(onSlice)
     while (this.hasPendingSweeps) {
-      this.writeSwept(SWEEP_BATCH)
+      this.writeSweeps(SWEEP_BATCH)
       await yieldTurn()
     }
   }

@@ -278,13 +278,13 @@ export function buildParts(input: PartsInput): ServerParts {
     maxLearners: options.maxLearners,
     logger,
   })
-  const askForVote = async (): Promise<void> => {
+  const requestPromotion = async (): Promise<void> => {
     // The leader logs why it refuses.
     await cluster.memberPromote({ id: memberId }, SERVER).catch(() => undefined)
   }
   const promotion =
     options.rejoinAfterLoss === true
-      ? new OwnPromotion({ clock, isLearner, askForVote })
+      ? new OwnPromotion({ clock, isLearner, requestPromotion })
       : undefined
   const guard = new CallGuard({
     clock,

@@ -182,7 +182,7 @@ class Subject {
       case 'txn':
         return this.#txn(command.writes)
       case 'write-swept':
-        return this.store.writeSwept(command.keys)
+        return this.store.writeSweeps(command.keys)
       case 'mark':
         return this.#mark(command)
       case 'cut':
@@ -279,7 +279,7 @@ class Subject {
   }
 
   checkpoint(): void {
-    this.store.writeSwept()
+    this.store.writeSweeps()
     expect(this.swept).toEqual([])
     const finished = this.store.finishedCompactRevision
     this.checkpointed = { model: this.model.copy(), finished }
@@ -345,7 +345,7 @@ class Subject {
 
   /** Copies a store as a snapshot transfer and restore would. */
   async #copy(): Promise<Subject> {
-    this.store.writeSwept()
+    this.store.writeSweeps()
     const copy = new Subject()
     copy.backend = new LossyBackend(
       this.backend.records().map(({ key, value }) => [Buffer.from(key).toString('latin1'), value]),

@@ -327,7 +327,7 @@ class World {
         for (let i = 0; i < command.moves; i++) await this.feeding.move()
         return
       case 'write-swept':
-        this.store.writeSwept(command.keys)
+        this.store.writeSweeps(command.keys)
         this.hub.sendDeferred(command.revisions)
         return
       case 'compact':
@@ -340,7 +340,7 @@ class World {
     for (const reading of this.readings) reading.stream.requestProgress()
     const answers = this.readings.map((reading) => reading.progressAnswers)
     for (let idle = 0; idle < 2;) {
-      this.store.writeSwept(1)
+      this.store.writeSweeps(1)
       const isTelling = this.hub.sendDeferred(1) || this.hub.hasDeferred
       let moved = (await this.feeding.move()) || isTelling
       for (const reading of this.readings) {
@@ -375,7 +375,7 @@ class World {
 
   /** Replaces the state with that of a member that is further ahead. */
   async #adopt({ txns, compact, endsRound }: Extract<Command, { type: 'adopt' }>): Promise<void> {
-    this.store.writeSwept()
+    this.store.writeSweeps()
     const sender = this.backend.copy()
     const ahead = await restored(sender, this.store)
     for (const writes of txns) this.#write(ahead, writes)
@@ -383,7 +383,7 @@ class World {
     // A round that reads only from memory may be in progress.
     if (endsRound || this.feeding.hasHistory) await this.feeding.end()
     this.hub.endDeferred()
-    ahead.writeSwept()
+    ahead.writeSweeps()
     this.backend = sender.copy()
     this.store.adopt(await restored(this.backend, ahead))
     this.hub.onAdopted()

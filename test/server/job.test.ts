@@ -82,7 +82,7 @@ const FATAL: Readonly<Record<string, Fault>> = {
     trigger: ({ test }) =>
       test.call('KV.DeleteRange', deleteRequest({ key: k('a'), rangeEnd: k('z') })),
   },
-  'the catch-up of watchers': {
+  'watcher catch-up': {
     prepare: async (leader, cluster) => {
       // After a restart the recent revisions are no longer in memory.
       await cluster.run(leader.stop())
@@ -95,13 +95,13 @@ const FATAL: Readonly<Record<string, Fault>> = {
     options: { autoCompaction: { mode: 'periodic', retentionMs: 1000 } },
     inject: failProposals,
   },
-  'the expiry of a lease': { prepare: (leader) => grant(leader, 1, 2), inject: failProposals },
-  'the checkpoint of leases': {
+  'lease expiry': { prepare: (leader) => grant(leader, 1, 2), inject: failProposals },
+  'the lease checkpoint': {
     options: { leaseCheckpointIntervalMs: 1000 },
     prepare: (leader) => grant(leader, 1, 600),
     inject: failProposals,
   },
-  'the sending of a snapshot': {
+  'sending a snapshot': {
     ...LAGGING,
     inject: () => vi.spyOn(LevelStateStore.prototype, 'exportRecords').mockImplementation(fail),
   },
@@ -159,18 +159,18 @@ describe('a failure of a background job', () => {
     expect([...unhandled]).toEqual([`${name} failed (broken); ${ADVICE}`])
   })
 
-  it('stops the process and names the promotion of this learner', async () => {
-    const askForVote = vi.fn<() => Promise<void>>().mockRejectedValue(FAULT)
+  it('stops the process and names the learner promotion job', async () => {
+    const requestPromotion = vi.fn<() => Promise<void>>().mockRejectedValue(FAULT)
     const promotion = new OwnPromotion({
       clock: new ManualClock(),
       isLearner: () => true,
-      askForVote,
+      requestPromotion,
     })
     promotion.tick()
     await turns()
     promotion.tick()
-    expect(askForVote).toHaveBeenCalledOnce()
-    expect([...unhandled]).toEqual([`the promotion of this learner failed (broken); ${ADVICE}`])
+    expect(requestPromotion).toHaveBeenCalledOnce()
+    expect([...unhandled]).toEqual([`learner promotion failed (broken); ${ADVICE}`])
   })
 
   it.each(Object.entries(RETRIED))('backs off in %s', async (_name, fault) => {

@@ -186,7 +186,7 @@ export class Applier {
   finishSweeps(max: number): boolean {
     if (this.#hashes.step(max)) return true
     if (!this.store.hasPendingSweeps) return false
-    this.store.writeSwept(max)
+    this.store.writeSweeps(max)
     return true
   }
 

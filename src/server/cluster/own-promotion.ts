@@ -10,7 +10,7 @@ export interface OwnPromotionPorts {
   readonly clock: Clock
   readonly isLearner: () => boolean
   /** Resolves on success and on failure; never rejects. */
-  readonly askForVote: () => Promise<void>
+  readonly requestPromotion: () => Promise<void>
 }
 
 /** The leader logs every request that comes too early, so retries are slow. */
@@ -27,13 +27,13 @@ export class OwnPromotion {
 
   /** Runs on every heartbeat, once the member has replayed its own log. */
   tick(): void {
-    const { clock, isLearner, askForVote } = this.#ports
+    const { clock, isLearner, requestPromotion } = this.#ports
     if (this.#isAsking || !isLearner() || clock.nowMs() < this.#nextMs) return
     this.#isAsking = true
-    const asked = askForVote().then(() => {
+    const asked = requestPromotion().then(() => {
       this.#isAsking = false
       this.#nextMs = clock.nowMs() + PAUSE_MS
     })
-    inBackground('the promotion of this learner', asked)
+    inBackground('learner promotion', asked)
   }
 }

@@ -42,7 +42,7 @@ export class PeerGateway implements TransportEvents {
   }
 
   onCall(from: MemberId, request: Uint8Array): Promise<Uint8Array> {
-    return this.#peers?.onCall(from, request) ?? Promise.reject(new Error('the member starts'))
+    return this.#peers?.onCall(from, request) ?? Promise.reject(new Error('the member is starting'))
   }
 
   onSnapshot(message: MsgSnap, checkpoint: Uint8Array): SnapshotSink | undefined {

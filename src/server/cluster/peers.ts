@@ -56,7 +56,7 @@ const FAREWELL_MS = 2000
 /** The limit on unknown peers to respond to. It exceeds the size of any real cluster. */
 export const STRANGERS_MAX = 16
 
-export const NOT_READY: NewcomerAnswer = { type: 'refused', reason: 'the member starts' }
+export const NOT_READY: NewcomerAnswer = { type: 'refused', reason: 'the member is starting' }
 
 interface Farewell {
   readonly peer: Peer
@@ -98,7 +98,7 @@ export class Peers implements TransportEvents {
       appliedBytes: ports.appliedBytes,
       sweepUntil: ports.sweepUntil,
       report: (to, ok) => raftNode.reportSnapshot(to, ok),
-      hasGoneOn: (id, index) => (raftNode.status().progress.get(id)?.match ?? index) >= index,
+      hasReached: (id, index) => (raftNode.status().progress.get(id)?.match ?? index) >= index,
     })
     this.#receiver = new SnapshotReceiver({
       memberId,
@@ -255,7 +255,7 @@ export class Peers implements TransportEvents {
   }
 
   onCall(_from: MemberId, request: Uint8Array): Promise<Uint8Array> {
-    if (this.#answers === undefined) return Promise.reject(new Error('the member starts'))
+    if (this.#answers === undefined) return Promise.reject(new Error('the member is starting'))
     return handlePeerCall(request, this.#answers)
   }
 

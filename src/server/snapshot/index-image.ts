@@ -118,7 +118,7 @@ export async function findImage(
     return await readImage(state.readIndex(), checkpoint)
   } catch (error) {
     const reason = reasonOf(error)
-    logger.warn('cannot use the saved index: this start takes longer', { error: reason })
+    logger.warn('cannot use the saved index: startup will be slower', { error: reason })
     return undefined
   }
 }

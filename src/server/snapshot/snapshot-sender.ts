@@ -38,7 +38,7 @@ export interface SnapshotSenderPorts {
   /** Works on pending sweeps until `isReached` returns true or the sweeper is paused. */
   readonly sweepUntil: (isReached: () => boolean) => Promise<void>
   /** Whether the given member no longer needs entries before `index`. */
-  readonly hasGoneOn: (id: MemberId, index: number) => boolean
+  readonly hasReached: (id: MemberId, index: number) => boolean
 }
 
 /** How long the log is kept while a receiver installs its snapshot. */
@@ -89,7 +89,7 @@ export class SnapshotSender {
   }
 
   send(ids: readonly MemberId[]): void {
-    for (const id of ids) inBackground('the sending of a snapshot', this.#send(id))
+    for (const id of ids) inBackground('sending a snapshot', this.#send(id))
   }
 
   /** Runs on every heartbeat: releases holds that are no longer needed, and reports failures. */
@@ -97,7 +97,7 @@ export class SnapshotSender {
     const nowMs = this.#ports.clock.nowMs()
     for (const [id, { index, untilMs, hasFailed }] of this.#holds) {
       if (untilMs === undefined) continue
-      if (untilMs > nowMs && !this.#ports.hasGoneOn(id, index)) continue
+      if (untilMs > nowMs && !this.#ports.hasReached(id, index)) continue
       this.#holds.delete(id)
       if (hasFailed) this.#ports.report(id, false)
     }

@@ -129,7 +129,7 @@ export class IndexSaver {
     } catch (error) {
       if (!(error instanceof OutdatedImageError)) {
         const reason = reasonOf(error)
-        logger.warn('cannot save the key index: the next start takes longer', { error: reason })
+        logger.warn('cannot save the key index: the next startup will be slower', { error: reason })
         this.#failedUntilMs = clock.nowMs() + FAILURE_REST_MS
       }
     }

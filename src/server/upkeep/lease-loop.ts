@@ -309,7 +309,7 @@ export class LeaseLoop {
     const room = REVOKES_IN_FLIGHT_MAX - this.#revokesInFlight
     const limit = Math.min(room, Math.floor(this.#revokeCredit))
     for (const lease of this.#lessor.takeExpired(limit)) {
-      inBackground('the expiry of a lease', this.#revoke(lease))
+      inBackground('lease expiry', this.#revoke(lease))
     }
   }
 
@@ -339,7 +339,7 @@ export class LeaseLoop {
     if (due.length === 0) return
     this.#checkpointInFlight = true
     const saved = this.#proposeRemaining(due).then(() => (this.#checkpointInFlight = false))
-    inBackground('the checkpoint of leases', saved)
+    inBackground('the lease checkpoint', saved)
   }
 
   #proposeRemaining(

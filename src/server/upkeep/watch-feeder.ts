@@ -10,7 +10,7 @@ export class WatchFeeder {
   /** Resolves once pending sweeps have written their records, so that history is complete. */
   readonly #recorded: () => Promise<void>
   readonly #job = new Job(
-    'the catch-up of watchers',
+    'watcher catch-up',
     () => this.#run(),
     () => this.#hub.hasStarving,
   )

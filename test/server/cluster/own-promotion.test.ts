@@ -11,7 +11,7 @@ test('a learner asks again, with a pause, until it votes; never twice at once', 
   const promotion = new OwnPromotion({
     clock,
     isLearner: () => isLearner,
-    askForVote: () => {
+    requestPromotion: () => {
       asked++
       return answer.promise
     },

@@ -121,7 +121,7 @@ describe('a saved index', () => {
       const image = await findImage({ readIndex: () => each(blocks) }, checkpoint, logger)
       expect(image?.index.size).toBe(logger.messages.length === 0 ? KEYS : undefined)
     }
-    expect(logger.messages).toEqual(['cannot use the saved index: this start takes longer'])
+    expect(logger.messages).toEqual(['cannot use the saved index: startup will be slower'])
   })
 
   test('is passed over when it cannot be read', async () => {
@@ -135,7 +135,7 @@ describe('a saved index', () => {
     const checkpoint = decodeCheckpoint(member.disk.checkpoint!)!
     const image = await findImage({ readIndex: unreadable }, checkpoint, logger)
     expect(image).toBeUndefined()
-    expect(logger.messages).toEqual(['cannot use the saved index: this start takes longer'])
+    expect(logger.messages).toEqual(['cannot use the saved index: startup will be slower'])
   })
 
   test('is not begun when its count of records would be wrong', async () => {

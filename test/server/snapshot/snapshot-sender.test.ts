@@ -72,7 +72,7 @@ async function sending(meanwhile: () => void = () => undefined): Promise<Sending
     term: () => member.term,
     appliedBytes: () => member.appliedBytes,
     report: (_to, ok) => void reports.push(ok),
-    hasGoneOn: () => false,
+    hasReached: () => false,
   })
   const { appliedIndex } = applier
   const onSent = async (): Promise<void> => undefined

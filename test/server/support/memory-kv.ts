@@ -25,7 +25,7 @@ export class MemoryKv implements KvState {
 
   /** Closes and opens the store, as a clean stop and start do. */
   async restart(): Promise<void> {
-    this.store.writeSwept()
+    this.store.writeSweeps()
     const { currentRevision, compactedRevision, finishedCompactRevision } = this.store
     this.store = await Store.restore(this.#backend, {
       revision: currentRevision,

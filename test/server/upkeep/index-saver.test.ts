@@ -98,7 +98,7 @@ describe('the index saver', () => {
       await saver.idle()
       expect(await harness.savedRecords()).toBe(nowMs === 60_000 ? 2000 : undefined)
     }
-    const failure = 'cannot save the key index: the next start takes longer'
+    const failure = 'cannot save the key index: the next startup will be slower'
     expect(logger.messages.filter((message) => message === failure)).toHaveLength(1)
   })
 
