@@ -2,8 +2,8 @@ import { describe, expect, it } from 'vitest'
 import { FAULTS, matrix, missing, seedOf } from './catalogue.ts'
 import { emptyRow, isGood, table } from './summary.ts'
 
-describe('the matrix', () => {
-  it('has each fault alone, and each two that can be together once', () => {
+describe('the fault matrix', () => {
+  it('contains each fault alone, and each compatible pair once', () => {
     const names = matrix(FAULTS, { nodes: 3 }).map(({ faults }) => faults.map(({ name }) => name))
     const here = FAULTS.filter(({ nodes }) => nodes.includes(3)).map(({ name }) => name)
     expect(names.filter(({ length }) => length === 1).flat()).toEqual(here)
@@ -12,14 +12,14 @@ describe('the matrix', () => {
     expect(texts).toContain('delay,kill-leader')
   })
 
-  it('pairs no control, and no two changes of members', () => {
+  it('never pairs a control, or two membership changes', () => {
     const pairs = matrix(FAULTS, {}).filter(({ faults }) => faults.length === 2)
     expect(pairs.some(({ faults }) => faults.some((fault) => fault.mustBeCaught))).toBe(false)
     const both = pairs.filter(({ faults }) => faults.every(({ alone }) => alone === 'members'))
     expect(both).toEqual([])
   })
 
-  it('gives a scenario the same seed whatever else is run', () => {
+  it('gives a scenario the same seed regardless of the other scenarios', () => {
     const all = matrix(FAULTS, { nodes: 3 })
     const few = matrix(FAULTS, { nodes: 3, only: ['kill-leader', 'delay'] })
     const seedIn = (scenarios: typeof all): number[] =>
@@ -34,7 +34,7 @@ describe('the matrix', () => {
 describe('the summary', () => {
   const [scenario] = matrix(FAULTS, { only: ['kill-all'], pairs: false })
 
-  it('fails with a violation, a lost write or a problem, and with a control that was not caught', () => {
+  it('fails on a violation, a lost write, a problem, or a control that was not caught', () => {
     const row = { ...emptyRow(scenario!), runs: 2 }
     expect(isGood([row])).toBe(true)
     expect(isGood([{ ...row, violations: 1 }])).toBe(false)

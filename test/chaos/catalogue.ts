@@ -1,4 +1,4 @@
-/** All faults there are, and the matrix of runs that is made of them. */
+/** All faults, and the matrix of runs that is built from them. */
 
 import type { Fault } from './ports.ts'
 import { NETWORK_FAULTS } from './network-faults.ts'
@@ -15,22 +15,22 @@ export const FAULTS: readonly Fault[] = [
   ...DISK_FAULTS,
 ]
 
-/** What the runs of one row of the table have in common. */
+/** The settings that all runs in one row of the table share. */
 export interface Scenario {
   readonly faults: readonly Fault[]
   readonly nodes: number
 }
 
 export interface MatrixOptions {
-  /** 1 and 3 when absent. */
+  /** Defaults to 1 and 3. */
   readonly nodes?: number
-  /** Names; every fault of a scenario has to be among them. */
+  /** Fault names. A scenario runs only if all its faults are listed. */
   readonly only?: readonly string[]
-  /** None when false. */
+  /** Set to false to run only single faults. */
   readonly pairs?: boolean
 }
 
-/** Each fault alone, and each two of them that can be together. */
+/** Returns a scenario for each fault alone, and for each compatible pair. */
 export function matrix(
   faults: readonly Fault[],
   { nodes, only, pairs = true }: MatrixOptions,
@@ -57,7 +57,7 @@ function canMeet(first: Fault, second: Fault): boolean {
   return first.rig?.volume === undefined || second.rig?.volume === undefined
 }
 
-/** Fixed for a scenario, so that leaving out another one changes nothing. */
+/** Depends only on the scenario, so that omitting another one changes nothing. */
 export function seedOf({ faults, nodes }: Scenario, base: number, run: number): number {
   let hash = base * 1000 + run
   for (const char of `${nodes} ${faults.map(({ name }) => name).join('+')}`) {
@@ -66,7 +66,7 @@ export function seedOf({ faults, nodes }: Scenario, base: number, run: number): 
   return hash >>> 0
 }
 
-/** Why it cannot be run here; undefined when it can. */
+/** Returns the reason why the scenario cannot run on this machine, if there is one. */
 export function missing({ faults }: Scenario): string | undefined {
   const missed = faults.flatMap(({ needs = [] }) => needs.map((need) => need()))
   const found = missed.filter((sentence) => sentence !== undefined)

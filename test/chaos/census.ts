@@ -1,30 +1,30 @@
-/** What runs came to on their way: a matrix in which the rare things never happened proves little. */
+/** Counts the events that runs reached. A matrix that never hit the rare ones proves little. */
 
 import type { History } from '../sim/check/history.ts'
 
-/** Lines that members write, and what they tell. */
+/** Maps members' log messages to the events that they indicate. */
 const LOGGED: Readonly<Record<string, string>> = {
   'promoted the lessor': 'a leader took over',
   'replayed the Raft log': 'a member started',
-  'applied snapshot': 'a snapshot was put in',
+  'applied snapshot': 'a snapshot was installed',
   'refused a snapshot': 'a snapshot was refused',
   'an outdated snapshot was discarded': 'discarded an outdated snapshot',
   'finished scheduled compaction': 'history was cut on a member',
   'leadership transfer starting': 'the leadership was handed over',
-  'the process was held up': 'a leader was held up',
-  'has been permanently removed': 'a removed member was told so',
+  'the process was held up': 'a leader was stalled',
+  'has been permanently removed': 'a member learned of its removal',
   'peer became inactive': 'a member lost sight of another one',
 }
 
-/** Without which the whole matrix is not what it says it is. */
+/** A full matrix must reach these events, or it has not tested what it claims. */
 export const WANTED: readonly string[] = [
   'a leader took over',
-  'a snapshot was put in',
+  'a snapshot was installed',
   'history was cut on a member',
   'the leadership was handed over',
-  'a watch began anew where it was',
+  'a watch resumed',
   'a write of unknown outcome took effect',
-  'a lease ended by itself',
+  'a lease expired',
   'a lock was owned',
 ]
 
@@ -45,7 +45,7 @@ export class Census {
     const told = new Set<string>()
     const deleted = new Set<string>()
     for (const { request, responses } of watches) {
-      if ((request.startRevision ?? 0) > 1) this.add('a watch began anew where it was')
+      if ((request.startRevision ?? 0) > 1) this.add('a watch resumed')
       for (const { type, events = [], compactRevision = 0 } of responses) {
         if (type === 'canceled' && compactRevision > 0)
           this.add('a watch was outrun by a compaction')
@@ -66,7 +66,7 @@ export class Census {
     }
     for (const key of deleted) {
       const lease = /^l(\d+)$/.exec(key)?.[1]
-      if (lease !== undefined && !revoked.has(BigInt(lease))) this.add('a lease ended by itself')
+      if (lease !== undefined && !revoked.has(BigInt(lease))) this.add('a lease expired')
     }
   }
 

@@ -1,4 +1,4 @@
-/** `npm run chaos`: real processes under faults, judged by the checkers of histories. */
+/** `npm run chaos`: runs real processes under faults, and checks the recorded histories. */
 
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'
@@ -11,16 +11,20 @@ import { nameOf, runOnce, type RunResult } from './run.ts'
 import { addTo, emptyRow, hasValidRun, isGood, table, total, type Row } from './summary.ts'
 
 const HELP = `npm run chaos                               the whole matrix: each fault alone and in pairs
-npm run chaos -- --only kill-leader,delay   these alone and in pairs
-npm run chaos -- --list                     what there is
-npm run chaos -- disks --help               the rigs of disks, many times in a row
+npm run chaos -- --only kill-leader,delay   only these faults, alone and in pairs
+npm run chaos -- --list                     list the faults
+npm run chaos -- disks --help               run the disk rigs many times in a row
 
-  --nodes 3      clusters of one size      --runs 5      of each, with seeds of their own
-  --alone        no pairs                  --seed 1      what all seeds follow from
-  --min-load 500 answers per second        --retries 1   of a run that had less, with another seed
-  --json FILE    the table as data         --keep DIR    where failed runs are kept
-  --part 1/4     every fourth scenario
-  --without A,B  not those that had a valid run in these tables, which --json wrote`
+  --nodes 3       use only this cluster size
+  --runs 5        runs per scenario, each with its own seed
+  --alone         skip the pairs
+  --seed 1        the seed that all other seeds derive from
+  --min-load 500  responses per second that a valid run needs
+  --retries 1     retries, with another seed, of a run that had less load
+  --json FILE     write the table as JSON
+  --keep DIR      save failed runs here
+  --part 1/4      run every fourth scenario
+  --without A,B   skip scenarios that have a valid run in these --json files`
 
 const { values } = parseArgs({
   options: {
@@ -70,7 +74,7 @@ function scenarios(): Scenario[] {
   return left.filter((_, n) => n % parts === part - 1)
 }
 
-/** What had a valid run in a table that was written before, as "3 kill-all + delay". */
+/** Lists the scenarios with a valid run in an earlier table, such as "3 kill-all + delay". */
 function validScenarios(file: string): string[] {
   const { rows } = JSON.parse(readFileSync(file, 'utf8')) as { rows: readonly Row[] }
   return rows.filter(hasValidRun).map(({ nodes, scenario }) => `${nodes} ${scenario}`)
@@ -95,7 +99,7 @@ async function runScenario(scenario: Scenario, row: Row): Promise<void> {
   }
 }
 
-/** Undefined when the harness itself failed, which is a failure like another. */
+/** Returns undefined if the harness itself failed, which also counts as a failure. */
 async function attemptOf(
   scenario: Scenario,
   seed: number,
@@ -153,7 +157,7 @@ async function main(): Promise<void> {
     write(rows, startedAt)
   }
   print(`\n${table(rows)}`)
-  print(`\nwhat was reached:\n${census.lines.join('\n')}`)
+  print(`\nevents reached:\n${census.lines.join('\n')}`)
   const isPart = (values.only ?? values.part ?? values.without) !== undefined || values.alone
   if (!isPart && census.missing.length > 0) {
     print(`never reached: ${census.missing.join('; ')}`)
@@ -167,7 +171,7 @@ async function main(): Promise<void> {
   if (!isGood(rows)) process.exitCode = 1
 }
 
-// What ends this process ends those that it has started: see TestBed.
+// Exiting this process also kills its children (see TestBed).
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
   process.once(signal, () => process.exit(1))
 }

@@ -1,6 +1,6 @@
 /**
- * A gRPC client of one member: Node's own gRPC library, with the project's messages. With a name and
- * a password it logs in, and logs in again when its token has ended.
+ * A client of one member that uses grpc-js with the project's codecs. Given a name and password, it
+ * logs in, and does so again when its token expires.
  */
 
 import * as grpc from '@grpc/grpc-js'
@@ -69,13 +69,13 @@ export interface Login {
   readonly password: string
 }
 
-/** Without a login the name in the certificate is the user, where there are users. */
+/** With authentication enabled and no login, the certificate's name is the user. */
 export interface ClientIdentity {
   readonly certificates?: ClientCertificates | undefined
   readonly login?: Login | undefined
 }
 
-/** An answer before anything was done. */
+/** The server returns this error before it does anything. */
 const TOKEN_ENDED = 'etcdserver: invalid auth token'
 
 export class ChaosClient {
@@ -84,7 +84,7 @@ export class ChaosClient {
   /** Undefined when the login failed. */
   #token: Promise<string | undefined> | undefined
 
-  /** `endpoint` is host:port. Connects with the first call, and again after a break. */
+  /** `endpoint` is host:port. Connects on the first call, and reconnects when needed. */
   constructor(endpoint: string, { certificates, login }: ClientIdentity = {}) {
     this.#login = login
     this.#client = new grpc.Client(endpoint, grpcCredentials(certificates), {
@@ -160,7 +160,7 @@ export class ChaosClient {
       WATCH.decode,
     )
     call.on('data', (response: WatchResponse) => onResponse(response))
-    call.on('error', () => undefined) // the status tells the same
+    call.on('error', () => undefined) // the status reports the same error
     call.on('status', onEnd)
     return {
       write: (request) => void call.write(request),
@@ -172,7 +172,7 @@ export class ChaosClient {
     this.#client.close()
   }
 
-  /** On a stream of its own, as clients that renew a lease once do it. */
+  /** Uses a separate stream, like clients that renew a lease only once. */
   async #renew(lease: bigint, metadata: grpc.Metadata, deadline: number): Promise<Answer> {
     return await new Promise((resolve) => {
       const call = this.#client.makeBidiStreamRequest<object, object>(
@@ -208,7 +208,7 @@ function answered(response: object | undefined): Answer {
   return { type: 'answered', response: response ?? {} }
 }
 
-/** Without a connection nothing was sent. All else may have been heard. */
+/** Without a connection, nothing was sent. After any other error, the request may have arrived. */
 function failed({ code, details }: grpc.ServiceError): Answer {
   if (details.startsWith('No connection established')) return { type: 'unreachable' }
   if (code === grpc.status.DEADLINE_EXCEEDED) return { type: 'timeout' }

@@ -1,4 +1,6 @@
-/** How a run ends: nothing that time could still change, and then what each member holds. */
+/**
+ * Finishes a run: removes everything that time could still change, then reads each member's state.
+ */
 
 import type { FinalState, Request, Result } from '../sim/check/history.ts'
 import type { ProcessCluster } from '../support/cluster.ts'
@@ -12,7 +14,9 @@ const WHO = 'end'
 const CALL_TIMEOUT_MS = 10_000
 const TOMBSTONE = 'tombstone'
 
-/** Ends all leases, writes once more, and reads that at every member. Throws when it cannot. */
+/**
+ * Revokes all leases, writes once more, and reads that write on every member. Throws on failure.
+ */
 export async function lastWords(cluster: ProcessCluster, recorder: Recorder): Promise<void> {
   const [first] = cluster.members
   if (first === undefined) throw new Error('there is no member')
@@ -29,7 +33,7 @@ export async function lastWords(cluster: ProcessCluster, recorder: Recorder): Pr
   }
 }
 
-/** What members complain of: an alarm for damaged data, above all. */
+/** Collects the members' errors, above all corruption alarms. */
 export async function complaints({ members }: ProcessCluster): Promise<string[]> {
   const all = await Promise.all(
     members.map(async (member) => {
@@ -40,7 +44,7 @@ export async function complaints({ members }: ProcessCluster): Promise<string[]>
   return all.flat()
 }
 
-/** What each member holds, once all have applied the same. */
+/** Returns each member's state, once all have applied the same entries. */
 export async function finalStates(
   cluster: ProcessCluster,
   recorder: Recorder,

@@ -1,6 +1,6 @@
 /**
- * A user who may write one key for a while, and tries other things, too. It is known what a guest may
- * do as long as every change of its rights was acknowledged; one of unknown outcome ends the visit.
+ * A user who may write one key for a while, and also tries forbidden requests. Its permissions are
+ * known while every change was acknowledged, so a change with unknown outcome ends the visit.
  */
 
 import type { Request } from '../sim/check/history.ts'
@@ -14,7 +14,7 @@ const TIMEOUT_MS = 6000
 const PASSWORD = 'of a guest'
 
 export class Guest {
-  /** What was done without the right to it. */
+  /** Requests that succeeded without permission. */
   readonly trespasses: string[] = []
   readonly #site: Site
   readonly #draws: SeededRandom
@@ -29,7 +29,7 @@ export class Guest {
     this.#member = awake.length === 0 ? undefined : draws.pick(awake)
   }
 
-  /** Whether it had its right, and lost it. */
+  /** Returns whether the guest was granted its permission and lost it again. */
   async visit(): Promise<boolean> {
     if (this.#member === undefined) return false
     const { certificates } = this.#site.security
@@ -59,16 +59,16 @@ export class Guest {
 
   async #stay(client: ChaosClient): Promise<boolean> {
     const name = this.#name
-    const isWelcome = await this.#ask(client, this.#put('with its right'))
+    const isWelcome = await this.#ask(client, this.#put('with permission'))
     await this.#try(client, this.#forbidden())
     const right = { role: name, key: Buffer.from(name) }
     if (!(await this.#administer('RoleRevokePermission', right))) return false
-    await this.#try(client, this.#put('without its right'))
+    await this.#try(client, this.#put('without permission'))
     await this.#try(client, { type: 'range', key: name })
     return isWelcome
   }
 
-  /** Unlike every other write: one that was refused and took effect is found by its value. */
+  /** The value is unique, so a refused write that took effect can be recognized. */
   #put(how: string): Request {
     return { type: 'put', key: this.#name, value: `${this.#name} ${how}` }
   }
@@ -86,10 +86,10 @@ export class Guest {
 
   async #try(client: ChaosClient, request: Request): Promise<void> {
     if (!(await this.#ask(client, request))) return
-    this.trespasses.push(`${this.#name} had no right to ${JSON.stringify(request)}`)
+    this.trespasses.push(`${this.#name} had no permission for ${JSON.stringify(request)}`)
   }
 
-  /** Whether it was done for certain. */
+  /** Returns whether the request was acknowledged. */
   async #ask(client: ChaosClient, request: Request): Promise<boolean> {
     const { recorder } = this.#site
     const member = this.#member?.name ?? ''

@@ -1,4 +1,4 @@
-/** Keeps all there is of a run that failed: the history, the logs, what was done when. */
+/** Saves everything about a failed run: the history, the logs and the timeline. */
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -6,7 +6,7 @@ import { linesOf } from '../sim/check/history-lines.ts'
 import { report } from '../sim/check/report.ts'
 import type { RunResult } from './run.ts'
 
-/** The folder it is in now. */
+/** Returns the folder that it was saved in. */
 export function keep(result: RunResult, parent: string): string {
   const { name, nodes, seed, history, timeline, logs } = result
   const folder = join(parent, `${nodes}-${name.replaceAll(' + ', '+')}-${seed}`)

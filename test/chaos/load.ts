@@ -1,4 +1,4 @@
-/** Clients of all members: most stay with one, some go elsewhere when theirs fails them. */
+/** Generates load on all members. Most clients stay with one member, and some fail over. */
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import type { Outcome, Request } from '../sim/check/history.ts'
@@ -10,7 +10,7 @@ import type { Recorder } from './recorder.ts'
 
 const KEYS = 12
 const LOCKERS = 2
-/** To each member. */
+/** Connections per member. */
 const CONNECTIONS = 5
 const TIMEOUTS_MS = [300, 1000, 3000] as const
 const LOCK_TIMEOUT_MS = 4000
@@ -55,16 +55,16 @@ const PLAIN_WEIGHTS: Weights = {
 export interface LoadOptions {
   readonly seed: number
   readonly clients: number
-  /** Calls per second that all clients together begin, at most. */
+  /** The most calls per second that all clients together start. */
   readonly perSecond: number
   readonly recorder: Recorder
-  /** The members that there are now; asked when a client looks for one. */
+  /** Returns the current members. Called whenever a client picks one. */
   readonly members: () => readonly ClusterMember[]
-  /** Who a client is that connects now. It connects anew when another certificate is shown. */
+  /** Returns the identity for new connections. Clients reconnect when the certificate changes. */
   readonly identity: () => ClientIdentity
-  /** Up to here may be compacted. */
+  /** Returns the highest revision that may be compacted. */
   readonly told: () => number
-  /** Every call is about one key and none about leases, so that each key can be judged alone. */
+  /** Uses only single-key calls and no leases, so that each key can be checked separately. */
   readonly isPlain: boolean
 }
 
@@ -86,14 +86,14 @@ export class Load {
     }
   }
 
-  /** Lets every client end with the answer it waits for. */
+  /** Stops every client once its pending call has returned. */
   async end(): Promise<void> {
     this.isOver = true
     await Promise.all(this.#ends)
     for (const connection of this.#connections.values()) connection.close()
   }
 
-  /** Clients share connections, as the parts of one program do. */
+  /** Clients share connections, like the parts of one program. */
   connection({ endpoint }: ClusterMember, client: number): ChaosClient {
     const identity = this.#options.identity()
     const { cert = '' } = identity.certificates?.client ?? {}
@@ -113,7 +113,7 @@ export class Load {
     return this.#options.recorder.highestRevision
   }
 
-  /** Resolves when it is a client's turn: no more calls begin than were asked for. */
+  /** Resolves when the rate limit allows the next call. */
   async turn(): Promise<void> {
     const now = performance.now()
     this.#nextTurnAt = Math.max(now, this.#nextTurnAt + 1000 / this.#options.perSecond)
@@ -182,7 +182,7 @@ class LoadClient {
     await this.#ask({ type: 'put', key: `l${lease}`, value: this.#requests.value(), lease })
   }
 
-  /** Its own lease, the lock, some time with it, and back. */
+  /** Grants a lease, takes the lock, holds it for a while, and unlocks. */
   async #lock(): Promise<void> {
     const draws = this.#draws
     const lease = this.#load.newLease()

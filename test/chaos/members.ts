@@ -1,4 +1,4 @@
-/** Changes of members that go on through other faults: asked for again until they are known done. */
+/** Membership changes that retry through other faults until they are known to be done. */
 
 import type { ClusterMember } from '../support/cluster-member.ts'
 import { decimalId, hexId } from '../support/cluster-member.ts'
@@ -8,9 +8,9 @@ import type { Site } from './ports.ts'
 
 const CALL_TIMEOUT_MS = 3000
 
-/** Nobody told a newcomer about the cluster: it ends, as etcd's does, and is to be started again. */
+/** A joining member that reaches no peer exits, as in etcd, and must be restarted. */
 const NOBODY_ANSWERED = 'cannot fetch cluster info from peer urls'
-/** Another operator has added a member meanwhile: the list that it was started with is old. */
+/** Another member was added in the meantime, so the joining member's list is stale. */
 const LIST_IS_OLD = 'member count is unequal'
 
 /** Adds a member and starts it. Resolves when it answers. */
@@ -27,7 +27,7 @@ export async function addMember(
     const answer = await ask(cluster.members, 'Cluster.MemberAdd', request)
     return hexId((answer['member'] as Message)['ID'])
   })
-  site.note(`${member.name} is added as ${id}`)
+  site.note(`${member.name} was added as ${id}`)
   network.introduce(member.name, id)
   cluster.adopt(member)
   cluster.launchJoining(member)
@@ -41,26 +41,26 @@ export async function addMember(
   return { member, id }
 }
 
-/** Resolves when the cluster knows no such member any more. Its process is the caller's to end. */
+/** Resolves when the member has left the cluster. The caller must stop its process. */
 export async function removeMember(site: Site, member: ClusterMember): Promise<void> {
   const { cluster } = site
   cluster.forget(member)
   let id: string | undefined
   await until(`remove ${member.name}`, async () => {
     const known = await idOf(cluster.members, member.peerUrl)
-    if (known === undefined) return true // never seen again, or never seen: the same to us
+    if (known === undefined) return true // it was removed or never added, which is the same here
     id = known
     await ask(cluster.members, 'Cluster.MemberRemove', { ID: decimalId(known) })
     return true
   })
-  site.note(`${member.name} is removed, was ${id}`)
+  site.note(`${member.name} (${id}) was removed`)
 }
 
 export async function promoteMember(site: Site, id: string): Promise<void> {
   const { cluster } = site
   await until(`promote ${id}`, async () => {
     const member = (await list(cluster.members)).find((one) => one['ID'] === id)
-    if (member === undefined) throw new Error('it is no member')
+    if (member === undefined) throw new Error('it is not a member')
     if (member['isLearner'] !== true) return true
     await ask(cluster.members, 'Cluster.MemberPromote', { ID: decimalId(id) })
     return true
@@ -81,13 +81,13 @@ async function list(members: readonly ClusterMember[]): Promise<Message[]> {
   return (answer['members'] as Message[]).map((one) => ({ ...one, ID: hexId(one['ID']) }))
 }
 
-/** The answer of the first that gives one. */
+/** Returns the first response from any member. */
 async function ask(
   members: readonly ClusterMember[],
   method: string,
   request: Message,
 ): Promise<Message> {
-  let last = 'nobody is awake'
+  let last = 'no member is awake'
   for (const member of members.filter(({ isAwake }) => isAwake)) {
     const result = await member.call(method, request, CALL_TIMEOUT_MS)
     if (result.ok) return result.response

@@ -1,4 +1,4 @@
-/** What happens between members. A cluster of one has no such links. */
+/** Network faults between members. They do not apply to a single-member cluster. */
 
 import type { SeededRandom } from '../support/seeded-random.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
@@ -16,13 +16,13 @@ const DELAY_MS = { mean: 75, spread: 50 } as const
 const CUT_EVERY_MS = 120
 const SNAPSHOT_COUNT = 200
 const KEPT = 50
-/** Entries that a member has to miss so that it needs a snapshot, with room for the log's slack. */
+/** The number of entries that a member must miss to need a snapshot, with a margin. */
 const MISSED = 1200
 const MISSED_TIMEOUT_MS = 15_000
 
-/** Puts a rule on both directions between a member and all others. */
+/** Applies a rule in both directions between a member and all others. */
 async function isolate(site: Site, victim: ClusterMember, rule: LinkRule): Promise<Undo> {
-  site.note(`${victim.name} is alone: ${rule.type}`)
+  site.note(`${victim.name} is isolated: ${rule.type}`)
   const others = othersThan(site, victim).map(({ name }) => name)
   const all = (one: LinkRule): void => {
     for (const other of others) site.network.setBetween(victim.name, other, one)
@@ -31,7 +31,7 @@ async function isolate(site: Site, victim: ClusterMember, rule: LinkRule): Promi
   return () => Promise.resolve(all(PASS))
 }
 
-/** Packets vanish, or connections are refused: both are partitions, drawn by the seed. */
+/** The seed chooses between two kinds of partition: dropped packets or refused connections. */
 function silence(draws: SeededRandom): LinkRule {
   return draws.chance(0.7) ? HOLD : REFUSE
 }
@@ -40,17 +40,17 @@ async function pair(site: Site, draws: SeededRandom): Promise<Undo> {
   const leader = await leaderOf(site, draws)
   const other = draws.pick(othersThan(site, leader))
   const rule = silence(draws)
-  site.note(`${leader.name} and ${other.name} do not hear each other: ${rule.type}`)
+  site.note(`${leader.name} and ${other.name} cannot reach each other: ${rule.type}`)
   site.network.setBetween(leader.name, other.name, rule)
   return () => Promise.resolve(site.network.setBetween(leader.name, other.name, PASS))
 }
 
-/** The leader hears nobody, or nobody hears the leader. */
+/** Blocks all traffic to the leader, or all traffic from it. */
 async function oneWay(site: Site, draws: SeededRandom): Promise<Undo> {
   const leader = await leaderOf(site, draws)
   const others = othersThan(site, leader)
   const isDeaf = draws.chance(0.5)
-  site.note(isDeaf ? `${leader.name} hears nobody` : `nobody hears ${leader.name}`)
+  site.note(isDeaf ? `${leader.name} receives nothing` : `nothing from ${leader.name} arrives`)
   const all = (rule: LinkRule): void => {
     for (const { name } of others) {
       if (isDeaf) site.network.set(name, leader.name, rule)
@@ -61,7 +61,7 @@ async function oneWay(site: Site, draws: SeededRandom): Promise<Undo> {
   return () => Promise.resolve(all(PASS))
 }
 
-/** Each is heard by its neighbour on one side only. */
+/** Each member reaches only its neighbour on one side. */
 function ring(site: Site): Promise<Undo> {
   const { cluster, network } = site
   const names = cluster.members.map(({ name }) => name)
@@ -86,7 +86,7 @@ function delay(site: Site, draws: SeededRandom): Promise<Undo> {
   return Promise.resolve(() => Promise.resolve(everywhere(site, PASS)))
 }
 
-/** Half of the links stop in a frame every time, and then the connections end there. */
+/** Repeatedly stalls half of the links in the middle of a frame, then closes their connections. */
 async function cutInFrames(site: Site, draws: SeededRandom): Promise<Undo> {
   const { cluster, network } = site
   let isOver = false
@@ -112,12 +112,12 @@ async function cutInFrames(site: Site, draws: SeededRandom): Promise<Undo> {
   }
 }
 
-/** The connections of the leader stay, and stand still in the middle of a frame. */
+/** The leader's connections stay open but stall in the middle of a frame. */
 async function stallInFrames(site: Site, draws: SeededRandom): Promise<Undo> {
   return await isolate(site, await leaderOf(site, draws), STALL)
 }
 
-/** A follower hears nothing for so long that the log it needs is gone. */
+/** Isolates a follower until the log entries that it needs are gone. */
 async function untilSnapshot(site: Site, draws: SeededRandom): Promise<Undo> {
   const victim = await followerOf(site, draws)
   const undo = await isolate(site, victim, HOLD)
@@ -129,7 +129,7 @@ async function untilSnapshot(site: Site, draws: SeededRandom): Promise<Undo> {
   return undo
 }
 
-/** The highest index that another member has applied; 0 when none says so. */
+/** Returns the highest applied index of any other member, or 0 if none responds. */
 async function appliedBy(site: Site, beside: ClusterMember): Promise<number> {
   const others = othersThan(site, beside).filter(({ isAwake }) => isAwake)
   const answers = await Promise.all(
@@ -141,21 +141,21 @@ async function appliedBy(site: Site, beside: ClusterMember): Promise<number> {
 export const NETWORK_FAULTS: readonly Fault[] = [
   {
     name: 'cut-off-leader',
-    about: 'nothing between who leads and the others',
+    about: 'partition between the leader and the others',
     nodes: CLUSTER,
     lastsMs: [1500, 4000],
     apply: async (site, draws) => await isolate(site, await leaderOf(site, draws), silence(draws)),
   },
   {
     name: 'cut-off-follower',
-    about: 'nothing between one who follows and the others',
+    about: 'partition between one follower and the others',
     nodes: CLUSTER,
     apply: async (site, draws) =>
       await isolate(site, await followerOf(site, draws), silence(draws)),
   },
   {
     name: 'cut-off-all',
-    about: 'nothing between any two',
+    about: 'partition between every two members',
     nodes: CLUSTER,
     apply: (site, draws) => {
       everywhere(site, silence(draws))
@@ -164,21 +164,21 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'cut-pair',
-    about: 'nothing between who leads and one other',
+    about: 'partition between the leader and one follower',
     nodes: CLUSTER,
     lastsMs: [1500, 4000],
     apply: pair,
   },
   {
     name: 'cut-one-way',
-    about: 'who leads hears nobody, or is not heard',
+    about: 'one-way partition to or from the leader',
     nodes: CLUSTER,
     lastsMs: [1500, 4000],
     apply: oneWay,
   },
   {
     name: 'cut-ring',
-    about: 'each is heard by one of the two others',
+    about: 'each member reaches only one of the two others',
     nodes: CLUSTER,
     lastsMs: [1500, 4000],
     apply: ring,
@@ -191,21 +191,21 @@ export const NETWORK_FAULTS: readonly Fault[] = [
   },
   {
     name: 'cut-in-frames',
-    about: 'connections end in the middle of a frame, again and again',
+    about: 'connections repeatedly close in the middle of a frame',
     nodes: CLUSTER,
     lastsMs: [1500, 3000],
     apply: cutInFrames,
   },
   {
     name: 'stall-in-frames',
-    about: 'connections of who leads stand still in the middle of a frame',
+    about: 'connections of the leader stall in the middle of a frame',
     nodes: CLUSTER,
     lastsMs: [1500, 4000],
     apply: stallInFrames,
   },
   {
     name: 'snapshot',
-    about: 'one is cut off until the log that it needs is gone',
+    about: 'one member is cut off until it needs a snapshot',
     nodes: CLUSTER,
     lastsMs: [0, 500],
     rig: {

@@ -14,13 +14,13 @@ const ID_A = memberIdOf(['http://a'], TOKEN)
 interface Link {
   readonly network: PeerNetwork
   readonly a: Socket
-  /** B's end of it. */
+  /** Member b's end of the connection. */
   readonly b: Socket
   receivedBy(end: Socket): number
   readonly helloBytes: number
 }
 
-/** A connection that member a has opened to member b, through the proxy, with its hello sent. */
+/** Opens a connection from member a to member b through the proxy, and sends the hello. */
 async function link(before?: (network: PeerNetwork) => void): Promise<Link> {
   const network = new PeerNetwork(TOKEN)
   network.introduce('a', ID_A)
@@ -59,7 +59,7 @@ async function reaches(what: string, ask: () => boolean): Promise<void> {
 const FRAME = dataFrame(['something', 'that', 'is', 'long', 'enough'])
 
 describe('the network between members', () => {
-  it('passes everything on, both ways, the hello too', async () => {
+  it('forwards everything in both directions, including the hello', async () => {
     const { a, b, receivedBy, helloBytes } = await link()
     a.write(FRAME)
     b.write(FRAME)
@@ -67,7 +67,7 @@ describe('the network between members', () => {
     await reaches('a has it', () => receivedBy(a) === FRAME.length)
   })
 
-  it('holds back one direction alone, and brings it when it is healed', async () => {
+  it('holds back one direction, and delivers it when the link is healed', async () => {
     const { network, a, b, receivedBy, helloBytes } = await link()
     await reaches('the hello', () => receivedBy(b) === helloBytes)
     network.set('a', 'b', { type: 'hold' })
@@ -79,7 +79,7 @@ describe('the network between members', () => {
     await reaches('b has it', () => receivedBy(b) === helloBytes + FRAME.length)
   })
 
-  it('stops within a frame, and cuts there', async () => {
+  it('stalls and cuts in the middle of a frame', async () => {
     const { network, a, b, receivedBy, helloBytes } = await link()
     await reaches('the hello', () => receivedBy(b) === helloBytes)
     network.set('a', 'b', { type: 'stall-in-frame' })
@@ -92,7 +92,7 @@ describe('the network between members', () => {
     expect(network.connections).toBe(0)
   })
 
-  it('brings everything later, in order, under a delay', async () => {
+  it('delivers delayed data in order', async () => {
     const delays = [300, 0]
     const { network, a, b, receivedBy, helloBytes } = await link()
     await reaches('the hello', () => receivedBy(b) === helloBytes)
@@ -109,7 +109,7 @@ describe('the network between members', () => {
     expect(performance.now() - sentAt).toBeGreaterThan(299)
   })
 
-  it('ends connections that are refused, and takes no new ones', async () => {
+  it('closes the connections of a refusing link, and accepts no new ones', async () => {
     const { network, a } = await link()
     const closed = once(a, 'close')
     network.setBetween('a', 'b', { type: 'refuse' })

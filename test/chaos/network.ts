@@ -1,13 +1,13 @@
 /**
- * What stands between the members: one TCP proxy before each, at the address that the others know.
- * The hello on each connection names the two members, so that every directed link has rules of its
- * own. The link from A to B is all bytes that go from A to B, on connections that either has opened:
+ * The network between members: one TCP proxy in front of each, at its advertised address. The hello
+ * on each connection names both members, so every directed link can have its own rule. The link
+ * from A to B is all bytes from A to B, whichever side opened the connection:
  *
  *     A ──hello(from A)──► proxy of B ──────► B        A → B: requests, messages
- *     A ◄───────────────── proxy of B ◄────── B        B → A: the answers to them
+ *     A ◄───────────────── proxy of B ◄────── B        B → A: the responses
  *
- * As on a real network nothing is lost within a connection: what is held back comes late, in order,
- * or the connection ends.
+ * As on a real network, nothing is lost within a connection. Held data arrives late and in order,
+ * or the connection closes.
  */
 
 import { connect, createServer, type Server, type Socket } from 'node:net'
@@ -32,15 +32,15 @@ export class PeerNetwork {
   bytesForwarded = 0
 
   /**
-   * The cluster's token: ids of its first members follow from it. With certificates the members
-   * speak TLS, and the proxies show them to either side: they have to see the hello.
+   * The founders' IDs derive from the cluster token. With certificates, the members use TLS, and
+   * the proxies terminate it on both sides because they must read the hello.
    */
   constructor(token: string, certificates?: ClientCertificates) {
     this.#token = token
     this.#certificates = certificates
   }
 
-  /** Puts a proxy before the member that will listen at `port`; the proxy's own port is returned. */
+  /** Starts a proxy for the member that will listen on `port`, and returns the proxy's port. */
   async before(name: string, port: number): Promise<number> {
     const proxyPort = await freePort()
     const server = this.#listener((socket) => this.#accept(name, port, socket))
@@ -53,24 +53,24 @@ export class PeerNetwork {
     return proxyPort
   }
 
-  /** A member that was added later has an id that the cluster gave it. */
+  /** Registers a member that was added later, whose ID the cluster chose. */
   introduce(name: string, id: string): void {
     this.#names.set(id, name)
   }
 
-  /** What happens to the bytes from one member to another, from now on. */
+  /** Sets the rule for the bytes from one member to another. */
   set(from: string, to: string, rule: LinkRule): void {
     this.#rules.set(`${from}>${to}`, rule)
     for (const pipe of this.#pipes) pipe.onRules()
   }
 
-  /** The same for both directions. */
+  /** Sets the rule for both directions. */
   setBetween(a: string, b: string, rule: LinkRule): void {
     this.set(a, b, rule)
     this.set(b, a, rule)
   }
 
-  /** Ends connections between the two, in the middle of a frame where one is under way. */
+  /** Closes the connections between two members, in the middle of a frame if one is in flight. */
   cut(a: string, b: string): void {
     for (const pipe of [...this.#pipes]) if (pipe.isBetween(a, b)) pipe.cut()
   }
@@ -100,7 +100,7 @@ export class PeerNetwork {
     if (this.#certificates === undefined) return createServer({ pauseOnConnect: true }, onSocket)
     const identity = tlsOptions(this.#certificates)
     const server = createSecureServer({ ...identity, requestCert: true }, onSocket)
-    return server.on('tlsClientError', () => undefined) // a member that was killed meanwhile
+    return server.on('tlsClientError', () => undefined) // the member may have been killed in the meantime
   }
 
   #connect(port: number): Socket {

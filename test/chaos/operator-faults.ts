@@ -1,4 +1,4 @@
-/** What operators do to a cluster at work: other members, another leader, less history. */
+/** Operator actions on a busy cluster: membership changes, leadership transfers and compactions. */
 
 import type { SeededRandom } from '../support/seeded-random.ts'
 import { decimalId } from '../support/cluster-member.ts'
@@ -12,7 +12,7 @@ const CLUSTER = [3] as const
 const COMPACT_EVERY_MS = 200
 const CALL_TIMEOUT_MS = 1000
 
-/** Does something again and again, whatever becomes of it, until it is over. */
+/** Repeats an action until the fault is undone, and ignores its outcome. */
 function repeatedly(everyMs: number, act: (site: Site, draws: SeededRandom) => Promise<unknown>) {
   return async (site: Site, draws: SeededRandom): Promise<Undo> => {
     let isOver = false
@@ -46,7 +46,7 @@ async function defragment(site: Site, draws: SeededRandom): Promise<void> {
   await draws.pick(site.cluster.members).call('Maintenance.Defragment', {}, CALL_TIMEOUT_MS)
 }
 
-/** A member leaves for good, and one with an empty disk comes instead. */
+/** Removes a member and adds one with an empty disk. */
 async function replace(site: Site, draws: SeededRandom): Promise<Undo> {
   const old = draws.chance(0.5) ? await leaderOf(site, draws) : await followerOf(site, draws)
   const change = async (): Promise<void> => {
@@ -73,7 +73,7 @@ async function learner(site: Site): Promise<Undo> {
 export const OPERATOR_FAULTS: readonly Fault[] = [
   {
     name: 'replace-member',
-    about: 'one is removed, and one with an empty disk is added',
+    about: 'a member is removed, and one with an empty disk is added',
     nodes: CLUSTER,
     finishesLast: true,
     alone: 'members',
@@ -89,19 +89,19 @@ export const OPERATOR_FAULTS: readonly Fault[] = [
   },
   {
     name: 'move-leader',
-    about: 'another one is told to lead, again and again',
+    about: 'leadership is transferred repeatedly',
     nodes: CLUSTER,
     apply: repeatedly(150, moveLeader),
   },
   {
     name: 'compact',
-    about: `history is cut every ${COMPACT_EVERY_MS} ms`,
+    about: `history is compacted every ${COMPACT_EVERY_MS} ms`,
     nodes: EVERY_SIZE,
     apply: repeatedly(COMPACT_EVERY_MS, compact),
   },
   {
     name: 'defragment',
-    about: 'members are told to defragment, again and again',
+    about: 'members are defragmented repeatedly',
     nodes: EVERY_SIZE,
     apply: repeatedly(200, defragment),
   },

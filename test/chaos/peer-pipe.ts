@@ -1,20 +1,22 @@
-/** One connection from a member to another, through the proxy, under the rules of its two links. */
+/** One proxied connection between two members, which follows the rules of its two links. */
 
 import type { Socket } from 'node:net'
 import { FRAME_HEAD_BYTES, FrameReader } from '../../src/peer/frame.ts'
 import { decodeHello } from '../../src/peer/handshake.ts'
 import { MAX_HELLO_BYTES } from '../../src/peer/limits.ts'
 
-/** What happens to the bytes of a link. */
+/** The treatment of a link's bytes. */
 export type LinkRule =
   | { readonly type: 'pass' }
-  /** Nothing arrives; the connection stays, and what is under way comes when the rule has gone. */
+  /**
+   * Nothing arrives, but the connection stays open. The data is delivered when the rule is lifted.
+   */
   | { readonly type: 'hold' }
-  /** Connections end at once, and new ones are not taken. */
+  /** Connections are closed at once, and new ones are refused. */
   | { readonly type: 'refuse' }
-  /** Every piece comes later, by a time that is drawn for it, but none before another. */
+  /** Each chunk is delayed by a random time, without reordering. */
   | { readonly type: 'delay'; readonly ms: () => number }
-  /** As hold, but only within a frame: its first part arrives, the rest does not. */
+  /** Like 'hold', but the first part of a frame still arrives. */
   | { readonly type: 'stall-in-frame' }
 
 export interface PipeSurroundings {
@@ -24,7 +26,7 @@ export interface PipeSurroundings {
   onClosed(): void
 }
 
-/** Held back bytes beyond this make the sender wait, as a full network does. */
+/** Holding more bytes than this blocks the sender, as a full network does. */
 const MAX_HELD_BYTES = 262_144
 
 export class PeerPipe {
@@ -48,7 +50,7 @@ export class PeerPipe {
     return (this.#from === a && this.#to === b) || (this.#from === b && this.#to === a)
   }
 
-  /** Reads the hello, to know whose connection it is, and only then goes on to the member. */
+  /** Reads the hello to identify the sender, and only then connects to the member. */
   start(): void {
     const dialer = this.#dialer
     dialer.setNoDelay(true)
@@ -65,7 +67,7 @@ export class PeerPipe {
       if (typeof hello !== 'object') return this.cut()
       dialer.off('data', onData)
       dialer.pause()
-      // Who is no member yet has no link.
+      // A sender that is not a member yet has no link.
       this.#connect('from' in hello ? this.#around.nameOf(hello.from) : '?', pieces)
     }
     dialer.on('data', onData)
@@ -80,7 +82,7 @@ export class PeerPipe {
     for (const direction of this.#directions) direction.flush()
   }
 
-  /** Ends it; where a frame is under way its first part is sent before. */
+  /** Closes the connection, after sending the first part of any frame in flight. */
   cut(): void {
     if (this.#isClosed) return
     this.#isClosed = true
@@ -124,7 +126,7 @@ class Direction {
   #heldBytes = 0
   #timer: NodeJS.Timeout | undefined
   #lastDueAt = 0
-  /** A frame whose first part alone was let through. */
+  /** Only the first part of the current frame was forwarded. */
   #isInFrame = false
 
   constructor(
@@ -155,7 +157,7 @@ class Direction {
     this.flush()
   }
 
-  /** Sends what may go now. */
+  /** Sends everything that the rule allows now. */
   flush(): void {
     clearTimeout(this.#timer)
     this.#timer = undefined
@@ -168,7 +170,7 @@ class Direction {
     this.#adjust()
   }
 
-  /** The first part of a piece that waits, never the whole; nothing when there is none. */
+  /** Sends only the first part of the next pending chunk, if there is one. */
   sendHalf(): void {
     const [first] = this.#held
     const { length = 0 } = first?.piece ?? {}
@@ -201,7 +203,7 @@ class Direction {
     this.#sink.write(piece)
   }
 
-  /** Who cannot send is told to wait. */
+  /** Applies backpressure to the sender. */
   #adjust(): void {
     const mustWait = this.#heldBytes > MAX_HELD_BYTES || this.#sink.writableNeedDrain
     if (mustWait) this.#source.pause()

@@ -1,7 +1,7 @@
 /**
- * What a fault is, and what it may do to a cluster of real processes. Faults draw what they do from
- * the seed of their run; when they are over they put things right, but need not wait until the
- * cluster is well again: the run does.
+ * The interface between faults and a cluster of real processes. A fault draws its choices from the
+ * run's seed, and undoes them when it is over. It need not wait for the cluster to recover, because
+ * the run does that.
  */
 
 import type { ProcessCluster } from '../support/cluster.ts'
@@ -12,78 +12,77 @@ import type { Recorder } from './recorder.ts'
 import type { Security } from './security.ts'
 
 export interface Fault {
-  /** Kebab case, as `--only` takes it. */
+  /** In kebab case, as `--only` takes it. */
   readonly name: string
   /** One line for `--list`. */
   readonly about: string
-  /** Cluster sizes it makes sense for. */
+  /** The cluster sizes that it applies to. */
   readonly nodes: readonly number[]
   readonly needs?: readonly Requirement[]
-  /** What has to be there before the processes start. */
+  /** Setup that is needed before the processes start. */
   readonly rig?: Rig
-  /** How long it is in force before it is undone, in milliseconds; 1000 to 2500 when absent. */
+  /** How long the fault lasts, in milliseconds. Defaults to 1000 to 2500. */
   readonly lastsMs?: readonly [least: number, most: number]
-  /** A process may end by itself (a failed disk). Otherwise that is a failure of the run. */
+  /** Allows a process to exit by itself, as on a failed disk. Otherwise that fails the run. */
   readonly endsProcesses?: boolean
   /**
-   * Its undo needs a cluster that answers: it comes when all else has been put right, as what waits
-   * for a change of members does.
+   * Undo this fault last, because its undo needs a responsive cluster, as a membership change does.
    */
   readonly finishesLast?: boolean
-  /** Two faults with the same word here are no pair. */
+  /** Two faults with the same value are never paired. */
   readonly alone?: string
   /**
-   * A negative control: the run has to lose what was acknowledged. It fails when the checkers find
-   * nothing. Never part of a pair.
+   * Marks a negative control, which must lose acknowledged writes. The run fails if the checkers
+   * find nothing. Controls are never paired.
    */
   readonly mustBeCaught?: boolean
-  /** Resolves when it is in force. What it throws makes the run a failure of the harness. */
+  /** Resolves when the fault is in effect. An error counts as a failure of the harness. */
   apply(site: Site, draws: SeededRandom): Promise<Undo>
 }
 
-/** Puts right what is still wrong; members that do not run afterwards are started by the run. */
+/** Undoes the fault. The run restarts any members that are still down afterwards. */
 export type Undo = () => Promise<void>
 
 export interface Site {
-  /** Members, who leads, kill, pause, add, remove. */
+  /** Finds the members and the leader, and kills, pauses, adds and removes members. */
   readonly cluster: ProcessCluster
-  /** What stands between the members; of no use for a cluster of one. */
+  /** The proxies between the members. Unused in a single-member cluster. */
   readonly network: PeerNetwork
-  /** What `Rig.volume` gave a member. */
+  /** Returns the volume that `Rig.volume` created for a member. */
   volumeOf(member: string): DataVolume
-  /** What `Rig.isSecured` has brought. */
+  /** The certificates and users that `Rig.isSecured` set up. */
   readonly security: Security
-  /** Takes calls of clients that a fault has itself. */
+  /** Records the calls of a fault's own clients. */
   readonly recorder: Recorder
-  /** A call at any member that is awake; part of the history, whatever becomes of it. */
+  /** Calls any member that is awake, and records the call whatever its outcome. */
   perform(request: Request): Promise<void>
-  /** Up to here at least one watch was told everything: what may be compacted. */
+  /** The highest revision that may be compacted: at least one watch has all events up to it. */
   readonly told: number
-  /** A line of the run's timeline. */
+  /** Adds a line to the run's timeline. */
   note(text: string): void
-  /** Resolves after a time that the fault has drawn, or at once when the run is given up. */
+  /** Resolves after `ms`, or at once when the run is abandoned. */
   elapse(ms: number): Promise<void>
 }
 
 export interface Rig {
-  /** Where a member's data directory lies, made before the cluster starts; else a plain folder. */
+  /** Creates a member's volume before the cluster starts. The default is a plain folder. */
   readonly volume?: (member: string) => Promise<DataVolume>
-  /** How a process is started: what is given is the program and its first arguments. */
+  /** Wraps the command that starts a process: the program and its first arguments. */
   readonly wrap?: (member: string, command: Command) => Command
-  /** Flags for every member, behind the usual ones. */
+  /** Flags for every member, after the usual ones. */
   readonly flags?: readonly string[]
-  /** Members and clients speak TLS, and every client is a user. */
+  /** Members and clients use TLS, and every client is a user. */
   readonly isSecured?: boolean
 }
 
 export type Command = readonly [program: string, ...args: string[]]
 
-/** A folder that the member's data directory is put into. */
+/** A folder that contains a member's data directory. */
 export interface DataVolume {
   readonly path: string
-  /** After all processes have ended. */
+  /** Called after all processes have exited. */
   dispose(): Promise<void>
 }
 
-/** Undefined when it is met here, or a sentence that says what is missing. */
+/** Returns a sentence that says what this machine lacks, or undefined if it lacks nothing. */
 export type Requirement = () => string | undefined

@@ -1,4 +1,4 @@
-/** What happens to processes: they are killed, stopped, ended in order. */
+/** Process faults: members are killed, paused or shut down gracefully. */
 
 import { rmSync } from 'node:fs'
 import type { SeededRandom } from '../support/seeded-random.ts'
@@ -56,7 +56,7 @@ function startAgain(site: Site, victims: readonly ClusterMember[]): Promise<void
   return Promise.resolve()
 }
 
-/** One after the other, each when the one before answers again. */
+/** Restarts the members in turn, each once the previous one responds again. */
 async function rollingRestart(site: Site): Promise<Undo> {
   const restart = async (): Promise<void> => {
     for (const member of [...site.cluster.members]) {
@@ -72,7 +72,7 @@ async function rollingRestart(site: Site): Promise<Undo> {
   return () => done()
 }
 
-/** Kills one and starts it again, many times: it dies while it starts, too. */
+/** Kills and restarts one member many times, also while it is starting. */
 async function crashLoop(site: Site, draws: SeededRandom): Promise<Undo> {
   const victim = draws.pick(site.cluster.members)
   let isOver = false
@@ -91,7 +91,7 @@ async function crashLoop(site: Site, draws: SeededRandom): Promise<Undo> {
   }
 }
 
-/** Kills all and empties their disks: what was acknowledged is gone for good. */
+/** Kills all members and wipes their disks, which loses acknowledged writes. */
 async function forgetAll(site: Site): Promise<Undo> {
   const { members } = site.cluster
   await Promise.all(members.map((member) => member.kill9()))
@@ -99,79 +99,79 @@ async function forgetAll(site: Site): Promise<Undo> {
   return () => startAgain(site, members)
 }
 
-/** What it throws is thrown when it is asked for, and not before. */
+/** Defers the promise's error until the returned function is called. */
 export function settled(running: Promise<void>): () => Promise<void> {
-  running.catch(() => undefined) // told to who asks
+  running.catch(() => undefined) // thrown when the result is awaited
   return () => running
 }
 
 export const PROCESS_FAULTS: readonly Fault[] = [
   {
     name: 'kill-leader',
-    about: 'kill -9 of who leads',
+    about: 'kill -9 of the leader',
     nodes: EVERY_SIZE,
     lastsMs: DOWN_MS,
     apply: kill(leader),
   },
   {
     name: 'kill-follower',
-    about: 'kill -9 of who follows',
+    about: 'kill -9 of a follower',
     nodes: CLUSTER,
     lastsMs: DOWN_MS,
     apply: kill(follower),
   },
   {
     name: 'kill-all',
-    about: 'kill -9 of all at once',
+    about: 'kill -9 of all members at once',
     nodes: CLUSTER,
     lastsMs: [0, 500],
     apply: kill(everyone),
   },
   {
     name: 'crash-loop',
-    about: 'kill -9 of one, and again while it starts',
+    about: 'kill -9 of one member, and again while it starts',
     nodes: EVERY_SIZE,
     lastsMs: [2000, 3500],
     apply: crashLoop,
   },
   {
     name: 'stop-leader',
-    about: 'SIGSTOP of who leads, 0.5 to 5 s',
+    about: 'SIGSTOP of the leader, 0.5 to 5 s',
     nodes: EVERY_SIZE,
     lastsMs: STOPPED_MS,
     apply: stop(leader),
   },
   {
     name: 'stop-follower',
-    about: 'SIGSTOP of who follows, 0.5 to 5 s',
+    about: 'SIGSTOP of a follower, 0.5 to 5 s',
     nodes: CLUSTER,
     lastsMs: STOPPED_MS,
     apply: stop(follower),
   },
   {
     name: 'stop-all',
-    about: 'SIGSTOP of all, 0.5 to 5 s',
+    about: 'SIGSTOP of all members, 0.5 to 5 s',
     nodes: CLUSTER,
     lastsMs: STOPPED_MS,
     apply: stop(everyone),
   },
   {
     name: 'terminate-leader',
-    about: 'SIGTERM of who leads, and a start',
+    about: 'SIGTERM and restart of the leader',
     nodes: EVERY_SIZE,
     lastsMs: DOWN_MS,
     apply: terminate(leader),
   },
   {
     name: 'rolling-restart',
-    about: 'SIGTERM of one after the other, each started again',
+    about: 'SIGTERM and restart of each member in turn',
     nodes: CLUSTER,
     lastsMs: [500, 1500],
     apply: rollingRestart,
   },
   {
     name: 'forget-all',
-    about: 'control: all are killed and their disks emptied, which has to be found out',
+    about: 'negative control: all members are killed and their disks are wiped',
     nodes: EVERY_SIZE,
     lastsMs: [0, 500],
     mustBeCaught: true,

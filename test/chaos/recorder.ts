@@ -1,4 +1,4 @@
-/** The record of what clients asked and were told, by the clock of this process. */
+/** Records clients' requests and responses, timed by this process's clock. */
 
 import type { Operation, Outcome, Request } from '../sim/check/history.ts'
 import { outcomeOf } from '../sim/outcome.ts'
@@ -8,13 +8,13 @@ const READS = new Set(['range', 'lease-time-to-live'])
 
 export class Recorder {
   readonly operations: Operation[] = []
-  /** Of all that was answered. */
+  /** The highest revision in any response. */
   highestRevision = 1
   readonly #pending = new Map<number, Omit<Operation, 'outcome' | 'returnedAt'>>()
   readonly #startedAt = performance.now()
   #ids = 0
 
-  /** Milliseconds since the run began. */
+  /** Milliseconds since the run started. */
   get now(): number {
     return performance.now() - this.#startedAt
   }
@@ -39,7 +39,7 @@ export class Recorder {
     return outcome
   }
 
-  /** What was called and not answered yet. */
+  /** Calls that are still pending. */
   get unanswered(): Operation[] {
     const returnedAt = this.now
     return [...this.#pending.values()].map((one) => ({
@@ -49,7 +49,7 @@ export class Recorder {
     }))
   }
 
-  /** Answered calls per second in the last second. */
+  /** The number of calls that were answered in the last second. */
   get rate(): number {
     const from = this.now - 1000
     let count = 0
@@ -61,7 +61,7 @@ export class Recorder {
     return count
   }
 
-  /** The longest time in which no write was answered, in [from, to]. */
+  /** Returns the longest time without an acknowledged write in [from, to]. */
   longestGapMs(from: number, to: number): number {
     let last = from
     let longest = 0
@@ -74,7 +74,7 @@ export class Recorder {
     return Math.max(longest, to - last)
   }
 
-  /** Calls that were sent, writes that were answered, and those of which nobody knows what became. */
+  /** Counts the calls sent, the acknowledged writes, and the calls with unknown outcome. */
   get counts(): { readonly operations: number; acknowledged: number; unknown: number } {
     let acknowledged = 0
     let unknown = 0

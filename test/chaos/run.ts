@@ -1,9 +1,9 @@
 /**
- * One run: load on a cluster of real processes, faults, all put right again, load for a while more,
- * and then what the members hold in the end.
+ * One run: loads a cluster of real processes, injects and undoes faults, continues the load for a
+ * while, and reads the members' final states.
  *
- *     start ─► load ─► fault (the second one soon after) ─► undo ─► well again ─► load ─► ends ─► judge
- *              └ at least so many answers in the second before, else the run does not count
+ *     start ─► load ─► fault (a second one soon after) ─► undo ─► recovery ─► load ─► stop ─► check
+ *              └ the run counts only with enough responses in the second before the fault
  */
 
 import { setTimeout as elapse } from 'node:timers/promises'
@@ -22,9 +22,9 @@ export interface RunPlan {
   readonly faults: readonly Fault[]
   readonly nodes: number
   readonly seed: number
-  /** Answers in the second before the fault, without which the run is invalid. */
+  /** The number of responses that a valid run needs in the second before the fault. */
   readonly minLoad: number
-  /** Of the load, after the cluster is well again; 1000 when absent. */
+  /** How long the load continues after the recovery. Defaults to 1000. */
   readonly afterMs?: number
 }
 
@@ -33,14 +33,14 @@ export interface RunResult {
   readonly nodes: number
   readonly seed: number
   readonly flags: readonly string[]
-  /** Not enough load before the fault: it is judged all the same, but is no proof. */
+  /** The load before the fault was too low. The run is still checked, but proves nothing. */
   readonly isInvalid: boolean
   readonly loadBefore: number
   readonly operations: number
   readonly acknowledged: number
   readonly unknown: number
   readonly watchEvents: number
-  /** Without any acknowledged write, from the first fault to the end. */
+  /** The longest time without an acknowledged write, from the first fault to the end. */
   readonly longestGapMs: number
   readonly tookMs: number
   readonly judgement: RunJudgement
@@ -55,7 +55,7 @@ const WARM_UP_MS = 1000
 const WARM_UP_MOST_MS = 4000
 const FAULT_MS = [1000, 2500] as const
 
-/** How many of the runs have calls of single keys alone, so that the search can judge them. */
+/** The share of runs that use only single-key calls, so that the search can check them. */
 const PLAIN = 0.4
 
 const CHECKPOINTS = [
@@ -64,7 +64,7 @@ const CHECKPOINTS = [
   ['10000', '5000'],
 ] as const
 
-/** With a control, which has to lose something, `judgement` is turned round by the caller. */
+/** For a negative control, which must lose something, the caller inverts `judgement`. */
 export async function runOnce(plan: RunPlan): Promise<RunResult> {
   const bed = new TestBed()
   try {
@@ -132,7 +132,7 @@ class Run {
       })
       loadBefore = await this.#warmUp()
       await this.#disturb(site).catch((error: unknown) => {
-        this.#problems.push(`the faults did not come to an end: ${String(error)}`)
+        this.#problems.push(`the faults did not finish: ${String(error)}`)
       })
       await load.end()
       history = await this.#finish(site)
@@ -170,12 +170,12 @@ class Run {
     this.#timeline.push(`${this.#recorder.now.toFixed(0).padStart(8)}  ${text}`)
   }
 
-  /** Until there is enough load, or it seems that there never will be. */
+  /** Waits until the load is high enough, or seems unlikely to get there. */
   async #warmUp(): Promise<number> {
     const endAt = this.#recorder.now + WARM_UP_MOST_MS
     await elapse(WARM_UP_MS)
     while (this.#recorder.rate < this.#plan.minLoad && this.#recorder.now < endAt) await elapse(50)
-    this.#note(`${this.#recorder.rate} answers in the second before the fault`)
+    this.#note(`${this.#recorder.rate} responses in the second before the fault`)
     return this.#recorder.rate
   }
 
@@ -188,7 +188,7 @@ class Run {
       if (n > 0) await elapse(draws.between(0, 500))
       this.#note(`${fault.name} …`)
       applied.push({ fault, undo: await fault.apply(site, draws) })
-      this.#note(`${fault.name} is in force`)
+      this.#note(`${fault.name} is in effect`)
       this.#watches.follow(site.cluster.members)
     }
     const draws = new SeededRandom(seed, 'duration')
@@ -196,13 +196,13 @@ class Run {
     await elapse(draws.between(least, most))
     this.#lookForEnds(site)
     const isLate = (fault: Fault): boolean => fault.finishesLast === true
-    // At once: one may need what another one holds back.
+    // Undoes these concurrently, because one may need what another holds back.
     const early = applied.filter((one) => !isLate(one.fault))
     this.#note(`undo ${nameOf(early.map(({ fault }) => fault))}`)
     await Promise.all(early.map(async ({ undo }) => await undo()))
     this.#lookForEnds(site)
     await site.mend()
-    // The newest first: a change of members needs those well that something has damaged since.
+    // Newest first, because a membership change needs the members that later faults damaged.
     for (const { fault, undo } of applied.filter((one) => isLate(one.fault)).reverse()) {
       this.#note(`finish ${fault.name}`)
       await undo()
@@ -217,17 +217,17 @@ class Run {
     this.#lookForEnds(site)
   }
 
-  /** Disks are at fault: processes may end, and members may complain. */
+  /** With disk faults, processes may exit and members may report errors. */
   get #mayDamage(): boolean {
     return this.#plan.faults.some(({ endsProcesses }) => endsProcesses === true)
   }
 
-  /** No process may end but by a signal. */
+  /** No process may exit except on a signal. */
   #lookForEnds({ cluster }: ChaosSite): void {
     if (this.#mayDamage) return
     for (const member of cluster.members) {
       if (!member.endedByItself) continue
-      const problem = `${member.name} ended by itself: ${member.output.trimEnd().split('\n').at(-1)}`
+      const problem = `${member.name} exited by itself: ${member.output.trimEnd().split('\n').at(-1)}`
       if (!this.#problems.includes(problem)) this.#problems.push(problem)
     }
   }
@@ -243,7 +243,7 @@ class Run {
       await this.#watches.reach(cluster.members, last)
       return this.#history(finals)
     } catch (error) {
-      this.#problems.push(`it did not come to an end: ${String(error)}`)
+      this.#problems.push(`the run did not finish: ${String(error)}`)
       return this.#history([])
     }
   }

@@ -1,4 +1,4 @@
-/** What happens to those who have to prove who they are. */
+/** Faults in authentication and TLS. */
 
 import type { SeededRandom } from '../support/seeded-random.ts'
 import { until } from '../support/until.ts'
@@ -10,7 +10,7 @@ import { STEPS_TO_RENEW, WORKER } from './security.ts'
 const PAUSE_MS = 100
 const CALL_TIMEOUT_MS = 1000
 
-/** Certificates, authorities, tokens and rights come to an end, one after the other. */
+/** Ends certificates, CAs, tokens and permissions in turn. */
 async function endSecrets(site: Site, draws: SeededRandom): Promise<Undo> {
   const trespasses: string[] = []
   let isOver = false
@@ -18,7 +18,7 @@ async function endSecrets(site: Site, draws: SeededRandom): Promise<Undo> {
   let guests = 0
   const round = async (): Promise<void> => {
     site.note(site.security.renew())
-    // All tokens of a user end with the password, also when it is the same again.
+    // Changing a password invalidates all the user's tokens, even if it is the same password.
     const [member] = site.cluster.awake
     await member?.call('Auth.UserChangePassword', WORKER, CALL_TIMEOUT_MS)
     const guest = new Guest(site, draws, ++rounds)
@@ -45,7 +45,7 @@ async function endSecrets(site: Site, draws: SeededRandom): Promise<Undo> {
 export const SECURITY_FAULTS: readonly Fault[] = [
   {
     name: 'end-secrets',
-    about: 'with TLS and users: certificates, authorities, tokens and rights end, again and again',
+    about: 'with TLS and users: certificates, CAs, tokens and permissions are repeatedly withdrawn',
     nodes: [1, 3],
     finishesLast: true,
     rig: { isSecured: true },

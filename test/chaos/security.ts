@@ -1,6 +1,7 @@
 /**
- * A cluster with TLS and users. The harness is an administrator by the name in its certificate. All
- * other clients log in. What either side trusts and shows changes step by step, as in docs/tls.md:
+ * A cluster with TLS and users. The harness is an administrator through the name in its
+ * certificate, and all other clients log in. The trusted CAs and the certificates rotate step by
+ * step, as in docs/tls.md:
  *
  *     authorities   office a | office a b | office a b | office b
  *     certificates      of a |       of a |       of b |     of b
@@ -18,9 +19,9 @@ import {
 import type { ClusterMember } from '../support/cluster-member.ts'
 import type { ClientIdentity, Login } from './client.ts'
 
-/** Of the load: it may read and write every key, and administers nothing. */
+/** The user for the load. It may read and write every key, but is not an administrator. */
 export const WORKER: Login = { name: 'worker', password: 'of the load' }
-/** Of calls of `renew`, from one authority to the next. */
+/** The number of `renew` calls that a full CA rotation takes. */
 export const STEPS_TO_RENEW = 3
 const OPERATOR = 'operator'
 const EVERYTHING = { key: Buffer.from('\0'), range_end: Buffer.from('\0') }
@@ -35,12 +36,12 @@ export class Security implements ServerCertificates {
   readonly #folder = new CertificateFolder()
   readonly #issues: readonly Issue[] = [newIssue(), newIssue()]
   readonly client = signedBy(this.#folder.authority, OPERATOR)
-  /** What clients trust. */
+  /** The CAs that clients trust. */
   readonly authority = {
     cert: [this.#folder, ...this.#issues].map(({ authority }) => authority.cert).join(''),
   }
   readonly caFile = this.#folder.caFile
-  /** Certificate and key are one file: no process starts between the two. */
+  /** Certificate and key share one file, so that no process can start between two updates. */
   readonly certFile = this.#folder.certFile
   readonly keyFile = this.#folder.certFile
   #current = 0
@@ -53,17 +54,17 @@ export class Security implements ServerCertificates {
 
   readonly flags = ['--bcrypt-cost', '4', '--auth-token-ttl', '2']
 
-  /** Of a client of the load that connects now. */
+  /** The identity for a new load client. */
   get worker(): ClientIdentity {
     return { certificates: this.certificates, login: WORKER }
   }
 
-  /** What clients show now; those shown before may be refused soon. */
+  /** The certificates that clients present now. Earlier ones may be refused soon. */
   get certificates(): ClientCertificates {
     return { authority: this.authority, client: this.#issues[this.#current]!.client }
   }
 
-  /** Resolves when nobody gets in any more who has no user. */
+  /** Enables authentication, and resolves when anonymous requests are refused. */
   async switchOn(member: ClusterMember): Promise<void> {
     for (const name of ['root', OPERATOR]) {
       await member.ok('Auth.UserAdd', { name, options: { no_password: true } })
@@ -77,7 +78,7 @@ export class Security implements ServerCertificates {
     await member.ok('Auth.AuthEnable', {})
   }
 
-  /** The next step to the certificates of another authority. What was done is returned. */
+  /** Takes the next step of the CA rotation, and returns its description. */
   renew(): string {
     const next = 1 - this.#current
     switch (this.#step++ % STEPS_TO_RENEW) {
@@ -87,10 +88,10 @@ export class Security implements ServerCertificates {
       case 1:
         this.#show(next)
         this.#current = next
-        return `certificates are of authority ${next}`
+        return `certificates are issued by authority ${next}`
       default:
         this.#trust(this.#current)
-        return `authority ${next} is trusted no more`
+        return `authority ${next} is no longer trusted`
     }
   }
 
@@ -108,7 +109,7 @@ export class Security implements ServerCertificates {
     this.#replace(this.certFile, cert + key)
   }
 
-  /** At once: a process that starts finds the one or the other. */
+  /** Replaces the file atomically, so that a starting process reads one version or the other. */
   #replace(path: string, content: string): void {
     renameSync(this.#folder.write('new.pem', content), path)
   }

@@ -1,4 +1,4 @@
-/** A cluster for one run: its members, the proxies before them, and the disks they are on. */
+/** The cluster of one run: its members, their proxies and their disks. */
 
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -34,7 +34,7 @@ export class ChaosSite implements Site {
   readonly #volumes = new Map<string, DataVolume>()
   readonly #options: SiteOptions
   #cluster: ProcessCluster | undefined
-  /** Ends every wait. */
+  /** Aborts every wait. */
   readonly #over = new AbortController()
 
   private constructor(options: SiteOptions) {
@@ -63,7 +63,7 @@ export class ChaosSite implements Site {
 
   volumeOf(member: string): DataVolume {
     const volume = this.#volumes.get(member)
-    if (volume === undefined) throw new Error(`${member} has no volume of its own`)
+    if (volume === undefined) throw new Error(`${member} has no volume`)
     return volume
   }
 
@@ -76,7 +76,7 @@ export class ChaosSite implements Site {
     return this.#options.recorder
   }
 
-  /** Who a client of the load is that connects now. */
+  /** The identity for a new load client. */
   get worker(): ClientIdentity {
     return this.#security?.worker ?? {}
   }
@@ -101,7 +101,7 @@ export class ChaosSite implements Site {
     await elapse(ms, undefined, { signal: this.#over.signal }).catch(() => undefined)
   }
 
-  /** Takes away all that faults may have left. Members that were ended start again. */
+  /** Removes all leftovers of faults, and restarts stopped members. */
   async mend(): Promise<void> {
     this.network.heal()
     for (const member of this.cluster.members) {
@@ -110,7 +110,7 @@ export class ChaosSite implements Site {
     }
   }
 
-  /** Starts it again, when it does not run and is still wanted. */
+  /** Restarts the member if it is down and still wanted. */
   restart(member: ClusterMember): void {
     if (!this.cluster.members.includes(member) || member.isRunning) return
     this.note(`start ${member.name}`)
@@ -144,7 +144,7 @@ export class ChaosSite implements Site {
       },
       dataDirectoryOf: (name) => {
         const directory = join(this.#volumes.get(name)?.path ?? folder, name)
-        rmSync(directory, { recursive: true, force: true }) // of a start that found its port taken
+        rmSync(directory, { recursive: true, force: true }) // left by a start that found its port taken
         return directory
       },
       commandOf: (name, command) =>

@@ -1,4 +1,4 @@
-/** What a matrix of runs came to: a row for each scenario, and all of it as data. */
+/** The results of a matrix: a table with one row per scenario, and the same as data. */
 
 import { nameOf, type RunResult } from './run.ts'
 import type { Scenario } from './catalogue.ts'
@@ -7,7 +7,7 @@ export interface Row {
   readonly scenario: string
   readonly nodes: number
   runs: number
-  /** Too little load before the fault: what they find counts, that they find nothing does not. */
+  /** Runs with too little load before the fault. Their findings count, but their passes do not. */
   invalid: number
   operations: number
   acknowledged: number
@@ -16,16 +16,16 @@ export interface Row {
   lost: number
   violations: number
   problems: number
-  /** Runs in which the order of revisions is not known to the end. */
+  /** Runs whose revision order is not fully known. */
   undecided: number
-  /** Runs that the search has found linearizable, too. */
+  /** Runs that the search also found linearizable. */
   searched: number
-  /** Answers in the second before the fault: the least of the valid runs. */
+  /** The lowest number of responses in the second before the fault, among valid runs. */
   minLoad: number
   longestGapMs: number
-  /** Why none was run. */
+  /** The reason why the scenario was skipped. */
   skipped?: string
-  /** A negative control: how many runs were found out. */
+  /** For a negative control, the number of runs that were caught. */
   caught?: number
 }
 
@@ -50,7 +50,7 @@ export function emptyRow({ faults, nodes }: Scenario): Row {
   }
 }
 
-/** It was run with enough load, and nothing was wrong. */
+/** Returns whether the scenario ran with enough load and passed. */
 export function hasValidRun(row: Row): boolean {
   return row.runs > row.invalid && isGood([row])
 }
@@ -91,7 +91,7 @@ const COLUMNS: readonly (readonly [title: string, cell: (row: Row) => string])[]
   ['longest gap', ({ longestGapMs }) => `${Math.round(longestGapMs)} ms`],
 ]
 
-/** A table in Markdown. */
+/** Formats the rows as a Markdown table. */
 export function table(rows: readonly Row[]): string {
   const cells = [...rows, total(rows)].map((row) => COLUMNS.map(([, cell]) => cell(row)))
   for (const [n, { skipped, caught }] of rows.entries()) {
@@ -131,7 +131,7 @@ export function total(rows: readonly Row[]): Row {
   }
 }
 
-/** Whether nothing that was run has failed, and every control was found out. */
+/** Returns whether every run passed and every control was caught. */
 export function isGood(rows: readonly Row[]): boolean {
   return rows.every(({ violations, lost, problems, undecided, caught, runs, invalid }) => {
     if (caught !== undefined && caught < runs - invalid) return false

@@ -1,4 +1,6 @@
-/** Whom a fault meets. Another fault may be in force already, so nobody waits for a quiet cluster. */
+/**
+ * Chooses a fault's victim. Another fault may be active, so it never waits for a stable cluster.
+ */
 
 import type { ClusterMember } from '../support/cluster-member.ts'
 import type { SeededRandom } from '../support/seeded-random.ts'
@@ -7,7 +9,7 @@ import type { Site } from './ports.ts'
 
 const LEADER_TIMEOUT_MS = 3000
 
-/** Who leads in the highest term; anybody when nobody says so in time. */
+/** Returns the leader with the highest term, or any member if none claims to lead in time. */
 export async function leaderOf({ cluster }: Site, draws: SeededRandom): Promise<ClusterMember> {
   const found = await until(
     'a leader',

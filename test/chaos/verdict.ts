@@ -1,4 +1,4 @@
-/** What is to be said of a run: the checkers' findings, and what went wrong beside them. */
+/** The verdict on a run: the checkers' findings and any other problems. */
 
 import type { History } from '../sim/check/history.ts'
 import { judge, type Judgement } from '../sim/check/judge.ts'
@@ -6,28 +6,29 @@ import { searchLinearization } from '../sim/check/search.ts'
 
 export interface RunJudgement {
   readonly checked: Judgement
-  /** A process that ended by itself, a cluster that did not recover. */
+  /** For example, a process that exited by itself, or a cluster that did not recover. */
   readonly problems: readonly string[]
-  /** Acknowledged writes that are gone. */
+  /** The number of acknowledged writes that were lost. */
   readonly lost: number
   readonly tookMs: number
-  /** Nothing is wrong, and the order of revisions is whole; of a negative control: a write is lost. */
+  /**
+   * The run passed with a complete revision order. A negative control must lose a write instead.
+   */
   readonly isGood: boolean
 }
 
 export interface RunJudgeOptions {
-  /** Since when nothing disturbed the cluster; 0: never. */
+  /** The time at which the cluster had recovered, or 0 if it never did. */
   readonly wellAt: number
   readonly mustBeCaught?: boolean
 }
 
-/** The members and the recorder measure time on one machine; what is left is waiting for a core. */
+/**
+ * The members and the recorder share one machine's clock, so this covers only scheduling delays.
+ */
 const CLOCK_RATE_ERROR = 0.01
 const LEASE_LATE_MS = 4000
-/**
- * Configurations that the search enters before it gives up: then the run has been judged by the order
- * of revisions alone.
- */
+/** The search gives up after this many configurations, and only the revision order counts then. */
 const SEARCH_MOST = 5000
 
 export function judgeRun(
@@ -58,7 +59,7 @@ export function judgeRun(
   }
 }
 
-/** What the order of revisions has found correct is looked at without it. */
+/** Rechecks a history that passed the revision order, with the search that ignores revisions. */
 function searched(history: History, ordered: Judgement): Judgement {
   const search = searchLinearization(history, { maxVisited: SEARCH_MOST, converged: true })
   switch (search.type) {

@@ -1,6 +1,6 @@
 /**
- * A watch of all keys on each member, from the first revision on, with what was there before. It
- * begins anew where it was when its stream ends, and asks for its progress from time to time.
+ * Watches all keys on each member from the first revision, with previous values. Each watch resumes
+ * when its stream ends, and requests progress from time to time.
  */
 
 import { setTimeout as elapse } from 'node:timers/promises'
@@ -28,7 +28,7 @@ export class WatchRecorder {
     this.#recorder = recorder
   }
 
-  /** Once for each member, whenever there may be new ones. */
+  /** Starts one watch per member. Call it whenever there may be new members. */
   follow(members: readonly ClusterMember[]): void {
     for (const member of members) {
       if (this.#watchers.has(member)) continue
@@ -36,7 +36,7 @@ export class WatchRecorder {
     }
   }
 
-  /** Resolves when the watch of each of these members has been told everything up to it. */
+  /** Resolves when each of these members' watches has received everything up to the revision. */
   async reach(
     members: readonly ClusterMember[],
     revision: number,
@@ -53,7 +53,7 @@ export class WatchRecorder {
     )
   }
 
-  /** Up to here at least one watch was told everything. */
+  /** The highest revision up to which at least one watch has received everything. */
   get told(): number {
     return Math.max(1, ...[...this.#watchers.values()].map(({ next }) => next - 1))
   }
@@ -62,7 +62,7 @@ export class WatchRecorder {
     await Promise.all([...this.#watchers.values()].map((watcher) => watcher.stop()))
   }
 
-  /** Those that the server ever answered. */
+  /** The watches that got at least one response. */
   get watches(): Watch[] {
     const all = [...this.#watchers.values()].flatMap(({ watches }) => watches)
     return all.filter(({ responses }) => responses.length > 0)
@@ -102,7 +102,7 @@ class MemberWatcher {
     client.close()
   }
 
-  /** One stream, to its end. */
+  /** Runs one stream until it ends. */
   async #watch(client: ChaosClient): Promise<void> {
     const everything = { key: '\0', rangeEnd: '\0' }
     const watch: OpenWatch = {

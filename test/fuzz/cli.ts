@@ -1,4 +1,7 @@
-/** `npm run fuzz`: all decoders or some, one input once more, and odd requests to a whole member. */
+/**
+ * `npm run fuzz`: fuzzes some or all decoders, replays one input, or sends odd requests to a
+ * member.
+ */
 
 import { parseArgs } from 'node:util'
 import type { Decoder } from './decoder.ts'
@@ -10,14 +13,14 @@ import { trial } from './trial.ts'
 import { fuzzInWorker } from './watchdog.ts'
 
 const HELP = `npm run fuzz -- [options]
-  --decoder NAME   only this one, or all that begin with it (peer/)
-  --seed N         where the inputs come from (default 1)
-  --inputs N       for each decoder (default: as many as it asks for, mostly 1000000)
+  --decoder NAME   fuzz only this decoder, or all with this prefix (peer/)
+  --seed N         the seed of the inputs (default 1)
+  --inputs N       inputs per decoder (default: the decoder's own number, mostly 1000000)
   --workers N      decoders at a time (default 1)
   --guided         keep inputs that reach new code; several times slower
   --input HEX      try this input once; needs --decoder
-  --list           the names of the decoders
-  --requests N     only the requests to a whole member, N of them (default: 1000000, after all decoders)`
+  --list           list the decoders
+  --requests N     only send N requests to a whole member (default: 1000000, after all decoders)`
 
 const BATCH_SIZE = 500
 const REQUESTS = 1_000_000
@@ -74,7 +77,7 @@ function startingWith(prefix: string): Decoder[] {
 
 async function tryOne(decoder: Decoder, bytes: Buffer): Promise<void> {
   const finding = await trial(decoder, bytes)
-  if (finding === undefined) console.log(`${decoder.name}: nothing wrong with it`)
+  if (finding === undefined) console.log(`${decoder.name}: the input passes`)
   else fail(`${decoder.name}: ${finding.stack ?? finding.message}`)
 }
 
@@ -112,7 +115,7 @@ async function fuzzAll(decoders: readonly Decoder[]): Promise<void> {
 function tell({ decoder, text, stack, input }: Found): void {
   const hex = input.toString('hex')
   console.log(`  ${text}\n${stack.split('\n').slice(1, 6).join('\n')}`)
-  console.log(`  again: npm run fuzz -- --decoder ${decoder} --input ${hex === '' ? '""' : hex}`)
+  console.log(`  rerun: npm run fuzz -- --decoder ${decoder} --input ${hex === '' ? '""' : hex}`)
   keepRegression(decoder, text, input)
 }
 

@@ -1,6 +1,6 @@
 /**
- * Which of the product's code has run, by V8's precise coverage: tells inputs that got further than
- * all before from the rest. Of a script a byte is kept for each character: 1 once it has run.
+ * Tracks which product code has run, using V8's precise coverage, to recognize inputs that reach
+ * new code. Each script has one byte per character, which is set to 1 once it has run.
  */
 
 import { Session, type Profiler } from 'node:inspector'
@@ -8,7 +8,7 @@ import { Session, type Profiler } from 'node:inspector'
 export class Coverage {
   readonly #session = new Session()
   readonly #known = new Map<string, Uint8Array>()
-  /** What `grew` found last: the places of it. */
+  /** The places that the last call of `grew` found. */
   #last: { readonly url: string; readonly at: number }[] = []
   #covered = 0
 
@@ -23,12 +23,12 @@ export class Coverage {
     this.#session.disconnect()
   }
 
-  /** How many characters have run so far. */
+  /** The number of characters that have run so far. */
   get covered(): number {
     return this.#covered
   }
 
-  /** Whether what has run since the last call includes anything that had never run. */
+  /** Returns whether any code has run for the first time since the last call. */
   grew(): boolean {
     const before = this.#covered
     this.#last = []
@@ -41,7 +41,7 @@ export class Coverage {
     return this.#covered > before
   }
 
-  /** As if what `grew` found last had not run yet. */
+  /** Marks the places that `grew` last found as not run. */
   forgetLast(): void {
     for (const { url, at } of this.#last) this.#room(url, at + 1)[at] = 0
     this.#covered -= this.#last.length

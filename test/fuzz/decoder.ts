@@ -1,33 +1,34 @@
-/** What is fuzzed: something that takes bytes which others made, and says what it makes of them. */
+/** A fuzz target: code that accepts or rejects untrusted bytes. */
 
-/** What a decoder must never do, found. */
+/** Thrown when a decoder does something that it must never do. */
 export class Finding extends Error {
   override readonly name = 'Finding'
 }
 
 export interface Decoder {
-  /** As in `peer/messages`. */
+  /** For example, `peer/messages`. */
   readonly name: string
   /** Well-formed inputs that mutation starts from. */
   readonly seeds: readonly Uint8Array[]
-  /** How many inputs a full run gives it. */
+  /** The number of inputs in a full run. */
   readonly inputs: number
-  /** What the bytes are made of, beside bytes. */
+  /** The format of the input, for structure-aware mutations. */
   readonly form?: 'protobuf' | 'msgpack' | 'text'
-  /** What any input may take in memory; 1 MiB when left out. Collected or not: garbage counts. */
+  /** The memory that any input may allocate, including garbage. Defaults to 1 MiB. */
   readonly freeBytes?: number
-  /** Brings a checksum or length up to date, so that mutations get past it. */
+  /** Fixes up a checksum or length, so that mutated inputs get past it. */
   readonly repair?: (bytes: Buffer) => void
   /**
-   * True when the bytes were taken, false when they were refused in the documented way. Throws for
-   * everything else, and where a law is broken. A promise where the effects come later.
+   * Returns true if the bytes were accepted, and false if they were rejected in the documented way.
+   * Throws on anything else, including a broken law. Returns a promise if the effects are
+   * asynchronous.
    */
   run(bytes: Buffer): boolean | Promise<boolean>
 }
 
 type ErrorClass = new (...args: never[]) => Error
 
-/** The result, or undefined when it was refused with an error of this class. */
+/** Returns the result, or undefined if the input was rejected with an error of this class. */
 export function unlessRefused<Result>(
   errorClass: ErrorClass,
   decode: () => Result,
@@ -44,7 +45,7 @@ export function hold(condition: boolean, law: string): void {
   if (!condition) throw new Finding(law)
 }
 
-/** Equal as values; byte arrays by their bytes, whatever holds them. */
+/** Compares by value. Byte arrays are compared by content, whatever their class. */
 export function isSame(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false
@@ -55,7 +56,7 @@ export function isSame(a: unknown, b: unknown): boolean {
   return left.every(([key, value]) => Object.hasOwn(right, key) && isSame(value, right[key]))
 }
 
-/** Cuts bytes at places that the bytes themselves choose: repeatable, and without borders of mind. */
+/** Splits bytes at positions derived from the bytes, so the cuts are arbitrary but repeatable. */
 export function chunksOf(bytes: Buffer): Buffer[] {
   const chunks: Buffer[] = []
   let state = (bytes.length * 0x9e37_79b1) >>> 0

@@ -1,4 +1,4 @@
-/** All that is fuzzed, in the order of a full run. */
+/** All fuzz targets, in the order of a full run. */
 
 import type { Decoder } from './decoder.ts'
 import { bboltDecoders } from './decoders/bbolt.ts'

@@ -1,4 +1,4 @@
-/** The short, fixed part of the fuzzing: every decoder, a few thousand inputs, and all that once failed. */
+/** The short, fixed part of fuzzing: a few thousand inputs per decoder, and all past failures. */
 
 import { describe, expect, test } from 'vitest'
 import { AssertionError } from '../../src/base/assert.ts'
@@ -11,14 +11,14 @@ import { regressionsOf } from './regressions.ts'
 import { trial } from './trial.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
-/** Of a full run, about one input in four thousand. */
+/** Runs about one in 4,000 inputs of a full run. */
 const SHARE = 4000 / TEST_FACTOR
 const INPUTS_MIN = 50
 
 describe.each(allDecoders().map((decoder) => [decoder.name, decoder] as const))(
   '%s',
   (name, decoder) => {
-    test('takes or refuses whatever comes', async () => {
+    test('accepts or cleanly rejects every input', async () => {
       const inputs = Math.max(decoder.inputs / SHARE, INPUTS_MIN)
       const { found } = await fuzz(decoder, { seed: 7, inputs, guided: false })
       expect(found).toEqual([])
@@ -26,7 +26,7 @@ describe.each(allDecoders().map((decoder) => [decoder.name, decoder] as const))(
 
     const regressions = regressionsOf(name)
     if (regressions.length === 0) return
-    test('does what it should with what once failed', async () => {
+    test('handles the inputs that once failed', async () => {
       for (const bytes of regressions) expect(await trial(decoder, bytes)).toBeUndefined()
     })
   },
@@ -36,7 +36,7 @@ describe('the fuzzer', () => {
   const base = { name: 'test', seeds: [Buffer.from('aaaaaaaa')], inputs: 1 }
   const options = { seed: 1, inputs: 5000, guided: false }
 
-  test('finds an error of the wrong class and makes its input short', async () => {
+  test('finds an error of the wrong class and shrinks its input', async () => {
     const decoder: Decoder = {
       ...base,
       run: (bytes) => {
@@ -54,8 +54,8 @@ describe('the fuzzer', () => {
     ])
   })
 
-  test('finds memory that no input of that length may take', async () => {
-    // Nothing is let go, and it is more than the collector may take from others meanwhile.
+  test('finds an allocation that is too large for its input', async () => {
+    // The memory stays referenced, and is more than GC could free elsewhere in the meantime.
     const held: Buffer[] = []
     const decoder: Decoder = {
       ...base,
@@ -82,7 +82,7 @@ describe('the fuzzer', () => {
     expect(found[0]?.text).toMatch(/took \d+ ms/)
   })
 
-  test('makes the same inputs of the same seed', () => {
+  test('generates the same inputs from the same seed', () => {
     const seeds = [Buffer.from('0a0161', 'hex'), Buffer.from('1005', 'hex')]
     const inputs = (seed: number): string[] => {
       const mutator = new Mutator(new SeededRandom(seed), { form: 'protobuf' })

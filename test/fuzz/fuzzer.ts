@@ -1,9 +1,9 @@
 /**
- * Gives a decoder its seeds, and then one mutation after the other. Inputs that reach code which none
- * reached before join the corpus that later ones are made from.
+ * Feeds a decoder its seeds, and then mutations. Inputs that reach new code join the corpus that
+ * later mutations start from.
  *
- * What has run is asked once for a batch of inputs, since asking takes milliseconds. When a batch
- * got further, its inputs are run again, half by half, to see which of them did.
+ * Reading the coverage takes milliseconds, so it is done once per batch. If a batch reached new
+ * code, its inputs are bisected to find the ones that did.
  */
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
@@ -16,9 +16,9 @@ import { measured, trial } from './trial.ts'
 
 const BATCH = 4096
 const CORPUS_MAX = 2000
-/** Of a run, those that are looked at for new code; hardly any that come later reach some. */
+/** Only this many inputs of a run are checked for new coverage. Later ones rarely add any. */
 const GUIDED_INPUTS = 40_000
-/** After so many inputs what they have put off gets its turn. */
+/** Yields to the event loop after this many inputs, so that deferred work can run. */
 const TURN_INPUTS = 256
 const SEED_BYTES_MAX = 1024
 const KINDS_MAX = 5
@@ -26,9 +26,9 @@ const KINDS_MAX = 5
 export interface FuzzOptions {
   readonly seed: number
   readonly inputs: number
-  /** Without it, the inputs are a function of the seed alone. */
+  /** Uses coverage feedback. Without it, the inputs depend only on the seed. */
   readonly guided: boolean
-  /** Told of every input before it is tried. */
+  /** Called with each input before it is tried. */
   readonly onInput?: (bytes: Buffer) => void
   readonly onFound?: (found: Found) => void
 }
@@ -37,7 +37,7 @@ export interface Found {
   readonly decoder: string
   readonly text: string
   readonly stack: string
-  /** Minimised. */
+  /** The minimised input. */
   readonly input: Buffer
 }
 
@@ -74,7 +74,7 @@ class FuzzRun {
     this.#coverage?.start()
     for (const seed of this.#corpus) await this.#try(seed)
     this.#coverage?.grew()
-    // Of a huge seed each mutation takes long and says little that is new.
+    // Mutating a huge seed is slow and finds little.
     const starts = this.#corpus.filter(({ length }) => length <= SEED_BYTES_MAX)
     const corpus = starts.length > 0 ? starts : this.#corpus
     while (this.#tried < this.#options.inputs && this.#found.size < KINDS_MAX) {
@@ -106,7 +106,7 @@ class FuzzRun {
     this.#coverage = undefined
   }
 
-  /** Looks by halves for those that reach what was not reached before. */
+  /** Bisects the batch to find the inputs that reach new code. */
   async #keepFurthest(
     inputs: readonly Buffer[],
     coverage: Coverage,

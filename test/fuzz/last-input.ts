@@ -1,10 +1,10 @@
-/** The input that a worker is at, readable by its parent whatever the worker does. */
+/** A worker's current input, which its parent can read even if the worker hangs. */
 
 const HEAD_BYTES = 8
 export const LAST_INPUT_BYTES = HEAD_BYTES + 128 * 1024
 
 export class LastInput {
-  /** Count of inputs, length of the last. */
+  /** The number of inputs, and the length of the last one. */
   readonly #head: Int32Array
   readonly #bytes: Buffer
 
@@ -19,7 +19,7 @@ export class LastInput {
     Atomics.add(this.#head, 0, 1)
   }
 
-  /** How many there have been. */
+  /** The number of inputs so far. */
   get count(): number {
     return Atomics.load(this.#head, 0)
   }

@@ -1,15 +1,15 @@
-/** Makes inputs out of others: bytes, numbers and lengths changed blindly, or by the form they have. */
+/** Mutates inputs by changing bytes, numbers and lengths, either blindly or by their format. */
 
 import type { Decoder } from './decoder.ts'
 import { mutateValues } from './packed-values.ts'
 import { edgeVarint, mutateFields } from './protobuf-fields.ts'
 import type { SeededRandom } from '../support/seeded-random.ts'
 
-/** Longer ones are cut: what is to be found is found with short ones, and sooner. */
+/** Longer inputs are truncated, because short ones find the same bugs sooner. */
 export const INPUT_BYTES_MAX = 4096
 
 const EDGE_BYTES = [0, 1, 0x7f, 0x80, 0xff, 0x0a, 0x12, 0x3f, 0x40, 0xc0, 0xdd, 0xdf]
-/** Big-endian numbers of a length or count. */
+/** Big-endian edge values for lengths and counts. */
 const EDGE_NUMBERS = [
   0,
   1,
@@ -93,16 +93,16 @@ export class Mutator {
           other.subarray(random.below(other.length + 1)),
         ])
       }
-      case 7: // a varint takes the place of another
+      case 7: // replaces a varint with another
         return spliced(bytes, at, varintBytes(bytes, at), edgeVarint(random))
       case 8:
         return this.#numbered(bytes, at)
-      case 9: // a tag's wire type or field number, a token's kind
+      case 9: // changes a tag's wire type or field number, or a token's kind
         bytes[at] = random.oneIn(2)
           ? bytes[at]! ^ random.below(8)
           : bytes[at]! + 8 * random.below(32)
         return bytes
-      default: // a little more or less, as a length may be
+      default: // adds or subtracts a little, as for a length
         bytes[at] = bytes[at]! + random.pick([-1, 1, 2])
         return bytes
     }

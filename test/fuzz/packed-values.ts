@@ -1,4 +1,4 @@
-/** Mutations that know msgpack: a value somewhere inside is dropped, doubled, moved or replaced. */
+/** Mutations for msgpack: a nested value is dropped, duplicated, moved or replaced. */
 
 import { Packr, unpack } from 'msgpackr'
 import type { SeededRandom } from '../support/seeded-random.ts'
@@ -36,12 +36,12 @@ const VALUES: readonly unknown[] = [
   Buffer.from('ff', 'hex'),
 ]
 
-/** Undefined when the bytes are no value. */
+/** Returns undefined if the bytes are not valid msgpack. */
 export function mutateValues(bytes: Buffer, random: SeededRandom): Buffer | undefined {
   try {
     return Buffer.from(packr.pack(mutated(unpack(bytes), random)))
   } catch {
-    return undefined // also when it is nested deeper than the packer likes
+    return undefined // including a value that is nested too deeply for the packer
   }
 }
 

@@ -1,13 +1,13 @@
 /**
- * Mutations that know protobuf's fields: one is dropped, doubled, moved, nested, renumbered or given
- * a telling value, somewhere inside, and all lengths around it are made to fit again.
+ * Mutations for protobuf: a field at any depth is dropped, duplicated, moved, nested, renumbered or
+ * given an edge value, and the enclosing lengths are fixed up.
  */
 
 import type { SeededRandom } from '../support/seeded-random.ts'
 
 interface Field {
   readonly tag: number
-  /** What follows the tag; of wire type 2 without its length. */
+  /** The bytes after the tag. For wire type 2, they exclude the length. */
   readonly value: Buffer
 }
 
@@ -38,7 +38,7 @@ export function varint(value: bigint): Buffer {
 
 const EDGE_VARINTS: readonly Buffer[] = [
   ...EDGES.map(varint),
-  // Longer than they need be; the last is too long.
+  // Padded varints. The last one is too long.
   Buffer.from('80808080808080808000', 'hex'),
   Buffer.from('8100', 'hex'),
   Buffer.from('ffffffffffffffffff7f', 'hex'),
@@ -49,7 +49,7 @@ export function edgeVarint(random: SeededRandom): Buffer {
   return random.pick(EDGE_VARINTS)
 }
 
-/** Undefined when the bytes are not a message. */
+/** Returns undefined if the bytes are not a message. */
 export function mutateFields(bytes: Buffer, random: SeededRandom, depth = 0): Buffer | undefined {
   const fields = fieldsOf(bytes)
   if (fields === undefined || fields.length === 0) return undefined
@@ -78,9 +78,9 @@ function changed(fields: Field[], at: number, random: SeededRandom): Field[] {
         tag: (field.tag & 7) | ((1 + random.below(20)) << 3),
         value: field.value,
       })
-    case 4: // of another wire type: its value is what it may be
+    case 4: // changes the wire type and keeps the bytes
       return fields.with(at, otherType(field, random))
-    case 5: // in itself
+    case 5: // nests the field in itself
       return fields.with(at, { tag: (field.tag & ~7) | 2, value: joined([field]) })
     case 6: {
       const times = 1 + random.below(40)

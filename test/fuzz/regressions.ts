@@ -1,4 +1,4 @@
-/** Inputs that once failed, one line of hex each, in a file per decoder below `corpus`. */
+/** Inputs that once failed. `corpus` has one file per decoder, with one line of hex per input. */
 
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'

@@ -1,4 +1,4 @@
-/** One input given to one decoder, under watch: what it took, and what it must not do. */
+/** Runs one input through one decoder, and checks its time, memory and outcome. */
 
 import { getHeapStatistics } from 'node:v8'
 import { Finding, type Decoder } from './decoder.ts'
@@ -6,10 +6,10 @@ import { Finding, type Decoder } from './decoder.ts'
 export const INPUT_MS_MAX = 50
 const FREE_BYTES = 1024 * 1024
 const BYTES_PER_INPUT_BYTE = 4
-/** What was over a bound has to be so each time: a pause or a collection is no fault of the input. */
+/** An input must exceed a limit on every repetition, since a pause or GC is not its fault. */
 const REPETITIONS = 20
 
-/** Undefined when all is as it should be. */
+/** Returns undefined if the input passes. */
 export async function trial(
   decoder: Decoder,
   bytes: Buffer,
@@ -24,11 +24,11 @@ export async function trial(
 
 interface Excess {
   readonly finding: Finding
-  /** Trying again would tell nothing new. */
+  /** Repeating the input would show nothing new. */
   readonly isFinal: boolean
 }
 
-/** Not async: most decoders are not, and a promise costs more than they do. */
+/** Not async, because most decoders are synchronous and cost less than a promise. */
 export function measured(
   decoder: Decoder,
   bytes: Buffer,
@@ -49,7 +49,9 @@ export function measured(
   return taken > bound ? excess(`an input took ${taken} bytes of memory`) : undefined
 }
 
-/** What takes several turns shares them with timers and other calls: its memory is not its own. */
+/**
+ * Asynchronous work shares its turns with timers and other calls, so its memory is not measured.
+ */
 async function later(result: Promise<boolean>): Promise<Excess | undefined> {
   try {
     await result
@@ -71,7 +73,7 @@ export function findingOf(error: unknown): Finding {
   return finding
 }
 
-/** In this thread, collected or not. */
+/** Returns this thread's allocated bytes, including garbage. */
 function allocatedBytes(): number {
   const { used_heap_size: heap, external_memory: external } = getHeapStatistics()
   return heap + external

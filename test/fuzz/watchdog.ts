@@ -1,4 +1,4 @@
-/** Runs a worker for one decoder, and ends it when one input keeps it for too long. */
+/** Runs a worker for one decoder, and terminates it if one input takes too long. */
 
 import { Worker } from 'node:worker_threads'
 import type { Found, FuzzSummary } from './fuzzer.ts'
@@ -6,8 +6,8 @@ import { LAST_INPUT_BYTES, LastInput } from './last-input.ts'
 import type { WorkerTask } from './worker.ts'
 
 /**
- * Without progress. Starting takes its time too, and so does making an input shorter. It is
- * processor time, since on a busy machine a thread may get none for long, unless it only waits.
+ * The time allowed without progress, which must also cover start-up and shrinking. It is CPU time,
+ * because a thread on a busy machine may not run for long, unless the worker is only waiting.
  */
 const STUCK_MS = 2000
 const WAITS_MAX_MS = 600_000
@@ -52,17 +52,17 @@ export function fuzzInWorker(task: Omit<WorkerTask, 'shared'>): Promise<DecoderR
       const { user, system } = process.cpuUsage(seenCpu)
       const isStuck = (user + system) / 1000 > STUCK_MS * (found.length > 0 ? 30 : 1)
       if (seenCount > 0 && (isStuck || performance.now() - seenMs > WAITS_MAX_MS)) {
-        fail('an input did not come to an end')
+        fail('an input did not finish')
         void worker.terminate()
       }
     }, CHECK_MS)
     worker.on('message', (message: WorkerMessage) => {
       if (message.type === 'done') {
         summary = message.summary
-        void worker.terminate() // what it had open would keep it
+        void worker.terminate() // its open handles would keep it alive
       } else found.push({ ...message.found, input: Buffer.from(message.found.input) })
     })
-    worker.on('error', (error) => fail(`ended the thread: ${error.message}`))
+    worker.on('error', (error) => fail(`crashed the thread: ${error.message}`))
     worker.on('exit', () => {
       clearInterval(timer)
       const seconds = (performance.now() - startMs) / 1000

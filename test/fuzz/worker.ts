@@ -1,4 +1,4 @@
-/** A thread that fuzzes one decoder. What it is at stands in shared memory, should it never come back. */
+/** A thread that fuzzes one decoder. Its current input is in shared memory, in case it hangs. */
 
 import { parentPort, workerData } from 'node:worker_threads'
 import { allDecoders } from './decoders.ts'
@@ -9,7 +9,7 @@ import { regressionsOf } from './regressions.ts'
 export interface WorkerTask {
   readonly decoder: string
   readonly seed: number
-  /** As many as the decoder asks for when it is left out. */
+  /** Defaults to the decoder's own number of inputs. */
   readonly inputs: number | undefined
   readonly guided: boolean
   readonly shared: SharedArrayBuffer
@@ -19,7 +19,7 @@ const { decoder: name, seed, inputs, guided, shared } = workerData as WorkerTask
 const found = allDecoders().find((one) => one.name === name)
 if (found === undefined || parentPort === null) throw new Error(`there is no decoder ${name}`)
 const port = parentPort
-// Most inputs are refused by an error, and its stack costs more than all the rest. `--input` has it.
+// Most inputs are rejected with an error, whose stack dominates the cost. `--input` shows it.
 Error.stackTraceLimit = 0
 const decoder = { ...found, seeds: [...found.seeds, ...regressionsOf(name)] }
 const last = new LastInput(shared)

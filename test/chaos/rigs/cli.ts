@@ -1,4 +1,4 @@
-/** `npm run chaos -- disks`: the rigs of disks by themselves, many times in a row. */
+/** `npm run chaos -- disks`: runs only the disk rigs, many times in a row. */
 
 import { rm } from 'node:fs/promises'
 import { parseArgs } from 'node:util'
@@ -92,23 +92,23 @@ async function cutsOf(nodes: number): Promise<boolean> {
   const kinds = [...moments].map(([moment, times]) => `${moment} ${times}`).join(', ')
   console.log(
     `${nodes} nodes: ${cuts} cuts (${kinds}), ${operations} calls, ${acknowledged} writes ` +
-      `acknowledged, ${failed} chains failed, ${unstarted} did not begin, ${(spentMs / cuts).toFixed(0)} ms from a cut to ` +
-      `the answer of all, ${((seconds * 1000) / cuts).toFixed(0)} ms per cut in all`,
+      `acknowledged, ${failed} chains failed, ${unstarted} did not start, ${(spentMs / cuts).toFixed(0)} ms from a cut to ` +
+      `a response from all members, ${((seconds * 1000) / cuts).toFixed(0)} ms per cut in total`,
   )
   return failed === 0
 }
 
-/** Undefined when the machine was too busy to start a cluster. */
+/** Returns undefined if the machine was too busy to start a cluster. */
 async function attempt(plan: ChainPlan): Promise<ChainResult | undefined> {
   try {
     return await cutChain(plan)
   } catch (error) {
-    console.log(`seed ${plan.seed} did not begin: ${String(error).split('\n')[0]}`)
+    console.log(`seed ${plan.seed} did not start: ${String(error).split('\n')[0]}`)
     return undefined
   }
 }
 
-/** Without sync, every cut has to be seen. */
+/** Runs the negative controls: without sync, every power cut must be detected. */
 async function controlsOf(nodes: number): Promise<boolean> {
   let seen = 0
   const count = Number(values.controls)
@@ -189,7 +189,7 @@ async function damagedServers(): Promise<boolean> {
   return number('wrong') === 0
 }
 
-/** Runs of the matrix with what was done and what it did: whether a fault bites is to be seen here. */
+/** Runs the matrix's disk faults with their timelines, to show whether each has an effect. */
 async function faults(): Promise<boolean> {
   const only = values.only?.split(',')
   let isGood = true
@@ -240,7 +240,7 @@ function tell(what: string, { counts, sentences, findings, tookMs }: Tally): boo
 }
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-  process.once(signal, () => process.exit(130)) // what listens for the exit takes all away
+  process.once(signal, () => process.exit(130)) // the exit handlers clean up
 }
 
 const rigs: Readonly<Record<string, () => Promise<boolean>>> = {

@@ -1,4 +1,4 @@
-/** Damage to one file of a member that does not run. */
+/** Damages one file of a stopped member. */
 
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { relative } from 'node:path'
@@ -7,19 +7,19 @@ import { damaged } from './damaged-stores.ts'
 import { filesBelow } from './volumes.ts'
 
 export interface DamagedFile {
-  /** For people. */
+  /** A human-readable description. */
   readonly what: string
-  /** Makes the file what it was; the process must not have changed the data directory. */
+  /** Restores the file. The process must not have changed the data directory. */
   putBack(): Promise<void>
 }
 
 /**
- * LevelDB's lock and its notes hold nothing that anybody reads. What is in `links` are second names of
- * files beside it, and a start removes them.
+ * Nothing reads LevelDB's lock and info logs. The files in `links` are hard links to other files,
+ * and a start removes them.
  */
 const OF_NO_USE = /\/(LOCK|LOG|LOG\.old|links\/[^/]+)$/
 
-/** Flips a bit of a file that the draws choose, or cuts it, or removes it. */
+/** Picks a random file, and flips a bit in it, truncates it, or removes it. */
 export async function damageOne(directory: string, draws: SeededRandom): Promise<DamagedFile> {
   const files = (await filesBelow(directory)).filter((file) => !OF_NO_USE.test(file))
   const contents = new Map<string, Buffer>()
@@ -44,7 +44,7 @@ export async function damageOne(directory: string, draws: SeededRandom): Promise
   return { what, putBack: async () => await putBack(directory, contents) }
 }
 
-/** All of them: LevelDB may have begun to open the one before it refused the other. */
+/** Restores all files, since LevelDB may have opened one store before it refused the other. */
 async function putBack(directory: string, contents: ReadonlyMap<string, Buffer>): Promise<void> {
   for (const file of await filesBelow(directory)) {
     if (!contents.has(file) && !OF_NO_USE.test(file)) await rm(file)

@@ -1,6 +1,6 @@
 /**
- * A server started on a data directory of which one file is damaged, again and again: it serves
- * exactly what was acknowledged, or ends with one sentence. Anything else is a finding.
+ * Repeatedly starts a server on a data directory with one damaged file. It must serve exactly the
+ * acknowledged data, or exit with one sentence. Anything else is a finding.
  */
 
 import { cpSync, existsSync, mkdtempSync } from 'node:fs'
@@ -17,13 +17,13 @@ import { damageOne } from './damaged-files.ts'
 
 export interface ServerOutcome {
   readonly outcome: 'whole' | 'refused' | 'wrong'
-  /** What was damaged. */
+  /** A description of the damage. */
   readonly what: string
-  /** What the server said at its end, or what is wrong. */
+  /** The server's exit message, or a description of the finding. */
   readonly sentence: string
 }
 
-/** A data directory as a server left it, and what it had acknowledged. */
+/** A data directory as a server left it, and the data that it had acknowledged. */
 export interface Original {
   readonly directory: string
   readonly content: string
@@ -33,7 +33,9 @@ const READY_TIMEOUT_MS = 60_000
 const FLAGS = ['--snapshot-count', '100', '--snapshot-catchup-entries', '30']
 const CALL = { deadlineMs: 30_000 }
 
-/** Puts, deletes, transactions, a compaction, several checkpoints; killed, or ended in order. */
+/**
+ * Runs puts, deletes, transactions, a compaction and checkpoints, then kills or stops the server.
+ */
 export async function original(isKilled: boolean): Promise<Original> {
   const directory = mkdtempSync(join(scratch(), 'quorate-original-'))
   let server = await start(directory)
@@ -71,7 +73,7 @@ async function lookAt(
   try {
     if (!child.running) return refusal(child.output, (await child.exited).code)
     const found = await contentOf(client).catch((error: unknown) => String(error))
-    // What it reads late it may find damaged late.
+    // The server may find the damage only when it reads the data.
     if (!child.running) return refusal(child.output, (await child.exited).code)
     if (found !== content) return { outcome: 'wrong', sentence: difference(content, found) }
     await write(client, 1000, 3)
@@ -84,7 +86,7 @@ async function lookAt(
   }
 }
 
-/** The only good end: exit code 1 and one error, whose sentence says what is wrong with the data. */
+/** The only acceptable exit is code 1 with one error that says what is wrong with the data. */
 function refusal(output: string, code: number | null): Pick<ServerOutcome, 'outcome' | 'sentence'> {
   const errors = output.split('\n').filter((line) => line.includes('"level":"error"'))
   const [last = output.slice(-500)] = errors.slice(-1)
@@ -122,7 +124,7 @@ async function write(client: GrpcClient, from: number, count: number): Promise<v
   }
 }
 
-/** All keys with their revisions, and the revision, as text. */
+/** Returns the current revision and all keys with their revisions, as text. */
 async function contentOf(client: GrpcClient): Promise<string> {
   const all = { key: Buffer.from('\0'), range_end: Buffer.from('\0') }
   const { header, kvs } = await client.ok('KV.Range', all, CALL)

@@ -1,16 +1,18 @@
-/** A few of the places that `npm run chaos -- disks damaged-stores` damages, and whether it would tell. */
+/**
+ * A small sample of `npm run chaos -- disks damaged-stores`, and a test that it detects data loss.
+ */
 
 import { expect, test } from 'vitest'
 import { damageAll, everyCut, flips, raftLog, state, type Subject } from './damaged-stores.ts'
 
-test('damage to a Raft log is refused', async () => {
+test('a damaged Raft log is refused', async () => {
   const log = await raftLog(8 * 1024)
   const { counts, sentences } = await damageAll(log, flips(log.files, 200, /\.log$/))
   expect(counts).toEqual({ whole: 0, refused: 200, older: 0, wrong: 0 })
   expect(sentences.size).toBeGreaterThan(0)
 })
 
-test('a cut Raft log opens with all that its witness has seen, or is refused', async () => {
+test('a truncated Raft log opens with everything that its witness saw, or is refused', async () => {
   const log = await raftLog(8 * 1024, { isMarkerLate: true })
   const name = [...log.files.keys()].find((file) => /^segment-.*\.log$/.test(file)) ?? ''
   const { counts } = await damageAll(log, everyCut(log.files, name, 37))
@@ -19,7 +21,7 @@ test('a cut Raft log opens with all that its witness has seen, or is refused', a
   expect(counts.older).toBeGreaterThan(50)
 })
 
-test('no damage to a state makes another state of it', async () => {
+test('a damaged state never reads as a different state', async () => {
   const records = await state(300)
   const { counts } = await damageAll(records, flips(records.files, 200, /./))
   expect(counts.wrong).toBe(0)
@@ -27,7 +29,7 @@ test('no damage to a state makes another state of it', async () => {
   expect(counts.refused).toBeGreaterThan(20)
 })
 
-test('a store that goes on with less is called wrong', async () => {
+test('a store that silently loses data is reported as wrong', async () => {
   const short = await raftLog(2 * 1024)
   const long = await raftLog(4 * 1024)
   const careless: Subject = { files: short.files, look: long.look }

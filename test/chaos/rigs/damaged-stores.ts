@@ -1,8 +1,7 @@
 /**
- * Damage at very many places, without a process around: the stores are opened directly on files of
- * which one bit is flipped, or which are cut. A Raft log either opens with every acknowledged entry
- * or is refused in words. Of a state, what is read is right: never another value, never a record
- * missing that the checkpoint needs.
+ * Damages stores in many places and opens them directly, without a process. Each case flips one bit
+ * or truncates one file. A Raft log must open with every acknowledged entry, or be refused with a
+ * message. A state must never return a wrong value, or lack a record that the checkpoint needs.
  */
 
 import { existsSync } from 'node:fs'
@@ -19,7 +18,7 @@ export type Damage = { readonly name: string } & (
   | { readonly type: 'flip'; readonly bit: number }
 )
 
-/** What a store made of it. `wrong` is a finding. */
+/** How a store handled the damage. `wrong` is a finding. */
 export type Outcome = 'whole' | 'refused' | 'older' | 'wrong'
 
 export interface Tally {
@@ -31,7 +30,7 @@ export interface Tally {
 
 export interface Subject {
   readonly files: Image
-  /** Opens what `directory` holds; a sentence when it is refused or wrong. */
+  /** Opens the store in `directory`. The result has a sentence if it is refused or wrong. */
   look(directory: string): Promise<{ readonly outcome: Outcome; readonly sentence: string }>
 }
 
@@ -44,7 +43,7 @@ const QUIET = {
 const MOST_FINDINGS = 20
 const MARKER = 'durable-mark'
 
-/** Each of the damages, one at a time, to fresh files. */
+/** Applies each damage separately to a fresh copy of the files. */
 export async function damageAll(
   subject: Subject,
   damages: Iterable<Damage>,
@@ -78,12 +77,12 @@ export function* everyCut(files: Image, name: string, step = 1): Generator<Damag
   for (let at = 0; at < length; at += step) yield { name, type: 'cut', length: at }
 }
 
-/** `count` bits, evenly over all the files that `matches` likes. */
+/** Flips `count` bits, spread evenly over the files that match. */
 export function* flips(files: Image, count: number, matches: RegExp): Generator<Damage> {
   const liked = [...files].filter(([name]) => matches.test(name))
   const bits = liked.reduce((sum, [, content]) => sum + content.length * 8, 0)
   for (let n = 0; n < count; n++) {
-    // A step that shares no factor with 8, so that all bits of a byte have their turn.
+    // The step is coprime with 8, so that every bit position is hit.
     let at = Math.floor((n * bits) / count)
     for (const [name, content] of liked) {
       if (at < content.length * 8) {
@@ -96,13 +95,13 @@ export function* flips(files: Image, count: number, matches: RegExp): Generator<
 }
 
 export interface LogShape {
-  /** What LevelDB had in its log is in a table. */
+  /** LevelDB has moved the content of its log into a table. */
   readonly withTables?: boolean
-  /** The witness beside it has seen the first half alone, as a power cut leaves it. */
+  /** The witness file has seen only the first half, as after a power cut. */
   readonly isMarkerLate?: boolean
 }
 
-/** A log of about so many bytes, as a killed process leaves it. */
+/** Builds a log of about this size, as a killed process leaves it. */
 export async function raftLog(bytes: number, shape: LogShape = {}): Promise<Subject> {
   const { withTables = false, isMarkerLate = false } = shape
   const directory = await scratch()
@@ -127,7 +126,7 @@ export async function raftLog(bytes: number, shape: LogShape = {}): Promise<Subj
   await opened.store.close()
   let files: Image = killed
   if (withTables) {
-    // Opened once more: what was in the log of LevelDB is in a table now.
+    // Reopening moves the content of LevelDB's log into a table.
     await lay(log, killed)
     const again = await openRaftLogStore(log, { onFatal: unexpected, logger: QUIET })
     if (!again.ok) throw new Error(again.message)
@@ -140,7 +139,7 @@ export async function raftLog(bytes: number, shape: LogShape = {}): Promise<Subj
   return { files, look: async (path) => await lookAtLog(path, wanted, needed) }
 }
 
-/** All entries, or the first ones, and those that were acknowledged among them. */
+/** The log must contain a prefix of the entries that includes all acknowledged ones. */
 async function lookAtLog(
   path: string,
   wanted: readonly string[],
@@ -158,7 +157,7 @@ async function lookAtLog(
   return { outcome: 'wrong', sentence }
 }
 
-/** Two checkpoints, records before, between and behind them, as a killed process leaves it. */
+/** Builds a killed process's state: two checkpoints, with records before, between and after. */
 export async function state(records: number): Promise<Subject> {
   const directory = await scratch()
   const path = join(directory, 'state')
@@ -232,16 +231,16 @@ interface Pair {
   readonly value: Uint8Array
 }
 
-/** What asks a store after its end is never answered: somebody has to look whether it has ended. */
+/** A store never answers after a fatal error, so this polls for one. */
 async function fatal(ends: readonly Error[]): Promise<undefined> {
   for (let turn = 0; ends.length === 0; turn++) {
-    if (turn > 200_000) throw new Error('it neither ends nor answers')
+    if (turn > 200_000) throw new Error('the store neither fails nor responds')
     await new Promise((resolve) => void setImmediate(resolve))
   }
   return undefined
 }
 
-/** The only good refusal of damaged files: they are called corrupt, in one line. */
+/** The only acceptable refusal calls the files corrupt, in one line. */
 function refusal(error: string, message: string): { outcome: Outcome; sentence: string } {
   const isClear = error === 'corrupt' && /^data in \S+ is corrupt: \S.+$/.test(message)
   return { outcome: isClear ? 'refused' : 'wrong', sentence: message }
@@ -276,7 +275,7 @@ function checkpointNumber(saved: Uint8Array | undefined): number {
   return number
 }
 
-/** The marker is written behind the append; this waits until it has arrived. */
+/** Waits for the marker, which is written after the append. */
 async function markerOf(log: string, sequence: number): Promise<Buffer> {
   for (;;) {
     const marker = await readFile(join(log, MARKER)).catch(() => Buffer.alloc(0))

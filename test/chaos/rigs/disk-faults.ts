@@ -1,4 +1,4 @@
-/** What happens to the disks of servers: power cuts, no room left, calls that fail, silence, damage. */
+/** Disk faults: power cuts, full disks, failing system calls, stalls and corruption. */
 
 import type { ClusterMember } from '../../support/cluster-member.ts'
 import type { SeededRandom } from '../../support/seeded-random.ts'
@@ -15,14 +15,14 @@ const EVERY_SIZE = [1, 3] as const
 const DISKS = 'disks'
 const IMAGES: Rig = { volume: async (member) => await Ext4Volume.make(member) }
 const SMALL_DISKS: Rig = { volume: async (member) => await TmpfsVolume.make(member, '256m') }
-/** Nothing of LevelDB's is turned over while it runs, so that what is lost is the newest alone. */
+/** Prevents LevelDB from rotating files during the run, so that only the newest writes are lost. */
 const NO_CHECKPOINTS = ['--snapshot-count', '100000', '--snapshot-catchup-entries', '5000']
 const FAILED_WITHIN_MS = 4000
 const ASK_AGAIN_MS = 20
-/** A second is the aim; the rest is for a machine with much else to do. */
+/** The target is one second. The rest allows for a busy machine. */
 const GOES_ON_MS = 4000
 const CONTROL_LOAD_MS = 400
-/** What an operator may be told when a disk fails, in one line of the log. */
+/** The one-line log messages that an operator may see when a disk fails. */
 const SENTENCE =
   /failed: |is not writable: |is on a disk that fails: |is corrupt: |are missing|cannot /
 
@@ -31,7 +31,7 @@ function imageOf(site: Site, member: ClusterMember): Ext4Volume | undefined {
   return volume instanceof Ext4Volume ? volume : undefined
 }
 
-/** Members that came later lie in plain folders. */
+/** Members that were added later use plain folders. */
 function volumeOf(site: Site, member: ClusterMember): unknown {
   try {
     return site.volumeOf(member.name)
@@ -68,7 +68,7 @@ function startAgain(site: Site, victims: readonly ClusterMember[]): Undo {
 
 const powerCut: Fault = {
   name: 'power-cut',
-  about: 'the power of one member or of all is cut: what was not synced is gone',
+  about: 'the power of one member or of all is cut, which loses unsynced writes',
   nodes: EVERY_SIZE,
   needs: NEEDS_IMAGES,
   rig: IMAGES,
@@ -104,12 +104,12 @@ const powerCutWithoutSync: Fault = {
   },
 }
 
-/** Waits a while for the process to end by itself, and looks at how it did. */
+/** Waits a while for the process to exit by itself, and checks how it exited. */
 async function endsInOrder(site: Site, member: ClusterMember): Promise<void> {
   for (let waited = 0; member.isRunning && waited < FAILED_WITHIN_MS; waited += ASK_AGAIN_MS) {
     await site.elapse(ASK_AGAIN_MS)
   }
-  if (member.isRunning) site.note(`${member.name} goes on`)
+  if (member.isRunning) site.note(`${member.name} keeps running`)
   else checkEnd(site, member, await member.exited())
 }
 
@@ -118,16 +118,16 @@ function checkEnd(
   member: ClusterMember,
   { code, signal }: { readonly code: number | null; readonly signal: string | null },
 ): void {
-  if (!member.endedByItself) return // another fault asked it to
+  if (!member.endedByItself) return // another fault stopped it
   const last = member.output.trimEnd().split('\n').at(-1) ?? ''
-  site.note(`${member.name} ended with ${code ?? signal}: ${last.slice(0, 300)}`)
+  site.note(`${member.name} exited with ${code ?? signal}: ${last.slice(0, 300)}`)
   if (code === 1 && SENTENCE.test(last) && !/\\n\s+at /.test(last)) return
-  throw new Error(`${member.name} ended with ${code ?? signal} and without a sentence: ${last}`)
+  throw new Error(`${member.name} exited with ${code ?? signal} and without an explanation: ${last}`)
 }
 
 const diskFull: Fault = {
   name: 'disk-full',
-  about: 'there is no room left on the disk of one member or of all',
+  about: 'the disk of one member or of all is full',
   nodes: EVERY_SIZE,
   needs: NEEDS_TMPFS,
   rig: SMALL_DISKS,
@@ -138,7 +138,7 @@ const diskFull: Fault = {
     const victims = draws.chance(0.3) ? [...members] : [await victimOf(site, draws)]
     const volumes = victims.flatMap((member) => smallDiskOf(site, member) ?? [])
     for (const volume of volumes) await volume.shrinkTo(draws.below(60) * 1024)
-    site.note(`no room for ${victims.map(({ name }) => name).join(', ')}`)
+    site.note(`disk full on ${victims.map(({ name }`)
     await Promise.all(victims.map(async (victim) => await endsInOrder(site, victim)))
     return async () => {
       for (const volume of volumes) await volume.resize('256m')
@@ -148,7 +148,7 @@ const diskFull: Fault = {
 
 const diskFullAtStart: Fault = {
   name: 'disk-full-at-start',
-  about: 'a member is started on a disk without any room',
+  about: 'a member is started on a full disk',
   nodes: EVERY_SIZE,
   needs: NEEDS_TMPFS,
   rig: SMALL_DISKS,
@@ -170,7 +170,7 @@ function smallDiskOf(site: Site, member: ClusterMember): TmpfsVolume | undefined
   return volume instanceof TmpfsVolume ? volume : undefined
 }
 
-/** Which calls fail is chosen when the files are known by their names. */
+/** The failing calls are chosen late, once the file names are known. */
 function failing(
   name: string,
   about: string,
@@ -192,8 +192,8 @@ function failing(
       const calls = await FailingCalls.of(pid, call)
       await endsInOrder(site, victim)
       const took = await calls.msFromFailureToEnd()
-      if (took !== undefined) site.note(`it ended ${took.toFixed(0)} ms after the first failure`)
-      if (took !== undefined && took > GOES_ON_MS) throw new Error(`it went on for ${took} ms`)
+      if (took !== undefined) site.note(`it exited ${took.toFixed(0)} ms after the first failure`)
+      if (took !== undefined && took > GOES_ON_MS) throw new Error(`it kept running for ${took} ms`)
       return async () => await calls.stop()
     },
   }
@@ -203,7 +203,7 @@ const logFiles = (files: readonly string[]): string[] =>
   files.filter((file) => /\/log\/segment-\d+\/\d+\.log$/.test(file))
 const failingSync = failing(
   'sync-fails',
-  'fdatasync answers EIO, once or from then on',
+  'fdatasync fails with EIO, once or from then on',
   (draws) => ({
     calls: 'fdatasync',
     error: 'EIO',
@@ -214,7 +214,7 @@ const failingSync = failing(
 
 const failingLogWrite = failing(
   'log-write-fails',
-  'a write to the Raft log answers EIO or ENOSPC',
+  'a write to the Raft log fails with EIO or ENOSPC',
   (draws, files) => ({
     calls: 'write,pwrite64,writev,pwritev',
     error: draws.pick(['EIO', 'ENOSPC']),
@@ -226,7 +226,7 @@ const failingLogWrite = failing(
 
 const diskStall: Fault = {
   name: 'disk-stall',
-  about: 'the disk of a member takes no write for 0.1 to 3 s',
+  about: 'the disk of a member stalls for 0.1 to 3 s',
   nodes: EVERY_SIZE,
   needs: [...NEEDS_IMAGES, needsProgram('fsfreeze')],
   rig: IMAGES,
@@ -236,19 +236,19 @@ const diskStall: Fault = {
     const victim = await victimOf(site, draws)
     const volume = imageOf(site, victim)
     const stallMs = draws.between(100, 3000)
-    site.note(`the disk of ${victim.name} is silent for ${stallMs} ms`)
+    site.note(`the disk of ${victim.name} stalls for ${stallMs} ms`)
     await volume?.freeze()
-    // By its own clock: a process whose writes wait cannot be killed.
+    // Thaws on a separate timer, because a process with blocked writes cannot be killed.
     const thawed = site.elapse(stallMs).then(async () => await volume?.thaw())
     return async () => await thawed
   },
 }
 
-/** Of a minority: one member of three. */
+/** Damages only a minority: one member of three. */
 const damage: Fault = {
   name: 'damaged-file',
   about:
-    'a file of a stopped member is cut or has a flipped bit; refused, it is put back or replaced',
+    'a file of a stopped member is truncated or has a flipped bit; if refused, it is restored or replaced',
   nodes: [3],
   endsProcesses: true,
   finishesLast: true,
@@ -275,7 +275,7 @@ async function repair(
   isReplaced: boolean,
 ): Promise<void> {
   if (!site.cluster.members.includes(victim)) return
-  await victim.kill9() // started once more meanwhile, it is about to end again
+  await victim.kill9() // it was restarted in the meantime, and is about to exit again
   if (!isReplaced) {
     await damaged.putBack()
     restart(site, victim)

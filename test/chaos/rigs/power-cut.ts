@@ -1,12 +1,12 @@
 /**
- * Power cuts in a chain: a cluster under load on ext4 images loses its power again and again, and
- * goes on each time with what its disks had. All the time the same clients record one history.
+ * A chain of power cuts. A cluster under load on ext4 images repeatedly loses power, and restarts
+ * from what was on its disks. The same clients record one history throughout.
  *
- *     load ─► stop all ─► keep the images ─► kill all ─► mount what was kept ─► start ─► load …
+ *     load ─► stop all ─► copy the images ─► kill all ─► mount the copies ─► start ─► load …
  *
- * After each cut nobody may answer with a revision below one that was acknowledged; after the last
- * one the whole history is judged, by the order of its revisions: so many calls without an answer
- * are too much for a search.
+ * After each cut, no member may respond with a revision below an acknowledged one. After the last
+ * cut, the whole history is checked by revision order. It has too many unanswered calls for a
+ * search.
  */
 
 import { join } from 'node:path'
@@ -36,17 +36,17 @@ export interface ChainPlan {
   readonly isWithoutSync?: boolean
 }
 
-/** When the power was cut. */
+/** The moments at which power is cut. */
 export const MOMENTS = [
-  /** While nothing but load was going on. */
+  /** Under ordinary load. */
   'load',
-  /** Of one member alone; the others go on. */
+  /** On one member only, while the others keep running. */
   'one',
   /** During the very first start. */
   'first-start',
   /** During the start after a cut. */
   'start',
-  /** While a member that had been away took over a state. */
+  /** While a member that was down installs a snapshot. */
   'catching-up',
 ] as const
 
@@ -54,7 +54,7 @@ export type Moment = (typeof MOMENTS)[number]
 
 export interface ChainResult {
   readonly cuts: ReadonlyMap<Moment, number>
-  /** Mean time from stop to the answer of all members after the cut. */
+  /** The mean time from the stop until all members respond again. */
   readonly msPerCut: number
   readonly operations: number
   readonly acknowledged: number
@@ -117,7 +117,7 @@ class Chain {
     if (!isWithoutSync && this.#draws.chance(0.7)) await this.#cutFirstStart()
     const cluster = await ProcessCluster.start(this.#bed, programUnderTest(), this.#options())
     this.#cluster = cluster
-    // The control loses what was acknowledged, and not the whole data directory.
+    // The control should lose acknowledged writes, not the whole data directory.
     if (isWithoutSync) await this.#syncAll()
     this.#watches.follow(cluster.members)
     this.#load = new Load({
@@ -153,7 +153,7 @@ class Chain {
     const flags = new SeededRandom(seed, 'flags').pick(FLAGS)
     return {
       size: nodes,
-      // The log's writes are synced by themselves, which strace does not see.
+      // The log uses synchronous writes, which strace cannot disable.
       args: isWithoutSync ? [...flags, '--unsafe-no-fsync'] : [...flags],
       ports: this.#ports,
       dataDirectoryOf: (name) => join(this.#volumes[Number(name.slice(1)) - 1]!.path, name),
@@ -161,7 +161,7 @@ class Chain {
     }
   }
 
-  /** Nothing was acknowledged: the cluster only has to start afterwards. */
+  /** Nothing was acknowledged, so the cluster only has to start afterwards. */
   async #cutFirstStart(): Promise<void> {
     const options = this.#options()
     const starting = ProcessCluster.start(this.#bed, programUnderTest(), options).then(
@@ -205,10 +205,10 @@ class Chain {
     this.#spentMs += performance.now() - startedAt
   }
 
-  /** What goes on before the power is cut. */
+  /** Runs the activity that leads up to the power cut. */
   async #lead(moment: Moment, cluster: ProcessCluster): Promise<void> {
     await elapse(this.#draws.between(20, 350))
-    // A control that had nothing to lose says nothing.
+    // A control that had nothing to lose proves nothing.
     const least = this.#plan.isWithoutSync === true ? ACKNOWLEDGED_LEAST : 0
     await until(
       'acknowledged writes',
@@ -252,7 +252,7 @@ class Chain {
     )
   }
 
-  /** Every member answers, and with nothing less than what was acknowledged. */
+  /** Checks that every member responds with at least the acknowledged revision. */
   async #recovered(cluster: ProcessCluster): Promise<void> {
     const known = this.#recorder.highestRevision
     try {
@@ -290,7 +290,7 @@ class Chain {
       const options = { converged: true, requireWriteLog: true, leases, search: 'none' } as const
       return judge(history, options).violations
     } catch (error) {
-      this.#problems.push(`it did not come to an end: ${String(error)}`)
+      this.#problems.push(`the run did not finish: ${String(error)}`)
       return []
     }
   }

@@ -1,6 +1,6 @@
 /**
- * The server processes of data directories, found by their command lines, so that those under
- * strace are found as well, and those that somebody else has just started.
+ * Finds the server processes of data directories by their command lines. This also finds processes
+ * under strace, and ones that other code has just started.
  */
 
 import { readdir, readFile, readlink } from 'node:fs/promises'
@@ -8,7 +8,7 @@ import { until } from '../../support/until.ts'
 
 const STOP_TIMEOUT_MS = 10_000
 
-/** The ids of the server processes whose data directory is the folder or lies in it. */
+/** Returns the pids of the servers whose data directory is the folder or lies in it. */
 export async function serversIn(folder: string): Promise<number[]> {
   const names = (await readdir('/proc')).filter((name) => /^\d+$/.test(name))
   const found = await Promise.all(names.map(async (name) => await isServerIn(folder, name)))
@@ -29,14 +29,14 @@ export function signalAll(pids: readonly number[], signal: NodeJS.Signals): void
     try {
       process.kill(pid, signal)
     } catch {
-      // It has ended.
+      // The process has exited.
     }
   }
 }
 
 /**
- * Stops the processes, and resolves when no thread of them is inside the system any more: what
- * they had begun to write is written, and nothing else is.
+ * Stops the processes, and resolves when none of their threads is in a system call. Every write
+ * that they started is then complete, and no other can start.
  */
 export async function stopAll(pids: readonly number[]): Promise<void> {
   signalAll(pids, 'SIGSTOP')
@@ -55,12 +55,12 @@ export async function stopAll(pids: readonly number[]): Promise<void> {
   }
 }
 
-/** Resolves when none of them is left. */
+/** Resolves when all of them have exited. */
 export async function killAll(pids: readonly number[]): Promise<void> {
   signalAll(pids, 'SIGKILL')
   for (const pid of pids) {
     await until(
-      `process ${pid} has ended`,
+      `process ${pid} has exited`,
       async () => {
         const state = await stateOf(pid, String(pid))
         return state === '' || state === 'Z' ? true : undefined
@@ -70,7 +70,7 @@ export async function killAll(pids: readonly number[]): Promise<void> {
   }
 }
 
-/** The third field; the name before it is in brackets and may hold anything. */
+/** The state is the third field. The name before it is in brackets and may contain anything. */
 async function stateOf(pid: number, thread: string): Promise<string> {
   const stat = await readFile(`/proc/${pid}/task/${thread}/stat`, 'utf8').catch(() => '')
   return stat.slice(stat.lastIndexOf(')') + 2, stat.lastIndexOf(')') + 3)

@@ -1,4 +1,4 @@
-/** Runs the system's own programs for disks, and tells whether they can be run here. */
+/** Runs the system's disk tools, and checks whether they are usable on this machine. */
 
 import { execFile, execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -7,23 +7,23 @@ import type { Requirement } from '../ports.ts'
 
 const run = promisify(execFile)
 
-/** Resolves with what it printed. Throws with its complaint. */
+/** Resolves with the program's output, or throws with its error message. */
 export async function shell(program: string, ...args: readonly string[]): Promise<string> {
   const { stdout } = await run(program, args, { encoding: 'utf8' })
   return stdout
 }
 
-/** For the last moments of a process; what fails is let be. */
+/** For exit handlers. Ignores failures. */
 export function shellAtExit(program: string, ...args: readonly string[]): void {
   try {
     execFileSync(program, args, { stdio: 'ignore' })
   } catch {
-    // There is nobody left to tell.
+    // The process is exiting, so the error cannot be reported.
   }
 }
 
 export const needsRoot: Requirement = () =>
-  process.getuid?.() === 0 ? undefined : 'needs root, to mount'
+  process.getuid?.() === 0 ? undefined : 'needs root to mount'
 
 export function needsProgram(name: string): Requirement {
   return () => {

@@ -1,7 +1,7 @@
 /**
- * Faults of system calls, by strace: from the start of a server on, or attached to one that runs. A
- * strace that starts a server runs beside it (-D), so that signals and exit codes are the server's
- * own, and stops it at the named calls alone (--seccomp-bpf).
+ * Injects system call faults with strace, either from a server's start or by attaching to it. When
+ * strace starts a server, it runs beside it (-D), so that signals and exit codes are the server's
+ * own, and intercepts only the named calls (--seccomp-bpf).
  */
 
 import { mkdtempSync } from 'node:fs'
@@ -15,23 +15,23 @@ const BESIDE = ['strace', '-D', '-f', '--seccomp-bpf', '-qqq', '-o', '/dev/null'
 const ATTACH_TIMEOUT_MS = 10_000
 const SYNCS = 'fsync,fdatasync,msync,sync_file_range'
 
-/** No sync reaches the disk, and all of them succeed. */
+/** Makes every sync succeed without reaching the disk. */
 export function withoutSync(command: Command): Command {
   return [...BESIDE, '-e', `trace=${SYNCS}`, '-e', `inject=${SYNCS}:retval=0`, ...command]
 }
 
 export interface FailingCall {
-  /** As strace takes it, several with commas. */
+  /** Comma-separated names, as strace takes them. */
   readonly calls: string
   readonly error: 'EIO' | 'ENOSPC'
-  /** The first one to fail, counted in each thread; all behind it fail too when `goesOn`. */
+  /** The first call to fail, counted per thread. With `goesOn`, all later ones fail too. */
   readonly nth: number
   readonly goesOn: boolean
-  /** Only calls on these files or folders, by their names at the call. */
+  /** Limits the fault to these files or folders, by their names at the time of the call. */
   readonly paths?: readonly string[]
 }
 
-/** Calls of a running process that fail from now on, and what came of it. */
+/** Makes system calls of a running process fail, and observes the result. */
 export class FailingCalls {
   readonly #child: Child
   readonly #log: string
@@ -41,7 +41,7 @@ export class FailingCalls {
     this.#log = log
   }
 
-  /** Resolves when strace has all threads of the process. */
+  /** Resolves when strace has attached to all threads of the process. */
   static async of(pid: number, failing: FailingCall): Promise<FailingCalls> {
     const folder = mkdtempSync(join(tmpdir(), 'quorate-strace-'))
     const log = join(folder, 'calls')
@@ -56,7 +56,7 @@ export class FailingCalls {
     return new FailingCalls(child, log)
   }
 
-  /** Undefined when no call failed yet, or the process goes on. */
+  /** Returns undefined if no call has failed yet, or the process is still running. */
   async msFromFailureToEnd(): Promise<number | undefined> {
     const text = await readFile(this.#log, 'utf8').catch(() => '')
     const failed = /(\d+\.\d+) [^\n]*\(INJECTED\)/.exec(text)
@@ -72,7 +72,7 @@ export class FailingCalls {
   }
 }
 
-/** The time of the last thread's end. */
+/** Returns the time at which the last thread exited. */
 function lastTime(text: string): number {
   const all = [...text.matchAll(/(\d+\.\d+) \+\+\+ exited with/g)]
   return Number(all.at(-1)?.[1])

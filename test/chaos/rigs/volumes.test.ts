@@ -1,4 +1,4 @@
-/** What the rigs take for granted: a cut loses what was not synced, and nothing else. */
+/** Tests what the rigs assume: a power cut loses unsynced writes and nothing else. */
 
 import { open, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -23,7 +23,7 @@ function title(claim: string, missing: string): string {
 
 describe(title('a power cut', noImages), () => {
   test.skipIf(noImages !== '').each([false, true])(
-    'loses what was not synced, and nothing else (harsh: %s)',
+    'loses unsynced writes and nothing else (harsh: %s)',
     async (isHarsh) => {
       const volume = await Ext4Volume.make('test', isHarsh)
       onTestFinished(() => volume.dispose())
@@ -41,7 +41,7 @@ describe(title('a power cut', noImages), () => {
     },
   )
 
-  test.skipIf(noImages !== '')('keeps what the kernel wrote by itself', async () => {
+  test.skipIf(noImages !== '')('keeps data that the kernel wrote back by itself', async () => {
     const volume = await Ext4Volume.make('test')
     onTestFinished(() => volume.dispose())
     await writeFile(join(volume.path, 'lucky'), 'never synced')
@@ -64,7 +64,7 @@ describe(title('a power cut', noImages), () => {
 })
 
 describe(title('a full disk', noTmpfs), () => {
-  test.skipIf(noTmpfs !== '')('takes nothing more until it has grown', async () => {
+  test.skipIf(noTmpfs !== '')('rejects writes until it has grown', async () => {
     const volume = await TmpfsVolume.make('test', '8m')
     onTestFinished(() => volume.dispose())
     await writeFile(join(volume.path, 'first'), Buffer.alloc(100_000))

@@ -1,10 +1,10 @@
 /**
- * Disks for data directories: an ext4 image behind a loop device, whose power can be cut, and a
- * tmpfs that can be full. They are taken away when they are disposed of, and when the process ends.
+ * Disks for data directories: an ext4 image on a loop device, whose power can be cut, and a tmpfs
+ * that can fill up. They are removed on disposal and on process exit.
  *
- * Why an image shows what a power cut would: the file has what ext4 had sent to the device. What
- * was only in the page cache is not in it. Mounted again, it replays its journal as after a boot.
- * The image itself lies in memory where there is such a place: then no flush takes time.
+ * An image models a power cut because its file contains what ext4 sent to the device, but not the
+ * page cache. When it is mounted again, it replays its journal as after a boot. The image is kept
+ * in memory if possible, so that flushes take no time.
  */
 
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
@@ -20,13 +20,13 @@ import { shell, shellAtExit } from './shell.ts'
 const UNMOUNT_TIMEOUT_MS = 5000
 const QUIET_TIMEOUT_MS = 20_000
 const IMAGE_BYTES = 96 * 1024 * 1024
-/** Nothing is written by the kernel's own clock: a cut meets only what was asked for. */
+/** Disables periodic journal commits, so that a cut keeps only explicit syncs. */
 const MOUNT_OPTIONS = 'loop,noatime,commit=3600'
-/** Without what ext4 does to help programs that rename without a sync. */
+/** Also disables ext4's help for programs that rename without a sync. */
 const HARSH = `${MOUNT_OPTIONS},noauto_da_alloc`
 const MKFS = ['-q', '-F', '-J', 'size=4', '-E', 'lazy_itable_init=0,lazy_journal_init=0']
 
-/** A folder with a mount in it that never outlives this process, but for a SIGKILL. */
+/** A mount point that outlives this process only after a SIGKILL. */
 class Mounted {
   readonly folder: string
   readonly path: string
@@ -46,7 +46,7 @@ class Mounted {
     process.on('SIGTERM', this.#onSignal)
   }
 
-  /** A process that was just killed may hold the mount for a moment; one that was just started ends. */
+  /** A just-killed process may hold the mount for a moment. A just-started one is killed. */
   async unmount(): Promise<void> {
     await until(
       `${this.path} is free`,
@@ -101,9 +101,9 @@ export class Ext4Volume implements DataVolume {
   }
 
   /**
-   * Keeps what the disk has at this moment. Every process on it is stopped, and its last call to the
-   * system has returned. Should the kernel write something of its own accord while the image is
-   * copied, it is copied again: a copy that is older at its beginning than at its end is no moment.
+   * Copies the disk as it is now. Every process on it must be stopped, with no system call pending.
+   * If the kernel writes to the image during the copy, the copy is repeated, because it would not
+   * show a single point in time.
    */
   async keep(): Promise<void> {
     await until(
@@ -118,14 +118,14 @@ export class Ext4Volume implements DataVolume {
     )
   }
 
-  /** Goes back to what was kept, as a boot after the cut does. No process may be on it. */
+  /** Restores the copy, like a boot after the cut. No process may be using the disk. */
   async goBack(): Promise<void> {
     await this.#mounted.unmount()
     await rename(this.#copy, this.#image)
     await this.#mount()
   }
 
-  /** Makes some file durable that nobody asked for, as the kernel does at times of its own. */
+  /** Syncs a random file, like the kernel's background writeback. */
   async writeSomethingBack(draws: SeededRandom): Promise<void> {
     const files = await filesBelow(this.path)
     if (files.length === 0) return
@@ -134,7 +134,7 @@ export class Ext4Volume implements DataVolume {
     await handle?.close()
   }
 
-  /** Every write waits until it thaws. */
+  /** Blocks every write until the volume is thawed. */
   async freeze(): Promise<void> {
     this.#isFrozen = true
     await shell('fsfreeze', '--freeze', this.path)
@@ -151,7 +151,7 @@ export class Ext4Volume implements DataVolume {
     await this.#mounted.dispose()
   }
 
-  /** How many writes the device has seen, and how many calls it is at. */
+  /** Returns the device's counts of completed writes and of requests in flight. */
   async #writes(): Promise<string> {
     const mounts = await readFile('/proc/mounts', 'utf8')
     const device = mounts.split('\n').find((line) => line.split(' ')[1] === this.path)
@@ -172,7 +172,7 @@ export class TmpfsVolume implements DataVolume {
     this.#mounted = mounted
   }
 
-  /** `size` as mount takes it. */
+  /** `size` uses the syntax of mount. */
   static async make(name: string, size: string): Promise<TmpfsVolume> {
     const volume = new TmpfsVolume(new Mounted(name))
     try {
@@ -204,7 +204,7 @@ export class TmpfsVolume implements DataVolume {
     return sizes.reduce((sum, size) => sum + size, 0)
   }
 
-  /** Leaves about so many bytes free. */
+  /** Leaves about this many bytes free. */
   async shrinkTo(freeBytes: number): Promise<void> {
     await this.resize(String((await this.usedBytes()) + freeBytes))
   }
@@ -214,7 +214,7 @@ export class TmpfsVolume implements DataVolume {
   }
 }
 
-/** Files that vanish meanwhile are none. */
+/** Skips files that vanish during the scan. */
 export async function filesBelow(folder: string): Promise<string[]> {
   const entries = await readdir(folder, { withFileTypes: true }).catch(() => [])
   const found: string[] = []

@@ -1,4 +1,4 @@
-/** Databases and snapshots of etcd, which an operator gets from anywhere. */
+/** Fuzzes etcd databases and snapshots, which an operator may get from anywhere. */
 
 import { DamagedDatabaseError } from '../../../src/bbolt/database-reader.ts'
 import { EtcdStateError } from '../../../src/server/etcd-files/etcd-state.ts'
@@ -7,9 +7,9 @@ import { contentsOf, databaseOf } from '../../bbolt/support.ts'
 import { hold, unlessRefused, type Decoder } from '../decoder.ts'
 
 const FULL_INPUTS = 1_000_000
-/** Small pages, so that whole databases are short enough. */
+/** Small pages keep whole databases short enough. */
 const LIMITS = { pageBytes: 1024, runBytes: 1024, runRecords: 100 }
-/** The first records of an etcd 3.7: checksum, metadata, the start, its own addition, state. */
+/** The first log records of an etcd 3.7: checksum, metadata, start, its own addition, and state. */
 const LOG =
   '040000000000008408041000000000002000000000000000080110bb81c7fc051a1608cdd2918bd2b881cf8e' +
   '0110b298eaf1948386fccd010e0000000000008208051094bbc7ed0e1a040800100000007200000000000086' +
@@ -48,7 +48,7 @@ function databaseDecoder(): Decoder {
   }
 }
 
-/** Two files of a write-ahead log, the second half of the input being the last one. */
+/** Splits the input in half, into two files of a write-ahead log. */
 function logDecoder(): Decoder {
   const seed = (file: string, from: number): Buffer => {
     const log = Buffer.from(file, 'hex')
@@ -72,7 +72,7 @@ function logDecoder(): Decoder {
   }
 }
 
-/** Makes the checksums of both metas fit again. */
+/** Recomputes the checksums of both meta pages. */
 function sealMetas(bytes: Buffer): void {
   for (const start of [16, 1024 + 16]) {
     if (start + 64 > bytes.length) return

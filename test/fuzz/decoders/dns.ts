@@ -1,4 +1,4 @@
-/** Questions of DNS, and the entries that they are answered from. */
+/** Fuzzes DNS questions, and the entries that answer them. */
 
 import { decode, encode, type RecordType } from 'dns-packet'
 import { keyFromText } from '../../../src/base/key.ts'
@@ -36,7 +36,7 @@ function responderOver(value: Uint8Array): DnsResponder {
 
 function answerTo(responder: DnsResponder, question: Buffer): Buffer | undefined {
   const answer = responder.respond(question, 'udp')
-  hold(!(answer instanceof Promise), 'nobody else is asked')
+  hold(!(answer instanceof Promise), 'no upstream server is asked')
   return answer as Buffer | undefined
 }
 
@@ -50,13 +50,13 @@ function questionDecoder(): Decoder {
       const answer = answerTo(responder, bytes)
       if (answer === undefined) return false
       hold(answer.length <= 1232, 'an answer fits into a datagram')
-      hold(decode(answer).type === 'response', 'an answer is one')
+      hold(decode(answer).type === 'response', 'an answer is a valid response')
       return true
     },
   }
 }
 
-/** Whatever the value of a key is, its name is answered, and so is the one beside it. */
+/** Whatever a key's value is, queries for its name and for a neighbouring name are answered. */
 function entryDecoder(): Decoder {
   const questions = TYPES.map((type) =>
     encode({ id: 1, questions: [{ name: 'a.skydns.local', type }] }),

@@ -1,4 +1,4 @@
-/** What a client sends: HPACK, frames, gRPC's messages and headers, and whole connections. */
+/** Fuzzes client input: HPACK, frames, gRPC messages and headers, and whole connections. */
 
 import { Duplex } from 'node:stream'
 import {
@@ -57,7 +57,7 @@ export function http2Decoders(): Decoder[] {
   ]
 }
 
-/** Blocks behind each other, each with its length in front, over one table. */
+/** Decodes a sequence of length-prefixed blocks that share one table. */
 function hpackDecoder(): Decoder {
   return {
     name: 'http2/hpack',
@@ -124,7 +124,7 @@ function huffmanDecoder(): Decoder {
   }
 }
 
-/** As above, up to request heads and what is read from those. */
+/** Like `hpackDecoder`, but also builds the request heads and reads their fields. */
 function headerBlocksDecoder(): Decoder {
   const more = ['key-bin', 'x', 'content-length', 'grpc-encoding', 'te'].map((name, at) => {
     const fields = requestFields('/etcdserverpb.KV/Range', { [name]: 'YWJj,ZGU='.slice(at) })
@@ -143,8 +143,8 @@ function headerBlocksDecoder(): Decoder {
       for (const head of heads) {
         for (const name of names) head.value(name)
         const { timeoutMs = 0, contentBytes = 0 } = head
-        hold(Number.isFinite(timeoutMs) && Number.isSafeInteger(contentBytes), 'a number is none')
-        hold(head.isTooLarge || head.metadata.length <= 64, 'more metadata than is let in')
+        hold(Number.isFinite(timeoutMs) && Number.isSafeInteger(contentBytes), 'a number is invalid')
+        hold(head.isTooLarge || head.metadata.length <= 64, 'the metadata exceeds its limit')
       }
       return true
     },
@@ -192,7 +192,7 @@ function framesOf(chunks: readonly Buffer[]): string[] {
   return isRead === undefined ? [...frames, 'refused'] : frames
 }
 
-/** gRPC's length-prefixed messages, however DATA cuts them. */
+/** Decodes gRPC's length-prefixed messages, however DATA frames split them. */
 function grpcMessagesDecoder(): Decoder {
   const seeds = [message(''), message('hello'), Buffer.concat([message('a'), message('bc')])]
   return {
@@ -203,8 +203,8 @@ function grpcMessagesDecoder(): Decoder {
       const whole = messagesOf([bytes])
       const cut = messagesOf(chunksOf(bytes))
       hold(isSame(whole.said, cut.said), 'the messages depend on how the bytes are cut')
-      hold(whole.heldBytes >= 0 && cut.heldBytes >= 0, 'more memory was given back than was taken')
-      hold(cut.heldBytes <= 2 * bytes.length + 16 * 1024, 'more memory is held than has come')
+      hold(whole.heldBytes >= 0 && cut.heldBytes >= 0, 'more memory was released than was reserved')
+      hold(cut.heldBytes <= 2 * bytes.length + 16 * 1024, 'more memory is held than was received')
       return !whole.said.includes('bad')
     },
   }
@@ -236,7 +236,7 @@ function messagesOf(chunks: readonly Buffer[]): { said: string[]; heldBytes: num
   messages.end()
   const held = heldBytes
   messages.drop()
-  hold(isOver || heldBytes === 0, 'memory is held for no message')
+  hold(isOver || heldBytes === 0, 'memory is held without a message')
   return { said, heldBytes: held }
 }
 
@@ -253,9 +253,9 @@ function timeoutDecoder(): Decoder {
       head.addMetadata(new HeaderField('a-bin', head.timeout))
       head.value('a-bin')
       const { timeoutMs, contentBytes } = head
-      hold(contentBytes === undefined || Number.isSafeInteger(contentBytes), 'a length is none')
+      hold(contentBytes === undefined || Number.isSafeInteger(contentBytes), 'a length is invalid')
       if (timeoutMs === undefined) return false
-      hold(timeoutMs >= 0 && timeoutMs <= 99_999_999 * 3_600_000, 'a timeout is none')
+      hold(timeoutMs >= 0 && timeoutMs <= 99_999_999 * 3_600_000, 'a timeout is invalid')
       return true
     },
   }
@@ -271,7 +271,7 @@ function snifferDecoder(): Decoder {
       const early = protocolOf(bytes.subarray(0, bytes.length >> 1))
       hold(
         early === 'undecided' || bytes.length < 2 || early === known || early === 'neither',
-        'it changes its mind',
+        'the same input gives different results',
       )
       return known !== 'neither'
     },
@@ -286,7 +286,7 @@ class FakeSocket extends Duplex {
   override _read(): void {}
 
   override _write(chunk: Buffer, _encoding: string, done: () => void): void {
-    this.sent.push(Buffer.from(chunk)) // its memory is used again
+    this.sent.push(Buffer.from(chunk)) // its memory is reused
     done()
   }
 
@@ -317,8 +317,8 @@ const METHODS = [
 ]
 
 /**
- * Behind the preface. What a client says may end its connection in a GOAWAY, never in a fault of the
- * server's, and what the server answers is made of whole frames.
+ * Feeds a connection the bytes after the preface. They may cause a GOAWAY, but never a server
+ * fault, and the server must send only whole frames.
  */
 function connectionDecoder(): Decoder {
   return {
@@ -380,7 +380,7 @@ function checkFrames(bytes: Buffer): void {
     hold(length <= 2 ** 24 - 1, 'a frame that is too long was sent')
     at += 9 + length
   }
-  hold(at === bytes.length, 'a frame was not sent to its end')
+  hold(at === bytes.length, 'a frame was sent incompletely')
 }
 
 function connectionSeeds(): Buffer[] {

@@ -1,4 +1,4 @@
-/** Requests of the JSON API, as text of clients. */
+/** Fuzzes the text of JSON API requests. */
 
 import { encodeJson } from '../../../src/codec/json-reader.ts'
 import { messageType } from '../../../src/codec/json-types.ts'
@@ -8,7 +8,7 @@ import { JsonObjects } from '../../../src/gateway/json-objects.ts'
 import { hold, unlessRefused, type Decoder } from '../decoder.ts'
 
 const FULL_INPUTS = 1_000_000
-/** By the name of their message. */
+/** Keyed by message name. */
 const REQUESTS: Readonly<Record<string, object>> = {
   RangeRequest: {
     key: 'YQ==',
@@ -46,7 +46,7 @@ function requestDecoder([name, request]: readonly [string, object]): Decoder {
   }
 }
 
-/** Objects that follow each other in a body, which comes in pieces. */
+/** Decodes a sequence of objects from a body that arrives in chunks. */
 function objectsDecoder(): Decoder {
   const objectsIn = (pieces: readonly Buffer[]): readonly string[] => {
     const found: string[] = []

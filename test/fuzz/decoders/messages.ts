@@ -1,9 +1,9 @@
 /**
- * The generated protobuf codecs. Every message of the API that a client may send, and every one that
- * lies in the log or travels between members, is a decoder of its own; responses share one.
+ * Fuzzes the generated protobuf codecs. Each request, log entry and peer message has its own
+ * target, and all responses share one.
  *
- * Laws: what was decoded can be encoded; what that gives is stable; and where protobufjs reads the
- * same bytes too, it reads the same.
+ * The laws are: a decoded message can be encoded, that encoding is stable, and if protobufjs
+ * accepts the same bytes, it reads the same values.
  */
 
 import fc from 'fast-check'
@@ -43,7 +43,7 @@ const MODULES: Record<string, object> = {
 }
 const SEED_COUNT = 40
 const FULL_INPUTS = 1_000_000
-/** The other decoder is asked about one accepted input in so many, roughly: it is slow. */
+/** protobufjs is slow, so it checks only about one in this many accepted inputs. */
 const COMPARED_ONE_IN = 8
 
 export function loadProto(): protobuf.Root {
@@ -100,7 +100,7 @@ function messageDecoder(group: string, codec: MessageCodec): Decoder {
   }
 }
 
-/** The first byte says which message it is. */
+/** The first byte selects the message type. */
 function responsesDecoder(codecs: readonly MessageCodec[]): Decoder {
   const seeds = codecs.flatMap(({ type }, at) =>
     seedsOf(type, 5).map((bytes) => Buffer.concat([Buffer.of(at), bytes])),
@@ -122,12 +122,12 @@ function checkCodec(codec: MessageCodec, bytes: Buffer): boolean {
   if (message === undefined) return false
   const encoded = encode(message)
   const again = encode(decode(encoded))
-  hold(Buffer.compare(encoded, again) === 0, 'what was encoded does not come back the same')
-  // By the bytes alone, so that an input is judged the same when it is tried again.
+  hold(Buffer.compare(encoded, again) === 0, 'the message does not survive a round trip')
+  // Depends only on the bytes, so that a replayed input gets the same verdict.
   const mark = bytes.length + (bytes.at(-1) ?? 0) + (bytes.at(bytes.length >> 1) ?? 0)
   if (mark % COMPARED_ONE_IN === 0) {
     const difference = differenceOf(type, bytes, message)
-    hold(difference === undefined, `protobufjs reads it otherwise: ${difference}`)
+    hold(difference === undefined, `protobufjs reads it differently: ${difference}`)
   }
   return true
 }
@@ -137,7 +137,7 @@ export function seedsOf(type: protobuf.Type, count = SEED_COUNT): Buffer[] {
   return samples.map((fields) => Buffer.from(type.encode(type.fromObject(fields)).finish()))
 }
 
-/** A message of this type inside itself, however deep: by each field that leads back to it. */
+/** Nests a message deeply inside itself, through each field that leads back to its type. */
 function bombsOf(type: protobuf.Type): Buffer[] {
   const tags = wayBack(type, type, [])
   if (tags === undefined) return []

@@ -1,4 +1,4 @@
-/** What members send each other, as bytes of a connection and frame by frame. */
+/** Fuzzes peer traffic, both as a byte stream and frame by frame. */
 
 import fc from 'fast-check'
 import { callOf, packedCall, packedRefusal, responseOf } from '../../../src/peer/call-codec.ts'
@@ -33,7 +33,7 @@ export function peerDecoders(): Decoder[] {
   return [framesDecoder(), ...handshakeDecoders(), messagesDecoder(), ...otherDecoders()]
 }
 
-/** However the bytes are cut, the same frames come out, and the same complaint ends them. */
+/** However the bytes are split, they must give the same frames and the same final error. */
 function framesDecoder(): Decoder {
   const frames = [
     probeFrame('ping', 7),
@@ -171,13 +171,13 @@ function otherDecoders(): Decoder[] {
     ),
     packed('peer/packing', [...parts, call], (bytes) => {
       const values = unpackArray(bytes)
-      hold(values === undefined || isPlain(bytes), 'more was unpacked than is let in')
+      hold(values === undefined || isPlain(bytes), 'the unpacked data exceeds its limit')
       return values && [values, unpackArray(packArray(values))]
     }),
   ]
 }
 
-/** `decode` gives what it read, and that after one more encoding and decoding; or undefined. */
+/** `decode` returns the decoded value and its copy after a round trip, or undefined. */
 function packed(
   name: string,
   seeds: readonly Uint8Array[],
@@ -191,13 +191,13 @@ function packed(
     run: (bytes) => {
       const results = decode(bytes)
       if (results === undefined) return false
-      hold(isSame(...results), 'what was encoded does not come back the same')
+      hold(isSame(...results), 'the message does not survive a round trip')
       return true
     },
   }
 }
 
-/** Arrays, bytes and text that claim to be of the greatest length; arrays in arrays. */
+/** Arrays, bytes and strings that claim the maximum length, and nested arrays. */
 const LYING_LENGTHS = [
   'ddffffffff',
   'dd01ffffff',

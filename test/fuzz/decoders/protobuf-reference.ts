@@ -1,7 +1,7 @@
 /**
- * The same bytes through protobufjs. Differences that are meant are passed over: numbers beyond 2^53
- * in fields that are doubles here, varints of more than 64 bits (what is too much is dropped here, as
- * Go does it), and a message that comes twice in a field that takes one (the last counts here).
+ * Decodes the same bytes with protobufjs. It ignores three intended differences: numbers above 2^53
+ * in fields that we read as doubles, varints of more than 64 bits (we drop the excess, like Go),
+ * and a repeated occurrence of a singular message field (we keep the last).
  */
 
 import protobuf from 'protobufjs'
@@ -11,7 +11,7 @@ type Fields = Record<string, unknown>
 
 const TOO_LARGE = 2n ** 53n
 
-/** A name of the field that differs and both values; undefined when it is the same. */
+/** Describes the first differing field with both values, or returns undefined. */
 export function differenceOf(
   type: protobuf.Type,
   bytes: Uint8Array,
@@ -27,7 +27,7 @@ export function differenceOf(
   return firstDifference(type, ours, theirs as unknown as Fields)
 }
 
-/** Anywhere something that, read as a varint, has ten bytes of which the last is above 1. */
+/** Looks anywhere for a ten-byte varint whose last byte is above 1. */
 function hasTooManyBits(bytes: Uint8Array): boolean {
   let length = 0
   for (const byte of bytes) {
@@ -37,7 +37,7 @@ function hasTooManyBits(bytes: Uint8Array): boolean {
   return false
 }
 
-/** In a field that is not a list. */
+/** Looks for a singular message field that occurs twice. */
 function hasMessageTwice(type: protobuf.Type, bytes: Uint8Array): boolean {
   const reader = protobuf.Reader.create(bytes)
   const seen = new Set<number>()
@@ -81,10 +81,10 @@ function valueDifference(
   theirs: unknown,
 ): string | undefined {
   if (field.resolvedType instanceof protobuf.Type) {
-    // Embedded as bytes here: these are not looked into.
+    // We keep these messages as bytes, so they are not compared.
     if (ours instanceof Uint8Array) return undefined
     if (ours === undefined || theirs === undefined) {
-      return ours === theirs ? undefined : ' is there for one of them only'
+      return ours === theirs ? undefined : ' is present in only one of them'
     }
     const inner = firstDifference(field.resolvedType, ours as Fields, theirs as Fields)
     return inner === undefined ? undefined : `.${inner}`

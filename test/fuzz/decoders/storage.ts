@@ -1,4 +1,4 @@
-/** What is read from the disk: log blocks, checkpoints, records and the versions of keys in them. */
+/** Fuzzes data from disk: log blocks, checkpoints, records and the key versions in them. */
 
 import { crc32 } from 'node:zlib'
 import { AssertionError } from '../../../src/base/assert.ts'
@@ -80,7 +80,7 @@ function logBlockDecoder(): Decoder {
         block.hardState.commit,
       ]
       const terms = block.entries.flatMap(({ index, term }) => [index, term])
-      // A garbled one may hold any number; how it is written is told for those that are safe.
+      // A garbled block may hold any number, but the round trip is defined only for safe integers.
       if (![...numbers, ...terms].every(Number.isSafeInteger)) return true
       const again = decodeBlock(encoder.encode(stored).bytes)
       hold(
@@ -134,7 +134,7 @@ function checkpointCopyDecoder(): Decoder {
   }
 }
 
-/** The input is cut into key and value by its first byte. */
+/** The first byte says where to split the input into key and value. */
 function recordDecoder(): Decoder {
   const codec = new RecordCodec()
   const seed = (key: string, value: Uint8Array): Buffer => {
@@ -203,7 +203,7 @@ function keyValueDecoder(): Decoder {
   }
 }
 
-/** As it lies on the disk, and as another member sends it. */
+/** Covers both the stored form and the form that another member sends. */
 function checkpointDecoder(): Decoder {
   const first = initialCheckpoint('00000000000000c1', MEMBER)
   return {
@@ -218,7 +218,7 @@ function checkpointDecoder(): Decoder {
         isSame(decodeCheckpoint(encodeCheckpoint(checkpoint)), checkpoint),
         'a checkpoint changes',
       )
-      hold(chunksOf(bytes).length > 0, 'a checkpoint of no bytes')
+      hold(chunksOf(bytes).length > 0, 'an empty checkpoint')
       return true
     },
   }

@@ -1,4 +1,4 @@
-/** What an operator writes: the settings file, the command line and the URLs in both. */
+/** Fuzzes operator input: the configuration file, the command line, and the URLs in both. */
 
 import { readCommandLine } from '../../../src/config/command-line.ts'
 import { readConfigFile } from '../../../src/config/config-file.ts'
@@ -8,7 +8,7 @@ import { peerAddressOf } from '../../../src/peer/peer-address.ts'
 import { hold, type Decoder } from '../decoder.ts'
 
 const INPUTS = 100_000
-/** The parser gathers every error of a file, at two kilobytes a byte: an operator's, not a stranger's. */
+/** The parser collects every error, at 2 KB per input byte. That is fine for a trusted file. */
 const YAML_BYTES = 16 * 1024 * 1024
 
 export function textDecoders(): Decoder[] {
@@ -31,13 +31,13 @@ function configFileDecoder(): Decoder {
     freeBytes: YAML_BYTES,
     run: (bytes) => {
       const file = readConfigFile('file', bytes.toString())
-      if (!file.ok) hold(file.message !== '', 'a refusal without words')
+      if (!file.ok) hold(file.message !== '', 'a rejection has no message')
       return file.ok
     },
   }
 }
 
-/** Words are divided by bars. */
+/** Arguments are separated by `|`. */
 function commandLineDecoder(): Decoder {
   const lines = [
     '--name|n1|--data-dir=/tmp/x',
@@ -54,7 +54,7 @@ function commandLineDecoder(): Decoder {
     form: 'text',
     run: (bytes) => {
       const line = readCommandLine(bytes.toString().split('|'))
-      hold(line.type !== 'fail' || line.message !== '', 'a refusal without words')
+      hold(line.type !== 'fail' || line.message !== '', 'a rejection has no message')
       return line.type !== 'fail'
     },
   }
@@ -80,7 +80,7 @@ function urlsDecoder(): Decoder {
       peerAddressOf(text)
       const parsed = parseUrls(text)
       if (!parsed.ok) return false
-      for (const { port } of parsed.urls) hold(port >= 0 && port <= 65_535, 'a port is none')
+      for (const { port } of parsed.urls) hold(port >= 0 && port <= 65_535, 'a port is invalid')
       return true
     },
   }

@@ -1,4 +1,6 @@
-/** Calls of every RPC, drawn from the .proto files: ordinary values mixed with odd ones in every field. */
+/**
+ * Generates calls of every RPC from the .proto files, with ordinary and odd values in each field.
+ */
 
 import fc from 'fast-check'
 import protobuf from 'protobufjs'
@@ -17,7 +19,7 @@ export interface Call {
   readonly path: string
   readonly by: 'grpc' | 'json'
   readonly caller: 'root' | 'alice' | 'nobody' | 'impostor'
-  /** More than one only where the client streams. */
+  /** Only client-streaming calls have more than one. */
   readonly requests: readonly Fields[]
 }
 
@@ -52,7 +54,7 @@ const ODD_URLS = [
 const BCRYPT = Buffer.from(`$2b$04$${'a'.repeat(53)}`).toString('base64')
 const NESTING_MAX = 3
 
-/** These methods change the state most, or have most fields. */
+/** These methods change the state most, or have the most fields. */
 const WEIGHTS: Readonly<Record<string, number>> = { Put: 6, Txn: 6, Range: 3, Alarm: 3, Watch: 2 }
 
 export function arbitraryCall(): fc.Arbitrary<Call> {

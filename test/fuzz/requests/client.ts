@@ -161,7 +161,7 @@ function exchangeHttp(
   return { received, ended, cancel }
 }
 
-/** Delivers the items and then the end, once somebody listens. */
+/** Delivers the items and then the end, once a listener is attached. */
 function streamOf<Item>(items: readonly Item[]): RequestStream<Item> {
   let onEnd = ignore
   let isPaused = false

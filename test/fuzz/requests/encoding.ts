@@ -1,4 +1,7 @@
-/** Drawn fields as protobuf and as JSON. Unlike a client library, this writes zeros and invalid text too. */
+/**
+ * Encodes generated fields as protobuf and JSON. Unlike a client, it also writes zeros and bad
+ * text.
+ */
 
 import protobuf from 'protobufjs'
 import type { Fields, Live, Long, Value } from './arbitrary-calls.ts'

@@ -23,7 +23,7 @@ export interface Run {
 /** A batch takes less than a second; one that takes this long hangs. */
 const BATCH_LIMIT_MS = 30_000
 const SHRINK_LIMIT_MS = 20_000
-/** The one error that a request may cause: anybody with the right can raise the alarm CORRUPT. */
+/** The only error that a request may cause: a user with permission can raise the CORRUPT alarm. */
 const QUARANTINED = 'this member is corrupt'
 
 /** Rejects with the smallest batch that it found to fail. */
@@ -43,7 +43,7 @@ export async function checkRequests({ seed, batches, batchSize }: Run): Promise<
   throw new Error(`batch ${result.numRuns} of seed ${seed}: ${String(cause)}\n${text}`, { cause })
 }
 
-/** Drops ever smaller runs of calls for as long as the batch still fails. */
+/** Drops smaller and smaller runs of calls while the batch still fails. */
 async function shrink(plan: Plan, error: unknown): Promise<readonly [Plan, unknown]> {
   const deadlineMs = performance.now() + SHRINK_LIMIT_MS
   let found = [plan, error] as const

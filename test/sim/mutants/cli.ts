@@ -20,15 +20,15 @@ const PAGE = path.resolve(
   'docs/development/mutants.md',
 )
 
-const HELP = `npm run sim:mutants                          all; the list in docs/development/mutants.md is made anew
-npm run sim:mutants -- forgotten-vote        these; their lines are made anew
-npm run sim:mutants -- --quick               at most 300 schedules each, the page stays
-npm run sim:mutants -- --keep-page           the page stays
+const HELP = `npm run sim:mutants                          run all, and rewrite the list in docs/development/mutants.md
+npm run sim:mutants -- forgotten-vote        run these, and rewrite their lines
+npm run sim:mutants -- --quick               at most 300 schedules each; keep the page as it is
+npm run sim:mutants -- --keep-page           keep the page as it is
 
-  --schedules N    at most so many each (default 2000)
+  --schedules N    the most schedules per mutant (default 2000)
   --from SEED      the first seed (default: the one on the page, then 1)
-  --workers N      mutants at a time (default: cores but one)
-Exit code 1 when one survives.`
+  --workers N      mutants at a time (default: cores minus one)
+Exit code 1 if a mutant survives.`
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
