@@ -1,8 +1,9 @@
 /**
- * Random changes of users, roles and rights, and requests of keys by several users, sent to a real
- * etcd and to this server in lock-step: every answer must agree, errors and auth revisions included.
+ * Sends random changes to users, roles and permissions, and KV requests from several users, to a
+ * real etcd and to this server in lockstep. Every response must agree, including errors and auth
+ * revisions.
  *
- * QUORATE_TEST_SEED draws others, QUORATE_TEST_FACTOR multiplies their number.
+ * QUORATE_TEST_SEED selects other sequences, and QUORATE_TEST_FACTOR multiplies their number.
  */
 
 import fc from 'fast-check'
@@ -22,24 +23,24 @@ const etcd = findEtcd()
 interface Operation {
   readonly method: string
   readonly request: Message
-  /** Whose last token is sent; '' for none. */
+  /** The user whose latest token is sent, or '' for no token. */
   readonly as: string
 }
 
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1')
 
-/** etcd takes an end that is there and empty for an open one. */
+/** etcd treats a range end that is present but empty as an open end. */
 function intervalOf(start = '', end = ''): Message {
   return { key: bytes(start), ...(end === '' ? {} : { range_end: bytes(end) }) }
 }
 
 const user = fc.constantFrom('root', 'ann', 'ann', 'bob', '')
 const known = user.filter((name) => name !== '')
-/** Who mostly exists: this server lets failed logins wait. */
+/** Mostly users that exist, because this server delays failed logins. */
 const client = fc.constantFrom('root', 'root', 'ann')
 const role = fc.constantFrom('root', 'one', 'one', 'two', '')
 const key = fc.constantFrom('a', 'b', 'b1', 'c', 'd')
-/** Each begins at a key of its own: etcd mixes up those of one role that do not. */
+/** Each interval starts at a different key, because etcd confuses a role's intervals otherwise. */
 const interval = fc.constantFrom(['a', ''], ['b', 'c'], ['c', 'd'], ['d', '\0'], ['b1', ''])
 const range = fc
   .tuple(key, fc.constantFrom('', '', 'c', 'd', '\0'))
@@ -62,9 +63,9 @@ const lessPermission = fc
   .map(({ role: name, interval: [start = '', end = ''] }): Message => {
     return { role: name, ...intervalOf(start, end) }
   })
-/** Not with the value before: 3.4 gives that to whoever may write. */
+/** No prev_kv, because 3.4 returns it to users with only write permission. */
 const putOp = key.map((name): Message => ({ request_put: { key: bytes(name), value: bytes('t') } }))
-/** Never empty: etcd lets anybody do nothing. */
+/** Never empty, because etcd allows any user an empty transaction. */
 const txn = fc.record({
   compare: fc.array(range, { minLength: 1, maxLength: 2 }),
   success: fc.array(putOp, { maxLength: 1 }),
@@ -110,11 +111,11 @@ const operation = fc
   .chain((call) =>
     fc
       .constantFrom('root', 'root', 'ann', 'ann', 'bob', '', 'nonsense')
-      // Who logs in shows no token: 3.4 looks at it first.
+      // A login sends no token, because 3.4 would check the token first.
       .map((as): Operation => ({ ...call, as: call.method === 'Auth.Authenticate' ? '' : as })),
   )
 
-/** Everything is there that a sequence needs to be about rights, and not about what is missing. */
+/** Sets up users and roles, so that sequences test permissions rather than not-found errors. */
 const BEGINNING: readonly Operation[] = [
   ['UserAdd', { name: 'root', password: "root's" }],
   ['UserAdd', { name: 'ann', password: "ann's" }],
@@ -131,14 +132,14 @@ const BEGINNING: readonly Operation[] = [
   as: '',
 }))
 
-/** The first minor version that lets the same users make a call, or has it. */
+/** The first minor version that has each call and allows it to the same users. */
 const SINCE: Readonly<Record<string, number>> = {
   'Auth.AuthStatus': 7,
   'Lease.LeaseLeases': 6,
   'Maintenance.HashKV': 6,
 }
 
-/** Back to no users and no roles. Two ways, as either may be refused. */
+/** Removes all users and roles. Tries two ways, because either may be refused. */
 const END: readonly Operation[] = [
   { method: 'Auth.Authenticate', request: { name: 'root', password: "root's" }, as: '' },
   { method: 'Auth.AuthDisable', request: {}, as: 'root' },
@@ -155,11 +156,11 @@ const END: readonly Operation[] = [
   { method: 'KV.DeleteRange', request: { key: bytes('\0'), range_end: bytes('\0') }, as: '' },
 ]
 
-/** One of the two, and the tokens that it gave. */
+/** One of the two servers, and the tokens that it issued. */
 class Side {
   readonly #client: GrpcClient
   readonly #tokens = new Map([['nonsense', 'nonsense']])
-  /** Authentication is on. While it is off, 3.4 refuses tokens that are none. */
+  /** Whether authentication is enabled. 3.4 refuses invalid tokens even while it is disabled. */
   #isOn = false
 
   constructor({ endpoint }: RunningServer) {
@@ -183,7 +184,7 @@ class Side {
   }
 }
 
-describe.skipIf(isMissing(etcd))(suiteName('users and rights beside etcd', etcd), () => {
+describe.skipIf(isMissing(etcd))(suiteName('users and permissions, side by side with etcd', etcd), () => {
   const bed = new TestBed()
   let sides: readonly [reference: Side, ours: Side]
   let compared = 0
@@ -211,7 +212,7 @@ describe.skipIf(isMissing(etcd))(suiteName('users and rights beside etcd', etcd)
     }
   }
 
-  it('every answer is etcd’s', async () => {
+  it('every response equals etcd’s', async () => {
     const { version, versionText } = programOf(etcd)
     const isServed = ({ method }: Operation): boolean => version[1] >= (SINCE[method] ?? 0)
     const sequence = fc.array(operation, { minLength: 30, maxLength: 60, size: 'max' })
@@ -222,7 +223,7 @@ describe.skipIf(isMissing(etcd))(suiteName('users and rights beside etcd', etcd)
       }),
       { numRuns: RUNS, endOnFailure: true },
     )
-    console.log(`beside etcd ${versionText}: ${compared} answers compared, ${refused} refusals`)
+    console.log(`side by side with etcd ${versionText}: ${compared} responses compared, ${refused} refusals`)
     expect(refused / compared).toBeGreaterThan(0.1)
     expect(refused / compared).toBeLessThan(0.7)
   })

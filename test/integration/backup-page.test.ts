@@ -1,6 +1,6 @@
 /**
- * The commands of docs/backup.md, run as they stand there. Each test has a network of its own: the
- * addresses of the page are loopback addresses here, and its ports free ones.
+ * Runs the commands of docs/backup.md as written. Each test maps the page's addresses to its own
+ * loopback addresses, and the page's ports to free ones.
  */
 
 import { chmodSync, copyFileSync, readdirSync, writeFileSync } from 'node:fs'
@@ -23,12 +23,12 @@ import { READY, TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
 
 const PAGE = 'docs/backup.md'
-/** Servers, which go on until they are ended. */
+/** Matches commands that start a server, which runs until it is stopped. */
 const SERVER = /^(quorate|etcd) --/
 const etcd = findEtcd()
 const etcdctl = findEtcdctl()
 
-/** The commands of a block of the page, by the heading above it. */
+/** Returns the commands of a code block, selected by its heading. */
 function commandsOf(title: string, block = 0): string[] {
   const text = sectionOf(PAGE, title).split('```sh\n')[block + 1]?.split('```')[0] ?? ''
   const lines = text
@@ -40,7 +40,7 @@ function commandsOf(title: string, block = 0): string[] {
   return commands
 }
 
-/** A shell in a folder of its own, where the page's programs and addresses are. */
+/** A shell in its own folder, which provides the page's programs and addresses. */
 class Shell {
   readonly folder: string
   readonly #bed: TestBed
@@ -48,7 +48,7 @@ class Shell {
   readonly #ports: Readonly<Record<string, number>>
   readonly #path: string
 
-  /** `ports` are free ones for those of the page. */
+  /** `ports` maps the page's ports to free ones. */
   constructor(bed: TestBed, number: number, ports: Readonly<Record<string, number>>) {
     this.#bed = bed
     this.#ports = ports
@@ -69,7 +69,7 @@ class Shell {
     return new GrpcClient(this.#here(`10.0.0.${host}:2379`))
   }
 
-  /** Text of the page with the addresses of this network. */
+  /** Rewrites text from the page to use this test's addresses. */
   #here(text: string): string {
     return text
       .replaceAll('127.0.0.1', `${this.#network}.1`)
@@ -98,7 +98,7 @@ class Shell {
     return child
   }
 
-  /** All commands of a block; the server that it starts, if any. */
+  /** Runs all commands of a block, and returns the server that it starts, if any. */
   async run(commands: readonly string[]): Promise<Child | undefined> {
     let server: Child | undefined
     for (const command of commands) {
@@ -140,8 +140,8 @@ async function contentsOf(client: GrpcClient): Promise<readonly string[]> {
   return kvs.map(({ key, value, lease }: Message) => `${key}=${value} ${lease}`)
 }
 
-describe('the page about backups', () => {
-  it('saves, and restores one member and three', async () => {
+describe('the commands of docs/backup.md', () => {
+  it('save a backup, and restore it to one member and to three', async () => {
     const server = await shell.startServer('quorate --data-dir old.etcd')
     const client = shell.client()
     await fill(client)
@@ -173,10 +173,10 @@ describe('the page about backups', () => {
     client.close()
   })
 
-  it('saves regularly, goes on when that fails, and tells the age of the last one', async () => {
+  it('save regularly, continue after a failure, and report the age of the last backup', async () => {
     const server = await shell.startServer('quorate --data-dir old.etcd')
     const [command = ''] = commandsOf('Save regularly')
-    // One for each period: an hour may end between two backups.
+    // Keeps one per period, because an hour may end between two backups.
     const keepOne = '--keep-hourly 1 --keep-daily 1 --keep-weekly 1'
     const often = shell.start(`${command.replace('1h', '1s')} ${keepOne}`)
     await often.waitForOutput(/saved .*\n(.*\n)*saved /)
@@ -192,7 +192,7 @@ describe('the page about backups', () => {
 })
 
 describe.skipIf(isMissing(etcd, etcdctl))(suiteName('moving', etcd, etcdctl), () => {
-  it('takes the place of an etcd, and goes back', async () => {
+  it('replace an etcd in place, and go back to it', async () => {
     const old = await shell.startServer('etcd --data-dir default.etcd')
     const client = shell.client()
     await fill(client)
@@ -211,7 +211,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('moving', etcd, etcdctl), ()
     client.close()
   })
 
-  it('copies a running cluster, follows it, and cuts over', async () => {
+  it('copy a running cluster, follow it, and cut over', async () => {
     await shell.startServer('etcd --data-dir old.etcd', 9)
     await shell.startServer('quorate --data-dir new.etcd')
     const [old, client] = [shell.client(9), shell.client()]
@@ -241,7 +241,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('moving', etcd, etcdctl), ()
     client.close()
   })
 
-  it('takes users over with their passwords and rights, and then asks for logins too', async () => {
+  it('import users with their passwords and permissions, and then require logins', async () => {
     await shell.startServer('etcd --data-dir old.etcd', 9)
     await shell.startServer('quorate --data-dir new.etcd')
     const [old, client] = [shell.client(9), shell.client()]

@@ -1,4 +1,4 @@
-/** The commands and the service functions go on when the member they use is lost. */
+/** The commands and the service functions fail over when their member is lost. */
 
 import { describe, test, type TestContext } from 'vitest'
 import { keyFromText } from '../../src/base/key.ts'
@@ -68,14 +68,14 @@ async function outliveLease(client: Client): Promise<void> {
 
 describe.concurrent('when the first endpoint is', () => {
   test.for(Object.entries(FAULTS))(
-    '%s, services stay listed, and watches and imports go on',
+    '%s, services stay listed, and watches and imports continue',
     async ([, fault], context) => {
       const { expect, onTestFinished } = context
       const cluster = await startCluster(3, { heartbeatInterval: 100, electionTimeout: 500 })
       onTestFinished(() => cluster.stop())
       const copy = await startServer({ heartbeatInterval: 100 })
       onTestFinished(() => copy.stop())
-      // A change of the leader would renew every lease.
+      // A leader change would renew every lease.
       const leader = await cluster.leader()
       const [lost, other] = cluster.members.filter((one) => one !== leader) as [Member, Member]
       using relay = await TcpRelay.start(lost.endpoints[0] ?? '')
@@ -116,7 +116,7 @@ describe.concurrent('when the first endpoint is', () => {
       await fault(cluster, lost, relay)
       await put(client, 'key/after')
       await outliveLease(client)
-      // It starts with the lost member first.
+      // Its first endpoint is the lost member.
       await using _three = await registerService({ endpoints, name: 'web', port: 3, ttl: TTL })
 
       await serviceWatch.waitForOutput(/:3$/m)

@@ -1,4 +1,4 @@
-/** Members of a new cluster that find each other: in another cluster, and by DNS. */
+/** Members of a new cluster discover each other through another cluster or through DNS. */
 
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -52,7 +52,7 @@ async function newMembers(command: ClusterProgram['command']): Promise<ClusterMe
   )
 }
 
-/** Resolves when all of them serve, as members of one cluster. */
+/** Resolves when they all serve as members of one cluster. */
 async function formed(members: readonly ClusterMember[]): Promise<void> {
   await Promise.all(members.map((member) => readyToServe(member)))
   const lists = members.map((member) => member.ok('Cluster.MemberList', {}))
@@ -62,7 +62,7 @@ async function formed(members: readonly ClusterMember[]): Promise<void> {
   }
 }
 
-test('members register under a token, one of them twice, and know each other from then on', async () => {
+test('members register under a token, one of them twice, and form a cluster', async () => {
   await put('/_etcd/registry/some-token/_config/size', '3')
   const members = await newMembers(programUnderTest().command)
   const flags = [

@@ -1,7 +1,7 @@
 /**
- * The real etcdctl against a cluster of three, with the same commands in the same order against a
- * real etcd and against this server. The clusters run one after the other on the same ports, so
- * that members have the same ids, and a list of them has the same order.
+ * Runs the same etcdctl commands against three-member clusters of a real etcd and of this server.
+ * The clusters run one after the other on the same ports, so that their members have the same IDs
+ * and are listed in the same order.
  */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -23,21 +23,21 @@ const etcd = findEtcd()
 const etcdctl = findEtcdctl()
 
 interface Command {
-  /** Words of the command line: {id:m1} and {peer:m1} stand for a member's id and peer address. */
+  /** The command line. {id:m1} and {peer:m1} stand for a member's ID and peer address. */
   readonly line: string
-  /** The member that is asked; m1, which leads, when absent. 'all' are m1, m2 and m3. */
+  /** The member to ask. Defaults to m1, the leader. 'all' means m1, m2 and m3. */
   readonly at?: string
-  /** Run again while it fails like this: etcd refuses changes until it has seen members for 5 s. */
+  /** Retries on this error, since etcd refuses changes until it has seen its members for 5 s. */
   readonly whileFails?: RegExp
-  /** A member whose id is new in every run is listed: compare the lines in any order. */
+  /** Compares the lines in any order, because the output lists a member with a random ID. */
   readonly isUnordered?: boolean
-  /** Oldest etcdctl minor version (3.x) that has it. */
+  /** The oldest etcdctl minor version (3.x) that has the command. */
   readonly since?: number
-  /** What the reference must answer for the outputs to be comparable. */
+  /** A feature that the reference etcd needs for the outputs to be comparable. */
   readonly needs?: keyof Peculiarities
 }
 
-/** Something that is done to the cluster between two commands. */
+/** An action on the cluster between two commands. */
 interface Deed {
   readonly deed: string
   readonly run: (session: Session) => Promise<unknown>
@@ -180,7 +180,7 @@ const STEPS: readonly (Command | Deed)[] = [
   command('endpoint health --cluster', unordered),
 ]
 
-/** One cluster, and what etcdctl said to each step. */
+/** One cluster, and etcdctl's output for each step. */
 class Session {
   readonly cluster: ProcessCluster
   readonly answers: unknown[] = []
@@ -248,11 +248,11 @@ class Session {
   }
 
   #comparable(step: Command, args: readonly string[], result: EtcdctlResult): unknown {
-    // Only a member that came later has an id of its own.
+    // Only a member that was added later has a random ID.
     const id = this.#ids.get('m4') ?? addedId(result)
     const names = new Map<string, string>()
     if (id !== undefined) {
-      // etcdctl leaves leading zeros out.
+      // etcdctl omits leading zeros.
       names.set(id.replace(/^0+/, ''), 'M4')
       names.set(BigInt(`0x${id}`).toString(), '4444')
     }
@@ -266,11 +266,11 @@ class Session {
 const hasHashRevision = (): boolean => peculiaritiesOf(programOf(etcd)).hasHashRevision
 
 function addedId(result: EtcdctlResult): string | undefined {
-  // Filled up with spaces where an id has leading zeros.
+  // etcdctl pads an ID with spaces in place of leading zeros.
   return /Member +([0-9a-f]+) added/.exec(result.stdout.toString())?.[1]
 }
 
-/** Lines, lists of members and the members of an initial cluster, each sorted. */
+/** Sorts lines, member lists, and the members of an initial cluster. */
 function withoutOrder(output: unknown): unknown {
   if (Array.isArray(output)) {
     return output.map(withoutOrder).toSorted((a, b) => (order(a) < order(b) ? -1 : 1))
@@ -292,7 +292,7 @@ function whyNot({ since = 4, needs: needed }: Command): string | undefined {
   if (needed === undefined || minor < 6 || peculiaritiesOf(etcd.program)[needed] === true) {
     return undefined
   }
-  return `etcd ${etcd.program.versionText} does not answer all that is printed`
+  return `etcd ${etcd.program.versionText} does not return every field that etcdctl prints`
 }
 
 const needs = [etcd, etcdctl] as const

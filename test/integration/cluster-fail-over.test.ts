@@ -1,4 +1,4 @@
-/** A leader's process dies and its machine lives: nobody waits for an election timeout. */
+/** When a leader's process dies but its machine stays up, failover needs no election timeout. */
 
 import { afterAll, expect, it } from 'vitest'
 import { ProcessCluster } from '../support/cluster.ts'
@@ -7,13 +7,13 @@ import { ClusterRun } from '../support/cluster-run.ts'
 import { TestBed } from '../support/test-bed.ts'
 
 const HEARTBEAT_MS = 100
-/** So long that even a slow machine is done before. */
+/** Long enough that even a slow machine finishes first. */
 const ELECTION_MS = 30_000
 
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
-it('the next leader is there before an election timeout, and nothing is lost', async (test) => {
+it('a new leader is elected before the election timeout, and no write is lost', async (test) => {
   const args = ['--heartbeat-interval', `${HEARTBEAT_MS}`, '--election-timeout', `${ELECTION_MS}`]
   const cluster = await ProcessCluster.start(bed, programUnderTest(), { test, args })
   const run = await ClusterRun.start(cluster)

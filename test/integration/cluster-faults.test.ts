@@ -1,6 +1,6 @@
 /**
- * Members that are killed and stopped while clients write to all of them: no acknowledged write is
- * lost, none is applied twice, no read is stale, and every member tells the same history.
+ * Kills and pauses members while clients write to all of them. No acknowledged write may be lost or
+ * applied twice, no read may be stale, and all members must report the same history.
  *
  * QUORATE_TEST_FACTOR multiplies the rounds.
  */
@@ -16,7 +16,7 @@ import { TEST_FACTOR } from '../support/test-factor.ts'
 
 const STOPPED_MS = 3000
 const MORE_WRITES = 100
-/** Long enough for many writes to reach the leader, and for it to lead still. */
+/** Long enough for many writes to reach the leader, but too short for it to step down. */
 const ALONE_MS = 300
 
 const bed = new TestBed()
@@ -44,27 +44,27 @@ async function killAll(cluster: ProcessCluster, run: ClusterRun) {
   await run.load.more(MORE_WRITES)
 }
 
-/** Stops a leader and a follower by turns, so that messages of old terms arrive late. */
+/** Pauses a leader and a follower in turn, so that messages from old terms arrive late. */
 async function stopByTurns(cluster: ProcessCluster, run: ClusterRun) {
   const old = await cluster.leader()
   old.pause()
   const next = await cluster.leader()
   await run.load.more(MORE_WRITES)
   next.pause()
-  old.resume() // behind, in an old term, and needed for a majority now
+  old.resume() // it is behind and in an old term, but is now needed for a majority
   await cluster.leader()
   await run.load.more(MORE_WRITES)
   next.resume()
   await cluster.ready()
 }
 
-/** Loses a leader whose followers stood still: it must have acknowledged nothing alone. */
+/** Kills a leader whose followers were paused. It must not have acknowledged anything alone. */
 async function loseWhatOneHas(cluster: ProcessCluster, run: ClusterRun) {
   const old = await cluster.leader()
   const followers = await cluster.followers()
   for (const each of followers) each.pause()
   await elapse(ALONE_MS)
-  // All die, so that what stood in the followers' sockets is gone too.
+  // Kills all members, so that the data in the followers' sockets is lost too.
   await Promise.all(cluster.members.map((member) => member.kill9()))
   for (const each of followers) each.relaunch()
   await cluster.ready()
@@ -73,7 +73,7 @@ async function loseWhatOneHas(cluster: ProcessCluster, run: ClusterRun) {
   await cluster.ready()
 }
 
-/** Stops a member for longer than an election takes, and lets it go on. */
+/** Pauses a member for longer than an election takes, then resumes it. */
 async function stopAndContinue(cluster: ProcessCluster, run: ClusterRun, choose: Choice) {
   const victim = await choose(cluster)
   victim.pause()
@@ -89,12 +89,12 @@ const FAULTS = [
   [`SIGSTOP of the leader for ${STOPPED_MS} ms`, leader, stopAndContinue],
   [`SIGSTOP of a follower for ${STOPPED_MS} ms`, follower, stopAndContinue],
   ['kill -9 of all', leader, killAll],
-  ['SIGSTOP by turns', leader, stopByTurns],
-  ['loss of a leader whose followers stood still', leader, loseWhatOneHas],
+  ['SIGSTOP in turn', leader, stopByTurns],
+  ['loss of a leader whose followers were paused', leader, loseWhatOneHas],
 ] as const
 
 describe('under load from clients of all members', () => {
-  it(`${FAULTS.map(([name]) => name).join(', ')}: one history, with every acknowledged write once`, async (test) => {
+  it(`${FAULTS.map(([name]) => name).join(', ')}: the history has every acknowledged write exactly once`, async (test) => {
     const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
     const run = await ClusterRun.start(cluster)
     for (let round = 0; round < TEST_FACTOR; round++) {
@@ -108,7 +108,7 @@ describe('under load from clients of all members', () => {
   })
 })
 
-/** A leader that stood still answers no stale read when it goes on. */
+/** Checks that a paused leader serves no stale read when it resumes. */
 async function expectNoStaleReads(cluster: ProcessCluster): Promise<void> {
   const key = Buffer.from('read')
   for (let round = 0; round < 2 * TEST_FACTOR; round++) {
@@ -117,7 +117,7 @@ async function expectNoStaleReads(cluster: ProcessCluster): Promise<void> {
     old.pause()
     const next = await cluster.leader()
     await next.ok('KV.Put', { key, value: Buffer.from(`new ${round}`) })
-    // They wait in its socket, and are the first that it hears of.
+    // These reads wait in its socket, and are the first input that it sees.
     const reads = Array.from({ length: 20 }, () => old.call('KV.Range', { key }))
     await elapse(100)
     old.resume()

@@ -1,4 +1,4 @@
-/** Three members that are started beside each other, with etcd's flags, become one cluster. */
+/** Three members that start at the same time with etcd's flags form one cluster. */
 
 import { afterAll, describe, expect, it } from 'vitest'
 import { ProcessCluster } from '../support/cluster.ts'
@@ -13,7 +13,7 @@ const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
 describe.concurrent('three members started together', () => {
-  it('form a cluster; each serves reads and writes', async (test) => {
+  it('form a cluster in which each serves reads and writes', async (test) => {
     const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
     const leader = await cluster.leader()
     const statuses = await Promise.all(cluster.members.map((member) => member.status()))
@@ -22,7 +22,7 @@ describe.concurrent('three members started together', () => {
     const { id } = await leader.status()
     expect(statuses.map((status) => status.leader)).toEqual([id, id, id])
 
-    // What one member has acknowledged, every member reads at once.
+    // Every member reads a write as soon as any member has acknowledged it.
     for (const [n, writer] of cluster.members.entries()) {
       const key = Buffer.from(`key${n}`)
       const put = await writer.ok('KV.Put', { key, value: Buffer.from(writer.name) })
@@ -34,7 +34,7 @@ describe.concurrent('three members started together', () => {
       }
     }
 
-    // A serializable read answers from what a member has applied by itself.
+    // A serializable read uses the member's own applied state.
     for (const member of cluster.members) {
       await until(`${member.name} has applied it`, async () => {
         const request = { key: Buffer.from('key2'), serializable: true }
@@ -46,7 +46,7 @@ describe.concurrent('three members started together', () => {
     expect(new Set(hashes.map(({ hash }) => hash)).size).toBe(1)
   })
 
-  it('a minority alone neither leads nor serves linearizable reads, but serializable ones', async (test) => {
+  it('a minority serves serializable reads, but has no leader and no linearizable reads', async (test) => {
     const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
     await cluster.member(0).ok('KV.Put', { key: Buffer.from('a'), value: Buffer.from('1') })
     await cluster.hashes()
@@ -62,14 +62,14 @@ describe.concurrent('three members started together', () => {
     const { kvs } = await alone.ok('KV.Range', { key, serializable: true })
     expect(kvs).toMatchObject([{ value: Buffer.from('1') }])
 
-    // With one more there is a majority again.
+    // One more member restores the majority.
     cluster.member(1).relaunch()
     await cluster.ready()
     await cluster.leader()
     expect((await alone.ok('KV.Range', { key }))['count']).toBe('1')
   })
 
-  it('all killed at once and started again, they have every write', async (test) => {
+  it('keep every write when all are killed at once and restarted', async (test) => {
     const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
     const last = await putMany(cluster, 200)
     await Promise.all(cluster.members.map((member) => member.kill9()))
@@ -85,7 +85,7 @@ describe.concurrent('three members started together', () => {
 })
 
 describe.skipIf(isMissing(etcd))(suiteName('identity', etcd), () => {
-  it('ids, names and addresses are those that etcd has with the same flags', async (test) => {
+  it('get the same IDs, names and addresses as etcd does with the same flags', async (test) => {
     const ours = await ProcessCluster.start(bed, programUnderTest(), { test, token: 'some token' })
     const expected = await describeMembers(ours)
     const { ports } = ours
@@ -99,7 +99,7 @@ describe.skipIf(isMissing(etcd))(suiteName('identity', etcd), () => {
   })
 })
 
-/** The member list once everybody has published its client addresses, and the cluster's id. */
+/** Returns the cluster ID and member list, once every member has published its client URLs. */
 async function describeMembers(cluster: ProcessCluster): Promise<unknown> {
   const members = await until('all members are published', async () => {
     const list = await cluster.list()

@@ -1,4 +1,4 @@
-/** Leases and locks while leadership moves: neither too early an end nor none. */
+/** Leases and locks across leader changes. They must expire neither early nor never. */
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import { afterAll, describe, expect, it } from 'vitest'
@@ -30,7 +30,9 @@ async function exists(member: ClusterMember, name: string): Promise<boolean> {
   return count === '1'
 }
 
-/** Keeps a lease alive through whoever answers, as client libraries do: well before it ends. */
+/**
+ * Renews a lease well before it expires, through any member that responds, like a client library.
+ */
 class KeptLease {
   renewals = 0
   readonly #cluster: ProcessCluster
@@ -60,7 +62,7 @@ class KeptLease {
   }
 }
 
-/** The TTL that is answered; 0 when there is no such lease, undefined without an answer in time. */
+/** Returns the TTL, 0 if the lease does not exist, or undefined on a timeout. */
 async function keepAliveOnce(member: ClusterMember, id: string): Promise<number | undefined> {
   const stream = member.client.longStream('Lease.LeaseKeepAlive', 1000, { ID: id })
   const answer = await stream.next()
@@ -69,7 +71,7 @@ async function keepAliveOnce(member: ClusterMember, id: string): Promise<number 
 }
 
 describe.concurrent('leases', () => {
-  it('a leader is killed: a lease that is kept alive lives, one that is not ends in its time', async (test) => {
+  it('after the leader is killed, a renewed lease survives and another expires on time', async (test) => {
     const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
     const leader = await cluster.leader()
     const [a, b] = (await cluster.followers()) as [ClusterMember, ClusterMember]
@@ -85,7 +87,7 @@ describe.concurrent('leases', () => {
 
     await leader.kill9()
     await cluster.leader()
-    // The time that is left is told by every member, also by one that does not lead.
+    // Every member reports the remaining TTL, including followers.
     for (const member of [a, b]) {
       const answer = await member.ok('Lease.LeaseTimeToLive', { ID: left, keys: true })
       expect(answer).toMatchObject({ ID: left, grantedTTL: String(TTL), keys: [key('left')] })
@@ -107,7 +109,7 @@ describe.concurrent('leases', () => {
     await keeper.stop()
   })
 
-  it('the leader stands still: it neither ends a lease nor confirms one when it goes on', async (test) => {
+  it('a paused leader neither revokes nor renews a lease when it resumes', async (test) => {
     const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
     const old = await cluster.leader()
     const TTL = 5
@@ -117,7 +119,7 @@ describe.concurrent('leases', () => {
     old.pause()
     await cluster.leader()
     const before = keeper.renewals
-    // Past the deadline that the one who stands still knew.
+    // Waits past the deadline that the paused leader knew.
     await elapse((TTL + 1) * 1000)
     expect(keeper.renewals).toBeGreaterThan(before)
     old.resume()
@@ -130,7 +132,7 @@ describe.concurrent('leases', () => {
 })
 
 describe.concurrent('locks', () => {
-  it('held over a change of leaders; the next in the queue gets it after the holder', async (test) => {
+  it('stays held across a leader change, and then passes to the next waiter', async (test) => {
     const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
     const [a, b] = (await cluster.followers()) as [ClusterMember, ClusterMember]
     const holder = await grant(a, 60, 3001)

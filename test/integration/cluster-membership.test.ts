@@ -1,7 +1,7 @@
 /**
- * Members that come and go while clients write, and members that must not come back.
+ * Members join and leave while clients write, and removed members cannot come back.
  *
- * QUORATE_TEST_FACTOR above 1 lets a cluster grow to five members instead of three.
+ * With QUORATE_TEST_FACTOR above 1, the cluster grows to five members instead of three.
  */
 
 import { afterAll, describe, expect, it } from 'vitest'
@@ -22,14 +22,14 @@ afterAll(() => bed.cleanUp())
 
 const key = (text: string): Buffer => Buffer.from(text)
 
-/** A member that learns of its removal says so and ends by itself. */
+/** A member that learns of its removal logs it and exits. */
 async function endsAsRemoved(member: ClusterMember): Promise<void> {
   const { code, signal } = await member.exited()
   expect(member.output).toMatch(/removed/i)
   if (!programUnderTest().isEtcd) expect({ code, signal }).toEqual({ code: 0, signal: null })
 }
 
-/** Started again, it is refused in one sentence. */
+/** A removed member that restarts is refused with one sentence. */
 async function isRefusedAfterRemoval(member: ClusterMember): Promise<void> {
   member.relaunch()
   const { code } = await member.exited()
@@ -62,7 +62,7 @@ describe.concurrent('under load', () => {
     await run.check()
   })
 
-  it('a member that is lost is replaced by a new one; another moves to another peer address', async (test) => {
+  it('a lost member is replaced, and another moves to a new peer address', async (test) => {
     const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
     const run = await ClusterRun.start(cluster)
     const [lost] = (await cluster.followers()) as [ClusterMember]
@@ -76,7 +76,7 @@ describe.concurrent('under load', () => {
     await readyToServe(fresh)
     await run.load.more(MORE_WRITES)
 
-    // The lost one comes back, with its data: it is told, and goes for good.
+    // The lost member comes back with its data, learns of its removal, and exits.
     await isRefusedAfterRemoval(lost)
     expect(await cluster.list()).toHaveLength(3)
 
@@ -125,7 +125,7 @@ describe.concurrent('one by one', () => {
     expect(new Set((await cluster.list()).map(({ ID }) => ID as string)).size).toBe(LARGEST)
 
     for (let size = LARGEST - 1; size >= 1; size--) {
-      // The leader every other time, so that it has to hand over or step down.
+      // Removes the leader every other time, so that it must transfer leadership or step down.
       const leader = await cluster.leader()
       const removed = size % 2 === 0 ? leader : cluster.other(leader)
       const { id } = await removed.status()
@@ -144,7 +144,7 @@ describe.concurrent('one by one', () => {
     await put(0)
   })
 
-  it('changes that would cost the majority are refused', async (test) => {
+  it('changes that would lose the quorum are refused', async (test) => {
     const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
     const leader = await cluster.leader()
     const [down, other] = (await cluster.followers()) as [ClusterMember, ClusterMember]

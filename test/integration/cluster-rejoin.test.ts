@@ -1,4 +1,4 @@
-/** Members that lose their data directories and are started again with the same command. */
+/** Members lose their data directories and restart with the same command. */
 
 import { rmSync } from 'node:fs'
 import { afterAll, expect, it } from 'vitest'
@@ -24,7 +24,7 @@ async function restartWithoutData(...members: readonly ClusterMember[]): Promise
 }
 
 it.skipIf(isEtcd)(
-  'a leader that has lost its data votes again, as another member',
+  'a leader that lost its data rejoins as a new voter',
   async (test) => {
     const cluster = await ProcessCluster.start(bed, programUnderTest(), { test, ...OPTIONS })
     const run = await ClusterRun.start(cluster)
@@ -45,7 +45,7 @@ it.skipIf(isEtcd)(
 )
 
 it.skipIf(isEtcd)(
-  'two of three that have lost their data are not taken for others',
+  'two of three members that lost their data are not readmitted',
   async (test) => {
     const cluster = await ProcessCluster.start(bed, programUnderTest(), { test, ...OPTIONS })
     const [one, other, left] = cluster.members as [ClusterMember, ClusterMember, ClusterMember]

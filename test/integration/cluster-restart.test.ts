@@ -1,4 +1,4 @@
-/** Members that are asked to stop, a cluster that is made anew from one survivor, and strangers. */
+/** Graceful restarts, a new cluster from one survivor, and members at the wrong address. */
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import { afterAll, describe, expect, it } from 'vitest'
@@ -10,28 +10,28 @@ import { ClusterRun, expectEqualHashes } from '../support/cluster-run.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
 
-/** etcd ends by the signal itself once it has stopped. */
+/** After shutting down, etcd exits by raising the signal again. */
 const CLEAN_END = programUnderTest().isEtcd
   ? { code: null, signal: 'SIGTERM' }
   : { code: 0, signal: null }
 
-/** What a leader says that has seen another one follow it before it ended. */
+/** The log lines of a leader that saw its successor take over before it exited. */
 const HANDED_OVER = /leadership transfer (starting[^]* elected leader|finished)/
 
-/** Long enough for both to start, to be refused, and to campaign. */
+/** Long enough for both to start, be refused, and campaign. */
 const EXCHANGED_MS = 3000
 
-/** What both sides of a refused handshake say. */
+/** The log lines on both sides of a refused handshake. */
 const ANOTHER_CLUSTER = /cluster id mismatch|another cluster|wrong-cluster/i
 
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
 describe('a rolling restart by SIGTERM', () => {
-  // So long that nobody campaigns by itself, however busy the machine is.
+  // Long enough that no member campaigns by itself, however busy the machine is.
   const ELECTION_TIMEOUT_MS = 5000
 
-  it('followers first, the leader last: it hands over before it ends, and writes go on', async (test) => {
+  it('the leader restarts last and transfers leadership before it exits, and writes continue', async (test) => {
     const cluster = await ProcessCluster.start(bed, programUnderTest(), {
       test,
       args: ['--election-timeout', String(ELECTION_TIMEOUT_MS)],
@@ -61,7 +61,7 @@ describe('a rolling restart by SIGTERM', () => {
   })
 })
 
-/** The status of a member once it names another leader than `old`. */
+/** Returns a member's status once it reports a leader other than `old`. */
 async function newLeader(member: ClusterMember, old: string): Promise<{ term: number }> {
   return await until('another leader', async () => {
     const status = await member.status()
@@ -70,13 +70,13 @@ async function newLeader(member: ClusterMember, old: string): Promise<{ term: nu
 }
 
 describe.concurrent('--force-new-cluster', () => {
-  it('one survivor of three goes on alone with all data, and takes fresh members', async (test) => {
+  it('one survivor of three continues alone with all data, and accepts new members', async (test) => {
     const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
     for (let n = 0; n < 50; n++) {
       await cluster.member(n % 3).ok('KV.Put', { key: key(`k${n}`), value: key(`${n}`) })
     }
     const [before] = await cluster.hashes()
-    // What nobody could confirm to the survivor before the end may be dropped; not what is older.
+    // The survivor may drop the last entries, whose commit it never learned of, but no older ones.
     for (let n = 0; n < 5; n++)
       await cluster.other().ok('KV.Put', { key: key('a'), value: key('b') })
     const survivor = cluster.member(1)
@@ -108,7 +108,7 @@ describe.concurrent('--force-new-cluster', () => {
 })
 
 describe.concurrent('a member of another cluster', () => {
-  it('at the address of one of ours is refused by name, and neither side takes anything', async (test) => {
+  it('is refused by name at the address of one of ours, and neither side accepts any data', async (test) => {
     const theirs = await ProcessCluster.start(bed, programUnderTest(), { test, token: 'theirs' })
     await theirs.member(0).ok('KV.Put', { key: key('theirs'), value: key('1') })
     await theirs.hashes()
@@ -130,7 +130,7 @@ describe.concurrent('a member of another cluster', () => {
     await ours.settled()
     expect(await valueAt(ours.member(1), 'ours')).toBe('2')
     expect(await valueAt(ours.member(1), 'theirs')).toBeUndefined()
-    // Alone it need not answer at all; if it does, then from its own cluster's data.
+    // It need not respond while it is alone. If it does, it must use its own cluster's data.
     const request = { key: key('ours'), serializable: true }
     const answer = await stranger.call('KV.Range', request, 1000)
     if (answer.ok) expect(answer.response['kvs']).toEqual([])
@@ -144,7 +144,7 @@ describe.concurrent('a member of another cluster', () => {
 })
 
 describe.concurrent('two members at each other’s addresses', () => {
-  it('take nothing that is meant for the other, and go on when they are back', async (test) => {
+  it('accept nothing that is meant for the other, and recover when they swap back', async (test) => {
     const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
     const run = await ClusterRun.start(cluster)
     const [one, other] = [cluster.member(1), cluster.member(2)]
@@ -164,7 +164,7 @@ describe.concurrent('two members at each other’s addresses', () => {
 
 const key = (text: string): Buffer => Buffer.from(text)
 
-/** What a member itself has, without asking any other. */
+/** Reads a member's local value, without asking any other member. */
 async function valueAt(member: ClusterMember, name: string): Promise<string | undefined> {
   return await until(`${member.name} answers`, async () => {
     const { kvs } = await member.ok('KV.Range', { key: key(name), serializable: true }, 1000)

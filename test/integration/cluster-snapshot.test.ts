@@ -1,8 +1,9 @@
 /**
- * A follower that was away for longer than the log reaches back comes back by a snapshot: while it
- * runs, with watches open on it, and at its start. Keys, leases, locks and history are the leader's.
+ * A follower that has fallen behind the start of the log catches up by snapshot, both while it runs
+ * with open watches and when it starts. Its keys, leases, locks and history must match the
+ * leader's.
  *
- * QUORATE_TEST_FACTOR multiplies the writes; 5 makes them 30,000.
+ * QUORATE_TEST_FACTOR multiplies the writes: 5 gives 30,000.
  */
 
 import { setTimeout as elapse } from 'node:timers/promises'
@@ -27,7 +28,7 @@ const KEPT_ENTRIES = 500
 const WRITERS = 64
 const STOPPED_MS = 6000
 const PREFIX = 'bulk/'
-/** What a member says when it takes over the state that a snapshot brought. */
+/** The log line of a member that installs a snapshot. */
 const INSTALLED = /(install|appli|receiv|restor)\w* .*snapshot|snapshot.*(install|appli|receiv)/i
 
 const bed = new TestBed()
@@ -35,7 +36,7 @@ afterAll(() => bed.cleanUp())
 
 const key = (text: string): Buffer => Buffer.from(text)
 
-/** Writes `count` small values to a thousand keys; the revision of the last one. */
+/** Writes `count` small values to a thousand keys, and returns the last revision. */
 async function writeMany(member: ClusterMember, count: number): Promise<number> {
   let written = 0
   let last = 0
@@ -71,7 +72,7 @@ async function leasesOf(member: ClusterMember): Promise<unknown[]> {
 }
 
 describe('a follower behind the log', () => {
-  it(`after ${WRITES} writes without it: it has the state of a snapshot, and its watches miss nothing`, async (test) => {
+  it(`catches up by snapshot after missing ${WRITES} writes, and its watches miss nothing`, async (test) => {
     const program = programUnderTest()
     const cluster = await ProcessCluster.start(bed, program, {
       test,
@@ -88,15 +89,15 @@ describe('a follower behind the log', () => {
     const watch = new FollowedWatch(follower, PREFIX, 1)
     await watch.reach(first)
 
-    // It stands still: its watches stay open while it gets the snapshot.
+    // Pausing it keeps its watches open while it gets the snapshot.
     follower.pause()
     const said = follower.output.length
     const second = await writeMany(leader, WRITES)
     await leader.ok('Lease.LeaseRevoke', { ID: gone })
-    // What waits for it in buffers must not be all: until its connection is given up.
+    // Waits until its connection is dropped, so that it cannot catch up from buffered messages.
     await elapse(STOPPED_MS)
     follower.resume()
-    await until('the follower has taken a snapshot over', () =>
+    await until('the follower has installed a snapshot', () =>
       INSTALLED.test(follower.output.slice(said)) ? true : undefined,
     )
     await watch.reach(second)
@@ -105,13 +106,13 @@ describe('a follower behind the log', () => {
     expect(watch.problems).toEqual([])
     expect(watch.openings).toBe(1)
     expect(watch.events).toEqual(await historyOf(leader, PREFIX, 1, second))
-    // Nothing but the lease's two keys, which were put in between, has other revisions.
+    // The only other revisions belong to the lease's two keys, which were put in between.
     expect(watch.events).toHaveLength(100 + WRITES)
     expect(skippedRevisions(watch.events.slice(100))).toEqual([])
     expect(await leasesOf(follower)).toEqual(await leasesOf(leader))
     expect((await leasesOf(follower)).length).toBe(1)
 
-    // It is down, and the history that it missed is compacted away.
+    // While it is down, the history that it misses is compacted.
     await follower.kill9()
     const third = await writeMany(leader, WRITES)
     await leader.ok('KV.Compact', { revision: String(third), physical: true })
@@ -127,9 +128,9 @@ describe('a follower behind the log', () => {
     expect(recent).toHaveLength(101)
     expect(await leasesOf(follower)).toEqual(await leasesOf(leader))
 
-    // The lock is still held, by the same lease; the queue behind it works on every member.
+    // The same lease still holds the lock, and its queue works on every member.
     const waiting = lock(follower, await grant(other))
-    await until('the contender stands in the queue', async () => {
+    await until('the contender is in the queue', async () => {
       const { count } = await follower.ok('KV.Range', {
         key: key('lock/'),
         range_end: endOfPrefix('lock/'),
@@ -140,7 +141,7 @@ describe('a follower behind the log', () => {
     expect(await waiting).not.toBe(held)
     await watch.stop()
 
-    // A snapshot that was received is a state to start from.
+    // The member can restart from a snapshot that it received.
     await follower.terminate()
     follower.relaunch()
     await readyToServe(follower)

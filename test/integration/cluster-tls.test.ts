@@ -1,4 +1,4 @@
-/** A running cluster changes to TLS between its members, and another one to new certificates. */
+/** Running clusters switch their peer traffic to TLS, and rotate their certificates. */
 
 import { afterAll, expect, it } from 'vitest'
 import {
@@ -17,7 +17,7 @@ import { PATIENCE_MS } from '../support/patience.ts'
 import { TestBed } from '../support/test-bed.ts'
 
 const UNAVAILABLE = 14
-/** Writes between two steps of an operator. */
+/** The number of writes between two operator steps. */
 const MEANWHILE = 20
 
 const files = new CertificateFolder()
@@ -36,14 +36,14 @@ function secured({ peerUrl }: ClusterMember): string {
   return peerUrl.replace('http:', 'https:')
 }
 
-/** With other peer URLs from now on. */
+/** Restarts a member with new peer URLs. */
 async function restart(member: ClusterMember, urls: readonly string[]): Promise<void> {
   await member.terminate()
   member.launch([...TLS, '--listen-peer-urls', urls.join(',')])
   await readyToServe(member)
 }
 
-it('from http to https, nothing is lost', async (test) => {
+it('switching from http to https loses no write', async (test) => {
   const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
   const run = await ClusterRun.start(cluster)
   for (const member of cluster.members) await restart(member, [member.peerUrl, secured(member)])
@@ -52,7 +52,7 @@ it('from http to https, nothing is lost', async (test) => {
     const request = { ID: decimalId(id), peerURLs: [secured(member)] }
     await cluster.reconfigure('Cluster.MemberUpdate', member, request)
   }
-  // It meets the two others by TLS alone, in both directions.
+  // After a restart, it connects to the two others only by TLS, in both directions.
   const [last] = await cluster.followers()
   await restart(last!, [secured(last!)])
   await run.load.more(MEANWHILE)
@@ -63,7 +63,7 @@ it('from http to https, nothing is lost', async (test) => {
   )
 })
 
-/** What a client comes to that connects now. */
+/** Returns the status code that a newly connecting client gets. */
 async function codeFor(member: ClusterMember, certificates: ClientCertificates): Promise<number> {
   const client = new GrpcClient(member.endpoint, certificates)
   const result = await client.call('KV.Range', { key: Buffer.from('any') })
@@ -71,7 +71,7 @@ async function codeFor(member: ClusterMember, certificates: ClientCertificates):
   return result.ok ? 0 : result.code
 }
 
-it('to new certificates, authorities and lists of revoked ones, no connection breaks', async (test) => {
+it('rotating certificates, CAs and revocation lists breaks no connection', async (test) => {
   const certificates = new CertificateFolder()
   test.onTestFinished(() => certificates.remove())
   const crlFile = certificates.write('revoked.crl', revocationList())
@@ -86,14 +86,14 @@ it('to new certificates, authorities and lists of revoked ones, no connection br
   const [client, stolen] = [signedBy(authority, 'client'), signedBy(authority, 'stolen')]
   const steps: [string, string | Buffer][] = [
     ['ca.pem', certificates.authority.cert + authority.cert],
-    ['server.pem', server.cert], // for a while it stands beside the former key
+    ['server.pem', server.cert], // for a while it is paired with the old key
     ['server-key.pem', server.key],
     ['revoked.crl', revocationList(stolen)],
     ['ca.pem', authority.cert],
   ]
   for (const [name, content] of steps) {
     certificates.write(name, content)
-    for (const member of cluster.members) await codeFor(member, certificates) // so that it looks
+    for (const member of cluster.members) await codeFor(member, certificates) // so that it checks the files
     await run.load.more(MEANWHILE)
   }
   for (const member of cluster.members) {
@@ -106,7 +106,7 @@ it('to new certificates, authorities and lists of revoked ones, no connection br
   expect(cluster.log).not.toMatch(/became inactive|lost leader/)
   expect((await cluster.member(0).status()).term).toBe(term)
 
-  // It meets the two others with the new files alone, in both directions.
+  // After a restart, it connects to the two others with only the new files, in both directions.
   for (const member of cluster.members) member.useCertificates({ authority, client })
   const [last] = await cluster.followers()
   await last!.terminate()

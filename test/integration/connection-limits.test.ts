@@ -1,4 +1,4 @@
-/** A real process tells its operator which limit its clients have met. */
+/** A real process logs which limit its clients have hit. */
 
 import { writeFileSync } from 'node:fs'
 import { connect } from 'node:net'

@@ -1,4 +1,4 @@
-/** Services of another cluster, by way of an import that keeps running. */
+/** Services from another cluster, through a continuous import. */
 
 import { Resolver } from 'node:dns/promises'
 import { afterAll, expect, test } from 'vitest'
@@ -16,7 +16,7 @@ function quorate(...words: string[]): Child {
   return bed.track(new Child(program, [...first, ...words]))
 }
 
-test('a service that is gone here is found where another one is, and here when it is back', async () => {
+test('a service that is gone locally resolves to the other cluster, and locally again when it is back', async () => {
   const dns = await freePort()
   const [here, there] = await Promise.all([
     bed.startQuorate({ args: [`--listen-dns-urls=dns://127.0.0.1:${dns}`, '--datacenter=dc1'] }),

@@ -1,4 +1,4 @@
-/** DNS of real servers, asked by Node's resolver over UDP and TCP, and by a resolver that forwards. */
+/** Queries real servers' DNS with Node's resolver over UDP and TCP, and through a forwarder. */
 
 import { createSocket } from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
@@ -24,7 +24,7 @@ async function putEntry(client: GrpcClient, path: string, entry: object): Promis
   await client.ok('KV.Put', { key: Buffer.from(`/skydns/${path}`), value })
 }
 
-test('answers follow a put, and others are asked for the rest', async () => {
+test('answers reflect a put, and other names are forwarded', async () => {
   const [inner, outer] = [await freePort(), await freePort()]
   const first = await bed.startQuorate({
     args: [`--listen-dns-urls=dns://127.0.0.1:${inner}`, '--dns-zones=example.com'],
@@ -46,7 +46,7 @@ test('answers follow a put, and others are asked for the rest', async () => {
   expect(metrics).toContain('quorate_connections_closed_total{limit="dns-idle"} 0')
   for (let i = 0; i < 100; i++) {
     await putEntry(own, `local/skydns/web/${i}`, { host: `10.0.1.${i}`, port: i })
-    // From 30 on they have no room in a datagram, and the resolver comes back by TCP.
+    // From 30 records on, the answer exceeds a datagram, and the resolver retries over TCP.
     if (i % 33 === 0) expect(await resolver.resolve4('web.skydns.local')).toHaveLength(i + 1)
   }
   expect(await resolver.resolveSrv('7.web.skydns.local')).toMatchObject([
@@ -56,7 +56,7 @@ test('answers follow a put, and others are asked for the rest', async () => {
   own.close()
 })
 
-test('a forwarder that leads back is found out, and not asked', async () => {
+test('a forwarding loop is detected, and that forwarder is not used', async () => {
   const [first, second, third] = [await freePort(), await freePort(), await freePort()]
   const args = (port: number, ...forwarders: number[]): string[] => [
     `--listen-dns-urls=dns://127.0.0.1:${port}`,
@@ -64,7 +64,7 @@ test('a forwarder that leads back is found out, and not asked', async () => {
   ]
   await bed.startQuorate({ args: [...args(third).slice(0, 1), '--dns-zones=example.com'] })
   await bed.startQuorate({ args: args(first, second) })
-  // It names itself, and another one that asks it.
+  // Its forwarders are itself and another server that forwards to it.
   const server = await bed.startQuorate({ args: args(second, second, first, third) })
   for (const port of [second, first]) {
     const found = `forwards back to this server;.*127.0.0.1:${port}`

@@ -1,6 +1,6 @@
 /**
- * The behaviour behind those of etcd's end-to-end tests that wait for words of etcd's own log, which
- * test/interop/etcd-suite.test.ts leaves out. The ones about certificates are in guards/.
+ * Covers the behaviour of etcd's end-to-end tests that wait for etcd's own log lines, which
+ * test/interop/etcd-suite.test.ts skips. The certificate cases are in guards/.
  */
 
 import { join } from 'node:path'
@@ -15,7 +15,7 @@ const etcdctl = findEtcdctl()
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
-test('an https URL for metrics without a client certificate stops the start', async () => {
+test('an https metrics URL without a client certificate prevents the start', async () => {
   const { result, child } = await bed.runQuorate(['--listen-metrics-urls=https://127.0.0.1:1'])
   expect(result.code).toBe(2)
   expect(child.stderr).toContain('TLS key/cert (--cert-file, --key-file) must be provided')

@@ -1,4 +1,6 @@
-/** Moves between this server and a real etcd: users into etcd, and etcd's directory in place. */
+/**
+ * Migrations between this server and a real etcd: users into etcd, and etcd's directory in place.
+ */
 
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -54,7 +56,7 @@ describe.skipIf(isMissing(etcd))(suiteName('moving between this server and etcd'
     }
   })
 
-  test('a member that was added as a learner, promoted and left alone is taken over', async () => {
+  test('imports the directory of a sole member that once joined as a learner', async () => {
     const [firstUrl, secondUrl] = [await peerUrl(), await peerUrl()]
     const first = await bed.startEtcd(programOf(etcd), {
       args: [...FAST, ...peerFlags('a', firstUrl), `--initial-cluster=a=${firstUrl}`],
@@ -86,7 +88,7 @@ describe.skipIf(isMissing(etcd))(suiteName('moving between this server and etcd'
     })
   })
 
-  test.skipIf(!hasNamespaces)('an etcd that runs in another PID namespace is noticed', async () => {
+  test.skipIf(!hasNamespaces)('detects an etcd that runs in another PID namespace', async () => {
     const { dataDirectory } = await bed.startEtcd(programOf(etcd), { args: FAST })
     const { args } = await serverArguments(dataDirectory)
     const words = [...NEW_PID_NAMESPACE, ...serverCommand(), ...args]

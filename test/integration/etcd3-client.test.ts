@@ -1,4 +1,4 @@
-/** The npm client etcd3, which other people's programs use, against this server. */
+/** Tests this server with the npm client etcd3. */
 
 import { Etcd3, Range } from 'etcd3'
 import type { MultiRangeBuilder } from 'etcd3'
@@ -34,12 +34,12 @@ describe('the etcd3 client', () => {
     expect(await client.get(Buffer.from([0xff, 0x00])).buffer()).toEqual(bytes)
   })
 
-  it('an absent key is null, and touching one is an error', async () => {
+  it('reads an absent key as null, and fails to touch one', async () => {
     expect(await client.get('absent').string()).toBeNull()
     await expect(client.put('absent').touch()).rejects.toThrow(/key not found/)
   })
 
-  it('getAll by prefix finds exactly the keys with the prefix, in the order asked for', async () => {
+  it('getAll finds exactly the keys with a prefix, in the requested order', async () => {
     for (const key of ['list/b', 'list/a', 'list/c', 'lis', 'list0', 'list.']) {
       await client.put(key).value(`value of ${key}`)
     }
@@ -54,7 +54,7 @@ describe('the etcd3 client', () => {
     expect(await client.getAll().count()).toBe(6)
   })
 
-  it('delete tells how many keys it deleted, and gives them back when asked', async () => {
+  it('delete returns the number of deleted keys, and the keys on request', async () => {
     for (const key of ['d/1', 'd/2', 'e']) await client.put(key).value(key)
     expect((await client.delete().key('absent')).deleted).toBe('0')
     const previous = await client.delete().prefix('d/').getPrevious()
@@ -63,7 +63,7 @@ describe('the etcd3 client', () => {
     expect((await client.delete().all()).deleted).toBe('1')
   })
 
-  it('the namespace helper sees its own keys alone', async () => {
+  it('the namespace helper sees only its own keys', async () => {
     await client.put('outside').value('1')
     const inner = client.namespace('inner/')
     await inner.put('key').value('2')
@@ -126,7 +126,7 @@ describe('the etcd3 client', () => {
     await expect(future.string()).rejects.toThrow(/future revision/)
   })
 
-  it('lists come in each form, by range and by the revisions of their keys', async () => {
+  it('lists keys in each form, by range and by revision filters', async () => {
     const revisions: string[] = []
     for (const [key, value] of [
       ['n/1', '10'],
@@ -154,7 +154,7 @@ describe('the etcd3 client', () => {
     ])
   })
 
-  it('a put gives back what was there, and leaves the lease of the key when asked', async () => {
+  it('a put returns the previous value, and keeps the lease on request', async () => {
     const lease = client.lease(60)
     await lease.put('p').value('1')
     expect((await client.put('p').value('2').ignoreLease().getPrevious()).value.toString()).toBe(
@@ -171,7 +171,7 @@ describe('the etcd3 client', () => {
     ['Serializable', 1],
     ['RepeatableReads', 2],
   ] as const)(
-    'a transaction in memory begins anew when its key has changed: %s',
+    'an STM transaction retries when its key has changed: %s',
     async (_level, isolation) => {
       await client.put('stm').value('1')
       let attempts = 0
@@ -184,7 +184,7 @@ describe('the etcd3 client', () => {
     },
   )
 
-  it('roles and users are made, tied to each other, and taken away', async () => {
+  it('creates, links and deletes roles and users', async () => {
     const role = await client.role('reader').create()
     const user = await client.user('ann').create('secret')
     const permission = { permission: 'Readwrite', range: Range.prefix('config/') } as const
@@ -203,7 +203,7 @@ describe('the etcd3 client', () => {
     expect([await client.getRoles(), await client.getUsers()]).toEqual([[], []])
   })
 
-  it('the server tells of itself and its members', async () => {
+  it('reads the server status and the member list', async () => {
     const { members } = await client.cluster.memberList({ linearizable: true })
     const { leader, version } = await client.maintenance.status()
     expect(members.map(({ ID }) => ID)).toEqual([leader])

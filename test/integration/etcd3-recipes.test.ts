@@ -1,6 +1,6 @@
 /**
- * What the npm client etcd3 builds on watches and leases: resuming watchers, leases that keep
- * themselves alive, locks and elections. The same against this server and a real etcd.
+ * Tests the etcd3 package's recipes on watches and leases: resuming watchers, self-renewing leases,
+ * locks and elections. Each test runs against this server and against a real etcd.
  */
 
 import { once } from 'node:events'
@@ -15,10 +15,10 @@ import { findEtcd, isMissing, programOf, suiteName } from '../support/programs.t
 import { TestBed } from '../support/test-bed.ts'
 import type { RunningServer, StartOptions } from '../support/test-bed.ts'
 
-/** Of what has to last from one call to the next: a busy machine may stand still for a while. */
+/** For leases that must last between two calls, since a busy machine may stall. */
 const TTL_S = 3
 
-/** A program that takes the lock and keeps it until it ends. */
+/** A program that takes the lock and holds it until it exits. */
 const HOLDER = `
   import { Etcd3 } from 'etcd3'
   const client = new Etcd3({ hosts: process.argv[1] })
@@ -56,7 +56,7 @@ for (const server of ['this server', 'a real etcd'] as const) {
       await bed.cleanUp()
     })
 
-    it('a watcher of a key is told puts and deletions, with what was there before', async () => {
+    it('a watcher of a key receives puts and deletes with their previous values', async () => {
       const watcher = await client.watch().key('w1/a').withPreviousKV().create()
       const seen = new Recorder(watcher)
       await client.put('w1/a').value('1')
@@ -88,12 +88,12 @@ for (const server of ['this server', 'a real etcd'] as const) {
         deletions,
         ['Put w2/b=b', 'Delete w2/b='],
       ])
-      // One revision is told in one piece.
+      // One revision arrives in one response.
       expect(seen[2]?.responses).toBe(1)
       await Promise.all(watchers.map((watcher) => watcher.cancel()))
     })
 
-    it('a watcher from a past revision is told the history first', async () => {
+    it('a watcher from a past revision receives the history first', async () => {
       const first = await client.put('w3/a').value('1')
       await client.put('w3/a').value('2')
       await client.delete().key('w3/a')
@@ -109,7 +109,7 @@ for (const server of ['this server', 'a real etcd'] as const) {
       await watcher.cancel()
     })
 
-    it('a cancelled watcher is told nothing more, the others are', async () => {
+    it('a cancelled watcher receives nothing more, while the others continue', async () => {
       const [cancelled, kept] = await Promise.all([
         client.watch().key('w4').create(),
         client.watch().key('w4').create(),
@@ -124,7 +124,7 @@ for (const server of ['this server', 'a real etcd'] as const) {
       await kept.cancel()
     })
 
-    it('a watcher goes on without a gap when the server was started again', async () => {
+    it('a watcher resumes without a gap after a server restart', async () => {
       const first = await startNode()
       const listen = [
         ...['--listen-client-urls', first.clientUrl],
@@ -140,7 +140,7 @@ for (const server of ['this server', 'a real etcd'] as const) {
       await first.kill9()
       await disconnected
       await startNode({ args: listen, dataDirectory: first.dataDirectory })
-      const other = connect(first.clientUrl) // not held up by failed attempts
+      const other = connect(first.clientUrl) // not delayed by failed attempts
       await other.put('w5/b').value('1')
       await other.delete().key('w5/b')
       await seen.reaches(3)
@@ -148,7 +148,7 @@ for (const server of ['this server', 'a real etcd'] as const) {
     })
 
     it('a watcher from a compacted revision is refused', async () => {
-      const other = connect((await startNode()).clientUrl) // alone: others watch the past
+      const other = connect((await startNode()).clientUrl) // a separate server, since other tests watch the past
       const { header } = await other.put('a').value('1')
       await other.put('a').value('2')
       await other.kv.compact({ revision: Number(header.revision) + 1 })
@@ -157,12 +157,12 @@ for (const server of ['this server', 'a real etcd'] as const) {
       expect(error.message).toMatch(/Watcher canceled/)
     })
 
-    it('a lease keeps itself alive, and its key goes soon after it was let go', async () => {
+    it('a lease renews itself, and its key is deleted soon after its release', async () => {
       const watcher = await client.watch().key('l1').create()
       const seen = new Recorder(watcher)
       const lease = client.lease(TTL_S)
       await lease.put('l1').value('held')
-      // One comes after each third of the time.
+      // A keep-alive is sent after each third of the TTL.
       for (let answers = 0; answers < 5; answers++) {
         const [answer] = await once(lease, 'keepaliveSucceeded', deadline())
         expect(answer).toMatchObject({ ID: await lease.grant(), TTL: String(TTL_S) })
@@ -179,7 +179,7 @@ for (const server of ['this server', 'a real etcd'] as const) {
       await watcher.cancel()
     })
 
-    it('a lease that nobody keeps alive expires in its time, not before', async () => {
+    it('a lease without keep-alives expires on time and not before', async () => {
       const watcher = await client.watch().prefix('l2/').create()
       const seen = new Recorder(watcher)
       const startedAt = performance.now()
@@ -188,7 +188,7 @@ for (const server of ['this server', 'a real etcd'] as const) {
       await lease.put('l2/a').value('2')
       await seen.reaches(4)
       expect(performance.now() - startedAt).toBeGreaterThanOrEqual(2000)
-      // All keys at once, in their byte order.
+      // All keys are deleted at once, in byte order.
       expect(seen.events).toEqual(['Put l2/b=1', 'Put l2/a=2', 'Delete l2/a=', 'Delete l2/b='])
       expect(seen.responses).toBe(3)
       const lost = once(lease, 'lost', deadline())
@@ -198,7 +198,7 @@ for (const server of ['this server', 'a real etcd'] as const) {
       await watcher.cancel()
     })
 
-    it('a revoked lease takes its keys along, and its owner learns that it is lost', async () => {
+    it('revoking a lease deletes its keys, and its owner learns of the loss', async () => {
       const own = client.lease(60)
       await own.put('l3/own').value('1')
       await own.revoke()
@@ -233,7 +233,7 @@ for (const server of ['this server', 'a real etcd'] as const) {
       const seen = new Recorder(watcher)
       const holder = bed.track(
         new Child(process.execPath, ['--input-type=module', '-e', HOLDER, node.clientUrl], {
-          cwd: fileURLToPath(new URL('.', import.meta.url)), // where the package etcd3 is found
+          cwd: fileURLToPath(new URL('.', import.meta.url)), // where the etcd3 package can be resolved
         }),
       )
       await holder.waitForOutput(/held/)
@@ -271,10 +271,10 @@ for (const server of ['this server', 'a real etcd'] as const) {
   })
 }
 
-/** Everything a watcher was told, as text, in the order in which it came. */
+/** Records a watcher's events as text, in order of arrival. */
 class Recorder {
   readonly events: string[] = []
-  /** How many responses with events there were. */
+  /** The number of responses with events. */
   responses = 0
   readonly #watcher: Watcher
 
@@ -301,7 +301,7 @@ class Recorder {
   }
 }
 
-/** The client gives null or nothing for what was not sent, whatever its types say. */
+/** The client returns null or undefined for absent fields, whatever its types say. */
 function isPresent(kv: IKeyValue | null | undefined): kv is IKeyValue {
   return kv !== null && kv !== undefined
 }
@@ -316,7 +316,7 @@ async function leads(observer: ElectionObserver, leader: string | undefined): Pr
   while (observer.leader() !== leader) await once(changes, 'change', { signal })
 }
 
-/** What no wait outlasts. */
+/** A deadline for every wait. */
 function deadline(): { signal: AbortSignal } {
   return { signal: AbortSignal.timeout(PATIENCE_MS) }
 }

@@ -1,7 +1,7 @@
 /**
- * etcdctl's commands about users, roles and rights, run against a real etcd and against this server
- * one after the other: both say the same. What this server wrote meanwhile has no secret in it. The
- * commands of docs/auth.md are run as they stand there.
+ * Runs etcdctl's user, role and permission commands against a real etcd and this server, and
+ * compares the output. Also checks that this server writes no secret anywhere, and runs the
+ * commands of docs/auth.md as written.
  */
 
 import { readdirSync, readFileSync } from 'node:fs'
@@ -18,7 +18,7 @@ import { TestBed, type RunningServer } from '../support/test-bed.ts'
 const etcd = findEtcd()
 const etcdctl = findEtcdctl()
 
-/** Texts that are nowhere else, so that they can be looked for. */
+/** Unique strings, so that the tests can search for them. */
 const ROOT = 'root-Password-7c1fe2'
 const ANN = 'ann-Password-9b40d7'
 const CHANGED = 'ann-Password-e2a518'
@@ -96,9 +96,9 @@ const STEPS: readonly (string | readonly [line: string, stdin: string])[] = [
   'get /config/a',
 ]
 
-/** Answers that differ for a reason: docs/auth.md tells it. */
+/** Responses that differ on purpose, as docs/auth.md explains. */
 const DIFFERENT = new Set([
-  // It says there that the user has no password.
+  // etcd reveals that the user has no password.
   `--user carl:${WRONG} get /config/a`,
 ])
 
@@ -139,7 +139,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('etcdctl: users', etcd, etcd
     else expect(actual).toEqual(expected)
   })
 
-  it('no password and no token is in the logs, in the data directory or in what was answered', async () => {
+  it('no password or token appears in the logs, the data directory or the responses', async () => {
     const client = new GrpcClient(ours.endpoint)
     await client.ok('Auth.AuthEnable', {})
     const login = { name: 'root', password: ROOT }
@@ -155,7 +155,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('etcdctl: users', etcd, etcd
       const found = [...written, ...data].filter((one) => one.includes(text))
       expect(found).toEqual([])
     }
-    // What is looked for would be found: names and keys are.
+    // Shows that the search works, since it finds names and keys.
     expect(data.some((one) => one.includes('carl'))).toBe(true)
     expect(auditOf(auditLog)).toEqual(
       expect.arrayContaining([
@@ -172,12 +172,12 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('etcdctl: users', etcd, etcd
     )
   })
 
-  it('the commands of the page about users work as they stand there', async () => {
+  it('the user commands of docs/auth.md work as written', async () => {
     const server = await bed.startQuorate({ args: ['--bcrypt-cost', '4'] })
     await expectRed(server, commandsOf('Users and permissions'))
   })
 
-  it('and so do those that make keys for JWTs', async () => {
+  it('the commands of docs/auth.md that create JWT keys work as written', async () => {
     const lines = commandsOf('Tokens').trimEnd().split('\n')
     const { folder } = await run(lines.slice(0, -1).join('\n'), {})
     const flags = (lines.at(-1) ?? '').replace('quorate ', '').split(' ')

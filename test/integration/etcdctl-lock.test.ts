@@ -1,8 +1,7 @@
 /**
- * The commands of the real etcdctl that run until they are told to end: `lock`, `elect` and
- * `lease keep-alive`, as processes against this server and against a real etcd. Both must print the
- * same, and the keys behind it, followed by `etcdctl watch` from the first revision on, must change
- * in the same way.
+ * Runs etcdctl's long-running commands (`lock`, `elect` and `lease keep-alive`) against this server
+ * and a real etcd. Both must print the same output. The underlying keys, which `etcdctl watch`
+ * follows from the first revision, must change in the same way.
  */
 
 import { execFileSync } from 'node:child_process'
@@ -14,7 +13,7 @@ import { Etcdctl } from '../support/etcdctl.ts'
 import { findEtcd, findEtcdctl, isMissing, programOf, suiteName } from '../support/programs.ts'
 import { TestBed } from '../support/test-bed.ts'
 
-/** What `lock` prints once it holds the lock: the key and its empty value, in several writes. */
+/** The output of `lock` once it holds the lock: the key and its empty value, in several writes. */
 const HELD = /^\w+\/\w+\n\n/m
 
 const etcd = findEtcd()
@@ -44,8 +43,8 @@ for (const server of ['this server', 'a real etcd'] as const) {
     const history = (prefix: string): Child => start('watch', '--prefix', prefix, '--rev=1')
 
     /**
-     * A process of its own with several round trips: one that contends and has written its key has
-     * had the time to print, if it wrongly thinks that its turn has come.
+     * This runs a separate process with several round trips. That gives a contender that has
+     * written its key the time to print, if it wrongly thinks that it holds the lock.
      */
     const expectKeys = async (count: number, prefix: string): Promise<void> => {
       const keys = await run('get', '--prefix', '--keys-only', prefix)
@@ -75,7 +74,7 @@ for (const server of ['this server', 'a real etcd'] as const) {
       expect(await run('get', '--prefix', 'two/')).toBe('')
     })
 
-    it('lock: what a killed holder held is free once its lease has expired', async () => {
+    it('lock: the lock of a killed holder is free once its lease has expired', async () => {
       const first = start('lock', 'killed', '--ttl=2')
       await first.waitForOutput(HELD)
       const keys = history('killed/')
@@ -122,7 +121,7 @@ for (const server of ['this server', 'a real etcd'] as const) {
       expect(textOf(next)).toBe('free\n')
     })
 
-    it('elect: an observer sees the leader, who resigns, and who is taken over from', async () => {
+    it('elect: an observer sees a leader, its resignation, and a takeover', async () => {
       const keys = history('elect/')
       const observer = start('elect', '-l', 'elect')
       const one = start('elect', 'elect', 'one')
@@ -142,7 +141,7 @@ for (const server of ['this server', 'a real etcd'] as const) {
       expect(textOf(three)).toBe('')
 
       await two.kill9()
-      // Its lease lasts a minute. Revoking it is what the server does when that is over.
+      // Its lease lasts a minute, so revoke it as the server would on expiry.
       await run('lease', 'revoke', leaseOf(textOf(two)))
       await three.waitForOutput(/three\n/)
       await observer.waitForOutput(/three\n/)
@@ -195,7 +194,7 @@ for (const server of ['this server', 'a real etcd'] as const) {
       expect(anonymous(textOf(gone))).toEqual(['lease L1 expired or revoked.\n'])
     })
 
-    it('a key goes when the process that kept its lease alive is killed', async () => {
+    it('a key is deleted after the process that kept its lease alive is killed', async () => {
       const id = leaseOf(await run('lease', 'grant', '3'))
       const keys = history('orphan')
       await run('put', 'orphan', 'x', `--lease=${id}`)
@@ -217,7 +216,7 @@ function deleted(key: string): string {
   return `DELETE\n${key}\n\n`
 }
 
-/** Matches once so many events have been printed in full, three lines each. */
+/** Matches once this many events have been printed in full, at three lines each. */
 function events(count: number): RegExp {
   return new RegExp(`(^|\\n)((PUT|DELETE)\\n.*\\n.*\\n){${count}}`)
 }
@@ -234,7 +233,7 @@ function leaseOf(text: string): string {
   return id
 }
 
-/** The texts with every lease id replaced by L and the rank of its first appearance in them. */
+/** Replaces each lease ID in the texts with L and the rank of its first appearance. */
 function anonymous(...texts: readonly string[]): string[] {
   const ids = [...new Set(texts.flatMap((text) => text.match(LEASE_ID) ?? []))]
   return texts.map((text) => text.replaceAll(LEASE_ID, (id) => `L${ids.indexOf(id) + 1}`))

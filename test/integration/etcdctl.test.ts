@@ -1,6 +1,6 @@
 /**
- * The real etcdctl, run as a process against a real etcd and against this server with the same
- * command lines in the same order: exit code, standard output and errors must agree.
+ * Runs the same etcdctl commands against a real etcd and against this server. Exit codes, standard
+ * output and errors must agree.
  */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -19,9 +19,9 @@ interface Step {
   readonly stdin?: string
   /** The method whose response `-w protobuf` prints. */
   readonly protobuf?: string
-  /** Oldest etcdctl minor version (3.x) that has the flags. */
+  /** The oldest etcdctl minor version (3.x) that has the flags. */
   readonly since?: number
-  /** What the reference must answer for the outputs to be comparable. */
+  /** A feature that the reference etcd needs for the outputs to be comparable. */
   readonly needs?: keyof Peculiarities
 }
 
@@ -176,7 +176,7 @@ function whyNot({ since = 4, needs: needed }: Step): string | undefined {
   const minor = etcdctl.program.version[1]
   if (minor < since) return `needs etcdctl 3.${since}`
   if (needed === undefined || peculiaritiesOf(etcd.program)[needed] === true) return undefined
-  // An old etcdctl does not show what an old server does not answer, a header excepted.
+  // An old etcdctl does not print the fields that an old server omits, except for a header.
   if (minor < 6 && needed !== 'alarmHasHeader') return undefined
-  return `etcd ${etcd.program.versionText} does not answer all that is printed`
+  return `etcd ${etcd.program.versionText} does not return every field that etcdctl prints`
 }

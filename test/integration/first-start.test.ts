@@ -11,7 +11,7 @@ import { READY, TestBed } from '../support/test-bed.ts'
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
-test('a long step reports that it goes on, while it blocks the main thread', async () => {
+test('a long step reports progress while it blocks the main thread', async () => {
   const setup = new URL('../../scripts/setup.mjs', import.meta.url).href
   const block = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)'
   const code = `import('${setup}').then((m) => m.withProgress('building', () => ${block}, 100))`

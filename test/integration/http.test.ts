@@ -1,10 +1,10 @@
-/** The HTTP side of the client port: health checks, version, metrics. */
+/** HTTP on the client port: health checks, version and metrics. */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { GrpcClient } from '../support/grpc-client.ts'
 import { TestBed } from '../support/test-bed.ts'
 
-/** Names and types that dashboards and alerts ask for, as etcd 3.6 has them. */
+/** The names and types that dashboards and alerts use, as in etcd 3.6. */
 const METRICS: Readonly<Record<string, string>> = {
   etcd_cluster_version: 'gauge',
   etcd_debugging_mvcc_compact_revision: 'gauge',
@@ -65,7 +65,7 @@ describe('the HTTP side of the client port', () => {
   }
 
   it.each(['/health', '/health?serializable=true', '/health?exclude=NOSPACE&exclude=CORRUPT'])(
-    '%s says that the node is healthy',
+    '%s reports that the member is healthy',
     async (path) => {
       expect(await request(path)).toEqual([200, '{"health":"true","reason":""}'])
     },
@@ -98,7 +98,7 @@ describe('the HTTP side of the client port', () => {
     expect(answer.endsWith('ok\n')).toBe(true)
   })
 
-  it('/version tells the server, cluster and storage versions', async () => {
+  it('/version returns the server, cluster and storage versions', async () => {
     const [status, body] = await request('/version')
     expect(status).toBe(200)
     expect(JSON.parse(body)).toEqual({
@@ -115,12 +115,12 @@ describe('the HTTP side of the client port', () => {
     },
   )
 
-  it.each(['/health', '/livez', '/readyz', '/version'])('%s takes GET only', async (path) => {
+  it.each(['/health', '/livez', '/readyz', '/version'])('%s accepts only GET', async (path) => {
     const response = await fetch(url + path, { method: 'POST' })
     expect([response.status, response.headers.get('allow')]).toEqual([405, 'GET'])
   })
 
-  it('/metrics has the names and types that dashboards ask for', async () => {
+  it('/metrics has the names and types that dashboards use', async () => {
     const response = await fetch(`${url}/metrics`)
     expect(response.status).toBe(200)
     expect(response.headers.get('content-type')).toMatch(/^text\/plain; version=0\.0\.4/)
@@ -132,7 +132,7 @@ describe('the HTTP side of the client port', () => {
     expect(Object.fromEntries(found)).toEqual(METRICS)
   })
 
-  it('counts in /metrics follow the calls', async () => {
+  it('the counters in /metrics track the calls', async () => {
     const count = async (pattern: RegExp): Promise<number> =>
       Number(pattern.exec((await request('/metrics'))[1])?.[1] ?? 0)
     const putsBefore = await count(/^etcd_mvcc_put_total (\d+)/m)
@@ -149,7 +149,7 @@ describe('the HTTP side of the client port', () => {
     expect(await count(/^etcd_server_is_leader (\d)/m)).toBe(1)
   })
 
-  it('gRPC and HTTP answer on one port at the same time', async () => {
+  it('gRPC and HTTP share one port at the same time', async () => {
     const answers = await Promise.all([
       client.ok('KV.Put', { key: Buffer.from('both') }),
       request('/health'),

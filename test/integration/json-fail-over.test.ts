@@ -1,6 +1,6 @@
 /**
- * Clients of the JSON API while the cluster loses its leader: curl, and APISIX' client for etcd, whose
- * requests curl sends here. Patroni has a test of its own.
+ * JSON API clients while the cluster loses its leader: curl, and APISIX's etcd client, whose
+ * requests curl replays. Patroni has its own test.
  */
 
 import { afterAll, expect, test } from 'vitest'
@@ -11,7 +11,7 @@ import { programUnderTest } from '../support/cluster-program.ts'
 import { TestBed } from '../support/test-bed.ts'
 
 const PREFIX = '/apisix/'
-/** In a watch and in a put it gives every field. */
+/** APISIX sends every field in a watch and in a put. */
 const RANGE = { key: btoa(PREFIX), range_end: btoa('/apisix0') }
 const PUT = { lease: 0, prev_kv: false, ignore_value: false, ignore_lease: false }
 
@@ -22,7 +22,7 @@ interface Event {
   readonly kv: { readonly value: string; readonly mod_revision: string }
 }
 
-/** Each message came as a line. */
+/** Each message is one line. */
 function eventsOf({ stdout }: Child): Event[] {
   const messages = stdout.toString().trim().split('\n')
   return messages.flatMap((line) => {
@@ -49,7 +49,7 @@ async function put({ clientUrl }: ClusterMember, value: string): Promise<void> {
   expect(code, child.output).toBe(0)
 }
 
-test('watches go on, or where they ended, and miss nothing', async (test) => {
+test('watches continue or resume after the leader is lost, and miss nothing', async (test) => {
   const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
   const leader = await cluster.leader()
   const follower = cluster.other(leader)
@@ -61,7 +61,7 @@ test('watches go on, or where they ended, and miss nothing', async (test) => {
   await leader.kill9()
   await put(follower, 'three')
   const { code } = await atLeader.waitForExit()
-  expect(code, 'curl tells that the answer was cut short').toBe(18)
+  expect(code, 'curl reports that the response was cut short').toBe(18)
   const seen = eventsOf(atLeader)
   const resumed = await watch(
     cluster.other(leader, follower),

@@ -1,4 +1,4 @@
-/** Random requests through the JSON API of a real etcd and of this server: equal JSON after parsing. */
+/** Sends random requests to the JSON APIs of a real etcd and this server, and compares the JSON. */
 
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -14,7 +14,7 @@ const key = btoa('key')
 const name = btoa('name')
 const campaign = { name, key: btoa('name/8'), rev: '5', lease: '8' }
 
-/** One call of each path that answers at once, in an order in which they have something to say. */
+/** One call for each path that responds at once, ordered so that each response has content. */
 const CALLS: readonly (readonly [path: string, body: object])[] = [
   ['lease/grant', { ID: 7, TTL: 600 }],
   ['lease/grant', { ID: '7', TTL: '600' }],
@@ -84,7 +84,7 @@ describe.skipIf(isMissing(etcd))(suiteName('JSON side by side with etcd', etcd),
   })
   afterAll(() => bed.cleanUp())
 
-  it('every answer to random KV requests is the same', async () => {
+  it('every response to random KV requests equals etcd’s', async () => {
     // HashKV has no path before 3.5.
     const calls = operation.filter(({ method }) => method.startsWith('KV.'))
     const sequence = fc.array(calls, { minLength: 20, maxLength: 60, size: 'max' })
@@ -98,7 +98,7 @@ describe.skipIf(isMissing(etcd))(suiteName('JSON side by side with etcd', etcd),
     )
   })
 
-  it('every path answers the same', async () => {
+  it('every path responds as etcd’s does', async () => {
     const servers = await Promise.all([bed.startEtcd(programOf(etcd)), bed.startQuorate()])
     const [theirs, ours] = await Promise.all(servers.map(({ clientUrl }) => answersOf(clientUrl)))
     expect(ours).toEqual(theirs)
@@ -116,7 +116,7 @@ async function answersOf(url: string): Promise<unknown[]> {
   return answers
 }
 
-/** Without what differs between any two servers and any two releases. */
+/** Removes the fields that differ between any two servers or releases. */
 function comparable(text: string): unknown {
   if (!text.startsWith('{')) return text.trim()
   return JSON.parse(text, (name, value: unknown) =>

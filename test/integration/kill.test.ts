@@ -1,6 +1,6 @@
 /**
- * A node that is killed, or asked to stop, while many clients write: nothing that was acknowledged
- * may be lost, and what was there before must not have changed.
+ * Kills or stops a member while many clients write. No acknowledged write may be lost, and earlier
+ * data must not change.
  *
  * QUORATE_TEST_FACTOR multiplies the number of kills.
  */
@@ -17,15 +17,15 @@ const WRITERS = 32
 const CANCELLED = 1
 const UNAVAILABLE = 14
 
-describe('a node that dies under load', () => {
+describe('a member that dies under load', () => {
   const bed = new TestBed()
   afterAll(() => bed.cleanUp())
 
-  it(`kill -9, ${ROUNDS} times: every acknowledged write is there with its revision and value`, async () => {
+  it(`keeps every acknowledged write with its revision and value through ${ROUNDS} kills`, async () => {
     const dataDirectory = bed.temporaryDirectory()
     const acknowledged: Acknowledged[] = []
-    // A small snapshot count, so that some kills fall close to a checkpoint and some starts replay
-    // a log that was cut.
+    // With a small snapshot count, some kills are close to a checkpoint, and some starts replay a
+    // truncated log.
     const args = ['--snapshot-count', '500']
     for (let round = 0; round < ROUNDS; round++) {
       const node = await bed.startQuorate({ dataDirectory, args })
@@ -62,7 +62,7 @@ describe('a node that dies under load', () => {
     await again.stop()
   })
 
-  it('kill -9 after deletes, transactions and a compaction: the history reads the same', async () => {
+  it('keeps its history when it is killed after deletes, transactions and a compaction', async () => {
     const dataDirectory = bed.temporaryDirectory()
     const node = await bed.startQuorate({ dataDirectory })
     const client = new GrpcClient(node.endpoint)
@@ -93,7 +93,7 @@ describe('a node that dies under load', () => {
     await again.stop()
   })
 
-  it('SIGTERM under load: exit 0, calls get a clean end, nothing is lost', async () => {
+  it('exits with code 0 on SIGTERM, ends calls cleanly, and loses nothing', async () => {
     const dataDirectory = bed.temporaryDirectory()
     const node = await bed.startQuorate({ dataDirectory })
     const client = new GrpcClient(node.endpoint)
@@ -103,7 +103,7 @@ describe('a node that dies under load', () => {
     await load.end()
     client.close()
     expect({ code, signal }).toEqual({ code: 0, signal: null })
-    // Every writer ended with one status, and with one that tells the client to go elsewhere.
+    // Every writer ended with one status, which tells the client to try another member.
     expect(load.failures).toHaveLength(WRITERS)
     const codes = new Set(load.failures.map((failure) => failure.code))
     expect([...codes].filter((found) => found !== UNAVAILABLE && found !== CANCELLED)).toEqual([])
@@ -115,7 +115,7 @@ describe('a node that dies under load', () => {
     await again.stop()
   })
 
-  it('SIGTERM while long reads run: exit 0, and the reads get a clean end', async () => {
+  it('exits with code 0 on SIGTERM during long reads, and ends them cleanly', async () => {
     const node = await bed.startQuorate()
     const client = new GrpcClient(node.endpoint)
     for (let start = 0; start < 20_000; start += 100) {
@@ -135,15 +135,15 @@ describe('a node that dies under load', () => {
     const { code, signal } = await node.stop()
     expect({ code, signal, log: node.child.tail(4) }).toMatchObject({ code: 0, signal: null })
     for (const read of await Promise.all(reads)) {
-      // An answer that is on its way ends with the connection when its reader is slower than the
-      // time that a stop leaves; this is what the client makes of that.
+      // If a reader is slower than the shutdown grace period, the connection closes in the middle
+      // of its response, and the client reports this error.
       if (read.ok || read.message.includes('Call ended without gRPC status')) continue
       expect([UNAVAILABLE, CANCELLED], read.message).toContain(read.code)
     }
     client.close()
   })
 
-  it('SIGINT stops an idle node with exit code 0', async () => {
+  it('exits with code 0 on SIGINT when it is idle', async () => {
     const node = await bed.startQuorate()
     node.child.signal('SIGINT')
     expect(await node.child.waitForExit()).toMatchObject({ code: 0, signal: null })
@@ -160,14 +160,14 @@ async function everything(client: GrpcClient): Promise<unknown> {
   return { kvs, count }
 }
 
-/** The whole key space at every readable revision, and the hash there. */
+/** Reads the whole key space and its hash at every readable revision. */
 async function history(client: GrpcClient, compacted: number): Promise<unknown[]> {
   const { header } = await client.ok('KV.Range', { key: Buffer.from('k') })
   const found: unknown[] = []
   for (let revision = compacted; revision <= Number(header.revision); revision++) {
     const all = { key: Buffer.from([0]), range_end: Buffer.from([0]), revision: String(revision) }
     const { kvs, count } = await client.ok('KV.Range', all)
-    // The compacted revision's own hash may come from the compaction itself: leave it out.
+    // Skips the compacted revision's hash, which may come from the compaction itself.
     const hash =
       revision === compacted
         ? undefined

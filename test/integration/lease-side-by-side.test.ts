@@ -1,9 +1,9 @@
 /**
- * Random scripts of leases and keys, sent to a real etcd and to this server in lock-step: every
- * answer must agree, and in the end the hash of the history, which the order of the deletions is
- * part of.
+ * Sends random scripts of lease and key operations to a real etcd and this server in lockstep.
+ * Every response must agree, and so must the final history hash, which covers the order of
+ * deletions.
  *
- * QUORATE_TEST_SEED draws others, QUORATE_TEST_FACTOR multiplies their number.
+ * QUORATE_TEST_SEED selects other scripts, and QUORATE_TEST_FACTOR multiplies their number.
  */
 
 import fc from 'fast-check'
@@ -26,7 +26,7 @@ interface Step {
   readonly request: Message
 }
 
-/** Each lease has TTLs of its own magnitude, so that their order by expiry hangs on no clock. */
+/** Each lease has TTLs of a different magnitude, so that their expiry order needs no clock. */
 const LEASES: Readonly<Record<string, readonly number[]>> = {
   '1': [1000, 2000],
   '7': [10_000, 20_000],
@@ -111,7 +111,7 @@ class Side {
     return { ok: true, response }
   }
 
-  /** The test's streams have a deadline: a fresh one for every script. */
+  /** The test's streams have a deadline, so every script gets a new one. */
   reopen(): void {
     this.#keepAlives.cancel()
     this.#keepAlives = this.#client.stream('Lease.LeaseKeepAlive')
@@ -139,7 +139,7 @@ describe.skipIf(isMissing(etcd))(suiteName('leases side by side with etcd', etcd
     await bed.cleanUp()
   })
 
-  /** Sends one step to both and compares; the answer is the reference's. */
+  /** Sends one step to both servers, compares the responses, and returns etcd's. */
   async function send(next: Step): Promise<CallResult> {
     const [reference, ours] = await Promise.all(sides.map((side) => side.send(next)))
     if (reference === undefined || ours === undefined) throw new Error('unreachable')
@@ -164,7 +164,7 @@ describe.skipIf(isMissing(etcd))(suiteName('leases side by side with etcd', etcd
     await send({ method: 'KV.DeleteRange', request: everything })
   }
 
-  it('every answer to random scripts equals etcd’s', async () => {
+  it('every response to random scripts equals etcd’s', async () => {
     const { versionText } = programOf(etcd)
     console.log(`leases side by side with etcd ${versionText}: seed ${TEST_SEED}, ${RUNS} scripts`)
     await fc.assert(
@@ -181,7 +181,7 @@ describe.skipIf(isMissing(etcd))(suiteName('leases side by side with etcd', etcd
     console.log(`leases side by side with etcd ${versionText}: ${compared} requests compared`)
   })
 
-  it('TTLs at the edges are raised, granted and refused alike', async () => {
+  it('extreme TTLs are raised, granted or refused as in etcd', async () => {
     await startOver()
     const ttls = ['0', '1', '-5', '2', '3', '9000000000', '9000000001', '9223372036854775807']
     for (const TTL of ttls) {
@@ -199,8 +199,8 @@ describe.skipIf(isMissing(etcd))(suiteName('leases side by side with etcd', etcd
 })
 
 /**
- * What is left of a lease may be a second off, and etcd lists the keys of a lease in no order. A
- * header is not asked to be of the same member.
+ * A remaining TTL may differ by a second, and etcd lists a lease's keys in any order. The headers
+ * need not name the same member.
  */
 function comparable(result: CallResult, reference: CallResult): CallResult {
   if (!result.ok || !reference.ok) return result

@@ -1,4 +1,4 @@
-/** Leases as users meet them: time that passes, and etcdctl as a process. */
+/** Leases as users see them: in real time, and through etcdctl. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -23,7 +23,7 @@ function bytes(text: string): Buffer {
   return Buffer.from(text, 'latin1')
 }
 
-/** Of a lease that has to last from one call to the next: a busy machine may stand still for seconds. */
+/** For leases that must last between two calls, since a busy machine may stall for seconds. */
 const TTL_S = 4
 
 const EVERYTHING = { key: Buffer.from([0]), range_end: Buffer.from([0]) }
@@ -38,9 +38,9 @@ async function countOf(client: GrpcClient): Promise<number> {
   return Number((await client.ok('KV.Range', { ...EVERYTHING, count_only: true }))['count'])
 }
 
-// They wait most of the time.
+// These tests mostly wait, so they run concurrently.
 describe.concurrent('time', () => {
-  it('a key goes with its lease, not before its TTL has passed, and in one revision', async () => {
+  it('a lease’s keys are deleted in one revision, and not before its TTL has passed', async () => {
     const client = await clientOfItsOwn()
     const startedAt = performance.now()
     const { ID } = await client.ok('Lease.LeaseGrant', { TTL: 2 })
@@ -55,7 +55,7 @@ describe.concurrent('time', () => {
     expect(await client.ok('Lease.LeaseTimeToLive', { ID })).toMatchObject({ TTL: '-1' })
   })
 
-  it('keep-alives hold a lease; when they end it goes, a whole TTL later', async () => {
+  it('keep-alives hold a lease, which expires a full TTL after they stop', async () => {
     const client = await clientOfItsOwn()
     const { ID } = await client.ok('Lease.LeaseGrant', { TTL: TTL_S })
     await client.ok('KV.Put', { key: bytes('held'), lease: ID })
@@ -76,7 +76,7 @@ describe.concurrent('time', () => {
     stream.cancel()
   })
 
-  it('a lease and its keys survive kill -9; what the client has not kept alive expires', async () => {
+  it('a lease and its keys survive kill -9, and a lease without keep-alives still expires', async () => {
     const own = await bed.startQuorate()
     const before = new GrpcClient(own.endpoint)
     for (const ID of ['7', '8']) {
@@ -101,13 +101,13 @@ describe.concurrent('time', () => {
     after.close()
   })
 
-  it('puts go on while hundreds of leases end at once', async () => {
+  it('puts continue while hundreds of leases expire at once', async () => {
     const client = await clientOfItsOwn()
     const ids = Array.from({ length: 500 }, (_, i) => String(i + 1_000_000))
     await Promise.all(ids.map((ID) => client.ok('Lease.LeaseGrant', { ID, TTL: 2 })))
     const left = async (): Promise<number> =>
       ((await client.ok('Lease.LeaseLeases', {}))['leases'] as Message[]).length
-    // How many end between two puts hangs on the machine; lease-loop.test.ts bounds it.
+    // The number of expiries between two puts depends on the machine. lease-loop.test.ts bounds it.
     while ((await left()) > 0) {
       await client.ok('KV.Put', { key: bytes('many'), value: bytes('v') })
     }
@@ -125,7 +125,7 @@ describe.skipIf(isMissing(etcdctl))(suiteName('etcdctl lease', etcdctl), () => {
 
   const run = async (line: string): Promise<string> => {
     const { stdout, stderr } = await ctl.run(line.split(' '))
-    // Log lines are JSON; what is for the reader is not.
+    // Drops the log lines, which are JSON, and keeps the output for the user.
     return stdout.toString('utf8') + stderr.replaceAll(/^\{.*\n?/gm, '')
   }
   const grant = async (ttl: number): Promise<string> => {
@@ -136,7 +136,7 @@ describe.skipIf(isMissing(etcdctl))(suiteName('etcdctl lease', etcdctl), () => {
     return answer.split(' ')[1] ?? ''
   }
 
-  it('grant, timetolive --keys, list and revoke', async () => {
+  it('grant, timetolive --keys, list and revoke work', async () => {
     const id = await grant(500)
     await run(`put --lease=${id} foo1 bar`)
     await run(`put --lease=${id} foo2 bar`)
@@ -164,7 +164,7 @@ describe.skipIf(isMissing(etcdctl))(suiteName('etcdctl lease', etcdctl), () => {
     )
   })
 
-  it.skipIf(isMissing(etcd))('prints what it prints against etcd', async () => {
+  it.skipIf(isMissing(etcd))('prints the same output as against etcd', async () => {
     const nodes = [await bed.startQuorate(), await bed.startEtcd(programOf(etcd))]
     const both = nodes.map(({ endpoint }) => new Etcdctl(programOf(etcdctl), endpoint))
     const lines = [

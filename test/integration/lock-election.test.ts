@@ -1,4 +1,4 @@
-/** Locks and elections as clients of a running node meet them: two contenders, and one that goes. */
+/** Locks and elections as clients of a running member see them, including a client that leaves. */
 
 import { connect, createServer } from 'node:net'
 import type { AddressInfo, Server, Socket } from 'node:net'
@@ -92,7 +92,7 @@ class Line {
 }
 
 describe('two contenders for a lock', () => {
-  it('have it one after the other', async () => {
+  it('hold it one after the other', async () => {
     const held = await lock(one, 'turns', await grant())
     const waiting = lock(two, 'turns', await grant())
     await contenders('turns', 2)
@@ -103,7 +103,7 @@ describe('two contenders for a lock', () => {
     await two.ok(UNLOCK, { key: keyOf(second) })
   })
 
-  it('one that is gone with its connection lets the next in', async () => {
+  it('a contender that loses its connection lets the next one in', async () => {
     const line = await Line.to(node.endpoint)
     const third = new GrpcClient(line.endpoint)
     const held = await lock(one, 'gone', await grant())
@@ -119,7 +119,7 @@ describe('two contenders for a lock', () => {
     expect(await waiting).toMatchObject({ ok: true })
   })
 
-  it('one whose deadline passes has left the queue', async () => {
+  it('a contender whose deadline passes leaves the queue', async () => {
     const held = await lock(one, 'late', await grant())
     const request = { name: bytes('late'), lease: await grant() }
     const late = await two.call(LOCK, request, { deadlineMs: 200 })
@@ -129,14 +129,14 @@ describe('two contenders for a lock', () => {
     await contenders('late', 0)
   })
 
-  it('the lease of a holder that is silent ends, and the other has it', async () => {
+  it('the lease of a silent holder expires, and the next contender gets the lock', async () => {
     const startedAt = performance.now()
     expect(await lock(one, 'silent', await grant(2))).toMatchObject({ ok: true })
     expect(await lock(two, 'silent', await grant())).toMatchObject({ ok: true })
     expect(performance.now() - startedAt).toBeGreaterThanOrEqual(2000)
   })
 
-  it('many take turns, each alone', async () => {
+  it('many contenders take turns without overlap', async () => {
     let inside = 0
     let turns = 0
     const contend = async (client: GrpcClient): Promise<void> => {
@@ -156,7 +156,7 @@ describe('two contenders for a lock', () => {
 })
 
 describe('two candidates', () => {
-  it('lead one after the other, and an observer hears of both', async () => {
+  it('lead one after the other, and an observer sees both', async () => {
     const observer = two.stream(OBSERVE, { name: bytes('e') })
     const next = async (): Promise<string> => {
       const message: Message = await observer.next()
@@ -176,8 +176,8 @@ describe('two candidates', () => {
   })
 })
 
-describe.skipIf(isMissing(etcdctl))(suiteName('etcdctl lock beside the service', etcdctl), () => {
-  it('they keep each other out: it is the same lock', async () => {
+describe.skipIf(isMissing(etcdctl))(suiteName('etcdctl lock and the Lock service', etcdctl), () => {
+  it('exclude each other, because they use the same lock', async () => {
     const held = await lock(one, 'shared', await grant())
     const { path } = programOf(etcdctl)
     const args = ['--endpoints', node.endpoint, 'lock', 'shared', 'echo', 'mine']
@@ -192,8 +192,8 @@ describe.skipIf(isMissing(etcdctl))(suiteName('etcdctl lock beside the service',
   })
 })
 
-describe('a node that stops', () => {
-  it('ends what waits and what observes, and stops in time', async () => {
+describe('a member that stops', () => {
+  it('ends waiting calls and observers, and exits in time', async () => {
     const own = await bed.startQuorate()
     const client = new GrpcClient(own.endpoint)
     const ID = (await client.ok('Lease.LeaseGrant', { TTL: 100 }))['ID']

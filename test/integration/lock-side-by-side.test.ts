@@ -1,12 +1,12 @@
 /**
- * Random scripts of contenders for a lock and of candidates in an election, sent to a real etcd and
- * to this server step by step: the same calls are answered after the same steps, with the same
- * answers, and observers hear the same.
+ * Sends random scripts of lock contenders and election candidates to a real etcd and this server,
+ * step by step. The same calls must return after the same steps with the same responses, and
+ * observers must see the same.
  *
- * What is left out is what etcd does otherwise: it tells a contender that its place is lost when
- * its turn comes, not at once, and tells a candidate nothing.
+ * The scripts avoid one known difference. When a contender loses its key, etcd reports that only
+ * when its turn comes, and never reports it to a candidate.
  *
- * QUORATE_TEST_SEED draws others, QUORATE_TEST_FACTOR multiplies their number.
+ * QUORATE_TEST_SEED selects other scripts, and QUORATE_TEST_FACTOR multiplies their number.
  */
 
 import fc from 'fast-check'
@@ -63,7 +63,7 @@ function keyOf(name: string, lease: string): string {
   return `${name}/${BigInt(lease).toString(16)}`
 }
 
-/** One server, and the calls that wait there. */
+/** One server and its pending calls. */
 class Side {
   readonly client: GrpcClient
   readonly waiting = new Map<string, OpenCall>()
@@ -87,7 +87,7 @@ class Side {
     this.observer = this.client.stream(OBSERVE, { name: bytes(name) })
   }
 
-  /** Listens until the observer has been told what Leader says now. */
+  /** Reads until the observer has received the leader that Leader returns now. */
   async hear(leader: CallResult): Promise<void> {
     if (!leader.ok || this.observer === undefined) return
     while (show(this.heard.at(-1)?.['kv']) !== show(leader.response['kv'])) {
@@ -148,13 +148,13 @@ describe.skipIf(isMissing(etcd))(suiteName('locks and elections side by side', e
     }
   }
 
-  /** The contenders' own method, and what they do beside waiting. */
+  /** The method that contenders wait in, and their other calls. */
   interface Game {
     readonly enterMethod: string
     readonly enter: (name: string, step: Step) => Message
-    /** What is called when the first in the queue ends its turn. */
+    /** The call with which the first in the queue ends its turn. */
     readonly leave: (name: string, lease: string, side: Side) => [method: string, request: Message]
-    /** Things that change no place. */
+    /** Calls that do not change the queue. */
     readonly other: (name: string, step: Step) => Promise<void>
   }
 
@@ -202,7 +202,7 @@ describe.skipIf(isMissing(etcd))(suiteName('locks and elections side by side', e
     })
   }
 
-  /** Whoever is first is answered, the same on both sides, and nobody else has been. */
+  /** Checks that only the first in the queue got a response, and the same one on both sides. */
   async function grantTurn(game: Game, first: string | undefined, step: Message): Promise<void> {
     if (first !== undefined && reference.waiting.has(first)) {
       const answers = await both(async (side) => await side.waiting.get(first)!.result)
@@ -234,10 +234,10 @@ describe.skipIf(isMissing(etcd))(suiteName('locks and elections side by side', e
       fc.asyncProperty(script, (steps) => play(game, steps)),
       { numRuns: RUNS },
     )
-    console.log(`${game.enterMethod} beside etcd ${versionText}: ${compared} answers compared`)
+    console.log(`${game.enterMethod} beside etcd ${versionText}: ${compared} responses compared`)
   }
 
-  it('Lock and Unlock answer as etcd’s do', async () => {
+  it('Lock and Unlock respond as in etcd', async () => {
     await check({
       enterMethod: LOCK,
       enter: (name, { lease }) => ({ name: bytes(name), lease }),
@@ -250,7 +250,7 @@ describe.skipIf(isMissing(etcd))(suiteName('locks and elections side by side', e
     })
   })
 
-  it('Campaign, Proclaim, Leader, Observe and Resign too', async () => {
+  it('Campaign, Proclaim, Leader, Observe and Resign respond as in etcd', async () => {
     await check({
       enterMethod: CAMPAIGN,
       enter: (name, { lease, value }) => ({ name: bytes(name), lease, value: bytes(value) }),
@@ -283,7 +283,7 @@ describe.skipIf(isMissing(etcd))(suiteName('locks and elections side by side', e
     }
   })
 
-  it('what is larger than a request may be is refused alike', async () => {
+  it('an oversized request is refused as in etcd', async () => {
     await grantAll()
     await send(LOCK, { name: Buffer.alloc(1_572_864), lease: '1' })
     await send(CAMPAIGN, { name: bytes('large'), lease: '1', value: Buffer.alloc(1_600_000) })

@@ -1,7 +1,7 @@
 /**
- * `etcdctl make-mirror` as a process: it reads the source page by page at one revision, follows it
- * by a watch from the next one, and writes to the destination in transactions. The destination is
- * followed by `etcdctl watch` from its first revision on, so that every change is waited for.
+ * Runs `etcdctl make-mirror`, which reads the source page by page at one revision, watches it from
+ * the next one, and writes to the destination in transactions. `etcdctl watch` follows the
+ * destination from its first revision, so that the tests can wait for every change.
  */
 
 import { afterAll, describe, expect, it } from 'vitest'
@@ -11,7 +11,7 @@ import { findEtcd, findEtcdctl, isMissing, programOf, suiteName } from '../suppo
 import { TestBed } from '../support/test-bed.ts'
 import type { RunningServer } from '../support/test-bed.ts'
 
-/** More than one page of the mirror's first reading, which has 1,000 keys. */
+/** More than one page of the mirror's initial read, which has 1,000 keys. */
 const SEEDED = 1_200
 const MAX_TXN_OPS = 100
 
@@ -32,7 +32,7 @@ for (const [from, to] of PAIRS) {
     const bed = new TestBed()
     afterAll(() => bed.cleanUp())
 
-    it('copies what is there, page by page, and then every change in order', async () => {
+    it('copies the existing keys page by page, and then every change in order', async () => {
       const { source, destination } = await startPair(bed, from, to)
       await seed(source)
       const changes = watchAll(bed, destination)
@@ -53,7 +53,7 @@ for (const [from, to] of PAIRS) {
       const everything = ['get', '', '--prefix']
       expect(await destination.run(everything)).toBe(await source.run(everything))
       expect((await destination.run(everything)).split('\n')).toHaveLength(2 * (1195 + 3) + 1)
-      // In the order of the revisions, and within one as the source told them.
+      // Events arrive in revision order, and within a revision in the source's order.
       const live = changes.stdout.toString('utf8').split(/\nk1199\n.*\n/)[1] ?? ''
       expect(eventsOf(live)).toEqual([
         'PUT live 1',
@@ -94,7 +94,7 @@ for (const [from, to] of PAIRS) {
 
 interface Node {
   readonly server: RunningServer
-  /** Standard output of an etcdctl command that must not fail. */
+  /** Returns the standard output of an etcdctl command that must succeed. */
   run(args: readonly string[], stdin?: string): Promise<string>
 }
 

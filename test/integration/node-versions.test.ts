@@ -1,6 +1,6 @@
 /**
- * The server under other versions of Node than the one that runs the tests. QUORATE_TEST_NODES names
- * their programs, with ":" between them.
+ * Runs the server under other versions of Node. QUORATE_TEST_NODES lists their paths, separated by
+ * ":".
  */
 
 import { delimiter } from 'node:path'
@@ -20,7 +20,7 @@ describe.skipIf(isMissing(found))(suiteName('other versions of Node', found), ()
   const bed = new TestBed()
   afterAll(() => bed.cleanUp())
 
-  test.each(nodes)('%s keeps and tells what is written, and warns of nothing', async (node) => {
+  test.each(nodes)('%s stores and reports writes, and prints no warnings', async (node) => {
     const dataDirectory = bed.temporaryDirectory()
     const first = await bed.startQuorate({ node, dataDirectory })
     const writer = new GrpcClient(first.endpoint)

@@ -1,4 +1,4 @@
-/** `npm run cluster`: three members, one stream of logs, one signal to end it all. */
+/** `npm run cluster`: three members with one log stream, all stopped by one signal. */
 
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -23,7 +23,7 @@ function startCluster(...args: string[]): Child {
   )
 }
 
-/** A first client port, below which and the five that follow from it the system gives none away. */
+/** Finds a base port such that it and the five derived from it are below the ephemeral range. */
 async function freeFirstPort(): Promise<number> {
   for (;;) {
     const port = randomBetween(1100, 2700)
@@ -32,7 +32,7 @@ async function freeFirstPort(): Promise<number> {
 }
 
 describe('npm run cluster', () => {
-  it('starts three members that know each other, and ends them all', async () => {
+  it('starts a cluster of three members, and stops them all', async () => {
     const port = await freeFirstPort()
     const folder = bed.temporaryDirectory()
     const child = startCluster('--port', String(port), `--data-dir=${folder}`, '--max-txn-ops=2')
@@ -66,12 +66,12 @@ describe('npm run cluster', () => {
     }
   })
 
-  it('with --tls makes certificates, and says how to use them', async () => {
+  it('creates certificates with --tls, and explains how to use them', async () => {
     const port = await freeFirstPort()
     const folder = join(bed.temporaryDirectory(), "it's here")
     const child = startCluster('--tls', '--port', String(port), `--data-dir=${folder}`)
     try {
-      // It has asked each member over TLS by then.
+      // By then it has queried each member over TLS.
       await child.waitForOutput(/all members are ready/)
     } finally {
       child.signal('SIGINT')
@@ -133,7 +133,7 @@ describe('npm run cluster', () => {
     expect(child.output).toMatch(message)
   })
 
-  it('ends with the code of the members when none of them can start', async () => {
+  it('exits with the members’ exit code when none of them can start', async () => {
     const child = startCluster(`--port=${await freeFirstPort()}`, '--no-such-flag')
     expect((await child.waitForExit()).code).toBe(2)
     expect(child.output).toMatch(/^n1 \| unknown flag --no-such-flag/m)

@@ -1,4 +1,7 @@
-/** The space alarm: raised by a write that finds no room, lifted by hand, kept over a restart. */
+/**
+ * The NOSPACE alarm is raised by a write over the quota, survives a restart, and is disarmed by
+ * hand.
+ */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Etcdctl } from '../support/etcdctl.ts'
@@ -20,8 +23,8 @@ const key = Buffer.from('key')
 const put = (bytes: number): Message => ({ key, value: Buffer.alloc(bytes, 0x61) })
 const etcdctl = findEtcdctl()
 
-// One story in order: each step starts from what the one before left.
-describe('a node whose quota is used up', () => {
+// The tests run in order, and each starts from the state that the previous one left.
+describe('a member whose quota is used up', () => {
   const bed = new TestBed()
   const args = ['--quota-backend-bytes', String(QUOTA_BYTES)]
   let node: RunningServer
@@ -46,7 +49,7 @@ describe('a node whose quota is used up', () => {
     expect(dbSizeQuota).toBe(String(QUOTA_BYTES))
   })
 
-  it('the first put that finds no room is refused and raises the alarm', async () => {
+  it('the first put over the quota is refused and raises the alarm', async () => {
     let last: CallResult = { ok: true, response: {} }
     let accepted = 0
     while (last.ok && accepted < 100) {
@@ -69,7 +72,7 @@ describe('a node whose quota is used up', () => {
     expect((await client.ok('KV.Range', { key }))['header'].revision).toBe(before)
   })
 
-  it('Status, the health check and etcdctl tell the alarm', async () => {
+  it('Status, the health check and etcdctl report the alarm', async () => {
     const { errors } = await client.ok('Maintenance.Status', {})
     expect(errors).toContain(`memberID:${MEMBER_ID} alarm:NOSPACE `)
     expect(await health()).toEqual([503, { health: 'false', reason: 'ALARM NOSPACE' }])
@@ -98,7 +101,7 @@ describe('a node whose quota is used up', () => {
     await client.ok('KV.Compact', { revision: header.revision, physical: true })
   })
 
-  it('freeing space does not lift the alarm by itself; disarming does', async () => {
+  it('freeing space does not clear the alarm, but disarming does', async () => {
     await client.ok('Maintenance.Defragment', {})
     await expect
       .poll(async () => Number((await client.ok('Maintenance.Status', {}))['dbSize']), {

@@ -1,6 +1,6 @@
 /**
- * Services that hang, die or lose their network while the leader of the cluster dies: DNS forgets them,
- * not before their time, and nobody else.
+ * Services hang, die or lose their network while the cluster's leader dies. DNS must drop them, not
+ * too early, and keep all others.
  */
 
 import { spawnSync } from 'node:child_process'
@@ -18,12 +18,14 @@ import { serverCommand } from '../support/programs.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
 
-/** A web server that tells its process. */
+/** A web server that reports its process ID. */
 const PROGRAM = `
   require('node:http').createServer((_, response) => response.end())
     .listen(process.argv[1], '127.0.0.1', () => console.log('pid', process.pid))`
 
-/** Whoever connects to the port is connected to the socket in the file system, which other networks see. */
+/**
+ * Forwards connections from the port to a Unix socket, which other network namespaces can reach.
+ */
 const GATE = `
   const net = require('node:net')
   net.createServer((socket) => {
@@ -32,7 +34,7 @@ const GATE = `
     socket.pipe(out).pipe(socket)
   }).listen(process.argv[1], '127.0.0.1', () => console.log('the gate is open'))`
 
-/** A network of its own, and processes that end with the first. */
+/** A separate network namespace, whose processes exit with the first one. */
 const OWN_NETWORK = ['--net', '--map-root-user', '--pid', '--fork', '--kill-child']
 const tried = spawnSync('unshare', [...OWN_NETWORK, 'ip', 'link', 'set', 'lo', 'up'])
 const hasNetworks = tried.status === 0
@@ -59,7 +61,7 @@ function service(...words: string[]): Child {
   return bed.track(new Child(program, [...first, 'service', '--endpoints', endpoints, ...words]))
 }
 
-/** The ports of a service's instances, as the member's DNS has them. */
+/** Returns the ports of a service's instances according to the member's DNS. */
 function portsAt(member: ClusterMember, name: string): () => Promise<number[]> {
   const resolver = new Resolver({ timeout: 5000 })
   resolver.setServers([`127.0.0.1:${dns[member.name]}`])
@@ -72,18 +74,18 @@ function portsAt(member: ClusterMember, name: string): () => Promise<number[]> {
   }
 }
 
-/** Until when the lease of an instance lasts, if nobody renews it. */
+/** Returns the time at which an instance's lease expires unless it is renewed. */
 async function endOfLease(member: ClusterMember, path: string): Promise<number> {
   const key = Buffer.from(`/skydns/local/skydns/${path}`)
   const { kvs } = await member.ok('KV.Range', { key })
   const askedAtMs = performance.now()
   const ID = (kvs as Message[])[0]?.['lease']
   const { TTL } = await member.ok('Lease.LeaseTimeToLive', { ID })
-  // Without the part of a second that has begun.
+  // The TTL is rounded down to whole seconds.
   return askedAtMs + Number(TTL) * 1000
 }
 
-test('who hangs or dies goes, and who is well stays', async () => {
+test('instances that hang or die are removed, and healthy ones stay', async () => {
   const leader = await cluster.leader()
   const member = cluster.other(leader)
   const ports = portsAt(member, 'job')
@@ -105,7 +107,7 @@ test('who hangs or dies goes, and who is well stays', async () => {
     await leader.kill9()
     const goneAtMs = new Map<number, number>()
     let isWellAlwaysThere = true
-    await until('who is not well has gone', async () => {
+    await until('the unhealthy instances are gone', async () => {
       const listed = await ports()
       isWellAlwaysThere &&= listed.includes(1)
       for (const one of [2, 3]) {
@@ -118,14 +120,14 @@ test('who hangs or dies goes, and who is well stays', async () => {
     expect(goneAtMs.get(3)).toBeGreaterThan(ends[1]!)
     expect(runner.stderr).toContain('fails its check: no answer after 1000 ms')
     process.kill(pid, 'SIGCONT')
-    await until('who goes on is back', async () => (await ports()).includes(port))
+    await until('the resumed instance is back', async () => (await ports()).includes(port))
   } finally {
     process.kill(pid, 'SIGKILL')
     leader.relaunch()
   }
 })
 
-test.skipIf(!hasNetworks)('who loses the network goes', async () => {
+test.skipIf(!hasNetworks)('an instance that loses its network is removed', async () => {
   await cluster.ready()
   const leader = await cluster.leader()
   const member = cluster.other(leader)

@@ -1,4 +1,4 @@
-/** `quorate service`: programs that are in DNS while they live and pass their check. */
+/** `quorate service` keeps programs in DNS while they run and pass their health check. */
 
 import { Resolver } from 'node:dns/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -8,7 +8,7 @@ import { serverCommand } from '../support/programs.ts'
 import { TestBed, type RunningServer } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
 
-/** A server that says how it is, and can be told how to be. */
+/** A server whose health response the test can change. */
 const PROGRAM = `
   let status = 200
   require('node:http').createServer((request, response) => {
@@ -46,7 +46,7 @@ async function untilListed(name: string, expected: readonly number[]): Promise<v
 }
 
 describe('quorate service', () => {
-  test('run lists a program while it is well', async () => {
+  test('run lists a program while it is healthy', async () => {
     const port = await freePort()
     const url = `http://127.0.0.1:${port}/`
     const [program, ...first] = serverCommand()
@@ -78,7 +78,7 @@ describe('quorate service', () => {
     expect(await ports('web')).toEqual([])
   })
 
-  test('what a killed command has registered goes with its lease, and a watch tells', async () => {
+  test('the registration of a killed command expires with its lease, and a watch reports that', async () => {
     const watching = service('watch', 'db')
     const command = service(...['register', '--name=db', '--port=1', '--id=one', '--ttl=2s'])
     await untilListed('db', [1])
@@ -88,7 +88,7 @@ describe('quorate service', () => {
     expect(await ports('db')).toEqual([])
   })
 
-  test('a program runs also while no server can be reached', async () => {
+  test('a program runs even while no server is reachable', async () => {
     const [program, ...first] = serverCommand()
     const words = [
       'service',

@@ -1,8 +1,8 @@
 /**
- * Random requests sent to a real etcd and to this server in lock-step: every answer must agree,
- * revisions, nested headers, error codes and texts included, and so must the hash of the history.
+ * Sends random requests to a real etcd and to this server in lockstep. Every response must agree,
+ * including revisions, nested headers, error codes and texts, and so must the history hash.
  *
- * QUORATE_TEST_SEED draws others, QUORATE_TEST_FACTOR multiplies their number.
+ * QUORATE_TEST_SEED selects other sequences, and QUORATE_TEST_FACTOR multiplies their number.
  */
 
 import fc from 'fast-check'
@@ -34,7 +34,7 @@ describe.skipIf(isMissing(etcd))(suiteName('side by side with etcd', etcd), () =
     await bed.cleanUp()
   })
 
-  it('every answer to random KV requests equals etcd’s', async () => {
+  it('every response to random KV requests equals etcd’s', async () => {
     const { versionText } = programOf(etcd)
     console.log(`side by side with etcd ${versionText}: seed ${TEST_SEED}, ${RUNS} sequences`)
     const sequence = fc.array(operation, { minLength: 20, maxLength: OPERATIONS_MAX, size: 'max' })
@@ -49,7 +49,7 @@ describe.skipIf(isMissing(etcd))(suiteName('side by side with etcd', etcd), () =
     console.log(`side by side with etcd ${versionText}: ${pair.operations} requests compared`)
   })
 
-  it('the hash of the history is equal at every readable revision of the last hundred', async () => {
+  it('the history hash equals etcd’s at each of the last hundred readable revisions', async () => {
     await pair.ensureAligned()
     const { current, compacted } = pair.revisions
     const first = Math.max(compacted + 1, current - 100)

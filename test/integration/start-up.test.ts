@@ -1,4 +1,4 @@
-/** Starting, and not starting: what the process says and with which code it ends. */
+/** Successful and failed starts: the process's output and exit code. */
 
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -17,13 +17,13 @@ describe('the command line', () => {
   const bed = new TestBed()
   afterAll(() => bed.cleanUp())
 
-  it('--version tells a version of etcd’s first, on standard output', async () => {
+  it('--version prints an etcd version first, on standard output', async () => {
     const { result, child } = await bed.runQuorate(['--version'])
     expect(result.code).toBe(0)
     expect(child.stdout.toString()).toMatch(/^etcd Version: 3\.6\.\d+\n/)
   })
 
-  it('a Node that is too old is told in one sentence', async () => {
+  it('reports a Node that is too old in one sentence', async () => {
     const [node, entry = ''] = serverCommand()
     const old = `Object.defineProperty(process.versions, 'node', { value: '18.20.4' })`
     const child = bed.track(new Child(node, ['-e', `${old}; require(${JSON.stringify(entry)})`]))
@@ -34,7 +34,7 @@ describe('the command line', () => {
     ])
   })
 
-  it('--help tells the flags', async () => {
+  it('--help lists the flags', async () => {
     const { result, child } = await bed.runQuorate(['--help'])
     expect(result.code).toBe(0)
     for (const flag of ['--name', '--data-dir', '--listen-client-urls', '--quota-backend-bytes']) {
@@ -42,7 +42,7 @@ describe('the command line', () => {
     }
   })
 
-  it('a flag that is wrong ends it with code 2, and is named', async () => {
+  it('names an invalid flag and exits with code 2', async () => {
     const { result, child } = await bed.runQuorate(['--quota-backend-bytes', 'many'])
     expect(result.code).toBe(2)
     expect(child.output).toContain('quota-backend-bytes')
@@ -50,14 +50,14 @@ describe('the command line', () => {
 
   it.each([
     ['an election timeout below five heartbeats', 2, ['--election-timeout', '400'], /election/i],
-    // Found when there turns out to be no data directory yet.
+    // This is detected only once the server finds no data directory.
     [
       'an advertised peer URL outside the cluster',
       1,
       ['--initial-cluster', 'x=http://h:1'],
       /couldn't find local name/,
     ],
-  ])('%s ends with code %i and a sentence', async (_, code, more, sentence) => {
+  ])('%s exits with code %i and one sentence', async (_, code, more, sentence) => {
     const { args } = await serverArguments(bed.temporaryDirectory(), { args: more })
     const { result, child } = await bed.runQuorate(args)
     expect(result.code).toBe(code)
@@ -65,7 +65,7 @@ describe('the command line', () => {
     expect(child.output).not.toMatch(/^\s+at .*:\d+:\d+\)?$/m) // no stack trace
   })
 
-  it('a flag may come from the environment, and not from both', async () => {
+  it('a flag may come from the environment, but not from both places', async () => {
     const node = await bed.startQuorate({ env: { ETCD_MAX_TXN_OPS: '2' } })
     const client = new GrpcClient(node.endpoint)
     const op = { request_range: { key: Buffer.from('a') } }
@@ -84,7 +84,7 @@ describe('a start that must fail', () => {
   const bed = new TestBed()
   afterAll(() => bed.cleanUp())
 
-  it('a client port that is taken: code 1, and the address is told', async () => {
+  it('exits with code 1 and names the address if the client port is taken', async () => {
     const node = await bed.startQuorate()
     const taken = ['--listen-client-urls', node.clientUrl]
     const { args } = await serverArguments(bed.temporaryDirectory(), { args: taken })
@@ -95,7 +95,7 @@ describe('a start that must fail', () => {
     await node.stop()
   })
 
-  it('a data folder that another process uses: code 1, and the first one is not disturbed', async () => {
+  it('exits with code 1 if another process uses the data folder, and leaves that process alone', async () => {
     const node = await bed.startQuorate()
     const { args } = await serverArguments(node.dataDirectory)
     const { result, child } = await bed.runQuorate(args)
@@ -120,7 +120,7 @@ describe('a start that must fail', () => {
   })
 
   it.skipIf(isMissing(etcd))(
-    suiteName('a data folder that an etcd uses is refused, and that etcd goes on', etcd),
+    suiteName('a data folder that an etcd uses is refused, and that etcd keeps running', etcd),
     async () => {
       const running = await bed.startEtcd(programOf(etcd))
       await expectRefusal(running.dataDirectory)
@@ -139,7 +139,7 @@ describe('a start that must fail', () => {
     expect(child.output).toMatch(/etcd|not .*(created|written) by|unknown|foreign/i)
   }
 
-  it('a data folder that is a file: code 1', async () => {
+  it('exits with code 1 if the data folder is a file', async () => {
     const file = join(bed.temporaryDirectory(), 'file')
     writeFileSync(file, 'x')
     const { args } = await serverArguments(file)
@@ -163,7 +163,7 @@ describe.skipIf(!smallDisk.ok)(
       await bed.cleanUp()
     })
 
-    it('ends the process with a sentence; once there is room it starts with nothing lost', async () => {
+    it('stops the process with one sentence, and nothing is lost once space is freed', async () => {
       folder = bed.temporaryDirectory()
       mountSmallDisk(folder)
       const ballast = join(folder, 'ballast')
@@ -191,12 +191,12 @@ describe.skipIf(!smallDisk.ok)(
   },
 )
 
-/** A file system of 64 MiB in memory. */
+/** Mounts an in-memory file system of 64 MiB. */
 function mountSmallDisk(folder: string): void {
   execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=64m', 'tmpfs', folder], { stdio: 'pipe' })
 }
 
-/** Whether this process has the right to mount. */
+/** Checks whether this process has permission to mount. */
 function probeSmallDisk(): { ok: true } | { ok: false; reason: string } {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-test-'))
   try {

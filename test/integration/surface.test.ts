@@ -1,6 +1,6 @@
 /**
- * What a client of one node can see of the gRPC API besides the meaning of KV requests: identity,
- * headers, status, limits, and what is not served.
+ * The gRPC API of one member apart from KV semantics: identity, headers, status, limits, and
+ * unimplemented methods.
  */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -23,7 +23,7 @@ const put = (key: string, value: string | Buffer): Message => ({
   value: typeof value === 'string' ? bytes(value) : value,
 })
 
-describe('one node as a gRPC client sees it', () => {
+describe('one member as a gRPC client sees it', () => {
   const bed = new TestBed()
   let node: RunningServer
   let client: GrpcClient
@@ -58,7 +58,7 @@ describe('one node as a gRPC client sees it', () => {
       }
     })
 
-    it('another token gives another cluster and member', async () => {
+    it('a different token gives different cluster and member IDs', async () => {
       const other = await bed.startQuorate({ args: ['--initial-cluster-token', 'other'] })
       const otherClient = new GrpcClient(other.endpoint)
       const { header } = await otherClient.ok('KV.Range', { key: bytes('a') })
@@ -106,7 +106,7 @@ describe('one node as a gRPC client sees it', () => {
       expect(await client.ok('Maintenance.Defragment', {})).toEqual({ header: null })
     })
 
-    it('inside a transaction carry the revision alone, and nothing in a nested transaction', async () => {
+    it('carry only the revision inside a transaction, and nothing in a nested one', async () => {
       const { header } = await client.ok('KV.Range', { key: bytes('a') })
       const begin = Number(header.revision)
       const only = (revision: number): Message => ({
@@ -137,7 +137,7 @@ describe('one node as a gRPC client sees it', () => {
     })
   })
 
-  it('Status tells version, sizes, leader, indexes and quota', async () => {
+  it('Status reports the version, sizes, leader, indexes and quota', async () => {
     const status = await client.ok('Maintenance.Status', {})
     expect(status).toMatchObject({
       version: expect.stringMatching(/^3\.6\.\d+$/),
@@ -160,8 +160,8 @@ describe('one node as a gRPC client sees it', () => {
     expect(Number(after['raftIndex'])).toBeGreaterThan(Number(status['raftIndex']))
   })
 
-  describe('what is served', () => {
-    // Bytes that are no request: they get as far as the method, and no further.
+  describe('the served methods', () => {
+    // Malformed bytes reach the method but cannot run it.
     const malformed = Buffer.from([0x0a, 0xff, 0x01])
 
     it.each([...loadMethods().keys()])('%s', async (path) => {
@@ -169,7 +169,7 @@ describe('one node as a gRPC client sees it', () => {
       expect(result.ok ? 0 : result.code).not.toBe(UNIMPLEMENTED)
     })
 
-    it('an unknown service and an unknown method are told by name', async () => {
+    it('errors name the unknown service or method', async () => {
       expect(await client.raw('/no.such.Service/Method', Buffer.alloc(0))).toEqual({
         ok: false,
         code: UNIMPLEMENTED,
@@ -205,7 +205,7 @@ describe('one node as a gRPC client sees it', () => {
     )
 
     it.each([2 * MIB + 1, 20 * MIB])(
-      'a put of %i bytes is refused by the transport, and the connection lives on',
+      'a put of %i bytes is refused by the transport, and the connection stays open',
       async (size) => {
         const result = await client.call('KV.Put', putOf(size))
         expect(result).toMatchObject({ ok: false, code: RESOURCE_EXHAUSTED })
@@ -257,9 +257,9 @@ describe('one node as a gRPC client sees it', () => {
     await client.ok('KV.Range', { key: bytes('a') })
   })
 
-  // etcd takes a deletion with an open end for an empty interval when it looks for keys that are
-  // both put and deleted in one transaction, accepts the transaction, and ends itself later.
-  it('a transaction that deletes from a key on and puts a key there does no harm', async () => {
+  // When etcd checks a transaction for keys that are both put and deleted, it treats an open-ended
+  // deletion as empty. It accepts the transaction, and crashes later.
+  it('a transaction with an open-ended delete and a put in that range does no harm', async () => {
     const own = await bed.startQuorate()
     const ownClient = new GrpcClient(own.endpoint)
     await ownClient.ok('KV.Put', put('k', '1'))
@@ -295,7 +295,7 @@ describe('one node as a gRPC client sees it', () => {
       })
     })
 
-    it('Watch tells the state at once and stays open', async () => {
+    it('Watch sends the status at once and stays open', async () => {
       const stream = client.stream(WATCH, {})
       expect(await stream.next()).toEqual({ status: 'SERVING' })
       stream.cancel()

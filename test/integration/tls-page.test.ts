@@ -1,4 +1,4 @@
-/** The commands of the page about TLS do what it says: certificates, three members, a client. */
+/** Runs the commands of docs/tls.md: certificates, three members and a client. */
 
 import { execFileSync } from 'node:child_process'
 import { afterAll, expect, it } from 'vitest'
@@ -14,16 +14,16 @@ const NAMES = ['n1', 'n2', 'n3']
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
-/** The blocks of shell code below a heading, in a line each. */
+/** Returns the shell blocks under a heading, each as one line. */
 function blocksOf(title: string): string[] {
   const blocks = [...sectionOf(PAGE, title).matchAll(/^```sh\n(.*?)^```/gms)]
   return blocks.map(([, text = '']) => text.replaceAll(/\\\n\s*/g, ''))
 }
 
-it('certificates are made, members start with them, and a client is served', async () => {
+it('the commands of docs/tls.md create certificates, start members and serve a client', async () => {
   expect(readPage(PAGE)).toContain('10.0.0.3')
   const ports = [String(await freePort()), String(await freePort())]
-  // Each machine of the page is an address of this one.
+  // Maps each machine on the page to a local address.
   const local = (text: string): string =>
     text
       .replaceAll('10.0.0.', '127.0.0.')

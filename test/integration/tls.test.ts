@@ -1,4 +1,4 @@
-/** Clients over TLS: the real etcdctl with its certificates, and HTTPS beside it. */
+/** Clients over TLS: the real etcdctl with its certificates, and HTTPS on the same port. */
 
 import { get } from 'node:https'
 import { afterAll, describe, expect, it } from 'vitest'
@@ -23,7 +23,7 @@ afterAll(async () => {
   certificates.remove()
 })
 
-/** The URL of a node that wants certificates. */
+/** Starts a member that requires certificates, and returns its URL. */
 async function startSecure(...args: string[]): Promise<string> {
   const url = `https://127.0.0.1:${await freePort()}`
   const urls = ['--listen-client-urls', url, '--advertise-client-urls', url]
@@ -65,14 +65,14 @@ describe.skipIf(isMissing(etcdctl))(suiteName('etcdctl over TLS', etcdctl), () =
 })
 
 describe('HTTPS', () => {
-  it('serves monitors at an address of their own', async () => {
+  it('serves monitoring on a separate address', async () => {
     const monitored = `https://127.0.0.1:${await freePort()}`
     await startSecure('--listen-metrics-urls', monitored)
     expect(await health(monitored)).toBe('{"health":"true","reason":""}')
     await expect(health(monitored, false)).rejects.toThrow()
   })
 
-  it('without a certificate for the server ends the start with exit code 2', async () => {
+  it('the server exits with code 2 if it has no certificate', async () => {
     const url = 'https://127.0.0.1:1'
     const urls = ['--listen-client-urls', url, '--advertise-client-urls', url]
     const { result, child } = await bed.runQuorate([...urls, '--cert-file=none', '--key-file=none'])

@@ -1,4 +1,4 @@
-/** The server as a service of systemd: it says when it is ready, and opens rotated logs again. */
+/** As a systemd service, the server reports when it is ready, and reopens rotated logs. */
 
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,7 +9,7 @@ import { until } from '../support/until.ts'
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
-/** What `systemd-notify` was called with, in the place of the real one. */
+/** Starts a server with a fake `systemd-notify` that records its arguments. */
 async function startNotified(folder: string): Promise<RunningServer> {
   const program = join(folder, 'systemd-notify')
   writeFileSync(program, `#!/bin/sh\necho "$NOTIFY_SOCKET $*" >> ${folder}/said\n`, { mode: 0o755 })
@@ -18,12 +18,12 @@ async function startNotified(folder: string): Promise<RunningServer> {
   return await bed.startQuorate({ env, args })
 }
 
-test('says that it is ready, with its own pid, and opens rotated logs again', async () => {
+test('the server reports readiness with its own pid, and reopens rotated logs', async () => {
   const folder = bed.temporaryDirectory()
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8')
   const server = await startNotified(folder)
   await until(
-    'the word of readiness',
+    'the readiness notification',
     () => existsSync(join(folder, 'said')) && read('said') !== '',
   )
   expect(read('said').split('\n')[0]).toBe(`/run/notify --ready --pid=${server.child.pid}`)

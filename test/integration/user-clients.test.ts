@@ -1,4 +1,4 @@
-/** Users with the clients that people have: etcd3 of npm, aetcd of Python, JSON, and certificates. */
+/** Authentication with real clients: npm's etcd3, Python's aetcd, JSON, and certificates. */
 
 import { execFileSync } from 'node:child_process'
 import { request } from 'node:https'
@@ -24,13 +24,13 @@ afterAll(async () => {
 
 const ROOT = { name: 'root', password: "root's" }
 const ANN = { name: 'ann', password: "ann's" }
-/** Of "slow", 2^13 rounds, in base64 as etcd's API has it. */
+/** The hash of "slow" with 2^13 rounds, in base64 as etcd's API takes it. */
 const SLOW_HASH = Buffer.from(
   '$2b$13$uW4bK786GDZy3rsP0Jj31.vIjhq41laIdZ/XNPL5475AYT2cbn9JO',
 ).toString('base64')
 const COLOR = Buffer.from('config/color')
 
-/** ann reads and writes below "config/". */
+/** ann may read and write under "config/". */
 async function switchOnUsers(client: GrpcClient): Promise<void> {
   const perm = {
     permType: 'READWRITE',
@@ -55,13 +55,13 @@ describe('a server with users', () => {
   })
   afterAll(() => client.close())
 
-  /** The tokens of a user end with the password, also when it is the same again. */
+  /** Changing a password invalidates the user's tokens, even if it is the same password. */
   async function endTokensOfAnn(): Promise<void> {
     const { token } = await client.ok('Auth.Authenticate', ROOT)
     await client.ok('Auth.UserChangePassword', ANN, { metadata: { token: String(token) } })
   }
 
-  it('etcd3 logs in, is held to its rights, and logs in again when its token has ended', async () => {
+  it('etcd3 logs in, is limited to its permissions, and logs in again when its token is invalid', async () => {
     const auth = { username: ANN.name, password: ANN.password }
     const ann = new Etcd3({ hosts: server.clientUrl, auth })
     await ann.put('config/color').value('red')
@@ -74,11 +74,11 @@ describe('a server with users', () => {
     eve.close()
   })
 
-  it('a login that takes long holds up nobody', async () => {
+  it('a slow login does not block other requests', async () => {
     const root = {
       metadata: { token: String((await client.ok('Auth.Authenticate', ROOT))['token']) },
     }
-    // Users bring their hashes along. This one takes a second to compare with.
+    // A user can be added with a password hash. This one takes a second to verify.
     await client.ok('Auth.UserAdd', { name: 'slow', hashedPassword: SLOW_HASH }, root)
     let isOver = false
     const login = client.ok('Auth.Authenticate', { name: 'slow', password: 'slow' })
@@ -88,7 +88,7 @@ describe('a server with users', () => {
     expect(await login).toMatchObject({ token: expect.stringMatching(/\.\d+$/) })
   })
 
-  it('JSON over HTTP takes the token that it has given', async () => {
+  it('the JSON API accepts a token that it issued', async () => {
     const post = async (
       path: string,
       body: object,
@@ -109,7 +109,7 @@ describe('a server with users', () => {
   })
 
   it.skipIf(!python.ok)(
-    suiteName('aetcd logs in, is held to its rights, and logs in again', python),
+    suiteName('aetcd logs in, is limited to its permissions, and logs in again', python),
     async () => {
       const [host = '', port = ''] = server.endpoint.split(':')
       const script = fileURLToPath(new URL('../interop/python/auth.py', import.meta.url))
@@ -145,7 +145,7 @@ describe.skipIf(isMissing(etcdctl))(suiteName('the name in a certificate', etcdc
   it.each([
     ['the native engine', []],
     ['grpc-js', ['--grpc-engine=grpc-js']],
-  ])('is a user, and none by HTTP, as served by %s', async (_name, more) => {
+  ])('identifies a user over gRPC but not over HTTP, with %s', async (_name, more) => {
     const url = `https://127.0.0.1:${await freePort()}`
     const urls = ['--listen-client-urls', url, '--advertise-client-urls', url]
     await bed.startQuorate({
@@ -191,7 +191,7 @@ describe.skipIf(isMissing(etcdctl))(suiteName('the name in a certificate', etcdc
   }
 })
 
-/** With aetcd, which `pip install aetcd` brings. */
+/** Finds a Python that has aetcd (`pip install aetcd`). */
 function findPython(): Found {
   const path = process.env['QUORATE_TEST_PYTHON'] ?? 'python3'
   try {

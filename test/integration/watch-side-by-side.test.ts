@@ -1,7 +1,7 @@
 /**
- * The same watch scripts against a real etcd and against this server: each watch must be told the
- * same, in the same order. What is free to differ is left out: in how many responses catching up
- * comes (so neighbouring responses with events are joined), and the numbers of cluster and term.
+ * Runs the same watch scripts against a real etcd and this server. Each watch must receive the same
+ * events in the same order. Cluster IDs and terms may differ, and so may the number of catch-up
+ * responses, so adjacent responses with events are merged.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -12,7 +12,7 @@ import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
 
 const etcd = findEtcd()
-/** etcd looks ten times a second for watches that are behind. */
+/** etcd checks for unsynced watches ten times a second. */
 const QUIET_MS = 400
 
 type Step =
@@ -20,17 +20,19 @@ type Step =
   | { readonly delete: string; readonly to?: string }
   | { readonly txn: readonly Step[] }
   | { readonly compact: number }
-  /** On stream `on`, 0 when absent; `startRevision` relative to the current one. */
+  /**
+   * `on` selects the stream, 0 by default. `back` sets the start relative to the current revision.
+   */
   | { readonly watch: Message; readonly back?: number; readonly on?: number }
   | { readonly cancel: string; readonly on?: number }
   | { readonly progress: true; readonly on?: number }
   | { readonly halfClose: true; readonly on?: number }
-  /** Until nothing more comes, so that what follows is behind it on every server. */
+  /** Waits until the streams are quiet, so that the next step comes later on both servers. */
   | { readonly settle: true }
 
 interface Script {
   readonly name: string
-  /** Oldest release (3.x) that agrees with 3.6 here. */
+  /** The oldest release (3.x) that behaves like 3.6 here. */
   readonly since?: number
   readonly steps: readonly Step[]
 }
@@ -151,7 +153,7 @@ const SCRIPTS: readonly Script[] = [
     ],
   },
   {
-    name: 'empty and backward ranges are refused, the stream lives on',
+    name: 'empty and backward ranges are refused, and the stream stays open',
     steps: [
       { watch: prefix('m', 'm') },
       { watch: prefix('m', 'a') },
@@ -173,7 +175,7 @@ const SCRIPTS: readonly Script[] = [
     ],
   },
   {
-    name: 'a start before the compacted revision ends the watch, at it not',
+    name: 'a start before the compacted revision ends the watch, but a start at it does not',
     steps: [
       { put: 'c', value: '1' },
       { put: 'c', value: '2' },
@@ -190,7 +192,7 @@ const SCRIPTS: readonly Script[] = [
     ],
   },
   {
-    name: 'a delete exactly at the compacted revision is told',
+    name: 'a delete exactly at the compacted revision is delivered',
     since: 6,
     steps: [
       { put: 'd', value: '1' },
@@ -224,7 +226,7 @@ const SCRIPTS: readonly Script[] = [
     ],
   },
   {
-    name: 'a client that closes its side goes on hearing',
+    name: 'a client that closes its side still receives events',
     steps: [
       { watch: point('h') },
       { settle: true },
@@ -236,7 +238,7 @@ const SCRIPTS: readonly Script[] = [
   },
 ]
 
-/** One server, its streams, and what was said on them. */
+/** One server, its streams, and their responses. */
 class Side {
   readonly #client: GrpcClient
   readonly #streams: TestStream[] = []
@@ -248,7 +250,7 @@ class Side {
     this.#client = client
   }
 
-  /** What was told on each stream so far. */
+  /** The responses on each stream so far. */
   get said(): Message[][] {
     return this.#said.map((messages) => normalise(messages))
   }
@@ -312,12 +314,12 @@ class Side {
 }
 
 /**
- * A watch is told when it is told: silence is the only sign that there is no more. On a busy machine
- * one server may be silent because it is late, so it is not over before both have said the same.
+ * Silence is the only sign that a watch has no more events. On a busy machine, a server may be
+ * silent because it is late, so this also waits until both have sent the same.
  */
 async function settle(reference: Side, ours: Side): Promise<void> {
   await sleep(QUIET_MS)
-  await until('both have said the same', () => {
+  await until('both have sent the same responses', () => {
     if (Math.min(reference.quietMs, ours.quietMs) < QUIET_MS) return undefined
     expect(ours.said).toEqual(reference.said)
     return true
@@ -343,7 +345,7 @@ function requestOf(step: Step, revision: number): [method: string, request: Mess
   throw new Error('no request')
 }
 
-/** By watch, in order; revisions as they are, since both sides make the same. */
+/** Groups responses by watch, in order. Revisions stay, since both sides create the same ones. */
 function normalise(messages: readonly Message[]): Message[] {
   const byWatch = new Map<string, Message[]>()
   for (const message of messages) {

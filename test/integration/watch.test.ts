@@ -56,7 +56,7 @@ describe('a stream', () => {
     }
   })
 
-  it('is told of progress every interval while it is quiet', async () => {
+  it('receives progress at every interval while it is idle', async () => {
     const revision = await put('quiet')
     const stream = client.stream('Watch.Watch', create('quiet', { progress_notify: true }))
     expect((await next(stream))['created']).toBe(true)
@@ -67,14 +67,14 @@ describe('a stream', () => {
     stream.cancel()
   })
 
-  it('hears of large transactions in fragments below the limit when it asks for them', async () => {
+  it('receives large transactions in fragments below the limit, on request', async () => {
     const whole = client.stream('Watch.Watch', create('big', { range_end: Buffer.from('bih') }))
     const parts = client.stream(
       'Watch.Watch',
       create('big', { range_end: Buffer.from('bih'), fragment: true }),
     )
     await Promise.all([next(whole), next(parts)])
-    // More than fits one response, so first many large keys, then one deletion with them all.
+    // The event list must exceed one response, so this puts large keys and deletes them at once.
     const names = Array.from({ length: 3 }, (_, i) => `big/${i}`)
     for (const name of names) {
       await put(name, Buffer.alloc(1_000_000))
@@ -100,7 +100,7 @@ describe('a stream', () => {
     for (const stream of [whole, parts]) stream.cancel()
   })
 
-  it('that ended leaves no watcher behind', async () => {
+  it('leaves no watcher behind when it ends', async () => {
     const stream = client.stream('Watch.Watch', create('gone'))
     await next(stream)
     stream.cancel()
@@ -160,7 +160,7 @@ describe('streams that never read', () => {
   })
 })
 
-it('a stop of the server ends the streams at once, with UNAVAILABLE', async () => {
+it('stopping the server ends the streams at once with UNAVAILABLE', async () => {
   const other = await bed.startQuorate()
   const watching = new GrpcClient(other.endpoint)
   const stream = watching.stream('Watch.Watch', create('a'))
@@ -171,7 +171,7 @@ it('a stop of the server ends the streams at once, with UNAVAILABLE', async () =
   watching.close()
 })
 
-it('a watch that begins before the restart of a server hears the history from disk', async () => {
+it('a watch from a revision before a restart receives the history from disk', async () => {
   const first = await bed.startQuorate()
   const writer = new GrpcClient(first.endpoint)
   for (let i = 0; i < 300; i++) {
@@ -205,13 +205,13 @@ describe.skipIf(isMissing(etcdctl))(suiteName('etcdctl watch', etcdctl), () => {
       }),
     )
 
-  it('prints what a prefix sees, with previous values, from a revision on', async () => {
+  it('prints the events of a prefix with previous values, from a given revision', async () => {
     const revision = await put('ctl/a', '1')
     await put('ctl/b', '2')
     await put('ctl/a', '3')
     await client.ok('KV.DeleteRange', { key: Buffer.from('ctl/b') })
     const child = start(['ctl/', '--prefix', '--prev-kv', `--rev=${revision}`])
-    await child.waitForOutput(/DELETE\nctl\/b\n2\nctl\/b\n\n/) // it writes the last line by itself
+    await child.waitForOutput(/DELETE\nctl\/b\n2\nctl\/b\n\n/) // it writes the last line separately
     expect(child.stdout.toString()).toBe(
       'PUT\nctl/a\n1\nPUT\nctl/b\n2\nPUT\nctl/a\n1\nctl/a\n3\nDELETE\nctl/b\n2\nctl/b\n\n',
     )
@@ -252,7 +252,7 @@ describe.skipIf(isMissing(etcdctl))(suiteName('etcdctl watch', etcdctl), () => {
     await child.kill9()
   })
 
-  it('interactive: several watches and progress from standard input', async () => {
+  it('reads several watches and progress requests from standard input in interactive mode', async () => {
     const revision = await put('inter/a', '1')
     const child = start(['-i'], `watch inter/a --rev=${revision}\n`)
     await child.waitForOutput(/PUT\ninter\/a\n1\n/)
@@ -265,7 +265,7 @@ describe.skipIf(isMissing(etcdctl))(suiteName('etcdctl watch', etcdctl), () => {
     await child.kill9()
   })
 
-  it('ends with an error when the revision is compacted', async () => {
+  it('exits with an error when the revision is compacted', async () => {
     const revision = await put('com/a', '1')
     await put('com/a', '2')
     await client.ok('KV.Compact', { revision: String(revision + 1) })
@@ -280,7 +280,7 @@ describe('the etcd3 client', () => {
   beforeAll(() => void (etcd3 = new Etcd3({ hosts: node.clientUrl })))
   afterAll(() => etcd3.close())
 
-  it('a watcher on a prefix hears puts and deletes with previous values, until cancelled', async () => {
+  it('a prefix watcher receives puts and deletes with previous values until it is cancelled', async () => {
     const watcher = await etcd3.watch().prefix('e3/').withPreviousKV().create()
     const heard: string[] = []
     const done = new Promise<void>((resolve) => {
@@ -303,7 +303,7 @@ describe('the etcd3 client', () => {
     await watcher.cancel()
   })
 
-  it('a watcher from a revision on, deaf to deletes, hears the puts of the past', async () => {
+  it('a watcher from a past revision that filters out deletes receives the past puts', async () => {
     const { header } = await etcd3.put('past').value('1')
     await etcd3.delete().key('past')
     await etcd3.put('past').value('2')
@@ -324,7 +324,7 @@ describe('the etcd3 client', () => {
     await watcher.cancel()
   })
 
-  it('a range that is empty is refused with etcd’s reason', async () => {
+  it('an empty range is refused with etcd’s reason', async () => {
     const creating = etcd3.watch().inRange({ start: 'b', end: 'a' }).create()
     await expect(creating).rejects.toThrow(/watcher range is empty/)
   })

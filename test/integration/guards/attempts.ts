@@ -32,7 +32,7 @@ export function handshake(url: string, ...words: readonly string[]): Promise<str
   return run('openssl', 's_client', '-brief', '-connect', new URL(url).host, ...words)
 }
 
-/** Flags of curl and etcdctl. */
+/** Returns the certificate flags for curl and etcdctl. */
 export function showing({ cert, key }: Identity): string[] {
   return ['--cert', cert, '--key', key]
 }
@@ -50,7 +50,7 @@ export async function dialIn(member: RunningServer, ...words: readonly string[])
   return await until('a rejection', () => line.exec(member.child.output)?.[0])
 }
 
-/** Adds a learner whose address shows `identity`, and tells whether the cluster talks to it. */
+/** Adds a learner that presents `identity`, and reports whether the cluster talks to it. */
 export async function beDialled(
   member: RunningServer,
   asRoot: readonly string[],

@@ -1,4 +1,4 @@
-/** Certificates made by openssl, as an operator makes them. */
+/** Creates certificates with openssl, as an operator would. */
 
 import { execFileSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'

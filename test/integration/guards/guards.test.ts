@@ -98,7 +98,7 @@ function withHeaders(
   return curl(clientUrl + path, ...body, ...headers.flatMap((header) => ['-H', header]))
 }
 
-/** A request of a page that was loaded from `host`, to the same host. */
+/** Sends a request from a page that was loaded from `host` to the same host. */
 function fromPage(
   server: RunningServer,
   host: string,
@@ -160,7 +160,7 @@ async function withUnusedToken(): Promise<string> {
   return await withToken(servers.listed, unusedToken.token)
 }
 
-/** Makes the attempt, and waits for a line about it in the audit log. */
+/** Makes the attempt, and waits for its line in the audit log. */
 function audited(attempt: Attempt, line: RegExp): Attempt {
   return async () => {
     const before = readFileSync(servers.auditLog, 'utf8').length
@@ -209,11 +209,11 @@ const GUARDS: readonly Guard[] = [
     name: 'the common name as user',
     flags: ['client-cert-auth'],
     admits: [
-      ['a user with the right', () => etcdctl(servers.byName.clientUrl, ...as('root'), 'get', 'k')],
+      ['a user with permission', () => etcdctl(servers.byName.clientUrl, ...as('root'), 'get', 'k')],
     ],
     refuses: [
       [
-        'a name that is no user',
+        'a name that is not a user',
         () => etcdctl(servers.byName.clientUrl, ...as('nobody'), 'get', 'k'),
         DENIED,
       ],
@@ -446,10 +446,10 @@ const GUARDS: readonly Guard[] = [
   {
     name: 'the login',
     flags: ['bcrypt-cost', 'audit-log'],
-    admits: [['the right password, on record', audited(asUser('reader', 'get k/a'), /reader/)]],
+    admits: [['the right password, audited', audited(asUser('reader', 'get k/a'), /reader/)]],
     refuses: [
       [
-        'a wrong password, on record',
+        'a wrong password, audited',
         audited(
           () => etcdctl(servers.users.clientUrl, '--user=writer:wrong', 'get', 'k/a'),
           /writer/,
@@ -464,7 +464,7 @@ const GUARDS: readonly Guard[] = [
     ],
   },
   {
-    name: 'the right to read',
+    name: 'read permission',
     flags: [],
     admits: [['a range inside it', asUser('reader', 'get k/ --prefix')]],
     refuses: [
@@ -474,7 +474,7 @@ const GUARDS: readonly Guard[] = [
     ],
   },
   {
-    name: 'the right to write',
+    name: 'write permission',
     flags: [],
     admits: [
       ['a put', asUser('writer', 'put k/a v')],
@@ -487,7 +487,7 @@ const GUARDS: readonly Guard[] = [
     ],
   },
   {
-    name: 'the right to read and write',
+    name: 'read-write permission',
     flags: [],
     admits: [
       ['the previous value', asUser('editor', 'put k/a v --prev-kv')],
@@ -496,7 +496,7 @@ const GUARDS: readonly Guard[] = [
     refuses: [['a lock outside it', asUser('editor', 'lock other true'), DENIED]],
   },
   {
-    name: 'the rights on the keys of a lease',
+    name: 'permissions on the keys of a lease',
     flags: [],
     admits: [
       ['a reader who lists them', asUser('reader', 'lease timetolive 1 --keys')],
@@ -536,7 +536,7 @@ const GUARDS: readonly Guard[] = [
         withJwt({ revision: 1, exp: 600 }),
         /revision of auth store is old/,
       ],
-      ['a user without the right', withJwt({ username: 'writer', exp: 600 }), DENIED],
+      ['a user without permission', withJwt({ username: 'writer', exp: 600 }), DENIED],
       ['another key', withJwt({ exp: 600 }, 'HS256', 'guessed'), INVALID_TOKEN],
       ['another method', withJwt({ exp: 600 }, 'HS512'), INVALID_TOKEN],
       ['a missing signature', withJwt({ exp: 600 }, 'none'), INVALID_TOKEN],
