@@ -1,4 +1,4 @@
-/** The programs in `examples` run, and say what their reader expects. */
+/** The programs in `examples` run and print the expected output. */
 
 import { execFile } from 'node:child_process'
 import { readdirSync } from 'node:fs'

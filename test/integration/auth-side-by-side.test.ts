@@ -184,47 +184,52 @@ class Side {
   }
 }
 
-describe.skipIf(isMissing(etcd))(suiteName('users and permissions, side by side with etcd', etcd), () => {
-  const bed = new TestBed()
-  let sides: readonly [reference: Side, ours: Side]
-  let compared = 0
-  let refused = 0
+describe.skipIf(isMissing(etcd))(
+  suiteName('users and permissions, side by side with etcd', etcd),
+  () => {
+    const bed = new TestBed()
+    let sides: readonly [reference: Side, ours: Side]
+    let compared = 0
+    let refused = 0
 
-  beforeAll(async () => {
-    const reference = await bed.startEtcd(programOf(etcd), { args: ARGS })
-    const ours = await bed.startQuorate({ args: ARGS })
-    sides = [new Side(reference), new Side(ours)]
-  })
-  afterAll(async () => {
-    for (const side of sides) side.close()
-    await bed.cleanUp()
-  })
+    beforeAll(async () => {
+      const reference = await bed.startEtcd(programOf(etcd), { args: ARGS })
+      const ours = await bed.startQuorate({ args: ARGS })
+      sides = [new Side(reference), new Side(ours)]
+    })
+    afterAll(async () => {
+      for (const side of sides) side.close()
+      await bed.cleanUp()
+    })
 
-  async function send(next: Operation): Promise<void> {
-    const rules = peculiaritiesOf(programOf(etcd))
-    const [reference, ours] = await Promise.all(sides.map((side) => side.send(next)))
-    if (reference === undefined || ours === undefined) throw new Error('unreachable')
-    const difference = differenceBetween(next.method, next.request, reference, ours, rules)
-    if (difference !== undefined) throw new Error(`as ${next.as || 'nobody'}: ${difference}`)
-    compared++
-    if (!reference.ok && /permission denied|auth token|name is empty/.test(reference.message)) {
-      refused++
+    async function send(next: Operation): Promise<void> {
+      const rules = peculiaritiesOf(programOf(etcd))
+      const [reference, ours] = await Promise.all(sides.map((side) => side.send(next)))
+      if (reference === undefined || ours === undefined) throw new Error('unreachable')
+      const difference = differenceBetween(next.method, next.request, reference, ours, rules)
+      if (difference !== undefined) throw new Error(`as ${next.as || 'nobody'}: ${difference}`)
+      compared++
+      if (!reference.ok && /permission denied|auth token|name is empty/.test(reference.message)) {
+        refused++
+      }
     }
-  }
 
-  it('every response equals etcd’s', async () => {
-    const { version, versionText } = programOf(etcd)
-    const isServed = ({ method }: Operation): boolean => version[1] >= (SINCE[method] ?? 0)
-    const sequence = fc.array(operation, { minLength: 30, maxLength: 60, size: 'max' })
-    await fc.assert(
-      fc.asyncProperty(sequence, async (operations) => {
-        const all = [...BEGINNING, ...operations.filter(isServed), ...END]
-        for (const next of all) await send(next)
-      }),
-      { numRuns: RUNS, endOnFailure: true },
-    )
-    console.log(`side by side with etcd ${versionText}: ${compared} responses compared, ${refused} refusals`)
-    expect(refused / compared).toBeGreaterThan(0.1)
-    expect(refused / compared).toBeLessThan(0.7)
-  })
-})
+    it('every response equals etcd’s', async () => {
+      const { version, versionText } = programOf(etcd)
+      const isServed = ({ method }: Operation): boolean => version[1] >= (SINCE[method] ?? 0)
+      const sequence = fc.array(operation, { minLength: 30, maxLength: 60, size: 'max' })
+      await fc.assert(
+        fc.asyncProperty(sequence, async (operations) => {
+          const all = [...BEGINNING, ...operations.filter(isServed), ...END]
+          for (const next of all) await send(next)
+        }),
+        { numRuns: RUNS, endOnFailure: true },
+      )
+      console.log(
+        `side by side with etcd ${versionText}: ${compared} responses compared, ${refused} refusals`,
+      )
+      expect(refused / compared).toBeGreaterThan(0.1)
+      expect(refused / compared).toBeLessThan(0.7)
+    })
+  },
+)

@@ -23,40 +23,34 @@ async function restartWithoutData(...members: readonly ClusterMember[]): Promise
   for (const member of members) member.relaunch()
 }
 
-it.skipIf(isEtcd)(
-  'a leader that lost its data rejoins as a new voter',
-  async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test, ...OPTIONS })
-    const run = await ClusterRun.start(cluster)
-    await run.load.more(MORE_WRITES)
-    const lost = await cluster.leader()
-    const { id } = await lost.status()
-    await run.unwatch(lost)
-    await restartWithoutData(lost)
-    await until('it votes', async () => ((await lost.status()).isLearner ? undefined : true))
-    await readyToServe(lost)
-    run.watch(lost)
-    const members = await cluster.list()
-    expect(new Set(members.map(({ name }) => name))).toEqual(new Set(['m1', 'm2', 'm3']))
-    expect(members.map((member) => member['ID'])).not.toContain(id)
-    await run.load.more(MORE_WRITES)
-    await run.check()
-  },
-)
+it.skipIf(isEtcd)('a leader that lost its data rejoins as a new voter', async (test) => {
+  const cluster = await ProcessCluster.start(bed, programUnderTest(), { test, ...OPTIONS })
+  const run = await ClusterRun.start(cluster)
+  await run.load.more(MORE_WRITES)
+  const lost = await cluster.leader()
+  const { id } = await lost.status()
+  await run.unwatch(lost)
+  await restartWithoutData(lost)
+  await until('it votes', async () => ((await lost.status()).isLearner ? undefined : true))
+  await readyToServe(lost)
+  run.watch(lost)
+  const members = await cluster.list()
+  expect(new Set(members.map(({ name }) => name))).toEqual(new Set(['m1', 'm2', 'm3']))
+  expect(members.map((member) => member['ID'])).not.toContain(id)
+  await run.load.more(MORE_WRITES)
+  await run.check()
+})
 
-it.skipIf(isEtcd)(
-  'two of three members that lost their data are not readmitted',
-  async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test, ...OPTIONS })
-    const [one, other, left] = cluster.members as [ClusterMember, ClusterMember, ClusterMember]
-    await left.ok('KV.Put', { key: Buffer.from('a'), value: Buffer.from('1') })
-    await restartWithoutData(one, other)
-    for (const member of [one, other]) {
-      await member.waitForOutput(/the cluster has not replaced it yet/)
-    }
-    const listed = await left.ok('Cluster.MemberList', { linearizable: false })
-    expect(listed['members']).toHaveLength(3)
-    const read = await left.ok('KV.Range', { key: Buffer.from('a'), serializable: true })
-    expect(read['count']).toBe('1')
-  },
-)
+it.skipIf(isEtcd)('two of three members that lost their data are not readmitted', async (test) => {
+  const cluster = await ProcessCluster.start(bed, programUnderTest(), { test, ...OPTIONS })
+  const [one, other, left] = cluster.members as [ClusterMember, ClusterMember, ClusterMember]
+  await left.ok('KV.Put', { key: Buffer.from('a'), value: Buffer.from('1') })
+  await restartWithoutData(one, other)
+  for (const member of [one, other]) {
+    await member.waitForOutput(/the cluster has not replaced it yet/)
+  }
+  const listed = await left.ok('Cluster.MemberList', { linearizable: false })
+  expect(listed['members']).toHaveLength(3)
+  const read = await left.ok('KV.Range', { key: Buffer.from('a'), serializable: true })
+  expect(read['count']).toBe('1')
+})

@@ -108,7 +108,7 @@ describe.concurrent('--force-new-cluster', () => {
 })
 
 describe.concurrent('a member of another cluster', () => {
-  it('is refused by name at the address of one of ours, and neither side accepts any data', async (test) => {
+  it('gets refused by name at the address of one of ours, and neither side accepts any data', async (test) => {
     const theirs = await ProcessCluster.start(bed, programUnderTest(), { test, token: 'theirs' })
     await theirs.member(0).ok('KV.Put', { key: key('theirs'), value: key('1') })
     await theirs.hashes()

@@ -93,7 +93,8 @@ it('rotating certificates, CAs and revocation lists breaks no connection', async
   ]
   for (const [name, content] of steps) {
     certificates.write(name, content)
-    for (const member of cluster.members) await codeFor(member, certificates) // so that it checks the files
+    // A new connection makes each member check its files.
+    for (const member of cluster.members) await codeFor(member, certificates)
     await run.load.more(MEANWHILE)
   }
   for (const member of cluster.members) {

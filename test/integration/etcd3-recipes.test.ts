@@ -148,7 +148,8 @@ for (const server of ['this server', 'a real etcd'] as const) {
     })
 
     it('a watcher from a compacted revision is refused', async () => {
-      const other = connect((await startNode()).clientUrl) // a separate server, since other tests watch the past
+      // Uses a separate server, because other tests watch past revisions.
+      const other = connect((await startNode()).clientUrl)
       const { header } = await other.put('a').value('1')
       await other.put('a').value('2')
       await other.kv.compact({ revision: Number(header.revision) + 1 })

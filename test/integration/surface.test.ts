@@ -102,7 +102,7 @@ describe('one member as a gRPC client sees it', () => {
       }
     })
 
-    it('are absent from Defragment', async () => {
+    it('do not appear in Defragment', async () => {
       expect(await client.ok('Maintenance.Defragment', {})).toEqual({ header: null })
     })
 

@@ -1,6 +1,6 @@
 /**
- * confd writes a program's settings from the keys. The calls of its backend for etcd 3, through etcd's
- * own library, learn of each change, also while the cluster loses its leader.
+ * confd writes a program's settings from keys. The calls of its etcd 3 backend, made with etcd's
+ * own library, must see every change, even while the cluster loses its leader.
  */
 
 import { cpSync } from 'node:fs'
@@ -41,7 +41,7 @@ describe.skipIf(isMissing(go))(suiteName("confd's calls", go), () => {
   }, BUILD_TIMEOUT_MS)
   afterAll(() => bed.cleanUp())
 
-  test('they learn of each change, whoever leads', async (test) => {
+  test('see every change, including across a leader change', async (test) => {
     const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
     const leader = await cluster.leader()
     const follower = cluster.other(leader)

@@ -1,6 +1,6 @@
 /**
- * CoreDNS with its plugin for etcd, reading the keys of this server: random entries and questions get
- * the same answers from both. QUORATE_TEST_COREDNS names the program.
+ * CoreDNS's etcd plugin reads this server's keys, and both must give the same DNS answers for
+ * random entries and questions. QUORATE_TEST_COREDNS names the program.
  */
 
 import { decode, encode, type Answer, type RecordType } from 'dns-packet'
@@ -44,7 +44,7 @@ const entry = fc
 const entries = fc.array(fc.tuple(labels, entry), { minLength: 1, maxLength: 6 })
 const TYPES: readonly RecordType[] = ['A', 'AAAA', 'SRV', 'TXT', 'CNAME', 'MX', 'PTR']
 
-describe.skipIf(isMissing(coredns))(suiteName("CoreDNS' plugin for etcd", coredns), () => {
+describe.skipIf(isMissing(coredns))(suiteName('CoreDNS’s etcd plugin', coredns), () => {
   const bed = new TestBed()
   let client: GrpcClient
   let ports: readonly number[]
@@ -67,7 +67,7 @@ describe.skipIf(isMissing(coredns))(suiteName("CoreDNS' plugin for etcd", coredn
     await bed.cleanUp()
   })
 
-  test('the same answers from the same keys', async () => {
+  test('gives the same answers as this server from the same keys', async () => {
     await fc.assert(
       fc.asyncProperty(entries, async (given) => {
         const everything = { key: Buffer.from('/'), range_end: Buffer.from('0') }
@@ -101,10 +101,10 @@ async function ask(port: number, name: string, type: RecordType): Promise<object
     const { answers = [], additionals = [], ...rest } = decode(await answer)
     const { rcode } = rest as unknown as { readonly rcode: string }
     return {
-      // CoreDNS denies a name without an alias of its own, also when there are others below it.
+      // CoreDNS denies a name that has no alias itself, even if there are names below it.
       rcode: type === 'CNAME' || type === 'PTR' ? answers.length > 0 : rcode,
       answers: unique(answers),
-      // For mail it gives addresses of names that are in no answer.
+      // For MX, CoreDNS adds addresses of names that appear in no answer.
       additionals: type === 'MX' ? [] : unique(additionals),
     }
   } finally {
@@ -112,7 +112,7 @@ async function ask(port: number, name: string, type: RecordType): Promise<object
   }
 }
 
-/** Neither their order nor a repetition has a meaning, and aliases of one name are of one age. */
+/** Order and duplicates have no meaning, and the TTL of an alias is ignored. */
 function unique(answers: readonly Answer[]): string[] {
   const texts = answers.map((one) =>
     JSON.stringify(one.type === 'CNAME' ? { ...one, ttl: 0 } : one),

@@ -1,6 +1,6 @@
 /**
- * etcd's own end-to-end tests, in which this server takes the place of etcd: real processes, etcdctl and
- * curl. QUORATE_TEST_ETCD_SUITE=1 has Go build them; a run takes half an hour.
+ * Runs etcd's own end-to-end tests with this server in place of etcd: real processes, etcdctl and
+ * curl. With QUORATE_TEST_ETCD_SUITE=1, Go builds them. A run takes half an hour.
  */
 
 import { execFileSync } from 'node:child_process'
@@ -12,24 +12,24 @@ import { findGo, goCommand } from '../support/go.ts'
 import { isMissing, serverCommand, suiteName, type Found } from '../support/programs.ts'
 import { TestBed } from '../support/test-bed.ts'
 
-/** The release that this server says it is: some tests compare the two. */
+/** The release that this server reports, which some tests compare with their own. */
 const RELEASE = 'v3.6.14'
 const MODULE = 'go.etcd.io/etcd'
 const LIMIT_MS = 60 * 60_000
 
-/** Left out, with the reason: all else that the suites test of a server passes. */
+/** Skipped tests and the reasons. All other server tests of the suites pass. */
 const LEFT_OUT = [
-  // They open, damage or measure the file of etcd's database, or read its log.
+  // They open, damage or measure etcd's database file, or read its log.
   'TestCtlV3DefragOffline|TestCtlV3SnapshotVersion|TestDefragNoSpace|TestBreakConsistentIndex|Corrupt',
   'TestForceNewCluster|TestInPlaceRecovery|TestSnapDB|TestRecoverSnapshotBackend|V2Deprecation',
   'TestHTTPLivezReadyzHandler|TestNoMetricsMissing|TestIssue20271|TestReproduce17780',
-  // They wait for words of etcd's log, or of Go's about TLS and HTTP/2.
+  // They wait for etcd's log lines, or for Go's messages about TLS and HTTP/2.
   'TestEtcdPeer.*Auth|TestAuthority|TestBootstrapDefragFlag|TestSnapshotCatchupEntriesFlag',
   'TestEtcdDeprecatedFlags|ApplyDuration|TestConnectionRejectMessage|MissingClientTLSInfo',
-  // They need another release of etcd, a file of its sources, or another program than the server.
+  // They need another etcd release, a file from its sources, or a program other than the server.
   'TestDowngrade|MixVersion|TestReleaseUpgrade|TestClusterUpgrade|TestEtcdExampleConfig',
   'TestGrpc|TestGateway|TestEtctlutl|TestUtl|Completion|Using(TLS)?Discovery',
-  // Members are not reached by Unix sockets, nor do they choose the address that they call from.
+  // Members cannot be reached over Unix sockets, and cannot choose their source address.
   'TestClusterVersion|TestEtcdUnixPeers|TestEtcdPeerLocalAddr',
 ].join('|')
 
@@ -50,9 +50,9 @@ describe.skipIf(isMissing(asked))(suiteName("etcd's end-to-end tests", asked), (
     const { Dir: source } = JSON.parse(found) as { readonly Dir: string }
     const tests = join(folder, 'tests')
     cpSync(source, tests, { recursive: true })
-    // Go keeps what it has downloaded read-only.
+    // Go keeps its downloads read-only.
     execFileSync('chmod', ['-R', 'u+w', tests])
-    // There its other modules are folders beside it.
+    // In etcd's repository, its other modules are sibling folders.
     const beside = ['api', 'client/pkg', 'client', 'etcdctl', 'etcdutl', 'pkg', 'server']
     go(tests, 'mod', 'edit', ...beside.map((name) => `-dropreplace=${MODULE}/${name}/v3`))
     go(tests, 'mod', 'edit', '-toolchain=none')

@@ -1,13 +1,13 @@
 /**
- * h2spec, an HTTP/2 conformance tester written in Go, against the native engine. Opt-in: it runs
- * where QUORATE_TEST_H2SPEC names the program
- * (go install github.com/summerwind/h2spec/cmd/h2spec@latest).
+ * Runs h2spec, an HTTP/2 conformance tester written in Go, against the native engine. It is opt-in:
+ * QUORATE_TEST_H2SPEC must name the program (go install
+ * github.com/summerwind/h2spec/cmd/h2spec@latest).
  *
- * Its requests are no gRPC: they have no content-type, and are answered as HTTP's. They go to a path
- * that reads a POST to its end and refuses a GET at once, so that no case depends on whether the
- * answer or the client's next frame is faster.
- * `test/rpc/native` has the same cases with gRPC requests. Left out is 5.1.2: it opens streams
- * without end until one is refused, but none of them stays open.
+ * Its requests have no content-type, so they are handled as HTTP and not as gRPC. They go to a path
+ * that reads a POST to its end and refuses a GET at once, so that no case depends on a race between
+ * the response and the client's next frame. `test/rpc/native` has the same cases with gRPC
+ * requests. Section 5.1.2 is skipped: it opens streams until one is refused, but none of them stays
+ * open.
  */
 
 import { execFile } from 'node:child_process'
@@ -30,7 +30,7 @@ const SECTIONS = [
 const CASES = 145
 const TIMEOUT_MS = 60_000
 
-/** By section and a part of the title. A GET: its stream is closed before the frame that is wrong there. */
+/** By section and part of the title. These send a GET, whose stream closes before the bad frame. */
 const ANSWERED_ALREADY = [
   ['http2/5.1', 'closed: Sends a DATA frame after sending RST_STREAM'],
   ['http2/5.1', 'closed: Sends a HEADERS frame after sending RST_STREAM'],
@@ -39,7 +39,7 @@ const ANSWERED_ALREADY = [
 ] as const
 /** Not HTTP/2, so the port's HTTP/1.1 side answers 400 before it closes. */
 const ANSWERED_AS_HTTP1 = [['http2/3.5', 'Sends invalid connection preface']] as const
-/** RFC 9113 has no priorities any more (§5.3.2). */
+/** RFC 9113 dropped priorities (§5.3.2). */
 const PRIORITIES = [
   ['http2/5.3.1', 'HEADERS frame that depend on itself'],
   ['http2/5.3.1', 'PRIORITY frame that depend on itself'],
@@ -72,13 +72,13 @@ describe.skipIf(program === undefined)(
     const bed = new TestBed()
     afterAll(() => bed.cleanUp())
 
-    it('fails nothing but what is explained above', async () => {
+    it('fails only the cases with a documented reason', async () => {
       const node = await bed.startQuorate({ args: ['--grpc-engine', 'native'] })
       const [host = '', port = ''] = node.endpoint.split(':')
       const report = join(bed.temporaryDirectory(), 'report.xml')
       const target = ['-h', host, '-p', port, '-P', '/v3/kv/range']
       const args = [...SECTIONS, ...target, '--strict', '-o', '1', '-j', report]
-      // It ends with code 1, because of the cases that are explained.
+      // h2spec exits with code 1 because of the expected failures.
       await new Promise((resolve) =>
         execFile(program ?? '', args, { timeout: TIMEOUT_MS }, resolve),
       )

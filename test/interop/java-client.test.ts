@@ -1,6 +1,6 @@
 /**
- * What programs in Java do with etcd's own client jetcd. QUORATE_TEST_MAVEN names the `mvn` that fetches it;
- * `java` is the one in PATH.
+ * Runs common calls with jetcd, etcd's Java client. QUORATE_TEST_MAVEN names the `mvn` that fetches
+ * it, and `java` comes from PATH.
  */
 
 import { execFileSync } from 'node:child_process'

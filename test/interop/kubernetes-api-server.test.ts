@@ -1,11 +1,10 @@
 /**
- * A whole API server of Kubernetes on three members: thousands of objects are written and followed
- * while a member is killed and started again, and history is compacted. Every write that was
- * acknowledged is there, and each watch has seen every change once and in order. Then controllers
- * work on it.
+ * Runs a real Kubernetes API server on three members. Thousands of objects are written and watched
+ * while a member is killed and restarted, and history is compacted. Every acknowledged write must
+ * survive, and each watch must see every change once and in order. Then controllers run on it.
  *
- * QUORATE_TEST_KUBERNETES=1 asks for it: the programs are built at the first run, which takes from
- * five minutes to half an hour.
+ * Enable it with QUORATE_TEST_KUBERNETES=1. The first run builds the programs, which takes five to
+ * thirty minutes.
  */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -40,7 +39,7 @@ type Collection = keyof typeof COLLECTIONS
 
 const asked = askedForKubernetes()
 
-describe.skipIf(isMissing(asked))(suiteName('an API server of Kubernetes', asked), () => {
+describe.skipIf(isMissing(asked))(suiteName('a Kubernetes API server', asked), () => {
   const bed = new TestBed()
   let programs: readonly string[]
 
@@ -149,12 +148,12 @@ describe.skipIf(isMissing(asked))(suiteName('an API server of Kubernetes', asked
     await until('eight pods', async () => (await count(pods)) === 8)
     const { items } = await server.list(pods)
     await server.request('DELETE', `${pods}/${items[0]?.metadata.name}`)
-    await until('another one in its place', async () => {
+    await until('a replacement', async () => {
       const now = (await server.list(pods)).items.map(({ metadata }) => metadata.name)
       return now.length === 8 && !now.includes(items[0]!.metadata.name)
     })
     await server.request('DELETE', `${apps}/web`)
-    await until('no pods, for nobody owns them', async () => (await count(pods)) === 0)
+    await until('the pods without an owner are gone', async () => (await count(pods)) === 0)
     await server.request('DELETE', '/api/v1/namespaces/work')
     await until('no namespace', async () => {
       return (await server.request('GET', '/api/v1/namespaces/work')).status === 404
@@ -173,10 +172,10 @@ interface Acknowledged {
   readonly revision: number
 }
 
-/** Objects on their way in. Each is created; every third is changed then, and every tenth deleted. */
+/** Writes objects: creates each, then updates every third and deletes every tenth. */
 class Writing {
   readonly acknowledged: Acknowledged[] = []
-  /** What a correct store never answers. */
+  /** Responses that a correct store never causes. */
   readonly refusals: string[] = []
   readonly #server: ApiServer
 
@@ -197,12 +196,14 @@ class Writing {
     await this.#ask(collection, 'POST', path, object, [409])
     const labels = { metadata: { labels: { changed: 'yes' } } }
     if (number % 3 === 0) await this.#ask(collection, 'PATCH', own, labels, [])
-    // A pod that no node runs goes at once, and the answer has it as it was.
+    // An unscheduled pod is deleted at once, and the response contains its last state.
     if (number % 10 === 0)
       await this.#ask(collection, 'DELETE', `${own}?gracePeriodSeconds=0`, {}, [404])
   }
 
-  /** Asks again while there is no answer; `repeated` is the status when the first one was heard. */
+  /**
+   * Retries until there is a response. `repeated` is the status if an earlier attempt took effect.
+   */
   async #ask(
     collection: Collection,
     method: string,
@@ -225,7 +226,7 @@ class Writing {
   }
 }
 
-/** All kinds mixed, each in its own measure. */
+/** Returns a mix of all kinds, each in its own proportion. */
 function objects(): NewObject[] {
   const of = (collection: Collection, count: number, fields: object): [number, NewObject][] =>
     Array.from({ length: count }, (_, i) => {
@@ -244,7 +245,7 @@ function objects(): NewObject[] {
     .map(([, object]) => object)
 }
 
-/** A kind of object that the API server does not know by itself. */
+/** Defines a custom resource. */
 async function defineWidgets(server: ApiServer): Promise<void> {
   const schema = {
     openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true },

@@ -1,7 +1,7 @@
 /**
- * The tests that Kubernetes has for its own storage, run against this server. They come with the
- * module k8s.io/apiserver, which the go command downloads; one file of it, which starts an etcd, has
- * another in its place. Building them takes minutes: QUORATE_TEST_KUBERNETES=1 asks for it.
+ * Runs Kubernetes' own storage tests against this server. They come with the module
+ * k8s.io/apiserver, which the go command downloads, and we replace the one file that starts an
+ * etcd. The build takes minutes, so enable it with QUORATE_TEST_KUBERNETES=1.
  */
 
 import { chmodSync, copyFileSync, cpSync, readdirSync } from 'node:fs'
@@ -17,16 +17,16 @@ import { askedForKubernetes, VERSION } from './kubernetes/programs.ts'
 const MODULE = 'k8s.io/apiserver'
 const STORAGE = 'pkg/storage/etcd3'
 const LIMIT_MS = 40 * 60_000
-/** Below this something was left out. */
+/** Fewer passes mean that some tests did not run. */
 const PASSED_MIN = 400
 
 const asked = askedForKubernetes()
 
-describe.skipIf(isMissing(asked))(suiteName('the storage of Kubernetes', asked), () => {
+describe.skipIf(isMissing(asked))(suiteName('Kubernetes storage', asked), () => {
   const bed = new TestBed()
   afterAll(() => bed.cleanUp())
 
-  test('works as its own tests want it', { timeout: LIMIT_MS }, async () => {
+  test('passes its own tests', { timeout: LIMIT_MS }, async () => {
     const folder = bed.temporaryDirectory()
     const sources = build(folder)
     const environment = { QUORATE_COMMAND: serverCommand().join(' ') }
@@ -40,7 +40,7 @@ describe.skipIf(isMissing(asked))(suiteName('the storage of Kubernetes', asked),
   })
 })
 
-/** Makes `storage.test` in the folder. Returns where it has to run. */
+/** Builds `storage.test` in the folder, and returns the directory to run it in. */
 function build(folder: string): string {
   const run = (...words: string[]): string =>
     goCommand(folder, words, { GO111MODULE: 'on', GOFLAGS: '-mod=mod' }, LIMIT_MS).trim()
@@ -48,7 +48,7 @@ function build(folder: string): string {
   run('get', '-t', `${MODULE}/${STORAGE}@v0${VERSION.slice(1)}`)
   const own = join(folder, 'apiserver')
   cpSync(run('list', '-m', '-f', '{{.Dir}}', MODULE), own, { recursive: true })
-  // What the go command keeps may not be written to, and so is its copy.
+  // Go's module cache is read-only, and so is this copy of it.
   for (const name of ['', ...readdirSync(own, { recursive: true, encoding: 'utf8' })]) {
     chmodSync(join(own, name), 0o755)
   }

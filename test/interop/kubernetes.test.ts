@@ -1,8 +1,8 @@
 /**
- * Three members as Kubernetes uses them, by the same requests: API servers with caches that follow
- * watches, controllers that change objects by comparing revisions, lists in pages, events that end
- * with a lease, and a compaction now and then. One member is killed meanwhile. Nothing is lost, and
- * nothing comes twice or out of order.
+ * Sends three members the requests that Kubernetes makes: API servers whose caches follow watches,
+ * controllers that update objects by comparing revisions, paginated lists, events with leases, and
+ * occasional compactions. One member is killed during the run. Nothing may be lost, duplicated or
+ * reordered.
  *
  * QUORATE_TEST_FACTOR multiplies the rounds.
  */
@@ -29,7 +29,7 @@ interface Acknowledged {
   readonly revision: number
 }
 
-test('API servers and controllers go on when a member is killed, and see one history', async (context) => {
+test('API servers and controllers survive a killed member, and see one history', async (context) => {
   const cluster = await ProcessCluster.start(bed, programUnderTest(), { test: context })
   const clients = cluster.members.map(({ client }) => client)
   const setUp = new ObjectStore(clients, 0)
@@ -52,7 +52,7 @@ test('API servers and controllers go on when a member is killed, and see one his
     if (written.type === 'done') acknowledged.push({ key, revision: written.revision })
   }
 
-  /** Creates pods, changes config maps, counts, and deletes what it has created. */
+  /** Creates pods, updates config maps, increments a counter, and deletes what it created. */
   const control = async (id: number): Promise<void> => {
     const store = new ObjectStore(clients, id)
     for (let round = 0; round < ROUNDS; round++) {
@@ -73,7 +73,9 @@ test('API servers and controllers go on when a member is killed, and see one his
     }
   }
 
-  /** Lists everything in pages while it changes, and compacts what all have seen. */
+  /**
+   * Lists everything in pages while it changes, and compacts revisions that all caches have seen.
+   */
   const isDone = { value: false }
   const keep = async (id: number): Promise<void> => {
     const store = new ObjectStore(clients, id)
@@ -123,7 +125,7 @@ test('API servers and controllers go on when a member is killed, and see one his
   expect(new Set(hashes.map(({ hash }) => hash)).size).toBe(1)
 })
 
-/** Adds one, by comparing and trying again, as controllers do. */
+/** Increments the counter with compare-and-retry, as controllers do. */
 async function count(store: ObjectStore): Promise<Written> {
   let current = await store.get(COUNTER)
   for (;;) {
@@ -134,7 +136,7 @@ async function count(store: ObjectStore): Promise<Written> {
   }
 }
 
-/** What a list at `revision` has to have. */
+/** Returns the expected content of a list at `revision`. */
 function stateAt(first: Listed, history: readonly SeenEvent[], revision: number): object[] {
   const state = new Map(first.objects.map((object) => [object.key, object]))
   for (const { isDeletion, ...object } of history) {

@@ -1,6 +1,6 @@
 /**
- * Patroni keeps PostgreSQL's primary in etcd, through the JSON API alone. Its own client runs here
- * unchanged, also while the cluster loses its leader.
+ * Patroni records PostgreSQL's primary in etcd, using only the JSON API. Its own client runs here
+ * unchanged, including while the cluster loses its leader.
  */
 
 import { fileURLToPath } from 'node:url'
@@ -22,7 +22,7 @@ describe.skipIf(isMissing(patroni))(suiteName('Patroni', patroni), () => {
   const bed = new TestBed()
   afterAll(() => bed.cleanUp())
 
-  test('its nodes agree on a primary, whoever leads below them', async (test) => {
+  test('Patroni nodes agree on a primary across a leader change', async (test) => {
     const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
     const hosts = cluster.members.map(({ endpoint }) => endpoint).join(',')
     const nodes = new Child('python3', [SCRIPT, hosts], {

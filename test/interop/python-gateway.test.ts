@@ -1,6 +1,6 @@
 /**
- * What programs do with OpenStack's client for Python, which asks by JSON. QUORATE_TEST_PYTHON_SUITE names a
- * python3 that has `pip`.
+ * Runs common calls with OpenStack's Python client, which uses the JSON API.
+ * QUORATE_TEST_PYTHON_SUITE names a python3 that has `pip`.
  */
 
 import { fileURLToPath } from 'node:url'

@@ -1,6 +1,6 @@
 /**
- * The tests that the Python client etcd3 brings along in its package, run against three members.
- * QUORATE_TEST_PYTHON_SUITE names a python3 that has `pip`; what they need is installed beside them.
+ * Runs the Python client etcd3's own tests against three members. QUORATE_TEST_PYTHON_SUITE names a
+ * python3 that has `pip`. The tests' dependencies are installed next to them.
  */
 
 import { execFileSync } from 'node:child_process'
@@ -19,9 +19,9 @@ const PACKAGES = ['protobuf<3.21', 'grpcio', 'six', 'tenacity', 'pytest<8', 'moc
 const LIMIT_MS = 10 * 60_000
 const PASSED_MIN = 60
 
-/** These look for members at port 2379, or by the names of their processes, */
+/** These tests look for members at port 2379, or by process name. */
 const ELSEWHERE = ['TestAlarms', 'test_compact', 'quorum', 'serializable', 'test_member_list']
-/** and these need packages of their time. */
+/** These tests need old versions of their packages. */
 const OLD = ['test_user_pwd_auth', 'test_lock_acquire', 'test_lock_contended', 'test_lock_double']
 
 const python = findPython()

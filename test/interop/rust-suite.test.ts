@@ -1,6 +1,6 @@
 /**
- * The tests that the Rust client etcd-client brings along in its package. QUORATE_TEST_CARGO names the
- * cargo that builds them, which takes minutes the first time.
+ * Runs the Rust client etcd-client's own tests. QUORATE_TEST_CARGO names the cargo that builds
+ * them, which takes minutes the first time.
  */
 
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
@@ -13,15 +13,15 @@ import { findNamed, isMissing, programOf, suiteName } from '../support/programs.
 import { TestBed } from '../support/test-bed.ts'
 
 const CLIENT = 'etcd-client@=0.21.1'
-/** The compiler of the client's messages, which Rust builds with. */
+/** The protobuf compiler that the client's build needs. */
 const PROTOC = 'protoc-bin-vendored@=3.3.0'
 const BUILT = fileURLToPath(new URL('../../node_modules/.cache/etcd-client', import.meta.url))
 const LIMIT_MS = 60 * 60_000
 
-/** By what the tests of each want of their server. Left out: the one that needs a host "node4". */
+/** Grouped by the server that the tests need. The test that needs a host "node4" is skipped. */
 const RUNS = [
   {
-    name: 'one member, with tokens that end soon',
+    name: 'one member with short-lived tokens',
     flags: ['--auth-token-ttl=2'],
     words: ['--test', 'client', '--test', 'namespace'],
     passed: 26,

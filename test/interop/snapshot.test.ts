@@ -1,6 +1,6 @@
 /**
- * Snapshots between this server and a real etcd, with etcd's own tools: saved here, restored there,
- * saved there and restored here again, with one hash of all keys and their history all the way.
+ * Moves snapshots from this server to a real etcd and back, with etcd's own tools. The hash of all
+ * keys and their history must stay the same throughout.
  */
 
 import { existsSync } from 'node:fs'
@@ -54,7 +54,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('snapshots', etcd, etcdctl),
     const there = await bed.startEtcd(programOf(etcd), { dataDirectory: folder })
     const contents = await contentsOf(there)
     expect(contents).toMatchObject({ leases: ['7'], users: { ann: ['reader'] } })
-    // Writes went on while it was saved: it has those up to its revision.
+    // Writes continued during the save, and the snapshot has those up to its revision.
     expect(contents).toEqual(await contentsOf(here, contents.revision))
 
     const back = join(bed.temporaryDirectory(), 'back')
@@ -67,7 +67,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('snapshots', etcd, etcdctl),
     expect(await contentsOf(again)).toEqual(contents)
   })
 
-  it('are not needed by an etcd that is killed and whose data directory is taken over', async () => {
+  it('can be skipped by taking over the data directory of a killed etcd', async () => {
     const there = await bed.startEtcd(programOf(etcd))
     const client = new GrpcClient(there.endpoint)
     const load = new WriteLoad(client, { writers: 16, round: 'r' })
@@ -109,7 +109,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('snapshots', etcd, etcdctl),
   }
 })
 
-/** etcdctl gave these commands to etcdutl. */
+/** These commands moved from etcdctl to etcdutl. */
 function restorer(): [string] {
   const { path } = programOf(etcdctl)
   const etcdutl = join(dirname(path), 'etcdutl')
@@ -121,12 +121,12 @@ interface Contents {
   readonly hash: number
   readonly count: string
   readonly leases: readonly string[]
-  /** The roles of each. */
+  /** Each user's roles. */
   readonly users: Readonly<Record<string, readonly string[]>>
   readonly rights: Message
 }
 
-/** Random requests, but those that an etcd would come to another state by. */
+/** Sends random requests, except those that would give etcd a different state. */
 async function play(client: GrpcClient): Promise<void> {
   const { hashComparableAfterCompaction } = peculiaritiesOf(programOf(etcd))
   const revisions = { current: 1, compacted: 0 }

@@ -1,4 +1,7 @@
-/** Traefik takes its routes from the keys, and each change of them, also while the cluster loses its leader. */
+/**
+ * Traefik reads its routes from keys and follows every change, even while the cluster loses its
+ * leader.
+ */
 
 import { once } from 'node:events'
 import { createServer } from 'node:http'
@@ -18,7 +21,7 @@ describe.skipIf(isMissing(traefik))(suiteName('Traefik', traefik), () => {
   const bed = new TestBed()
   afterAll(() => bed.cleanUp())
 
-  test('it serves what the keys say, whoever leads', async (test) => {
+  test('Traefik serves the routes in the keys across a leader change', async (test) => {
     const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
     const leader = await cluster.leader()
     const follower = cluster.other(leader)

@@ -138,7 +138,7 @@ const diskFull: Fault = {
     const victims = draws.chance(0.3) ? [...members] : [await victimOf(site, draws)]
     const volumes = victims.flatMap((member) => smallDiskOf(site, member) ?? [])
     for (const volume of volumes) await volume.shrinkTo(draws.below(60) * 1024)
-    site.note(`disk full on ${victims.map(({ name }`)
+    site.note(`disk full on ${victims.map(({ name }) => name).join(', ')}`)
     await Promise.all(victims.map(async (victim) => await endsInOrder(site, victim)))
     return async () => {
       for (const volume of volumes) await volume.resize('256m')

@@ -143,7 +143,10 @@ function headerBlocksDecoder(): Decoder {
       for (const head of heads) {
         for (const name of names) head.value(name)
         const { timeoutMs = 0, contentBytes = 0 } = head
-        hold(Number.isFinite(timeoutMs) && Number.isSafeInteger(contentBytes), 'a number is invalid')
+        hold(
+          Number.isFinite(timeoutMs) && Number.isSafeInteger(contentBytes),
+          'a number is invalid',
+        )
         hold(head.isTooLarge || head.metadata.length <= 64, 'the metadata exceeds its limit')
       }
       return true

@@ -209,7 +209,10 @@ const GUARDS: readonly Guard[] = [
     name: 'the common name as user',
     flags: ['client-cert-auth'],
     admits: [
-      ['a user with permission', () => etcdctl(servers.byName.clientUrl, ...as('root'), 'get', 'k')],
+      [
+        'a user with permission',
+        () => etcdctl(servers.byName.clientUrl, ...as('root'), 'get', 'k'),
+      ],
     ],
     refuses: [
       [

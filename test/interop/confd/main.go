@@ -1,5 +1,5 @@
-// Command confd reads and watches settings by the calls of confd's backend for etcd 3: the ranges of
-// all its templates in one transaction, and a watch for each. It prints them whenever they change.
+// Command confd reads and watches settings with the calls of confd's etcd 3 backend: the ranges of
+// all templates in one transaction, and a watch for each. It prints the settings on every change.
 package main
 
 import (

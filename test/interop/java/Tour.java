@@ -24,7 +24,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** What programs do with jetcd. Each line that it prints is one thing that it saw. */
+/** Makes common calls with jetcd, and prints one line for each observation. */
 public class Tour {
   static final BlockingQueue<String> seen = new LinkedBlockingQueue<>();
 
@@ -76,7 +76,7 @@ public class Tour {
     Lease lease = client.getLeaseClient();
     long id = wait(lease.grant(2)).getID();
     wait(client.getKVClient().put(bytes("leased"), bytes("x"), PutOption.builder().withLeaseId(id).build()));
-    CountDownLatch beats = new CountDownLatch(4); // one each 0.7 s
+    CountDownLatch beats = new CountDownLatch(4); // one every 0.7 s
     lease.keepAlive(id, new StreamObserver<LeaseKeepAliveResponse>() {
       public void onNext(LeaseKeepAliveResponse response) { beats.countDown(); }
       public void onError(Throwable error) {}

@@ -1,6 +1,6 @@
 /**
- * A kube-apiserver on loopback whose etcd is the server under test, and what a client of it needs:
- * requests, and watches that go on where they broke off.
+ * A kube-apiserver on loopback that uses the server under test as its etcd, and a client for it
+ * with requests and resumable watches.
  */
 
 import { once } from 'node:events'
@@ -32,13 +32,13 @@ export interface KubeList {
 }
 
 export interface Answer {
-  /** 0 when there was none. */
+  /** 0 if there was no response. */
   readonly status: number
   readonly body: unknown
 }
 
 const TOKEN = 'a-secret-of-the-test'
-/** Longer than the API server itself waits for its etcd. */
+/** Longer than the API server's own timeout for etcd. */
 const ANSWER_MS = 70_000
 
 export class ApiServer {
@@ -63,7 +63,7 @@ export class ApiServer {
     this.#child = this.#launch()
   }
 
-  /** Resolves when it is ready, with all that it creates by itself. */
+  /** Resolves when the server is ready and has created its default objects. */
   static async start(
     program: string,
     etcdUrls: readonly string[],
@@ -81,7 +81,7 @@ export class ApiServer {
       ...[`--service-account-key-file=${keyFile}`, `--service-account-signing-key-file=${keyFile}`],
       ...['--service-account-issuer=https://kubernetes.default.svc', `--token-auth-file=${tokens}`],
       ...['--authorization-mode=RBAC', '--service-cluster-ip-range=10.0.0.0/24'],
-      // An address of loopback is none to tell other machines.
+      // A loopback address cannot be advertised to other machines.
       '--endpoint-reconciler-type=none',
       ...flags,
     ])
@@ -117,7 +117,7 @@ export class ApiServer {
     this.certificates.remove()
   }
 
-  /** A settings file for programs that talk to it. */
+  /** Returns a kubeconfig file for its clients. */
   kubeconfig(): string {
     const cluster = { server: this.url, 'certificate-authority': this.certificates.caFile }
     return this.certificates.write(
@@ -146,7 +146,7 @@ export class ApiServer {
     }
   }
 
-  /** All of a collection as it was at one moment, in pages. */
+  /** Lists a whole collection at one revision, page by page. */
   async list(path: string, pageSize = 500): Promise<KubeList> {
     const items: KubeObject[] = []
     let next = ''
@@ -161,13 +161,13 @@ export class ApiServer {
     }
   }
 
-  /** Lines of a watch until it ends or `signal` does. */
+  /** Yields the lines of a watch until it ends or `signal` aborts. */
   async *lines(path: string, signal: AbortSignal): AsyncGenerator<unknown, void> {
     try {
       const response = await this.#send('GET', path, undefined, signal)
       for await (const line of createInterface({ input: response })) yield JSON.parse(line)
     } catch {
-      // It broke: whoever reads it goes on with another one.
+      // The watch broke, and the caller opens a new one.
     }
   }
 

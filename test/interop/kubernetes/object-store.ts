@@ -1,13 +1,13 @@
 /**
- * Objects as an API server of Kubernetes keeps them, by the requests that it sends: created and
- * changed in transactions that compare the revision, listed in pages of one revision, compacted by
- * whoever is first. A request that a member fails goes to another one the next time.
+ * Stores objects with the same requests as a Kubernetes API server. It creates and updates them in
+ * transactions that compare the revision, and lists them in pages at one revision. The first store
+ * to ask does the compaction. After a failed request, it moves to another member.
  */
 
 import type { CallResult, GrpcClient, Message } from '../../support/grpc-client.ts'
 
 export const REGISTRY = '/registry/'
-/** Behind every key that begins with REGISTRY. */
+/** Sorts after every key that starts with REGISTRY. */
 export const REGISTRY_END = Buffer.from('/registry0')
 
 const COMPACTION_KEY = Buffer.from('compact_rev_key')
@@ -22,9 +22,9 @@ export interface StoredObject {
 
 export type Written =
   | { readonly type: 'done'; readonly revision: number }
-  /** Somebody else was faster: what is there now, if anything. */
+  /** Another writer was faster. `current` is the object now, if it exists. */
   | { readonly type: 'conflict'; readonly current: StoredObject | undefined }
-  /** It may have been done, or not. */
+  /** The write may or may not have happened. */
   | { readonly type: 'unknown' }
 
 export interface Listed {
@@ -36,7 +36,7 @@ export class ObjectStore {
   readonly #clients: readonly GrpcClient[]
   #next: number
 
-  /** It begins with the client at `first`. */
+  /** Starts with the client at index `first`. */
   constructor(clients: readonly GrpcClient[], first: number) {
     this.#clients = clients
     this.#next = first
@@ -65,7 +65,7 @@ export class ObjectStore {
     }
   }
 
-  /** In pages, each from the key on where the last one ended, all as they were at the first. */
+  /** Lists page by page. Each page starts after the previous one, at the first page's revision. */
   async list(): Promise<Listed> {
     let revision = 0
     let key = bytes(REGISTRY)
@@ -75,7 +75,7 @@ export class ObjectStore {
       const answer = await this.#call('KV.Range', range)
       if (!answer.ok) {
         if (!/compacted/.test(answer.message)) continue
-        // Whoever pages too slowly begins anew.
+        // A list that pages too slowly starts over.
         revision = 0
         key = bytes(REGISTRY)
         objects = []
@@ -94,7 +94,7 @@ export class ObjectStore {
     }
   }
 
-  /** For objects that end together, as events do. */
+  /** Grants a lease for objects that expire together, as events do. */
   async grant(seconds: number): Promise<string> {
     for (;;) {
       const answer = await this.#call('Lease.LeaseGrant', { TTL: seconds })
@@ -109,7 +109,7 @@ export class ObjectStore {
     }
   }
 
-  /** Resolves with the time that the next call has to name, which tells whether it was first. */
+  /** Resolves with the time to pass to the next call, which decides whether that call is first. */
   async compact(time: number, revision: number): Promise<number> {
     const put = { key: COMPACTION_KEY, value: bytes(String(revision)) }
     const answer = await this.#call('KV.Txn', {

@@ -1,6 +1,6 @@
 /**
- * A client that follows one collection of the API server, as informers do: a list, and watches from
- * there on, each behind the last change that was seen.
+ * Follows one collection of the API server like an informer: it lists, then watches, and resumes
+ * each watch after the last change that it saw.
  */
 
 import { setTimeout as pause } from 'node:timers/promises'
@@ -14,13 +14,13 @@ interface WatchLine {
 }
 
 export class ObjectWatch {
-  /** Every change, as `name@revision`, in its order. */
+  /** Every change in order, as `name@revision`. */
   readonly changes: string[] = []
-  /** Revisions by name, as the changes leave them. */
+  /** The current revision of each object, by name. */
   readonly objects: Map<string, string>
-  /** What was told and cannot be true. */
+  /** Events that cannot be correct. */
   readonly faults: string[] = []
-  /** All up to here was seen. */
+  /** Every change up to this revision was seen. */
   revision: number
   readonly #server: ApiServer
   readonly #path: string
@@ -52,7 +52,7 @@ export class ObjectWatch {
   }
 
   #take({ type, object }: WatchLine): void {
-    // The history that it needs is gone; after anything else it goes on by itself.
+    // 410 means that the needed history is gone. After any other error, the watch resumes.
     if (type === 'ERROR' && object['code'] !== 410) return
     if (type === 'ERROR') return void this.faults.push(JSON.stringify(object))
     const { name, resourceVersion = '' } = object.metadata

@@ -1,7 +1,7 @@
 /**
- * The programs of a Kubernetes control plane, built by the go command out of the module
- * k8s.io/kubernetes. Its own parts are published as modules of their own, with a version that goes
- * with it. That takes from five minutes to half an hour, so what is built is kept.
+ * Builds the programs of a Kubernetes control plane from the module k8s.io/kubernetes. Its parts
+ * are published as separate modules with matching versions. The build takes five to thirty minutes,
+ * so the results are cached.
  */
 
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
@@ -11,7 +11,7 @@ import type { Found } from '../../support/programs.ts'
 
 export const VERSION = '1.37.3'
 const MODULE = 'k8s.io/kubernetes'
-/** Below the project's folder, where tests and benchmarks run. */
+/** Relative to the project's folder, where tests and benchmarks run. */
 const KEPT = resolve('node_modules/.cache/kubernetes', VERSION)
 const GO = { GO111MODULE: 'on', GOFLAGS: '-mod=mod -buildvcs=false' }
 
@@ -19,19 +19,19 @@ export const BUILD_LIMIT_MS = 60 * 60_000
 
 export type ProgramName = 'kube-apiserver' | 'kube-controller-manager'
 
-/** Tests that build parts of Kubernetes run when they are asked for. */
+/** Tests that build parts of Kubernetes are opt-in. */
 export function askedForKubernetes(): Found {
   const isAsked = process.env['QUORATE_TEST_KUBERNETES'] === '1'
   return isAsked ? findGo() : { ok: false, reason: 'QUORATE_TEST_KUBERNETES is not 1' }
 }
 
-/** Undefined when it has not been built. */
+/** Returns undefined if the program has not been built. */
 export function keptProgram(name: ProgramName): string | undefined {
   const path = join(KEPT, name)
   return existsSync(path) ? path : undefined
 }
 
-/** Where the programs are; those that are not there yet are built. */
+/** Returns the programs' paths, and builds any that are missing. */
 export function kubernetesPrograms(...names: readonly ProgramName[]): readonly string[] {
   const missing = names.filter((name) => keptProgram(name) === undefined)
   if (missing.length > 0) build(missing)

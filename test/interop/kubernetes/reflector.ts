@@ -1,6 +1,6 @@
 /**
- * The cache of an API server: a list, and a watch from its revision on. When the watch breaks, it
- * goes on at another member behind the last revision that was seen.
+ * An API server's cache: a list, and a watch from its revision. When the watch breaks, it resumes
+ * on another member after the last revision that it saw.
  */
 
 import type { GrpcClient, Message, TestStream } from '../../support/grpc-client.ts'
@@ -15,9 +15,9 @@ export class Reflector {
   /** By key. */
   readonly cache: Map<string, StoredObject>
   readonly events: SeenEvent[] = []
-  /** What was told and cannot be true. */
+  /** Events that cannot be correct. */
   readonly faults: string[] = []
-  /** All up to here was seen. */
+  /** Every change up to this revision was seen. */
   revision: number
   breaks = 0
   readonly #clients: readonly GrpcClient[]
@@ -34,7 +34,7 @@ export class Reflector {
     this.#ended = this.#run()
   }
 
-  /** Asks how far the watch is; the answer comes behind all events up to there. */
+  /** Requests progress. The response follows all events up to its revision. */
   requestProgress(): void {
     this.#stream?.write({ progress_request: {} })
   }
@@ -70,14 +70,14 @@ export class Reflector {
       if (answer['canceled'] === true) return
       const before = this.revision
       for (const event of answer['events'] as Message[]) this.#take(event, before)
-      // A notification of progress: nothing up to there is still to come.
+      // A progress notification means that no event up to its revision is still to come.
       const isProgress = answer['created'] !== true && answer['events'].length === 0
       const revision = Number(answer['header'].revision)
       if (isProgress) this.revision = Math.max(this.revision, revision)
     }
   }
 
-  /** What ends with one lease has one revision, which comes whole. */
+  /** The keys of an expired lease share one revision, which arrives whole. */
   #take({ type, kv, prev_kv: previous }: Message, before: number): void {
     const event = { ...objectOf(kv as Message), isDeletion: type === 'DELETE' }
     const { key, revision, isDeletion } = event
@@ -86,7 +86,7 @@ export class Reflector {
     }
     const known = this.cache.get(key)
     const told = previous === null ? undefined : objectOf(previous as Message)
-    if (told?.value !== known?.value) this.faults.push(`${key}@${revision}: another value before`)
+    if (told?.value !== known?.value) this.faults.push(`${key}@${revision}: wrong previous value`)
     if (isDeletion) this.cache.delete(key)
     else this.cache.set(key, { key, value: event.value, revision })
     this.revision = revision

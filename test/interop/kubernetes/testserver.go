@@ -1,5 +1,5 @@
-// Package testserver stands in for the one of k8s.io/apiserver, so that the tests of its storage run
-// against another server than an etcd in their own process. QUORATE_COMMAND is how it is started.
+// Package testserver replaces the one in k8s.io/apiserver, so that its storage tests run against
+// another server instead of an embedded etcd. QUORATE_COMMAND starts that server.
 package testserver
 
 import (
@@ -20,14 +20,14 @@ import (
 
 const startLimit = time.Minute
 
-// NewTestConfig gives settings of which the tests change some.
+// NewTestConfig returns default settings, which the tests may change.
 func NewTestConfig(t testing.TB) *embed.Config {
 	cfg := embed.NewConfig()
 	cfg.Dir = t.TempDir()
 	return cfg
 }
 
-// RunEtcd starts a server, which ends with the test.
+// RunEtcd starts a server that stops when the test ends.
 func RunEtcd(t testing.TB, cfg *embed.Config) *kubernetes.Client {
 	t.Helper()
 	if cfg == nil {
@@ -47,7 +47,7 @@ func RunEtcd(t testing.TB, cfg *embed.Config) *kubernetes.Client {
 	return client
 }
 
-// start resolves to the URL for clients once the server answers there.
+// start returns the client URL once the server responds there.
 func start(t testing.TB, cfg *embed.Config) string {
 	words := strings.Fields(os.Getenv("QUORATE_COMMAND"))
 	if len(words) == 0 {
@@ -88,7 +88,7 @@ func start(t testing.TB, cfg *embed.Config) string {
 	return ""
 }
 
-// servedAt reads the address, which the system has chosen, out of the log.
+// servedAt reads the address that the system chose from the log.
 func servedAt(path string) string {
 	said, _ := os.ReadFile(path)
 	_, after, found := strings.Cut(string(said), "ready to serve client requests  address=")

@@ -1,4 +1,4 @@
-"""Works as a user with some rights, by the client library aetcd. Arguments: host and port."""
+"""Works as a user with limited permissions, using aetcd. Arguments: host and port."""
 
 import asyncio
 import sys
@@ -14,12 +14,12 @@ async def main(host: str, port: int) -> None:
         except aetcd.ClientError as error:
             print("ann elsewhere:", type(error).__name__)
         print("ann:", (await ann.get(b"config/color")).value.decode(), flush=True)
-        sys.stdin.readline()  # meanwhile her token ends
+        sys.stdin.readline()  # her token is invalidated in the meantime
         try:
             await ann.get(b"config/color")
         except aetcd.exceptions.UnauthenticatedError:
             print("ann's token has ended")
-            await ann.close()  # the next call connects anew, and logs in
+            await ann.close()  # the next call reconnects and logs in
         print("ann again:", (await ann.get(b"config/color")).value.decode())
     try:
         async with aetcd.Client(host=host, port=port, username="ann", password="a guess") as eve:

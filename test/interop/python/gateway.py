@@ -1,4 +1,4 @@
-"""What programs do with etcd3gw, which asks by JSON. Each line that it prints is one thing that it saw."""
+"""Makes common calls with etcd3gw, which uses the JSON API, and prints one line per observation."""
 
 import os
 import sys
@@ -17,7 +17,7 @@ def tell(name, step):
 
 
 def take(count, events):
-    """Each message of the answer has to come by itself: the client reads no more of what comes together."""
+    """Each message must arrive separately, because the client reads only one per chunk."""
     return [event['kv']['value'].decode() for _, event in zip(range(count), events)]
 
 
@@ -46,4 +46,4 @@ tell('revoke again', lease.revoke)
 one, two = client.lock('lock', ttl=60), client.lock('lock', ttl=60)
 tell('lock', lambda: [one.acquire(), two.acquire(), one.release(), two.acquire()])
 sys.stdout.flush()
-os._exit(0)  # its threads for watches may stay
+os._exit(0)  # its watch threads may still be running

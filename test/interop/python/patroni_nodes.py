@@ -1,6 +1,6 @@
-"""Two nodes of Patroni, by its own client for etcd 3: prints a line for what came of each step.
+"""Runs two Patroni nodes with Patroni's own etcd 3 client, and prints the result of each step.
 
-A line on standard input lets it go on when the cluster below has lost its leader.
+It waits for a line on standard input, which says that the cluster has lost its leader.
 """
 
 import sys

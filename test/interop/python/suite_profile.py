@@ -1,4 +1,4 @@
-"""Lets the suite of the Python client run under a Hypothesis that is younger than it."""
+"""Lets the Python client's suite run under a newer Hypothesis."""
 
 from hypothesis import HealthCheck, settings
 

@@ -61,7 +61,7 @@ export class Linearizer {
   readonly #isRequired: Uint8Array
   /** Steps that must be placed, sorted by call time. */
   readonly #required: readonly number[]
-  /** The same steps, sorted by the revision that they wait for. */
+  /** The same steps, sorted by the highest revision that they allow. */
   readonly #byCeiling: readonly number[]
   readonly #ceilings: Float64Array
   readonly #rankByCall: Int32Array

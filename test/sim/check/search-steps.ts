@@ -232,7 +232,7 @@ function branchForms(ops: readonly TxnOperation[]): TxnOperation[][] {
   return forms
 }
 
-/** The only allowed compare of a revision is whether the key exists. */
+/** Returns whether a compare depends on a revision, beyond whether the key exists. */
 function comparesRevision(compare: Compare): boolean {
   if (compare.target !== 'create' && compare.target !== 'mod') return false
   return compare.operand !== 0 || compare.result === 'less'
