@@ -76,7 +76,7 @@ export interface ClientIdentity {
 }
 
 /** The server returns this error before it does anything. */
-const TOKEN_ENDED = 'etcdserver: invalid auth token'
+const INVALID_TOKEN = 'etcdserver: invalid auth token'
 
 export class ChaosClient {
   readonly #client: grpc.Client
@@ -109,7 +109,7 @@ export class ChaosClient {
         token === undefined
           ? { type: 'unreachable' } // the request was not sent
           : await this.#ask(request, metadata, deadline)
-      const hasEnded = answer.type === 'refused' && answer.message === TOKEN_ENDED
+      const hasEnded = answer.type === 'refused' && answer.message === INVALID_TOKEN
       if ((hasEnded || token === undefined) && this.#token === login) this.#token = undefined
       if (!hasEnded) return answer
     }

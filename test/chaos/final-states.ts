@@ -17,7 +17,7 @@ const TOMBSTONE = 'tombstone'
 /**
  * Revokes all leases, writes once more, and reads that write on every member. Throws on failure.
  */
-export async function lastWords(cluster: ProcessCluster, recorder: Recorder): Promise<void> {
+export async function finishWrites(cluster: ProcessCluster, recorder: Recorder): Promise<void> {
   const [first] = cluster.members
   if (first === undefined) throw new Error('there is no member')
   await until('no lease is left', async () => {

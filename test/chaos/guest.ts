@@ -15,7 +15,7 @@ const PASSWORD = 'of a guest'
 
 export class Guest {
   /** Requests that succeeded without permission. */
-  readonly trespasses: string[] = []
+  readonly unauthorizedCalls: string[] = []
   readonly #site: Site
   readonly #draws: SeededRandom
   readonly #name: string
@@ -86,7 +86,7 @@ export class Guest {
 
   async #try(client: ChaosClient, request: Request): Promise<void> {
     if (!(await this.#ask(client, request))) return
-    this.trespasses.push(`${this.#name} had no permission for ${JSON.stringify(request)}`)
+    this.unauthorizedCalls.push(`${this.#name} had no permission for ${JSON.stringify(request)}`)
   }
 
   /** Returns whether the request was acknowledged. */

@@ -9,7 +9,7 @@ import type { Site } from './ports.ts'
 const CALL_TIMEOUT_MS = 3000
 
 /** A joining member that reaches no peer exits, as in etcd, and must be restarted. */
-const NOBODY_ANSWERED = 'cannot fetch cluster info from peer urls'
+const NO_PEER_RESPONDED = 'cannot fetch cluster info from peer urls'
 /** Another member was added in the meantime, so the joining member's list is stale. */
 const LIST_IS_OLD = 'member count is unequal'
 
@@ -32,7 +32,7 @@ export async function addMember(
   cluster.adopt(member)
   cluster.launchJoining(member)
   await until(`${member.name} answers`, async () => {
-    if (member.endedByItself && member.output.includes(NOBODY_ANSWERED)) member.relaunch()
+    if (member.endedByItself && member.output.includes(NO_PEER_RESPONDED)) member.relaunch()
     if (member.endedByItself && member.output.includes(LIST_IS_OLD)) cluster.launchJoining(member)
     const answer = await member.call('Maintenance.Status', {}, CALL_TIMEOUT_MS)
     if (!answer.ok) throw new Error(answer.message)

@@ -10,7 +10,7 @@ import { setTimeout as elapse } from 'node:timers/promises'
 import type { History } from '../sim/check/history.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 import { TestBed } from '../support/test-bed.ts'
-import { complaints, finalStates, lastWords } from './final-states.ts'
+import { complaints, finalStates, finishWrites } from './final-states.ts'
 import { Load } from './load.ts'
 import type { Fault, Undo } from './ports.ts'
 import { Recorder } from './recorder.ts'
@@ -194,13 +194,13 @@ class Run {
     const draws = new SeededRandom(seed, 'duration')
     const [least, most] = longest(faults)
     await elapse(draws.between(least, most))
-    this.#lookForEnds(site)
+    this.#checkExits(site)
     const isLate = (fault: Fault): boolean => fault.finishesLast === true
     // Undoes these concurrently, because one may need what another holds back.
     const early = applied.filter((one) => !isLate(one.fault))
     this.#note(`undo ${nameOf(early.map(({ fault }) => fault))}`)
     await Promise.all(early.map(async ({ undo }) => await undo()))
-    this.#lookForEnds(site)
+    this.#checkExits(site)
     await site.mend()
     // Newest first, because a membership change needs the members that later faults damaged.
     for (const { fault, undo } of applied.filter((one) => isLate(one.fault)).reverse()) {
@@ -214,7 +214,7 @@ class Run {
     this.#note('every member answers')
     await elapse(this.#plan.afterMs ?? 1000)
     this.#gapMs = this.#recorder.longestGapMs(this.#faultedAt, this.#recorder.now)
-    this.#lookForEnds(site)
+    this.#checkExits(site)
   }
 
   /** With disk faults, processes may exit and members may report errors. */
@@ -223,7 +223,7 @@ class Run {
   }
 
   /** No process may exit except on a signal. */
-  #lookForEnds({ cluster }: ChaosSite): void {
+  #checkExits({ cluster }: ChaosSite): void {
     if (this.#mayDamage) return
     for (const member of cluster.members) {
       if (!member.endedByItself) continue
@@ -236,7 +236,7 @@ class Run {
     const { cluster } = site
     try {
       this.#note('the load has ended')
-      await lastWords(cluster, this.#recorder)
+      await finishWrites(cluster, this.#recorder)
       const finals = await finalStates(cluster, this.#recorder)
       if (!this.#mayDamage) this.#problems.push(...(await complaints(cluster)))
       const last = Math.max(...finals.map((final) => final.revision))

@@ -11,8 +11,8 @@ const PAUSE_MS = 100
 const CALL_TIMEOUT_MS = 1000
 
 /** Ends certificates, CAs, tokens and permissions in turn. */
-async function endSecrets(site: Site, draws: SeededRandom): Promise<Undo> {
-  const trespasses: string[] = []
+async function rotateSecrets(site: Site, draws: SeededRandom): Promise<Undo> {
+  const unauthorizedCalls: string[] = []
   let isOver = false
   let rounds = 0
   let guests = 0
@@ -23,7 +23,7 @@ async function endSecrets(site: Site, draws: SeededRandom): Promise<Undo> {
     await member?.call('Auth.UserChangePassword', WORKER, CALL_TIMEOUT_MS)
     const guest = new Guest(site, draws, ++rounds)
     if (await guest.visit()) guests++
-    trespasses.push(...guest.trespasses)
+    unauthorizedCalls.push(...guest.unauthorizedCalls)
     await site.elapse(PAUSE_MS)
   }
   const loop = async (): Promise<void> => {
@@ -32,7 +32,7 @@ async function endSecrets(site: Site, draws: SeededRandom): Promise<Undo> {
       if (guests > 0 && rounds >= STEPS_TO_RENEW) return true
       return await round()
     })
-    if (trespasses.length > 0) throw new Error(trespasses.join('; '))
+    if (unauthorizedCalls.length > 0) throw new Error(unauthorizedCalls.join('; '))
   }
   const done = settled(loop())
   await site.elapse(0)
@@ -49,6 +49,6 @@ export const SECURITY_FAULTS: readonly Fault[] = [
     nodes: [1, 3],
     finishesLast: true,
     rig: { isSecured: true },
-    apply: endSecrets,
+    apply: rotateSecrets,
   },
 ]

@@ -65,7 +65,7 @@ export class Security implements ServerCertificates {
   }
 
   /** Enables authentication, and resolves when anonymous requests are refused. */
-  async switchOn(member: ClusterMember): Promise<void> {
+  async enableAuth(member: ClusterMember): Promise<void> {
     for (const name of ['root', OPERATOR]) {
       await member.ok('Auth.UserAdd', { name, options: { no_password: true } })
       await member.ok('Auth.UserGrantRole', { user: name, role: 'root' })

@@ -150,6 +150,6 @@ export class ChaosSite implements Site {
       commandOf: (name, command) =>
         rigs.reduce((wrapped, rig) => rig.wrap?.(name, wrapped) ?? wrapped, command),
     })
-    await this.#security?.switchOn(this.#cluster.member(0))
+    await this.#security?.enableAuth(this.#cluster.member(0))
   }
 }

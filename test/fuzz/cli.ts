@@ -101,7 +101,7 @@ async function fuzzAll(decoders: readonly Decoder[]): Promise<void> {
       console.log(
         `${name}: ${result.inputs} inputs, ${rate} a second, corpus ${result.corpus}, found ${result.found.length}`,
       )
-      for (const one of result.found) tell(one)
+      for (const one of result.found) printFinding(one)
     }
   }
   await Promise.all(Array.from({ length: Number(values.workers) }, work))
@@ -112,7 +112,7 @@ async function fuzzAll(decoders: readonly Decoder[]): Promise<void> {
   if (found.length > 0) process.exitCode = 1
 }
 
-function tell({ decoder, text, stack, input }: Found): void {
+function printFinding({ decoder, text, stack, input }: Found): void {
   const hex = input.toString('hex')
   console.log(`  ${text}\n${stack.split('\n').slice(1, 6).join('\n')}`)
   console.log(`  rerun: npm run fuzz -- --decoder ${decoder} --input ${hex === '' ? '""' : hex}`)

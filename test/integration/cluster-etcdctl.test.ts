@@ -38,7 +38,7 @@ interface Command {
 }
 
 /** An action on the cluster between two commands. */
-interface Deed {
+interface ClusterAction {
   readonly deed: string
   readonly run: (session: Session) => Promise<unknown>
 }
@@ -47,13 +47,13 @@ const command = (line: string, more: Omit<Command, 'line'> = {}): Command => ({ 
 const unhealthy = { whileFails: /unhealthy cluster/ } as const
 const unordered = { isUnordered: true } as const
 const atAll = { at: 'all' } as const
-const settled: Deed = {
+const settled: ClusterAction = {
   deed: 'all have applied the same',
   run: async (session) => await session.cluster.settled(),
 }
 const m4 = (session: Session): ClusterMember => session.member('m4')
 
-const STEPS: readonly (Command | Deed)[] = [
+const STEPS: readonly (Command | ClusterAction)[] = [
   command('member list'),
   command('member list -w table'),
   command('member list -w json'),

@@ -45,7 +45,7 @@ async function killAll(cluster: ProcessCluster, run: ClusterRun) {
 }
 
 /** Pauses a leader and a follower in turn, so that messages from old terms arrive late. */
-async function stopByTurns(cluster: ProcessCluster, run: ClusterRun) {
+async function pauseInTurn(cluster: ProcessCluster, run: ClusterRun) {
   const old = await cluster.leader()
   old.pause()
   const next = await cluster.leader()
@@ -59,7 +59,7 @@ async function stopByTurns(cluster: ProcessCluster, run: ClusterRun) {
 }
 
 /** Kills a leader whose followers were paused. It must not have acknowledged anything alone. */
-async function loseWhatOneHas(cluster: ProcessCluster, run: ClusterRun) {
+async function killLeaderOfPausedFollowers(cluster: ProcessCluster, run: ClusterRun) {
   const old = await cluster.leader()
   const followers = await cluster.followers()
   for (const each of followers) each.pause()
@@ -89,8 +89,8 @@ const FAULTS = [
   [`SIGSTOP of the leader for ${STOPPED_MS} ms`, leader, stopAndContinue],
   [`SIGSTOP of a follower for ${STOPPED_MS} ms`, follower, stopAndContinue],
   ['kill -9 of all', leader, killAll],
-  ['SIGSTOP in turn', leader, stopByTurns],
-  ['loss of a leader whose followers were paused', leader, loseWhatOneHas],
+  ['SIGSTOP in turn', leader, pauseInTurn],
+  ['loss of a leader whose followers were paused', leader, killLeaderOfPausedFollowers],
 ] as const
 
 describe('under load from clients of all members', () => {

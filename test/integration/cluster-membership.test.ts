@@ -23,7 +23,7 @@ afterAll(() => bed.cleanUp())
 const key = (text: string): Buffer => Buffer.from(text)
 
 /** A member that learns of its removal logs it and exits. */
-async function endsAsRemoved(member: ClusterMember): Promise<void> {
+async function expectExitAsRemoved(member: ClusterMember): Promise<void> {
   const { code, signal } = await member.exited()
   expect(member.output).toMatch(/removed/i)
   if (!programUnderTest().isEtcd) expect({ code, signal }).toEqual({ code: 0, signal: null })
@@ -104,7 +104,7 @@ async function removeWhileItRuns(
   const { id } = await member.status()
   await run.unwatch(member)
   await cluster.remove(id, member)
-  await endsAsRemoved(member)
+  await expectExitAsRemoved(member)
 }
 
 describe.concurrent('one by one', () => {
@@ -130,7 +130,7 @@ describe.concurrent('one by one', () => {
       const removed = size % 2 === 0 ? leader : cluster.other(leader)
       const { id } = await removed.status()
       await cluster.remove(id, removed, cluster.other(removed))
-      await endsAsRemoved(removed)
+      await expectExitAsRemoved(removed)
       await cluster.leader()
       await put(size)
       expect(await cluster.list()).toHaveLength(size)

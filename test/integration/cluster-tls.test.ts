@@ -18,7 +18,7 @@ import { TestBed } from '../support/test-bed.ts'
 
 const UNAVAILABLE = 14
 /** The number of writes between two operator steps. */
-const MEANWHILE = 20
+const WRITES_PER_STEP = 20
 
 const files = new CertificateFolder()
 const TLS = [
@@ -55,7 +55,7 @@ it('switching from http to https loses no write', async (test) => {
   // After a restart, it connects to the two others only by TLS, in both directions.
   const [last] = await cluster.followers()
   await restart(last!, [secured(last!)])
-  await run.load.more(MEANWHILE)
+  await run.load.more(WRITES_PER_STEP)
   await run.check()
   expect(last!.output).not.toMatch(/rejected connection|one direction|cannot reach/)
   expect((await cluster.list()).flatMap(({ peerURLs }) => peerURLs as string[])).toEqual(
@@ -95,7 +95,7 @@ it('rotating certificates, CAs and revocation lists breaks no connection', async
     certificates.write(name, content)
     // A new connection makes each member check its files.
     for (const member of cluster.members) await codeFor(member, certificates)
-    await run.load.more(MEANWHILE)
+    await run.load.more(WRITES_PER_STEP)
   }
   for (const member of cluster.members) {
     expect(await codeFor(member, { authority, client })).toBe(0)

@@ -69,7 +69,7 @@ class Side {
   readonly waiting = new Map<string, OpenCall>()
   readonly places = new Map<string, Message>()
   observer: TestStream | undefined
-  readonly heard: Message[] = []
+  readonly observed: Message[] = []
 
   constructor(endpoint: string) {
     this.client = new GrpcClient(endpoint)
@@ -83,17 +83,17 @@ class Side {
 
   observe(name: string): void {
     this.observer?.cancel()
-    this.heard.length = 0
+    this.observed.length = 0
     this.observer = this.client.stream(OBSERVE, { name: bytes(name) })
   }
 
   /** Reads until the observer has received the leader that Leader returns now. */
-  async hear(leader: CallResult): Promise<void> {
+  async awaitLeader(leader: CallResult): Promise<void> {
     if (!leader.ok || this.observer === undefined) return
-    while (show(this.heard.at(-1)?.['kv']) !== show(leader.response['kv'])) {
+    while (show(this.observed.at(-1)?.['kv']) !== show(leader.response['kv'])) {
       const message = await this.observer.next()
       if ('code' in message) throw new Error(`Observe ended with ${show(message)}`)
-      this.heard.push(message)
+      this.observed.push(message)
     }
   }
 }
@@ -221,8 +221,8 @@ describe.skipIf(isMissing(etcd))(suiteName('locks and elections side by side', e
 
   async function observersAgree(name: string): Promise<void> {
     const leader = await send(LEADER, { name: bytes(name) })
-    await both((side) => side.hear(leader))
-    expect(ours.heard.map(withoutIdentity)).toEqual(reference.heard.map(withoutIdentity))
+    await both((side) => side.awaitLeader(leader))
+    expect(ours.observed.map(withoutIdentity)).toEqual(reference.observed.map(withoutIdentity))
   }
 
   async function check(game: Game): Promise<void> {

@@ -31,7 +31,7 @@ const SLOW_HASH = Buffer.from(
 const COLOR = Buffer.from('config/color')
 
 /** ann may read and write under "config/". */
-async function switchOnUsers(client: GrpcClient): Promise<void> {
+async function enableAuth(client: GrpcClient): Promise<void> {
   const perm = {
     permType: 'READWRITE',
     key: Buffer.from('config/'),
@@ -51,12 +51,12 @@ describe('a server with users', () => {
   beforeAll(async () => {
     server = await bed.startQuorate({ args: ['--bcrypt-cost', '4'] })
     client = new GrpcClient(server.endpoint)
-    await switchOnUsers(client)
+    await enableAuth(client)
   })
   afterAll(() => client.close())
 
   /** Changing a password invalidates the user's tokens, even if it is the same password. */
-  async function endTokensOfAnn(): Promise<void> {
+  async function invalidateAnnsTokens(): Promise<void> {
     const { token } = await client.ok('Auth.Authenticate', ROOT)
     await client.ok('Auth.UserChangePassword', ANN, { metadata: { token: String(token) } })
   }
@@ -66,7 +66,7 @@ describe('a server with users', () => {
     const ann = new Etcd3({ hosts: server.clientUrl, auth })
     await ann.put('config/color').value('red')
     await expect(ann.put('other').value('red')).rejects.toThrow(/permission denied/)
-    await endTokensOfAnn()
+    await invalidateAnnsTokens()
     expect(await ann.get('config/color').string()).toBe('red')
     ann.close()
     const eve = new Etcd3({ hosts: server.clientUrl, auth: { ...auth, password: 'a guess' } })
@@ -116,7 +116,7 @@ describe('a server with users', () => {
       const streams = { stdin: '', holdsStdin: true }
       const child = bed.track(new Child(programOf(python).path, [script, host, port], streams))
       await child.waitForOutput(/^ann: red$/m)
-      await endTokensOfAnn()
+      await invalidateAnnsTokens()
       child.write('\n')
       expect((await child.waitForExit()).code, child.stderr).toBe(0)
       expect(child.stdout.toString().trim().split('\n')).toEqual([

@@ -145,7 +145,7 @@ describe('streams that never read', () => {
     const grown = (await metric('process_resident_memory_bytes')) - before
     // Unbounded, it would be more than 600 MB.
     expect(grown).toBeLessThan(STREAMS * 256 * 1024 + 150 * 1024 * 1024)
-    const heard = streams.map(async (stream) => {
+    const received = streams.map(async (stream) => {
       stream.resume()
       for (let revision = first; revision < first + EVENTS;) {
         for (const event of (await next(stream))['events']) {
@@ -155,7 +155,7 @@ describe('streams that never read', () => {
       }
       stream.cancel()
     })
-    await Promise.all(heard)
+    await Promise.all(received)
     for (const each of clients) each.close()
   })
 })
@@ -282,15 +282,15 @@ describe('the etcd3 client', () => {
 
   it('a prefix watcher receives puts and deletes with previous values until it is cancelled', async () => {
     const watcher = await etcd3.watch().prefix('e3/').withPreviousKV().create()
-    const heard: string[] = []
+    const received: string[] = []
     const done = new Promise<void>((resolve) => {
       watcher.on('put', (kv: IKeyValue, previous?: IKeyValue) => {
-        heard.push(
+        received.push(
           `put ${kv.key.toString()} ${kv.value.toString()} ${previous?.value.toString() ?? '-'}`,
         )
       })
       watcher.on('delete', (kv: IKeyValue, previous?: IKeyValue) => {
-        heard.push(`delete ${kv.key.toString()} ${previous?.value.toString() ?? '-'}`)
+        received.push(`delete ${kv.key.toString()} ${previous?.value.toString() ?? '-'}`)
         resolve()
       })
     })
@@ -299,7 +299,7 @@ describe('the etcd3 client', () => {
     await etcd3.put('other').value('3')
     await etcd3.delete().key('e3/a')
     await done
-    expect(heard).toEqual(['put e3/a 1 -', 'put e3/a 2 1', 'delete e3/a 2'])
+    expect(received).toEqual(['put e3/a 1 -', 'put e3/a 2 1', 'delete e3/a 2'])
     await watcher.cancel()
   })
 

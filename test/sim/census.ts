@@ -87,13 +87,13 @@ export const RARE = [
 ] as const
 
 /** Events of the `lost-disks` profile, which runs only when it is chosen by name. */
-const OF_LOST_DISKS = [
+const RARE_WITH_LOST_DISKS = [
   'several disks lost at once',
   'member that rejoined without its disk',
   'lost disk restored',
 ] as const
 
-export type Rare = (typeof RARE)[number] | (typeof OF_LOST_DISKS)[number]
+export type Rare = (typeof RARE)[number] | (typeof RARE_WITH_LOST_DISKS)[number]
 
 export class Census {
   readonly counts = new Map<string, number>()

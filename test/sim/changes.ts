@@ -25,7 +25,7 @@ export class Changes {
   readonly #isOver: () => boolean
   #numbers: number
   /** The number of changes that have no response yet. */
-  #underWay = 0
+  #pendingCount = 0
   /** A change with unknown outcome may take effect long after the operator gave up. */
   #hasUnknown = false
   /** The member with a damaged disk that has not been replaced yet. */
@@ -158,7 +158,7 @@ export class Changes {
    * every committed entry has a good copy, and the others can replace the member.
    */
   mayDamage(member: SimMember): boolean {
-    if (this.#broken !== undefined || this.#underWay > 0 || this.#hasUnknown) return false
+    if (this.#broken !== undefined || this.#pendingCount > 0 || this.#hasUnknown) return false
     const status = this.leader()?.status
     if (status === undefined) return false
     const { voters } = status
@@ -220,9 +220,9 @@ export class Changes {
   /** Returns undefined if the change cannot be made now. */
   async #change(method: string, request: object, of?: SimMember): Promise<Answer | undefined> {
     if (this.#broken !== undefined && this.#broken !== of) return undefined
-    this.#underWay++
+    this.#pendingCount++
     const answer = await this.#ask(this.#anyone(of), method, request)
-    this.#underWay--
+    this.#pendingCount--
     if (answer.type === 'timeout' || answer.type === 'broken') {
       this.#hasUnknown = true
       this.#commons.around.census.count('membership change with unknown outcome')

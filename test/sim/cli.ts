@@ -10,7 +10,7 @@ import { loadPlan, savePlan } from './saved-plan.ts'
 import { Totals } from './totals.ts'
 
 /** A run of this many schedules must reach every rare event. The rarest occurs once in 450. */
-const WHOLE = 3000
+const FULL_RUN = 3000
 const EXPLAINED = 3
 const TOLD_EVERY = 500
 
@@ -107,7 +107,7 @@ async function runMany(options: Options): Promise<boolean> {
     print(`failed: seed ${failed}, ${kind}, saved as ${file}`)
   }
   const { missing } = totals.census
-  const isEmpty = totals.schedules >= WHOLE && missing.length > 0
+  const isEmpty = totals.schedules >= FULL_RUN && missing.length > 0
   if (isEmpty) print(`never reached: ${missing.join('; ')}`)
   if (!isInterrupted) await explainFirst(totals, options)
   return totals.failures.length === 0 && !isEmpty && !isInterrupted

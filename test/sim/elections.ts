@@ -48,13 +48,13 @@ export class Elections {
     const { key, createRevision: revision = 0 } = won.result
     for (let left = draws.below(4); left > 0; left--) {
       await world.sleep(draws.exponential(400))
-      const isThere = await this.#govern({ key, revision, value: value(), lease })
+      const isThere = await this.#renewOrProclaim({ key, revision, value: value(), lease })
       if (!isThere) return won
     }
     if (draws.chance(0.3)) return won
     const resigned = await this.#ask({ type: 'unlock', key, revision }, ASK_MS)
     // A leader that has resigned must be ignored.
-    if (draws.chance(0.3)) await this.#govern({ key, revision, value: value(), lease })
+    if (draws.chance(0.3)) await this.#renewOrProclaim({ key, revision, value: value(), lease })
     return resigned
   }
 
@@ -76,7 +76,7 @@ export class Elections {
     this.#commons.observations.push(record)
     const isCertain = this.#commons.isHealthy && readMs === 0
     await world.sleep(draws.pick([500, 2000, 6000]))
-    if (isCertain && !observation.isOver) await this.#beTold(observation, member)
+    if (isCertain && !observation.isOver) await this.#expectNotified(observation, member)
     observation.close()
     const leaders = new Set(record.told.map(({ kv }) => kv.key))
     if (leaders.size > 1) census.count('next leader seen by an observer')
@@ -85,7 +85,7 @@ export class Elections {
   }
 
   /** Renews the lease or proclaims a new value. Returns false if another client leads by now. */
-  async #govern(office: {
+  async #renewOrProclaim(office: {
     readonly key: string
     readonly revision: number
     readonly value: string
@@ -102,7 +102,7 @@ export class Elections {
   }
 
   /** Without faults, the observer must be notified of the current leader. */
-  async #beTold(observation: SimObservation, member: SimMember): Promise<void> {
+  async #expectNotified(observation: SimObservation, member: SimMember): Promise<void> {
     const { world, report } = this.#commons.around
     const { record } = observation
     const asked = await this.#ask({ type: 'leader', name: record.name }, ASK_MS, member)

@@ -6,14 +6,14 @@ import type { Fault, Target } from './fault.ts'
 import { LostDisks } from './lost-disks.ts'
 import { strikeOf } from './strikes.ts'
 import { ELECTION_MS, type PowerCut, type SimMember } from './member.ts'
-import { handOverUnheard } from './old-office.ts'
+import { transferWhileCutOff } from './old-office.ts'
 import { ShortReigns } from './short-reigns.ts'
 import type { Commons } from './workload.ts'
 
 /** The time that a joining member gets to catch up. */
 const NEWCOMER_MS = 1500
 /** The share of read requests that trigger a replay of old responses. */
-const ASKS_RETOLD = 0.5
+const READ_REPLAY_SHARE = 0.5
 
 type Link = readonly [SimMember, SimMember]
 
@@ -22,7 +22,7 @@ export class Faults {
   readonly #changes: Changes
   readonly #lostDisks: LostDisks
   #isOver = false
-  #underWay = 0
+  #pendingCount = 0
 
   constructor(commons: Commons) {
     this.#commons = commons
@@ -31,8 +31,8 @@ export class Faults {
   }
 
   /** The number of unfinished membership changes and similar operations. */
-  get underWay(): number {
-    return this.#underWay
+  get pendingCount(): number {
+    return this.#pendingCount
   }
 
   plan(faults: readonly Fault[]): void {
@@ -87,9 +87,9 @@ export class Faults {
     const { census, timeline } = this.#commons.around
     census.tally(`fault: ${fault.kind}`)
     timeline.add('world', JSON.stringify(fault))
-    this.#underWay++
+    this.#pendingCount++
     await this.#carryOut(fault)
-    this.#underWay--
+    this.#pendingCount--
   }
 
   async #carryOut(fault: Fault): Promise<void> {
@@ -104,7 +104,7 @@ export class Faults {
       case 'crash-all':
         return this.#crashAll(fault.keeps, fault.keepsInFlight, fault.downMs)
       case 'ambush':
-        return this.#lieInWait(fault)
+        return this.#ambush(fault)
       case 'short-reigns':
         return this.#shortenReigns(fault.atMs, fault.forMs)
       case 'power-cut-at':
@@ -155,7 +155,7 @@ export class Faults {
       case 'hostile-network':
         return this.#beHostile(fault.duplicates, fault.overtakings, fault.forMs)
       case 'old-news':
-        return this.#retell(fault.atMs, fault.forMs)
+        return this.#replayResponses(fault.atMs, fault.forMs)
       case 'swizzle':
         return this.#swizzle(fault.keeps, fault.forMs)
       case 'delay-spike': {
@@ -219,7 +219,7 @@ export class Faults {
           this.#cut(this.#linksOf(one), false, forMs)
         const wait = (ms: number): Promise<void> => this.#wait(ms)
         const office = { commons: this.#commons, changes: this.#changes, atMs, forMs, cutOff, wait }
-        return handOverUnheard(office)
+        return transferWhileCutOff(office)
       }
       case 'add-learner': {
         const learner = await this.#changes.add(true)
@@ -251,7 +251,7 @@ export class Faults {
     }
   }
 
-  async #lieInWait(fault: Extract<Fault, { kind: 'ambush' }>): Promise<void> {
+  async #ambush(fault: Extract<Fault, { kind: 'ambush' }>): Promise<void> {
     const { invariants, plan, world, census, timeline } = this.#commons.around
     const draws = new SeededRandom(plan.seed, `ambush ${fault.atMs}`)
     let left = fault.times
@@ -281,7 +281,7 @@ export class Faults {
     await Promise.all(
       told.map(async (member) => {
         await this.#wait(forMs * draws.fraction())
-        if (!this.#isOver) around.network.tellAbsent(member.id, id)
+        if (!this.#isOver) around.network.reportExit(member.id, id)
       }),
     )
   }
@@ -398,7 +398,7 @@ export class Faults {
       cut = this.#cut(this.#linksOf(deaf), false, fault.forMs)
     })
     if (isPromotion) await this.#changes.promote(deaf)
-    else await this.#letLead(await this.#changes.add(false))
+    else await this.#transferTo(await this.#changes.add(false))
     stop()
     await cut
   }
@@ -411,7 +411,7 @@ export class Faults {
     return added
   }
 
-  async #letLead(newcomer: SimMember | undefined): Promise<void> {
+  async #transferTo(newcomer: SimMember | undefined): Promise<void> {
     for (let attempt = 0; attempt < 4 && !this.#isOver; attempt++) {
       if (newcomer === undefined || newcomer.isLeader) return
       await this.#wait(NEWCOMER_MS / 4)
@@ -490,14 +490,14 @@ export class Faults {
     return this.#changes.transferAway()
   }
 
-  async #retell(atMs: number, forMs: number): Promise<void> {
+  async #replayResponses(atMs: number, forMs: number): Promise<void> {
     const { invariants, network, plan } = this.#commons.around
     const draws = new SeededRandom(plan.seed, `old news ${atMs}`)
-    network.keepsNews = true
+    network.keepsResponses = true
     const stop = invariants.moments.listen((moment, id) => {
       if (this.#isOver) return
-      if (moment === 'leads') network.retell(id, false)
-      if (moment === 'asks' && draws.chance(ASKS_RETOLD)) network.retell(id, true)
+      if (moment === 'leads') network.replayResponses(id, false)
+      if (moment === 'asks' && draws.chance(READ_REPLAY_SHARE)) network.replayResponses(id, true)
     })
     await this.#wait(forMs)
     stop()

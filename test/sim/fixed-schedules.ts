@@ -12,7 +12,7 @@ import { runPlan, type RunResult } from './run.ts'
 
 const PER_PROFILE = TEST_FACTOR
 /** A run of this many schedules must reach every rare event. */
-const WHOLE = 6
+const FULL_RUN = 6
 const DURATION_MS = 300_000
 
 /** `reached` lists events that must occur, which shows that the schedules are not idle. */
@@ -29,7 +29,7 @@ export function testProfile(profile: ProfileName, reached: readonly Rare[]): voi
 
   test(`the schedules of profile ${profile} reach their rare events`, () => {
     const missing = reached.filter((what) => !census.counts.has(what))
-    expect(PER_PROFILE < WHOLE ? [] : missing).toEqual([])
+    expect(PER_PROFILE < FULL_RUN ? [] : missing).toEqual([])
   })
 }
 

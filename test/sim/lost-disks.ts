@@ -19,14 +19,14 @@ import type { Commons } from './workload.ts'
 
 const PAUSE_MS = 250
 /** The share of responses that are lost although the request took effect. */
-const UNHEARD = 0.15
+const LOST_RESPONSE_SHARE = 0.15
 
 export class LostDisks {
   readonly #commons: Commons
   readonly #changes: Changes
   readonly #isOver: () => boolean
   /** Processes without data, by peer URL. */
-  readonly #lobby = new Map<string, FoundingWitness>()
+  readonly #joiners = new Map<string, FoundingWitness>()
 
   constructor(commons: Commons, changes: Changes, isOver: () => boolean) {
     this.#commons = commons
@@ -52,7 +52,7 @@ export class LostDisks {
   async #rejoin(member: SimMember, forMs: number): Promise<void> {
     const { census, report, timeline } = this.#commons.around
     const origin = await new Rejoin(this.#configOf(member), this.#portsOf(member, forMs)).resolve()
-    this.#lobby.delete(member.peerUrl)
+    this.#joiners.delete(member.peerUrl)
     if (!origin.ok) {
       census.count('lost disk restored')
       timeline.add(member.name, `finds its disk again: ${origin.message}`)
@@ -90,7 +90,7 @@ export class LostDisks {
     const endMs = world.nowMs + forMs
     const draws = new SeededRandom(plan.seed, `lost disk of ${member.name} at ${world.nowMs}`)
     const witness = new FoundingWitness(`${member.name} ${world.nowMs}`)
-    this.#lobby.set(member.peerUrl, witness)
+    this.#joiners.set(member.peerUrl, witness)
     return {
       witness,
       logger: timeline.logger(member.name, () => undefined),
@@ -111,9 +111,9 @@ export class LostDisks {
     timeoutMs: number,
   ): Promise<NewcomerAnswer | undefined> {
     const { around } = this.#commons
-    const isUnheard = draws.chance(UNHEARD)
+    const isUnheard = draws.chance(LOST_RESPONSE_SHARE)
     await around.world.sleep(draws.exponential(1))
-    const witness = this.#lobby.get(url)
+    const witness = this.#joiners.get(url)
     const running = this.#runningAt(url)
     if (question.type === 'founding') {
       if (isUnheard) return undefined

@@ -32,7 +32,7 @@ const ONCE: ReadonlySet<Message['type']> = new Set(['MsgProp', 'MsgPropRefused']
 const LATE_MS = [2, 30, 400] as const
 
 /** The number of responses of each type, old and new, that are kept for replay to a member. */
-const NEWS_MAX = 40
+const KEPT_RESPONSES_MAX = 40
 const NEWS: ReadonlySet<Message['type']> = new Set([
   'MsgAppResp',
   'MsgVoteResp',
@@ -58,7 +58,7 @@ export class SimNetwork {
   duplicates = 0
   overtakings = 0
   /** Keeps delivered messages for replay. */
-  keepsNews = false
+  keepsResponses = false
   /** The number of snapshots in flight. */
   snapshots = 0
   readonly #world: World
@@ -68,7 +68,7 @@ export class SimNetwork {
   readonly #hostility: SeededRandom
   readonly #evidence: SeededRandom
   /** Keyed by recipient and message type. */
-  readonly #news = new Map<string, Message[]>()
+  readonly #keptResponses = new Map<string, Message[]>()
   readonly #receivers = new Map<MemberId, Receiver>()
   /** The extra delay of messages from and to each member. */
   readonly #spikes = new Map<MemberId, number>()
@@ -78,7 +78,7 @@ export class SimNetwork {
   readonly #census: Census
   /** The number of active cuts on each link. */
   readonly #cuts = new Map<string, number>()
-  readonly #underWay = new Map<Step, { run: () => void; way: Way | undefined }>()
+  readonly #pendingCount = new Map<Step, { run: () => void; way: Way | undefined }>()
 
   constructor(world: World, seed: number, latencyMs: number, loss: number, census: Census) {
     this.#world = world
@@ -125,7 +125,7 @@ export class SimNetwork {
     for (const link of [...this.#clogged.keys()]) this.#unclog(link)
     this.duplicates = 0
     this.overtakings = 0
-    this.keepsNews = false
+    this.keepsResponses = false
     this.loss = 0
     this.setSlowness(1)
   }
@@ -133,8 +133,8 @@ export class SimNetwork {
   /** Messages in flight continue at the new speed. */
   setSlowness(slowness: number): void {
     this.slowness = slowness
-    const late = [...this.#underWay]
-    this.#underWay.clear()
+    const late = [...this.#pendingCount]
+    this.#pendingCount.clear()
     for (const [step, { run, way }] of late) {
       step.isForgotten = true
       this.#send(run, way)
@@ -188,11 +188,11 @@ export class SimNetwork {
     const waiting = way && this.#clogged.get(`${way.from}>${way.to}`)
     if (waiting !== undefined) return void waiting.push(run)
     const step = this.#world.after(this.#world.outside, this.#delay(way), 'network', () => {
-      this.#underWay.delete(step)
+      this.#pendingCount.delete(step)
       if (way !== undefined && this.#clogged.has(`${way.from}>${way.to}`)) this.#send(run, way)
       else run()
     })
-    this.#underWay.set(step, { run, way })
+    this.#pendingCount.set(step, { run, way })
   }
 
   join(owner: Owner, id: MemberId, events: TransportEvents): Transport {
@@ -225,11 +225,11 @@ export class SimNetwork {
   }
 
   /** Replays responses from earlier terms and earlier processes to the member, in random order. */
-  retell(id: MemberId, ofReads: boolean): void {
+  replayResponses(id: MemberId, ofReads: boolean): void {
     const meanMs = RETOLD_LATENCIES * this.#latencyMs
     for (const type of NEWS) {
       if ((type === 'MsgReadIndexResp') !== ofReads) continue
-      for (const message of this.#news.get(`${id} ${type}`) ?? []) {
+      for (const message of this.#keptResponses.get(`${id} ${type}`) ?? []) {
         if (!this.#hostility.chance(0.5)) continue
         this.#census.count('old response delivered again')
         this.#deliverLater(message, meanMs)
@@ -238,32 +238,33 @@ export class SimNetwork {
   }
 
   remember(messages: readonly Message[]): void {
-    if (!this.keepsNews) return
+    if (!this.keepsResponses) return
     for (const message of messages) {
       const { type, to } = message
       if (!NEWS.has(type)) continue
       const name = `${to} ${type}`
-      const known = this.#news.get(name) ?? []
-      this.#news.set(name, known)
-      const place = known.length < NEWS_MAX ? known.length : this.#hostility.below(NEWS_MAX)
+      const known = this.#keptResponses.get(name) ?? []
+      this.#keptResponses.set(name, known)
+      const place =
+        known.length < KEPT_RESPONSES_MAX ? known.length : this.#hostility.below(KEPT_RESPONSES_MAX)
       known[place] = copyOf(message)
     }
   }
 
   /** Notifies a member that another one's process has exited, whether or not that is true. */
-  tellAbsent(id: MemberId, absent: MemberId): void {
+  reportExit(id: MemberId, absent: MemberId): void {
     const receiver = this.#receivers.get(id)
     if (receiver === undefined || receiver.owner.isDead) return
     this.#world.soon(receiver.owner, 'absent', () => receiver.events.onAbsent(absent))
   }
 
   /** Some members learn of the exit late and some never, as when the whole machine fails. */
-  #noteEnd(id: MemberId, ended: MemberId): void {
+  #announceExit(id: MemberId, ended: MemberId): void {
     if (!this.#evidence.chance(EVIDENCE)) return
     this.#census.count('process exit noticed')
     const meanMs = this.#evidence.chance(LATE_EVIDENCE) ? this.#evidence.pick(LATE_MS) : 0
     const delayMs = this.#evidence.exponential(meanMs)
-    this.#world.after(this.#world.outside, delayMs, 'evidence', () => this.tellAbsent(id, ended))
+    this.#world.after(this.#world.outside, delayMs, 'evidence', () => this.reportExit(id, ended))
   }
 
   /** Delivers to the member's current process, whatever happened to the connection. */
@@ -296,7 +297,7 @@ export class SimNetwork {
         world.hand(owner, 'message', () => events.onMessage(message))
       },
       onUnreachable: (id) => void world.soon(owner, 'unreachable', () => events.onUnreachable(id)),
-      onAbsent: (ended) => this.#noteEnd(id, ended),
+      onAbsent: (ended) => this.#announceExit(id, ended),
       onRemoved: () => void world.soon(owner, 'removed', () => events.onRemoved()),
       onStranger: (peer) => void world.soon(owner, 'stranger', () => events.onStranger(peer)),
       onForeign: (id) => void world.soon(owner, 'foreign', () => events.onForeign(id)),

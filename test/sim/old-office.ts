@@ -24,7 +24,7 @@ export interface OldOffice {
   readonly wait: (ms: number) => Promise<void>
 }
 
-export async function handOverUnheard(office: OldOffice): Promise<void> {
+export async function transferWhileCutOff(office: OldOffice): Promise<void> {
   const { commons, changes, atMs, forMs, cutOff, wait } = office
   const { around, recorder, members } = commons
   const draws = new SeededRandom(around.plan.seed, `office ${atMs}`)

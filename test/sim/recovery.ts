@@ -29,20 +29,20 @@ export class Recovery {
     let state = ''
     while (world.nowMs < deadlineMs) {
       const before = state
-      state = this.#unwell() ?? `term ${this.#leaderTerm()}`
+      state = this.#whyNotRecovered() ?? `term ${this.#leaderTerm()}`
       if (!state.startsWith('term') || state !== before) wellSinceMs = world.nowMs
       if (wellSinceMs !== undefined && world.nowMs - wellSinceMs >= STABLE_MS) return true
       await this.#faults.reconcile()
       await world.sleep(POLL_MS)
     }
     const sentence = `the cluster did not recover in ${SETTLE_MS / 1000} s: ${state}`
-    this.#commons.around.report('not-live', [sentence, ...this.#standings()].join('\n'))
+    this.#commons.around.report('not-live', [sentence, ...this.#progressLines()].join('\n'))
     return false
   }
 
   /** Describes each member's progress for a failure message. */
-  #standings(): string[] {
-    const members = this.inPlay()
+  #progressLines(): string[] {
+    const members = this.activeMembers()
     const leader = members.find(({ isLeader }) => isLeader)
     return members.map(({ id, name, state, status }) => {
       const { term, role, commit, applied, lastIndex, durable } = status ?? {}
@@ -52,18 +52,18 @@ export class Recovery {
   }
 
   #leaderTerm(): number | undefined {
-    return this.inPlay().find(({ isLeader }) => isLeader)?.status?.term
+    return this.activeMembers().find(({ isLeader }) => isLeader)?.status?.term
   }
 
   /** Returns the current and future members. */
-  inPlay(): SimMember[] {
+  activeMembers(): SimMember[] {
     return this.#commons.members.filter(({ state }) => state !== 'gone')
   }
 
   /** Returns the reason why the cluster has not recovered yet. */
-  #unwell(): string | undefined {
-    if (this.#faults.underWay > 0) return 'a membership change is pending'
-    const members = this.inPlay()
+  #whyNotRecovered(): string | undefined {
+    if (this.#faults.pendingCount > 0) return 'a membership change is pending'
+    const members = this.activeMembers()
     const down = members.find(({ state }) => state !== 'up')
     if (down !== undefined) return `${down.name} is ${down.state}`
     const leaders = members.filter(({ isLeader }) => isLeader)
@@ -88,7 +88,7 @@ export class Recovery {
     const deadlineMs = world.nowMs + SETTLE_MS
     let missing: string | undefined
     while (world.nowMs < deadlineMs) {
-      missing = this.#unwell() ?? this.#behind()
+      missing = this.#whyNotRecovered() ?? this.#behind()
       if (missing === undefined) return true
       await world.sleep(POLL_MS)
     }
@@ -97,7 +97,7 @@ export class Recovery {
   }
 
   #behind(): string | undefined {
-    const statuses = this.inPlay().map(({ status }) => status)
+    const statuses = this.activeMembers().map(({ status }) => status)
     const applied = new Set(statuses.map((status) => status?.applied))
     if (applied.size > 1) return `members have applied up to ${[...applied].join(', ')}`
     const [first] = statuses

@@ -24,7 +24,7 @@ const KEYS = ['p/1', 'p/2'] as const
 const ALL = { key: 'p/', rangeEnd: 'p0' } as const
 const LATENCY_MS = 0.5
 
-interface Deed {
+interface Attempt {
   /** Undefined if no permission on the user's own keys is enough. */
   readonly needs: Exclude<Level, 'none'> | undefined
   readonly request: Request
@@ -38,7 +38,7 @@ interface GuardedWatch {
   forbiddenFrom: number
 }
 
-export class RightHolder implements StreamReader {
+export class RestrictedUser implements StreamReader {
   readonly readMs = 0
   readonly #commons: Commons
   readonly #name: string
@@ -104,7 +104,7 @@ export class RightHolder implements StreamReader {
   }
 
   async #act(): Promise<void> {
-    const { needs, request } = this.#deed()
+    const { needs, request } = this.#nextAttempt()
     const level = this.#level
     const changes = this.#changes
     const { type } = await this.#ask(this.#name, request)
@@ -122,7 +122,7 @@ export class RightHolder implements StreamReader {
       )
   }
 
-  #deed(): Deed {
+  #nextAttempt(): Attempt {
     const draws = this.#draws
     const key = draws.pick(KEYS)
     const put = { type: 'put', key, value: this.#value() } as const
@@ -144,7 +144,7 @@ export class RightHolder implements StreamReader {
   }
 
   /** Puts the operation that needs the permission in a nested transaction. */
-  #nested(key: string): Deed {
+  #nested(key: string): Attempt {
     const put = { type: 'put', key, value: this.#value() } as const
     const [needs, inner] = this.#draws.pick<[Exclude<Level, 'none'>, TxnOperation]>([
       ['write', put],

@@ -14,7 +14,7 @@ import type { Request } from './check/history.ts'
 import { ask } from './client.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 import type { SimMember } from './member.ts'
-import { FOREIGN_LEASE as lease, RightHolder, type Level } from './right-holder.ts'
+import { FOREIGN_LEASE as lease, RestrictedUser, type Level } from './right-holder.ts'
 import { failureOf } from './wire.ts'
 import type { Commons } from './workload.ts'
 
@@ -49,8 +49,8 @@ export class Rights {
   async run(): Promise<void> {
     if (!(await this.#enable())) return
     this.#commons.around.timeline.add('world', 'authentication is on')
-    await this.#insistOn(() => ({ type: 'lease-grant', lease, ttl: FOREIGN_TTL }))
-    this.#since = await this.#insistOn((value) => ({ type: 'put', key: 'q/0', value, lease }))
+    await this.#retryWrite(() => ({ type: 'lease-grant', lease, ttl: FOREIGN_TTL }))
+    this.#since = await this.#retryWrite((value) => ({ type: 'put', key: 'q/0', value, lease }))
     for (let number = 1; !this.#commons.isOver; number++) await this.#follow(number)
   }
 
@@ -66,7 +66,7 @@ export class Rights {
   }
 
   /** Retries until the write is acknowledged, and returns its revision. */
-  async #insistOn(make: (value: string) => Request): Promise<number> {
+  async #retryWrite(make: (value: string) => Request): Promise<number> {
     const { recorder } = this.#commons
     for (let attempt = 1; !this.#commons.isOver; attempt++) {
       const member = this.#anyone()
@@ -83,18 +83,18 @@ export class Rights {
   async #follow(number: number): Promise<void> {
     const name = `u${number}`
     const isThere =
-      (await this.#insist('UserAdd', newUser(name))) &&
-      (await this.#insist('RoleAdd', { name })) &&
-      (await this.#insist('UserGrantRole', { user: name, role: name }))
+      (await this.#retry('UserAdd', newUser(name))) &&
+      (await this.#retry('RoleAdd', { name })) &&
+      (await this.#retry('UserGrantRole', { user: name, role: name }))
     if (!isThere) return this.#pause()
-    const holder = new RightHolder(this.#commons, name, this.#since)
+    const holder = new RestrictedUser(this.#commons, name, this.#since)
     const work = holder.work()
     for (let round = 0; round < ROUNDS && !this.#commons.isOver; round++) {
       const isLast = round === ROUNDS - 1
       const level = isLast ? 'none' : this.#draws.pick(['none', 'read', 'write', 'both'] as const)
       holder.onChanging()
       const isKnown = isLast
-        ? await this.#insist('UserDelete', { name })
+        ? await this.#retry('UserDelete', { name })
         : await this.#allow(name, level)
       if (!isKnown) break
       await holder.onChanged(level)
@@ -108,12 +108,12 @@ export class Rights {
   async #allow(name: string, level: Level): Promise<boolean> {
     // Always grants something, so that there is a permission to revoke.
     const perm = { permType: level === 'none' ? TYPES.both : TYPES[level], ...INTERVAL }
-    if (!(await this.#insist('RoleGrantPermission', { name, perm }))) return false
-    return level !== 'none' || this.#insist('RoleRevokePermission', { role: name, ...INTERVAL })
+    if (!(await this.#retry('RoleGrantPermission', { name, perm }))) return false
+    return level !== 'none' || this.#retry('RoleRevokePermission', { role: name, ...INTERVAL })
   }
 
   /** Retries while the request is known to have had no effect. */
-  async #insist(method: string, request: object): Promise<boolean> {
+  async #retry(method: string, request: object): Promise<boolean> {
     while (!this.#commons.isOver) {
       const outcome = await this.#change(method, request)
       if (outcome !== 'not-done') return outcome === 'done'

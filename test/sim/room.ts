@@ -9,7 +9,7 @@ const BETWEEN_MS = 2000
 const TIMEOUT_MS = 9000
 
 /** Runs without other clients or faults. */
-export async function findRoom({ around, recorder, members }: Commons): Promise<void> {
+export async function checkSpaceRecovery({ around, recorder, members }: Commons): Promise<void> {
   const { world, plan, report } = around
   if (plan.quotaBytes === 0) return
   const draws = new SeededRandom(plan.seed, 'room')

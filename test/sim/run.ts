@@ -22,7 +22,7 @@ import { foundedOrigin, founders, foundersBy } from './origin.ts'
 import type { Plan } from './plan.ts'
 import { Recovery } from './recovery.ts'
 import { Rights } from './rights.ts'
-import { findRoom } from './room.ts'
+import { checkSpaceRecovery } from './room.ts'
 import { observeInside } from './sightings.ts'
 import { Timeline } from './timeline.ts'
 import { installGlobals } from './virtual-globals.ts'
@@ -31,7 +31,7 @@ import { SimClient, type Commons } from './workload.ts'
 import { World, type Owner } from './world.ts'
 
 const HEALTHY_MS = 5000
-const UNDER_WAY_MS = 2500
+const IN_FLIGHT_MS = 2500
 /** Longer than any lease plus an election. */
 const LEASES_MS = 14_000
 /** How late a lease may expire. */
@@ -192,14 +192,14 @@ class Run {
     for (const watcher of this.#watchers) watcher.hurry()
     await Promise.all(busy.slice(0, clients.length))
     await this.#endLeases()
-    await findRoom(this.#commons)
+    await checkSpaceRecovery(this.#commons)
     this.#commons.isOver = false
     for (const watcher of this.#watchers) void watcher.run()
     if (!(await recovery.converge())) return
     // Lets the watches receive the events in flight.
-    await world.sleep(UNDER_WAY_MS)
+    await world.sleep(IN_FLIGHT_MS)
     this.#commons.isOver = true
-    this.#finals = await new FinalStates(this.#around).collect(recovery.inPlay())
+    this.#finals = await new FinalStates(this.#around).collect(recovery.activeMembers())
   }
 
   async #endLeases(): Promise<void> {

@@ -100,7 +100,7 @@ export class SimWatcher implements StreamReader {
       if (stream === undefined) this.#begin()
       else if (this.nowMs - this.#streamSinceMs > this.#plan.patienceMs && this.#isSlowed) {
         this.#giveUp(stream)
-      } else if (this.#isSlowed && this.#draws.chance(this.#plan.bustle)) this.#bustle(stream)
+      } else if (this.#isSlowed && this.#draws.chance(this.#plan.bustle)) this.#sideAction(stream)
       if (this.#stream !== undefined && !isBusy(busy, this.nowMs)) await this.#disturbed(LOOK_MS)
       await world.sleep(20 + this.#draws.exponential(80))
     }
@@ -174,7 +174,7 @@ export class SimWatcher implements StreamReader {
   }
 
   /** Creates or cancels a side watch, or requests progress. */
-  #bustle(stream: SimWatchStream): void {
+  #sideAction(stream: SimWatchStream): void {
     const draws = this.#draws
     const side = [...this.#open].filter(([, one]) => !one.isMain && !one.isCancelling)
     if (draws.chance(0.25)) {

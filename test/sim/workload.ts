@@ -114,12 +114,12 @@ export class SimClient {
   async #act(action: Action): Promise<Outcome> {
     if (action === 'lock') return this.#lock()
     if (action === 'grant') return this.#grant()
-    if (action === 'bury') return this.#bury()
-    if (action === 'nurse') return this.#nurse()
+    if (action === 'bury') return this.#deleteAndCompact()
+    if (action === 'nurse') return this.#renewNearExpiry()
     if (action === 'hand-over') return this.#handOver()
-    if (action === 'tour') return this.#tour()
+    if (action === 'tour') return this.#readEachMember()
     if (action === 'upkeep') return this.#upkeep.act(this.#member)
-    if (action === 'make-room') return this.#makeRoom()
+    if (action === 'make-room') return this.#freeSpace()
     if (action === 'campaign') {
       return this.#elections.campaign(this.#newLease(), () => this.#requests.value())
     }
@@ -129,7 +129,7 @@ export class SimClient {
   }
 
   /** Deletes a key, then compacts at or near that revision. */
-  async #bury(): Promise<Outcome> {
+  async #deleteAndCompact(): Promise<Outcome> {
     const draws = this.#draws
     const key = `g${draws.below(3)}`
     const put = await this.#ask({ type: 'put', key, value: this.#requests.value() })
@@ -143,7 +143,7 @@ export class SimClient {
   }
 
   /** Recovers from a full quota like an operator: compacts the history and disarms the alarms. */
-  async #makeRoom(): Promise<Outcome> {
+  async #freeSpace(): Promise<Outcome> {
     const { census } = this.#commons.around
     const looked = await this.#ask({ type: 'alarm' })
     if (looked.type !== 'ok' || looked.result.type !== 'alarm') return looked
@@ -160,7 +160,7 @@ export class SimClient {
   }
 
   /** Reads from every member in turn. */
-  async #tour(): Promise<Outcome> {
+  async #readEachMember(): Promise<Outcome> {
     let last: Outcome = { type: 'unknown' }
     for (const member of this.#commons.members.slice()) {
       if (member.state === 'gone') continue
@@ -191,7 +191,7 @@ export class SimClient {
    * Renews a short lease close to its expiry, on varying members, until it expires. Sometimes
    * grants the same ID again at once.
    */
-  async #nurse(): Promise<Outcome> {
+  async #renewNearExpiry(): Promise<Outcome> {
     const { world } = this.#commons.around
     const draws = this.#draws
     const lease = this.#newLease()

@@ -151,7 +151,7 @@ async function damagedStores(): Promise<boolean> {
   let isGood = true
   for (const [what, subject, damages] of kinds) {
     if (values.only !== undefined && values.only !== what) continue
-    isGood = tell(what, await damageAll(subject, damages)) && isGood
+    isGood = printTally(what, await damageAll(subject, damages)) && isGood
   }
   return isGood
 }
@@ -228,7 +228,7 @@ async function runsOf(fault: Fault, nodes: number): Promise<boolean> {
   return isGood
 }
 
-function tell(what: string, { counts, sentences, findings, tookMs }: Tally): boolean {
+function printTally(what: string, { counts, sentences, findings, tookMs }: Tally): boolean {
   const done = Object.values(counts).reduce((sum, count) => sum + count, 0)
   console.log(
     `${what}: ${done} places, ${JSON.stringify(counts)}, ${sentences.size} kinds of sentences, ` +

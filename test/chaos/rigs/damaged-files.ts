@@ -17,11 +17,11 @@ export interface DamagedFile {
  * Nothing reads LevelDB's lock and info logs. The files in `links` are hard links to other files,
  * and a start removes them.
  */
-const OF_NO_USE = /\/(LOCK|LOG|LOG\.old|links\/[^/]+)$/
+const UNUSED_FILES = /\/(LOCK|LOG|LOG\.old|links\/[^/]+)$/
 
 /** Picks a random file, and flips a bit in it, truncates it, or removes it. */
 export async function damageOne(directory: string, draws: SeededRandom): Promise<DamagedFile> {
-  const files = (await filesBelow(directory)).filter((file) => !OF_NO_USE.test(file))
+  const files = (await filesBelow(directory)).filter((file) => !UNUSED_FILES.test(file))
   const contents = new Map<string, Buffer>()
   for (const file of files) contents.set(file, await readFile(file))
   const full = files.filter((file) => (contents.get(file)?.length ?? 0) > 0)
@@ -47,7 +47,7 @@ export async function damageOne(directory: string, draws: SeededRandom): Promise
 /** Restores all files, since LevelDB may have opened one store before it refused the other. */
 async function putBack(directory: string, contents: ReadonlyMap<string, Buffer>): Promise<void> {
   for (const file of await filesBelow(directory)) {
-    if (!contents.has(file) && !OF_NO_USE.test(file)) await rm(file)
+    if (!contents.has(file) && !UNUSED_FILES.test(file)) await rm(file)
   }
   for (const [file, content] of contents) await writeFile(file, content)
 }

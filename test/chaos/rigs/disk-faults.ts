@@ -20,7 +20,7 @@ const NO_CHECKPOINTS = ['--snapshot-count', '100000', '--snapshot-catchup-entrie
 const FAILED_WITHIN_MS = 4000
 const ASK_AGAIN_MS = 20
 /** The target is one second. The rest allows for a busy machine. */
-const GOES_ON_MS = 4000
+const EXIT_DEADLINE_MS = 4000
 const CONTROL_LOAD_MS = 400
 /** The one-line log messages that an operator may see when a disk fails. */
 const SENTENCE =
@@ -105,7 +105,7 @@ const powerCutWithoutSync: Fault = {
 }
 
 /** Waits a while for the process to exit by itself, and checks how it exited. */
-async function endsInOrder(site: Site, member: ClusterMember): Promise<void> {
+async function expectCleanExit(site: Site, member: ClusterMember): Promise<void> {
   for (let waited = 0; member.isRunning && waited < FAILED_WITHIN_MS; waited += ASK_AGAIN_MS) {
     await site.elapse(ASK_AGAIN_MS)
   }
@@ -122,7 +122,9 @@ function checkEnd(
   const last = member.output.trimEnd().split('\n').at(-1) ?? ''
   site.note(`${member.name} exited with ${code ?? signal}: ${last.slice(0, 300)}`)
   if (code === 1 && SENTENCE.test(last) && !/\\n\s+at /.test(last)) return
-  throw new Error(`${member.name} exited with ${code ?? signal} and without an explanation: ${last}`)
+  throw new Error(
+    `${member.name} exited with ${code ?? signal} and without an explanation: ${last}`,
+  )
 }
 
 const diskFull: Fault = {
@@ -139,7 +141,7 @@ const diskFull: Fault = {
     const volumes = victims.flatMap((member) => smallDiskOf(site, member) ?? [])
     for (const volume of volumes) await volume.shrinkTo(draws.below(60) * 1024)
     site.note(`disk full on ${victims.map(({ name }) => name).join(', ')}`)
-    await Promise.all(victims.map(async (victim) => await endsInOrder(site, victim)))
+    await Promise.all(victims.map(async (victim) => await expectCleanExit(site, victim)))
     return async () => {
       for (const volume of volumes) await volume.resize('256m')
     }
@@ -160,7 +162,7 @@ const diskFullAtStart: Fault = {
     await victim.kill9()
     await volume?.shrinkTo(draws.below(4) * 4096)
     restart(site, victim)
-    await endsInOrder(site, victim)
+    await expectCleanExit(site, victim)
     return async () => await volume?.resize('256m')
   },
 }
@@ -190,10 +192,11 @@ function failing(
       const call = choose(draws, await filesBelow(victim.dataDirectory))
       site.note(`${call.calls} of ${victim.name} fail with ${call.error}`)
       const calls = await FailingCalls.of(pid, call)
-      await endsInOrder(site, victim)
+      await expectCleanExit(site, victim)
       const took = await calls.msFromFailureToEnd()
       if (took !== undefined) site.note(`it exited ${took.toFixed(0)} ms after the first failure`)
-      if (took !== undefined && took > GOES_ON_MS) throw new Error(`it kept running for ${took} ms`)
+      if (took !== undefined && took > EXIT_DEADLINE_MS)
+        throw new Error(`it kept running for ${took} ms`)
       return async () => await calls.stop()
     },
   }
@@ -259,7 +262,7 @@ const damage: Fault = {
     const damaged = await damageOne(victim.dataDirectory, draws)
     site.note(`${victim.name}: ${damaged.what}`)
     restart(site, victim)
-    await endsInOrder(site, victim)
+    await expectCleanExit(site, victim)
     const isRefused = !victim.isRunning
     const isReplaced = draws.chance(0.5)
     return async () => {

@@ -19,7 +19,7 @@ import type { ClusterMember } from '../../support/cluster-member.ts'
 import { programUnderTest } from '../../support/cluster-program.ts'
 import { TestBed } from '../../support/test-bed.ts'
 import { until } from '../../support/until.ts'
-import { finalStates, lastWords } from '../final-states.ts'
+import { finalStates, finishWrites } from '../final-states.ts'
 import { Load } from '../load.ts'
 import { Recorder } from '../recorder.ts'
 import { WatchRecorder } from '../watch-recorder.ts'
@@ -274,7 +274,7 @@ class Chain {
   async #judge(cluster: ProcessCluster): Promise<readonly Violation[]> {
     if (this.#plan.isWithoutSync === true && this.#problems.length > 0) return []
     try {
-      await lastWords(cluster, this.#recorder)
+      await finishWrites(cluster, this.#recorder)
       const finals = await finalStates(cluster, this.#recorder)
       const last = Math.max(...finals.map((final) => final.revision))
       await this.#watches.reach(cluster.members, last, READY_MS)

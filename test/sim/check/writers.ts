@@ -42,11 +42,11 @@ export class Writers {
     leaseOf: (key: string) => bigint | undefined,
   ): Candidates {
     const put = changes.find(({ type }) => type === 'put')
-    if (put !== undefined) return { candidates: this.#whoPut(put.kv), isByPut: true }
+    if (put !== undefined) return { candidates: this.#putters(put.kv), isByPut: true }
     const deleted = changes.find(({ type }) => type === 'delete')
     if (deleted === undefined) return { candidates: byCall(this.#unknown), isByPut: false }
     const { key } = deleted.kv
-    return { candidates: byCall(this.#whoDeletes(key, leaseOf(key))), isByPut: false }
+    return { candidates: byCall(this.#deletersOf(key, leaseOf(key))), isByPut: false }
   }
 
   #addPuts(step: Step): void {
@@ -59,13 +59,13 @@ export class Writers {
     }
   }
 
-  #whoPut({ key, value }: KeyValue): readonly Step[] {
+  #putters({ key, value }: KeyValue): readonly Step[] {
     const named = this.#byValue.get(writeName(key, value)) ?? NO_STEPS
     const keeping = this.#byValue.get(writeName(key, undefined)) ?? NO_STEPS
     return byCall([...named, ...keeping].filter(({ outcome }) => outcome.type === 'unknown'))
   }
 
-  #whoDeletes(key: string, lease: bigint | undefined): readonly Step[] {
+  #deletersOf(key: string, lease: bigint | undefined): readonly Step[] {
     return this.#deleters.filter((step) =>
       [...leavesOf(step.request)].some(
         (leaf) =>

@@ -54,7 +54,7 @@ export const ANSWER_MUTATIONS: Readonly<Record<string, Mutation>> = {
     isForSearch: true,
     mutate: (draft) => withOldValue(draft, false),
   },
-  'an old value under a new revision, from a member alone': {
+  'an old value under a new revision, in a serializable read': {
     kinds: ['wrong-response'],
     needs: ORDINARY,
     mutate: (draft) => withOldValue(draft, true),
@@ -73,7 +73,7 @@ export const ANSWER_MUTATIONS: Readonly<Record<string, Mutation>> = {
       return withAnswer(half, b as OkOperation, { revision: earlier.outcome.revision })
     },
   },
-  'an answer before its cause was called': {
+  'a response before its cause was called': {
     kinds: ['real-time-order'],
     needs: ORDINARY,
     isForSearch: true,
@@ -90,7 +90,7 @@ export const ANSWER_MUTATIONS: Readonly<Record<string, Mutation>> = {
       return withOperation(history, last.id, { calledAt: returnedAt - 0.1, returnedAt })
     },
   },
-  'a wrong field in an answer': {
+  'a wrong field in a response': {
     kinds: ['wrong-response'],
     needs: ORDINARY,
     isForSearch: true,
@@ -102,7 +102,7 @@ export const ANSWER_MUTATIONS: Readonly<Record<string, Mutation>> = {
       return withAnswer(history, operation, { result: spoiled(operation.outcome.result)! })
     },
   },
-  'a write that nobody asked for': {
+  'a write that no client requested': {
     kinds: ['unexplained-write'],
     needs: { unknown: 0.05 },
     mutate: ({ history, random }) => {
@@ -198,7 +198,7 @@ export const ANSWER_MUTATIONS: Readonly<Record<string, Mutation>> = {
       return { ...history, operations: [...history.operations, other] }
     },
   },
-  'a read of what is compacted': {
+  'a read of a compacted revision': {
     kinds: ['read-of-compacted'],
     needs: { unknown: 0.05, compactions: true },
     isForSearch: true,

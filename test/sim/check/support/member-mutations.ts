@@ -112,7 +112,7 @@ export const MEMBER_MUTATIONS: Readonly<Record<string, Mutation>> = {
       return withOperation(history, put.id, { request: { ...put.request, lease: 99_999n } })
     },
   },
-  'keys of a lease that go in another order': {
+  'keys of a lease that are deleted in the wrong order': {
     kinds: ['unexplained-write', 'lease-partial'],
     needs: { ...LEASED, operations: 150, keys: 6 },
     mutate: ({ history, order, random }) => {
@@ -168,7 +168,7 @@ export const MEMBER_MUTATIONS: Readonly<Record<string, Mutation>> = {
       return withOperation(history, second.id, { calledAt, returnedAt: calledAt + 0.1 })
     },
   },
-  'a lock for one who is not its owner': {
+  'a lock granted to a non-owner': {
     kinds: ['lock-not-owner'],
     needs: LOCKED,
     mutate: ({ history, order, random }) => {
@@ -180,7 +180,7 @@ export const MEMBER_MUTATIONS: Readonly<Record<string, Mutation>> = {
       return withAnswer(history, lock, { revision: kv.createRevision - 1 })
     },
   },
-  'a member’s log with another change': {
+  'a member’s log with a different change': {
     kinds: ['lost-write', 'members-disagree'],
     needs: LOGGED,
     mutate: ({ history, order, random }) => {
@@ -211,7 +211,7 @@ export const MEMBER_MUTATIONS: Readonly<Record<string, Mutation>> = {
       return { ...history, finals }
     },
   },
-  'a member with another value in the end': {
+  'a member with a different final value': {
     kinds: ['lost-write', 'final-state-differs'],
     needs: LOGGED,
     isForSearch: true,
@@ -226,7 +226,7 @@ export const MEMBER_MUTATIONS: Readonly<Record<string, Mutation>> = {
       return { ...history, finals: history.finals.with(member, { ...final, kvs }) }
     },
   },
-  'a member with another HashKV': {
+  'a member with a different HashKV': {
     kinds: ['hash-kv-differs'],
     needs: LOGGED,
     mutate: ({ history }) => {

@@ -76,7 +76,7 @@ export const OFFICE_MUTATIONS: Readonly<Record<string, Mutation>> = {
     needs: ELECTED,
     mutate: (draft) => {
       const { history, random } = draft
-      const one = findOne(leaders(history), random, (op) => isSoThroughout(draft, op, isLed))
+      const one = findOne(leaders(history), random, (op) => holdsThroughout(draft, op, isLed))
       const outcome = { type: 'failed', error: 'no-leader' } as const
       return one && withOperation(history, one.id, { outcome })
     },
@@ -87,7 +87,7 @@ export const OFFICE_MUTATIONS: Readonly<Record<string, Mutation>> = {
     mutate: (draft) => {
       const { history, random } = draft
       const proclaims = okOperations(history).filter(({ request }) => request.type === 'proclaim')
-      const one = findOne(proclaims, random, (op) => isSoThroughout(draft, op, isCandidate))
+      const one = findOne(proclaims, random, (op) => holdsThroughout(draft, op, isCandidate))
       if (one === undefined) return undefined
       // Attributes the write to another call, so that it is not reported as unexplained.
       return withNewOperation(history, { ...one, outcome: { type: 'failed', error: 'not-leader' } })
@@ -102,7 +102,7 @@ export const OFFICE_MUTATIONS: Readonly<Record<string, Mutation>> = {
       return withTold(history, one, one.told.toSpliced(random.between(1, one.told.length - 2), 1))
     },
   },
-  'an observer that hears of another value': {
+  'an observer that receives a wrong value': {
     kinds: ['election-wrong-leader'],
     needs: ELECTED,
     mutate: ({ history, random }) => {
@@ -113,7 +113,7 @@ export const OFFICE_MUTATIONS: Readonly<Record<string, Mutation>> = {
       return withTold(history, one, one.told.with(i, { ...rest, kv: { ...kv, value: 'other' } }))
     },
   },
-  'an observer that hears of what was before': {
+  'an observer that goes back to an earlier leader': {
     kinds: ['election-went-back'],
     needs: ELECTED,
     mutate: ({ history, random }) => {
@@ -125,7 +125,7 @@ export const OFFICE_MUTATIONS: Readonly<Record<string, Mutation>> = {
       return withTold(history, one, told.with(i, { ...before, at: after.at }))
     },
   },
-  'an observation that begins with what was before': {
+  'an observation that starts with an earlier leader': {
     kinds: ['election-went-back'],
     needs: ELECTED,
     mutate: (draft) => {
@@ -138,7 +138,7 @@ export const OFFICE_MUTATIONS: Readonly<Record<string, Mutation>> = {
       return withObservation(history, one, later)
     },
   },
-  'a write that is taken, though nobody disarmed the alarm': {
+  'a write that succeeds while the alarm is active': {
     kinds: ['space-ignored'],
     needs: CRAMPED,
     mutate: ({ history }) => {
@@ -154,7 +154,7 @@ export const OFFICE_MUTATIONS: Readonly<Record<string, Mutation>> = {
       return { ...history, operations: history.operations.filter((one) => !isDisarming(one)) }
     },
   },
-  'a read that is refused for want of space': {
+  'a read that is refused for lack of space': {
     kinds: ['space-not-needed'],
     needs: CRAMPED,
     mutate: ({ history, random }) => {
@@ -197,7 +197,7 @@ const isCandidate: Truth = ({ order }, { request }, revision) =>
   order.model.at(request.key, revision)?.createRevision === request.revision
 
 /** Checks the condition from before the call until well after its return. */
-function isSoThroughout(draft: Draft, operation: OkOperation, isSo: Truth): boolean {
+function holdsThroughout(draft: Draft, operation: OkOperation, isSo: Truth): boolean {
   const { order } = draft
   const from = seenBefore(draft, operation.calledAt)
   const to = order.highestSeen.before(operation.returnedAt) + 6

@@ -91,7 +91,7 @@ class Run {
     for (let i = 0; i < clients; i++) this.#start(`c${i + 1}`)
     for (let i = 0; i < watches; i++) this.#planWatch(clients)
     if (this.#options.elections) for (let i = 0; i < 3; i++) this.#planObservation(i)
-    if (this.#options.space) this.#planWant()
+    if (this.#options.space) this.#planNoSpace()
     this.#agenda.run()
     this.#watches.finish()
     return {
@@ -162,11 +162,11 @@ class Run {
   }
 
   /** Schedules an alarm that one client raises and another disarms. */
-  #planWant(): void {
+  #planNoSpace(): void {
     this.#agenda.after(this.#random.uniform(5, 60), () => {
       if (this.#active === 0) return
       this.#cluster.isFull = true
-      this.#planWant()
+      this.#planNoSpace()
     })
   }
 

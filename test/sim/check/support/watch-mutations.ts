@@ -251,7 +251,7 @@ export const WATCH_MUTATIONS: Readonly<Record<string, Mutation>> = {
       return withResponses(draft.history, watch, watch.responses.toSpliced(response + 1, 0, back))
     },
   },
-  'an event that never was': {
+  'an event that never happened': {
     kinds: ['watch-phantom'],
     needs: WATCHED,
     mutate: (draft) => {
@@ -263,7 +263,7 @@ export const WATCH_MUTATIONS: Readonly<Record<string, Mutation>> = {
       return inserted(draft, told, { type: 'put', kv })
     },
   },
-  'an end by a compaction that was not': {
+  'a cancellation by a compaction that never happened': {
     kinds: ['watch-compacted'],
     needs: WATCHED,
     mutate: (draft) => {
@@ -275,7 +275,7 @@ export const WATCH_MUTATIONS: Readonly<Record<string, Mutation>> = {
       return withResponses(draft.history, told.watch, [...told.watch.responses, end])
     },
   },
-  'an end by a compaction of what it has': {
+  'a cancellation by a compaction of delivered events': {
     kinds: ['watch-compacted'],
     needs: { ...WATCHED, compactions: true },
     mutate: (draft) => {
