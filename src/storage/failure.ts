@@ -15,7 +15,7 @@ export interface StorageFailure {
 }
 
 export function inUse(directory: string): StorageFailure {
-  const message = `data directory ${directory} is in use by another process`
+  const message = `data directory ${directory} is in use by another process; stop that process, or choose another --data-dir`
   return { ok: false, error: 'in-use', message }
 }
 

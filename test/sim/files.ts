@@ -23,6 +23,7 @@ import {
   type Write,
 } from '../../src/storage/memory/memory-level.ts'
 import { MemoryTree, type TreeChange } from '../../src/storage/memory/memory-tree.ts'
+import { inUse as alreadyOpen } from '../../src/storage/failure.ts'
 
 export const LOG = 'disk/log'
 export const STATE = 'disk/state'
@@ -113,10 +114,7 @@ export class SimFiles {
           return { ok: false, error: 'unwritable', message }
         }
         const disk = this.#tree.databases.get(directory) ?? this.#create(directory)
-        if (inUse.has(disk)) {
-          const message = `data directory ${directory} is in use by another process`
-          return { ok: false, error: 'in-use', message }
-        }
+        if (inUse.has(disk)) return alreadyOpen(directory)
         return { ok: true, db: handleOn(directory, disk) }
       },
       openAppender: async (directory, isSynced) => {

@@ -180,7 +180,7 @@ test('a log is in use while another process holds it, and free after that proces
   expect(await openRaftLogStore(directory, quietOptions())).toEqual({
     ok: false,
     error: 'in-use',
-    message: `data directory ${directory} is in use by another process`,
+    message: `data directory ${directory} is in use by another process; stop that process, or choose another --data-dir`,
   })
   holder.kill('SIGKILL')
   await once(holder, 'exit')

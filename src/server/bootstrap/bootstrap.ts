@@ -33,6 +33,7 @@ import { membershipAtEnd } from './log-membership.ts'
 import { RecountingBackend } from '../snapshot/recounting-backend.ts'
 import { findImage } from '../snapshot/index-image.ts'
 import { restoreState } from '../snapshot/restore-state.ts'
+import { withDamageAdvice } from '../../base/damage.ts'
 
 export interface BootstrapOptions {
   /** Called at most once, and only for a new directory: an existing one records its cluster. */
@@ -166,7 +167,7 @@ async function create(
 ): Promise<Loaded> {
   if (recoveredLog.compacted > 0) {
     const message = 'the checkpoint is missing from the data directory, and its log is not complete'
-    return { ok: false, message }
+    return { ok: false, message: withDamageAdvice(message) }
   }
   const origin = await options.origin()
   if (!origin.ok) return origin
@@ -199,7 +200,7 @@ async function restart(
     ? await followInstalled(log, recoveredLog, checkpoint)
     : recoveredLog
   const gap = findGap(checkpoint, found)
-  if (gap !== undefined) return { ok: false, message: gap }
+  if (gap !== undefined) return { ok: false, message: withDamageAdvice(gap) }
   warnOfOtherIdentity(checkpoint, expected, logger)
   if (discovers) logger.info('discovery is ignored: the data directory knows the cluster')
   if (!forceNewCluster) {

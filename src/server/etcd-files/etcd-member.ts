@@ -17,7 +17,7 @@ import {
 } from '../../codec/etcdpb.ts'
 import { unknownKind } from './etcd-entries.ts'
 import { EtcdStateError } from './etcd-state.ts'
-import { WAL_RECORD, WalReader, walFiles } from './etcd-wal.ts'
+import { WAL_RECORD, WalReader, walFiles, damagedLog } from './etcd-wal.ts'
 
 export interface EtcdLog {
   readonly memberId: string
@@ -87,7 +87,7 @@ class LogEnd {
     const next = this.#consistentIndex + 1
     const isWhole = this.#entries.every(({ index }, i) => index === next + i)
     if (!isWhole || this.#lastIndex < this.#consistentIndex) {
-      throw new EtcdStateError(`its log lacks entries after ${this.#consistentIndex}`)
+      throw damagedLog(`its log lacks entries after ${this.#consistentIndex}`)
     }
     const changes = this.#firstIndex === 1 ? this.#changes : undefined
     return { ...identity, term, appliedTerm: this.#appliedTerm, entries: this.#entries, changes }

@@ -28,7 +28,7 @@ export function walFiles(names: readonly string[]): string[] {
   const files = names.filter((name) => FILE_NAME.test(name)).toSorted()
   const numbers = files.map((name) => Number.parseInt(name.slice(0, 16), 16))
   const gap = numbers.findIndex((number, i) => i > 0 && number !== (numbers[i - 1] ?? 0) + 1)
-  if (gap > 0) throw new EtcdStateError(`a file of its log before ${files[gap]} is missing`)
+  if (gap > 0) throw damagedLog(`a file of its log before ${files[gap]} is missing`)
   return files
 }
 
@@ -48,7 +48,7 @@ export class WalReader {
       const record = end <= bytes.length ? this.#decode(bytes.subarray(start, end)) : undefined
       if (record === undefined) {
         if (isLast && (end > bytes.length || hasEmptySector(bytes, start, end))) return
-        throw new EtcdStateError(`its log is damaged at byte ${at} of ${name}`)
+        throw damagedLog(`its log is damaged at byte ${at} of ${name}`)
       }
       if (record.type !== WAL_RECORD.CRC) yield record
       at = end + (top >= 0x80 ? top & 7 : 0)
@@ -89,4 +89,9 @@ function hasEmptySector(bytes: Uint8Array, start: number, end: number): boolean 
     at = next
   }
   return false
+}
+
+/** A snapshot needs no log, so it is the way out of any damage there. */
+export function damagedLog(problem: string): EtcdStateError {
+  return new EtcdStateError(`${problem}; run "quorate restore" on a snapshot of this etcd instead`)
 }

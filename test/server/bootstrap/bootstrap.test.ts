@@ -25,6 +25,7 @@ import { CLUSTER_ID, Member, MEMBER_ID } from '../support/member.ts'
 import { k, putRequest } from '../support/requests.ts'
 import { bootstrapOptions, foundedBy } from '../support/test-server.ts'
 import { Disks } from '../../support/disks.ts'
+import { DAMAGE_ADVICE } from '../../support/storage.ts'
 
 async function boot(disks: Disks, fields: Partial<BootstrapOptions> = {}): Promise<Bootstrapped> {
   const result = await bootstrap(await disks.open(), bootstrapOptions(fields))
@@ -346,6 +347,7 @@ describe('bootstrap', () => {
     const disks = await used(9, 6)
     await compactLog(disks, 7)
     expect(await refusal(disks)).toMatch(/starts after index 7.* ends at 6.* missing/)
+    expect(await refusal(disks)).toMatch(DAMAGE_ADVICE)
   })
 
   test('refuses a log that ends before the checkpoint', async () => {
@@ -368,6 +370,7 @@ describe('bootstrap', () => {
     await compactLog(disks, 3)
     disks.lose('state')
     expect(await refusal(disks)).toMatch(/checkpoint is missing.* not complete/)
+    expect(await refusal(disks)).toMatch(DAMAGE_ADVICE)
   })
 
   test('refuses a checkpoint in an unknown format', async () => {

@@ -104,7 +104,9 @@ describe('a takeover', () => {
     const flipped = Buffer.from(whole)
     flipped[whole.indexOf('fill/')]! ^= 1
     writeFileSync(log, flipped)
-    expect(await refusal()).toMatch(/^cannot take over the etcd in \S+: its log is damaged at byte/)
+    expect(await refusal()).toMatch(
+      /^cannot take over the etcd in \S+: its log is damaged at byte .+; run "quorate restore" on a snapshot/,
+    )
     rmSync(log)
     expect(await refusal()).toMatch(`it has no log in ${join(directory, 'member', 'wal')}`)
     writeFileSync(log, whole)
