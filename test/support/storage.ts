@@ -14,6 +14,7 @@ import type { OpenedRaftLog } from '../../src/storage/log/raft-log-store.ts'
 import { openStateStore } from '../../src/storage/state/state-store.ts'
 import type { OpenedStateStore } from '../../src/storage/state/state-store.ts'
 
+export { bytes } from './bytes.ts'
 export { imageOf, restoreImage, type Image } from './image.ts'
 
 /** A store also creates names next to its folder, so each store gets its own parent. */
@@ -81,10 +82,6 @@ export function entriesFrom(index: number, count: number, term = 1, dataBytes = 
 /** Converts entry data to text, so that views and copies compare equal. */
 export function plain(entries: readonly Entry[]): unknown[] {
   return entries.map(({ data, ...rest }) => ({ ...rest, data: Buffer.from(data).toString() }))
-}
-
-export function bytes(text: string): Buffer {
-  return Buffer.from(text, 'latin1')
 }
 
 /** Matches the end of every message about damaged data. */

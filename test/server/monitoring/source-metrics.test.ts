@@ -3,6 +3,9 @@
 import { expect, test } from 'vitest'
 import { callerOf } from '../../support/direct-calls.ts'
 import { newMemoryServer } from '../../support/memory-server.ts'
+import { ManualClock } from '../support/doubles.ts'
+import { k, putRequest } from '../support/requests.ts'
+import { TestServer } from '../support/test-server.ts'
 
 test('an unlimited quota is -1, and a member counts itself as a known peer', async () => {
   const server = await newMemoryServer({ quotaBackendBytes: Infinity })
@@ -49,13 +52,24 @@ test('alarms are reported with their member until they are disarmed', async () =
   await server.stop()
 })
 
-test('request durations are recorded by type and success', async () => {
-  const { metrics } = await newMemoryServer()
-  metrics.observeRequest('put', true, 0.003)
-  metrics.observeRequest('put', false, 0.003)
-  const text = await metrics.registry.metrics()
+test("a request's duration includes its wait for the disk, by type and success", async () => {
+  const clock = new ManualClock()
+  const subject = await TestServer.start({
+    clock,
+    schedule: (finish) => {
+      clock.advance(3)
+      queueMicrotask(finish)
+    },
+  })
+  await subject.call('KV.Put', putRequest({ key: k('a') }))
+  const failed = subject.call('KV.Put', putRequest({ key: k('a'), lease: 7n }))
+  await expect(failed).rejects.toThrow('requested lease not found')
+  const text = await subject.server.metrics.registry.metrics()
+  await subject.server.stop()
   expect(
-    text.match(/^etcd_server_request_duration_seconds_(?:sum|bucket.*le="0.00[24]").*/gm),
+    text.match(
+      /^etcd_server_request_duration_seconds_(?:sum.*"Put"|bucket.*"Put".*le="0.00[24]").*/gm,
+    ),
   ).toEqual([
     'etcd_server_request_duration_seconds_bucket{type="Put",success="true",le="0.002"} 0',
     'etcd_server_request_duration_seconds_bucket{type="Put",success="true",le="0.004"} 1',

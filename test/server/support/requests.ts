@@ -13,6 +13,7 @@ import type {
   RequestOp,
   TxnRequest,
 } from '../../../src/codec/etcdserverpb.ts'
+import { bytes } from '../../support/bytes.ts'
 
 type Given<Input> = { [Field in keyof Input]?: Exclude<Input[Field], undefined> }
 
@@ -21,9 +22,7 @@ export function k(text: string): Key {
   return text as Key
 }
 
-export function bytes(text: string): Uint8Array {
-  return Buffer.from(text, 'latin1')
-}
+export { bytes }
 
 export function text(value: Uint8Array): string {
   return Buffer.from(value).toString('latin1')

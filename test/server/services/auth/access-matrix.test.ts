@@ -15,6 +15,7 @@ import {
   type Stranger,
   type User,
 } from './support/identities.ts'
+import { bytes } from '../../../support/bytes.ts'
 
 const ANYBODY = 'anybody'
 const ANY_USER = KNOWN
@@ -34,7 +35,6 @@ type Row = readonly [
   allowed: readonly (User | Stranger)[] | typeof ANYBODY,
 ]
 
-const bytes = (text: string): Buffer => Buffer.from(text)
 const one = { key: bytes('k/1') }
 const all = { key: bytes('k/'), range_end: bytes('k0') }
 const beyond = { key: bytes('k/'), range_end: bytes('k1') }
