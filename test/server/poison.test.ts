@@ -1,4 +1,4 @@
-/** Requests that once left a member with a state that it could not save, send or show. */
+/** Requests that could leave a member with a state that it cannot save, send or show. */
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Server } from '../../src/server/server.ts'

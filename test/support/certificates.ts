@@ -1,4 +1,4 @@
-/** Certificates for tests, made when they are needed: nothing that expires is in the repository. */
+/** Generates test certificates on demand, so that nothing in the repository expires. */
 
 import { generateKeyPairSync, X509Certificate } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -17,8 +17,8 @@ const DAY_MS = 24 * 60 * 60 * 1000
 let serial = 0
 
 /**
- * An authority, signed by the one above it or by itself. Each has a name of its own: certificates
- * are looked up by it.
+ * A certificate authority, signed by its parent or by itself. Each has a unique name, because
+ * issuers are looked up by name.
  */
 export function newAuthority(above?: Certificate): Certificate {
   return newCertificate(`authority ${serial}`, above, [
@@ -27,7 +27,7 @@ export function newAuthority(above?: Certificate): Certificate {
   ])
 }
 
-/** For a server and a client on these hosts; without others they are this machine. */
+/** Issues a server and client certificate for these hosts, by default for this machine. */
 export function signedBy(
   authority: Certificate,
   name: string,
@@ -42,7 +42,7 @@ export function signedBy(
   ])
 }
 
-/** A list, in DER form, that names these as revoked. Nobody signs it: etcd does not look at that. */
+/** Returns a DER list that revokes these certificates. It is unsigned: etcd does not check. */
 export function revocationList(...certificates: Certificate[]): Buffer {
   const { asn1 } = forge
   const { SEQUENCE, INTEGER, OID, UTCTIME } = asn1.Type
@@ -86,20 +86,20 @@ function newCertificate(
   return { cert: forge.pki.certificateToPem(certificate), key }
 }
 
-/** What a client needs to trust the server, and to be trusted. */
+/** The files that a client needs to verify the server and to identify itself. */
 export interface ClientCertificates {
   readonly authority: Pick<Certificate, 'cert'>
   readonly client: Certificate
 }
 
-/** What a server is started with, and what its clients need. */
+/** The server's files, and those for its clients. */
 export interface ServerCertificates extends ClientCertificates {
   readonly caFile: string
   readonly certFile: string
   readonly keyFile: string
 }
 
-/** An authority with a server and a client, as files in a folder of their own. */
+/** Writes an authority, a server certificate and a client certificate to a new folder. */
 export class CertificateFolder implements ServerCertificates {
   readonly path = mkdtempSync(join(tmpdir(), 'quorate-tls-'))
   readonly authority = newAuthority()
@@ -109,7 +109,7 @@ export class CertificateFolder implements ServerCertificates {
   readonly certFile = this.write('server.pem', this.server.cert)
   readonly keyFile = this.write('server-key.pem', this.server.key)
 
-  /** The file's path. */
+  /** Returns the file's path. */
   write(name: string, content: string | Buffer): string {
     const path = join(this.path, name)
     writeFileSync(path, content)

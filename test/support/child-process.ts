@@ -1,9 +1,9 @@
 /**
- * A process under test: its output is collected, its end is awaited in bounded time, and it is
- * ended by its own pid and nothing else.
+ * A process under test. Its output is collected, every wait for its exit is bounded, and it is
+ * signalled only by its own pid.
  *
- * While it runs, its output is told in whole lines, however the process writes them: what a test waited
- * for can be compared and parsed. A record of several lines is waited for by its last one.
+ * While it runs, output is exposed in whole lines, so a test can parse whatever it has waited for.
+ * To wait for a multi-line record, match its last line.
  */
 
 import { spawn } from 'node:child_process'
@@ -13,7 +13,7 @@ import { PATIENCE_MS } from './patience.ts'
 export interface ExitResult {
   readonly code: number | null
   readonly signal: NodeJS.Signals | null
-  /** Milliseconds from the start of the process, or from the signal that `stop` sent, to its end. */
+  /** Milliseconds until the exit, from the start of the process or from the signal of `stop`. */
   readonly tookMs: number
 }
 
@@ -21,13 +21,13 @@ export interface SpawnOptions {
   readonly env?: Readonly<Record<string, string>>
   readonly cwd?: string
   readonly stdin?: string | Buffer
-  /** Keeps standard input open behind `stdin`, for `write`. */
+  /** Keeps standard input open after `stdin` is written, for `write`. */
   readonly holdsStdin?: boolean
 }
 
 const NEWLINE = 10
 
-/** The environment without any ETCD_ or ETCDCTL_ variable: those would change the flags. */
+/** Returns the environment without ETCD_ and ETCDCTL_ variables, which would set flags. */
 export function cleanEnvironment(extra: Readonly<Record<string, string>> = {}): NodeJS.ProcessEnv {
   const env: NodeJS.ProcessEnv = {}
   for (const [name, value] of Object.entries(process.env)) {
@@ -41,7 +41,7 @@ export class Child {
   readonly #process: ChildProcess
   readonly #stdout: Buffer[] = []
   readonly #stderr: Buffer[] = []
-  /** Both outputs, by line as they came. */
+  /** stdout and stderr, interleaved by line. */
   readonly #all: Buffer[] = []
   readonly #outputListeners = new Set<() => void>()
   readonly #startedAt: number
@@ -88,7 +88,7 @@ export class Child {
     return this.#running
   }
 
-  /** Both outputs, line by line as they came. */
+  /** stdout and stderr, interleaved by line. */
   get output(): string {
     return Buffer.concat(this.#all).toString('utf8')
   }
@@ -114,7 +114,7 @@ export class Child {
     if (this.#running) this.#process.kill(name)
   }
 
-  /** Waits for the process to end by itself; ends it and throws when it does not in time. */
+  /** Waits for the process to exit. Kills it and throws on timeout. */
   async waitForExit(timeoutMs = PATIENCE_MS): Promise<ExitResult> {
     const result = await withTimeout(this.exited, timeoutMs)
     if (result !== 'timeout') return result
@@ -123,7 +123,7 @@ export class Child {
     throw new Error(`still running after ${timeoutMs} ms\n${this.tail()}`)
   }
 
-  /** SIGTERM, then waits; SIGKILL and an error when that is ignored. */
+  /** Sends SIGTERM and waits. Sends SIGKILL and throws if the process ignores it. */
   async stop(timeoutMs = PATIENCE_MS): Promise<ExitResult> {
     const sentAt = performance.now()
     this.signal('SIGTERM')
@@ -136,7 +136,7 @@ export class Child {
     return await this.waitForExit()
   }
 
-  /** Resolves once the output matches; throws when the process ends or the time is over first. */
+  /** Resolves once the output matches. Throws if the process exits or the time runs out first. */
   async waitForOutput(pattern: RegExp, timeoutMs = PATIENCE_MS): Promise<void> {
     const seen = new Promise<'seen' | 'ended'>((resolve) => {
       const check = (): void => {
@@ -169,7 +169,7 @@ export class Child {
   }
 }
 
-/** `'timeout'` when the promise is still pending after the time; it goes on unobserved. */
+/** Returns `'timeout'` if the promise is still pending after the given time. */
 export async function withTimeout<T>(
   promise: Promise<T>,
   timeoutMs: number,

@@ -1,6 +1,6 @@
 /**
- * A program that does with a client what its users do, and prints a line for each thing it sees: the same
- * lines from this server as from a real etcd.
+ * Runs a program that exercises a client as its users do and prints a line for each result. The
+ * lines must be the same for this server and for a real etcd.
  */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -9,15 +9,15 @@ import { findEtcd, isMissing, programOf, suiteName, type Found } from './program
 import { TestBed, type RunningServer } from './test-bed.ts'
 
 export interface ClientTour {
-  /** Whose client it is. */
+  /** The name of the client. */
   readonly name: string
   readonly need: Found
-  /** Fetches the client into the folder, and returns the command line of the program. */
+  /** Installs the client in the folder and returns the program's command line. */
   readonly prepare: (folder: string) => readonly [program: string, ...words: string[]]
-  /** The last word of the command line. */
+  /** The last argument of the command line. */
   readonly addressOf: (server: RunningServer) => string
   readonly lines: readonly string[]
-  /** For fetching it, and for each run. */
+  /** Applies to the installation and to each run. */
   readonly limitMs: number
 }
 
@@ -36,9 +36,13 @@ export function testTour({ name, need, prepare, addressOf, lines, limitMs }: Cli
       expect(await linesWith(await bed.startQuorate())).toEqual(lines)
     })
 
-    test.skipIf(isMissing(etcd) || isOld)('works so with etcd', { timeout: limitMs }, async () => {
-      expect(await linesWith(await bed.startEtcd(programOf(etcd)))).toEqual(lines)
-    })
+    test.skipIf(isMissing(etcd) || isOld)(
+      'gives the same results against etcd',
+      { timeout: limitMs },
+      async () => {
+        expect(await linesWith(await bed.startEtcd(programOf(etcd)))).toEqual(lines)
+      },
+    )
 
     async function linesWith(server: RunningServer): Promise<string[]> {
       const [program, ...words] = command

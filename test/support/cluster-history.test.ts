@@ -25,12 +25,12 @@ describe('problemsOf', () => {
     unknown: [{ key: 'b', value: 'b' }],
   }
 
-  it('has nothing to say of a history with every acknowledged write, with or without the unknown', () => {
+  it('accepts a history with every acknowledged write, with or without the uncertain ones', () => {
     expect(problemsOf(history, load)).toEqual([])
     expect(problemsOf([event(5, 'a'), event(8, 'c')], load)).toEqual([])
   })
 
-  it('finds a lost write, and one that is at another revision', () => {
+  it('reports a lost write, and a write at the wrong revision', () => {
     expect(problemsOf(history.slice(0, 2), load)).toEqual([
       expect.stringMatching(/^lost: c=c at 8/),
     ])
@@ -38,12 +38,12 @@ describe('problemsOf', () => {
     expect(problemsOf(moved, load)).toEqual([expect.stringMatching(/^lost: c=c at 8/)])
   })
 
-  it('finds a value that was applied twice, although nobody knows of its outcome', () => {
+  it('reports a value that was applied twice, even if its outcome was unknown', () => {
     const twice = [...history, event(9, 'b', 2)]
     expect(problemsOf(twice, load)).toEqual(['b is at 6 and at 9'])
   })
 
-  it('finds what nobody wrote, what is out of order, and a version that was left out', () => {
+  it('reports an unwritten value, events out of order and a skipped version', () => {
     expect(problemsOf([...history, event(9, 'd')], load)).toEqual(['nobody wrote d'])
     expect(problemsOf([history[0]!, history[2]!, history[1]!], load)).toEqual([
       'revision 6 after 8',
@@ -52,22 +52,22 @@ describe('problemsOf', () => {
     expect(problemsOf(skipped, load)).toEqual(['c has version 2, not 1'])
   })
 
-  it('keeps a long list short', () => {
+  it('truncates a long list of problems', () => {
     const many = Array.from({ length: 30 }, (_, n) => event(n + 1, `x${n}`))
     expect(problemsOf(many, { acknowledged: [], unknown: [] })).toHaveLength(11)
   })
 })
 
-it('skippedRevisions finds the events behind a hole', () => {
+it('skippedRevisions finds the events after a gap', () => {
   expect(skippedRevisions(history.slice(0, 2))).toEqual([])
   expect(skippedRevisions(history)).toEqual([8])
   expect(skippedRevisions([])).toEqual([])
 })
 
-it('upTo keeps the revision itself', () => {
+it('upTo includes the given revision', () => {
   expect(upTo(history, 6)).toEqual(history.slice(0, 2))
 })
 
-it('endOfPrefix is the first key behind all that begin with it', () => {
+it('endOfPrefix returns the first key after all keys with the prefix', () => {
   expect(endOfPrefix('load/')).toEqual(Buffer.from('load0'))
 })

@@ -1,6 +1,6 @@
 /**
- * What happened to the keys below a prefix, as members tell it: the whole history by a watch from
- * its first revision on, and live by a watch that is opened again on the same member after a break.
+ * Collects the history of a prefix from members: afterwards with a watch from the first revision,
+ * or live with a watch that reconnects to the same member.
  */
 
 import { setTimeout as pause } from 'node:timers/promises'
@@ -20,10 +20,10 @@ export interface HistoryEvent {
 
 const REOPEN_PAUSE_MS = 20
 
-/** A watch on one member that goes on after the member was away, from the revision it had reached. */
+/** A watch on one member that resumes from its last revision after the member was down. */
 export class FollowedWatch {
   readonly events: HistoryEvent[] = []
-  /** What must not happen to a watch: a cancellation, or events in a wrong place. */
+  /** Violations seen so far: cancellations and misplaced events. */
   readonly problems: string[] = []
   openings = 0
   readonly #member: ClusterMember
@@ -36,7 +36,7 @@ export class FollowedWatch {
   /** Resolves when the member has confirmed the watch for the first time. */
   readonly created = new Promise<void>((resolve) => (this.#created = resolve))
 
-  /** From revision `from` on. */
+  /** Starts at revision `from`. */
   constructor(member: ClusterMember, prefix: string, from = 1) {
     this.#member = member
     this.#prefix = prefix
@@ -48,7 +48,7 @@ export class FollowedWatch {
     return this.#next - 1
   }
 
-  /** Resolves when the events up to `revision` have come. */
+  /** Resolves when the events up to `revision` have arrived. */
   async reach(revision: number, timeoutMs = PATIENCE_MS): Promise<void> {
     await until(
       `${this.#member.name}'s watch at ${revision}`,
@@ -101,13 +101,13 @@ export class FollowedWatch {
       }
       this.events.push(event)
     }
-    // A message holds whole revisions, so the next one begins behind it.
+    // A message holds whole revisions, so the next message starts after its last one.
     const last = this.events.at(-1)
     if (last !== undefined && last.revision >= this.#next) this.#next = last.revision + 1
   }
 }
 
-/** The history of a prefix on a member, from `from` to `to`: `to` must be a revision of the prefix. */
+/** Reads a prefix's history from `from` to `to`. The prefix must have changed at `to`. */
 export async function historyOf(
   member: ClusterMember,
   prefix: string,
@@ -124,15 +124,14 @@ export async function historyOf(
   }
 }
 
-/** Without what came later: a write whose outcome is unknown may be applied when nobody waits for it. */
+/** Drops later events. A write with an unknown outcome may be applied long after it was sent. */
 export function upTo(events: readonly HistoryEvent[], revision: number): HistoryEvent[] {
   return events.filter((event) => event.revision <= revision)
 }
 
 /**
- * What is wrong with a history after a load, in at most a few sentences; empty when nothing is:
- * an acknowledged write that is not at its revision, a value that is there twice, one that nobody
- * wrote, a version that does not count up.
+ * Describes the problems of a history in a few sentences: an acknowledged write missing from its
+ * revision, a duplicate value, a value that nobody wrote, or a skipped version.
  */
 export function problemsOf(
   history: readonly HistoryEvent[],
@@ -172,7 +171,7 @@ export function problemsOf(
     : [...problems.slice(0, 10), `and ${problems.length - 10} more`]
 }
 
-/** The revisions between the first and the last event that no event has. */
+/** Finds the gaps in the revisions between the first and the last event. */
 export function skippedRevisions(history: readonly HistoryEvent[]): number[] {
   const first = history[0]?.revision ?? 0
   return history

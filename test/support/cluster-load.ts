@@ -1,8 +1,8 @@
 /**
- * Concurrent writers over all members of a cluster, as clients with several endpoints are: each has
- * one write in flight, and goes to another member when one fails it. Every attempt writes a value
- * of its own. It is sent again only after an answer that rules out that it was applied; after any
- * other failure its outcome is unknown, and the writer goes on with the next value.
+ * Concurrent writers that behave like clients with several endpoints: each has one write in flight
+ * and moves to another member after a failure. Every write has a unique value, and is retried only
+ * if the error proves that it was not applied. After any other failure its outcome is unknown, and
+ * the writer continues with the next value.
  */
 
 import { setTimeout as pause } from 'node:timers/promises'
@@ -17,35 +17,35 @@ export interface LoadedWrite {
 
 export interface AcknowledgedWrite extends LoadedWrite {
   readonly revision: number
-  /** When the answer came, by `performance.now()`. */
+  /** When the response arrived, by `performance.now()`. */
   readonly at: number
   readonly tookMs: number
 }
 
 export interface ClusterLoadOptions {
   readonly writers: number
-  /** Where clients may send writes now; asked before every write. */
+  /** Returns the endpoints that may receive writes. Called before every write. */
   readonly clients: () => readonly GrpcClient[]
-  /** Keys are below it, values begin with it. */
+  /** The prefix of all keys and values. */
   readonly prefix: string
-  /** Each writer goes round in so many keys. 16 when absent. */
+  /** Each writer cycles through this many keys. Defaults to 16. */
   readonly keysPerWriter?: number
   readonly valueBytes?: number
-  /** A writer's pause between two writes. 20 when absent. */
+  /** A writer's pause between two writes. Defaults to 20. */
   readonly paceMs?: number
-  /** How long a writer waits for an answer before it goes to another member. 1000 when absent. */
+  /** How long a writer waits for a response before it tries another member. Defaults to 1000. */
   readonly patienceMs?: number
 }
 
-/** After an answer that says "not here, not now". */
+/** The pause after a retryable error. */
 const REFUSED_PAUSE_MS = 20
 const UNAVAILABLE = 14
 
 export class ClusterLoad {
   readonly acknowledged: AcknowledgedWrite[] = []
-  /** Writes of which it is not known whether they were applied. */
+  /** Writes that may or may not have been applied. */
   readonly unknown: LoadedWrite[] = []
-  /** Answers other than OK by "code message", with their number. */
+  /** Counts of errors, by "code message". */
   readonly failures = new Map<string, number>()
   readonly #options: ClusterLoadOptions
   readonly #writers: readonly Promise<void>[]
@@ -66,7 +66,7 @@ export class ClusterLoad {
     )
   }
 
-  /** Lets every writer end after the answer it waits for. */
+  /** Stops each writer after its pending response. */
   async end(): Promise<void> {
     this.#isEnding = true
     await Promise.all(this.#writers)
@@ -77,7 +77,7 @@ export class ClusterLoad {
     return `(${this.acknowledged.length} acknowledged, ${this.unknown.length} unknown; ${failures})`
   }
 
-  /** The longest time without any acknowledgement between two times; 0 when there was none in it. */
+  /** Returns the longest gap between acknowledgements in the interval, or 0 if there was none. */
   longestGapMs(from: number, to: number): number {
     const times = this.acknowledged.map(({ at }) => at).filter((at) => at >= from && at <= to)
     const all = [from, ...times.toSorted((a, b) => a - b), to]
@@ -97,7 +97,7 @@ export class ClusterLoad {
     }
   }
 
-  /** Sends a write until its outcome is known or unknowable; which endpoint to go on with. */
+  /** Retries a write until its outcome is known or unknowable. Returns the next endpoint to use. */
   async #attempt({ key, value }: LoadedWrite, first: number): Promise<number> {
     const { clients, patienceMs = 1000 } = this.#options
     const request: Message = { key: Buffer.from(key), value: Buffer.from(value) }
@@ -128,8 +128,8 @@ export class ClusterLoad {
 }
 
 /**
- * No connection: it was never sent. A learner, and a member with too much to do, refuse before they
- * propose. Everything else, a leader that changed above all, leaves it open.
+ * Without a connection the write was never sent. A learner or an overloaded member rejects it
+ * before proposing. Any other error, above all a leader change, leaves the outcome unknown.
  */
 function wasCertainlyNotApplied({ message }: { readonly message: string }): boolean {
   return /^No connection established|rpc not supported for learner|too many requests/.test(message)

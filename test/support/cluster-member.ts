@@ -1,6 +1,6 @@
 /**
- * One member of a cluster under test: a name, addresses and a folder that stay, and one process
- * after the other that runs on them. What all its processes said is kept.
+ * One member of a cluster of processes. Its name, addresses and folder stay the same across
+ * restarts, and the output of all its processes is kept.
  */
 
 import type { ClientCertificates } from './certificates.ts'
@@ -15,19 +15,19 @@ import type { TestBed } from './test-bed.ts'
 export interface MemberPlace {
   readonly name: string
   readonly clientPort: number
-  /** Where it listens for the others. */
+  /** The port on which it listens for peers. */
   readonly peerPort: number
-  /** Where the others find it, when something stands in between. */
+  /** The port that peers dial, if a relay is in between. */
   readonly advertisedPeerPort?: number | undefined
   readonly dataDirectory: string
-  /** With them its URLs are https, and its client shows them. */
+  /** If set, the URLs use https and the client presents these certificates. */
   readonly certificates?: ClientCertificates | undefined
 }
 
 export interface MemberStatus {
   readonly id: string
   readonly clusterId: string
-  /** '0000000000000000' when it knows of none. */
+  /** '0000000000000000' if no leader is known. */
   readonly leader: string
   readonly term: number
   readonly revision: number
@@ -48,7 +48,7 @@ export class ClusterMember {
   #peerUrl: string
   #listenPeerUrl: string | undefined
   #client: GrpcClient
-  /** What its client shows, where TLS is spoken. */
+  /** The client's certificates, if the member uses TLS. */
   certificates: ClientCertificates | undefined
   readonly #bed: TestBed
   readonly #command: readonly [string, ...string[]]
@@ -73,37 +73,37 @@ export class ClusterMember {
     this.#client = new GrpcClient(this.endpoint, certificates)
   }
 
-  /** Connects anew by itself after a restart. */
+  /** Reconnects automatically after a restart. */
   get client(): GrpcClient {
     return this.#client
   }
 
-  /** Connects with other certificates from now on; calls that are under way go on. */
+  /** Uses other certificates for new calls. Calls in flight continue. */
   useCertificates(certificates: ClientCertificates): void {
     this.#client.close()
     this.certificates = certificates
     this.#client = new GrpcClient(this.endpoint, certificates)
   }
 
-  /** Where the others find it. */
+  /** The URL that peers dial. */
   get peerUrl(): string {
     return this.#peerUrl
   }
 
-  /** The peer address from its next start on; the new one is returned. */
+  /** Changes the peer address for the next start, and returns it. */
   async moveToAnotherPeerPort(): Promise<string> {
     this.#peerUrl = this.#peerUrl.replace(/\d+$/, String(await freePort()))
     return this.#peerUrl
   }
 
-  /** Each listens at the other's peer address from its next start on. */
+  /** Swaps the peer addresses of two members for their next start. */
   exchangePeerAddress(other: ClusterMember): void {
     const own = this.#peerUrl
     this.#peerUrl = other.#peerUrl
     other.#peerUrl = own
   }
 
-  /** What was given to its last process after the flags that place it. */
+  /** The last process's flags, without those for name, folder and addresses. */
   get arguments(): readonly string[] {
     return this.#arguments
   }
@@ -116,7 +116,7 @@ export class ClusterMember {
     return this.#child?.running === true
   }
 
-  /** It was started, and nobody here has ended it since. */
+  /** Whether it was started and the test has not stopped it since. */
   get endedByItself(): boolean {
     return this.#child !== undefined && !this.#child.running && !this.#isToEnd
   }
@@ -126,17 +126,17 @@ export class ClusterMember {
     return this.isRunning && !this.#isPaused
   }
 
-  /** All that its processes wrote, each under a line that tells how it was started. */
+  /** The output of all its processes, each under a line with its command. */
   get log(): string {
     return [...this.#logs, this.#currentLog()].join('\n')
   }
 
-  /** What the process that runs now, or ran last, wrote. */
+  /** The output of the current or last process. */
   get output(): string {
     return this.#child?.output ?? ''
   }
 
-  /** Starts a process; `more` follows the flags that place it. It is not ready when this returns. */
+  /** Starts a process with `more` as extra flags. Does not wait until it is ready. */
   launch(more: readonly string[]): void {
     if (this.isRunning) throw new Error(`${this.name} already runs`)
     if (this.#child !== undefined) this.#logs.push(this.#currentLog())
@@ -168,7 +168,7 @@ export class ClusterMember {
     await this.#child?.kill9()
   }
 
-  /** SIGTERM, and the end of the process. */
+  /** Sends SIGTERM and waits for the exit. */
   async terminate(): Promise<ExitResult> {
     if (this.#child === undefined) throw new Error(`${this.name} was never started`)
     this.resume()
@@ -176,7 +176,7 @@ export class ClusterMember {
     return await this.#child.stop()
   }
 
-  /** The end of a process that ends by itself. */
+  /** Waits for the process to exit by itself. */
   async exited(timeoutMs = PATIENCE_MS): Promise<ExitResult> {
     if (this.#child === undefined) throw new Error(`${this.name} was never started`)
     return await this.#child.waitForExit(timeoutMs)
@@ -186,7 +186,7 @@ export class ClusterMember {
     await this.#child?.waitForOutput(pattern, timeoutMs)
   }
 
-  /** SIGSTOP: it neither answers nor forgets. */
+  /** Sends SIGSTOP: the member stops responding but keeps its state. */
   pause(): void {
     this.#child?.signal('SIGSTOP')
     this.#isPaused = true
@@ -197,7 +197,7 @@ export class ClusterMember {
     this.#isPaused = false
   }
 
-  /** Throws when it does not answer. */
+  /** Throws if the member does not respond. */
   async status(): Promise<MemberStatus> {
     const answer = await this.client.ok('Maintenance.Status', {}, { deadlineMs: STATUS_TIMEOUT_MS })
     const header = answer['header'] as Message
@@ -228,12 +228,12 @@ export class ClusterMember {
   }
 }
 
-/** A member or cluster id of an answer, as the tools print it, with its leading zeros. */
+/** Formats a member or cluster id from a response as hex with leading zeros. */
 export function hexId(id: unknown): string {
   return BigInt(String(id)).toString(16).padStart(16, '0')
 }
 
-/** The id of an answer or a text as the wire wants it: a decimal string. */
+/** Converts an id to the decimal string that requests need. */
 export function decimalId(hex: string): string {
   return BigInt(`0x${hex}`).toString()
 }

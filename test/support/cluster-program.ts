@@ -1,4 +1,4 @@
-/** Which program a cluster under test is made of, and where its flags differ from this server's. */
+/** The program that a test cluster runs, and how its flags differ from this server's. */
 
 import { execFileSync } from 'node:child_process'
 import { cleanEnvironment } from './child-process.ts'
@@ -8,12 +8,12 @@ import { serverCommand } from './programs.ts'
 export interface ClusterProgram {
   readonly name: string
   readonly isEtcd: boolean
-  /** The minor version of a 3.x release: what this server has for itself, or an etcd's own. */
+  /** The 3.x minor version that the program reports. */
   readonly minor: number
   readonly command: readonly [string, ...string[]]
 }
 
-/** The built server, or the etcd that QUORATE_TEST_SERVER names to check the tests themselves. */
+/** Returns the built server, or the etcd in QUORATE_TEST_SERVER, which validates the tests. */
 export function programUnderTest(): ClusterProgram {
   const command = serverCommand()
   const [program, entry] = command
@@ -33,7 +33,7 @@ export function etcdProgram(program: Program): ClusterProgram {
   }
 }
 
-/** A small log: a member that is behind by more than `kept` entries needs a snapshot. */
+/** Returns flags for a short log: a member more than `kept` entries behind needs a snapshot. */
 export function smallLogFlags(
   program: ClusterProgram,
   snapshotCount: number,

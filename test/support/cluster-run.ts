@@ -1,6 +1,6 @@
 /**
- * One run of a cluster under load: writers over all members, a live watch on each, and at the end
- * everything that must hold, whatever was done to the members meanwhile.
+ * One run of a cluster under load: writers on all members, a live watch on each, and final checks
+ * that must hold whatever happened to the members.
  */
 
 import { expect } from 'vitest'
@@ -18,7 +18,7 @@ export interface RunSummary {
 
 const PREFIX = 'load/'
 const WRITERS = 8
-/** Below this a run shows nothing. */
+/** A run with fewer writes proves nothing. */
 export const ACKNOWLEDGED_MIN = 100
 
 export class ClusterRun {
@@ -39,7 +39,7 @@ export class ClusterRun {
     })
   }
 
-  /** Resolves when the load runs; nothing else may write below its prefix. */
+  /** Resolves once the load is running. Nothing else may write under its prefix. */
   static async start(
     cluster: ProcessCluster,
     options: Partial<ClusterLoadOptions> = {},
@@ -52,12 +52,12 @@ export class ClusterRun {
     return run
   }
 
-  /** Watches a member that came later, from the run's beginning on. */
+  /** Watches a member that joined later, from the start of the run. */
   watch(member: ClusterMember): void {
     this.#watches.set(member, new FollowedWatch(member, PREFIX, this.#from))
   }
 
-  /** How often a watch was begun again, because its connection broke. */
+  /** How often a watch reconnected. */
   get brokenWatches(): number {
     return [...this.#watches.values()].reduce((sum, { openings }) => sum + openings - 1, 0)
   }
@@ -68,9 +68,9 @@ export class ClusterRun {
   }
 
   /**
-   * Ends the load and checks, on every member of the cluster, all of which must be awake by now:
-   * each acknowledged write is there at its revision, no value was applied twice, no revision was
-   * skipped, the live watch heard each event once and in order, and the hashes are equal.
+   * Stops the load and checks on every member (all must be awake) that each acknowledged write is
+   * at its revision, no value was applied twice, no revision was skipped, the live watch received
+   * each event once and in order, and the hashes are equal.
    */
   async check(options: { readonly isAlone?: boolean } = {}): Promise<RunSummary> {
     await this.load.end()
@@ -82,7 +82,7 @@ export class ClusterRun {
     )
     if (first === undefined) throw new Error('a cluster without members')
     expect(problemsOf(first, this.load)).toEqual([])
-    // Nothing else writes, so that a hole in the revisions is a hole in the history.
+    // Nothing else writes, so a gap in the revisions is a gap in the history.
     if (options.isAlone !== false) expect(skippedRevisions(first)).toEqual([])
     for (const other of others) expect(other).toEqual(first)
     for (const [member, watch] of this.#watches) {
@@ -100,7 +100,7 @@ export class ClusterRun {
     }
   }
 
-  /** Ends the load and the watches without looking at them. */
+  /** Stops the load and the watches without checking them. */
   async stop(): Promise<void> {
     const watches = [...this.#watches.values()]
     await Promise.all([this.load.end(), ...watches.map((watch) => watch.stop())])
@@ -116,7 +116,7 @@ export class ClusterRun {
   }
 }
 
-/** Equal at one revision on all members; the compacted revision must be the same for that too. */
+/** Checks that all members have the same hash, revision and compacted revision. */
 export async function expectEqualHashes(cluster: ProcessCluster): Promise<void> {
   const [first, ...others] = await cluster.hashes()
   for (const other of others) expect(other).toEqual(first)

@@ -1,13 +1,13 @@
 /**
- * A cluster of real processes on free loopback ports, all of one program and with etcd's flags.
- * Nothing here waits for a time to pass: who leads, and who has caught up, is asked for.
+ * A cluster of real processes on free loopback ports, all running one program with etcd's flags.
+ * Nothing here sleeps: it polls the members for the leader and for their progress.
  *
  *     const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
  *     const leader = await cluster.leader()
  *     await leader.kill9()
  *
- * It ends with the test that started it. When that fails, the end of each member's log is shown and
- * all of it is kept in a file.
+ * The cluster stops with its test. If the test fails, the tail of each member's log is printed and
+ * the full log is saved to a file.
  */
 
 import { mkdtempSync, writeFileSync } from 'node:fs'
@@ -24,22 +24,22 @@ import type { TestBed } from './test-bed.ts'
 import { until } from './until.ts'
 
 export interface ClusterOptions {
-  /** The cluster ends with it. Without one, as in a hook, `killAll` is the caller's to call. */
+  /** The cluster stops with this test. Without one, as in a hook, the caller calls `killAll`. */
   readonly test?: TestContext
-  /** 3 when absent. */
+  /** Defaults to 3. */
   readonly size?: number
-  /** Flags for every member, after those that place it. */
+  /** Extra flags for every member. */
   readonly args?: readonly string[]
   readonly token?: string
-  /** Two ports for each member, for a cluster on the addresses of an earlier one. */
+  /** The ports of each member, to reuse the addresses of an earlier cluster. */
   readonly ports?: readonly Ports[]
-  /** With them clients and members speak TLS, and all have to show a certificate. */
+  /** If set, clients and members use TLS and must present a certificate. */
   readonly certificates?: ServerCertificates
-  /** The ports of each further member; free ones when absent. */
+  /** Chooses the ports of other members. Defaults to free ports. */
   readonly portsOf?: (name: string) => Promise<Ports>
-  /** A temporary folder when absent. */
+  /** Defaults to a temporary folder. */
   readonly dataDirectoryOf?: (name: string) => string
-  /** How a member's process is started, when not by the program's command alone. */
+  /** Wraps or replaces the command that starts a member. */
   readonly commandOf?: (name: string, command: MemberCommand) => MemberCommand
 }
 
@@ -48,7 +48,7 @@ type MemberCommand = ClusterProgram['command']
 export interface Ports {
   readonly client: number
   readonly peer: number
-  /** Where the other members find it, when not at `peer`. */
+  /** The port that peers dial, if it is not `peer`. */
   readonly advertisedPeer?: number
 }
 
@@ -62,7 +62,7 @@ export interface MemberHash {
 const START_ATTEMPTS = 4
 const NOT_NOW = /unhealthy cluster|in sync with leader|not enough started members/
 const SHOWN_LOG_LINES = 25
-/** Not with the run's other files, which go when it ends. */
+/** Outside the run's temporary folder, which is deleted when the run ends. */
 const KEPT = '/tmp'
 
 export class ProcessCluster {
@@ -107,12 +107,12 @@ export class ProcessCluster {
     }
   }
 
-  /** The members of the cluster, whether they run or not, without those that were removed. */
+  /** The current members, running or not. */
   get members(): readonly ClusterMember[] {
     return this.#members
   }
 
-  /** Those that were removed too. */
+  /** All members, including removed ones. */
   get everyone(): readonly ClusterMember[] {
     return this.#everyone
   }
@@ -152,7 +152,7 @@ export class ProcessCluster {
     await Promise.all(this.awake.map((member) => readyToServe(member, timeoutMs)))
   }
 
-  /** The member that leads, once all who are awake agree on it. */
+  /** Returns the leader, once all awake members agree on it. */
   async leader(timeoutMs = PATIENCE_MS): Promise<ClusterMember> {
     return await until(
       'one leader',
@@ -170,7 +170,7 @@ export class ProcessCluster {
     )
   }
 
-  /** The awake members that do not lead now. */
+  /** Returns the awake members other than the leader. */
   async followers(): Promise<ClusterMember[]> {
     const leader = await this.leader()
     return this.awake.filter((member) => member !== leader)
@@ -183,7 +183,7 @@ export class ProcessCluster {
     return found
   }
 
-  /** Hands the leadership over and resolves when all agree on the new leader. */
+  /** Transfers the leadership, and resolves when all members agree on the new leader. */
   async moveLeaderTo(member: ClusterMember): Promise<void> {
     const { id } = await member.status()
     await until(`${member.name} leads`, async () => {
@@ -194,7 +194,7 @@ export class ProcessCluster {
     })
   }
 
-  /** Adds a member and starts it, with what the documentation says to give it. */
+  /** Adds a member and starts it with the documented flags. */
   async add(options: { isLearner?: boolean; via?: ClusterMember } = {}): Promise<ClusterMember> {
     const member = await this.newcomer()
     await this.reconfigure('Cluster.MemberAdd', options.via ?? this.other(), {
@@ -212,15 +212,15 @@ export class ProcessCluster {
     await this.reconfigure('Cluster.MemberPromote', via, { ID: decimalId(id) })
   }
 
-  /** Removes a member from the list; its process, if it runs, is left to learn it. */
+  /** Removes a member. Its process, if running, has to find out by itself. */
   async remove(id: string, member: ClusterMember, via = this.other(member)): Promise<void> {
     await this.reconfigure('Cluster.MemberRemove', via, { ID: decimalId(id) })
     this.forget(member)
   }
 
   /**
-   * Asks for a change of members and asks again while the answer is "not now": etcd wants to have
-   * seen the members for 5 s, and a learner to have caught up.
+   * Requests a membership change, and retries while it is too early: etcd requires members to have
+   * been connected for 5 s, and a learner to have caught up.
    */
   async reconfigure(method: string, via: ClusterMember, request: Message): Promise<Message> {
     return await until(`${method} ${JSON.stringify(request)}`, async () => {
@@ -235,7 +235,7 @@ export class ProcessCluster {
     })
   }
 
-  /** Starts a member that is in the member list by now, for the first time. */
+  /** Starts an added member for the first time. */
   launchJoining(member: ClusterMember): void {
     member.launch([
       ...['--initial-cluster', this.initialCluster],
@@ -245,18 +245,18 @@ export class ProcessCluster {
     ])
   }
 
-  /** A member of this program that no list knows yet, with an empty folder. */
+  /** Creates a member with an empty folder that is not in the member list. */
   outsider(ports: Ports): ClusterMember {
     return this.#newMember(this.#newName(), ports)
   }
 
-  /** The same, at ports of its own. */
+  /** Like `outsider`, on new ports. */
   async newcomer(): Promise<ClusterMember> {
     const name = this.#newName()
     return this.#newMember(name, await (this.#options.portsOf ?? freePorts)(name))
   }
 
-  /** Counts an outsider, which was added by other means, among the members. */
+  /** Registers an outsider that the test has added to the cluster itself. */
   adopt(member: ClusterMember): void {
     this.#members.push(member)
   }
@@ -265,7 +265,7 @@ export class ProcessCluster {
     this.#members.splice(this.#members.indexOf(member), 1)
   }
 
-  /** The member list as a member has it, by a linearizable read. */
+  /** Reads the member list through one member, linearizably. */
   async list(via = this.other()): Promise<Message[]> {
     const answer = await via.ok('Cluster.MemberList', { linearizable: true })
     return (answer['members'] as Message[]).map((member) => ({
@@ -274,7 +274,7 @@ export class ProcessCluster {
     }))
   }
 
-  /** Resolves when every awake member has applied the same entry, the newest of all. */
+  /** Resolves when all awake members have the same applied index. */
   async settled(timeoutMs = PATIENCE_MS): Promise<void> {
     await until(
       'one applied index on all members',
@@ -288,7 +288,7 @@ export class ProcessCluster {
     )
   }
 
-  /** The hash of each awake member, once all have applied the same revision. */
+  /** Returns each awake member's hash, once all are at the same revision. */
   async hashes(timeoutMs = PATIENCE_MS): Promise<MemberHash[]> {
     return await until(
       'one revision on all members',

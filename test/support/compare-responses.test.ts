@@ -19,21 +19,21 @@ function compare(method: string, request: Message, left: CallResult, right: Call
 }
 
 describe('differenceBetween', () => {
-  it('overlooks who answered, and nothing else in the header', () => {
+  it("ignores the member's identity and nothing else in the header", () => {
     const left = ok({ header: header('5') })
     expect(compare('KV.Put', {}, left, ok({ header: header('5', '2') }))).toBe(true)
     expect(compare('KV.Put', {}, left, ok({ header: header('6') }))).toBe(false)
     expect(compare('KV.Put', {}, left, ok({ header: null }))).toBe(false)
   })
 
-  it('sees a nested header that is missing or filled', () => {
+  it('detects a nested header that is missing or filled in', () => {
     const answer = (nested: Message | null): CallResult =>
       ok({ header: header('5'), responses: [{ response_put: { header: nested } }] })
     expect(compare('KV.Txn', {}, answer(header('5')), answer(null))).toBe(false)
     expect(compare('KV.Txn', {}, answer(header('5')), answer(header('5', '2')))).toBe(false)
   })
 
-  it('sees another code, another text, and an error against an answer', () => {
+  it('detects a different code or message, and an error in place of a response', () => {
     const error = (code: number, message: string): CallResult => ({ ok: false, code, message })
     expect(compare('KV.Put', {}, error(3, 'a'), error(3, 'a'))).toBe(true)
     expect(compare('KV.Put', {}, error(3, 'a'), error(5, 'a'))).toBe(false)
@@ -46,7 +46,7 @@ describe('differenceBetween', () => {
   const range = (kvs: Message[], more = false): CallResult =>
     ok({ header: header('1'), kvs, more, count: '14' })
 
-  it('takes keys with equal sort values in any order when there are too many for a stable sort', () => {
+  it('accepts any order of equal sort values when there are too many for a stable sort', () => {
     const byVersion = { sort_target: 'VERSION' }
     const expected = range(many('abcdefghijklmn', '11111112222222'))
     const permuted = range(many('bacdefghijklnm', '11111112222222'))
@@ -58,14 +58,14 @@ describe('differenceBetween', () => {
     expect(compare('KV.Range', byVersion, expected, otherKey)).toBe(false)
   })
 
-  it('lets a limit cut the last run of equal sort values anywhere, and no other run', () => {
+  it('lets a limit cut only the last run of equal sort values', () => {
     const byVersion = { sort_target: 'VERSION', limit: 3 }
     const expected = range(many('abc', '122'), true)
     expect(compare('KV.Range', byVersion, expected, range(many('adb', '122'), true))).toBe(true)
     expect(compare('KV.Range', byVersion, expected, range(many('dbc', '122'), true))).toBe(false)
   })
 
-  it('holds a range of few keys to one order', () => {
+  it('requires the same order in a range of few keys', () => {
     const few = (kvs: Message[]): CallResult => ok({ header: header('1'), kvs, count: '2' })
     const byVersion = { sort_target: 'VERSION' }
     const left = few(many('ab', '11'))
@@ -73,7 +73,7 @@ describe('differenceBetween', () => {
     expect(compare('KV.Range', byVersion, left, few(many('ba', '11')))).toBe(false)
   })
 
-  it('misses the leases of keys alone in the answers of 3.7, and nothing else', () => {
+  it('ignores only the leases of a keys-only range when comparing with 3.7', () => {
     const keysOnly = { request_range: { keys_only: true } }
     const answer = (lease: string, version = '1'): CallResult =>
       ok({
@@ -109,13 +109,13 @@ describe('differenceBetween', () => {
   })
 })
 
-describe('requests that etcd must be spared', () => {
+describe('requests that must not be sent to etcd', () => {
   const openDelete = {
     request_delete_range: { key: Buffer.from('a'), range_end: Buffer.from([0]) },
   }
   const put = (more: Message = {}): Message => ({ request_put: { key: Buffer.from('k'), ...more } })
 
-  it('are found at any depth', () => {
+  it("a transaction that triggers etcd's bug is found at any depth", () => {
     const nested = { success: [{ request_txn: { failure: [put({ ignore_value: true })] } }] }
     expect(maySlipThroughDuplicateCheck(nested)).toBe(false)
     const both = { success: [...nested.success, openDelete] }

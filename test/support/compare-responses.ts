@@ -1,6 +1,6 @@
 /**
- * Compares what two servers answered to one request, field by field. Only the identity of the
- * answering member is taken out, and what `etcd-versions.ts` lists for the reference's release.
+ * Compares two servers' responses to one request, field by field. It ignores only the member's
+ * identity and the differences that `etcd-versions.ts` lists for the reference's release.
  */
 
 import { isDeepStrictEqual } from 'node:util'
@@ -8,7 +8,7 @@ import type { CallResult, Message } from './grpc-client.ts'
 import { STABLE_SORT_MAX } from './etcd-versions.ts'
 import type { Peculiarities } from './etcd-versions.ts'
 
-/** Undefined when the answers agree, otherwise a text that shows the request and both answers. */
+/** Returns undefined if the responses agree, or else a text with the request and both responses. */
 export function differenceBetween(
   method: string,
   request: Message,
@@ -35,7 +35,7 @@ export function differenceBetween(
   ].join('\n')
 }
 
-/** Byte strings as latin1, so that a text shows what was sent. */
+/** Converts bytes to latin1 text, so that differences are readable. */
 export function show(value: unknown): string {
   return JSON.stringify(value, function replace(this: Message, name: string, shown: unknown) {
     const raw: unknown = this[name]
@@ -43,7 +43,7 @@ export function show(value: unknown): string {
   })
 }
 
-/** The top header names the member that answered and its term: those two are the server's own. */
+/** The member id and term in the top header differ between servers. */
 function normalise(result: CallResult): CallResult {
   if (!result.ok) return result
   const header: unknown = result.response['header']
@@ -117,9 +117,9 @@ function withoutLeases({ kvs = [], ...rest }: Message): Message {
 }
 
 /**
- * Two ranges that differ may still be the same answer when keys with equal sort values could come
- * in any order: then the sort values must agree position by position, and each run of equal values
- * must hold the same keys, except the last run when the limit may have cut it anywhere.
+ * Two different ranges are equivalent if they differ only in the order of keys with equal sort
+ * values. The sort values must agree at each position, and each run of equal values must hold the
+ * same keys, except for a last run that the limit may have cut.
  */
 function sameInAnyOrder(request: Message, expected: Message, actual: Message): boolean {
   const field = SORT_FIELD[String(request['sort_target'])]

@@ -1,4 +1,4 @@
-/** A promise and what fulfils it. */
+/** A promise together with its resolve function. */
 export function deferred<Value = void>(): {
   readonly promise: Promise<Value>
   readonly resolve: (value: Value) => void

@@ -1,6 +1,6 @@
 /**
- * Unary calls to a server in this process, with requests and responses as `GrpcClient` has them:
- * both go through the wire's bytes, but over no connection.
+ * Unary calls to an in-process server, with messages shaped as in `GrpcClient`. They are encoded
+ * and decoded as on the wire, but use no connection.
  */
 
 import { Pending } from '../../src/base/pending.ts'
@@ -15,7 +15,7 @@ const CONTEXT: CallContext = {
   onCancel: () => undefined,
 }
 
-/** `method` as in "KV.Range"; a call that is refused rejects. */
+/** `method` is a name such as "KV.Range". A failed call rejects. */
 export function callerOf(server: Server): (method: string, request: object) => Promise<Message> {
   const definitions = loadMethods()
   const methods = new Map(server.methods().map((method) => [method.path, method]))

@@ -1,6 +1,6 @@
 /**
- * Members in this process on data directories that something else has made: disks and time are
- * real, the network between them is in memory, so that no port has to be free.
+ * In-process members on existing data directories. Disks and time are real; the network is in
+ * memory, so no ports are needed.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -23,18 +23,18 @@ import { openStores } from '../../src/storage/stores.ts'
 const HEARTBEAT_MS = 20
 
 export class DiskCluster {
-  /** Everything below it is removed by `stop`. */
+  /** `stop` deletes this folder. */
   readonly folder = mkdtempSync(join(tmpdir(), 'quorate-cluster-'))
   readonly servers: Server[] = []
   readonly #network = realTimeNetwork()
 
-  /** Starts a member on each of the directories; resolves when all have caught up. */
+  /** Starts a member on each directory, and resolves when all have caught up. */
   async start(directories: readonly string[]): Promise<void> {
     for (const directory of directories) this.servers.push(await this.#boot(directory))
     await Promise.all(this.servers.map((server) => server.start()))
   }
 
-  /** What each member holds by its own account. On a busy machine a leader may change meanwhile. */
+  /** Reads each member's own contents. It retries, because the leader may change under load. */
   contents(): Promise<Contents[]> {
     const contentsOf = (server: Server): Promise<Contents> =>
       until('the contents of a member', () => contentsBy(callerOf(server)))

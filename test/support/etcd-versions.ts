@@ -1,7 +1,7 @@
 /**
- * How the answers of etcd's own releases differ from this server's, which are those of the newest one
- * unless clients miss something in them. A test that compares with a real etcd looks its version up
- * here, and relaxes exactly what is listed.
+ * How etcd's releases differ from this server, which follows the newest release unless that drops
+ * something that clients need. A comparison with a real etcd looks up its version here and relaxes
+ * only what is listed.
  */
 
 import type { Message } from './grpc-client.ts'
@@ -10,40 +10,40 @@ import type { Program } from './programs.ts'
 export interface Peculiarities {
   readonly release: string
   /**
-   * Whether a sort_order or sort_target outside its enum is refused. Before 3.5 it is accepted, and
-   * such a request cannot be compared.
+   * Whether a sort_order or sort_target outside its enum is rejected. Releases before 3.5 accept
+   * it, so such a request cannot be compared.
    */
   readonly checksSortOptions: boolean
   /** Whether HashKVResponse has `hash_revision` (3.6). */
   readonly hasHashRevision: boolean
   /**
-   * Whether the hash leaves out the deletion marks that a compaction at exactly their revision
-   * drops. An older server hashes them, so after any compaction the numbers may differ for good.
+   * Whether the hash omits the tombstones that a compaction at exactly their revision drops. Older
+   * releases include them, so the hashes may differ permanently after any compaction.
    */
   readonly hashComparableAfterCompaction: boolean
   /**
-   * Whether of two errors in a transaction the same one is answered. Before 3.7 a put is told that its
-   * key is missing before it is told so of its lease; before 3.5 all puts are checked before all ranges.
+   * Whether a transaction with two errors returns the same one. Before 3.7, a put's missing key is
+   * reported before its missing lease. Before 3.5, all puts are checked before all ranges.
    */
   readonly checksTxnInOrder: boolean
-  /** Whether the answer to Alarm has a header (3.5). */
+  /** Whether the Alarm response has a header (3.5). */
   readonly alarmHasHeader: boolean
-  /** Whether Status tells the storage version and the quota (3.6). */
+  /** Whether Status reports the storage version and the quota (3.6). */
   readonly statusHasStorage: boolean
   /**
-   * Whether a range with keys_only has the lease of each key. 3.7 answers from its index, which has
-   * none; clients miss it, so this server tells it.
+   * Whether a keys_only range includes each key's lease. 3.7 serves it from its index, which has no
+   * leases. Clients need them, so this server includes them.
    */
   readonly keysOnlyHasLease: boolean
 }
 
-// Not in the table because no release can be compared: from 3.6 on (and in late 3.5) a compaction
-// remembers a hash of its own, made while it runs, under its revision; HashKV at exactly that
-// revision answers it, with the compacted revision before it. When it appears is a matter of time.
+// One difference is not in the table because it depends on timing: since late 3.5, a compaction
+// caches the hash that it computes while running. HashKV at exactly that revision returns the
+// cached hash, with the previous compacted revision.
 
 /**
- * etcd sorts with an algorithm that keeps the order of equal elements only for at most this many
- * elements (insertion sort below it). Above it, keys with equal sort values come in any order.
+ * etcd's sort is stable only up to this many elements, where it uses insertion sort. In longer
+ * ranges, keys with equal sort values come in any order.
  */
 export const STABLE_SORT_MAX = 12
 
@@ -81,19 +81,19 @@ const BY_RELEASE: readonly Peculiarities[] = [
   },
 ]
 
-/** A release that is not listed is held to all of it: a difference then shows as a failure. */
+/** An unlisted release gets no relaxation, so any difference fails the test. */
 export function peculiaritiesOf(program: Program): Peculiarities {
   const release = program.version.slice(0, 2).join('.')
   return BY_RELEASE.find((entry) => entry.release === release) ?? CURRENT
 }
 
 /**
- * A fault of every release so far. The check that no key is put and deleted in one transaction takes
- * a deletion "from this key on" (range_end 0x00) for an empty interval, so such a transaction can
- * delete and put one key in one revision. A compaction at exactly that revision then drops the new
- * record, and the next read of the key ends the process with "range failed to find revision pair".
- * Before that, its hash at that revision is computed as if the key were gone. True when a request
- * may do that, so that a test neither compacts the reference nor asks for the hash there.
+ * Whether a request may trigger a bug of every etcd release so far. etcd's duplicate-key check
+ * treats a "from this key on" deletion (range_end 0x00) as an empty interval, so a transaction can
+ * delete and put one key in one revision. The hash at that revision then omits the key. A
+ * compaction at exactly that revision drops the new record, and the next read of the key crashes
+ * etcd with "range failed to find revision pair". Tests neither compact nor hash the reference
+ * there.
  */
 export function maySlipThroughDuplicateCheck(txn: Message): boolean {
   const operations = operationsOf(txn)
@@ -104,8 +104,8 @@ export function maySlipThroughDuplicateCheck(txn: Message): boolean {
 }
 
 /**
- * The same fault, worse: when the put that follows the deletion wants the value or the lease kept,
- * the key is gone by then and etcd ends itself with "unexpected error during txn".
+ * A worse case of the same bug: if the put after the deletion keeps the value or the lease, the key
+ * is already gone and etcd crashes with "unexpected error during txn".
  */
 export function endsEtcd(txn: Message): boolean {
   return (

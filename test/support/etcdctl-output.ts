@@ -1,6 +1,6 @@
 /**
- * What etcdctl printed, without what is each server's own: its addresses, its term, its log, its
- * sizes and its release. The rest of two outputs must be equal.
+ * Normalizes etcdctl's output by removing what differs between servers: addresses, term, log
+ * indexes, sizes and version. The rest must be equal.
  */
 
 import type { EtcdctlResult } from './etcdctl.ts'
@@ -8,9 +8,9 @@ import { loadMethods } from './grpc-client.ts'
 import type { Message } from './grpc-client.ts'
 
 export interface OutputRules {
-  /** Texts that are the server's own, with the name each is compared by. */
+  /** Server-specific strings, each with the placeholder that replaces it. */
   readonly names: ReadonlyMap<string, string>
-  /** Whether the reference knows the `hash_revision` of a HashKV answer. */
+  /** Whether the reference's HashKV response has `hash_revision`. */
   readonly hasHashRevision: boolean
   readonly isJson: boolean
   /** The method whose response `-w protobuf` printed. */

@@ -1,7 +1,7 @@
 /**
- * Ports for servers under test. They lie below those that the system gives to connections and to who
- * listens on port 0, so that nobody takes one while its server is down for a moment. Among all tests on
- * this machine a port has one owner, which holds an abstract Unix socket of that number until it ends.
+ * Ports for servers under test. They lie below the ephemeral range, so the system never hands one
+ * out while its server restarts. A process reserves a port against all other tests on this machine
+ * by holding an abstract Unix socket of that number until it exits.
  */
 
 import { createServer, type ListenOptions, type Server } from 'node:net'
@@ -9,7 +9,7 @@ import { createServer, type ListenOptions, type Server } from 'node:net'
 const FIRST = 10_000
 const COUNT = 10_000
 
-/** A loopback TCP port that nothing listens on, another one each time. */
+/** Returns a different unused loopback TCP port on each call. */
 export async function freePort(): Promise<number> {
   for (;;) {
     const port = randomBetween(FIRST, FIRST + COUNT)
@@ -17,7 +17,7 @@ export async function freePort(): Promise<number> {
   }
 }
 
-/** Whether nobody has or uses any of them; if so, they belong to this process. */
+/** Reserves the ports for this process. Returns false if any is reserved or in use. */
 export async function takePorts(ports: readonly number[]): Promise<boolean> {
   for (const port of ports) {
     const claim = await listen({ path: `\0quorate-test-port-${port}` })
@@ -30,12 +30,12 @@ export async function takePorts(ports: readonly number[]): Promise<boolean> {
   return true
 }
 
-/** The second one excluded. */
+/** The upper bound is exclusive. */
 export function randomBetween(first: number, end: number): number {
   return first + Math.floor(Math.random() * (end - first))
 }
 
-/** Undefined when somebody else listens there. */
+/** Returns undefined if the address is in use. */
 async function listen(options: ListenOptions): Promise<Server | undefined> {
   const server = createServer()
   return await new Promise((resolve) => {

@@ -1,6 +1,6 @@
 /**
- * Calls through the JSON API of a server, with answers as they were parsed. Requests are spelled in
- * turn in all ways that etcd's gateway takes.
+ * Calls a server's JSON API and returns the parsed responses. Successive requests cycle through all
+ * spellings that etcd's gateway accepts.
  */
 
 import type { CallResult, Message } from './grpc-client.ts'
@@ -14,13 +14,13 @@ const PATHS: Readonly<Record<string, string>> = {
   'KV.Compact': 'kv/compaction',
 }
 
-/** One way to write a field. */
+/** One spelling of a field. */
 type Spelling = (name: string, value: unknown) => readonly [string, unknown]
 
 const SPELLINGS: readonly Spelling[] = [
   (name, value) => [name, value],
   (name, value) => [name.replace(/_(\w)/g, (_, letter: string) => letter.toUpperCase()), value],
-  // 64-bit numbers without their quotes, where a double has them exactly.
+  // Unquotes the 64-bit numbers that a double represents exactly.
   (name, value) => [name, isSafeNumber(value) ? Number(value) : value],
 ]
 

@@ -18,13 +18,13 @@ export function findGo(): Found {
   }
 }
 
-/** The same for tests that have it download and build something, which takes a while. */
+/** The go command for slow tests, which download and build a module. */
 export function findGoModules(): Found {
   const isAsked = process.env['QUORATE_TEST_GO_MODULES'] === '1'
   return isAsked ? findGo() : { ok: false, reason: 'QUORATE_TEST_GO_MODULES is not 1' }
 }
 
-/** Runs it in `folder` and returns what it prints; what it has to complain about is in the error. */
+/** Runs go in `folder` and returns its stdout. A failure's error includes stderr. */
 export function goCommand(
   folder: string,
   args: readonly string[],

@@ -1,10 +1,10 @@
 /**
- * An independent gRPC client for the tests: the .proto files read at run time by another library
- * than the server's codec, so that a mistake in one does not hide in the other.
+ * An independent gRPC client. It loads the .proto files at run time with a library that the
+ * server's codec does not use, so a bug in one cannot hide a bug in the other.
  *
- * Messages are plain objects: 64-bit integers as decimal strings, bytes as Buffers, enums as names
- * (unknown ones as numbers), absent scalars with their defaults, absent messages null, and for each
- * oneof a field of its name that tells which member is set.
+ * Messages are plain objects: 64-bit integers are decimal strings, bytes are Buffers, and enums are
+ * names (or numbers, if unknown). Absent scalars have their defaults and absent messages are null.
+ * Each oneof has a field that names the member that is set.
  */
 
 import * as grpc from '@grpc/grpc-js'
@@ -34,7 +34,7 @@ export interface OpenCall {
 
 type Methods = ReadonlyMap<string, grpc.MethodDefinition<Message, Message>>
 
-/** Read once: it takes longer than most calls. */
+/** Cached, because loading takes longer than most calls. */
 let loaded: Methods | undefined
 
 /** Full method paths to definitions, from every .proto file in the folder. */
@@ -74,8 +74,8 @@ export class GrpcClient {
   readonly #methods = loadMethods()
 
   /**
-   * `endpoint` is host:port; with certificates TLS is spoken. A large limit on both sides, so that
-   * only the server's limits count.
+   * `endpoint` is host:port. With certificates the client uses TLS. Its message size limits are
+   * large, so that only the server's limits apply.
    */
   constructor(endpoint: string, certificates?: ClientCertificates) {
     this.#client = new grpc.Client(endpoint, grpcCredentials(certificates), {
@@ -94,7 +94,7 @@ export class GrpcClient {
     return await this.begin(method, request, options).result
   }
 
-  /** A call that the test goes on beside, and may cancel. */
+  /** Starts a call that the test can await later, or cancel. */
   begin(method: string, request: Message, options: CallOptions = {}): OpenCall {
     const definition = this.#definition(method)
     let call: grpc.ClientUnaryCall | undefined
@@ -180,7 +180,7 @@ export class GrpcClient {
   }
 }
 
-/** A stream's messages, one at a time, and its end. */
+/** Reads a stream's messages one at a time, and then its status. */
 export class TestStream {
   readonly #call: grpc.ClientReadableStream<Message> & {
     write?(message: Message): boolean
@@ -220,7 +220,7 @@ export class TestStream {
     return this.#messages.shift() ?? (winner as { code: number; message: string })
   }
 
-  /** Nothing more will be written; answers still come. */
+  /** Half-closes the stream. Responses still arrive. */
   halfClose(): void {
     this.#call.end?.()
   }
@@ -239,7 +239,7 @@ export class TestStream {
   }
 }
 
-/** Of a client that speaks TLS if it has certificates. */
+/** Returns TLS credentials if there are certificates, or else insecure ones. */
 export function grpcCredentials(
   certificates: ClientCertificates | undefined,
 ): grpc.ChannelCredentials {
@@ -249,7 +249,10 @@ export function grpcCredentials(
   return grpc.credentials.createSsl(ca, key, cert)
 }
 
-/** An option of the client. By itself the library names a host by its address, which Node 26 refuses. */
+/**
+ * Overrides the TLS server name. By default the library sends the IP address, which Node 26
+ * rejects.
+ */
 export function serverName(certificates: ClientCertificates | undefined): grpc.ChannelOptions {
   return certificates === undefined ? {} : { 'grpc.ssl_target_name_override': 'localhost' }
 }

@@ -1,6 +1,5 @@
 /**
- * The dumb model of the MVCC store: the list of all changes ever made, searched from the start
- * for every question. It knows etcd's rules and no data structure.
+ * A naive model of the MVCC store: a list of all changes, scanned from the start for every query.
  */
 
 import { rangeContains, type KeyRange } from '../../src/base/key-range.ts'
@@ -57,7 +56,7 @@ export class HistoryModel {
     this.#sub = 0
   }
 
-  /** The newest put of each key that lives at the revision. */
+  /** Returns the newest put of each key that exists at the revision. */
   stateAt(revision: number): Map<Key, ModelRecord> {
     const state = new Map<Key, ModelRecord>()
     for (const record of this.records) {
@@ -74,7 +73,7 @@ export class HistoryModel {
       .sort((a, b) => (a.key < b.key ? -1 : 1))
   }
 
-  /** What stays after a cut at the revision. */
+  /** Returns the changes that survive a compaction at the revision. */
   recordsAfterCut(revision: number): ModelRecord[] {
     return this.records.filter((record, i) => {
       if (record.main > revision) return true
@@ -85,7 +84,7 @@ export class HistoryModel {
     })
   }
 
-  /** etcd's rule for HashKV, over a backend whose compaction has ended. */
+  /** Computes HashKV as etcd does once its compaction has finished. */
   recordsToHash(revision: number): ModelRecord[] {
     const keep = new Set(this.stateAt(revision).values())
     return this.recordsAfterCut(this.compacted).filter((record) => {

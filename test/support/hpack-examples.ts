@@ -1,5 +1,5 @@
 /**
- * The examples of RFC 7541, appendix C: blocks that one decoder reads in turn, and what it then knows.
+ * The examples of RFC 7541, appendix C: sequences of blocks, and the decoder's state after each.
  */
 
 export interface HpackExample {
@@ -7,11 +7,11 @@ export interface HpackExample {
   readonly allowedBytes: number
   /** In hexadecimal. */
   readonly blocks: readonly string[]
-  /** Of each block, as "name: value". */
+  /** Each block's fields, as "name: value". */
   readonly fields: readonly (readonly string[])[]
-  /** What the dynamic table weighs after each block. */
+  /** The size of the dynamic table after each block. */
   readonly tableBytes: readonly number[]
-  /** What is in it at the end, newest first. */
+  /** The final entries of the dynamic table, newest first. */
   readonly table: readonly string[]
 }
 
@@ -33,7 +33,7 @@ const LATER = 'date: Mon, 21 Oct 2013 20:13:22 GMT'
 const LOCATION = 'location: https://www.example.com'
 const GZIP = 'content-encoding: gzip'
 const COOKIE = 'set-cookie: foo=ASDJKHQKBZXOQWEOPIUAXQWEOIU; max-age=3600; version=1'
-/** The table has no room for all of it. */
+/** These entries overflow the table. */
 const RESPONSES = {
   allowedBytes: 256,
   fields: [

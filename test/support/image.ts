@@ -1,4 +1,4 @@
-/** A database as a killed process leaves it: taken from its directory, and laid down again. */
+/** Captures and restores a database's files as a killed process leaves them. */
 
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join, relative } from 'node:path'
@@ -6,8 +6,8 @@ import { dirname, join, relative } from 'node:path'
 import { recordsOf } from './level-log.ts'
 
 /**
- * The files of a database, and of those in it, by their path, as a killed process leaves them;
- * without locks and info logs, and without the zeros behind the records of log files.
+ * The files of a database and its nested databases, by path. Locks, info logs and the trailing
+ * zeros of log files are left out.
  */
 export type Image = ReadonlyMap<string, Buffer>
 
@@ -26,7 +26,7 @@ export async function imageOf(directory: string): Promise<Image> {
   return new Map(files)
 }
 
-/** Makes `directory` hold exactly `image`, with `changed` in place of some files. */
+/** Replaces the contents of `directory` with `image`, overriding the files in `changed`. */
 export async function restoreImage(
   directory: string,
   image: Image,

@@ -1,7 +1,7 @@
 /**
- * Random requests of the KV service, for comparing two servers. A generated operation is symbolic:
- * keys and values are latin1 strings (one char per byte, so that counterexamples can be read), and
- * revisions are given relative to the servers' state, which is only known when the operation runs.
+ * Random KV requests for comparing two servers. A generated operation is symbolic: keys and values
+ * are latin1 strings, so counterexamples are readable, and revisions are relative to the servers'
+ * state, which is known only when the operation runs.
  */
 
 import fc from 'fast-check'
@@ -59,7 +59,7 @@ const zero = (plus: number | string): RevisionRef => ({ from: 'zero', plus })
 const current = (plus: number): RevisionRef => ({ from: 'current', plus })
 const compacted = (plus: number): RevisionRef => ({ from: 'compacted', plus })
 
-/** Few keys, so that operations meet; bytes at both ends of the order and prefixes of each other. */
+/** Few keys, so that operations collide. They include extreme bytes and prefixes of each other. */
 const key = fc.oneof(
   {
     weight: 8,
@@ -123,7 +123,7 @@ const put: Arbitrary<Message> = fc
     key: keyOrEmpty,
     value,
     prev_kv: flag,
-    // Which of the rarer fields is set: mostly none.
+    // Chooses one of the rarer fields, or usually none.
     rare: rarely(
       {},
       fc.constantFrom<Message>(
@@ -225,7 +225,7 @@ const compare: Arbitrary<Message> = fc
   .record({
     interval,
     operand: compareOperand,
-    // Mostly the target that fits the operand; now and then another one, or an unknown one.
+    // Usually the target that matches the operand, sometimes another or an unknown one.
     otherTarget: fc.option(anyTarget, { freq: 8 }),
     result: fc.oneof(
       { weight: 30, arbitrary: fc.constantFrom<string | number>('EQUAL', 'GREATER', 'LESS') },
@@ -312,7 +312,7 @@ export const operation: Arbitrary<Operation> = fc.oneof(
   { weight: 4, arbitrary: hash.map(as('Maintenance.HashKV')) },
 )
 
-/** Empties the key space, so that a sequence does not see the keys of the one before it. */
+/** Empties the key space, so that a sequence does not see the previous one's keys. */
 export const DELETE_EVERYTHING: Operation = {
   method: 'KV.DeleteRange',
   request: { key: '\x00', range_end: '\x00' },

@@ -1,7 +1,7 @@
 /**
- * For every test with fast-check: one seed for all laws, a number of runs when the law has none of
- * its own, and an arbitrary with a `maxLength` goes up to it. By itself, fast-check draws a new seed
- * each time and stops at about ten elements.
+ * Global fast-check settings: a fixed seed, a default number of runs, and arbitraries that reach
+ * their `maxLength`. Without them, fast-check picks a new seed each time and stops at about ten
+ * elements.
  */
 
 import fc from 'fast-check'

@@ -1,9 +1,11 @@
-/** LevelDB's log files as the server leaves them: records, then zeros up to the length given ahead. */
+/**
+ * LevelDB log files as the server leaves them: records, then zeros up to the preallocated length.
+ */
 
 const BLOCK_BYTES = 32 * 1024
 const HEADER_BYTES = 7
 
-/** The records of a log file without the zeros behind them. */
+/** Returns the records of a log file without the trailing zeros. */
 export function recordsOf(logFile: Buffer): Buffer {
   let offset = 0
   for (;;) {
@@ -15,10 +17,10 @@ export function recordsOf(logFile: Buffer): Buffer {
   }
 }
 
-/** How many zeros a test puts behind a record that is cut: some blocks of the format. */
+/** The zeros that tests append to a truncated record: a few blocks of the format. */
 export const ZEROS_BEHIND = 70_000
 
-/** The first `length` bytes of a log file, as a process that was killed there leaves them. */
+/** Returns a log file as a process leaves it that is killed after `length` bytes. */
 export function cutLog(logFile: Buffer, length: number, zerosBehind = 0): Buffer {
   return Buffer.concat([logFile.subarray(0, length), Buffer.alloc(zerosBehind)])
 }

@@ -1,8 +1,8 @@
-/** What a decoded message has for a field of its `.proto` file, whose names are etcd's. */
+/** Looks up a field of a decoded message by its name in etcd's `.proto` file. */
 
 import type protobuf from 'protobufjs'
 
-/** Names that camelCase alone does not give. */
+/** Names that are not simply the camelCase form. */
 const NAMES: Readonly<Record<string, string>> = {
   ID: 'id',
   TTL: 'ttl',
@@ -14,7 +14,7 @@ const NAMES: Readonly<Record<string, string>> = {
   clientURLs: 'clientUrls',
 }
 
-/** Undefined where the message has another field of the same `oneof`. */
+/** Returns undefined if another field of the same `oneof` is set. */
 export function fieldValue(
   field: protobuf.Field,
   message: Readonly<Record<string, unknown>>,

@@ -1,6 +1,6 @@
 /**
- * Finds the programs that the integration tests compare with: a real etcd and a real etcdctl. They
- * are optional; a test that needs one says in its own name why it was skipped.
+ * Finds the real etcd and etcdctl that integration tests compare with. They are optional: a skipped
+ * test has the reason in its name.
  */
 
 import { execFileSync } from 'node:child_process'
@@ -31,7 +31,7 @@ export function findEtcdctl(): Found {
   )
 }
 
-/** The browser that the console is looked at with. */
+/** The browser for the console's tests. */
 export function findChromium(): Found {
   const pattern = /^\S+ (\d+)\.(\d+)\.(\d+)/
   return find('chromium', 'QUORATE_TEST_CHROMIUM', ['--version'], pattern)
@@ -42,7 +42,7 @@ export function findTraefik(): Found {
   return find('traefik', 'QUORATE_TEST_TRAEFIK', ['version'], pattern)
 }
 
-/** A program that is used only where this variable names it, whatever its version. */
+/** Finds a program only through this variable, and accepts any version. */
 export function findNamed(variable: string): Found {
   const path = process.env[variable] ?? ''
   if (path === '') return { ok: false, reason: `${variable} is not set` }
@@ -50,8 +50,8 @@ export function findNamed(variable: string): Found {
 }
 
 /**
- * The name of a suite that needs `found`, with the reason in it when it cannot run. Also writes the
- * reason to the console, so that a skipped suite is seen in a run that prints no test names.
+ * Returns the name of a suite that needs `found`, with the reason if it is skipped. Also prints the
+ * reason, so that it shows in runs that list no test names.
  */
 export function suiteName(name: string, ...needs: readonly Found[]): string {
   const reasons = needs.flatMap((found) => (found.ok ? [] : [found.reason]))

@@ -1,4 +1,4 @@
-/** Python for tests that fetch a client and what it needs. */
+/** Python for tests that install a client and its dependencies. */
 
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
@@ -9,7 +9,7 @@ export function findPython(): Found {
   return findNamed('QUORATE_TEST_PYTHON_SUITE')
 }
 
-/** Makes a Python in `folder` that has these packages, and returns its path. */
+/** Creates a Python environment with these packages in `folder`, and returns its path. */
 export function pythonWith(folder: string, packages: readonly string[], timeoutMs: number): string {
   const options = { stdio: 'pipe', timeout: timeoutMs } as const
   execFileSync(programOf(findPython()).path, ['-m', 'venv', join(folder, 'own')], options)

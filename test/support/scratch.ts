@@ -1,7 +1,7 @@
 /**
- * Set-up of each run: the temporary files of all tests lie in one folder, which goes with the run.
- * It is in memory where there is room, because thousands of small writes, each with its sync, take
- * as long as the disk likes. TMPDIR names another place.
+ * Global setup: all tests keep their temporary files in one folder, which is deleted after the run.
+ * It is in memory if there is room, because thousands of small synced writes are slow on a disk.
+ * Set TMPDIR to use another place.
  */
 
 import { existsSync, mkdtempSync, readdirSync, rmSync, statfsSync } from 'node:fs'
@@ -26,7 +26,7 @@ function hasRoom(): boolean {
   return bavail * bsize >= FREE_BYTES_MIN
 }
 
-/** Of runs that were killed. */
+/** Removes the folders of runs that were killed. */
 function removeLeftovers(base: string): void {
   for (const name of readdirSync(base).filter((one) => one.startsWith(PREFIX))) {
     const [pid] = name.slice(PREFIX.length).split('-')

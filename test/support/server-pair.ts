@@ -1,4 +1,4 @@
-/** A real etcd and this server, which get the same requests: every answer has to agree. */
+/** Sends the same requests to a real etcd and to this server, and requires equal responses. */
 
 import { differenceBetween, hasUnknownSortOption, show } from './compare-responses.ts'
 import { endsEtcd, maySlipThroughDuplicateCheck, peculiaritiesOf } from './etcd-versions.ts'
@@ -16,8 +16,8 @@ export interface PairClient {
 }
 
 /**
- * Two servers that have seen the same requests. Once their answers differ, their histories may too,
- * so `ensureAligned` replaces both before anything else is compared.
+ * Two servers that have seen the same requests. Once their responses differ, their histories may
+ * differ too, so `ensureAligned` replaces both before the next comparison.
  */
 export class ServerPair {
   readonly #bed: TestBed
@@ -28,9 +28,9 @@ export class ServerPair {
   #clients: [reference: PairClient, ours: PairClient] | undefined
   #current = 1
   #compacted = 0
-  /** Revisions at which etcd is at fault: see `maySlipThroughDuplicateCheck`. */
+  /** Revisions affected by etcd's bug: see `maySlipThroughDuplicateCheck`. */
   readonly #fragile = new Set<number>()
-  /** Revisions whose hash etcd answers from memory: see `etcd-versions.ts`. */
+  /** Revisions whose hash etcd has cached: see `etcd-versions.ts`. */
   readonly #compactedAt = new Set<number>()
   #aligned = false
   operations = 0
@@ -61,7 +61,7 @@ export class ServerPair {
     return { current: this.#current, compacted: this.#compacted }
   }
 
-  /** Sends one operation to both; throws when the answers differ. */
+  /** Sends one operation to both, and throws if the responses differ. */
   async send({ method, request: symbolic }: Operation): Promise<void> {
     if (this.#clients === undefined) throw new Error('not started')
     const request = resolveOperation(symbolic, this.revisions)
@@ -94,7 +94,7 @@ export class ServerPair {
     }
   }
 
-  /** Whether etcd's hash at a revision hangs on time, or on a fault of its: see `etcd-versions.ts`. */
+  /** Whether etcd's hash at a revision depends on timing or on its bug: see `etcd-versions.ts`. */
   #isHashUnsure(revision: number): boolean {
     return this.#compactedAt.has(revision) || this.#fragile.has(revision || this.#current)
   }

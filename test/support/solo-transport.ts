@@ -1,4 +1,4 @@
-/** The way to the other members of a member that has none. */
+/** The transport of a member without peers. */
 
 import type { CallResult, Transport } from '../../src/peer/ports.ts'
 

@@ -1,6 +1,6 @@
 /**
- * Owns what a suite of process tests leaves behind: temporary folders and server processes. Create
- * one per test file and call `cleanUp` in `afterAll`.
+ * Owns a test file's temporary folders and server processes. Create one per file and call `cleanUp`
+ * in `afterAll`.
  *
  *     const bed = new TestBed()
  *     afterAll(() => bed.cleanUp())
@@ -28,7 +28,7 @@ export interface StartOptions {
   readonly env?: Readonly<Record<string, string>>
   /** A new temporary folder when absent. */
   readonly dataDirectory?: string
-  /** The program of another Node than the one that runs the tests. */
+  /** The path of the Node binary, if not the one that runs the tests. */
   readonly node?: string
 }
 
@@ -60,7 +60,10 @@ export class TestBed {
     return folder
   }
 
-  /** A single node with the default name, peer URL and token, on free ports; ready when resolved. */
+  /**
+   * Starts a single member with the default name, peer URL and token on free ports, and waits until
+   * it is ready.
+   */
   async startQuorate(options: StartOptions = {}): Promise<RunningServer> {
     const [node, ...entry] = serverCommand()
     return await this.#startServer([options.node ?? node, ...entry], options)
@@ -70,7 +73,7 @@ export class TestBed {
     return await this.#startServer([program.path], options)
   }
 
-  /** Runs the server's command line to its end, for start-ups that must fail. */
+  /** Runs the server until it exits, for starts that must fail. */
   async runQuorate(
     args: readonly string[],
     env: Readonly<Record<string, string>> = {},
@@ -82,7 +85,7 @@ export class TestBed {
     return { result: await child.waitForExit(), child }
   }
 
-  /** Hands a process over to this bed's clean-up. */
+  /** Registers a process for cleanup. */
   track(child: Child): Child {
     this.#children.add(child)
     return child
@@ -135,7 +138,9 @@ export class TestBed {
   }
 }
 
-/** The flags of a single default-named node on free ports, without those the caller gives. */
+/**
+ * Returns the flags of a single default member on free ports. The caller's flags take precedence.
+ */
 export async function serverArguments(
   dataDirectory: string,
   options: Pick<StartOptions, 'args'> = {},

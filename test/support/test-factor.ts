@@ -1,5 +1,5 @@
 /**
- * QUORATE_TEST_FACTOR: how many times the usual number of rounds the heavy tests make. By default a
- * small part runs, with fixed seeds where the tests have any; a night's run takes 10 or more.
+ * QUORATE_TEST_FACTOR multiplies the rounds of the heavy tests. The default is a short run with
+ * fixed seeds. A nightly run uses 10 or more.
  */
 export const TEST_FACTOR = Number(process.env['QUORATE_TEST_FACTOR'] ?? 1)

@@ -1,7 +1,6 @@
 /**
- * QUORATE_TEST_SEED: what every random test draws from. By default each run draws the same, so that
- * a failure is there again; with QUORATE_TEST_FACTOR each draws anew, and fast-check names the seed
- * of a failure.
+ * QUORATE_TEST_SEED seeds every random test. The default is fixed, so failures are reproducible.
+ * With QUORATE_TEST_FACTOR each run picks a new seed, and fast-check prints it on failure.
  */
 
 import { TEST_FACTOR } from './test-factor.ts'

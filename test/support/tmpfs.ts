@@ -14,7 +14,7 @@ export interface Tmpfs {
   remount(options: string): Promise<void>
 }
 
-/** The mounted disk, or the reason why there is none: skip the test with it. */
+/** Returns the mounted disk, or the reason for skipping the test. */
 export async function mountTmpfs(size: string): Promise<Tmpfs | string> {
   const path = await temporaryDirectory()
   try {

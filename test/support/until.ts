@@ -1,6 +1,6 @@
 /**
- * Waiting for something that can only be asked for: a leader, a member that has caught up. Asks
- * again and again for a bounded time, and tells the last answer when the time is over.
+ * Polls for a condition, such as a leader or a member that has caught up. On timeout the error
+ * includes the last result.
  */
 
 import { setTimeout as pause } from 'node:timers/promises'
@@ -8,7 +8,9 @@ import { PATIENCE_MS } from './patience.ts'
 
 const ASK_AGAIN_MS = 10
 
-/** What `ask` gives once it is neither undefined nor false. An error that it throws counts as "not yet". */
+/**
+ * Returns the first result of `ask` that is neither undefined nor false. An error means "not yet".
+ */
 export async function until<T>(
   what: string,
   ask: () => Promise<T | false | undefined> | T | false | undefined,

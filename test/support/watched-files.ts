@@ -1,4 +1,4 @@
-/** The real files for a store, some of them `changed`, and when the store asks nothing of them. */
+/** Wraps the real files, with overrides from `changed`, and tracks when the store is idle. */
 
 import { setImmediate as turn } from 'node:timers/promises'
 
@@ -23,7 +23,7 @@ export class WatchedFiles {
     }
   }
 
-  /** Resolves when nothing is under way, and nothing follows. */
+  /** Resolves when no operation is in flight and none follows. */
   async idle(): Promise<void> {
     for (let quiet = 0; quiet < 3; quiet++) {
       await turn()

@@ -1,7 +1,7 @@
 /**
- * Concurrent writers for crash tests. Each writer puts to its own keys, one request after the other,
- * and keeps what the server acknowledged. A write whose answer never came may or may not have
- * happened; a write that was acknowledged must be there afterwards, exactly as it was answered.
+ * Concurrent writers for crash tests. Each writer puts to its own keys, one request at a time, and
+ * records the acknowledged writes. Those must survive exactly as acknowledged. A write without a
+ * response may or may not have happened.
  */
 
 import type { CallResult, GrpcClient } from './grpc-client.ts'
@@ -21,7 +21,7 @@ export interface LoadOptions {
 
 export class WriteLoad {
   readonly acknowledged: Acknowledged[] = []
-  /** Answers other than OK, as they came. */
+  /** The errors, in order of arrival. */
   readonly failures: (CallResult & { ok: false })[] = []
   readonly #writers: Promise<void>[]
   #stopping = false
@@ -33,7 +33,7 @@ export class WriteLoad {
     )
   }
 
-  /** Resolves when so many writes have been acknowledged, or when all writers have ended. */
+  /** Resolves when that many writes have been acknowledged, or when all writers have stopped. */
   async reach(count: number): Promise<void> {
     const reached = new Promise<void>((resolve) => {
       this.#onCount = { count, reached: resolve }
@@ -42,7 +42,7 @@ export class WriteLoad {
     await Promise.race([reached, Promise.all(this.#writers)])
   }
 
-  /** Lets the writers end after the answer they wait for. A failed call ends a writer by itself. */
+  /** Stops each writer after its pending response. A failed call also stops its writer. */
   async end(): Promise<void> {
     this.#stopping = true
     await Promise.all(this.#writers)
@@ -68,7 +68,7 @@ export class WriteLoad {
   }
 }
 
-/** What of the acknowledged writes is missing or different now; empty when nothing was lost. */
+/** Lists the acknowledged writes that are now missing or different. */
 export async function lostWrites(
   client: GrpcClient,
   acknowledged: readonly Acknowledged[],

@@ -86,7 +86,7 @@ describe('the order of entries', () => {
     data: new Uint8Array(0),
   })
 
-  test('an index left out, repeated or behind, or an older term, is an assertion', async () => {
+  test('asserts on a skipped, repeated or earlier index, and on an older term', async () => {
     const { applier } = await Member.start()
     applier.applyNormal(noOp(1, 3))
     applier.applyNormal(noOp(2, 3))
@@ -98,20 +98,20 @@ describe('the order of entries', () => {
     applier.applyNormal(noOp(3, 4))
   })
 
-  test('an empty entry moves the index and has no outcome', async () => {
+  test('advances the index for an empty entry and returns no outcome', async () => {
     const { applier } = await Member.start()
     expect(applier.applyNormal(noOp(1, 2))).toBeUndefined()
     expect(applier.checkpoint()).toMatchObject({ appliedIndex: 1, appliedTerm: 2, revision: 1 })
   })
 
-  test('an entry that this version does not know is an assertion, not a guess', async () => {
+  test('asserts on an entry that this version does not know', async () => {
     const { applier } = await Member.start()
     const data = encodeInternalRequest({ proposer: PROPOSER, requestId: 1 })
     const entry: Entry = { index: 1, term: 1, type: 'EntryNormal', data }
     expect(() => applier.applyNormal(entry)).toThrow(AssertionError)
   })
 
-  test('an outcome is addressed to its proposer', async () => {
+  test('addresses an outcome to its proposer', async () => {
     const member = await Member.start()
     const put = requestEntry({ case: 'put', value: putRequest({ key: k('a') }) }, 1)
     expect(member.apply(put)).toMatchObject({
@@ -123,7 +123,7 @@ describe('the order of entries', () => {
 })
 
 describe('alarms', () => {
-  test('without space nothing that adds data is applied, and the rest is', async () => {
+  test('NOSPACE rejects only the requests that add data', async () => {
     const log = await Log.start()
     log.put('a')
     expect(log.alarm(ACTIVATE, AlarmType.NOSPACE, OTHER_MEMBER)).toMatchObject(ok)
@@ -144,7 +144,7 @@ describe('alarms', () => {
     expect(log.put('b')).toMatchObject({ ok: true, revision: 4 })
   })
 
-  test('a corrupt cluster changes nothing, but its alarms can be seen and taken back', async () => {
+  test('CORRUPT rejects every change, but alarms can still be listed and disarmed', async () => {
     const log = await Log.start()
     log.put('a')
     log.alarm(ACTIVATE, AlarmType.CORRUPT)
@@ -165,14 +165,14 @@ describe('alarms', () => {
     expect(log.put('b')).toMatchObject(ok)
   })
 
-  test('corrupt is reported before a lack of space', async () => {
+  test('CORRUPT is reported before NOSPACE', async () => {
     const log = await Log.start()
     log.alarm(ACTIVATE, AlarmType.NOSPACE)
     log.alarm(ACTIVATE, AlarmType.CORRUPT)
     expect(log.put('a')).toEqual(corrupt)
   })
 
-  test('an alarm lasts until every member that raised it has taken it back', async () => {
+  test('an alarm lasts until every member that raised it has disarmed it', async () => {
     const log = await Log.start()
     log.alarm(ACTIVATE, AlarmType.NOSPACE, MEMBER_ID)
     log.alarm(ACTIVATE, AlarmType.NOSPACE, MEMBER_ID)
@@ -183,7 +183,7 @@ describe('alarms', () => {
     expect(log.put('a')).toMatchObject(ok)
   })
 
-  test('are listed by type, or all of them, in the order of type and member', async () => {
+  test('lists all alarms or those of one type, ordered by type and member', async () => {
     const log = await Log.start()
     log.alarm(ACTIVATE, AlarmType.CORRUPT, OTHER_MEMBER)
     log.alarm(ACTIVATE, AlarmType.NOSPACE, OTHER_MEMBER)
@@ -200,7 +200,7 @@ describe('alarms', () => {
     })
   })
 
-  test('activating answers with the alarm, deactivating with what was there', async () => {
+  test('activating returns the alarm, and deactivating returns the alarm that was set', async () => {
     const log = await Log.start()
     const alarms = [{ memberId: MEMBER_ID, alarm: AlarmType.NOSPACE }]
     expect(log.alarm(ACTIVATE, AlarmType.NOSPACE)).toMatchObject({ response: { alarms } })
@@ -211,11 +211,11 @@ describe('alarms', () => {
   })
 })
 
-describe('a change of the members', () => {
+describe('a membership change', () => {
   const { ADD_VOTER, ADD_LEARNER, PROMOTE, UPDATE, REMOVE } = ConfChange_Type
   const [one, two, three] = [memberIdOf(1), memberIdOf(2), memberIdOf(3)]
 
-  /** A cluster of voter one and learner two, and the index of its last entry. */
+  /** Returns a cluster of voter one and learner two, and the index of its last entry. */
   async function voterAndLearner(): Promise<Member> {
     const member = await Member.start()
     member.apply(changeEntry({ type: ADD_VOTER, member: { id: one, peerUrls: ['http://p:1'] } }, 1))
@@ -224,7 +224,7 @@ describe('a change of the members', () => {
     return member
   }
 
-  test('goes to Raft, and the configuration it answers goes into the checkpoint', async () => {
+  test("passes the change to Raft and saves Raft's configuration in the checkpoint", async () => {
     const member = await voterAndLearner()
     expect(member.applier.checkpoint().confState).toMatchObject({ voters: [one], learners: [two] })
     member.apply(changeEntry({ type: PROMOTE, member: { id: two } }, 3))
@@ -241,7 +241,7 @@ describe('a change of the members', () => {
     ])
   })
 
-  test('answers its proposer with all members', async () => {
+  test('returns all members to the proposer', async () => {
     const member = await voterAndLearner()
     const entry = changeEntry({ type: PROMOTE, member: { id: two }, requestId: 77 }, 3)
     expect(member.apply(entry)).toEqual({
@@ -252,14 +252,14 @@ describe('a change of the members', () => {
     })
   })
 
-  test('that nobody asked for through a request answers nobody', async () => {
+  test('returns no response for a change that no request caused', async () => {
     const member = await Member.start()
     const change = { type: ADD_VOTER, member: { id: one }, requestId: 0 }
     expect(member.apply(changeEntry(change, 1))).toBeUndefined()
     expect(member.applier.membership.get(one)).toBeDefined()
   })
 
-  test('of peer URLs leaves the vote, the name and the configuration alone', async () => {
+  test('keeps the vote, the name and the configuration when peer URLs are updated', async () => {
     const member = await voterAndLearner()
     const { confState } = member.applier
     member.changes.length = 0
@@ -276,7 +276,7 @@ describe('a change of the members', () => {
     })
   })
 
-  test('that cannot be made changes nothing but the index, and does not reach Raft', async () => {
+  test('advances only the index for a rejected change, which never reaches Raft', async () => {
     const member = await voterAndLearner()
     member.apply(changeEntry({ type: ADD_VOTER, member: { id: three } }, 3))
     member.apply(changeEntry({ type: REMOVE, member: { id: three } }, 4))
@@ -306,34 +306,34 @@ describe('a change of the members', () => {
     expect(member.applier.appliedIndex).toBe(13)
   })
 
-  test('has a vote or none by its type, whatever its member says', async () => {
+  test("takes voter or learner from the change's type, not from its member", async () => {
     const member = await voterAndLearner()
     const more = { id: three, peerUrls: ['http://p:3'], isLearner: true }
     member.apply(changeEntry({ type: ADD_VOTER, member: more }, 3))
     expect(member.applier.membership.get(three)?.isLearner).toBe(false)
   })
 
-  test('takes the number of learners there may be from its entry', async () => {
+  test('takes the learner limit from the entry', async () => {
     const member = await voterAndLearner()
     const another = { id: three, peerUrls: ['http://p:3'], isLearner: true }
     member.apply(changeEntry({ type: ADD_LEARNER, member: another, maxLearners: 2 }, 3))
     expect(member.applier.membership.learnerCount).toBe(2)
   })
 
-  test('stops the member if it has no data, which would leave a joint configuration', async () => {
+  test('stops the member on a change without data, which would leave a joint configuration', async () => {
     const member = await voterAndLearner()
     const empty: Entry = { index: 3, term: 1, type: 'EntryConfChange', data: new Uint8Array(0) }
     expect(() => member.apply(empty)).toThrow('joint consensus is not supported')
   })
 
-  test('of a type that this version does not know is an assertion, not a guess', async () => {
+  test('asserts on a change type that this version does not know', async () => {
     const member = await Member.start()
     for (const change of [{ type: 99, member: { id: one } }, { type: ADD_VOTER }]) {
       expect(() => member.apply(changeEntry(change, 1))).toThrow(AssertionError)
     }
   })
 
-  test('tells whether this member is a learner', async () => {
+  test('reports whether this member is a learner', async () => {
     const member = await Member.start()
     expect(member.applier.isLearner).toBe(false)
     member.apply(changeEntry({ type: ADD_LEARNER, member: { id: MEMBER_ID } }, 1))
@@ -343,8 +343,8 @@ describe('a change of the members', () => {
   })
 })
 
-describe('a state that another member sent', () => {
-  test('takes the place of this one, but for the identity', async () => {
+describe('an installed snapshot', () => {
+  test("replaces everything except the member's identity", async () => {
     const other = await Log.start()
     const add = changeEntry({ type: ConfChange_Type.ADD_VOTER, member: { id: OTHER_MEMBER } }, 1)
     other.member.apply(add)
@@ -363,7 +363,7 @@ describe('a state that another member sent', () => {
     expect(told).toBe(1)
   })
 
-  test('is newer, and of the same cluster', async () => {
+  test('requires a newer state from the same cluster', async () => {
     const log = await Log.start()
     log.put('a')
     const { applier } = log.member
@@ -376,7 +376,7 @@ describe('a state that another member sent', () => {
 })
 
 describe('membership', () => {
-  test('a member publishes its name and URLs; an unknown one is ignored', async () => {
+  test("records a member's published name and URLs, and ignores an unknown member", async () => {
     const log = await Log.start()
     log.member.apply(confChangeEntry(ConfChange_Type.ADD_VOTER, MEMBER_ID, ++log.index))
     const publish = (memberId: string): unknown =>
@@ -397,7 +397,7 @@ describe('membership', () => {
     ])
   })
 
-  test('the version of the cluster is replicated', async () => {
+  test('replicates the cluster version', async () => {
     const log = await Log.start()
     log.apply({ case: 'clusterVersion', value: { version: '3.6.0' } })
     expect(log.member.applier.membership.clusterVersion).toBe('3.6.0')
@@ -406,7 +406,7 @@ describe('membership', () => {
 })
 
 describe('the state hash', () => {
-  test('takes in every kind of entry, with what applying it came to', async () => {
+  test('covers every kind of entry and its outcome', async () => {
     const one = await Log.start()
     const other = await Log.start()
     const hashes = (): number[] => [one, other].map((log) => log.member.applier.stateHash.value)
@@ -432,7 +432,7 @@ describe('the state hash', () => {
     both((log) => log.put('refused'))
   })
 
-  /** What two members were made to be, behind their backs, before the same entry came to both. */
+  /** Ways in which two members have silently diverged before they apply the same entry. */
   const SPOILED: readonly [what: string, spoil: (log: Log, i: number) => void, Request][] = [
     [
       'keys',
@@ -452,7 +452,7 @@ describe('the state hash', () => {
     ],
   ]
 
-  test.each(SPOILED)('differs for good where %s differ', async (_what, spoil, request) => {
+  test.each(SPOILED)('differs permanently when %s differ', async (_what, spoil, request) => {
     const logs = [await Log.start(), await Log.start()]
     const hashes = (): Set<number> => new Set(logs.map((log) => log.member.applier.stateHash.value))
     for (const [i, log] of logs.entries()) spoil(log, i)
@@ -464,7 +464,7 @@ describe('the state hash', () => {
     expect(hashes().size).toBe(2)
   })
 
-  test('goes on from the checkpoint', async () => {
+  test('continues from the checkpoint', async () => {
     const log = await Log.start()
     log.put('a')
     await log.member.save()
@@ -478,7 +478,7 @@ describe('the state hash', () => {
 })
 
 describe('the checkpoint', () => {
-  test('names the cluster, the member and the marks of the store', async () => {
+  test("records the cluster, the member and the store's revisions", async () => {
     const log = await Log.start()
     for (const key of ['a', 'b', 'a']) log.put(key)
     log.apply({ case: 'compaction', value: { revision: 3, physical: false } })
@@ -493,7 +493,7 @@ describe('the checkpoint', () => {
     })
   })
 
-  test('of another format is not read', async () => {
+  test('rejects a checkpoint of another format', async () => {
     const { applier } = await Member.start()
     const checkpoint = applier.checkpoint()
     expect(decodeCheckpoint(encodeCheckpoint(checkpoint))).toEqual(checkpoint)
@@ -501,7 +501,7 @@ describe('the checkpoint', () => {
     expect(decodeCheckpoint(other)).toBeUndefined()
   })
 
-  test('does not change with the entries that follow', async () => {
+  test('is not changed by later entries', async () => {
     const log = await Log.start()
     log.member.apply(confChangeEntry(ConfChange_Type.ADD_VOTER, MEMBER_ID, ++log.index))
     const checkpoint = log.member.applier.checkpoint()
@@ -515,7 +515,7 @@ describe('the checkpoint', () => {
     expect(encodeCheckpoint(checkpoint)).toEqual(encoded)
   })
 
-  test('a member started from it and replayed is the one that never stopped', async () => {
+  test('a member that restarts from it and replays the log equals one that never stopped', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(entryDraft, { minLength: 5, maxLength: 40 }),
@@ -558,13 +558,13 @@ async function runSteady(drafts: readonly EntryDraft[]): Promise<SteadyRun> {
   return { member, entries, outcomes }
 }
 
-/** What happens once the entries up to a place in the log, given in percent, are applied. */
+/** An event that happens once a given percentage of the log is applied. */
 interface Incident {
   readonly at: number
   readonly type: 'save' | 'crash' | 'crash-inside-save' | 'clean-restart'
-  /** Which of the volatile writes survive a crash, as bits. */
+  /** A bit mask of the unsynced writes that survive a crash. */
   readonly kept: number
-  /** How many slices of a due cut run after a save. */
+  /** How many slices of a pending compaction run after a save. */
   readonly slices: number
 }
 
@@ -575,7 +575,7 @@ const incident: fc.Arbitrary<Incident> = fc.record({
   slices: fc.integer({ min: 0, max: 5 }),
 })
 
-/** This one deletes in sweeps, which the steady one does not. */
+/** Unlike the steady member, this one deletes in sweeps. */
 async function runWithIncidents(run: SteadyRun, incidents: readonly Incident[]): Promise<Member> {
   let member = await Member.start(undefined, 1)
   for (const one of [...incidents].sort((a, b) => a.at - b.at)) {
@@ -586,7 +586,7 @@ async function runWithIncidents(run: SteadyRun, incidents: readonly Incident[]):
   return member
 }
 
-/** Every entry comes to the same outcome, the first time and when it is replayed. */
+/** Checks that every entry has the same outcome the first time and on replay. */
 function applyUpTo(member: Member, { entries, outcomes }: SteadyRun, last: number): void {
   for (const entry of entries.slice(member.applier.appliedIndex, last)) {
     const applied = member.apply(entry)
@@ -610,18 +610,18 @@ async function suffer(member: Member, { type, kept, slices }: Incident): Promise
   return Member.start(disk, 1)
 }
 
-/** All replicated state but how far the cut of compacted history has come. */
+/** Returns all replicated state except the progress of the compaction. */
 function stateOf(member: Member): object {
   return { ...member.applier.checkpoint(), finishedCompactRevision: undefined }
 }
 
-/** Which key hangs on which lease, as the leases have it. */
+/** Returns each key's lease according to the lease table. */
 function attachmentsOf({ applier: { leases } }: Member): Map<Key, bigint> {
   const all = [...leases.all()]
   return new Map(all.flatMap((lease) => leases.keysOf(lease).map((key) => [key, lease.id])))
 }
 
-/** The same, as the newest version of every key has it. */
+/** Returns each key's lease according to the key's newest version. */
 function leasesInStore({ applier: { store } }: Member): Map<Key, bigint> {
   const versions = store.cursor({ type: 'all' }, store.currentRevision).next(Infinity)
   const pairs = versions.map(({ key, modRevision }) => {
@@ -634,7 +634,7 @@ function fail(): never {
   throw new Error('nothing may come this far')
 }
 
-test('a put that replaces a value gives the old one back when asked', async () => {
+test('a put returns the previous value on request', async () => {
   const log = await Log.start()
   log.put('a')
   const value = putRequest({ key: k('a'), value: bytes('new'), prevKv: true })

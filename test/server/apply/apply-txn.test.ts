@@ -72,7 +72,7 @@ const operation: fc.Arbitrary<Operation> = fc.oneof(
 )
 
 describe('against the model', () => {
-  test('every response and every error is the model’s, and a failure leaves no trace', async () => {
+  test('every response and error matches the model, and a failure changes nothing', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(operation, { minLength: 10, maxLength: 60 }),
@@ -161,7 +161,7 @@ function range(kv: MemoryKv, request: RangeRequest, maxKeys: number): ModelOutco
   return { ok: true, revision: kv.store.currentRevision, response }
 }
 
-/** Everything, at every revision that is still readable, and which lease has which keys. */
+/** Compares every readable revision, and the keys of each lease. */
 function compareHistories(kv: MemoryKv, model: Model): void {
   kv.leases.checkConsistency()
   const live = model.rangeAt(rangeRequest({ key: k('\0'), rangeEnd: k('\0') }), model.revision).kvs
@@ -184,7 +184,7 @@ const arbitraryWrite = fc.oneof(
   },
 )
 
-test('what was known of compares before changes no outcome, whatever was written since', async () => {
+test('precomputed compares change no outcome, whatever was written since', async () => {
   let kept = 0
   await fc.assert(
     fc.asyncProperty(
@@ -216,7 +216,7 @@ test('what was known of compares before changes no outcome, whatever was written
   expect(kept).toBeGreaterThan(100)
 })
 
-test('compares of a nested transaction are counted, however many there are', () => {
+test('counts the compares of a nested transaction, however many there are', () => {
   const compare = Array.from({ length: 200_000 }, () => compareRequest({ key: k('a') }))
   const request = txnRequest({ success: [txnOp({ compare })] })
   expect(comparesOf(request)).toHaveLength(compare.length)
@@ -241,7 +241,7 @@ describe('puts and deletes', () => {
 })
 
 describe('transactions', () => {
-  test('a transaction that changes nothing leaves the revision', () => {
+  test('a transaction that changes nothing keeps the revision', () => {
     const kv = new MemoryKv()
     const outcome = applyTxn(kv, txnRequest({ success: [deleteOp('a'), deleteOp('b', 'c')] }))
     expect(outcome).toMatchObject({ ok: true, revision: 1 })
@@ -268,7 +268,7 @@ describe('transactions', () => {
     })
   })
 
-  test('a compare over an interval larger than a batch looks at its last key', () => {
+  test('a compare over more than one batch of keys checks the last key', () => {
     const kv = new MemoryKv()
     for (let i = 0; i < 256; i++) applyPut(kv, putRequest({ key: k(`k${1000 + i}`) }))
     const once = compareRequest({
@@ -292,7 +292,7 @@ describe('transactions', () => {
     expect(outcome.ok).toBe(true)
   })
 
-  test('a failure anywhere on the path stops every write of it', async () => {
+  test('a failure anywhere on the path prevents all writes', async () => {
     const kv = new MemoryKv()
     const before = await kv.fingerprint()
     const nested = txnOp({ success: [rangeOp({ key: k('a'), revision: 99 })] })
@@ -302,7 +302,7 @@ describe('transactions', () => {
     expect(kv.commits).toEqual([])
   })
 
-  test('a range behind a put of the same transaction sees it, an older revision does not', () => {
+  test('a range sees an earlier put of its transaction, unless it reads an older revision', () => {
     const kv = new MemoryKv()
     applyPut(kv, putRequest({ key: k('a'), value: bytes('old') }))
     const outcome = applyTxn(
@@ -327,7 +327,7 @@ describe('read-only transactions', () => {
   const read = rangeOp({ key: k('a') })
   const serial = rangeOp({ key: k('a'), serializable: true })
 
-  test('are those of ranges alone, in both branches', () => {
+  test('a transaction is read-only if both branches hold only ranges', () => {
     expect(isReadOnly(txnRequest({}))).toBe(true)
     expect(isReadOnly(txnRequest({ success: [read], failure: [serial] }))).toBe(true)
     for (const op of [putOp('a'), deleteOp('a'), txnOp({}), { request: undefined }]) {
@@ -336,12 +336,12 @@ describe('read-only transactions', () => {
     }
   })
 
-  test('are serializable when all their ranges are', () => {
+  test('a read-only transaction is serializable if all its ranges are', () => {
     expect(isSerializable(txnRequest({ success: [serial], failure: [serial] }))).toBe(true)
     expect(isSerializable(txnRequest({ success: [serial], failure: [read] }))).toBe(false)
   })
 
-  test('answer from the state they began in, whatever is written while they run', async () => {
+  test('a read-only transaction reads the state it started in, despite concurrent writes', async () => {
     const kv = new MemoryKv()
     for (const key of ['a', 'b', 'c']) applyPut(kv, putRequest({ key: k(key) }))
     const all = rangeOp({ key: k('\0'), rangeEnd: k('\0') })

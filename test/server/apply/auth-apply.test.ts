@@ -1,4 +1,4 @@
-/** Rights are those at the entry that is applied, whatever they were when it was proposed. */
+/** Permissions are checked when an entry is applied, whatever they were when it was proposed. */
 
 import { expect, test } from 'vitest'
 
@@ -39,7 +39,7 @@ class Log {
     return applied?.outcome.ok === false ? applied.outcome.error : undefined
   }
 
-  /** root administers, ann writes below "a". */
+  /** root is the administrator, and ann may write under "a". */
   enableAuth(): void {
     const perm = { permType: PermissionType.READWRITE, key: k('a'), rangeEnd: k('b') }
     for (const request of [
@@ -63,7 +63,7 @@ class Log {
 const put = (key: string): Request => ({ case: 'put', value: putRequest({ key: k(key) }) })
 const NOBODY = { user: '', authRevision: 0 }
 
-test('a write is refused by the rights at its entry, whatever alarm is raised', async () => {
+test('a write is checked against the permissions at its index, before any alarm', async () => {
   const log = new Log(await Member.start())
   expect(log.apply(put('z'), NOBODY)).toBeUndefined()
   log.enableAuth()
@@ -81,7 +81,7 @@ test('a write is refused by the rights at its entry, whatever alarm is raised', 
   expect(log.apply(put('a'), before)).toBe('auth-old-revision')
 })
 
-test('what takes an administrator is refused to all others', async () => {
+test('an administrative request is denied to other users', async () => {
   const log = new Log(await Member.start())
   log.enableAuth()
   const compaction = { case: 'compaction', value: { revision: 1, physical: false } } as const
@@ -97,7 +97,7 @@ test('what takes an administrator is refused to all others', async () => {
   expect(log.apply({ case: 'roleAdd', value: { name: 'mine' } }, log.as('root'))).toBeUndefined()
 })
 
-test('users and rights come back with a checkpoint, whose format tells that there are any', async () => {
+test('a checkpoint restores users and permissions, and its format shows that it has them', async () => {
   const log = new Log(await Member.start())
   expect(log.member.applier.checkpoint().format).toBe(CHECKPOINT_FORMAT)
   log.enableAuth()

@@ -1,4 +1,4 @@
-/** What is a checkpoint, and what another member may have sent instead. */
+/** Checkpoint decoding, including malformed input from another member. */
 
 import { pack } from 'msgpackr'
 import { expect, test } from 'vitest'
@@ -11,14 +11,14 @@ import { fullCheckpoint } from '../../fuzz/decoders/storage.ts'
 import { CLUSTER_ID, MEMBER_ID } from '../support/member.ts'
 
 const full = fullCheckpoint(initialCheckpoint(CLUSTER_ID, MEMBER_ID))
-/** What version 0.1.0 did not write, and what only some have. */
+/** Fields that version 0.1.0 did not write, or that are optional. */
 const OPTIONAL = ['stateHash', 'installed', 'joinedPeers', 'auth']
 
-test('a checkpoint comes back as it was', () => {
+test('a checkpoint survives encoding and decoding', () => {
   expect(decodeCheckpoint(encodeCheckpoint(full))).toEqual(full)
 })
 
-test.each(Object.keys(full))('a checkpoint whose %s is of another kind is none', (name) => {
+test.each(Object.keys(full))('rejects a checkpoint whose %s has the wrong type', (name) => {
   for (const value of [null, -7, 0.5, Number.NaN, 'text', [null], [{}], {}, [['']]]) {
     expect(decodeCheckpoint(pack({ ...full, [name]: value }))).toBeUndefined()
   }
@@ -35,12 +35,15 @@ test.each([
   [-1, -1, 1, true],
   [-1, 4, 3, false],
   [5, 4, 10, false],
-])('cut up to %i, compacted at %i, revision %i: is history %s', (cut, compacted, revision, is) => {
-  const marks = { finishedCompactRevision: cut, compactedRevision: compacted, revision }
-  expect(decodeCheckpoint(pack({ ...full, ...marks })) !== undefined).toBe(is)
-})
+])(
+  'compaction finished at %i, compacted at %i, revision %i: the checkpoint is valid: %s',
+  (cut, compacted, revision, is) => {
+    const marks = { finishedCompactRevision: cut, compactedRevision: compacted, revision }
+    expect(decodeCheckpoint(pack({ ...full, ...marks })) !== undefined).toBe(is)
+  },
+)
 
-test('alarms are whatever a client may raise', () => {
+test('accepts every alarm that a client can raise', () => {
   for (const memberId of ['0000000000000000', 'ffffffffffffffff', MEMBER_ID]) {
     for (const type of [-(2 ** 31), -1, 0, 1, 2, 7, 2 ** 31 - 1]) {
       const checkpoint = { ...full, alarms: [{ memberId, type }] }
@@ -49,11 +52,11 @@ test('alarms are whatever a client may raise', () => {
   }
 })
 
-test('what could not be read again is not written', () => {
+test('refuses to encode a checkpoint that could not be decoded', () => {
   expect(() => encodeCheckpoint({ ...full, revision: 0.5 })).toThrow('can be read again')
 })
 
-test('what is inside its lists is looked at too', () => {
+test('validates the items of the lists in a checkpoint', () => {
   const { membership, confState } = full
   const [member] = membership.members
   for (const wrong of [

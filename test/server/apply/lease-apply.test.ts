@@ -32,7 +32,7 @@ class Log {
     return this.apply({ case: 'leaseGrant', value: { id, ttl } })
   }
 
-  /** As a client does, or as the leader of `term` that found it expired. */
+  /** Revokes as a client, or as the leader of `term` that found the lease expired. */
   revoke(lease: bigint, term = 0, grantIndex = 0): Outcome {
     return this.apply({ case: 'leaseRevoke', value: { lease, term, grantIndex } })
   }
@@ -55,13 +55,13 @@ class Log {
 const notFound = { ok: false, error: 'lease-not-found' }
 
 describe('a grant', () => {
-  test('answers with id and TTL and makes no revision', async () => {
+  test('returns the id and TTL, and creates no revision', async () => {
     const log = await Log.start()
     const response = { id: 7n, ttl: 60 }
     expect(log.grant(7n)).toEqual({ ok: true, revision: 1, response })
   })
 
-  test('of an id in use, or of too long a TTL, is refused', async () => {
+  test('rejects an id that is in use and a TTL that is too long', async () => {
     const log = await Log.start()
     log.grant(7n)
     expect(log.grant(7n)).toEqual({ ok: false, error: 'lease-exists' })
@@ -70,7 +70,7 @@ describe('a grant', () => {
     expect(log.grant(-1n)).toMatchObject({ ok: true })
   })
 
-  test('is refused without space and in a corrupt cluster; a revocation needs no space', async () => {
+  test('is rejected under NOSPACE and CORRUPT, while a revocation needs no space', async () => {
     const log = await Log.start()
     log.grant(7n)
     const raise = (alarm: number): Outcome => {
@@ -87,7 +87,7 @@ describe('a grant', () => {
 })
 
 describe('a put', () => {
-  test('hangs the key on its lease, replaces it, and without one takes it off', async () => {
+  test('attaches the key to its lease, moves it to another, or detaches it', async () => {
     const log = await Log.start()
     log.grant(1n)
     log.grant(2n)
@@ -100,7 +100,7 @@ describe('a put', () => {
     expect([log.keysOf(1n), log.keysOf(2n)]).toEqual([['b'], []])
   })
 
-  test('that keeps the lease keeps the key on it', async () => {
+  test('leaves the key attached with ignore_lease', async () => {
     const log = await Log.start()
     log.grant(1n)
     log.put('a', 1n)
@@ -108,7 +108,7 @@ describe('a put', () => {
     expect(log.keysOf(1n)).toEqual(['a'])
   })
 
-  test('with a lease that does not exist changes nothing, also inside a transaction', async () => {
+  test('changes nothing if the lease does not exist, even inside a transaction', async () => {
     const log = await Log.start()
     expect(log.put('a', 5n)).toEqual(notFound)
     const success = [putOp('b'), putOp('a', { lease: 5n })]
@@ -116,7 +116,7 @@ describe('a put', () => {
     expect(log.revision).toBe(1)
   })
 
-  test('a deleted key hangs on nothing, and comes back without a lease', async () => {
+  test('a deleted key is detached, and has no lease when it is put again', async () => {
     const log = await Log.start()
     log.grant(1n)
     log.put('a', 1n)
@@ -144,7 +144,7 @@ describe('a revocation', () => {
     expect(log.member.applier.store.keyCount).toBe(1)
   })
 
-  test('of a lease without keys makes no revision; of an unknown one is an error', async () => {
+  test('creates no revision for a lease without keys, and fails for an unknown lease', async () => {
     const log = await Log.start()
     log.grant(1n)
     log.put('a')
@@ -153,7 +153,7 @@ describe('a revocation', () => {
     expect(log.put('a', 1n)).toEqual(notFound)
   })
 
-  test('by a leader that found the lease expired counts in its own term only', async () => {
+  test('an expiry takes effect only in the term of the leader that proposed it', async () => {
     const log = await Log.start()
     log.grant(1n)
     log.term = 4
@@ -162,7 +162,7 @@ describe('a revocation', () => {
     expect(log.revoke(1n, 4, 1)).toMatchObject({ ok: true })
   })
 
-  test('by a leader does not meet a later lease of the same id; by a client it does', async () => {
+  test("an expiry spares a later lease with the same id, but a client's revocation does not", async () => {
     const log = await Log.start()
     log.grant(1n)
     log.revoke(1n)
@@ -176,7 +176,7 @@ describe('a revocation', () => {
 describe('a checkpoint of remaining TTLs', () => {
   const saved = (log: Log): unknown => log.member.applier.checkpoint().leases
 
-  test('is kept, unless it is of another term, of an earlier lease, or of none', async () => {
+  test('is ignored if it is from another term, or for an earlier or unknown lease', async () => {
     const log = await Log.start()
     log.grant(1n)
     log.grant(2n)
@@ -194,14 +194,14 @@ describe('a checkpoint of remaining TTLs', () => {
     ])
   })
 
-  test('leases of any id come out of a saved state as they went in', async () => {
+  test('leases with any id survive saving and restoring', async () => {
     const log = await Log.start()
     for (const id of [1n, -1n, 2n ** 63n - 1n, -(2n ** 63n), 2n ** 53n + 1n]) log.grant(id)
     const checkpoint = log.member.applier.checkpoint()
     expect(decodeCheckpoint(encodeCheckpoint(checkpoint))).toEqual(checkpoint)
   })
 
-  test('a member that is started again has the leases and their keys', async () => {
+  test('a restarted member has its leases and their keys', async () => {
     const log = await Log.start()
     log.grant(1n)
     log.grant(2n)

@@ -46,7 +46,7 @@ describe('membership', () => {
     expect(membership.get('d')).toBeUndefined()
   })
 
-  test('a removed id is gone for good, also after a restart', () => {
+  test('a removed id stays removed, even after a restart', () => {
     const membership = after(addVoter('a'), addVoter('z'), remove('a'))
     expect(membership.members).toEqual([member('z')])
     const restored = new Membership('c1', membership.state())
@@ -60,7 +60,7 @@ describe('membership', () => {
     }
   })
 
-  test('a change merges: what it does not name stays', () => {
+  test('an update keeps the fields that it does not set', () => {
     const membership = after(addVoter('a'), addLearner('b'))
     membership.publish('b', 'bee', ['http://c:1'])
     const learner = { ...member('b', true), name: 'bee', clientUrls: ['http://c:1'] }
@@ -98,14 +98,14 @@ describe('membership', () => {
     if (problem !== undefined) expect(() => membership.apply(change)).toThrow(AssertionError)
   })
 
-  test('the URL of a newcomer is told before the number of learners', () => {
+  test('reports a duplicate peer URL before the learner limit', () => {
     const membership = after(addLearner('b'))
     const taken = { ...member('d', true), peerUrls: ['http://new:1', 'http://b:2380'] }
     const change: MembershipChange = { type: 'add-learner', member: taken, maxLearners: 1 }
     expect(membership.problemWith(change)).toBe('peer-url-exists')
   })
 
-  test('tells of every change of its members, after it is made', () => {
+  test('notifies its listener after every change', () => {
     const membership = after(addVoter('a'))
     const seen: unknown[] = []
     membership.onChanged((change) => {
@@ -125,7 +125,7 @@ describe('membership', () => {
     ])
   })
 
-  test('adopting a state leaves nothing of the one before', () => {
+  test('adopting a state discards the previous one', () => {
     const membership = after(addVoter('a'), addVoter('b'), remove('b'))
     membership.setClusterVersion('3.5.0')
     const other = after(addVoter('c'), addVoter('d'), remove('d')).state()
@@ -134,14 +134,14 @@ describe('membership', () => {
     expect(membership.isRemoved('b')).toBe(false)
   })
 
-  test('its state does not depend on the order of what led there', () => {
+  test('its state does not depend on the order of the changes', () => {
     const ids = ['a', 'b', 'c', 'd']
     const one = after(...ids.map(addVoter), remove('a'), remove('b'))
     const other = after(...ids.toReversed().map(addVoter), remove('b'), remove('a'))
     expect(one.state()).toEqual(other.state())
   })
 
-  test('state and constructor are inverse', () => {
+  test('the constructor restores a saved state exactly', () => {
     const membership = after(addVoter('a'), addVoter('b'), remove('b'))
     membership.publish('a', 'one', ['http://c:1'])
     membership.setClusterVersion('3.6.0')
@@ -153,7 +153,7 @@ describe('membership', () => {
     })
   })
 
-  test('whatever is asked for, ids are never used twice and URLs never shared', () => {
+  test('no sequence of changes reuses an id or shares a URL', () => {
     const id = fc.constantFrom('a', 'b', 'c', 'd')
     const urls = fc.uniqueArray(fc.constantFrom('http://1', 'http://2', 'http://3', 'http://4'))
     const newcomer = fc.record({ id, peerUrls: urls })

@@ -1,6 +1,6 @@
 /**
- * Random rights against random request trees: what is allowed is what a list of all that the tree
- * touches says, looked up key by key. QUORATE_TEST_FACTOR multiplies the runs.
+ * Checks random permissions against random request trees. The model lists everything that a tree
+ * touches and looks it up key by key. QUORATE_TEST_FACTOR multiplies the runs.
  */
 
 import fc from 'fast-check'
@@ -68,7 +68,7 @@ const request = fc.oneof(
 
 type Attached = ReadonlyMap<bigint, readonly Key[]>
 
-/** Everything that the request could ever come to, as a flat list. */
+/** Lists every access that the request could make. */
 function needsOf({ case: kind, value }: KeyRequest, attached: Attached): Need[] {
   const keysOf = (id: bigint, right: Need['right']): Need[] =>
     (attached.get(id) ?? []).map((key) => ({ right, range: { type: 'point', key } }))
@@ -117,7 +117,7 @@ const permission = fc
   .record({ type, pair: fullPair })
   .map(({ type: right, pair }): Permission => ({ type: right, ...pair }))
 
-test('a request is allowed when all that it could touch is', () => {
+test('a request is allowed exactly when every access it could make is allowed', () => {
   const leaseKeys = fc.array(anyKey, { maxLength: 2 })
   const permissions = fc.array(permission, { maxLength: 4 })
   let allowedCount = 0
@@ -144,7 +144,7 @@ test('a request is allowed when all that it could touch is', () => {
     }),
     { numRuns: RUNS },
   )
-  // Both answers are asked for often enough to mean something.
+  // Both outcomes must occur often enough for the law to mean something.
   expect(allowedCount / count).toBeGreaterThan(0.2)
   expect(allowedCount / count).toBeLessThan(0.8)
 })

@@ -22,7 +22,7 @@ const PUT_COST = 256 + 1 + 3
 const put = (): ReturnType<typeof putOp> => putOp('a', { value: bytes('vvv') })
 
 describe('the cost of a request', () => {
-  test('of a put is its key and value and an overhead', () => {
+  test('a put costs its key, its value and a fixed overhead', () => {
     expect(requestCost(putRequest({ key: k('a'), value: bytes('vvv') }))).toBe(PUT_COST)
   })
 
@@ -40,12 +40,12 @@ describe('the cost of a request', () => {
       txnRequest({ success: [put(), txnOp({ failure: [put(), txnOp({ success: [put()] })] })] }),
       3 * PUT_COST,
     ],
-  ])('of a transaction: %s', (_name, request, cost) => {
+  ])("a transaction's cost: %s", (_name, request, cost) => {
     expect(requestCost(request)).toBe(cost)
   })
 })
 
-describe('room', () => {
+describe('free space', () => {
   test.each([
     [0, 99, 100, true],
     [1, 99, 100, false],
@@ -54,7 +54,7 @@ describe('room', () => {
     [200, 1, 100, false],
     [200, 0, 100, true],
     [1e15, 1e9, Infinity, true],
-  ])('with %i used, %i more under %i: %s', (used, cost, quota, expected) => {
+  ])('%i bytes used plus %i fit a quota of %i: %s', (used, cost, quota, expected) => {
     expect(hasRoom(used, cost, quota)).toBe(expected)
   })
 })
@@ -88,7 +88,7 @@ describe('the guard', () => {
     }
   }
 
-  test('asks for the room of the moment', () => {
+  test('checks the current usage on each request', () => {
     let used = 0
     const guard = new SpaceGuard(new RecordingProposer(), 'aa', () => used, 1000)
     const request = putRequest({ key: k('a'), value: bytes('vvv') })
@@ -97,7 +97,7 @@ describe('the guard', () => {
     expect(guard.hasRoom(request)).toBe(false)
   })
 
-  test('raises the alarm of its member before it refuses', async () => {
+  test("raises its member's alarm before it rejects a request", async () => {
     const proposer = new RecordingProposer()
     const guard = new SpaceGuard(proposer, 'aa', () => 0, 1000)
     await expect(guard.refuse()).rejects.toMatchObject({
@@ -108,7 +108,7 @@ describe('the guard', () => {
     expect(proposer.requests).toEqual([{ case: 'alarm', value }])
   })
 
-  test('tells when the alarm could not be raised', async () => {
+  test('reports a failure to raise the alarm', async () => {
     const proposer = new RecordingProposer()
     proposer.outcome = { ok: false, error: 'no-leader' }
     const guard = new SpaceGuard(proposer, 'aa', () => 0, 1000)

@@ -32,7 +32,7 @@ const writes = fc.array(arbitraryPut, { maxLength: 12 })
 const slices = fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1, maxLength: 6 })
 
 describe('against the model', () => {
-  test('a pinned range in slices is the range as it was at its start, whatever happens between', () => {
+  test('a pinned range read in slices returns the keys as of its start, despite writes in between', () => {
     fc.assert(
       fc.property(history, arbitraryRange, writes, slices, (past, range, later, sizes) => {
         const { kv, model } = written(past)
@@ -50,7 +50,7 @@ describe('against the model', () => {
     )
   })
 
-  test('a late range is the same, and looks at few keys at a time in any order', () => {
+  test('a deferred range returns the same result, and reads few keys at a time in any sort order', () => {
     fc.assert(
       fc.property(history, arbitraryRange, fc.integer({ min: 1, max: 5 }), (past, range, max) => {
         const { kv, model } = written(past)
@@ -92,7 +92,10 @@ function written(past: readonly (PutRequest | DeleteRangeRequest)[]): {
   return { kv, model }
 }
 
-/** Between two slices: a put, a compaction to the newest revision, and a try to cut it. */
+/**
+ * Runs between two slices: puts a key, compacts to the newest revision, and tries to delete the
+ * history.
+ */
 function runDisturbed(
   kv: MemoryKv,
   execution: RangeExecution,
@@ -149,13 +152,13 @@ describe('the options', () => {
     expect(keys(all(fields))).toBe(expected)
   })
 
-  test('an order looks at all keys before the limit, no order only at one key more', () => {
+  test('a sorted range reads all keys, and an unsorted one only one beyond the limit', () => {
     const limited = { limit: 2, sortTarget: 4 }
     expect(keys(all({ ...limited, sortOrder: 1 }))).toBe('ec')
     expect(keys(all({ ...limited, sortOrder: 0 }))).toBe('ca')
   })
 
-  test('a filter has all keys looked at, too', () => {
+  test('a filtered range reads all keys', () => {
     expect(keys(all({ limit: 2, sortTarget: 4, minModRevision: 2 }))).toBe('ec')
   })
 
@@ -165,30 +168,30 @@ describe('the options', () => {
     [6, false],
     [0, false],
     [-1, false],
-  ])('a limit of %i leaves more: %s', (limit, more) => {
+  ])('a limit of %i sets `more` to %s', (limit, more) => {
     const result = all({ limit })
     expect(result).toMatchObject({ more, count: 5 })
     expect(result.kvs).toHaveLength(limit === 4 ? 4 : 5)
   })
 
-  test('`more` speaks of what the filters let through, `count` of all keys', () => {
+  test('`more` refers to the filtered keys, and `count` to all keys', () => {
     expect(all({ limit: 3, maxModRevision: 6 })).toMatchObject({ more: false, count: 5 })
     expect(all({ limit: 2, maxModRevision: 6 })).toMatchObject({ more: true, count: 5 })
   })
 
-  test('count_only counts everything, whatever limit and filters say', () => {
+  test('count_only ignores the limit and the filters', () => {
     const fields = { countOnly: true, limit: 1, minModRevision: 8 }
     expect(all(fields)).toEqual({ kvs: [], more: false, count: 5 })
   })
 
-  test('keys_only takes the value away and keeps the lease', () => {
+  test('keys_only drops the value and keeps the lease', () => {
     expect(all({ keysOnly: true, limit: 1 }).kvs).toEqual([
       { key: 'a', value: '', create: 2, mod: 2, version: 1, lease: 1n },
     ])
   })
 })
 
-test('a step works on no more keys than it may', () => {
+test('a step handles no more keys than its budget', () => {
   const kv = new MemoryKv()
   for (let i = 0; i < 20; i++) applyPut(kv, putRequest({ key: k(`k${10 + i}`) }))
   const { store } = kv
@@ -217,7 +220,7 @@ test('a step ends early when the records are long', () => {
   expect(execution.result().kvs).toHaveLength(10)
 })
 
-test('a step whose time is over ends behind the next long record', () => {
+test('a step that is out of time ends after the next long record', () => {
   const kv = new MemoryKv()
   const value = Buffer.alloc(16 * 1024)
   for (let i = 0; i < 10; i++) applyPut(kv, putRequest({ key: k(`k${i}`), value }))

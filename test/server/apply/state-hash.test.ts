@@ -7,7 +7,7 @@ import { encodeDeletion, encodeFields } from '../../../src/mvcc/kv.ts'
 import type { Entry } from '../../../src/raft/types.ts'
 import { INITIAL_POINT, StateHash, type StatePoint } from '../../../src/server/apply/state-hash.ts'
 
-/** What one entry does when it is applied. */
+/** The effects of applying one entry. */
 interface Effect {
   readonly term: number
   readonly data: Uint8Array
@@ -83,7 +83,7 @@ function effect(parts: Partial<Effect> = {}): Effect {
 
 const CHANGELESS = effect({ commits: [], operation: 'leaseGrant' })
 
-describe('members that apply the same', () => {
+describe('members that apply the same entries', () => {
   test('have the same hash at every index', () => {
     fc.assert(
       fc.property(effectsArbitrary, (effects) => {
@@ -95,7 +95,7 @@ describe('members that apply the same', () => {
     )
   })
 
-  test('have it too when one of them starts again from a checkpoint in between', () => {
+  test('have the same hash after one of them restarts from a checkpoint', () => {
     fc.assert(
       fc.property(effectsArbitrary, fc.nat(), (effects, at) => {
         const cut = at % (effects.length + 1)
@@ -108,13 +108,13 @@ describe('members that apply the same', () => {
     )
   })
 
-  test('have the hash that every version has had', () => {
+  test('have the same hash as in earlier releases', () => {
     const effects = [effect(), CHANGELESS, effect({ outcome: 'no-space', commits: [] })]
     expect(feedAll(effects).value).toBe(3197657915)
   })
 })
 
-describe('members that apply something else', () => {
+describe('members that diverge', () => {
   const differing: readonly (readonly [string, Effect, Effect])[] = [
     ['a term', effect({ term: 1 }), effect({ term: 2 })],
     ['a revision afterwards', effect({ revision: 2 }), effect({ revision: 3 })],
@@ -160,11 +160,11 @@ describe('members that apply something else', () => {
     ],
   ]
 
-  test.each(differing)('differ: %s', (_name, one, other) => {
+  test.each(differing)('get different hashes: %s', (_name, one, other) => {
     expect(feedAll([one]).value).not.toBe(feedAll([other]).value)
   })
 
-  test('differ by a single flipped bit of a record, and from there on for good', () => {
+  test('get permanently different hashes from one flipped bit in a record', () => {
     fc.assert(
       fc.property(effectsArbitrary, effectsArbitrary, fc.nat(), fc.nat(), (before, after, a, b) => {
         const change = put('some value')
@@ -182,7 +182,7 @@ describe('members that apply something else', () => {
     )
   })
 
-  test('differ by a change left out or two in the other order, and from there on for good', () => {
+  test('get permanently different hashes from a missing or reordered change', () => {
     fc.assert(
       fc.property(
         effectsArbitrary,
@@ -208,7 +208,7 @@ describe('members that apply something else', () => {
     )
   })
 
-  test('differ when one has skipped what an entry does', () => {
+  test("get different hashes when one skips an entry's effects", () => {
     fc.assert(
       fc.property(effectsArbitrary, effectsArbitrary, (before, after) => {
         const skipped = effect({ commits: [], outcome: 'ok', revision: 1 })
@@ -231,8 +231,8 @@ describe('members that apply something else', () => {
   }
 })
 
-describe('the points kept', () => {
-  test('are the newest ones since the start or the last reset', () => {
+describe('the history of hashes', () => {
+  test('keeps the newest hashes since the start or the last reset', () => {
     const step = fc.oneof(
       { weight: 20, arbitrary: fc.constant('end' as const) },
       { weight: 1, arbitrary: fc.integer({ min: 0, max: 100 }) },
@@ -265,7 +265,7 @@ describe('the points kept', () => {
     )
   })
 
-  test('go on from an installed state as the sender goes on', () => {
+  test('continues from an installed snapshot as it does on the sender', () => {
     const sender = feedAll([effect(), CHANGELESS, effect()])
     const receiver = feedAll([effect({ outcome: 'compacted' })])
     receiver.change({ revision: 9, changes: [put('half applied')] })
@@ -275,7 +275,7 @@ describe('the points kept', () => {
     expect(receiver.newest).toEqual(sender.newest)
   })
 
-  test('are those of entries that have ended', () => {
+  test('includes only fully applied entries', () => {
     const hash = feedAll([effect()])
     const before = hash.value
     hash.change({ revision: 3, changes: [put('w', 3)] })
@@ -284,7 +284,7 @@ describe('the points kept', () => {
   })
 })
 
-test('an entry out of order ends the process', () => {
+test('asserts on an entry that is out of order', () => {
   const hash = feedAll([effect()])
   const entry = (index: number): Entry => ({
     index,

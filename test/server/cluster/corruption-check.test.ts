@@ -18,7 +18,7 @@ interface Line {
   readonly fields: LogFields
 }
 
-/** A member that applies numbers, and its check. */
+/** A member that applies numbers, with its corruption check. */
 class Node {
   readonly id: string
   readonly hash = new StateHash(undefined, 8)
@@ -72,7 +72,7 @@ class Cluster {
   readonly raised: string[] = []
   leader = 'm1'
   raiseFails = false
-  /** Resolves the proposals of alarms when set. */
+  /** If set, resolves alarm proposals. */
   raising: Promise<void> | undefined
   #nowMs = 10_000
 
@@ -96,7 +96,7 @@ class Cluster {
     for (const node of this.nodes) node.check.tick(this.#nowMs)
   }
 
-  /** One interval, and time for the answers. */
+  /** Advances one interval and waits for the responses. */
   async interval(): Promise<void> {
     this.tick(OPTIONS.intervalMs)
     await turns()
@@ -119,7 +119,7 @@ class Cluster {
 }
 
 describe('the leader', () => {
-  test('asks every other member about its newest entry, once an interval', async () => {
+  test('compares its newest entry with every other member once per interval', async () => {
     const cluster = new Cluster(3)
     cluster.apply(1)
     cluster.apply(2)
@@ -135,7 +135,7 @@ describe('the leader', () => {
     expect(cluster.node(2).asked).toHaveLength(1)
   })
 
-  test('asks nothing when all agreed and nothing was applied since', async () => {
+  test('sends no request if all agreed and nothing was applied since', async () => {
     const cluster = new Cluster(3)
     cluster.apply(1)
     await cluster.interval()
@@ -146,7 +146,7 @@ describe('the leader', () => {
     expect(cluster.node(2).asked.map(({ index }) => index)).toEqual([1, 2])
   })
 
-  test('asks again about the same entry when someone could not tell', async () => {
+  test('repeats the comparison of an entry if a member could not answer', async () => {
     const cluster = new Cluster(3)
     cluster.node(3).isUp = false
     cluster.apply(1)
@@ -158,7 +158,7 @@ describe('the leader', () => {
     expect(cluster.node(2).asked).toHaveLength(2)
   })
 
-  test('does not ask while answers are outstanding', async () => {
+  test('sends no request while responses are outstanding', async () => {
     const cluster = new Cluster(2)
     cluster.node(1).apply(1)
     cluster.tick(1000)
@@ -170,7 +170,7 @@ describe('the leader', () => {
     expect(asked).toHaveLength(1)
   })
 
-  test('is alone in asking', async () => {
+  test('only the leader starts comparisons', async () => {
     const cluster = new Cluster(3)
     cluster.leader = ''
     cluster.apply(1)
@@ -178,7 +178,7 @@ describe('the leader', () => {
     expect(cluster.nodes.flatMap((node) => node.asked)).toEqual([])
   })
 
-  test('of one member asks nobody and finds nothing', async () => {
+  test('sends no request and finds nothing in a cluster of one', async () => {
     const cluster = new Cluster(1)
     cluster.apply(1)
     await cluster.interval()
@@ -187,7 +187,7 @@ describe('the leader', () => {
 })
 
 describe('a member whose state differs', () => {
-  test('is named, with the index and both hashes in the log', async () => {
+  test('gets an alarm, and the index and both hashes are logged', async () => {
     const cluster = new Cluster(3)
     cluster.apply(1, [cluster.node(3)])
     cluster.node(3).apply(99)
@@ -204,7 +204,7 @@ describe('a member whose state differs', () => {
     ])
   })
 
-  test('is found however much is applied after the difference', async () => {
+  test('gets an alarm however many entries follow the difference', async () => {
     const cluster = new Cluster(3)
     cluster.apply(1, [cluster.node(2)])
     cluster.node(2).apply(99)
@@ -213,7 +213,7 @@ describe('a member whose state differs', () => {
     expect(cluster.raised).toEqual(['m2'])
   })
 
-  test('is named once, and again after the alarm was disarmed', async () => {
+  test('gets one alarm, and another after it was disarmed', async () => {
     const cluster = new Cluster(3)
     cluster.apply(1, [cluster.node(3)])
     cluster.node(3).apply(99)
@@ -227,7 +227,7 @@ describe('a member whose state differs', () => {
     expect(cluster.raised).toEqual(['m3', 'm3'])
   })
 
-  test('is not named again while the alarm is being raised; when that failed, it is', async () => {
+  test('gets no second alarm while the first is proposed, unless that fails', async () => {
     const cluster = new Cluster(3)
     let finish = (): void => undefined
     cluster.raising = new Promise((resolve) => (finish = resolve))
@@ -244,7 +244,7 @@ describe('a member whose state differs', () => {
     expect(cluster.raised).toEqual(['m3', 'm3'])
   })
 
-  test('is the leader itself when the majority agrees with each other', async () => {
+  test('can be the leader itself, if the majority agrees', async () => {
     const cluster = new Cluster(3)
     cluster.apply(1, [cluster.node(1)])
     cluster.node(1).apply(99)
@@ -252,7 +252,7 @@ describe('a member whose state differs', () => {
     expect(cluster.raised).toEqual(['m1'])
   })
 
-  test('is not named by a leader that is none any more when the answer comes', async () => {
+  test('gets no alarm from a leader that has stepped down before the response', async () => {
     const cluster = new Cluster(3)
     cluster.apply(1, [cluster.node(3)])
     cluster.node(3).apply(99)
@@ -264,7 +264,7 @@ describe('a member whose state differs', () => {
     expect(cluster.raised).toEqual(['m3'])
   })
 
-  test('is not proven by an entry of another term; the next common entry proves it', async () => {
+  test('gets an alarm only for an entry of the same term', async () => {
     const cluster = new Cluster(3)
     const [one, two, three] = [cluster.node(1), cluster.node(2), cluster.node(3)]
     for (const node of [one, two]) node.apply(1, 1)
@@ -277,8 +277,8 @@ describe('a member whose state differs', () => {
   })
 })
 
-describe('a member that cannot be asked', () => {
-  test('is never named; the log tells once, a dozen rounds later', async () => {
+describe('an unreachable member', () => {
+  test('gets no alarm, and is logged once after a dozen rounds', async () => {
     const cluster = new Cluster(3)
     cluster.node(3).isUp = false
     cluster.apply(1)
@@ -289,7 +289,7 @@ describe('a member that cannot be asked', () => {
     expect(cluster.raised).toEqual([])
   })
 
-  test('is counted anew by who leads again', async () => {
+  test('has its failure count reset when the leader is elected again', async () => {
     const cluster = new Cluster(2)
     cluster.node(2).isUp = false
     cluster.apply(1)
@@ -302,7 +302,7 @@ describe('a member that cannot be asked', () => {
     expect(cluster.node(1).level('warn')).toHaveLength(1)
   })
 
-  test('is counted anew after it has answered', async () => {
+  test('has its failure count reset when it responds', async () => {
     const cluster = new Cluster(2)
     cluster.apply(1)
     for (let i = 0; i < 4; i++) {
@@ -316,10 +316,10 @@ describe('a member that cannot be asked', () => {
   })
 })
 
-describe('a member that is asked', () => {
+describe('a member that receives a comparison', () => {
   const ahead = (index: number): StatePoint => ({ index, term: 1, hash: 5 })
 
-  test('answers at once what it has applied, with its own hash when it differs', async () => {
+  test('responds at once for an applied index, with its own hash if it differs', async () => {
     const node = new Cluster(1).node(1)
     node.apply(1)
     const point = node.hash.newest
@@ -332,7 +332,7 @@ describe('a member that is asked', () => {
     })
   })
 
-  test('cannot tell of an index that it does not keep any more', async () => {
+  test('responds "unknown" for an index that it no longer keeps', async () => {
     const node = new Cluster(1).node(1)
     node.apply(1)
     const point = node.hash.newest
@@ -353,7 +353,7 @@ describe('a member that is asked', () => {
     expect(await answer).toEqual({ verdict: 'equal' })
   })
 
-  test('waits so long and no longer', async () => {
+  test('limits how long a request waits', async () => {
     const cluster = new Cluster(1)
     const node = cluster.node(1)
     const first = node.check.onAsk(ahead(1))
@@ -369,7 +369,7 @@ describe('a member that is asked', () => {
     expect(await second).toEqual(UNKNOWN)
   })
 
-  test('lets so many questions wait and no more', async () => {
+  test('limits how many requests wait', async () => {
     const node = new Cluster(1).node(1)
     const answers = Array.from({ length: 64 }, () => node.check.onAsk(ahead(1)))
     expect(await node.check.onAsk(ahead(1))).toEqual(UNKNOWN)
@@ -378,7 +378,7 @@ describe('a member that is asked', () => {
     expect(await Promise.all(answers)).toEqual(answers.map(() => ({ verdict: 'differs', hash })))
   })
 
-  test('answers from an installed state, and cannot tell of what it has skipped', async () => {
+  test('responds from an installed snapshot, and "unknown" for the indexes it skipped', async () => {
     const cluster = new Cluster(2)
     const [one, two] = cluster.nodes as [Node, Node]
     for (let i = 0; i < 3; i++) one.apply(i)
@@ -390,7 +390,7 @@ describe('a member that is asked', () => {
     expect(await installed).toEqual({ verdict: 'equal' })
   })
 
-  test('sends everyone away when it stops', async () => {
+  test('releases all waiting requests when it stops', async () => {
     const cluster = new Cluster(2)
     const node = cluster.node(1)
     const waiting = node.check.onAsk(ahead(1))
@@ -403,7 +403,7 @@ describe('a member that is asked', () => {
   })
 })
 
-describe('who is corrupt', () => {
+describe('choosing the corrupt members', () => {
   const differs = (hash: number): HashVerdict => ({ verdict: 'differs', hash })
   const equal: HashVerdict = { verdict: 'equal' }
   const odd = (answers: readonly HashVerdict[]): readonly string[] =>
@@ -430,7 +430,7 @@ describe('who is corrupt', () => {
     expect(odd(answers)).toEqual(expected)
   })
 
-  test('a majority that agrees is never named, whatever the others say', () => {
+  test('never blames a majority that agrees, whatever the others report', () => {
     const answer = fc.oneof(
       fc.constant(equal),
       fc.constant(UNKNOWN),

@@ -15,7 +15,7 @@ test('the order of URLs and of members does not matter', () => {
   )
 })
 
-test('the token and the time of an addition make ids different', () => {
+test('the token and the time of an addition change the id', () => {
   const urls = ['http://localhost:2380']
   const ids = [memberIdOf(urls, ''), memberIdOf(urls, 'a'), memberIdOf(urls, '', 1_700_000_000)]
   expect(new Set(ids).size).toBe(3)

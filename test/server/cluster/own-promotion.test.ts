@@ -3,7 +3,7 @@ import { OwnPromotion } from '../../../src/server/cluster/own-promotion.ts'
 import { deferred } from '../../support/deferred.ts'
 import { ManualClock, turns } from '../support/doubles.ts'
 
-test('a learner asks again, with a pause, until it votes; never twice at once', async () => {
+test('a learner retries its promotion after a pause until it is a voter, one request at a time', async () => {
   const clock = new ManualClock()
   let isLearner = true
   let asked = 0

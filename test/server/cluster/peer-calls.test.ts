@@ -23,7 +23,7 @@ const NOBODY: PeerHandlers = {
   readmit: UNUSED,
 }
 
-/** The calls of a member to one that answers so. */
+/** Returns the peer calls of a member whose peer responds like this. */
 function callsTo(answers: Partial<PeerHandlers>): PeerCalls {
   return callsBy(async (request) => ({
     ok: true,
@@ -39,8 +39,8 @@ function callsBy(call: (request: Uint8Array) => Promise<CallResult>): PeerCalls 
   return new PeerCalls(transport, 1000)
 }
 
-describe('a question and its answer', () => {
-  test('renew a lease', async () => {
+describe('a peer call', () => {
+  test('renews a lease', async () => {
     const asked: bigint[] = []
     const calls = callsTo({
       renew: async (lease) => {
@@ -52,7 +52,7 @@ describe('a question and its answer', () => {
     expect(asked).toEqual([-7n])
   })
 
-  test('tell what a lease has left, also when it is past its end', async () => {
+  test("returns a lease's remaining TTL, even after it has expired", async () => {
     for (const [remainingMs, told] of [
       [1234.9, 1234],
       [0, 0],
@@ -63,7 +63,7 @@ describe('a question and its answer', () => {
     }
   })
 
-  test('promote a member, with all members as they are then', async () => {
+  test('promotes a member and returns all members', async () => {
     const members = [
       {
         id: MEMBER,
@@ -80,7 +80,7 @@ describe('a question and its answer', () => {
     expect(outcome.ok && outcome.response.members).toEqual(members)
   })
 
-  test('compare states', async () => {
+  test('compares state hashes', async () => {
     const point = { index: 2 ** 40, term: 3, hash: 0xfedcba98 }
     const ask = (answers: PeerHandlers['compareState']): Promise<object> =>
       callsTo({ compareState: answers }).compareState(MEMBER, point)
@@ -97,7 +97,7 @@ describe('a question and its answer', () => {
     expect(await ask(async () => ({ verdict: 'unknown' }))).toEqual({ verdict: 'unknown' })
   })
 
-  test('carry a refusal as it is', async () => {
+  test('passes an error on unchanged', async () => {
     const refuse = async (): Promise<{ ok: false; error: 'lease-not-found' }> => ({
       ok: false,
       error: 'lease-not-found',
@@ -110,8 +110,8 @@ describe('a question and its answer', () => {
   })
 })
 
-describe('without an answer', () => {
-  test('what was not sent counts as asked of one that does not lead', async () => {
+describe('a peer call without a response', () => {
+  test('counts as "not leader" if it was never sent', async () => {
     const calls = callsBy(async () => ({ ok: false, error: 'unreachable' }))
     const refusal = { ok: false, error: 'not-leader' }
     expect(await calls.renew(MEMBER, 1n)).toEqual(refusal)
@@ -122,7 +122,7 @@ describe('without an answer', () => {
     })
   })
 
-  test('the outcome is open: a promotion has timed out, and the rest is asked again', async () => {
+  test('times out for a promotion and is retried otherwise, if its outcome is unknown', async () => {
     for (const error of ['timeout', 'refused', 'stopped'] as const) {
       const calls = callsBy(async () => ({ ok: false, error }))
       expect(await calls.renew(MEMBER, 1n)).toBeUndefined()
@@ -131,7 +131,7 @@ describe('without an answer', () => {
     }
   })
 
-  test('an error of a newer version or another answer than asked for is none', async () => {
+  test('treats an unknown error or a response of the wrong type as no response', async () => {
     for (const response of [
       encodePeerResponse({ error: 'something-new' }),
       encodePeerResponse({}),
@@ -146,7 +146,7 @@ describe('without an answer', () => {
     }
   })
 
-  test('a question of a newer version is refused', async () => {
+  test('rejects a request from a newer version', async () => {
     await expect(handlePeerCall(encodePeerRequest({}), NOBODY)).rejects.toThrow()
   })
 })

@@ -41,8 +41,8 @@ class Setting {
   }
 }
 
-describe('whom a member talks to', () => {
-  test('are at first those it was told of, and never itself', async () => {
+describe("a member's peers", () => {
+  test('start as the configured members, without the member itself', async () => {
     const setting = new Setting({
       ok: true,
       type: 'joined',
@@ -56,7 +56,7 @@ describe('whom a member talks to', () => {
     await server.stop()
   })
 
-  test('are those of the log once it is applied, as they change', async () => {
+  test('follow the applied membership changes', async () => {
     const setting = new Setting()
     const server = await setting.server
     await server.start()
@@ -70,7 +70,7 @@ describe('whom a member talks to', () => {
     if (remove?.kind !== 'unary') throw new Error('there is such a method')
     const [added] = setting.peers
     await remove.handle({ id: added?.id }, context)
-    // It is still to learn of it.
+    // It has yet to learn of the change.
     server.peers.tick()
     expect([setting.urls, setting.removed]).toEqual([THREE.peerUrls, []])
     setting.clock.advance(2000)
@@ -84,7 +84,7 @@ describe('whom a member talks to', () => {
 describe('strangers', () => {
   const idOf = (n: number): string => n.toString(16).padStart(16, '0')
 
-  test('are forgotten, the oldest first, when there are too many', async () => {
+  test('the oldest stranger is forgotten when there are too many', async () => {
     const setting = new Setting()
     const server = await setting.server
     await server.start()
@@ -103,7 +103,7 @@ describe('strangers', () => {
 })
 
 describe('the first connection', () => {
-  test('is told once, also when it is to one that the log does not name yet', async () => {
+  test('reports the first connection once, even to a member that is not in the log yet', async () => {
     const setting = new Setting({
       ok: true,
       type: 'joined',
@@ -120,7 +120,7 @@ describe('the first connection', () => {
 })
 
 describe('a member that is asked for its cluster', () => {
-  test('tells nothing while it knows none, and then all members', async () => {
+  test('returns nothing until it knows its members, and then all of them', async () => {
     const setting = new Setting()
     const server = await setting.server
     const gateway = new PeerGateway()
@@ -136,8 +136,8 @@ describe('a member that is asked for its cluster', () => {
   })
 })
 
-describe('before the server is there', () => {
-  test('messages and states are dropped and questions refused', async () => {
+describe('before the server exists', () => {
+  test('messages and snapshots are dropped, and calls are rejected', async () => {
     const gateway = new PeerGateway()
     gateway.onMessage({ type: 'MsgTimeoutNow', from: TWO.id, to: MEMBER_ID, term: 1 })
     gateway.onUnreachable(TWO.id)

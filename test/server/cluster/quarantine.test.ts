@@ -29,7 +29,7 @@ class Harness {
 
 const corrupt = (memberId: string) => ({ memberId, type: AlarmType.CORRUPT })
 
-test('no other alarm, and none of another member, puts this one in quarantine', () => {
+test('other alarms, and alarms of other members, do not quarantine a member', () => {
   const { quarantine, logger } = new Harness()
   quarantine.onAlarms([])
   quarantine.onAlarms([corrupt(OTHER), { memberId: SELF, type: AlarmType.NOSPACE }])
@@ -37,7 +37,7 @@ test('no other alarm, and none of another member, puts this one in quarantine', 
   expect(logger.messages).toEqual([])
 })
 
-test('a CORRUPT alarm that names this member does, for good, and the log tells once', () => {
+test('a CORRUPT alarm quarantines its member permanently, which is logged once', () => {
   const { quarantine, logger } = new Harness()
   quarantine.onAlarms([corrupt(OTHER), corrupt(SELF)])
   expect(quarantine.refusal()).toBe('corrupt')
@@ -47,7 +47,7 @@ test('a CORRUPT alarm that names this member does, for good, and the log tells o
   expect(logger.messages).toHaveLength(1)
 })
 
-test('it hands leadership over, and again when that failed', () => {
+test('a quarantined leader transfers the leadership, and retries after a failure', () => {
   const harness = new Harness()
   const { quarantine } = harness
   harness.leads = true
@@ -64,7 +64,7 @@ test('it hands leadership over, and again when that failed', () => {
   expect(harness.handOvers).toBe(2)
 })
 
-test('it asks again at once when nobody could be asked', () => {
+test('a quarantined leader retries at once if it found no successor', () => {
   const harness = new Harness()
   const { quarantine } = harness
   harness.leads = true

@@ -12,7 +12,7 @@ import {
 } from '../../../src/server/cluster/reconfiguration.ts'
 import { ManualClock } from '../support/doubles.ts'
 
-/** One letter for each voter: u(p), d(own), n(ever started); the first one is asked. */
+/** One letter per voter: u(p), d(own) or n(ever started). The first voter receives the request. */
 function voters(letters: string): VoterHealth[] {
   return [...letters].map((letter, i) => ({
     id: `m${i}`,
@@ -43,11 +43,11 @@ describe('adding a voter', () => {
     ['uuuuu', undefined],
     ['uuuud', undefined],
     ['uuudd', 'unhealthy'],
-  ])('to %s: %s', (letters, problem) => {
+  ])('adding a voter to %s: %s', (letters, problem) => {
     expect(problemWithAdding('voter', voters(letters))).toBe(problem)
   })
 
-  test('never costs the quorum, even when the newcomer does not come up', () => {
+  test('never loses the quorum, even if the new member does not start', () => {
     for (const letters of ['uu', 'uuu', 'uuuu', 'uuud', 'uuuud', 'uuuuu', 'uuuudd', 'uuuuudd']) {
       if (problemWithAdding('voter', voters(letters)) !== undefined) continue
       const up = [...letters].filter((letter) => letter === 'u').length
@@ -56,7 +56,7 @@ describe('adding a voter', () => {
   })
 })
 
-test('adding a learner needs a quorum that is connected, but not one that has started', () => {
+test('adding a learner needs a connected quorum, but not a started one', () => {
   expect(problemWithAdding('learner', voters('un'))).toBe('unhealthy')
   expect(problemWithAdding('learner', voters('uuun'))).toBeUndefined()
   expect(problemWithAdding('learner', voters('n'))).toBeUndefined()
@@ -71,9 +71,9 @@ describe('removing a voter', () => {
     ['uu', 1, true, undefined],
     ['uu', 0, true, undefined],
     ['ud', 1, false, undefined],
-    // The one that is left is not connected.
+    // The remaining voter is not connected.
     ['ud', 0, true, 'unhealthy'],
-    // It is back, but not yet for long.
+    // It has reconnected only recently.
     ['ud', 1, true, 'unhealthy'],
     ['un', 0, true, NOT_STARTED],
     ['un', 1, false, undefined],
@@ -85,11 +85,11 @@ describe('removing a voter', () => {
     ['udd', 1, false, undefined],
     ['uuuud', 0, true, undefined],
     ['uuudd', 1, true, 'unhealthy'],
-  ])('of %s number %i (up: %s): %s', (letters, target, isUp, problem) => {
+  ])('from %s, removing number %i (up: %s): %s', (letters, target, isUp, problem) => {
     expect(problemWithRemoving(`m${target}`, isUp, voters(letters))).toBe(problem)
   })
 
-  test('that is unknown, and therefore not up, is left to applying to refuse', () => {
+  test('leaves it to the applier to reject an unknown voter', () => {
     expect(problemWithRemoving('unknown', false, voters('uuu'))).toBeUndefined()
     expect(problemWithRemoving('unknown', false, voters('u'))).toBeUndefined()
   })
@@ -102,7 +102,7 @@ test.each<[letters: string, problem: string | undefined]>([
   ['uun', undefined],
   ['unn', NOT_STARTED],
   ['udd', undefined],
-])('promoting beside %s: %s', (letters, problem) => {
+])('promoting a learner with the voters %s: %s', (letters, problem) => {
   expect(problemWithPromoting(voters(letters))).toBe(problem)
 })
 
@@ -128,7 +128,7 @@ test.each<[own: number, learner: number | undefined, ready: boolean]>([
   expect(hasCaughtUp('l1', leaderStatus(match))).toBe(ready)
 })
 
-test('a leader that is not in its own progress counts with all its log', () => {
+test('a leader without progress of its own counts with its whole log', () => {
   expect(hasCaughtUp('l1', leaderStatus({ l1: 900 }))).toBe(true)
   expect(hasCaughtUp('l1', leaderStatus({ l1: 899 }))).toBe(false)
 })
@@ -167,7 +167,7 @@ describe('reconfiguration', () => {
     }
   }
 
-  test('takes a connection for healthy after more than five seconds', () => {
+  test('considers a connection healthy after more than five seconds', () => {
     const subject = new Subject()
     const checks = (): unknown[] => [
       subject.get().mayAdd('voter'),
@@ -183,7 +183,7 @@ describe('reconfiguration', () => {
     expect(checks()).toEqual(Array(4).fill(undefined))
   })
 
-  test('lets a voter that is down go at any time', () => {
+  test('always allows removing a voter that is down', () => {
     const subject = new Subject()
     subject.activeSince.delete('m1')
     expect(subject.get().mayRemove('m1')).toBeUndefined()
@@ -191,7 +191,7 @@ describe('reconfiguration', () => {
     expect(subject.get().mayRemove('unknown')).toBeUndefined()
   })
 
-  test('lets a voter that is down be replaced when the others may add its successor', () => {
+  test('allows replacing a voter that is down if the others could add its successor', () => {
     const subject = new Subject()
     subject.activeSince.delete('m1')
     expect(subject.get().mayReplace('m1')).toBe('unhealthy')
@@ -203,7 +203,7 @@ describe('reconfiguration', () => {
     expect(subject.get(false).mayReplace('m1')).toBeUndefined()
   })
 
-  test('lets a learner go at any time, and does not count it', () => {
+  test('always allows removing a learner, and does not count it', () => {
     const subject = new Subject()
     subject.add('l1', 'learner', '')
     expect(subject.get().mayRemove('l1')).toBeUndefined()
@@ -226,7 +226,7 @@ describe('reconfiguration', () => {
     expect(subject.get().mayRemove('m1')).toBe('unhealthy')
   })
 
-  test('promotes a learner that is connected and has caught up, as the leader only', () => {
+  test('promotes a connected learner that has caught up, and only on the leader', () => {
     const subject = new Subject()
     subject.add('l1', 'learner')
     expect(subject.get().mayPromote('l1')).toBe('learner-not-ready')
@@ -239,7 +239,7 @@ describe('reconfiguration', () => {
     expect(subject.get().mayPromote('l1')).toBe('not-leader')
   })
 
-  test('promotes only where those that have started are a quorum', () => {
+  test('promotes only if the started members form a quorum', () => {
     const subject = new Subject()
     subject.add('l1', 'learner')
     subject.activeSince.set('l1', 0)
@@ -251,7 +251,7 @@ describe('reconfiguration', () => {
     expect(subject.get(false).mayPromote('l1')).toBeUndefined()
   })
 
-  test('leaves it to applying to refuse the promotion of a voter or a stranger', () => {
+  test('leaves it to the applier to reject promoting a voter or an unknown member', () => {
     const subject = new Subject()
     subject.status = leaderStatus({ m0: 1000, m1: 1000 })
     expect(subject.get().mayPromote('m1')).toBeUndefined()
@@ -260,7 +260,7 @@ describe('reconfiguration', () => {
     expect(subject.get().mayPromote('unknown')).toBeUndefined()
   })
 
-  test('that is not strict checks nothing but whether a learner is ready', () => {
+  test('checks only whether a learner is ready when strict checks are off', () => {
     const subject = new Subject()
     subject.activeSince.clear()
     const lenient = subject.get(false)

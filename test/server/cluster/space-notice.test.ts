@@ -5,7 +5,7 @@ import { TestServer } from '../support/test-server.ts'
 import { recordingLogger } from '../support/doubles.ts'
 import { k, putRequest } from '../support/requests.ts'
 
-test('the log says once that space is used up, and once that writes are taken again', async () => {
+test('logs once that space has run out, and once that writes are accepted again', async () => {
   const logger = recordingLogger()
   const server = await TestServer.start({ quotaBackendBytes: 1000, logger })
   const told = (): number =>

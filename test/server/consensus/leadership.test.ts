@@ -89,7 +89,7 @@ describe('a transfer', () => {
     expect(await transfer).toEqual({ ok: false, error: 'stopped' })
   })
 
-  test('is rejected on a non-leader, and for a target without a vote', async () => {
+  test('fails on a non-leader, and for a target without a vote', async () => {
     const { office, leadership } = setUp()
     const badTarget = { ok: false, error: 'bad-leader-transferee' }
     expect(await leadership.transferTo('00000000000000c3')).toEqual(badTarget)

@@ -92,7 +92,7 @@ describe('an anonymous client', () => {
     return proposer.propose({ case: 'put', value: putRequest({ key: k('a') }) }, caller)
   }
 
-  test('is rejected before its request reaches the log, if authentication is enabled', async () => {
+  test('gets an error before its request reaches the log, if authentication is enabled', async () => {
     const setting = setUp()
     const { sink, proposer, waiters } = setting
     void put(proposer)
@@ -104,7 +104,7 @@ describe('an anonymous client', () => {
     expect(sink.proposed).toHaveLength(1)
   })
 
-  test('is accepted by a lagging member after authentication was disabled', () => {
+  test('passes on a lagging member after authentication was disabled', () => {
     const setting = setUp()
     const { sink, proposer, waiters } = setting
     setting.users = true
@@ -159,7 +159,7 @@ describe('a proposal', () => {
     expect(proposer.failedCount).toBe(0)
   })
 
-  test('is not answered by another member’s entry, nor by one of an earlier run', async () => {
+  test("ignores another member's entry, and one from an earlier run", async () => {
     const { sink, proposer } = setUp()
     const waiting = put(proposer)
     const other = '00000000000000b2'
@@ -243,7 +243,7 @@ describe('admission', () => {
 })
 
 describe('a proposal that is in no log', () => {
-  test('is held while more than 64 MiB wait for the state disk, and resumes afterwards', async () => {
+  test('waits while more than 64 MiB are buffered for the state disk, and resumes afterwards', async () => {
     const { sink, proposer } = setUp()
     sink.unwrittenBytes = 64 * 1024 * 1024
     void put(proposer)
@@ -286,7 +286,7 @@ describe('a proposal that is in no log', () => {
     expect([0, 1, 2].map((i) => sink.id(i))).toEqual([500, 501, 502])
   })
 
-  test('is retried if the leader rejects the message that carried it', async () => {
+  test('goes out again if the leader rejects the message that carried it', async () => {
     const { sink, proposer } = setUp()
     sink.forwardId = 7
     const refused = [put(proposer), put(proposer)]
@@ -316,7 +316,7 @@ describe('a proposal that is in no log', () => {
     expect(sink.proposed).toHaveLength(2)
   })
 
-  test('is dropped when its caller cancels', async () => {
+  test('leaves the queue when its caller cancels', async () => {
     const { sink, proposer } = setUp()
     sink.error = 'no-leader'
     const caller = { ...SERVER, cancelled: false }
@@ -332,7 +332,7 @@ describe('a proposal that is in no log', () => {
     expect(proposer.pendingCount).toBe(0)
   })
 
-  test('is dropped at its timeout, even if a rejection arrives later', async () => {
+  test('leaves the queue at its timeout, even if a rejection arrives later', async () => {
     const { sink, clock, proposer } = setUp()
     sink.forwardId = 7
     const waiting = put(proposer)

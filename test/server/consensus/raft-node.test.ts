@@ -120,7 +120,7 @@ describe('a turn', () => {
 })
 
 describe('leadership', () => {
-  test('is won by a single voter once its vote is on disk, and reported once', async () => {
+  test('a single voter wins once its vote is on disk, which is reported once', async () => {
     const harness = await NodeHarness.start()
     expect(harness.node).toMatchObject({ isLeader: false, leader: '', leaderChanges: 0 })
     harness.node.campaign()
@@ -133,7 +133,7 @@ describe('leadership', () => {
     expect(harness.logger.messages.filter((message) => message === elected)).toHaveLength(1)
   })
 
-  test('is reported early enough for held proposals to join the first block of the term', async () => {
+  test('a win is reported early enough for held proposals to join the first block of the term', async () => {
     const harness = await NodeHarness.start()
     harness.whenLed = () => harness.propose('waited')
     harness.node.campaign()
@@ -142,7 +142,7 @@ describe('leadership', () => {
     expect(blocks).toEqual([[], ['', 'waited']])
   })
 
-  test('is won through ticks alone', async () => {
+  test('a single voter wins through ticks alone', async () => {
     const harness = await NodeHarness.start()
     for (let i = 0; i < 20; i++) harness.node.tick()
     await harness.settle()
@@ -238,7 +238,7 @@ describe('stopping', () => {
 const [SECOND, THIRD] = OTHERS
 
 describe('a disk that stalls', () => {
-  test('is detected after an election timeout without a completed write', async () => {
+  test('shows after an election timeout without a completed write', async () => {
     const harness = await NodeHarness.leading()
     harness.propose('a')
     await turns(2)
@@ -295,7 +295,7 @@ describe('a new commit index', () => {
   const appends = ({ events }: NodeHarness): number =>
     events.filter((event) => event === `sent MsgApp to ${SECOND}`).length
 
-  test('is sent at once when writes are rare', async () => {
+  test('goes out at once when writes are rare', async () => {
     expect(appends(await written(2))).toBe(2)
   })
 
@@ -313,7 +313,7 @@ describe('a new commit index', () => {
     expect(appends(harness)).toBe(2)
   })
 
-  test('is not sent again after entries have carried it', async () => {
+  test('does not go out again after entries have carried it', async () => {
     const harness = await written(1)
     harness.propose('c')
     await turns(3)
@@ -328,7 +328,7 @@ describe('a new commit index', () => {
 })
 
 describe('handing over', () => {
-  test('is not possible without another active voter', async () => {
+  test('needs another active voter', async () => {
     const alone = await NodeHarness.leading()
     expect(alone.node.handOver('test')).toBe('alone')
     const silent = await NodeHarness.leadingOthers()
@@ -358,7 +358,7 @@ describe('handing over', () => {
 })
 
 describe('a late tick', () => {
-  test('is counted and logged on a leader, from two heartbeat intervals on', async () => {
+  test('gets counted and logged on a leader, from two heartbeat intervals on', async () => {
     const harness = await NodeHarness.leading()
     harness.node.tick()
     harness.clock.advance(200)
@@ -371,7 +371,7 @@ describe('a late tick', () => {
     expect(harness.logger.messages).toContain(late)
   })
 
-  test('is ignored on a follower', async () => {
+  test('has no effect on a follower', async () => {
     const harness = await NodeHarness.start()
     harness.node.tick()
     harness.clock.advance(5000)
@@ -423,7 +423,7 @@ describe('a received snapshot', () => {
     expect(node).toMatchObject({ isInstalling: false, committedIndex: 10 })
   })
 
-  test('is ignored unless it is newer', async () => {
+  test('has no effect unless it is newer', async () => {
     const harness = await follower()
     expect(harness.node.offerSnapshot(snapshot(10))).toBe(true)
     expect(harness.node.offerSnapshot(snapshot(20))).toBe(false)

@@ -96,7 +96,7 @@ describe('the answer', () => {
     expect(await waiting).toBe('ready')
   })
 
-  test('is ignored if it belongs to another round', async () => {
+  test('has no effect if it belongs to another round', async () => {
     const { reads } = setUp()
     const waiting = reads.wait()
     reads.flush()
@@ -106,7 +106,7 @@ describe('the answer', () => {
 })
 
 describe('a round without an answer', () => {
-  test('is retried after 500 ms, with a new ID each time', async () => {
+  test('gets retried after 500 ms, with a new ID each time', async () => {
     const { source, clock, reads } = setUp()
     const waiting = reads.wait()
     reads.flush()

@@ -48,7 +48,7 @@ const METHODS: readonly Method[] = [
   defineBidi('/s/Bidi', CODEC, () => void handled.push('bidi')),
 ]
 
-/** Calls all three kinds of method; the errors that they throw, by their messages. */
+/** Calls all three kinds of method, and returns the messages of their errors. */
 function callAll(metadata: Readonly<Record<string, string>>): string[] {
   return METHODS.map((method) => call(method, metadata))
 }
@@ -77,12 +77,12 @@ function call(
 const all = (outcome: string): string[] => [outcome, outcome, outcome]
 
 describe('a call of any kind', () => {
-  test('without metadata reaches its service', () => {
+  test('reaches its service when it has no metadata', () => {
     expect(callAll({})).toEqual(all('ok'))
     expect(handled).toEqual(['unary', 'stream', 'bidi'])
   })
 
-  test('that demands a leader is refused when there is none, a stream after three elections', () => {
+  test('fails if it requires a leader and there is none; a stream fails after three election timeouts', () => {
     expect(callAll({ hasleader: 'true' })).toEqual(all('ok'))
     hasLeader = false
     guard.tick()
@@ -96,7 +96,7 @@ describe('a call of any kind', () => {
     expect(callAll({ hasleader: 'false' })).toEqual(all('ok'))
   })
 
-  test('of a version that is not UTF-8 is refused', () => {
+  test('fails if its client version is not UTF-8', () => {
     const refused = all('etcdserver: invalid client api version')
     expect(callAll({ 'client-api-version': '\xff\xfe' })).toEqual(refused)
     expect(handled).toEqual([])
@@ -115,7 +115,7 @@ describe('a learner', () => {
     isLearner = true
   })
 
-  test('serves what is here: its status, serializable ranges and its snapshot', () => {
+  test('serves its status, serializable ranges and its snapshot', () => {
     expect(callPath('/etcdserverpb.Maintenance/Status', 'unary')).toBe('ok')
     expect(callPath('/etcdserverpb.Maintenance/Snapshot', 'server-stream')).toBe('ok')
     expect(callPath('/etcdserverpb.KV/Range', 'unary', { serializable: true })).toBe('ok')
@@ -133,14 +133,14 @@ describe('a learner', () => {
     ['server-stream', '/etcdserverpb.KV/RangeStream'],
     ['bidi', '/etcdserverpb.Watch/Watch'],
     ['bidi', '/etcdserverpb.Lease/LeaseKeepAlive'],
-  ])('does not serve %s %s, as etcd', (kind, path) => {
+  ])('rejects %s %s, as etcd does', (kind, path) => {
     expect(callPath(path, kind, { serializable: true })).toBe(NOT_HERE)
     expect(handled).toEqual([])
     isLearner = false
     expect(callPath(path, kind)).toBe('ok')
   })
 
-  test('says so before it says that there is no leader', () => {
+  test('reports that it is a learner before it reports a missing leader', () => {
     hasLeader = false
     expect(callAll({ hasleader: 'true' })).toEqual(all(NOT_HERE))
   })
@@ -167,7 +167,7 @@ describe('a member in quarantine', () => {
   })
 })
 
-describe('the count of requests', () => {
+describe('the request counter', () => {
   async function counts(): Promise<string[]> {
     const registry = new Registry()
     guard.register(registry)
@@ -175,7 +175,7 @@ describe('the count of requests', () => {
     return lines.filter((line) => line.startsWith('etcd_server_client_requests_total{'))
   }
 
-  test('is by kind and version', async () => {
+  test('counts by kind and version', async () => {
     callAll({ 'client-api-version': '3.6' })
     callAll({ 'client-api-version': '3.6' })
     callAll({})
@@ -187,7 +187,7 @@ describe('the count of requests', () => {
     ])
   })
 
-  test('does not grow without bound with versions that clients make up', async () => {
+  test('stays bounded when clients invent versions', async () => {
     for (let i = 0; i < 1000; i++) callAll({ 'client-api-version': `made-up-${i}` })
     const lines = await counts()
     expect(lines.length).toBeLessThan(100)
@@ -196,8 +196,8 @@ describe('the count of requests', () => {
   })
 })
 
-describe('a stream that demands a leader', () => {
-  test('ends after three elections without one, and looks cancelled to its service', () => {
+describe('a stream that requires a leader', () => {
+  test('ends after three election timeouts without one, and is cancelled for its service', () => {
     const ends: string[] = []
     const streams = METHODS.slice(1).flatMap((method) => [
       openStream(method, ends, { hasleader: 'true' }),
@@ -222,7 +222,7 @@ describe('a stream that demands a leader', () => {
     expect(ends).toHaveLength(2)
   })
 
-  test('that has ended is left alone', () => {
+  test('stays untouched once it has ended', () => {
     const ends: string[] = []
     const [, method] = METHODS
     const ended = openStream(method!, ends, { hasleader: 'true' })
@@ -235,7 +235,7 @@ describe('a stream that demands a leader', () => {
   })
 })
 
-/** Opens a stream of the method; `cancelled` is what its service was told. */
+/** Opens a stream of the method. `cancelled` is whether its service saw a cancellation. */
 function openStream(
   { kind, path }: Method,
   ends: string[],

@@ -39,7 +39,7 @@ class Subject {
   readonly forwarded: [leader: string, id: string][] = []
   readonly activeSince = new Map<string, number>([[OTHER_ID, 0]])
   readonly service: ClusterService
-  /** What the metrics are told of. */
+  /** The events reported to the metrics. */
   readonly promotions: string[] = []
   leader = MEMBER_ID
   role: 'leader' | 'follower' = 'leader'
@@ -47,9 +47,9 @@ class Subject {
   read: ReadOutcome = 'ready'
   reads = 0
   running = true
-  /** Called by every pause. */
+  /** Called on every pause. */
   onPause: () => void = () => undefined
-  /** What another member's promote answers. */
+  /** The response to a forwarded promotion. */
   forwardOutcome: Outcome<ChangedMembers> = { ok: false, error: 'timeout' }
 
   private constructor(member: Member) {
@@ -91,7 +91,7 @@ class Subject {
     )
   }
 
-  /** Two voters, both started and connected for long. */
+  /** Two voters, both started and long connected. */
   static async start(): Promise<Subject> {
     const subject = new Subject(await Member.start())
     subject.clock.advance(10_000)
@@ -148,7 +148,7 @@ beforeEach(async () => {
 const HEADER = { clusterId: CLUSTER_ID, memberId: MEMBER_ID, raftTerm: 5 }
 
 describe('MemberAdd', () => {
-  test('answers with the new member, all members, and a header without revision', async () => {
+  test('returns the new member, all members, and a header without a revision', async () => {
     const answer = await subject.add(['http://127.0.0.1:35411'])
     // The id that etcd gave the same member in the same second.
     const id = '010d28b93c9fdc1c'
@@ -167,7 +167,7 @@ describe('MemberAdd', () => {
     expect(subject.member.applier.membership.get(id)).toEqual(member)
   })
 
-  test('of a learner makes a learner, as many as the settings allow', async () => {
+  test('adds learners up to the configured limit', async () => {
     expect(await subject.add(['http://n:1'], true)).toMatchObject({ member: { isLearner: true } })
     expect(subject.member.applier.membership.learnerCount).toBe(1)
     expect(await subject.add(['http://n:2'], true)).toBe(
@@ -176,7 +176,7 @@ describe('MemberAdd', () => {
     expect(await subject.add(['http://p0:1'], true)).toBe('etcdserver: Peer URLs already exists')
   })
 
-  test('sorts the URLs, and takes each of them once', async () => {
+  test('sorts the URLs and removes duplicates', async () => {
     const answer = await subject.add([' http://n:2', 'HTTP://n:1', 'http://n:2'])
     const peerUrls = ['http://n:1', 'http://n:2']
     const id = memberIdOf(peerUrls, '', Math.floor(WALL_MS / 1000))
@@ -199,7 +199,7 @@ describe('MemberAdd', () => {
     [[`http://${'h'.repeat(2048)}:1`]],
     [Array.from({ length: 101 }, (_, i) => `http://h:${i + 1}`)],
     [Array.from({ length: 9 }, (_, i) => `http://${'h'.repeat(2000)}:${i + 1}`)],
-  ])('of %o is refused for its URLs', async (urls) => {
+  ])('rejects %o for its URLs', async (urls) => {
     expect(await subject.add(urls)).toBe('etcdserver: given member URLs are invalid')
     expect(await subject.call('MemberUpdate', { id: OTHER_ID, peerUrls: urls })).toBe(
       'etcdserver: given member URLs are invalid',
@@ -207,16 +207,16 @@ describe('MemberAdd', () => {
     expect(subject.proposals).toEqual([])
   })
 
-  test('of a URL in use is refused', async () => {
+  test('rejects a URL that is in use', async () => {
     expect(await subject.add(['http://p1:1'])).toBe('etcdserver: Peer URLs already exists')
   })
 
-  test('of the same URL twice in a second is refused for its id', async () => {
+  test('rejects the same URL twice in one second as a duplicate id', async () => {
     await subject.add(['http://n:1'], true)
     expect(await subject.add(['http://n:1'], true)).toBe('etcdserver: member ID already exist')
   })
 
-  test('that endangers the quorum is not proposed', async () => {
+  test('does not propose an addition that endangers the quorum', async () => {
     subject.activeSince.delete(OTHER_ID)
     expect(await subject.add(['http://n:1'])).toBe('etcdserver: unhealthy cluster')
     expect(await subject.add(['http://n:1'], true)).toBe('etcdserver: unhealthy cluster')
@@ -226,7 +226,7 @@ describe('MemberAdd', () => {
 })
 
 describe('MemberRemove', () => {
-  test('answers with those that are left', async () => {
+  test('returns the remaining members', async () => {
     const answer = await subject.call('MemberRemove', { id: OTHER_ID })
     expect(answer).toMatchObject({ header: HEADER, members: [{ id: MEMBER_ID }] })
     expect(subject.ids).toEqual([MEMBER_ID])
@@ -235,11 +235,11 @@ describe('MemberRemove', () => {
     )
   })
 
-  test.each([STRANGER_ID, ''])('of %o, which is not there, is refused', async (id) => {
+  test.each([STRANGER_ID, ''])('rejects the unknown member %o', async (id) => {
     expect(await subject.call('MemberRemove', { id })).toBe('etcdserver: member not found')
   })
 
-  test('of the last member is not proposed', async () => {
+  test('does not propose removing the last member', async () => {
     await subject.call('MemberRemove', { id: OTHER_ID })
     expect(await subject.call('MemberRemove', { id: MEMBER_ID })).toBe(
       'etcdserver: re-configuration failed due to not enough started members',
@@ -256,7 +256,7 @@ describe('MemberUpdate', () => {
     expect(answer).toEqual({ header: HEADER, members: [expect.anything(), updated] })
   })
 
-  test('of a stranger, or to the URL of another, is refused', async () => {
+  test("rejects an unknown member, and another member's URL", async () => {
     const update = (id: string, url: string): Promise<unknown> =>
       subject.call('MemberUpdate', { id, peerUrls: [url] })
     expect(await update(STRANGER_ID, 'http://n:1')).toBe('etcdserver: member not found')
@@ -266,7 +266,7 @@ describe('MemberUpdate', () => {
 })
 
 describe('MemberList', () => {
-  test('is confirmed by a quorum when asked to be', async () => {
+  test('confirms the list with a quorum on request', async () => {
     expect(await subject.call('MemberList', { linearizable: false })).toMatchObject({
       header: HEADER,
       members: [{ id: MEMBER_ID }, { id: OTHER_ID }],
@@ -294,7 +294,7 @@ describe('MemberPromote', () => {
     subject.reads = 0
   })
 
-  test('at the leader gives the learner a vote, once it knows its own state', async () => {
+  test("makes the learner a voter on the leader, once the leader's state is current", async () => {
     expect(await promote()).toMatchObject({
       header: HEADER,
       members: [{ id: MEMBER_ID }, { id: OTHER_ID }, { id: learner, isLearner: false }],
@@ -305,7 +305,7 @@ describe('MemberPromote', () => {
     expect(subject.promotions).toEqual(['ok', 'member-not-learner'])
   })
 
-  test('of a learner that lags or is away is not proposed', async () => {
+  test('does not propose promoting a learner that lags or is disconnected', async () => {
     const notReady = 'etcdserver: can only promote a learner member which is in sync with leader'
     subject.match = { [MEMBER_ID]: 100, [learner]: 80 }
     expect(await promote()).toBe(notReady)
@@ -316,7 +316,7 @@ describe('MemberPromote', () => {
     expect(subject.logger.messages).toEqual(Array(2).fill('rejecting member promote request'))
   })
 
-  test('of a voter, a stranger or a removed member is refused', async () => {
+  test('rejects a voter, an unknown member and a removed member', async () => {
     const notReady = 'etcdserver: can only promote a learner member which is in sync with leader'
     expect(await promote(OTHER_ID)).toBe(notReady)
     subject.match = { [MEMBER_ID]: 100, [OTHER_ID]: 100 }
@@ -326,7 +326,7 @@ describe('MemberPromote', () => {
     expect(await promote()).toBe('etcdserver: member not found')
   })
 
-  test('whose leader cannot confirm its office ends with that', async () => {
+  test('fails if the leader cannot confirm its leadership', async () => {
     subject.read = 'timeout'
     expect(await promote()).toBe(
       'etcdserver: request timed out, waiting for the applied index took too long',
@@ -336,7 +336,7 @@ describe('MemberPromote', () => {
     expect(subject.proposals).toEqual([])
   })
 
-  test('at a follower is decided by the leader, whose answer counts', async () => {
+  test("forwards the request from a follower and returns the leader's response", async () => {
     subject.leader = OTHER_ID
     subject.role = 'follower'
     const members = subject.member.applier.membership.members
@@ -352,7 +352,7 @@ describe('MemberPromote', () => {
     expect(subject.promotions).toEqual([])
   })
 
-  test('follows the leader when it has moved', async () => {
+  test('follows a leader change', async () => {
     subject.leader = OTHER_ID
     subject.role = 'follower'
     subject.forwardOutcome = { ok: false, error: 'not-leader' }
@@ -366,7 +366,7 @@ describe('MemberPromote', () => {
     expect(pauses).toBe(3)
   })
 
-  test('that finds no leader in time says so', async () => {
+  test('reports that no leader was found in time', async () => {
     subject.leader = ''
     const startMs = subject.clock.nowMs()
     expect(await promote()).toBe('etcdserver: no leader')
@@ -376,13 +376,13 @@ describe('MemberPromote', () => {
     expect(await promote()).toBe('etcdserver: request timed out')
   })
 
-  test('ends with the server', async () => {
+  test('fails when the server stops', async () => {
     subject.leader = ''
     subject.onPause = () => void (subject.running = false)
     expect(await promote()).toBe('etcdserver: server stopped')
   })
 
-  test('asked for by another member is not passed on again', async () => {
+  test('does not forward a forwarded request again', async () => {
     subject.leader = OTHER_ID
     expect(await subject.service.promote(learner, SERVER)).toEqual({
       ok: false,

@@ -1,4 +1,4 @@
-/** The answers are those of etcd 3.6.17. */
+/** The expected responses are those of etcd 3.6.17. */
 
 import { describe, expect, it } from 'vitest'
 import { checkDowngrade } from '../../../src/server/services/downgrade.ts'
@@ -18,15 +18,18 @@ describe('Downgrade', () => {
     expect(answer(VALIDATE, version)).toBe('3.6')
   })
 
-  it.each(['3.4', '3.6', '3.7', '4.0', '2.5'])('refuses %s, not the minor before', (version) => {
-    expect(answer(VALIDATE, version)).toBe('etcdserver: invalid downgrade target version')
-  })
+  it.each(['3.4', '3.6', '3.7', '4.0', '2.5'])(
+    'rejects %s, which is not the previous minor version',
+    (version) => {
+      expect(answer(VALIDATE, version)).toBe('etcdserver: invalid downgrade target version')
+    },
+  )
 
-  it.each(['x', '', '3', '3.5.x', 'v3.5'])('refuses "%s", no version', (version) => {
+  it.each(['x', '', '3', '3.5.x', 'v3.5'])('rejects "%s", which is not a version', (version) => {
     expect(answer(VALIDATE, version)).toBe('etcdserver: wrong downgrade target version format')
   })
 
-  it('cancels none, names the way back, and waits for the cluster to have a version', () => {
+  it('has no downgrade to cancel, explains how to go back, and needs a cluster version', () => {
     expect(answer(CANCEL, '')).toBe('3.6')
     expect(answer(ENABLE, '3.5')).toMatch('save a snapshot and restore it there')
     expect(answer(ENABLE, '3.4')).toBe('etcdserver: invalid downgrade target version')

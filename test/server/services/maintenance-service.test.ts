@@ -64,7 +64,7 @@ describe('MoveLeader', () => {
   const move = async (targetId: string): Promise<unknown> =>
     service.moveLeader({ targetId }).catch((error: Error) => error.message)
 
-  test('hands the office over to a voter, and answers without a header', async () => {
+  test('transfers the leadership to a voter, and responds without a header', async () => {
     expect(await move(VOTER_ID)).toEqual({})
     expect(transfers).toEqual([VOTER_ID])
     expect(service.methods().map(({ path }) => path)).toContain(
@@ -72,7 +72,7 @@ describe('MoveLeader', () => {
     )
   })
 
-  test('is not for a member that does not lead, whatever the target', async () => {
+  test('fails on a member that does not lead, whatever the target', async () => {
     for (const other of [VOTER_ID, '']) {
       leader = other
       for (const target of [MEMBER_ID, VOTER_ID, 'unknown']) {
@@ -82,14 +82,14 @@ describe('MoveLeader', () => {
     expect(transfers).toEqual([])
   })
 
-  test('to a learner or a stranger is refused', async () => {
+  test('rejects a learner or an unknown member as the target', async () => {
     for (const target of [LEARNER_ID, '00000000000000ff', '']) {
       expect(await move(target)).toBe('etcdserver: bad leader transferee')
     }
     expect(transfers).toEqual([])
   })
 
-  test('that does not come off in time says so', async () => {
+  test('reports a transfer that times out', async () => {
     outcome = { ok: false, error: 'transfer-timeout' }
     expect(await move(VOTER_ID)).toBe(
       'etcdserver: request timed out, leader transfer took too long',
@@ -98,7 +98,7 @@ describe('MoveLeader', () => {
 })
 
 describe('Status', () => {
-  test('tells who leads, and that nobody does', async () => {
+  test('reports the leader, or that there is none', async () => {
     leader = VOTER_ID
     expect(await service.status()).toMatchObject({ leader: VOTER_ID, errors: [] })
     leader = ''
@@ -108,7 +108,7 @@ describe('Status', () => {
     })
   })
 
-  test('tells whether this member is a learner', async () => {
+  test('reports whether this member is a learner', async () => {
     expect(await service.status()).toMatchObject({ isLearner: false })
     const learner = { ...member.applier.membership.state().members[0]!, isLearner: true }
     member.applier.membership.adopt({ members: [learner], removed: [], clusterVersion: '' })
@@ -118,7 +118,7 @@ describe('Status', () => {
   })
 })
 
-test('Snapshot waits for the records of large deletions, which a checkpoint would write at once', async () => {
+test('Snapshot waits for running sweeps, which a checkpoint would otherwise write in one go', async () => {
   const { applier, state } = await Member.start(undefined, 1)
   for (const [i, request] of [
     { case: 'put' as const, value: putRequest({ key: k('a') }) },

@@ -70,7 +70,7 @@ class Subject {
   }
 }
 
-test('the old id goes for good, and a learner with the same URLs comes', async () => {
+test('removes the old id for good, and adds a learner with the same URLs', async () => {
   const subject = new Subject()
   expect(await subject.readmit()).toEqual({ type: 'readmitted', memberId: NEW })
   expect(subject.done).toEqual([`remove ${LOST}`, `add ${URLS[0]}`])
@@ -78,7 +78,7 @@ test('the old id goes for good, and a learner with the same URLs comes', async (
   expect(subject.membership.get(NEW)).toMatchObject({ isLearner: true, peerUrls: URLS })
 })
 
-test('who was taken out and not in again is only taken in', async () => {
+test('only adds a member that was removed but not added again', async () => {
   const subject = new Subject()
   subject.canAdd = false
   expect(await subject.readmit()).toEqual({
@@ -98,7 +98,7 @@ test.each<[string, (subject: Subject) => void, Partial<ReadmissionQuestion>, Reg
   ['there is a learner already', (one) => (one.maxLearners = 0), {}, /too many learner/],
   ['it has another name', () => undefined, { name: 'b' }, /has the name c, not b/],
   ['nobody knows it', () => undefined, { formerId: NEW }, /member not found/],
-])('nobody is removed when %s', async (_when, arrange, request, reason) => {
+])('removes no member when %s', async (_when, arrange, request, reason) => {
   const subject = new Subject()
   arrange(subject)
   expect(await subject.readmit(request)).toMatchObject({

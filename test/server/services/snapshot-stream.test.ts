@@ -1,4 +1,4 @@
-/** Maintenance.Snapshot, as a client puts it together again. */
+/** Maintenance.Snapshot, as a client reassembles it. */
 
 import { createHash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
@@ -28,7 +28,7 @@ function hashOfKeys(database: Uint8Array): number {
 }
 
 describe('a snapshot for a client', () => {
-  it('is a database with its hash behind it, and what remains told with each blob', async () => {
+  it('streams a database followed by its hash, with the remaining bytes in each message', async () => {
     const server = await TestServer.start()
     await fill(server, 120, 1000)
     const { blobs, remaining } = await download(server)
@@ -48,7 +48,7 @@ describe('a snapshot for a client', () => {
     await server.server.stop()
   })
 
-  it('is of one moment, whatever is written while a slow client reads', async () => {
+  it('shows one point in time, despite writes while a slow client reads', async () => {
     const server = await TestServer.start()
     await fill(server, 200, 6000)
     const { hash } = await server.call<{ hash: number }>('Maintenance.HashKV', { revision: 0 })
@@ -60,7 +60,7 @@ describe('a snapshot for a client', () => {
     await server.server.stop()
   })
 
-  it('ends when the client leaves, and lets go of the records', async () => {
+  it('ends when the client cancels, and releases the records', async () => {
     const disks = new Disks()
     const server = await TestServer.start({ disks })
     await fill(server, 100, 2000)
@@ -77,7 +77,7 @@ describe('a snapshot for a client', () => {
     await expect.poll(() => blobs).toBe(3)
     context.cancelled = true
     leave()
-    // A physical compaction waits until no records are read any more.
+    // A physical compaction waits until no records are being read.
     await server.call('KV.Compact', { revision: 50, physical: true })
     expect(blobs).toBe(3)
     await server.server.stop()

@@ -1,4 +1,4 @@
-/** A start from a saved index comes to what a start comes to that reads every record. */
+/** A start from a saved index must reach the same state as a start that reads every record. */
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -18,7 +18,7 @@ import { recordingLogger } from '../support/doubles.ts'
 import { Member } from '../support/member.ts'
 import { deleteRequest, k, putRequest } from '../support/requests.ts'
 
-/** So many that an image has several slices. */
+/** Enough for an image of several slices. */
 const KEYS = 5000
 
 function applyDraft(member: Member, draft: EntryDraft): void {
@@ -34,7 +34,7 @@ function applyPuts(member: Member): void {
   }
 }
 
-/** Nothing that is compacted is left. */
+/** Removes all compacted history. */
 async function cut(member: Member): Promise<void> {
   await member.save()
   const compaction = member.applier.store.compaction()
@@ -47,7 +47,10 @@ async function cut(member: Member): Promise<void> {
   }
 }
 
-/** Of a member whose entries go on between the blocks; undefined when they compact its history. */
+/**
+ * Takes an image while entries are applied between its blocks. Returns undefined if they compact
+ * the history.
+ */
 async function imageMeanwhile(
   member: Member,
   entries: EntryDraft[],
@@ -71,7 +74,7 @@ async function* each(blocks: readonly Uint8Array[]): AsyncGenerator<Uint8Array> 
 }
 
 describe('a saved index', () => {
-  test('gives with the records behind it what all records give', async () => {
+  test('restores the same state with the newer records as reading all records does', async () => {
     let imagesUsed = 0
     const entries = fc.array(entryDraft, { maxLength: 30, size: 'max' })
     await fc.assert(
@@ -107,7 +110,7 @@ describe('a saved index', () => {
     expect(imagesUsed).toBeGreaterThan(0)
   })
 
-  test('is passed over when it does not hold together', async () => {
+  test('falls back to the records if the index is inconsistent', async () => {
     const member = await Member.start()
     applyPuts(member)
     await member.save()
@@ -124,7 +127,7 @@ describe('a saved index', () => {
     expect(logger.messages).toEqual(['cannot use the saved index: startup will be slower'])
   })
 
-  test('is passed over when it cannot be read', async () => {
+  test('falls back to the records if the index cannot be read', async () => {
     const member = await Member.start()
     await member.save()
     const logger = recordingLogger()
@@ -138,7 +141,7 @@ describe('a saved index', () => {
     expect(logger.messages).toEqual(['cannot use the saved index: startup will be slower'])
   })
 
-  test('is not begun when its count of records would be wrong', async () => {
+  test('does not start saving if its record count would be wrong', async () => {
     const requests = [
       { case: 'put', value: putRequest({ key: k('a') }) },
       { case: 'deleteRange', value: deleteRequest({ key: k('a'), rangeEnd: k('b') }) },
@@ -150,7 +153,7 @@ describe('a saved index', () => {
     for (const [i, request] of requests.entries()) {
       await expect(begin()).resolves.toMatchObject({ done: false })
       member.apply(requestEntry(request, i + 1))
-      // A put leaves nothing to be done.
+      // A put leaves no background work.
       if (i > 0) await expect(begin()).rejects.toThrow(OutdatedImageError)
       await cut(member)
     }

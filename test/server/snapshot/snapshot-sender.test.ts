@@ -18,16 +18,16 @@ interface Sending {
   readonly store: StateStore
   readonly appliedIndex: number
   readonly clock: ManualClock
-  /** What the test changes. */
+  /** Values that the test changes. */
   readonly member: { term: number; appliedBytes: number }
   readonly reports: boolean[]
   readonly sent: string[]
   readonly replica: Member
-  /** What the transport does with the records. */
+  /** The transport's handling of the records. */
   onSent: (records: OutgoingSnapshot['records']) => Promise<void>
 }
 
-/** Puts a key, and deletes it in a sweep, which is not finished. */
+/** Puts a key and deletes it in a sweep that stays unfinished. */
 function putAndSweep(member: Member): void {
   const { appliedIndex } = member.applier
   const put = putRequest({ key: k('a') })
@@ -37,7 +37,7 @@ function putAndSweep(member: Member): void {
   expect(member.applier.isSweeping).toBe(true)
 }
 
-/** A leader of term 5; `meanwhile` happens before the records can be had. */
+/** Sets up a leader of term 5. `meanwhile` runs before the records are exported. */
 async function sending(meanwhile: () => void = () => undefined): Promise<Sending> {
   const { state: store } = await new Disks().open()
   const replica = await Member.start(undefined, 1)
@@ -81,7 +81,7 @@ async function sending(meanwhile: () => void = () => undefined): Promise<Sending
   return all
 }
 
-/** Sends a state, and waits until Raft has heard how that went. */
+/** Sends a snapshot, and waits until the result is reported to Raft. */
 async function send({ sender, clock }: Sending): Promise<void> {
   sender.send(['b'])
   await turns(5)
@@ -89,14 +89,14 @@ async function send({ sender, clock }: Sending): Promise<void> {
   sender.tick()
 }
 
-test('a state is sent by the leader of its term', async () => {
+test('the leader sends a snapshot in its term', async () => {
   const all = await sending()
   await send(all)
   expect(all).toMatchObject({ sent: ['b 2'], reports: [true] })
   expect(all.store.isRead).toBe(false)
 })
 
-test('large deletions that go on do not hold a state up, nor does it have them', async () => {
+test('running sweeps neither delay a snapshot nor appear in it', async () => {
   const later = 4
   const all = await sending(() => putAndSweep(all.replica))
   for (const revision of [2, 3, later]) {
@@ -111,7 +111,7 @@ test('large deletions that go on do not hold a state up, nor does it have them',
   expect(count).toBe(2)
 })
 
-test('a state is sent as it is after a compaction, which may have taken records before it', async () => {
+test('a snapshot includes a later compaction, which may have removed older records', async () => {
   const all = await sending(() => {
     putAndSweep(all.replica)
     const value = { revision: 4, physical: false }
@@ -121,14 +121,14 @@ test('a state is sent as it is after a compaction, which may have taken records 
   expect(all).toMatchObject({ sent: ['b 5'], reports: [true] })
 })
 
-test('a member that has seen another term meanwhile sends nothing', async () => {
+test('a member sends no snapshot if its term has changed in the meantime', async () => {
   const all: Sending = await sending(() => void all.member.term++)
   await send(all)
   expect(all).toMatchObject({ sent: [], reports: [false] })
   expect(all.store.isRead).toBe(false)
 })
 
-test('a state that was closed or replaced meanwhile is not sent', async () => {
+test('a member sends no snapshot if its state store was closed or replaced in the meantime', async () => {
   const all = await sending(() => {
     throw new ViewEndedError()
   })
@@ -136,7 +136,7 @@ test('a state that was closed or replaced meanwhile is not sent', async () => {
   expect(all).toMatchObject({ sent: [], reports: [false] })
 })
 
-test('the log is held for a second sending, however much has come since the first', async () => {
+test('the log is held for a second snapshot, however much it has grown since the first', async () => {
   const all = await sending()
   await send(all)
   all.member.appliedBytes = 600 * 1024 * 1024
@@ -145,7 +145,7 @@ test('the log is held for a second sending, however much has come since the firs
   expect(all.sender.heldIndex).toBe(all.appliedIndex)
 })
 
-test('how far a state is can be told while it is on its way', async () => {
+test('reports the progress of a snapshot in flight', async () => {
   const all = await sending()
   all.store.put(encodeRevisionParts(2, 0, false), Buffer.alloc(83))
   const told: unknown[] = []

@@ -30,13 +30,13 @@ interface Lagging {
   readonly cluster: TestCluster
   readonly leader: TestMember
   readonly other: TestMember
-  /** Cut off, and behind the log of the others. */
+  /** Isolated, and behind the others' compacted logs. */
   readonly far: TestMember
 }
 
 /**
- * Three members with the keys a0 to a9. One is cut off; the others write b0 to b39, and have
- * compacted their logs.
+ * Starts three members with the keys a0 to a9, and isolates one. The others then write b0 to b39
+ * and compact their logs.
  */
 async function lagging(options: Partial<ServerOptions> = {}, keys = 10): Promise<Lagging> {
   const cluster = await TestCluster.start({
@@ -77,11 +77,11 @@ function hasReceived({ logger }: TestMember): boolean {
 }
 
 describe('a follower behind the compacted log', () => {
-  test('gets the whole state while it serves, and nobody sees a mix', async () => {
+  test('installs a snapshot while serving, and no read sees a mix of two states', async () => {
     const setting = await lagging()
     const { cluster, leader, far } = setting
     cluster.heal()
-    // A read of so many takes several turns.
+    // Reading this many keys takes several turns.
     await cluster.run(Promise.all(Array.from({ length: 400 }, (_, i) => put(leader, `m${i}`))))
     await cluster.converge()
     cluster.isolate(far)
@@ -89,7 +89,7 @@ describe('a follower behind the compacted log', () => {
     const before = await contents(far, true)
     cluster.heal()
     const seen: Promise<string[] | undefined>[] = []
-    // Read again and again, at every step of the change.
+    // Read at every step of the installation.
     far.stateDisk.onStep = () => {
       const read = contents(far, true).catch((error: unknown) => {
         expect(error).toEqual(etcdError('leader-changed'))
@@ -110,7 +110,7 @@ describe('a follower behind the compacted log', () => {
     await cluster.stop()
   })
 
-  test('has its leases, also as the leader afterwards', async () => {
+  test('receives the leases, and keeps them as the next leader', async () => {
     const setting = await lagging()
     const { cluster, leader, far } = setting
     await writeOn(setting)
@@ -128,7 +128,7 @@ describe('a follower behind the compacted log', () => {
     await cluster.stop()
   })
 
-  test('tells its watchers each event once and in order', async () => {
+  test('delivers each event to its watchers once and in order', async () => {
     const setting = await lagging()
     const { cluster, far } = setting
     const synced = new WatchClient(far)
@@ -154,7 +154,7 @@ describe('a follower behind the compacted log', () => {
     await cluster.stop()
   })
 
-  test('ends the watchers whose revision is compacted in the new state, with that revision', async () => {
+  test('cancels watchers whose revision the snapshot has compacted, with the compacted revision', async () => {
     const setting = await lagging()
     const { cluster, leader, far } = setting
     const synced = new WatchClient(far)
@@ -173,7 +173,7 @@ describe('a follower behind the compacted log', () => {
     await cluster.stop()
   })
 
-  test('ends a stream of a range whose client reads slowly', async () => {
+  test('ends a range stream whose client reads slowly', async () => {
     // The first message has ten keys.
     const setting = await lagging({ maxRequestBytes: 200 }, 11)
     const { cluster, far } = setting
@@ -193,13 +193,13 @@ describe('a follower behind the compacted log', () => {
     await cluster.stop()
   })
 
-  test('feeds the watchers that come at any step of the change', async () => {
+  test('serves watchers that are created at any step of the installation', async () => {
     const setting = await lagging()
     const { cluster, leader, far } = setting
     cluster.heal()
     await cluster.run(Promise.all(Array.from({ length: 400 }, (_, i) => put(leader, `m${i}`))))
     await cluster.converge()
-    // From now on it has what was before on its disk alone.
+    // From here on, older revisions are only on its disk.
     far.crash()
     await cluster.restart(far)
     cluster.isolate(far)
@@ -219,7 +219,7 @@ describe('a follower behind the compacted log', () => {
     await cluster.stop()
   })
 
-  test('first ends the checkpoint that it is saving', async () => {
+  test('finishes the checkpoint in progress first', async () => {
     const setting = await lagging()
     const { cluster, leader, far } = setting
     cluster.heal()
@@ -230,7 +230,7 @@ describe('a follower behind the compacted log', () => {
     await writeOn(setting)
     cluster.heal()
     await cluster.until(() => far.logger.messages.includes('receiving database snapshot'))
-    // The disk takes up everything else before it goes on with the checkpoint.
+    // The disk completes every other write before it continues with the checkpoint.
     await cluster.until(() => {
       if (far.stateDisk.heldCount > 1) far.stateDisk.finishNewest()
       return far.logger.messages.includes('takes a snapshot') && far.stateDisk.heldCount === 1
@@ -243,13 +243,13 @@ describe('a follower behind the compacted log', () => {
     await cluster.stop()
   })
 
-  test('learns that it was found corrupt meanwhile', async () => {
+  test('learns from the snapshot that it was found corrupt', async () => {
     const setting = await lagging()
     const { cluster, leader, far } = setting
     await writeOn(setting)
     const alarm = { memberId: far.id, alarm: AlarmType.CORRUPT }
     await cluster.run(leader.test.call('Maintenance.Alarm', { ...alarm, action: 1 }))
-    // Enough for another checkpoint, which has the alarm.
+    // Enough entries for another checkpoint, which includes the alarm.
     for (let i = 0; i < 12; i++) await cluster.refusal(put(leader, 'c'))
     cluster.heal()
     await cluster.until(() => hasReceived(far))
@@ -260,7 +260,7 @@ describe('a follower behind the compacted log', () => {
     await cluster.stop()
   })
 
-  test('cuts history afterwards as before', async () => {
+  test('still compacts its history afterwards', async () => {
     const setting = await lagging()
     const { cluster, leader, far } = setting
     await writeOn(setting)
@@ -272,7 +272,7 @@ describe('a follower behind the compacted log', () => {
     await cluster.stop()
   })
 
-  test('publishes itself though a state comes in between', async () => {
+  test('publishes its attributes even if a snapshot intervenes', async () => {
     const setting = await lagging()
     const { cluster, far } = setting
     far.crash()
@@ -285,7 +285,7 @@ describe('a follower behind the compacted log', () => {
     await cluster.stop()
   })
 
-  test('has what a client proposed through it while the state came in', async () => {
+  test("applies a client's proposal made through it during the transfer", async () => {
     const setting = await lagging()
     const { cluster, far } = setting
     await writeOn(setting)
@@ -302,14 +302,14 @@ describe('a follower behind the compacted log', () => {
     await cluster.stop()
   })
 
-  test('does not lose what a leader holds for it while the state is put in place', async () => {
+  test('keeps the entries that the leader holds for it during the installation', async () => {
     const setting = await lagging()
     const { cluster, leader, far } = setting
     await writeOn(setting)
     cluster.heal()
     far.stateDisk.hold()
     await cluster.until(() => far.logger.messages.includes('receiving database snapshot'))
-    // Enough for several checkpoints, and cuts of the log behind them.
+    // Enough entries for several checkpoints and log compactions.
     for (let i = 0; i < 40; i++) await cluster.run(put(leader, `c${i}`))
     far.stateDisk.release()
     await cluster.until(() => hasReceived(far))
@@ -319,7 +319,7 @@ describe('a follower behind the compacted log', () => {
     await cluster.stop()
   })
 
-  test('is sent another state when the first one broke off', async () => {
+  test('gets another snapshot if the first transfer breaks', async () => {
     const setting = await lagging()
     const { cluster, leader, far } = setting
     await writeOn(setting)
@@ -337,7 +337,7 @@ describe('a follower behind the compacted log', () => {
     await cluster.stop()
   })
 
-  test('is sent another state when its disk was full', async () => {
+  test('gets another snapshot if its disk was full', async () => {
     const setting = await lagging()
     const { cluster, far } = setting
     await writeOn(setting)
@@ -353,7 +353,7 @@ describe('a follower behind the compacted log', () => {
     await cluster.stop()
   })
 
-  test('takes one state at a time', async () => {
+  test('accepts one snapshot at a time', async () => {
     const setting = await lagging()
     const { cluster, leader, other, far } = setting
     await writeOn(setting)
@@ -369,8 +369,8 @@ describe('a follower behind the compacted log', () => {
   })
 })
 
-describe('a crash while a state comes in or is put in place', () => {
-  test('at any step of either disk leaves a member that starts again and catches up', async () => {
+describe('a crash while a snapshot is received or installed', () => {
+  test('leaves a member that restarts and catches up, at any step of either disk', async () => {
     let crashes = 0
     for (const disk of ['stateDisk', 'logDisk'] as const) {
       for (const keeps of [false, true]) {
@@ -383,7 +383,7 @@ describe('a crash while a state comes in or is put in place', () => {
           let stepsAfter = 0
           far[disk].onStep = () => {
             if (!far.logger.messages.includes('receiving database snapshot')) return
-            // The log restarts when the state is in place.
+            // The log is reset once the snapshot is installed.
             if (isCrashed || (hasReceived(far) && ++stepsAfter > 2) || ++steps < at) return
             isCrashed = true
             far.crash(() => keeps, keeps)
@@ -407,7 +407,7 @@ describe('a crash while a state comes in or is put in place', () => {
 })
 
 describe('a member that joins a cluster with a compacted log', () => {
-  test('gets the whole state', async () => {
+  test('receives a snapshot', async () => {
     const { cluster, leader, far } = await lagging()
     cluster.heal()
     for (let i = 0; i < 40; i++) await cluster.run(put(leader, `b${i}`, 'new'))
@@ -422,7 +422,7 @@ describe('a member that joins a cluster with a compacted log', () => {
   })
 })
 
-/** A client of RangeStream that takes one message and no more until it is let. */
+/** A RangeStream client that reads one message and then pauses until it is resumed. */
 class SlowReader implements ResponseStream<unknown> {
   readonly responses: RangeStreamResponseInput[] = []
   ended = false

@@ -87,7 +87,7 @@ export function memberIdOf(member: number): string {
   return `000000000000000${member}`
 }
 
-/** The entry at `index`; relative revisions are resolved by the marks of the state before it. */
+/** Builds the entry at `index`, resolving relative revisions against the preceding state. */
 export function toEntry(draft: EntryDraft, index: number, term: number, marks: Marks): Entry {
   if (draft.type === 'no-op') return { index, term, type: 'EntryNormal', data: new Uint8Array(0) }
   if (draft.type === 'request') return requestEntry(resolve(draft.request, marks), index, term)
@@ -100,7 +100,7 @@ export function requestEntry(request: Request, index: number, term = 1): Entry {
   return { index, term, type: 'EntryNormal', data }
 }
 
-/** A change as a client asks for it through PROPOSER; its peer URL is one that no other has. */
+/** Builds a membership change requested through PROPOSER, with a unique peer URL. */
 export function confChangeEntry(type: number, id: string, index: number, term = 1): Entry {
   return changeEntry({ type, member: { id, peerUrls: [`http://p:${index}`] } }, index, term)
 }

@@ -1,8 +1,8 @@
 /**
- * Random requests of the KV service. Revisions are drawn relative to marks of the store that are
- * known only when the request runs; `resolve` turns them into numbers.
+ * Random KV requests. Revisions are relative to the store's, which are known only when the request
+ * runs; `resolve` turns them into numbers.
  *
- *     999_995 = current - 5       2_000_001 = compacted + 1       small numbers are themselves
+ *     999_995 = current - 5       2_000_001 = compacted + 1       small numbers are absolute
  */
 
 import fc from 'fast-check'
@@ -25,7 +25,7 @@ export interface Marks {
   readonly compacted: number
 }
 
-/** The same request with its relative revisions as numbers. */
+/** Replaces the request's relative revisions with absolute ones. */
 export function resolve<T>(request: T, marks: Marks): T {
   if (typeof request === 'number') return resolveNumber(request, marks) as T
   if (typeof request !== 'object' || request === null || request instanceof Uint8Array) {
@@ -45,7 +45,7 @@ const key = fc
   .constantFrom('a', 'a\0', 'aa', 'ab', 'b', 'b/1', '\0', '\xff', '\xff\xff', 'c')
   .map(k)
 const value = fc.constantFrom('', 'v', 'w', 'vv', '\0', '\xff').map(bytes)
-/** The leases that exist are 1 and 7; 5 does not. */
+/** Leases 1 and 7 exist, and 5 does not. */
 export const LEASES: readonly bigint[] = [1n, 7n]
 const lease = fc.constantFrom(0n, 0n, 0n, 1n, 7n, 5n)
 const seldom = fc.constantFrom(false, false, false, false, false, true)
@@ -153,7 +153,7 @@ export function arbitraryTxn(depth = 2): Arbitrary<TxnRequest> {
   return fc.record({ compare, success: ops, failure: ops })
 }
 
-/** A transaction of ranges alone. */
+/** A transaction that holds only ranges. */
 export const arbitraryReadTxn: Arbitrary<TxnRequest> = fc.record({
   compare: fc.array(arbitraryCompare, { maxLength: 2 }),
   success: readOps(),

@@ -1,4 +1,4 @@
-/** What clients ask of a member, in few words. */
+/** Shorthands for client calls to a member. */
 
 import { decodeKeyValue } from '../../../src/mvcc/kv.ts'
 import type {
@@ -67,7 +67,7 @@ export function moveLeader({ test }: TestMember, targetId: string): Promise<obje
 
 export interface AddedMember {
   readonly member: Member
-  /** All of them, it included. */
+  /** All members, including the new one. */
   readonly members: readonly Member[]
 }
 
@@ -79,7 +79,7 @@ export function addMember(
   return test.call('Cluster.MemberAdd', { peerUrls: [peerUrl], isLearner })
 }
 
-/** The seconds that it has from now on, 0 when it is gone. */
+/** Returns the renewed TTL in seconds, or 0 if the lease is gone. */
 export function keepAlive({ test }: TestMember, id: number): Promise<number> {
   return new Promise((resolve, reject) => {
     const requests = {
@@ -101,7 +101,7 @@ export function keepAlive({ test }: TestMember, id: number): Promise<number> {
   })
 }
 
-/** In the order in which they are listed. */
+/** Returns the ids in the server's order. */
 export async function leaseIds({ test }: TestMember): Promise<string[]> {
   const { leases = [] } = await test.call<LeaseLeasesResponseInput>('Lease.LeaseLeases', {})
   return leases.map(({ id }) => String(id))

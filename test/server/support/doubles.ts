@@ -1,4 +1,6 @@
-/** Stand-ins for the ports: a clock that tests advance, a log that keeps quiet, turns of the loop. */
+/**
+ * Test doubles for clocks, the logger and the network, and helpers that wait for event-loop turns.
+ */
 
 import type { Clock, Logger } from '../../../src/base/ports.ts'
 import { MemoryNetwork } from '../../../src/peer/memory-network.ts'
@@ -39,12 +41,12 @@ export function recordingLogger(): RecordingLogger {
   return { messages, debug: record, info: record, warn: record, error: record }
 }
 
-/** Lets everything that is ready now run: `count` turns of the event loop. */
+/** Waits for `count` event-loop turns. */
 export async function turns(count = 1): Promise<void> {
   for (let i = 0; i < count; i++) await new Promise((resolve) => setImmediate(resolve))
 }
 
-/** Turns until the condition holds; fails after a time that no test comes near. */
+/** Waits turn by turn until the condition holds. Fails after 10 s. */
 export async function turnsUntil(condition: () => boolean): Promise<void> {
   const startMs = performance.now()
   while (!condition()) {
@@ -53,7 +55,7 @@ export async function turnsUntil(condition: () => boolean): Promise<void> {
   }
 }
 
-/** Whether a promise has settled by now, after what is ready has run. */
+/** Whether the promise settles within two turns. */
 export async function isSettled(promise: Promise<unknown>): Promise<boolean> {
   let settled = false
   const settle = (): void => void (settled = true)

@@ -1,4 +1,4 @@
-/** An applier over a simulated disk that can be cut off at any point and started again. */
+/** An applier on an in-memory disk, which can crash at any point and restart. */
 
 import type { Commit } from '../../../src/mvcc/store.ts'
 import { LeaseTable } from '../../../src/lease/lease-table.ts'
@@ -23,7 +23,7 @@ export class Member {
   readonly state: StateStore
   readonly applier: Applier
   readonly commits: Commit[]
-  /** What Raft was asked to change, in order. */
+  /** The changes passed to Raft, in order. */
   readonly changes: ConfChange[] = []
   #confState: ConfState
 
@@ -90,7 +90,7 @@ export class Member {
     return this.state.saveCheckpoint(encodeCheckpoint(this.applier.checkpoint()))
   }
 
-  /** What Raft answers: the configuration as it is after the change. */
+  /** Stands in for Raft: returns the configuration after the change. */
   #changeConf(change: ConfChange): ConfState {
     this.changes.push(change)
     let { voters, learners } = this.#confState

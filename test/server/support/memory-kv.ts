@@ -1,4 +1,4 @@
-/** A store over a simulated disk, as the functions of the server get it, and its fingerprint. */
+/** An in-memory MVCC store with leases, in the form that the apply functions take. */
 
 import { LeaseTable } from '../../../src/lease/lease-table.ts'
 import type { Commit } from '../../../src/mvcc/store.ts'
@@ -10,7 +10,7 @@ export class MemoryKv implements KvState {
   readonly #backend = new MemoryBackend()
   readonly commits: Commit[] = []
   readonly leases = new LeaseTable()
-  /** Few, so that tests meet sweeps. */
+  /** Low, so that tests exercise sweeps. */
   readonly sweptKeysMin = 2
   store: Store
 
@@ -34,7 +34,10 @@ export class MemoryKv implements KvState {
     })
   }
 
-  /** HashKV, with the marks and with the hash over what a cut has yet to remove. */
+  /**
+   * Returns HashKV and the store's revisions. The hash covers records that compaction has yet to
+   * remove.
+   */
   fingerprint(): Promise<object> {
     return fingerprint(this.store)
   }

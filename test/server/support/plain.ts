@@ -1,4 +1,4 @@
-/** Responses as the server makes them, in the model's form, so that the two can be compared. */
+/** Converts the server's responses to the model's form for comparison. */
 
 import { decodeKeyValue, type EncodedKeyValue } from '../../../src/mvcc/kv.ts'
 import type {
@@ -36,7 +36,7 @@ export function plainTxn({ succeeded = false, responses = [] }: TxnResponseInput
   return { succeeded, responses: responses.map(plainResponse) }
 }
 
-/** Inner headers are there and carry the revision alone; a nested transaction's carries nothing. */
+/** Inner headers must be present with only the revision. A nested transaction's header is empty. */
 function plainResponse({ response }: ResponseOpInput): ModelResponse {
   if (response === undefined) return { type: 'none' }
   const { value } = response

@@ -1,4 +1,4 @@
-/** A Raft node of one voter over a log whose disk does a write when the test says so. */
+/** A Raft node whose log completes each append only when the test says so. */
 
 import { RawNode } from '../../../src/raft/raw-node.ts'
 import type { Entry, Message, ReadState, SnapshotMetadata } from '../../../src/raft/types.ts'
@@ -33,7 +33,7 @@ export class NodeHarness implements RaftNodeEvents {
   beforeReady: (() => void) | undefined
   whenLed: (() => void) | undefined
   leaderChanges = 0
-  /** Calls that clients have made so far. */
+  /** The number of client calls so far. */
   callCount = 0
   readonly #writes: (() => void)[]
   #putInPlace: () => void = () => undefined
@@ -122,7 +122,7 @@ export class NodeHarness implements RaftNodeEvents {
     return harness
   }
 
-  /** That member has the log up to there. */
+  /** Acknowledges that member `from` has the log up to `index`. */
   acknowledge(from: string, index: number): void {
     const { term } = this.node
     this.node.step({
@@ -158,7 +158,7 @@ export class NodeHarness implements RaftNodeEvents {
     this.events.push(`snapshots due for ${ids.join(' ')}`)
   }
 
-  /** Ends when the test calls `putInPlace`. */
+  /** Resolves when the test calls `putInPlace`. */
   onSnapshot({ index }: SnapshotMetadata): Promise<void> {
     this.events.push(`snapshot at ${index}`)
     return new Promise((resolve) => (this.#putInPlace = resolve))
@@ -206,13 +206,13 @@ export class NodeHarness implements RaftNodeEvents {
     )
   }
 
-  /** The write in flight reaches the disk, and what follows from it happens. */
+  /** Completes the write in flight, and lets the node react. */
   async finishWrite(): Promise<void> {
     this.#writes.shift()?.()
     await turns(3)
   }
 
-  /** Until nothing is left to be done. */
+  /** Completes writes until the node is idle. */
   async settle(): Promise<void> {
     await turns(3)
     while (this.writesWaiting > 0) await this.finishWrite()

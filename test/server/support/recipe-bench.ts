@@ -1,4 +1,4 @@
-/** Callers of Lock and Election on a whole server in memory, and what became of their calls. */
+/** Calls Lock and Election on an in-memory server, and tracks the outcome of each call. */
 
 import { decodeKeyValue } from '../../../src/mvcc/kv.ts'
 import type { RangeResponseInput } from '../../../src/codec/etcdserverpb.ts'
@@ -41,7 +41,7 @@ export class Caller implements CallContext {
   }
 }
 
-/** A call under way: `outcome` is undefined until it is answered, and a text for a refusal. */
+/** A call in flight. `outcome` is undefined until it settles, and is the message if it fails. */
 export class Call<Response> {
   readonly caller: Caller
   outcome: Response | string | undefined
@@ -74,7 +74,7 @@ export function follow<Response>(call: Promise<Response>): Call<Response> {
   return new Call(new Caller(), call)
 }
 
-/** A client of Observe, with an engine that takes as much as the test lets it. */
+/** An Observe client whose flow control the test operates. */
 export class Observer extends Caller implements ResponseStream<LeaderResponseInput> {
   readonly heard: LeaderResponseInput[] = []
   reads = true
@@ -179,7 +179,7 @@ export class RecipeBench {
     return observer
   }
 
-  /** The queue's keys, oldest first, as they are or were at a revision. */
+  /** Returns the queue's keys, oldest first, now or at a revision. */
   async queue(name: string, revision = 0): Promise<ReturnType<typeof decodeKeyValue>[]> {
     const { kvs } = await this.test.call<RangeResponseInput>(
       'KV.Range',
@@ -209,7 +209,7 @@ export class RecipeBench {
   }
 }
 
-/** Everything that follows from what has been done so far has happened. */
+/** Waits until the server is idle. */
 export async function settle(): Promise<void> {
   for (let turn = 0; turn < 30; turn++) await new Promise((resolve) => setImmediate(resolve))
 }

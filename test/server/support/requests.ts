@@ -1,4 +1,4 @@
-/** Requests with every field set, as the codec decodes them, from the few that a test cares for. */
+/** Builds complete requests, as the codec decodes them, from the few fields that a test sets. */
 
 import { EMPTY_KEY, type Key } from '../../../src/base/key.ts'
 import type {

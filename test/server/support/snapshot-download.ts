@@ -1,4 +1,4 @@
-/** Maintenance.Snapshot from the client's side. */
+/** A client of Maintenance.Snapshot. */
 
 import type { SnapshotResponse } from '../../../src/codec/etcdserverpb.ts'
 import type { TestServer } from './test-server.ts'
@@ -8,7 +8,7 @@ export interface Download {
   readonly remaining: number[]
 }
 
-/** Takes each message, and calls `onBlob` after it; reads slowly when `isSlow`. */
+/** Calls `onBlob` after each message. Applies backpressure if `isSlow`. */
 export function download(
   server: TestServer,
   onBlob = (): void => undefined,

@@ -1,4 +1,4 @@
-/** What a snapshotter is told, where a test has nothing else in mind: never on its own. */
+/** Default snapshotter options for tests: it never saves by itself. */
 
 import type { SnapshotterOptions } from '../../../src/server/upkeep/snapshotter.ts'
 

@@ -1,11 +1,9 @@
 /**
- * A cluster of whole servers in one process: memory disks, a memory network, one clock that moves
- * when the test says so. Nothing here waits for real time, so that a run can be repeated.
+ * A cluster of complete servers in one process, with in-memory disks and network and a clock that
+ * only the test advances. Nothing waits for real time, so runs are repeatable.
  *
- *   advance(ms):  clock and timers a little further ─► settle(): network, disks, turns of the loop
- *                 until nothing is left to be done now
- *
- * A file that uses it fakes setTimeout and setInterval (`fakeTimers`).
+ * `advance` moves the clock and the timers in small steps. After each step, `settle` runs the
+ * network, the disks and the event loop until all are idle. Test files must call `fakeTimers`.
  */
 
 import { afterEach, beforeEach, vi } from 'vitest'
@@ -25,13 +23,13 @@ import { SeededRandom } from '../../support/seeded-random.ts'
 import { Disks } from '../../support/disks.ts'
 
 const STEP_MS = 20
-/** Turns without any work of ours after which everything is taken to be done. */
+/** The cluster counts as idle after this many turns without a delivery. */
 const IDLE_TURNS = 3
 const ROUNDS_MAX = 5000
 /** Longer than any wait in the server. */
 const LIMIT_MS = 30_000
 
-/** To be called once in every file of tests that use clusters. */
+/** Call this once in every test file that uses a cluster. */
 export function fakeTimers(): void {
   beforeEach(() => {
     const toFake = ['setTimeout', 'clearTimeout', 'setInterval', 'clearInterval'] as const
@@ -46,7 +44,7 @@ interface Due {
   readonly step: () => void
 }
 
-/** What is on its way, in the order of its time. */
+/** Pending network steps, ordered by their due time. */
 class Agenda implements MemoryScheduler {
   readonly #clock: ManualClock
   readonly #latencyMs: () => number
@@ -72,7 +70,7 @@ class Agenda implements MemoryScheduler {
     return () => (this.#due = this.#due.filter((one) => one !== due))
   }
 
-  /** Runs what is due, but nothing that it brings about. Returns whether there was anything. */
+  /** Runs the steps that are due, but not those that they schedule. Returns whether any ran. */
   run(): boolean {
     const nowMs = this.nowMs()
     const ready = this.#due.filter(({ atMs }) => atMs <= nowMs)
@@ -84,13 +82,13 @@ class Agenda implements MemoryScheduler {
   }
 }
 
-/** A disk whose writes end at once, or when the test lets them. */
+/** Lets a disk's writes complete at once, or holds them until the test releases them. */
 export class DiskGate {
   readonly #held: (() => void)[] = []
   #isHeld = false
-  /** Every step that ended. */
+  /** The number of completed steps. */
   steps = 0
-  /** Called before each step with its number, from 1 on. */
+  /** Called before each step with its number, starting at 1. */
   onStep: (step: number) => void = () => undefined
 
   get heldCount(): number {
@@ -106,7 +104,7 @@ export class DiskGate {
     for (const finish of this.#held.splice(0)) this.#run(finish)
   }
 
-  /** Ends the write that was begun last. False when none waits. */
+  /** Completes the newest held write. Returns false if there is none. */
   finishNewest(): boolean {
     const newest = this.#held.pop()
     if (newest !== undefined) this.#run(newest)
@@ -125,7 +123,7 @@ export class DiskGate {
   }
 }
 
-/** One member over all its lives. */
+/** One member, across its restarts. */
 export class TestMember {
   readonly id: MemberId
   readonly name: string
@@ -138,11 +136,11 @@ export class TestMember {
   /** How often it was told that it has been removed. */
   removedCount = 0
   transport: Transport | undefined
-  /** Whether it listens when others say that it has been removed. */
+  /** Whether it receives its peers' notice that it has been removed. */
   hearsOfRemoval = true
-  /** What arrives, as it arrives; undefined when it gets lost. */
+  /** Intercepts each incoming message. Returning undefined drops it. */
   onMessage: (message: Message) => Message | undefined = (message) => message
-  /** Does not know what it is asked about users, as version 0.1.0. */
+  /** Rejects the capabilities call, as version 0.1.0 does. */
   isOld = false
   isStarted = false
   #current: TestServer | undefined
@@ -169,7 +167,7 @@ export class TestMember {
     return this.#current !== undefined
   }
 
-  /** Resolves when it may be called; `isStarted` tells when its start is over. */
+  /** Resolves when the server can be called. `isStarted` is set once its start has finished. */
   async start(
     origin: Origin,
     clock: ManualClock,
@@ -225,7 +223,7 @@ export class TestMember {
     }
   }
 
-  /** Power is cut. Of unsynced writes to the state store those remain that `keeps` picks. */
+  /** Cuts the power. `keeps` picks the unsynced state writes that survive. */
   crash(keeps?: (position: number) => boolean, keepInFlight = false): void {
     const { server } = this
     this.#current = undefined
@@ -233,11 +231,11 @@ export class TestMember {
     void this.transport?.stop()
     this.disks.crash({ keeps, keepInFlight })
     server.endStreams()
-    // It goes no further than to its dead disks, but its timers end.
+    // The stop hangs on the dead disks, but it cancels the timers.
     void server.stop()
   }
 
-  /** As when it gets SIGTERM. */
+  /** Stops as on SIGTERM. */
   async stop(): Promise<void> {
     const { server } = this
     await server.handOver()
@@ -274,7 +272,7 @@ export class TestCluster {
     this.#founders = this.members.map(({ id, name, peerUrls }) => ({ id, name, peerUrls }))
   }
 
-  /** All members started and caught up, and one of them leads. */
+  /** Resolves when all members have started and caught up, and one of them leads. */
   static async start(settings: ClusterSettings = {}): Promise<TestCluster> {
     const cluster = new TestCluster(settings)
     for (const member of cluster.members) await cluster.boot(member)
@@ -293,7 +291,7 @@ export class TestCluster {
     return this.members.filter(({ isRunning }) => isRunning)
   }
 
-  /** Who leads by its own account, in the highest term. */
+  /** Returns the member that claims the leadership in the highest term. */
   async leader(): Promise<TestMember> {
     let found: TestMember | undefined
     await this.until(() => {
@@ -321,7 +319,7 @@ export class TestCluster {
     return this.running.filter((member) => member !== leader)
   }
 
-  /** Starts it, for the first time or again; it goes on while the cluster advances. */
+  /** Starts or restarts a member. The start completes as the cluster advances. */
   async boot(member: TestMember, origin = this.#founding(member)): Promise<void> {
     await member.start(
       origin,
@@ -337,7 +335,7 @@ export class TestCluster {
     await this.settle()
   }
 
-  /** A new member that was added under this id. */
+  /** Starts a new member that was added under this id. */
   async join(id: MemberId, members: readonly ClusterMember[]): Promise<TestMember> {
     const member = new TestMember(this.members.length + 1, this.#options, id)
     this.members.push(member)
@@ -351,7 +349,7 @@ export class TestCluster {
     return member
   }
 
-  /** Each of them has names of its own for the others. */
+  /** Each founder uses different names for its peers. */
   #founding(member: TestMember): Origin {
     const named = ({ id, name }: FoundingMember): string =>
       id === member.id ? name : `${name} of ${member.name}`
@@ -368,7 +366,7 @@ export class TestCluster {
     return 1_900_000_000_000 + this.clock.nowMs()
   }
 
-  /** Nothing passes between it and the others any more. */
+  /** Cuts the member off from the others in both directions. */
   isolate(member: TestMember, others = this.members): void {
     for (const other of others) {
       if (other === member) continue
@@ -383,13 +381,13 @@ export class TestCluster {
     }
   }
 
-  /** Everything that can happen without time passing. */
+  /** Runs everything that can happen without time passing. */
   async settle(): Promise<void> {
     let rounds = 0
     for (let idle = 0; idle < IDLE_TURNS; idle++) {
       if (this.#agenda.run()) idle = 0
       await turns()
-      // Members that keep each other busy without any time passing would do so at full speed.
+      // Members that keep each other busy without time passing would spin in production.
       if (rounds++ > ROUNDS_MAX) throw new Error('it does not come to rest')
     }
   }
@@ -402,7 +400,7 @@ export class TestCluster {
     }
   }
 
-  /** Lets time pass until it holds; fails when that takes longer than anything in the server. */
+  /** Advances time until the condition holds. Fails after `limitMs`. */
   async until(condition: () => boolean | Promise<boolean>, limitMs = LIMIT_MS): Promise<void> {
     const deadlineMs = this.clock.nowMs() + limitMs
     while (!(await condition())) {
@@ -411,7 +409,7 @@ export class TestCluster {
     }
   }
 
-  /** Lets time pass until it settles. */
+  /** Advances time until the promise settles. */
   async run<Result>(promise: Promise<Result>, limitMs = LIMIT_MS): Promise<Result> {
     let isSettled = false
     const settle = (): void => void (isSettled = true)
@@ -421,7 +419,7 @@ export class TestCluster {
     return promise
   }
 
-  /** The same for a call that is refused: its message. */
+  /** Like `run`, but returns the error message of a call that should fail. */
   async refusal(promise: Promise<unknown>, limitMs = LIMIT_MS): Promise<string> {
     const outcome = promise.then(
       () => 'answered',
@@ -430,7 +428,7 @@ export class TestCluster {
     return this.run(outcome, limitMs)
   }
 
-  /** The network heals, and all members run and have applied the same. */
+  /** Heals the network, starts all members, and waits until they have applied the same entries. */
   async converge(): Promise<void> {
     this.heal()
     for (const member of this.members) if (!member.isRunning) await this.boot(member)

@@ -1,4 +1,4 @@
-/** A whole server over simulated disks: booted as in production, called without a network. */
+/** Boots a complete server as in production, and calls it without a network. */
 
 import { Pending } from '../../../src/base/pending.ts'
 import type { CallContext, Method, RequestStream, ResponseStream } from '../../../src/rpc/engine.ts'
@@ -34,13 +34,13 @@ export function bootstrapOptions(fields: Partial<BootstrapOptions> = {}): Bootst
   }
 }
 
-/** A new cluster of these, as the first of them starts it. */
+/** Returns the origin of the first of these members in a new cluster. */
 export function foundedBy(members: readonly FoundingMember[]): Origin {
   const memberId = members[0]?.id ?? MEMBER_ID
   return { ok: true, type: 'founded', clusterId: CLUSTER_ID, memberId, members }
 }
 
-/** The defaults of the command line, with small sizes. */
+/** The command line's defaults, with small sizes. */
 function serverOptions(fields: Partial<ServerOptions> = {}): ServerOptions {
   const parsed = parseCommandLine([], {}, () => Buffer.alloc(0))
   if (parsed.type !== 'run') throw new Error('the defaults are no configuration')
@@ -116,7 +116,7 @@ export class TestServer {
   readonly #methods: ReadonlyMap<string, Method>
   readonly #user: string | undefined
 
-  /** `user` is whom the certificate names of a caller that does not say. */
+  /** `user` is the certificate name of callers that have none of their own. */
   constructor(server: Server, user?: string) {
     this.server = server
     this.#user = user
@@ -135,8 +135,8 @@ export class TestServer {
   }
 
   /**
-   * `method` as in "KV.Put" (package etcdserverpb) or a full "/package.Service/Method". Rejects
-   * with the StatusError of the call.
+   * `method` is a name such as "KV.Put" (package etcdserverpb) or a full "/package.Service/Method".
+   * Rejects with the call's StatusError.
    */
   async call<Response>(method: string, request: object, context = CONTEXT): Promise<Response> {
     const found = this.#methods.get(pathOf(method))

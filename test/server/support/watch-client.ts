@@ -1,4 +1,4 @@
-/** A client with one watch of everything, that takes as much as the test lets it. */
+/** A client that watches all keys, and whose flow control the test operates. */
 
 import { decodeKeyValue } from '../../../src/mvcc/kv.ts'
 import {
@@ -24,7 +24,7 @@ export class WatchClient
   implements RequestStream<Uint8Array>, ResponseStream<Uint8Array>
 {
   readonly events: SeenEvent[] = []
-  /** Runs for each event as it comes. */
+  /** Called for each event as it arrives. */
   onEvent: (event: SeenEvent) => void = () => undefined
   reads = true
   failed: StatusError | undefined

@@ -22,7 +22,7 @@ class Harness {
   readonly lines: (readonly [level: string, message: string, fields: LogFields])[] = []
   isLeader = true
   revision = 1
-  /** Sets the revision as time goes by, when given. */
+  /** If set, computes the revision from the time. */
   revisionAt: ((ms: number) => number) | undefined
   outcome: CompactionOutcome | Promise<CompactionOutcome> = { ok: true }
   #nowMs = 0
@@ -49,7 +49,7 @@ class Harness {
     })
   }
 
-  /** Ticks until `ms`, `stepMs` apart, with time for each compaction to end. */
+  /** Ticks every `stepMs` until `ms`, and lets each compaction finish. */
   async run(ms: number, stepMs: number): Promise<void> {
     for (; this.#nowMs <= ms; this.#nowMs += stepMs) {
       const before = this.compactions.length
@@ -61,7 +61,7 @@ class Harness {
 }
 
 describe('revision mode', () => {
-  test('compacts every five minutes, to the current revision less the retention', async () => {
+  test('compacts every five minutes, to the current revision minus the retention', async () => {
     const harness = new Harness({ mode: 'revision', retention: 10 })
     harness.revisionAt = (ms) => 100 + ms / MINUTE
     await harness.run(15 * MINUTE, 1000)
@@ -72,7 +72,7 @@ describe('revision mode', () => {
     ])
   })
 
-  test('does not while there are not more revisions than to keep', async () => {
+  test('does not compact while all revisions are within the retention', async () => {
     const harness = new Harness({ mode: 'revision', retention: 10 })
     harness.revision = 9
     await harness.run(5 * MINUTE, 1000)
@@ -84,14 +84,14 @@ describe('revision mode', () => {
     expect(harness.compactions).toEqual([{ atMs: 15 * MINUTE, revision: 1 }])
   })
 
-  test('does not again to the same revision', async () => {
+  test('does not compact to the same revision twice', async () => {
     const harness = new Harness({ mode: 'revision', retention: 10 })
     harness.revision = 50
     await harness.run(30 * MINUTE, 1000)
     expect(harness.compactions).toHaveLength(1)
   })
 
-  test('tells what it does', async () => {
+  test('logs each compaction', async () => {
     const harness = new Harness({ mode: 'revision', retention: 10 })
     harness.revision = 50
     await harness.run(5 * MINUTE, 1000)
@@ -102,7 +102,7 @@ describe('revision mode', () => {
     ])
   })
 
-  test('tries a failed one again five minutes later, and says so', async () => {
+  test('logs a failed compaction and retries it five minutes later', async () => {
     const harness = new Harness({ mode: 'revision', retention: 10 })
     harness.revision = 50
     harness.outcome = { ok: false, error: 'timeout' }
@@ -125,7 +125,7 @@ describe('revision mode', () => {
     ])
   })
 
-  test('is content when someone else has compacted', async () => {
+  test('treats an already compacted revision as success', async () => {
     const harness = new Harness({ mode: 'revision', retention: 10 })
     harness.revision = 50
     harness.outcome = { ok: false, error: 'compacted' }
@@ -134,7 +134,7 @@ describe('revision mode', () => {
     expect(harness.lines.at(-1)?.[1]).toBe('completed auto revision compaction')
   })
 
-  test('leaves it to the leader', async () => {
+  test('compacts only on the leader', async () => {
     const harness = new Harness({ mode: 'revision', retention: 10 })
     harness.revision = 50
     harness.isLeader = false
@@ -147,7 +147,7 @@ describe('revision mode', () => {
 })
 
 describe('periodic mode', () => {
-  test('of less than an hour compacts once a retention, to the revision sampled that long ago', async () => {
+  test('compacts once per retention below an hour, to the revision sampled that long ago', async () => {
     const harness = new Harness({ mode: 'periodic', retentionMs: 10 * MINUTE })
     harness.revisionAt = (ms) => 100 + ms / MINUTE
     await harness.run(30 * MINUTE, 1000)
@@ -158,7 +158,7 @@ describe('periodic mode', () => {
     ])
   })
 
-  test('of more than an hour compacts hourly, after a first whole retention', async () => {
+  test('compacts hourly with a longer retention, after the first full retention', async () => {
     const harness = new Harness({ mode: 'periodic', retentionMs: 24 * HOUR })
     harness.revisionAt = (ms) => 1000 + (10 * ms) / HOUR
     await harness.run(26 * HOUR, MINUTE)
@@ -169,18 +169,19 @@ describe('periodic mode', () => {
     ])
   })
 
-  test('compacts when there is something new to forget', async () => {
+  test('compacts only when there is new history to drop', async () => {
     const harness = new Harness({ mode: 'periodic', retentionMs: HOUR })
     harness.revision = 100
     await harness.run(5 * HOUR, MINUTE)
     expect(harness.compactions).toEqual([{ atMs: HOUR, revision: 100 }])
     harness.revision = 200
     await harness.run(8 * HOUR, MINUTE)
-    // First sampled at 5:06, that is the oldest of eleven samples from 6:06 on, after that look.
+    // The revision is first sampled at 5:06. It is the oldest of eleven samples after the check at
+    // 6:06.
     expect(harness.compactions.slice(1)).toEqual([{ atMs: 6 * HOUR + 12 * MINUTE, revision: 200 }])
   })
 
-  test('tells what it does', async () => {
+  test('logs each compaction', async () => {
     const harness = new Harness({ mode: 'periodic', retentionMs: HOUR })
     await harness.run(HOUR, MINUTE)
     const fields = { revision: 1, 'compact-period-ms': HOUR }
@@ -190,7 +191,7 @@ describe('periodic mode', () => {
     ])
   })
 
-  test('tries a failed one again after a tenth of the interval, to what is due by then', async () => {
+  test('retries a failed compaction after a tenth of the interval, with the revision then due', async () => {
     const harness = new Harness({ mode: 'periodic', retentionMs: 10 * MINUTE })
     harness.revisionAt = (ms) => 100 + ms / MINUTE
     harness.outcome = { ok: false, error: 'timeout' }
@@ -209,7 +210,7 @@ describe('periodic mode', () => {
     ])
   })
 
-  test('samples on who does not lead, so that a new leader is ready to compact', async () => {
+  test('samples on followers too, so that a new leader can compact at once', async () => {
     const harness = new Harness({ mode: 'periodic', retentionMs: HOUR })
     harness.isLeader = false
     harness.revisionAt = (ms) => 100 + ms / MINUTE
@@ -220,7 +221,7 @@ describe('periodic mode', () => {
     expect(harness.compactions).toEqual([{ atMs: 3 * HOUR + 6 * MINUTE, revision: 220 }])
   })
 
-  test('waits for a slow compaction and goes on from its end', async () => {
+  test('waits for a slow compaction and counts from its end', async () => {
     const harness = new Harness({ mode: 'periodic', retentionMs: 10 * MINUTE })
     harness.revisionAt = (ms) => 100 + ms / MINUTE
     let finish: (outcome: CompactionOutcome) => void = () => undefined
@@ -235,7 +236,7 @@ describe('periodic mode', () => {
     expect(harness.compactions.slice(1).map(({ atMs }) => atMs)).toEqual([35 * MINUTE])
   })
 
-  test('never forgets what is younger than the retention, and in time what is older', async () => {
+  test('never drops history within the retention, and eventually drops older history', async () => {
     const steps = fc.array(
       fc.record({
         tenths: fc.integer({ min: 1, max: 40 }),
@@ -271,7 +272,7 @@ describe('periodic mode', () => {
   })
 })
 
-test('does nothing after it was stopped, not even the end of what is under way', async () => {
+test('does nothing after it is stopped, even when a running compaction ends', async () => {
   const harness = new Harness({ mode: 'revision', retention: 10 })
   harness.revision = 50
   let finish: (outcome: CompactionOutcome) => void = () => undefined

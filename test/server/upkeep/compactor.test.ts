@@ -64,7 +64,7 @@ class Harness {
     await turns()
   }
 
-  /** Lets the disk do all that comes until the condition holds. */
+  /** Completes disk steps until the condition holds. */
   async runUntil(condition: () => boolean): Promise<void> {
     await turnsUntil(() => {
       this.#steps.shift()?.()
@@ -77,8 +77,8 @@ class Harness {
   }
 }
 
-describe('the cut', () => {
-  test('begins only when a checkpoint that knows of the compaction is on disk', async () => {
+describe('removing compacted history', () => {
+  test('starts only when a checkpoint with the compaction is on disk', async () => {
     const harness = await Harness.filled(3, 3)
     harness.compact(10)
     await turns(5)
@@ -91,7 +91,7 @@ describe('the cut', () => {
     expect([harness.records, harness.durable]).toEqual([3, 10])
   })
 
-  test('stops at what the checkpoint knows when a later compaction is applied meanwhile', async () => {
+  test("stops at the checkpoint's revision if a later compaction is applied in the meantime", async () => {
     const harness = await Harness.filled(3, 3)
     harness.compact(4)
     await harness.diskStep()
@@ -105,7 +105,7 @@ describe('the cut', () => {
     expect([harness.records, harness.durable]).toEqual([3, 10])
   })
 
-  test('of a compaction applied while another is being cut follows it', async () => {
+  test('continues with a compaction that was applied during the previous one', async () => {
     const harness = await Harness.filled(2000, 2)
     harness.compact(2001)
     await harness.runUntil(() => harness.durable === 2001)
@@ -114,7 +114,7 @@ describe('the cut', () => {
     expect([harness.records, harness.durable]).toEqual([2000, 4001])
   })
 
-  test('is done in slices, with turns for others between them', async () => {
+  test('runs in slices and yields between them', async () => {
     const harness = await Harness.filled(2000, 2)
     harness.compact(4001)
     await harness.runUntil(() => harness.durable === 4001)
@@ -126,7 +126,7 @@ describe('the cut', () => {
     expect(sizes.size).toBeGreaterThan(2)
   })
 
-  test('waits for the readers of what it would remove', async () => {
+  test('waits for readers of the history that it would remove', async () => {
     const harness = await Harness.filled(3, 3)
     const pin = harness.store.pin(5)
     harness.compact(10)
@@ -167,7 +167,7 @@ describe('the cut', () => {
     expect(harness.records).toBe(2001) // with the one that is read
   })
 
-  test('goes on between scans that follow on each other', async () => {
+  test('makes progress between back-to-back scans', async () => {
     const harness = await Harness.filled(2000, 2)
     harness.member.state.put(Buffer.of(1), Buffer.of(1))
     harness.compact(4001)
@@ -188,7 +188,7 @@ describe('the cut', () => {
     expect(scans).toBeLessThan(60)
   })
 
-  test('that is not finished is resumed after a restart', async () => {
+  test('resumes an unfinished compaction after a restart', async () => {
     const before = await Harness.filled(2000, 2)
     before.compact(4001)
     await before.runUntil(() => before.records < 4000)
@@ -213,7 +213,7 @@ describe('finished', () => {
     expect(harness.diskWaits).toBe(false)
   })
 
-  test('resolves when all that was compacted before the call is gone', async () => {
+  test('resolves when all history compacted before the call is removed', async () => {
     const harness = await Harness.filled(3, 3)
     harness.compact(10)
     const finished = harness.compactor.finished()
@@ -235,7 +235,7 @@ describe('finished', () => {
 })
 
 describe('stopping', () => {
-  test('ends a cut that waits for a reader, and whoever waits for its end', async () => {
+  test('ends a compaction that waits for a reader, and releases its waiters', async () => {
     const harness = await Harness.filled(3, 3)
     harness.store.pin(5)
     harness.compact(10)

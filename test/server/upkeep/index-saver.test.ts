@@ -38,7 +38,7 @@ class Harness {
     }
   }
 
-  /** Records in the image that a start would take. */
+  /** Returns the number of records in the image that a start would use. */
   async savedRecords(): Promise<number | undefined> {
     const { disk, state } = this.member
     if (disk.checkpoint === undefined) return undefined
@@ -48,7 +48,7 @@ class Harness {
 }
 
 describe('the index saver', () => {
-  test('saves while writes come when a quarter has changed, and rests in proportion', async () => {
+  test('saves under load once a quarter has changed, and then pauses in proportion', async () => {
     const harness = new Harness(await Member.start())
     const { saver } = harness
     const afterPuts = async (count: number, nowMs: number): Promise<number | undefined> => {
@@ -67,7 +67,7 @@ describe('the index saver', () => {
     expect(await afterPuts(1, 99_999)).toBe(6001)
   })
 
-  test('saves at once when nothing is written, unless it has nearly all', async () => {
+  test('saves at once when idle, unless the saved index is nearly current', async () => {
     const harness = new Harness(await Member.start(), 3000)
     const { saver } = harness
     for (const [count, records] of [
@@ -84,7 +84,7 @@ describe('the index saver', () => {
     }
   })
 
-  test('tries again a minute after the disk had no room', async () => {
+  test('retries a minute after the disk was full', async () => {
     const harness = new Harness(await Member.start())
     const { member, saver, logger } = harness
     const { state } = member
@@ -102,7 +102,7 @@ describe('the index saver', () => {
     expect(logger.messages.filter((message) => message === failure)).toHaveLength(1)
   })
 
-  test('saves anew when another state has taken the place of what it had', async () => {
+  test('saves again after a snapshot has replaced the state', async () => {
     const harness = new Harness(await Member.start())
     const { saver, member } = harness
     harness.put(2000)
@@ -114,14 +114,14 @@ describe('the index saver', () => {
     }
     expect(await saveIdly()).toBe(2000)
     await saver.pause()
-    // What is installed brings no index along.
+    // An installed snapshot has no saved index.
     await member.state.saveIndex(Readable.from([]))
     expect(await saveIdly()).toBeUndefined()
     saver.resume()
     expect(await saveIdly()).toBe(2000)
   })
 
-  test('saves at a stop what there is then, also in the middle of a save', async () => {
+  test('saves the current index at a stop, even in the middle of a save', async () => {
     const harness = new Harness(await Member.start())
     harness.put(3000)
     harness.saver.tick()

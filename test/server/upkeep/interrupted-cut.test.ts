@@ -1,4 +1,4 @@
-/** A cut of compacted history may be interrupted anywhere; no start after it sees other data. */
+/** A compaction may be interrupted at any point, and the next start must see the same data. */
 
 import { describe, expect, test } from 'vitest'
 
@@ -9,7 +9,7 @@ import { plainRange } from '../support/plain.ts'
 import { deleteRequest, k, putRequest, rangeRequest } from '../support/requests.ts'
 
 const STEPS = Array.from({ length: 8 }, (_, i) => i)
-/** Which of the deletes that reached no checkpoint survive a crash, as bits. */
+/** Bit masks of the unsynced deletes that survive a crash. */
 const SUBSETS = Array.from({ length: 16 }, (_, i) => i)
 
 class History {
@@ -31,7 +31,7 @@ class History {
     this.#apply({ case: 'deleteRange', value: deleteRequest({ key: k(key) }) })
   }
 
-  /** Marks the compaction, saves the checkpoint that knows of it, and cuts for a while. */
+  /** Applies the compaction, saves a checkpoint with it, and runs some of its steps. */
   async compact(revision: number, steps: number): Promise<void> {
     this.#apply({ case: 'compaction', value: { revision, physical: false } })
     await this.member.save()
@@ -49,7 +49,7 @@ function visible({ applier: { store } }: Member): unknown {
   return plainRange(executeRange(store, request, store.currentRevision))
 }
 
-/** A key deleted for good, and one that was created again behind the compaction. */
+/** One key is deleted for good, and another is created again after the compacted revision. */
 async function sample(steps: number): Promise<History> {
   const history = await History.start()
   history.put('gone')
@@ -63,17 +63,20 @@ async function sample(steps: number): Promise<History> {
   return history
 }
 
-describe.each(STEPS)('a cut that is interrupted after %i steps', (steps) => {
-  test('by a clean stop', async () => {
+describe.each(STEPS)('a compaction that is interrupted after %i steps', (steps) => {
+  test('leaves the same data after a clean stop', async () => {
     const { member } = await sample(steps)
     const before = visible(member)
     expect(visible(await Member.start(member.disk))).toEqual(before)
   })
 
-  test.each(SUBSETS)('by a crash that keeps the deletes %i', async (kept) => {
-    const { member } = await sample(steps)
-    const before = visible(member)
-    await member.crash((position) => ((kept >> position) & 1) === 1)
-    expect(visible(await Member.start(member.disk))).toEqual(before)
-  })
+  test.each(SUBSETS)(
+    'leaves the same data after a crash that keeps the deletes in mask %i',
+    async (kept) => {
+      const { member } = await sample(steps)
+      const before = visible(member)
+      await member.crash((position) => ((kept >> position) & 1) === 1)
+      expect(visible(await Member.start(member.disk))).toEqual(before)
+    },
+  )
 })

@@ -15,7 +15,7 @@ interface Proposal {
   readonly settle: (outcome: Outcome<object>) => void
 }
 
-/** A loop whose Raft is the test: proposals wait in a list until they are applied or fail. */
+/** A lease loop without Raft: proposals wait in a list until the test applies or fails them. */
 class Subject implements LeaseLoopPorts {
   readonly clock = new ManualClock()
   readonly ageClock = this.clock
@@ -25,7 +25,7 @@ class Subject implements LeaseLoopPorts {
   readonly granted: number[] = []
   readonly loop: LeaseLoop
   term: number | undefined = 1
-  /** The other member that leads. */
+  /** The leader, if it is another member. */
   leader: string | undefined
   confirmRead: () => Promise<ReadOutcome> = () => Promise.resolve('ready')
   #index = 0
@@ -58,7 +58,7 @@ class Subject implements LeaseLoopPorts {
     for (let i = 1; i <= count; i++) this.grant(BigInt(i), ttl)
   }
 
-  /** Applies what has been proposed, as the applier does, and returns what it was. */
+  /** Applies the pending proposals as the applier does, and returns them. */
   async applyAll(): Promise<ProposedRequest[]> {
     const taken = this.proposals.splice(0)
     for (const { request, settle } of taken) {
@@ -98,7 +98,7 @@ class Subject implements LeaseLoopPorts {
 }
 
 describe('expiry', () => {
-  test('is a proposal that names the leader’s term and the grant', async () => {
+  test("proposes a revocation that names the leader's term and the grant", async () => {
     const subject = new Subject()
     subject.grant(7n, 2)
     subject.advance(1900)
@@ -111,7 +111,7 @@ describe('expiry', () => {
     expect(subject.proposals).toEqual([])
   })
 
-  test('of many keeps to 16 in flight and a thousand a second', async () => {
+  test('limits revocations to 16 in flight and a thousand per second', async () => {
     const subject = new Subject()
     subject.grantMany(3000, 2)
     subject.advance(2000)
@@ -129,7 +129,7 @@ describe('expiry', () => {
     expect(revoked).toBeLessThanOrEqual(1250)
   })
 
-  test('after a long pause does not make up for it in a burst', async () => {
+  test('does not burst after a long pause', async () => {
     const subject = new Subject()
     subject.grantMany(3000, 2)
     subject.clock.advance(60_000)
@@ -139,7 +139,7 @@ describe('expiry', () => {
     expect(revoked).toBe(250)
   })
 
-  test('is proposed again when the proposal failed, but not when the lease is gone', async () => {
+  test('retries a failed revocation, unless the lease is gone', async () => {
     const subject = new Subject()
     subject.grant(1n, 2)
     subject.advance(2000)
@@ -153,7 +153,7 @@ describe('expiry', () => {
     expect(subject.loop.expiredCount).toBe(0)
   })
 
-  test('ends with the office, and a new leader starts every lease anew', async () => {
+  test('stops with the leadership, and a new leader restarts every lease', async () => {
     const subject = new Subject()
     subject.grant(1n, 2)
     subject.advance(1900)
@@ -167,7 +167,7 @@ describe('expiry', () => {
     expect(await subject.applyAll()).toMatchObject([{ value: { lease: 1n, term: 5 } }])
   })
 
-  test('a leader of a new term is promoted anew even if it never was a follower between', () => {
+  test('restarts the leases in a new term, even if the member never saw itself as a follower', () => {
     const subject = new Subject()
     subject.grant(1n, 2)
     subject.advance(1900)
@@ -178,7 +178,7 @@ describe('expiry', () => {
 })
 
 describe('a renewal', () => {
-  test('gives the TTL after the leadership is confirmed', async () => {
+  test('returns the TTL after the leadership is confirmed', async () => {
     const subject = new Subject()
     let confirm: (outcome: ReadOutcome) => void = () => undefined
     subject.confirmRead = () => new Promise((resolve) => (confirm = resolve))
@@ -194,7 +194,7 @@ describe('a renewal', () => {
     expect(subject.proposals).toEqual([])
   })
 
-  test('takes no confirmation that is as old as an election', async () => {
+  test('ignores a confirmation that is an election timeout old', async () => {
     const subject = new Subject()
     let asked = 0
     subject.confirmRead = () => {
@@ -207,7 +207,7 @@ describe('a renewal', () => {
   })
 
   test.each(['timeout', 'stopped'] as const)(
-    'is refused with %s when nobody confirms',
+    'fails with %s if the leadership is not confirmed',
     async (why) => {
       const subject = new Subject()
       subject.grant(1n, 2)
@@ -216,12 +216,12 @@ describe('a renewal', () => {
     },
   )
 
-  test('of an unknown lease says so', async () => {
+  test('reports an unknown lease', async () => {
     const subject = new Subject()
     expect(await subject.loop.renew(1n)).toEqual({ ok: false, error: 'lease-not-found' })
   })
 
-  test('of an expired lease waits until it is gone', async () => {
+  test('waits until an expired lease is revoked', async () => {
     const subject = new Subject()
     subject.grant(1n, 2)
     subject.advance(2000)
@@ -232,7 +232,7 @@ describe('a renewal', () => {
     expect(await Promise.all(renewals)).toEqual([gone, gone])
   })
 
-  test('of an expired lease succeeds when a new leader gives it more time', async () => {
+  test('succeeds for an expired lease if a new leader extends it', async () => {
     const subject = new Subject()
     subject.grant(1n, 2)
     subject.advance(2000)
@@ -271,7 +271,7 @@ describe('a renewal', () => {
     expect(await lookup).toMatchObject({ ok: true, remainingMs: 3000 })
   })
 
-  test('after a checkpoint is told only when that is cleared in the log', async () => {
+  test("responds only after the lease's checkpoint is cleared in the log", async () => {
     const subject = new Subject()
     subject.grant(1n, 1000)
     subject.advance(300_000)
@@ -289,7 +289,7 @@ describe('a renewal', () => {
     expect(subject.proposals).toEqual([])
   })
 
-  test('finds a lease gone that was revoked while its checkpoint was cleared', async () => {
+  test('reports a lease as gone that was revoked while its checkpoint was being cleared', async () => {
     const subject = new Subject()
     subject.grant(1n, 1000)
     subject.advance(300_000)
@@ -301,7 +301,7 @@ describe('a renewal', () => {
     expect(await renewal).toEqual({ ok: false, error: 'lease-not-found' })
   })
 
-  test('and everything that waits ends when the server stops', async () => {
+  test('fails, like every other pending request, when the server stops', async () => {
     const subject = new Subject()
     subject.grant(1n, 2)
     subject.advance(2000)
@@ -313,7 +313,7 @@ describe('a renewal', () => {
   })
 })
 
-describe('where another member leads', () => {
+describe('on a follower', () => {
   const LEADER = '00000000000000b2'
 
   function follower(): Subject {
@@ -325,7 +325,7 @@ describe('where another member leads', () => {
     return subject
   }
 
-  test('a renewal is that member’s to give', async () => {
+  test('a renewal is forwarded to the leader', async () => {
     const subject = follower()
     const asked: unknown[] = []
     subject.renewAt = async (leader, id) => {
@@ -339,7 +339,7 @@ describe('where another member leads', () => {
   })
 
   test.each([undefined, { ok: false, error: 'not-leader' } as const])(
-    'a question without an answer is asked again, of whoever leads then',
+    'a request without a response is retried on the current leader',
     async (answer) => {
       const subject = follower()
       const asked: string[] = []
@@ -359,7 +359,7 @@ describe('where another member leads', () => {
     },
   )
 
-  test('a renewal that nobody answers ends with the timeout', async () => {
+  test('a renewal without a response times out', async () => {
     const subject = follower()
     const renewal = subject.loop.renew(1n)
     for (let i = 0; i <= TIMEOUT_MS / 100; i++) {
@@ -369,7 +369,7 @@ describe('where another member leads', () => {
     expect(await renewal).toEqual({ ok: false, error: 'timeout' })
   })
 
-  test('a renewal waits while no leader is known, and goes to the one that comes', async () => {
+  test('a renewal waits until a leader is known', async () => {
     const subject = follower()
     subject.leader = undefined
     subject.renewAt = async () => ({ ok: true, ttl: 10 })
@@ -380,7 +380,7 @@ describe('where another member leads', () => {
     expect(await renewal).toEqual({ ok: true, ttl: 10 })
   })
 
-  test('the lease is looked up here, and what it has left there', async () => {
+  test('the lease is looked up locally, and its remaining TTL on the leader', async () => {
     const subject = follower()
     subject.remainingAt = async () => ({ ok: true, remainingMs: 4321 })
     const lease = subject.table.get(1n)
@@ -389,7 +389,7 @@ describe('where another member leads', () => {
     expect(await subject.loop.lookUp(1n)).toMatchObject({ ok: true, lease: undefined })
   })
 
-  test('another member that asks is told at once that this one does not lead', async () => {
+  test('a forwarded request is rejected at once, because this member does not lead', async () => {
     const subject = follower()
     const refused = { ok: false, error: 'not-leader' }
     expect(await subject.loop.renewForMember(1n)).toEqual(refused)
@@ -397,7 +397,7 @@ describe('where another member leads', () => {
   })
 })
 
-test('another member that asks the leader is answered as a client is', async () => {
+test("the leader handles a forwarded request like a client's", async () => {
   const subject = new Subject()
   subject.grant(1n, 10)
   subject.advance(3000)
@@ -409,7 +409,7 @@ test('another member that asks the leader is answered as a client is', async () 
   expect(await subject.loop.remainingForMember(2n)).toEqual(gone)
 })
 
-test('one entry saves what is left of many leases, and one is in flight at a time', async () => {
+test('one entry saves the remaining TTLs of many leases, and only one is in flight', async () => {
   const subject = new Subject()
   subject.grantMany(1500, 1000)
   subject.advance(300_000)

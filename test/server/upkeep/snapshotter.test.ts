@@ -13,11 +13,11 @@ import { TEST_FACTOR } from '../../support/test-factor.ts'
 
 const CATCH_UP = 5000
 
-/** A member with a snapshotter whose disk does one step when the test says so. */
+/** A member with a snapshotter, whose disk steps only when the test says so. */
 class Harness {
   readonly member: Member
   readonly snapshotter: Snapshotter
-  /** How far the log was compacted, call by call, beside the checkpoint durable at that time. */
+  /** Each log compaction, with the checkpoint that was durable at that time. */
   readonly compactions: { readonly index: number; readonly durable: number }[] = []
   readonly #steps: (() => void)[]
 
@@ -66,8 +66,8 @@ class Harness {
   }
 }
 
-describe('when it saves', () => {
-  test('large deletions that go on do not put it off, nor do they get into it', async () => {
+describe('automatic checkpoints', () => {
+  test('running sweeps neither delay a checkpoint nor appear in it', async () => {
     const harness = await Harness.start(10, 1)
     const { member } = harness
     const entries: Entry[] = []
@@ -95,7 +95,7 @@ describe('when it saves', () => {
     expect(restarted.applier.checkpoint()).toEqual(member.applier.checkpoint())
   })
 
-  test('as soon as as many entries as asked for are applied since the last checkpoint', async () => {
+  test('saves as soon as the configured number of entries has been applied', async () => {
     const harness = await Harness.start(10)
     harness.apply(9)
     expect(harness.saving).toBe(false)
@@ -123,7 +123,7 @@ describe('when it saves', () => {
     expect(again.saving).toBe(true)
   })
 
-  test('one at a time, whatever is applied meanwhile', async () => {
+  test('saves one checkpoint at a time, however much is applied in the meantime', async () => {
     const harness = await Harness.start(10)
     harness.apply(10)
     harness.apply(30)
@@ -138,7 +138,7 @@ describe('when it saves', () => {
 })
 
 describe('the durable index', () => {
-  test('moves only when barrier and record are on disk', async () => {
+  test('advances only when the barrier and the record are on disk', async () => {
     const harness = await Harness.start(10)
     harness.apply(10)
     expect(harness.snapshotter.durableIndex).toBe(0)
@@ -150,7 +150,7 @@ describe('the durable index', () => {
 })
 
 describe('the log', () => {
-  test('is compacted behind the checkpoint, with what a slow member needs kept', async () => {
+  test('compacts the log after a checkpoint, and keeps entries for slow members', async () => {
     const harness = await Harness.start(CATCH_UP)
     harness.apply(CATCH_UP)
     await harness.finishSave()
@@ -161,7 +161,7 @@ describe('the log', () => {
     expect(harness.compactions).toEqual([{ index: CATCH_UP, durable: 2 * CATCH_UP }])
   })
 
-  test('is never compacted beyond the durable checkpoint, wherever the disk stops', async () => {
+  test('never compacts beyond the durable checkpoint, wherever the disk stops', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.array(fc.integer({ min: 1, max: 4000 }), { minLength: 3, maxLength: 12 }),
@@ -192,7 +192,7 @@ describe('take', () => {
     expect(harness.durableOnDisk).toBe(3)
   })
 
-  test('has nothing to do when all that is applied is saved', async () => {
+  test('does nothing if all applied entries are saved', async () => {
     const harness = await Harness.start(10)
     harness.apply(10)
     await harness.finishSave()
@@ -200,7 +200,7 @@ describe('take', () => {
     expect(harness.saving).toBe(false)
   })
 
-  test('is not content with a checkpoint under way that began before the index asked for', async () => {
+  test('does not accept a running checkpoint that began before the requested index', async () => {
     const harness = await Harness.start(10)
     harness.apply(10)
     harness.apply(2)
@@ -214,7 +214,7 @@ describe('take', () => {
     expect(harness.durableOnDisk).toBe(12)
   })
 
-  test('asked for twice at once needs one checkpoint', async () => {
+  test('serves two concurrent calls with one checkpoint', async () => {
     const harness = await Harness.start(1000)
     harness.apply(3)
     const both = Promise.all([harness.snapshotter.take(), harness.snapshotter.take()])
@@ -225,7 +225,7 @@ describe('take', () => {
   })
 })
 
-test('stopping waits for the checkpoint under way', async () => {
+test('stopping waits for the checkpoint in progress', async () => {
   const harness = await Harness.start(10)
   harness.apply(10)
   const stopped = harness.snapshotter.pause()
@@ -234,10 +234,10 @@ test('stopping waits for the checkpoint under way', async () => {
   await stopped
 })
 
-describe('entries that weigh much', () => {
+describe('large entries', () => {
   const MIB = 1024 * 1024
 
-  test('are checkpointed by their bytes, and few of them are kept', async () => {
+  test('trigger a checkpoint by their size, and few of them are kept', async () => {
     const harness = await Harness.start(10_000)
     for (let i = 0; i < 6; i++) {
       harness.snapshotter.onEntry(64 * MIB)
@@ -252,7 +252,7 @@ describe('entries that weigh much', () => {
     for (const { index, durable } of harness.compactions) expect(index).toBeLessThanOrEqual(durable)
   })
 
-  test('count from the last checkpoint, however small the steps to it were', async () => {
+  test('count from the last checkpoint, however small each entry is', async () => {
     const harness = await Harness.start(10_000)
     let checkpoints = 0
     for (let i = 0; i < 130; i++) {
@@ -265,7 +265,7 @@ describe('entries that weigh much', () => {
     expect(harness.compactions.at(-1)?.index).toBe(harness.durableOnDisk - 64)
   })
 
-  test('below the limits change nothing', async () => {
+  test('change nothing below the limits', async () => {
     const harness = await Harness.start(10_000)
     harness.snapshotter.onEntry(63 * MIB)
     harness.apply(1)

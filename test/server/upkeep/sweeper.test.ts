@@ -9,7 +9,7 @@ import { deleteRequest, k, putRequest } from '../support/requests.ts'
 
 const KEYS = 1000
 
-/** All its keys were deleted, in a sweep or not. */
+/** Returns a member whose keys were all deleted, with or without a sweep. */
 async function emptied(sweptKeysMin: number): Promise<Member> {
   const member = await Member.start(undefined, sweptKeysMin)
   for (let i = 0; i < KEYS; i++) {
@@ -21,7 +21,7 @@ async function emptied(sweptKeysMin: number): Promise<Member> {
   return member
 }
 
-test('a sweep is finished in slices, and comes to what a deletion in one go does', async () => {
+test('a sweep runs in slices and has the same result as an immediate deletion', async () => {
   const { applier, state } = await emptied(1)
   const other = await emptied(Infinity)
   const sweeper = new Sweeper(applier, state)
@@ -37,7 +37,7 @@ test('a sweep is finished in slices, and comes to what a deletion in one go does
   expect(state.recordsInUse).toBe(other.state.recordsInUse)
 })
 
-test('the hash catches up with entries, however many come in each turn', async () => {
+test('the state hash catches up, however many entries arrive in each turn', async () => {
   const member = await emptied(1)
   const sweeper = new Sweeper(member.applier, member.state)
   const value = putRequest({ key: k('k') })
@@ -51,7 +51,7 @@ test('the hash catches up with entries, however many come in each turn', async (
   expect(member.applier.isSweeping).toBe(false)
 })
 
-test('nothing is written while it is paused', async () => {
+test('the sweeper writes nothing while it is paused', async () => {
   const { applier, state } = await emptied(1)
   const sweeper = new Sweeper(applier, state)
   sweeper.schedule()
@@ -65,7 +65,7 @@ test('nothing is written while it is paused', async () => {
   expect(applier.isSweeping).toBe(false)
 })
 
-test('it waits while the store has much to write', async () => {
+test('the sweeper waits while the store has many buffered writes', async () => {
   const { applier, state } = await emptied(1)
   let onWritten = (): void => undefined
   const full = {

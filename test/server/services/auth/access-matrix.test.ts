@@ -1,6 +1,6 @@
 /**
- * Every call of the API by everybody: who is let through, and what the others are told. A call that
- * has no row here fails the test.
+ * Runs every RPC as every kind of caller, and checks who is admitted and which error the others
+ * get. An RPC without a row here fails the test.
  */
 
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
@@ -20,11 +20,11 @@ import { bytes } from '../../../support/bytes.ts'
 const ANYBODY = 'anybody'
 const ANY_USER = KNOWN
 const ROOT = ['root'] as const
-/** Of the key "k/1". */
+/** The callers with permissions on the key "k/1". */
 const READ_ONE = ['reader', 'prefix', 'exact', 'root', 'certificate'] as const
 const WRITE_ONE = ['writer', 'prefix', 'exact', 'root', 'certificate'] as const
 const BOTH_ONE = ['prefix', 'exact', 'root', 'certificate'] as const
-/** Of all keys below "k/". */
+/** The callers with permissions on all keys under "k/". */
 const READ_ALL = ['reader', 'prefix', 'root', 'certificate'] as const
 const WRITE_ALL = ['writer', 'prefix', 'root', 'certificate'] as const
 const BOTH_ALL = ['prefix', 'root', 'certificate'] as const
@@ -42,7 +42,7 @@ const LEASE = 7
 const office = { name: bytes('k/office'), key: bytes('k/1'), rev: 1_000_000 }
 const nested = (op: Message): Message => ({ success: [{ request_txn: { failure: [op] } }] })
 
-/** Requests that change nothing: whoever may ask is refused for another reason, or answered. */
+/** Requests that change nothing: for an authorized caller they read, or fail for another reason. */
 const ROWS: readonly Row[] = [
   ['etcdserverpb.KV/Range', one, READ_ONE],
   ['etcdserverpb.KV/Range', all, READ_ALL],
@@ -114,7 +114,7 @@ const ROWS: readonly Row[] = [
   ['v3lockpb.Lock/Lock', { name: bytes('k/lock'), lease: 8 }, BOTH_ALL],
   ['grpc.health.v1.Health/Check', {}, ANYBODY],
   ['grpc.health.v1.Health/Watch', {}, ANYBODY],
-  // Ends all tokens where it is allowed, so it comes last.
+  // If allowed, this invalidates all tokens, so it comes last.
   ['etcdserverpb.Auth/AuthDisable', {}, ROOT],
 ]
 
@@ -126,13 +126,13 @@ test('every call has a row', () => {
 describe.each(['simple', 'jwt'] as const)('with %s tokens', (kind) => {
   let server: GuardedServer
   beforeAll(async () => {
-    // Once with the audit log, through which every call goes then.
+    // One variant runs with the audit log, which then wraps every call.
     const more = kind === 'jwt' ? { auditLogger: recordingLogger() } : {}
     server = await GuardedServer.start(kind, more)
   })
   afterAll(() => server.stop())
 
-  /** Lease 7 has the key "k/1", and lease 8 leads. */
+  /** Lease 7 holds the key "k/1", and lease 8 leads the election. */
   async function setUp(): Promise<void> {
     const ask = (call: string, request: Message): Promise<unknown> =>
       server.call(`/${call}`, request, 'root').catch(() => undefined)
@@ -144,9 +144,9 @@ describe.each(['simple', 'jwt'] as const)('with %s tokens', (kind) => {
   test.each(ROWS)('%s %j', async (call, request, allowed) => {
     const found: Record<string, string | undefined> = {}
     const expected: Record<string, string | undefined> = {}
-    // What was refused has changed nothing.
+    // Rejected calls have changed nothing.
     let isChanged = true
-    // Last who may do most.
+    // The most privileged caller comes last.
     for (const who of [...UNKNOWN, ...KNOWN.filter((user) => user !== 'root'), 'root'] as const) {
       if (isChanged) await setUp()
       found[who] = await server.refusal(`/${call}`, request, who)

@@ -1,4 +1,4 @@
-/** Who is in the audit log, and for what: one line for each call that it is about. */
+/** The audit log has one line, with the caller, for each audited call. */
 
 import { afterAll, beforeAll, expect, test } from 'vitest'
 

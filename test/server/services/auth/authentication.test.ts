@@ -1,4 +1,4 @@
-/** Users on a cluster of three: logins, members that lag, and what becomes of open watches. */
+/** Authentication on three members: logins, lagging members, and open watches. */
 
 import { describe, expect, test } from 'vitest'
 
@@ -15,7 +15,7 @@ fakeTimers()
 const DENIED = 'rpc error: code = PermissionDenied desc = etcdserver: permission denied'
 const TTL_MS = 300_000
 
-/** Hashes are plain text, and made at once. */
+/** Fake hashes: plain text, computed at once. */
 const passwords = {
   hash: async (password: string) => `hash of ${password}`,
   matches: async (password: string, hash: string | undefined) => hash === `hash of ${password}`,
@@ -30,7 +30,7 @@ class Users {
     this.cluster = cluster
   }
 
-  /** ann and bob read and write what begins with "a". */
+  /** ann and bob may read and write the keys that start with "a". */
   static async start(): Promise<Users> {
     const users = new Users(
       await TestCluster.start({
@@ -49,7 +49,7 @@ class Users {
     return users
   }
 
-  /** As root, by whoever leads. */
+  /** Calls the leader as root. */
   async change(method: string, request: object): Promise<void> {
     const { test: server } = await this.cluster.leader()
     await this.cluster.run(server.call(`Auth.${method}`, request, as(this.root)))
@@ -79,7 +79,7 @@ function as(token: string): CallContext {
   return new Caller(token === '' ? {} : { token })
 }
 
-test('a user who was added with an empty password logs in only once there is one', async () => {
+test('a user added with an empty password can log in only after getting a password', async () => {
   const users = await Users.start()
   const eve = { name: 'eve', password: '', hashedPassword: '' }
   await users.change('UserAdd', eve)
@@ -88,7 +88,7 @@ test('a user who was added with an empty password logs in only once there is one
   expect(await users.logIn('eve', undefined, 'x')).not.toBe('')
 })
 
-test('a token is good on a member that has not applied its login yet', async () => {
+test('a token is valid on a member that has not applied its login yet', async () => {
   const users = await Users.start()
   const { cluster } = users
   const [far] = await cluster.followers()
@@ -97,12 +97,12 @@ test('a token is good on a member that has not applied its login yet', async () 
   cluster.heal()
   const before = far!.test.call('KV.Range', rangeRequest({ key: k('a') }), as(token))
   expect(await cluster.run(before)).toMatchObject({ count: 0 })
-  // What looks like a token of later on costs a look at the log and no more.
+  // A token that claims a later index costs only one read of the log's position.
   const forged = `${'x'.repeat(32)}.99999999`
   expect(await cluster.refusal(users.get(far!, 'a', forged))).toBe('etcdserver: invalid auth token')
 })
 
-test('nor does a member take a user for nobody that has not heard of users yet', async () => {
+test('a lagging member that knows no users yet does not treat a user as anonymous', async () => {
   const users = await Users.start()
   const { cluster } = users
   await users.change('AuthDisable', {})
@@ -118,7 +118,7 @@ test('nor does a member take a user for nobody that has not heard of users yet',
 
 test.each([
   ['stopped', async (cluster: TestCluster, member: TestMember) => cluster.run(member.stop())],
-  // Then the log with the login is applied once more.
+  // The login is then replayed from the log.
   ['crashed', async (_cluster: TestCluster, member: TestMember) => member.crash()],
 ])('a member that was %s has forgotten the tokens, and clients log in again', async (_how, end) => {
   const users = await Users.start()
@@ -147,7 +147,7 @@ describe('an open watch', () => {
   const reasons = (watches: readonly WatchClient[]): string[] =>
     watches.map(({ cancelReason }) => cancelReason)
 
-  test('ends with its right, before it hears of a later write', async () => {
+  test('ends when its permission is revoked, before it receives a later write', async () => {
     const { users, watches, member } = await watching()
     await users.put(member, 'a1', users.root)
     await users.change('UserRevokeRole', { name: 'ann', role: 'reader' })
@@ -161,7 +161,7 @@ describe('an open watch', () => {
     expect(reasons(watches)).toEqual([DENIED, DENIED, ''])
   })
 
-  test('ends with its user, and with a changed password', async () => {
+  test('ends when its user is deleted or changes the password', async () => {
     const { users, watches } = await watching()
     await users.change('UserDelete', { name: 'ann' })
     await users.change('UserChangePassword', { name: 'bob', password: 'x', hashedPassword: '' })
@@ -169,7 +169,7 @@ describe('an open watch', () => {
     expect(reasons(watches)).toEqual([DENIED, DENIED, ''])
   })
 
-  test('of a client that reads slowly tells nothing more, not even what happened before', async () => {
+  test('sends a slow client nothing more, not even earlier events', async () => {
     const { users, watches, member } = await watching()
     const [slow] = watches
     slow!.reads = false
@@ -183,7 +183,7 @@ describe('an open watch', () => {
     expect(slow!.cancelReason).toBe(DENIED)
   })
 
-  test('outlives its token, and other changes of rights', async () => {
+  test('outlives its token and unrelated permission changes', async () => {
     const { users, watches, member } = await watching()
     const token = await users.logIn('ann', member)
     users.cluster.clock.advance(TTL_MS)
@@ -196,7 +196,7 @@ describe('an open watch', () => {
     expect(watches.map(({ events }) => events.length)).toEqual([1, 1, 1])
   })
 
-  test('ends when its right went while the member was away, and a snapshot tells it', async () => {
+  test('ends when a snapshot shows that its permission was revoked while the member was away', async () => {
     const { users, watches, member } = await watching()
     const { cluster } = users
     const snapshots = (): number =>
@@ -217,7 +217,7 @@ describe('an open watch', () => {
   })
 })
 
-test('the first user waits until every member knows users, and the refusal names the others', async () => {
+test('adding the first user is rejected until all members support users, and the error names the others', async () => {
   const cluster = await TestCluster.start({ options: { passwords } })
   const [away, old] = await cluster.followers()
   const leader = await cluster.leader()
@@ -230,7 +230,7 @@ test('the first user waits until every member knows users, and the refusal names
   expect(await cluster.refusal(add('root'))).toMatch(`start or upgrade ${away!.name} first`)
   await cluster.restart(away!)
   await cluster.run(add('root'))
-  // From then on nobody is asked any more.
+  // From then on, the members are no longer asked.
   await cluster.run(away!.stop())
   await cluster.run(add('ann'))
 })

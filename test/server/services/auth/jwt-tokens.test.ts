@@ -101,7 +101,7 @@ function signed(claims: unknown, secret = 'secret'): string {
 
 const methods = Object.keys(JWT_METHODS) as JwtMethod[]
 
-test.each(methods)('%s: a token tells its user and revision until it expires', async (method) => {
+test.each(methods)('%s: a token carries its user and revision until it expires', async (method) => {
   let nowMs = NOW_MS
   const settings = settingsOf(`jwt,sign-method=${method},priv-key=${keyFileOf(method)},ttl=10m`)
   const tokens = await loaded(settings, () => nowMs)
@@ -112,7 +112,7 @@ test.each(methods)('%s: a token tells its user and revision until it expires', a
     `{"alg":"${method}","typ":"JWT"}`,
     '{"exp":1797607600,"revision":7,"username":"ann"}',
   ])
-  // Another process checks it, so nothing is known already.
+  // A new instance verifies it, so nothing is cached.
   expect((await loaded(settings)).userOf(token)).toEqual(ann)
   expect(tokens.userOf(token)).toEqual(ann)
   const other = Buffer.from('{"exp":1797607600,"revision":7,"username":"root"}').toString(
@@ -124,7 +124,7 @@ test.each(methods)('%s: a token tells its user and revision until it expires', a
   expect(tokens.userOf(token)).toBeUndefined()
 })
 
-test('no token chooses its own method', async () => {
+test('a token cannot choose its own signing method', async () => {
   const settings = settingsOf('jwt,sign-method=RS256,priv-key=rsa.key,pub-key=rsa.pub')
   const tokens = await loaded(settings)
   const claims = Buffer.from('{"exp":1797609999,"revision":7,"username":"root"}').toString(
@@ -132,7 +132,7 @@ test('no token chooses its own method', async () => {
   )
   for (const alg of ['none', 'None', 'HS256', 'RS512', '']) {
     const header = Buffer.from(JSON.stringify({ alg, typ: 'JWT' })).toString('base64url')
-    // The public key as a secret, which a checker that believes the header would take.
+    // Uses the public key as the secret, which a verifier that trusts the header would accept.
     const forged = createHmac('sha256', rsa.publicKey)
       .update(`${header}.${claims}`)
       .digest('base64url')
@@ -141,7 +141,7 @@ test('no token chooses its own method', async () => {
   }
 })
 
-test('claims that are missing or of another kind make no token', async () => {
+test('rejects a token with missing or mistyped claims', async () => {
   const settings = settingsOf('jwt,sign-method=HS256,priv-key=secret')
   const tokens = await loaded(settings)
   const good = { exp: 1_797_609_999, revision: 7, username: 'ann' }
@@ -175,7 +175,7 @@ test.each([
   expect(tokens.userOf(token)).toEqual(isValid ? ann : undefined)
 })
 
-test('a token that came too early is valid once its time has come', async () => {
+test('a token that is not yet valid is accepted once its time has come', async () => {
   let nowMs = NOW_MS
   const tokens = await loaded(settingsOf('jwt,sign-method=HS256,priv-key=secret'), () => nowMs)
   const token = signed({ revision: 7, username: 'ann', nbf: NOW_MS / 1000 + 1 })
@@ -185,7 +185,7 @@ test('a token that came too early is valid once its time has come', async () => 
 })
 
 test.each(['binary secret', 'rsa.key', 'rsa.pub', 'rsa.jwk'])(
-  '%s is a secret byte for byte',
+  '%s is used as the secret byte for byte',
   async (file) => {
     const tokens = await loaded(settingsOf(`jwt,sign-method=HS256,priv-key=${file}`))
     expect(tokens.userOf(signed({ revision: 7, username: 'ann' }, file))).toEqual(ann)
@@ -201,7 +201,7 @@ test.each(['ES256,priv-key=explicit-curve.key', 'RS256,priv-key=windows.key'])(
   },
 )
 
-test('accepts a PSS signature with a salt of any length, but only by its key and method', async () => {
+test('accepts a PSS signature with any salt length, but only with its key and method', async () => {
   const tokens = await loaded(settingsOf('jwt,sign-method=PS256,pub-key=rsa.pub'))
   const userOf = (alg: string, key: string): unknown => {
     const text = encoded({ alg }, { revision: 7, username: 'ann' })
@@ -215,7 +215,7 @@ test('accepts a PSS signature with a salt of any length, but only by its key and
   expect(userOf('RS256', rsa.privateKey)).toBeUndefined()
 })
 
-test('with the public key alone tokens are checked and not made', async () => {
+test('a public key alone verifies tokens but cannot issue them', async () => {
   const signer = await loaded(settingsOf('jwt,sign-method=RS256,priv-key=rsa.key'))
   const checker = await loaded(settingsOf('jwt,sign-method=RS256,pub-key=rsa.pub'))
   expect(checker.userOf((await signer.issue(ann)) ?? '')).toEqual(ann)
@@ -273,7 +273,7 @@ test.each([
   expect(parsed).toMatchObject({ ok: false, reason: expect.stringContaining(reason) })
 })
 
-test('options that nobody knows are told', () => {
+test('reports unknown options', () => {
   const parsed = parseTokenSettings('jwt,sign-method=HS256,priv-key=secret,color=red', read)
   expect(parsed).toMatchObject({ ok: true, warnings: ['unknown JWT options: color'] })
 })

@@ -6,7 +6,7 @@ import { ManualClock } from '../../support/doubles.ts'
 
 const ann = { user: 'ann', password: 'right', address: '10.0.0.1', passwordHash: 'hash of right' }
 
-/** Hashes are plain text, and every comparison is counted. */
+/** Fake hashes are plain text, and every comparison is counted. */
 function newCheck() {
   const clock = new ManualClock()
   const compared: (string | undefined)[] = []
@@ -25,7 +25,7 @@ function newCheck() {
   return { clock, check, compared, waits }
 }
 
-test('a crowd that logs in with the right password costs one comparison, then none', async () => {
+test('many logins with the right password cost one comparison in all', async () => {
   const { check, compared } = newCheck()
   const crowd = await Promise.all(Array.from({ length: 1000 }, () => check.isRight(ann)))
   expect(crowd.every(Boolean)).toBe(true)
@@ -43,11 +43,11 @@ test('an unknown name costs a comparison like any other', async () => {
   expect(compared).toHaveLength(2)
 })
 
-test('who guesses waits ever longer, by user and by address, for a minute', async () => {
+test('wrong guesses cause growing delays per user and per address, for a minute', async () => {
   const { clock, check, waits } = newCheck()
   for (let i = 0; i < 13; i++) await check.isRight({ ...ann, password: `guess ${i}` })
   expect(waits).toEqual([100, 200, 400])
-  // The user too, from elsewhere, and the address with another name.
+  // The delay also applies to the user at another address, and to the address with another name.
   expect(await check.isRight({ ...ann, address: '10.0.0.2' })).toBe(true)
   await check.isRight({ ...ann, user: 'bob' })
   expect(waits).toEqual([100, 200, 400, 800, 800])
@@ -57,7 +57,7 @@ test('who guesses waits ever longer, by user and by address, for a minute', asyn
   expect(waits).toHaveLength(5)
 })
 
-test('guesses at the same time learn nothing from how fast the right one is answered', async () => {
+test('concurrent guesses learn nothing from how fast the right one returns', async () => {
   const { check, compared } = newCheck()
   await check.isRight(ann)
   const guesses = Array.from({ length: 20 }, (_, i) => check.isRight({ ...ann, password: `${i}` }))
@@ -66,7 +66,7 @@ test('guesses at the same time learn nothing from how fast the right one is answ
   expect(compared).toHaveLength(22)
 })
 
-test('a thousand guesses at once wait as those after each other do', async () => {
+test('a thousand concurrent guesses are delayed like sequential ones', async () => {
   const { check, waits } = newCheck()
   const guesses = Array.from({ length: 1000 }, (_, i) =>
     check.isRight({ ...ann, password: `${i}` }),
@@ -76,7 +76,7 @@ test('a thousand guesses at once wait as those after each other do', async () =>
   expect(waits.slice(50).every((ms) => ms === 1000)).toBe(true)
 })
 
-test('more guesses than can wait are refused', async () => {
+test("rejects guesses beyond the queue's limit", async () => {
   const { check } = newCheck()
   const guesses = Array.from({ length: 2011 }, (_, i) =>
     check.isRight({ ...ann, password: `${i}` }),

@@ -7,7 +7,7 @@ import {
   type PasswordThread,
 } from '../../../../src/server/services/auth/password-threads.ts'
 
-/** A thread that answers when it is told to. */
+/** A fake thread that responds when the test says so. */
 class Thread implements PasswordThread {
   readonly tasks: PasswordTask[] = []
   #onMessage: (result: string | boolean) => void = () => undefined
@@ -27,7 +27,7 @@ class Thread implements PasswordThread {
     this.isTerminated = true
   }
 
-  /** As the program of the thread does it. */
+  /** Responds as the real worker does. */
   work(): void {
     const task = this.tasks.at(-1)
     if (task?.type === 'hash') this.#onMessage(hashSync(task.password, task.cost))
@@ -49,7 +49,7 @@ function newThreads() {
   return { passwords, started }
 }
 
-test('hashes are what etcd reads, and those of etcd are read', async () => {
+test("hashes are compatible with etcd's in both directions", async () => {
   const { passwords, started } = newThreads()
   const hash = passwords.hash('root')
   started[0]?.work()
@@ -68,7 +68,7 @@ test('a user without a hash costs a comparison of the same cost, and never match
   expect(task).toMatchObject({ type: 'compare', hash: expect.stringMatching(/^\$2b\$04\$.{53}$/) })
   started[0]?.work()
   expect(await isRight).toBe(false)
-  // Users that came from elsewhere have another cost than the setting, and strangers then too.
+  // Imported users may have a different cost than the setting, so unknown users get that cost too.
   const ofUser = passwords.matches('', `$2a$05$${'.'.repeat(53)}`)
   started[0]?.work()
   await ofUser
@@ -76,7 +76,7 @@ test('a user without a hash costs a comparison of the same cost, and never match
   expect(started[0]?.tasks.at(-1)).toMatchObject({ hash: expect.stringMatching(/^\$2b\$05\$/) })
 })
 
-test('a thread that ends takes its job along, and the next job gets another thread', async () => {
+test('a thread that exits fails its job, and the next job gets a new thread', async () => {
   const { passwords, started } = newThreads()
   const lost = passwords.hash('a')
   started[0]?.fail()

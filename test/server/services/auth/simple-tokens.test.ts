@@ -13,7 +13,7 @@ function twoMembers(): { clock: ManualClock; members: SimpleTokens[]; token: str
   return { clock, members, token: `${secret}.458` }
 }
 
-test('a token is good on every member that has applied its login, and nothing like it is', () => {
+test('a token is valid on every member that has applied its login, and a similar one is not', () => {
   const { members, token } = twoMembers()
   for (const member of members) {
     expect(member.userOf(token)).toBe('ann')
@@ -25,7 +25,7 @@ test('a token is good on every member that has applied its login, and nothing li
   }
 })
 
-test('a token lives as long as it is used, on the member that is asked', () => {
+test('using a token keeps it alive on the member that receives it', () => {
   const { clock, members, token } = twoMembers()
   const [asked, other] = members
   for (let i = 0; i < 3; i++) {
@@ -41,7 +41,7 @@ test('a token lives as long as it is used, on the member that is asked', () => {
   expect(asked?.userOf(token)).toBeUndefined()
 })
 
-test('tokens end with the credentials of their user, or all together', () => {
+test("tokens are invalidated with their user's credentials, or all at once", () => {
   const { members, token } = twoMembers()
   const [member] = members
   const bob = SimpleTokens.create()
@@ -54,7 +54,7 @@ test('tokens end with the credentials of their user, or all together', () => {
   expect(member?.userOf(`${bob.secret}.459`)).toBeUndefined()
 })
 
-test('there are so many tokens at most, and the oldest goes first', () => {
+test('limits the number of tokens and evicts the oldest first', () => {
   const tokens = new SimpleTokens(new ManualClock(), TTL_MS)
   const [first, last] = [SimpleTokens.create(), SimpleTokens.create()]
   tokens.add('ann', first.hash, 1)

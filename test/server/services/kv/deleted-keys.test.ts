@@ -10,14 +10,14 @@ const key = fc.string({
 }) as fc.Arbitrary<Key>
 const deletion = fc.record({ key, rangeEnd: key })
 
-/** The rule in its plain form. */
+/** A naive version of the rule. */
 function covers(deletions: readonly { key: Key; rangeEnd: Key }[], one: Key): boolean {
   return deletions.some(({ key: start, rangeEnd }) =>
     rangeEnd === '' ? start === one : start <= one && one < rangeEnd,
   )
 }
 
-test('covers the keys that one of its deletions covers, however they came together', () => {
+test('covers exactly the keys of its deletions, however they were merged', () => {
   fc.assert(
     fc.property(
       fc.array(deletion, { maxLength: 12 }),

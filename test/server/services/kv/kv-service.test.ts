@@ -36,7 +36,7 @@ import { TestServer } from '../../support/test-server.ts'
 import { Disks } from '../../../support/disks.ts'
 
 const EVERYTHING = { key: k('\0'), rangeEnd: k('\0') }
-/** More than what is read in one slice. */
+/** More keys than one slice reads. */
 const MANY_KEYS = 1000
 
 let server: TestServer
@@ -67,13 +67,13 @@ async function putMany(): Promise<void> {
 }
 
 describe('KV', () => {
-  test('a header tells cluster, member, term and revision', async () => {
+  test('a header has the cluster, member, term and revision', async () => {
     expect(await put('a')).toMatchObject({
       header: { clusterId: CLUSTER_ID, memberId: MEMBER_ID, revision: 2, raftTerm: 2 },
     })
   })
 
-  test('the header of a range shows the current revision, whatever was asked for', async () => {
+  test("a range's header has the current revision, even for a read of an older one", async () => {
     await put('a', 'old')
     await put('a', 'new')
     const old = await range({ key: k('a'), revision: 2 })
@@ -81,14 +81,14 @@ describe('KV', () => {
     expect(plainRange(old).kvs[0]?.value).toBe('old')
   })
 
-  test('a read sees every write that was answered before it', async () => {
+  test('a read sees every write that was acknowledged before it', async () => {
     for (let i = 0; i < 20; i++) {
       await put('a', String(i))
       expect(plainRange(await range({ key: k('a') })).kvs[0]?.value).toBe(String(i))
     }
   })
 
-  test('a large range is answered at one revision while others write and compact', async () => {
+  test('a large range is read at one revision while others write and compact', async () => {
     await putMany()
     const reading = range({ ...EVERYTHING, serializable: true })
     const writing = Promise.all([
@@ -104,7 +104,7 @@ describe('KV', () => {
     expect((await range(EVERYTHING)).count).toBe(0)
   })
 
-  test('a large deletion answers with the values as they were, whatever comes meanwhile', async () => {
+  test('a large deletion returns the previous values, despite concurrent writes', async () => {
     await putMany()
     const request = deleteRequest({ ...EVERYTHING, prevKv: true })
     const deleting = server.call<Encodable<DeleteRangeResponseInput>>('KV.DeleteRange', request)
@@ -118,7 +118,7 @@ describe('KV', () => {
     expect((await range(EVERYTHING)).count).toBe(1)
   })
 
-  test('a transaction reads very many keys as they were before it wrote', async () => {
+  test("a transaction's large range does not see the transaction's later writes", async () => {
     await putMany()
     const request = txnRequest({
       success: [rangeOp(EVERYTHING), putOp('k10000', { value: bytes('new') })],
@@ -133,7 +133,7 @@ describe('KV', () => {
     expect(responses).toHaveLength(2)
   })
 
-  test('a transaction of ranges alone makes no entry in the log', async () => {
+  test('a read-only transaction adds no log entry', async () => {
     await put('a')
     const applied = async (): Promise<number | undefined> =>
       (await server.call<StatusResponseInput>('Maintenance.Status', {})).raftAppliedIndex
@@ -153,7 +153,7 @@ describe('KV', () => {
     expect(await applied()).toBe((before ?? 0) + 1)
   })
 
-  test('a compare over many keys is made before its transaction goes into the log', async () => {
+  test('a compare over many keys is computed before its transaction is proposed', async () => {
     const disks = new Disks()
     const own = await TestServer.start({ disks, manyKeys: 3 })
     for (const key of ['a', 'b', 'c']) await own.call('KV.Put', putRequest({ key: k(key) }))
@@ -218,14 +218,14 @@ describe('KV', () => {
       STATUS.INVALID_ARGUMENT,
       'request is too large',
     ],
-  ])('%s is an error of %s', async (_name, method, request, code, message) => {
+  ])('%s fails with %s', async (_name, method, request, code, message) => {
     await expect(server.call(method, request)).rejects.toMatchObject({
       code,
       message: expect.stringContaining(`etcdserver: ${message}`) as unknown,
     })
   })
 
-  test('what is compacted cannot be read or compacted again, the revision itself can be read', async () => {
+  test('compacted history cannot be read or compacted again, but the compacted revision can be read', async () => {
     for (const value of ['1', '2', '3']) await put('a', value)
     expect(await compact(3)).toMatchObject({ header: { revision: 4 } })
     const compacted = { message: 'etcdserver: mvcc: required revision has been compacted' }
@@ -234,7 +234,7 @@ describe('KV', () => {
     expect(plainRange(await range({ key: k('a'), revision: 3 })).kvs[0]?.value).toBe('2')
   })
 
-  test('a physical compaction answers when the records are gone', async () => {
+  test('a physical compaction responds when the records are gone', async () => {
     const disks = new Disks()
     const other = await TestServer.start({ disks })
     for (let i = 0; i < 5; i++) await other.call('KV.Put', putRequest({ key: k('a') }))
@@ -247,7 +247,7 @@ describe('KV', () => {
 describe('the quota', () => {
   const full = { code: STATUS.RESOURCE_EXHAUSTED }
 
-  test('once passed raises the alarm, which stops writes until it is taken back', async () => {
+  test('exceeding the quota raises the alarm, which blocks writes until it is disarmed', async () => {
     const alarm = (action: number): Promise<AlarmResponseInput> =>
       server.call('Maintenance.Alarm', { action, memberId: '', alarm: AlarmType.NONE })
     for (const key of ['a', 'b']) await put(key, 'v'.repeat(90_000))
@@ -271,7 +271,7 @@ describe('the quota', () => {
 })
 
 describe('a corrupt cluster', () => {
-  test('answers no reads and takes no writes', async () => {
+  test('rejects reads and writes', async () => {
     await put('a')
     const value = {
       action: AlarmRequest_AlarmAction.ACTIVATE,
@@ -289,7 +289,7 @@ describe('a corrupt cluster', () => {
 })
 
 describe('HashKV', () => {
-  test('is the same before and after a restart, and while a cut is under way', async () => {
+  test('returns the same hash across a restart and during a compaction', async () => {
     const disks = new Disks()
     const first = await TestServer.start({ disks })
     for (let i = 0; i < 20; i++) await first.call('KV.Put', putRequest({ key: k(`k${i % 7}`) }))

@@ -9,7 +9,7 @@ import {
 import { TEST_FACTOR } from '../../../support/test-factor.ts'
 
 const header = { clusterId: 'cdf818194e3a8c32', memberId: '8e9e05c52164694d', revision: 7 }
-/** Records of this length and more have memory of their own. */
+/** Records of at least this length have their own buffer. */
 const LONG_BYTES = 4096
 const anyKv = fc.oneof(
   { weight: 20, arbitrary: fc.uint8Array({ maxLength: 20 }) },
@@ -19,7 +19,7 @@ const anyKv = fc.oneof(
   },
 )
 
-/** As it is read: some keys at a time, and the rest with the result. */
+/** Encodes as a read does: some keys at a time, and the rest with the result. */
 function encoded(
   kvs: readonly Uint8Array[],
   step: number,
@@ -31,7 +31,7 @@ function encoded(
   return encoder.finish({ kvs: kvs.slice(at), ...rest })
 }
 
-test('a range encoded in parts has the bytes of one encoded at once', () => {
+test('a range encoded in parts has the same bytes as one encoded at once', () => {
   fc.assert(
     fc.property(
       fc.array(anyKv, { maxLength: 12 }),
@@ -53,7 +53,7 @@ test('a range encoded in parts has the bytes of one encoded at once', () => {
   )
 })
 
-test('an answer that no client takes is refused while it is read', () => {
+test('a response that is too large for any client fails while it is read', () => {
   const encoder = new RangeEncoder(header)
   const record = Buffer.alloc(1024 * 1024)
   const half = Array.from({ length: 1024 }, () => record)
@@ -61,7 +61,7 @@ test('an answer that no client takes is refused while it is read', () => {
   expect(() => encoder.add(half)).toThrow('larger than max')
 })
 
-test('long records are sent from where they are kept, short ones are not', () => {
+test('long records are sent without a copy, and short ones are copied', () => {
   const kvs = [Buffer.alloc(LONG_BYTES, 1), Buffer.alloc(LONG_BYTES - 1, 2)]
   const { parts } = encoded(kvs, 1)
   const pieces: Uint8Array[] = []

@@ -79,7 +79,7 @@ function start(
   return streamRange(store, request, request.revision || store.currentRevision, target)
 }
 
-describe('what can be streamed', () => {
+describe('requests that can be streamed', () => {
   test.each<[Partial<RangeRequest>, string | undefined]>([
     [{}, undefined],
     [{ sortTarget: 4 }, undefined],
@@ -105,7 +105,7 @@ describe('a stream', () => {
     expect(client.ended).toBe(true)
   })
 
-  test('only its last message has header, more and count', async () => {
+  test('only its last message has a header, `more` and `count`', async () => {
     const client = new Client()
     await start(filled(100), client, { limit: 60 })
     const last = client.messages.pop()
@@ -120,14 +120,14 @@ describe('a stream', () => {
     [59, 60, false],
     [60, 60, false],
     [61, 60, true],
-  ])('of %i keys and limit %i has more: %s', async (count, limit, more) => {
+  ])('%i keys with a limit of %i set `more` to %s', async (count, limit, more) => {
     const client = new Client()
     await start(filled(count), client, { limit })
     expect(client.chunks.flat()).toHaveLength(Math.min(count, limit))
     expect(client.messages.at(-1)?.rangeResponse).toMatchObject({ more, count })
   })
 
-  test('of an empty range, or one that only counts, is one message', async () => {
+  test('sends one message for an empty or count-only range', async () => {
     const empty = new Client()
     await start(filled(0), empty)
     expect(empty.messages).toEqual([{ rangeResponse: { header: HEADER, more: false, count: 0 } }])
@@ -138,7 +138,7 @@ describe('a stream', () => {
     ])
   })
 
-  test('ends with the message that fills its limit', async () => {
+  test('ends with the message that reaches its limit', async () => {
     const client = new Client()
     await start(filled(12), client, { limit: 10 })
     expect(client.messages).toHaveLength(1)
@@ -147,7 +147,7 @@ describe('a stream', () => {
     expect(rangeResponse).toMatchObject({ header: HEADER, more: true, count: 12 })
   })
 
-  test('in the order of values is ascending, with a limit too', async () => {
+  test('sorts by value in ascending order, even with a limit', async () => {
     const kv = new MemoryKv()
     for (const [key, value] of ['a3', 'b1', 'c2'] as const) {
       applyPut(kv, putRequest({ key: k(key!), value: bytes(value!) }))
@@ -161,7 +161,7 @@ describe('a stream', () => {
     expect(limited.messages.at(-1)?.rangeResponse).toMatchObject({ more: true, count: 3 })
   })
 
-  test('of keys only has no values', async () => {
+  test('has no values with keys_only', async () => {
     const client = new Client()
     await start(filled(3, 100), client, { keysOnly: true })
     expect(client.chunks.flat().map(({ value }) => value)).toEqual(['', '', ''])
@@ -192,7 +192,7 @@ describe('a stream', () => {
     expect(kv.store.compaction()?.step(1)).toBe('progress')
   })
 
-  test('sends nothing more to a client that does not read, until it drains', async () => {
+  test('sends nothing more to a client that does not read, until the stream drains', async () => {
     const client = new Client()
     client.reads = false
     const streaming = start(filled(50), client)
@@ -208,7 +208,7 @@ describe('a stream', () => {
     expect(client.chunks.flat()).toHaveLength(50)
   })
 
-  test('gives way between two messages', async () => {
+  test('yields between two messages', async () => {
     const client = new Client()
     const streaming = start(filled(50), client)
     expect(client.messages).toHaveLength(1)
@@ -217,7 +217,7 @@ describe('a stream', () => {
     await streaming
   })
 
-  test('of a client that went away ends without another word and lets its revision go', async () => {
+  test('stops silently and releases its revision when the client cancels', async () => {
     const kv = filled(50)
     const client = new Client()
     client.reads = false

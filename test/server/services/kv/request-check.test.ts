@@ -88,13 +88,13 @@ describe('the operations of a transaction', () => {
     expect(check({ failure: [txnOp({ success: [txnOp({ failure: [op] })] })] })).toBe(error)
   })
 
-  test('a compare without key is refused before any operation is looked at', () => {
+  test('a compare without a key is rejected before any operation is checked', () => {
     expect(check({ compare: [compareRequest({})], success: [{ request: undefined }] })).toBe(
       'empty-key',
     )
   })
 
-  test('an operation that is not valid is reported before keys that meet', () => {
+  test('an invalid operation is reported before duplicate keys', () => {
     expect(check({ success: [putOp('a'), putOp('a')], failure: [putOp('')] })).toBe('empty-key')
   })
 })
@@ -109,7 +109,7 @@ describe('the number of operations', () => {
     ['compares', (count: number) => ({ compare: compares(count) })],
     ['successes', (count: number) => ({ success: ranges(count) })],
     ['failures', (count: number) => ({ failure: ranges(count) })],
-  ])('%s may be as many as allowed', (_name, build) => {
+  ])('%s may reach the limit', (_name, build) => {
     expect(check(build(MAX_OPS))).toBeUndefined()
     expect(check(build(MAX_OPS + 1))).toBe('too-many-ops')
   })
@@ -122,37 +122,37 @@ describe('the number of operations', () => {
   test.each([
     ['success', (ops: RequestOp[]) => ({ success: ops })],
     ['failure', (ops: RequestOp[]) => ({ failure: ops })],
-  ])('a level leaves to those in its %s what it does not use itself', (_name, build) => {
+  ])('a level leaves its unused budget to the transactions nested in its %s', (_name, build) => {
     const nested = (inner: number): Partial<TxnRequest> =>
       build([txnOp({ success: ranges(inner) }), ...ranges(2)])
     expect(check(nested(5), 8)).toBeUndefined()
     expect(check(nested(6), 8)).toBe('too-many-ops')
   })
 
-  test('a level takes the longest of its lists from those below, compares included', () => {
+  test("a level's longest list, compares included, counts against nested transactions", () => {
     const nested = { compare: compares(4), success: [txnOp({ success: ranges(3) })] }
     expect(check(nested, 7)).toBeUndefined()
     expect(check(nested, 6)).toBe('too-many-ops')
   })
 
-  test('siblings each have the whole of what is left', () => {
+  test('each sibling gets the whole remaining budget', () => {
     const fields = { success: [txnOp({ success: ranges(3) }), txnOp({ success: ranges(3) })] }
     expect(check(fields, 5)).toBeUndefined()
   })
 
-  test('which bounds the depth', () => {
+  test('the limit also bounds the depth', () => {
     const deep = (depth: number): Partial<TxnRequest> =>
       depth === 0 ? {} : { success: [txnOp(deep(depth - 1))] }
     expect(check(deep(4), 4)).toBeUndefined()
     expect(check(deep(5), 4)).toBe('too-many-ops')
   })
 
-  test('too many operations are reported before what is wrong with one of them', () => {
+  test('too many operations are reported before an invalid one', () => {
     expect(check({ success: [...ranges(2), putOp('')] }, 2)).toBe('too-many-ops')
   })
 })
 
-describe('keys that meet in one branch', () => {
+describe('overlapping keys in one branch', () => {
   const both = (fields: RequestOp[]): (string | undefined)[] => [
     check({ success: fields }),
     check({ failure: fields }),
@@ -173,7 +173,7 @@ describe('keys that meet in one branch', () => {
     ['put at the end of a deleted range', [deleteOp('a', 'c'), putOp('c')], true],
     ['put before a deleted range', [deleteOp('b', 'c'), putOp('a')], true],
     ['put in a reversed range', [deleteOp('c', 'a'), putOp('b')], true],
-    // As etcd compares them, one zero byte is the smallest end, and such a delete meets nothing.
+    // For etcd, a range end of one zero byte sorts lowest here, so such a delete overlaps nothing.
     ['put behind a delete without upper bound', [deleteOp('a', '\0'), putOp('b')], true],
     ['put and delete of everything', [deleteOp('\0', '\0'), putOp('b')], true],
     ['two deletes that overlap', [deleteOp('a', 'c'), deleteOp('b', 'd')], true],
@@ -189,7 +189,7 @@ describe('keys that meet in one branch', () => {
     ['two nested puts', [inSuccess(putOp('a')), inSuccess(putOp('a'))], false],
     ['two nested puts in else', [inFailure(putOp('a')), inFailure(putOp('a'))], false],
     ['nested delete, then nested put', [inSuccess(deleteOp('a')), inSuccess(putOp('a'))], false],
-    // etcd looks at the deletes before a nested transaction, not at those of later ones.
+    // etcd checks the deletes before a nested transaction, but not those of later ones.
     ['nested put, then nested delete', [inSuccess(putOp('a')), inSuccess(deleteOp('a'))], true],
     [
       'the same put in both branches of one nested transaction',

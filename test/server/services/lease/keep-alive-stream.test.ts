@@ -11,7 +11,7 @@ import { etcdError } from '../../../../src/server/errors.ts'
 import { KeepAliveStream } from '../../../../src/server/services/lease/keep-alive-stream.ts'
 import { turns } from '../../support/doubles.ts'
 
-/** A stream of which the test is both the client and the lease loop. */
+/** A stream for which the test plays both the client and the lease loop. */
 class Subject
   implements
     RequestStream<LeaseKeepAliveRequest>,
@@ -103,7 +103,7 @@ class Subject
 const nothing = (): void => undefined
 
 describe('a keep-alive stream', () => {
-  test('renews side by side and answers in the order of the requests', async () => {
+  test('renews concurrently and responds in request order', async () => {
     const subject = new Subject()
     subject.ask(1n, 2n, 3n)
     expect(subject.asked).toEqual([1n, 2n, 3n])
@@ -113,7 +113,7 @@ describe('a keep-alive stream', () => {
     expect(subject.sent).toEqual([1n, 2n, 3n])
   })
 
-  test('ends when the client has ended and everything is answered', async () => {
+  test('ends when the client has half-closed and all responses are sent', async () => {
     const subject = new Subject()
     subject.ask(1n)
     subject.halfClose()
@@ -122,13 +122,13 @@ describe('a keep-alive stream', () => {
     expect(subject.sent).toEqual([1n, 'end'])
   })
 
-  test('without any request ends with the client', () => {
+  test('ends with the client when there was no request', () => {
     const subject = new Subject()
     subject.halfClose()
     expect(subject.sent).toEqual(['end'])
   })
 
-  test('a refusal ends it, after the answers that come before', async () => {
+  test('ends on an error, after the earlier responses', async () => {
     const subject = new Subject()
     subject.ask(1n, 2n, 3n)
     await subject.refuse(2n)
@@ -151,7 +151,7 @@ describe('a keep-alive stream', () => {
     expect(subject.sent).toEqual([1n, 2n])
   })
 
-  test('is not read any further at a thousand unanswered requests', async () => {
+  test('stops reading at a thousand pending requests', async () => {
     const subject = new Subject()
     const ids = Array.from({ length: 1000 }, (_, i) => BigInt(i + 1))
     subject.ask(...ids.slice(0, 999))
@@ -164,7 +164,7 @@ describe('a keep-alive stream', () => {
     expect(subject.paused).toBe(false)
   })
 
-  test('says nothing any more once it is cancelled', async () => {
+  test('sends nothing once it is cancelled', async () => {
     const subject = new Subject()
     subject.ask(1n)
     subject.cancel()

@@ -11,7 +11,7 @@ import { k, putRequest, rangeRequest } from '../../support/requests.ts'
 import { TestServer } from '../../support/test-server.ts'
 import { Disks } from '../../../support/disks.ts'
 
-/** A whole server on a virtual clock; its ticks are timers of vitest's. */
+/** A complete server on a manual clock. Its ticks use vitest's fake timers. */
 class Node {
   readonly clock: ManualClock
   readonly test: TestServer
@@ -26,7 +26,7 @@ class Node {
     return new Node(await TestServer.start({ disks, clock, ...fields }), clock)
   }
 
-  /** Time passes, and the server ticks as often as it would. */
+  /** Advances the time, with all the ticks that fall into it. */
   async advance(ms: number): Promise<void> {
     for (let passed = 0; passed < ms; passed += 100) {
       this.clock.advance(100)
@@ -71,13 +71,13 @@ describe('the Lease service', () => {
   beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] }))
   afterEach(() => void vi.useRealTimers())
 
-  test('raises a short TTL to the smallest one, and says so', async () => {
+  test('raises a short TTL to the minimum, and returns that', async () => {
     const node = await Node.start(new Disks())
     for (const ttl of [0, 1, -5]) expect(await node.grant(ttl)).toMatchObject({ ttl: 2 })
     expect(await node.grant(3)).toMatchObject({ ttl: 3 })
   })
 
-  test('chooses an id where none is given: positive, and not one in use', async () => {
+  test('chooses a positive, unused id if none is given', async () => {
     const node = await Node.start(new Disks())
     const { id: first = 0n } = await node.grant(10)
     expect(first > 0n).toBe(true)
@@ -95,7 +95,7 @@ describe('the Lease service', () => {
     await expect(node.grant(ttl, id)).rejects.toMatchObject({ message, code })
   })
 
-  test('tells what a lease has left in whole seconds, and its keys when asked', async () => {
+  test('returns the remaining TTL in whole seconds, and the keys on request', async () => {
     const node = await Node.start(new Disks())
     await node.grant(10, 7n)
     await node.put('b', 7n)
@@ -108,7 +108,7 @@ describe('the Lease service', () => {
     expect(unknown.grantedTtl ?? 0).toBe(0)
   })
 
-  test('an expired lease goes with its keys in one revision', async () => {
+  test('deletes an expired lease and its keys in one revision', async () => {
     const node = await Node.start(new Disks())
     await node.grant(2, 7n)
     for (const key of ['a', 'b', 'c']) await node.put(key, 7n)
@@ -119,7 +119,7 @@ describe('the Lease service', () => {
     expect(await node.timeToLive(7n)).toMatchObject({ ttl: -1, header: { revision: 5 } })
   })
 
-  test('a revocation answers with the revision it made', async () => {
+  test('a revocation returns the revision that it created', async () => {
     const node = await Node.start(new Disks())
     await node.grant(2, 7n)
     await node.put('a', 7n)
@@ -152,7 +152,7 @@ describe('the Lease service', () => {
     expect(await node.leases()).toEqual([])
   })
 
-  test('after a restart a lease has its TTL, or what was left at its last checkpoint', async () => {
+  test('after a restart a lease has its full TTL, or the TTL of its last checkpoint', async () => {
     const disks = new Disks()
     const first = await Node.start(disks)
     await first.grant(1000, 1n)

@@ -11,7 +11,7 @@ async function start(...leases: number[]): Promise<void> {
   for (const lease of leases) await bench.grant(lease)
 }
 
-/** In the order given, each with its lease's id for a value. */
+/** Campaigns in the given order, with each lease's id as the value. */
 async function campaignInTurn(...leases: number[]): Promise<Call<CampaignResponseInput>[]> {
   const calls: Call<CampaignResponseInput>[] = []
   for (const lease of leases) {
@@ -35,7 +35,7 @@ describe('the Election service', () => {
     vi.useRealTimers()
   })
 
-  test('the first candidate leads; its answer names key, revision and lease', async () => {
+  test('the first candidate leads, and its response has the key, revision and lease', async () => {
     await start(31)
     const [call] = await campaignInTurn(31)
     expect(call?.response).toMatchObject({
@@ -48,7 +48,7 @@ describe('the Election service', () => {
     expect(await bench.queue('e')).toMatchObject([{ key: 'e/1f', lease: 31n }])
   })
 
-  test('the next leads when the leader resigns; its header is that of its candidature', async () => {
+  test('the next candidate leads when the leader resigns, with the header of its own campaign', async () => {
     await start(1, 2)
     const [first, second] = await campaignInTurn(1, 2)
     expect(second?.outcome).toBeUndefined()
@@ -69,7 +69,7 @@ describe('the Election service', () => {
     expect(await bench.queue('e')).toMatchObject([{ version: 2 }, { version: 1 }])
   })
 
-  test('a candidate whose new value cannot be proclaimed is none any more', async () => {
+  test('a candidate drops out if its new value cannot be proclaimed', async () => {
     await start(1)
     await campaignInTurn(1)
     const { submit } = Proposer.prototype
@@ -84,7 +84,7 @@ describe('the Election service', () => {
     expect(await bench.keys('e')).toEqual([])
   })
 
-  test('who goes away while it waits is no candidate any more; the leader stays one', async () => {
+  test('a waiting candidate drops out when its call is cancelled, but the leader stays', async () => {
     await start(1, 2, 3)
     const [, second, third] = await campaignInTurn(1, 2, 3)
     second?.caller.goAway()
@@ -95,7 +95,7 @@ describe('the Election service', () => {
     expect(third?.outcome).toBeUndefined()
   })
 
-  test('a candidate whose key went while it waited does not lead', async () => {
+  test('a candidate whose key was deleted while it waited does not lead', async () => {
     await start(1, 2, 3)
     const [first, second, third] = await campaignInTurn(1, 2, 3)
     await bench.revoke(2)
@@ -105,7 +105,7 @@ describe('the Election service', () => {
     expect(third?.response.leader?.key).toBe('e/3')
   })
 
-  test('a proclamation counts for the key of that revision alone', async () => {
+  test('a proclamation applies only to the key created at that revision', async () => {
     await start(1)
     const [first] = await campaignInTurn(1)
     const leader = leaderOf(first)
@@ -118,7 +118,7 @@ describe('the Election service', () => {
     expect(await bench.keys('e')).toEqual([])
   })
 
-  test('refuses with etcd’s texts', async () => {
+  test("fails with etcd's error texts", async () => {
     await start()
     expect(await bench.proclaim(undefined, 'x').answered).toBe(NO_FIELD)
     expect(await bench.resign(undefined).answered).toBe(NO_FIELD)
@@ -127,7 +127,7 @@ describe('the Election service', () => {
     expect(await bench.resign(empty).answered).toBe('2 etcdserver: key is not provided')
   })
 
-  test('a proclamation without a lease is held by one of 60 s; a resignation makes none', async () => {
+  test('a proclamation without a lease grants one of 60 s, and a resignation grants none', async () => {
     await start(1)
     const [first] = await campaignInTurn(1)
     const leader = { ...leaderOf(first), lease: 0n }
@@ -139,7 +139,7 @@ describe('the Election service', () => {
     expect(leases).toHaveLength(2)
   })
 
-  test('Observe tells the leader, its values, and every leader after it', async () => {
+  test('Observe reports the leader, its values, and every later leader', async () => {
     await start(1, 2, 3)
     const early = bench.observe('e')
     await settle()
@@ -157,7 +157,7 @@ describe('the Election service', () => {
     expect(late.story).toEqual(['e/1=v1@4', ...rest])
   })
 
-  test('Observe misses no short reign, however slowly its client reads', async () => {
+  test('Observe misses no short-lived leader, however slowly its client reads', async () => {
     await start(1, 2, 3)
     const observer = new Observer()
     observer.reads = false
@@ -174,7 +174,7 @@ describe('the Election service', () => {
     expect(await watchers()).toBe(1)
   })
 
-  test('Observe goes on with the present leader where what it missed is compacted', async () => {
+  test('Observe continues with the current leader if the history it missed is compacted', async () => {
     await start(1, 2, 3)
     const observer = new Observer()
     observer.reads = false
@@ -190,7 +190,7 @@ describe('the Election service', () => {
     expect(observer.story).toEqual(['e/1=v1@2', 'e/3=v3@6'])
   })
 
-  test('Observe goes on where the end of a reign is compacted before it is told', async () => {
+  test('Observe continues if a resignation is compacted before it is reported', async () => {
     await start(1, 2)
     await campaignInTurn(1, 2)
     const observer = bench.observe('e')
@@ -209,7 +209,7 @@ describe('the Election service', () => {
     expect(observer.failed).toBeUndefined()
   })
 
-  test('an observer that goes away leaves nothing behind; a stop ends the others', async () => {
+  test('a cancelled observer leaves nothing behind, and a stop ends the others', async () => {
     await start(1)
     await campaignInTurn(1)
     const [first, second] = [bench.observe('e'), bench.observe('nobody')]

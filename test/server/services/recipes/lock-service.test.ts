@@ -25,7 +25,7 @@ async function advance(ms: number): Promise<void> {
   }
 }
 
-/** In the order given: a call is sent when the one before it has its place. */
+/** Locks in the given order: each call starts when the previous one has its key. */
 async function lockInTurn(name: string, ...leases: number[]): Promise<Call<LockResponseInput>[]> {
   const calls: Call<LockResponseInput>[] = []
   for (const lease of leases) {
@@ -42,7 +42,7 @@ describe('the Lock service', () => {
     vi.useRealTimers()
   })
 
-  test('grants a free lock at once, with the key and the revision that made it', async () => {
+  test('grants a free lock at once, with its key and creation revision', async () => {
     await start(31)
     const call = bench.lock('l', 31)
     await call.answered
@@ -50,7 +50,7 @@ describe('the Lock service', () => {
     expect(await bench.queue('l')).toMatchObject([{ key: 'l/1f', lease: 31n, createRevision: 2 }])
   })
 
-  test('grants again to the lease that holds it, and makes no revision', async () => {
+  test('grants the lock again to the lease that holds it, without a new revision', async () => {
     await start(31)
     await bench.lock('l', 31).answered
     const again = bench.lock('l', 31)
@@ -58,14 +58,14 @@ describe('the Lock service', () => {
     expect(again.response).toMatchObject({ key: 'l/1f', header: { revision: 2 } })
   })
 
-  test('a lease that was given a negative id writes it as etcd does', async () => {
+  test('formats a negative lease id in the key as etcd does', async () => {
     await start(-5)
     const call = bench.lock('', -5)
     await call.answered
     expect(call.response.key).toBe('/-5')
   })
 
-  test('without a lease it grants one of 60 s, which nobody keeps alive', async () => {
+  test('grants a 60 s lease if none is given, and does not keep it alive', async () => {
     await start(1)
     const [, call] = await lockInTurn('l', 1, 0)
     const [, mine] = await bench.queue('l')
@@ -81,7 +81,7 @@ describe('the Lock service', () => {
     expect(await bench.keys('l')).toEqual(['l/1'])
   })
 
-  test('a lease that is not there is refused with the text and no code, as etcd does', async () => {
+  test("rejects an unknown lease with etcd's text and no specific code", async () => {
     await start()
     const call = bench.lock('l', 99)
     expect(await call.answered).toBe('2 etcdserver: requested lease not found')
@@ -91,7 +91,7 @@ describe('the Lock service', () => {
     })
   })
 
-  test('the others wait, and get it in the order in which they came', async () => {
+  test('grants the lock to waiters in order of arrival', async () => {
     await start(1, 2, 3)
     const calls = await lockInTurn('l', 3, 1, 2)
     const granted = (): boolean[] => calls.map(({ outcome }) => outcome !== undefined)
@@ -105,14 +105,14 @@ describe('the Lock service', () => {
     expect(granted()).toEqual([true, true, true])
   })
 
-  test('a name that begins like another is another lock', async () => {
+  test('a name that extends another name is a separate lock', async () => {
     await start(1, 2, 3)
     const calls = await lockInTurn('l0', 1)
     calls.push(...(await lockInTurn('l.', 2)), ...(await lockInTurn('l', 3)))
     expect(calls.map(({ outcome }) => typeof outcome)).toEqual(['object', 'object', 'object'])
   })
 
-  test('a turn that ends wakes one contender, however many wait', async () => {
+  test('an unlock wakes one contender, however many wait', async () => {
     await start(1, 2, 3, 4)
     await lockInTurn('l', 1, 2, 3, 4)
     const reads = vi.spyOn(KvService.prototype, 'range')
@@ -122,7 +122,7 @@ describe('the Lock service', () => {
     reads.mockRestore()
   })
 
-  test('what goes while the queue is read is not waited for', async () => {
+  test('does not wait for a key that is deleted while the queue is read', async () => {
     await start(1)
     for (let pause = 0; pause < 8; pause++) {
       for (let i = 0; i < 350; i++) await bench.put(`l/older${i}`)
@@ -136,7 +136,7 @@ describe('the Lock service', () => {
     }
   })
 
-  test('a contender in the middle that goes away lets nobody past', async () => {
+  test('a contender that leaves the middle of the queue lets nobody skip ahead', async () => {
     await start(1, 2, 3)
     const [, second, third] = await lockInTurn('l', 1, 2, 3)
     second?.caller.goAway()
@@ -148,7 +148,7 @@ describe('the Lock service', () => {
     expect(third?.response.key).toBe('l/3')
   })
 
-  test('who goes away before its place is made leaves none behind', async () => {
+  test('a contender that cancels before its key is created leaves no key behind', async () => {
     await start(1, 2)
     const holder = bench.lock('l', 1)
     holder.caller.goAway()
@@ -165,7 +165,7 @@ describe('the Lock service', () => {
     expect(await bench.keys('l')).toEqual(['l/1'])
   })
 
-  test('who lost its place while waiting is told so at once, and never granted', async () => {
+  test('a waiter whose key is deleted fails at once and never gets the lock', async () => {
     await start(1, 2, 3)
     const [, second, third] = await lockInTurn('l', 1, 2, 3)
     await bench.delete('l/2')
@@ -174,7 +174,7 @@ describe('the Lock service', () => {
     expect([second?.outcome, third?.outcome]).toEqual([EXPIRED, EXPIRED])
   })
 
-  test('a key that was deleted and made again is another place', async () => {
+  test('a key that is deleted and created again loses its place in the queue', async () => {
     await start(1, 2, 3)
     const [, second] = await lockInTurn('l', 1, 2)
     void bench.delete('l/2')
@@ -184,7 +184,7 @@ describe('the Lock service', () => {
     expect(again.outcome).toBeUndefined()
   })
 
-  test('a lease that ends while its contender waits takes it out of the queue', async () => {
+  test('a waiter leaves the queue when its lease ends', async () => {
     await start(1, 3)
     await bench.grant(2, 5)
     const [, second, third] = await lockInTurn('l', 1, 2, 3)
@@ -195,7 +195,7 @@ describe('the Lock service', () => {
     expect(third?.response.key).toBe('l/3')
   })
 
-  test('a lease past its end that is not revoked yet gets no lock any more', async () => {
+  test('an expired lease gets no lock, even before it is revoked', async () => {
     await start(1)
     await bench.grant(2, 5)
     const [, second] = await lockInTurn('l', 1, 2)
@@ -206,7 +206,7 @@ describe('the Lock service', () => {
     expect(await bench.keys('l')).toEqual([])
   })
 
-  test('a place that cannot be deleted yet is deleted later', async () => {
+  test("retries deleting a contender's key after a failure", async () => {
     await start(1, 2)
     const [, second] = await lockInTurn('l', 1, 2)
     const propose = vi.spyOn(Proposer.prototype, 'propose')
@@ -219,7 +219,7 @@ describe('the Lock service', () => {
     expect(await bench.keys('l')).toEqual(['l/1'])
   })
 
-  test('a place that came to be although its call was told a timeout is given up', async () => {
+  test('deletes a key that was created although its call timed out', async () => {
     await start(1, 2)
     await bench.lock('l', 1).answered
     const { submit } = Proposer.prototype
@@ -235,14 +235,14 @@ describe('the Lock service', () => {
       expect(await call.answered).toBe('14 etcdserver: request timed out')
       await settle()
       expect(await bench.keys('l')).toEqual(['l/1'])
-      // Not with the server's: the key may be somebody else's.
+      // The deletion uses the client's identity, because the key may belong to someone else.
       const [, deletedBy] = proposals.mock.lastCall ?? []
       expect(deletedBy?.identity.type).toBe('client')
     }
     proposals.mockRestore()
   })
 
-  test('a stop ends the waits, and they leave no place behind', async () => {
+  test('a stop ends the waiting calls and deletes their keys', async () => {
     await start(1, 2)
     const [, second] = await lockInTurn('l', 1, 2)
     bench.test.server.endStreams()
@@ -251,7 +251,7 @@ describe('the Lock service', () => {
     expect(await bench.keys('l')).toEqual(['l/1'])
   })
 
-  test('whoever waits keeps no watch when its wait is over', async () => {
+  test('a contender keeps no watch once its wait is over', async () => {
     await start(1, 2, 3)
     const [, second] = await lockInTurn('l', 1, 2, 3)
     expect(await watchers()).toBe(4)

@@ -1,4 +1,4 @@
-/** Locks and elections under random callers, against a queue that is a plain list. */
+/** Checks locks and elections with random callers against a queue modelled as a plain list. */
 
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
@@ -47,7 +47,7 @@ async function withBench(run: (bench: RecipeBench) => Promise<void>): Promise<vo
   }
 }
 
-/** The queue as it should be: leases, oldest first, and the calls that wait. */
+/** The model of the queue: leases, oldest first, and the waiting calls. */
 class Model {
   queue: number[] = []
   readonly calls = new Map<number, AnyCall>()
@@ -101,7 +101,7 @@ describe.each(Object.keys(enterBy))('%s under random callers', (name) => {
   const enter = enterBy[name]
   if (enter === undefined) throw new Error('unreachable')
 
-  test('grants in the order of entry, to one at a time, and keeps no place of who left', async () => {
+  test('grants in order of arrival, to one caller at a time, and forgets callers that left', async () => {
     await fc.assert(
       fc.asyncProperty(steps(fc.constant(0)), async (all) => {
         await withBench(async (bench) => {
@@ -118,7 +118,7 @@ describe.each(Object.keys(enterBy))('%s under random callers', (name) => {
   })
 })
 
-test('whoever is answered by Lock holds the oldest key at the revision of the header', async () => {
+test("a caller that gets the lock holds the oldest key at its header's revision", async () => {
   await fc.assert(
     fc.asyncProperty(steps(fc.nat({ max: 4 })), async (all) => {
       await withBench(async (bench) => {
@@ -147,7 +147,7 @@ test('whoever is answered by Lock holds the oldest key at the revision of the he
   )
 })
 
-test('Observe tells every leader and every value, in order, to slow readers too', async () => {
+test('Observe reports every leader and value in order, even to slow readers', async () => {
   await fc.assert(
     fc.asyncProperty(steps(fc.nat({ max: 4 })), fc.boolean(), async (all, reads) => {
       await withBench(async (bench) => {
@@ -174,13 +174,13 @@ test('Observe tells every leader and every value, in order, to slow readers too'
   )
 })
 
-/** Two at once may come in each other's way. */
+/** Two concurrent calls may conflict. */
 async function renew(bench: RecipeBench, lease: number): Promise<void> {
   await bench.revoke(lease).catch(() => undefined)
   await bench.grant(lease).catch(() => undefined)
 }
 
-/** Who led with what value, at each revision after `first` that changed it. */
+/** Returns the leader and its value at each revision after `first` that changed them. */
 async function history(bench: RecipeBench, first: number): Promise<string[]> {
   const story: string[] = []
   const last = await bench.revision()

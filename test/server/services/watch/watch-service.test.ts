@@ -24,7 +24,7 @@ import { ManualClock, turns } from '../../support/doubles.ts'
 import { CLUSTER_ID, MEMBER_ID } from '../../support/member.ts'
 import { SeededRandom } from '../../../support/seeded-random.ts'
 
-/** A client on a call of Watch, with an engine that takes as much as the test lets it. */
+/** A Watch client whose flow control the test operates. */
 class Client implements RequestStream<Uint8Array>, ResponseStream<Uint8Array>, CallContext {
   readonly received: WatchResponse[] = []
   readonly messages: Uint8Array[] = []
@@ -205,7 +205,7 @@ test('a response with events is, byte for byte, what the codec would have writte
   expect(Buffer.from(bytes)).toEqual(Buffer.from(encodeWatchResponse(decodeWatchResponse(bytes))))
 })
 
-test('streams that watch alike are sent the very same bytes', async () => {
+test('streams with the same watch share the same encoded bytes', async () => {
   const setting = new Setting()
   const clients = [new Client(setting.service), new Client(setting.service)]
   for (const client of clients) client.create()
@@ -227,7 +227,7 @@ describe('fragments', () => {
     return client
   }
 
-  test('are below the limit, and every one but the last says that there is more', async () => {
+  test('stay below the limit, and all but the last are marked as fragments', async () => {
     const client = await watchLarge(true)
     const pieces = client.received.slice(1)
     expect(pieces.map(({ fragment }) => fragment)).toEqual([true, true, true, false])
@@ -235,7 +235,7 @@ describe('fragments', () => {
     for (const bytes of client.messages.slice(1)) expect(bytes.length).toBeLessThan(LIMIT)
   })
 
-  test('are not made unless asked for, however large the response', async () => {
+  test('appear only on request, however large the response', async () => {
     const client = await watchLarge(false)
     expect(client.received.slice(1).map(({ events }) => events.length)).toEqual([KEYS.length])
     expect(client.messages[1]!.length).toBeGreaterThan(LIMIT)
@@ -243,7 +243,7 @@ describe('fragments', () => {
 })
 
 describe('a client that does not read', () => {
-  test('is sent nothing more, is not read from, and hears all once it reads again', async () => {
+  test('gets no more responses and is not read from, and receives everything once it reads again', async () => {
     const setting = new Setting()
     const client = new Client(setting.service)
     client.create()
@@ -263,7 +263,7 @@ describe('a client that does not read', () => {
     expect(numbers).toEqual(Array.from({ length: 1000 }, (_, i) => i))
   })
 
-  test('does not hold up another', async () => {
+  test('does not delay another client', async () => {
     const setting = new Setting()
     const stuck = new Client(setting.service)
     const reader = new Client(setting.service)
@@ -280,7 +280,7 @@ describe('a client that does not read', () => {
 })
 
 describe('the end of a call', () => {
-  test('the client goes away: its watches go too', async () => {
+  test('a cancelled call loses its watches', async () => {
     const setting = new Setting()
     const client = new Client(setting.service)
     client.create()
@@ -292,7 +292,7 @@ describe('the end of a call', () => {
     expect(client.messages).toEqual([])
   })
 
-  test('the client closes its side alone: it goes on hearing', async () => {
+  test('a client that half-closes keeps receiving events', async () => {
     const setting = new Setting()
     const client = new Client(setting.service)
     client.create()
@@ -302,7 +302,7 @@ describe('the end of a call', () => {
     expect(valuesOf(client.take())).toEqual(['1'])
   })
 
-  test('a malformed request ends the call with INTERNAL, and its watches', () => {
+  test('a malformed request ends the call and its watches with INTERNAL', () => {
     const setting = new Setting()
     const client = new Client(setting.service)
     client.create()
@@ -313,7 +313,7 @@ describe('the end of a call', () => {
     expect(setting.counts()).toEqual([0, 0, 0])
   })
 
-  test('a request of no known kind is passed over', async () => {
+  test('a request of an unknown kind is ignored', async () => {
     const setting = new Setting()
     const client = new Client(setting.service)
     client.raw(new Uint8Array(0))
@@ -322,7 +322,7 @@ describe('the end of a call', () => {
     expect(client.take()).toHaveLength(1)
   })
 
-  test('the server stops: UNAVAILABLE for those who watch and those who come', () => {
+  test('a stopping server returns UNAVAILABLE to open and new streams', () => {
     const setting = new Setting()
     const client = new Client(setting.service)
     client.create()
@@ -340,7 +340,7 @@ describe('progress notifications', () => {
   beforeEach(() => void vi.useFakeTimers())
   afterEach(() => void vi.useRealTimers())
 
-  test('come to a quiet watch that wants them, every interval and up to a tenth more', () => {
+  test('reach a quiet watch that wants them every interval, plus up to a tenth', () => {
     const setting = new Setting()
     const client = new Client(setting.service)
     client.create({ progressNotify: true })
@@ -359,7 +359,7 @@ describe('progress notifications', () => {
   })
 })
 
-test('the key is not given: the byte zero is watched', async () => {
+test('a watch without a key watches the zero byte', async () => {
   const setting = new Setting()
   const client = new Client(setting.service)
   client.create({ key: '' as Key, rangeEnd: '\0' as Key })

@@ -1,6 +1,6 @@
 /**
- * A server with authentication on, and everybody who might call it: with good tokens, with tokens of
- * every wrong kind, with a name in a certificate, and with nothing.
+ * A server with authentication enabled, and every kind of caller: with a valid token, with each
+ * kind of invalid token, with a certificate name, and with no credentials.
  */
 
 import { createHmac } from 'node:crypto'
@@ -17,7 +17,7 @@ import { ManualClock, recordingLogger } from '../../../support/doubles.ts'
 import { Caller } from '../../../support/recipe-bench.ts'
 import { TestServer } from '../../../support/test-server.ts'
 
-/** What the roles of the same names allow, all below "k/". */
+/** The permissions of the roles with these names, all under "k/". */
 const ROLES = {
   reader: { permType: 'READ', key: 'k/', range_end: 'k0' },
   writer: { permType: 'WRITE', key: 'k/', range_end: 'k0' },
@@ -27,10 +27,10 @@ const ROLES = {
 
 /** Users with tokens. `idle` has no role. */
 const USERS = ['idle', 'reader', 'writer', 'prefix', 'exact', 'root'] as const
-/** Who is nobody, and what is said to them. */
+/** Callers without a valid identity, and the error that each gets. */
 export const STRANGERS = {
   nobody: 'etcdserver: user name is empty',
-  // Its certificate names root, but it comes by HTTP.
+  // Its certificate names root, but it arrives over HTTP.
   gateway: 'etcdserver: user name is empty',
   nonsense: 'etcdserver: invalid auth token',
   expired: 'etcdserver: invalid auth token',
@@ -47,7 +47,7 @@ export const UNKNOWN = Object.keys(STRANGERS) as Stranger[]
 const SECRET = 'the secret of all members'
 const TTL_MS = 600_000
 
-/** Hashes at once: what is tested here is not how passwords are kept. */
+/** Fake hashes, because these tests are not about password storage. */
 const PASSWORDS = {
   hash: async (password: string) => `hash of ${password}`,
   matches: async (password: string, hash: string | undefined) => hash === `hash of ${password}`,
@@ -97,7 +97,7 @@ export class GuardedServer {
     await server.stop()
   }
 
-  /** Everybody's token, made anew. */
+  /** Issues new tokens for all callers. */
   async logInAll(): Promise<void> {
     for (const user of USERS) this.#metadata.set(user, { token: await this.#logIn(user) })
     const good = this.#metadata.get('root')?.['token'] ?? ''
@@ -106,7 +106,10 @@ export class GuardedServer {
     this.#metadata.set('unsigned', { token: unsigned() })
   }
 
-  /** What is refused rejects. The call goes on after its first answer, until `caller` goes away. */
+  /**
+   * Rejects if the call is denied. A stream stays open after its first response, until `caller`
+   * cancels.
+   */
   async call(path: string, request: Message, who: User | Stranger): Promise<Message> {
     const definition = this.#definitions.get(path)
     const method = this.#methods.get(path)
@@ -119,7 +122,7 @@ export class GuardedServer {
     return definition.responseDeserialize(Buffer.from(method.codec.encode(answer)))
   }
 
-  /** The text that it is refused with, or undefined. Other failures are no refusals. */
+  /** Returns the message of an authorization error, or undefined for any other outcome. */
   async refusal(path: string, request: Message, who: User | Stranger): Promise<string | undefined> {
     try {
       const { canceled, cancel_reason: reason } = await this.call(path, request, who)
@@ -173,7 +176,7 @@ function contextOf(caller: Caller, who: User | Stranger, method: Method): CallCo
   return who === 'certificate' ? Object.assign(caller, { certificateName: 'carl' }) : caller
 }
 
-/** Of a stream the first message. */
+/** For a stream, returns the first message. */
 async function firstAnswer(
   method: Method,
   request: unknown,
@@ -204,7 +207,7 @@ async function firstAnswer(
   })
 }
 
-/** The same with another letter: near the beginning for a simple token, in the signature of a JWT. */
+/** Changes one letter: near the start of a simple token, or in the signature of a JWT. */
 function forged(token: string): string {
   const parts = token.split('.')
   const last = parts.length === 3 ? 2 : 0
@@ -212,7 +215,7 @@ function forged(token: string): string {
   return parts.join('.')
 }
 
-/** root's for ever, if the token itself could say that it needs no signature. */
+/** An unsigned token for root that never expires. Its header claims that it needs no signature. */
 function unsigned(): string {
   const claims = { exp: 9_999_999_999, revision: 1_000_000, username: 'root' }
   const [header, body] = [{ alg: 'none', typ: 'JWT' }, claims].map((part) =>
