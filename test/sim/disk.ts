@@ -1,4 +1,7 @@
-/** When the writes of one disk are done: each takes its time, in order, and none during a stall. */
+/**
+ * The timing of one disk: each write takes a random time, writes complete in order, and none
+ * completes during a stall.
+ */
 
 import { SeededRandom } from '../support/seeded-random.ts'
 import type { Owner, World } from './world.ts'
@@ -9,7 +12,7 @@ export class SimDisk {
   readonly #draws: SeededRandom
   readonly #usualMs: number
   #meanMs: number
-  /** When everything that was begun is done. */
+  /** The time at which all pending writes are done. */
   #freeAtMs = 0
   #stalledUntilMs = 0
   #pending: { finish: () => void; owner: Owner }[] = []
@@ -38,7 +41,7 @@ export class SimDisk {
     this.#stalledUntilMs = Math.max(this.#stalledUntilMs, this.#world.nowMs + forMs)
   }
 
-  /** How long a write takes on average, from now on. */
+  /** Sets the mean duration of later writes. */
   slow(meanMs: number): void {
     this.#meanMs = Math.max(this.#usualMs, meanMs)
   }

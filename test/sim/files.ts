@@ -1,12 +1,11 @@
 /**
- * The disk of one member, over all its lives, as the stores of `src/storage` see it: the real
- * stores run on it. Everything they write takes its time on a simulated disk, and each step of it
- * is a point at which a schedule may cut the power.
+ * One member's disk across its restarts. The real stores run on it. Every write takes simulated
+ * time, and each step is a point at which a schedule may cut the power.
  *
- *     log/ …          a LevelDB (level.ts) with the anchor, one for each segment of the log, and the
- *                     mark beside them, which is never synced
- *     state/ …        two more, records and checkpoint, and what is gathered beside them; renames are
- *                     durable or not done
+ *     log/ …     a LevelDB (level.ts) for the anchor, one per log segment, and the durable
+ *                mark, which is never synced
+ *     state/ …   a LevelDB for the records and one for the checkpoint, plus staged states;
+ *                a rename is either durable or not done
  */
 
 import type { Files, RewrittenFile } from '../../src/storage/files.ts'
@@ -30,7 +29,7 @@ export const STATE = 'disk/state'
 const STAGING = `${STATE}.staging`
 const CHECKPOINT = `${STATE}/checkpoint`
 
-/** What is written. */
+/** The kinds of disk step. */
 export const DISK_POINTS = [
   'append',
   'log-compaction',
@@ -56,15 +55,15 @@ export const DISK_POINTS = [
 
 export type DiskPoint = (typeof DISK_POINTS)[number]
 
-/** Not done yet; done, and nobody knows; done, and the member has gone on for a turn. */
+/** Before the step; after it, but before the member knows; and one turn after the member knows. */
 export const PHASES = ['begun', 'done', 'told'] as const
 export type Phase = (typeof PHASES)[number]
 
-/** Where a failing disk fails. */
+/** The part of the disk that a failure affects. */
 export type DiskPart = 'log' | 'state' | 'staging'
 
 export interface DiskHost {
-  /** True: power is cut now, so that nobody is told. */
+  /** Returns true if the power is cut now, so the step never resolves. */
   readonly onPoint: (point: DiskPoint, phase: Phase) => boolean
 }
 
@@ -73,7 +72,7 @@ export class SimFiles {
   readonly #sizes: SeededRandom
   readonly #logSegmentBytes: number
   readonly #tree = new MemoryTree<LevelDisk>()
-  /** What the mark beside the log has been, newest last; none of it was ever synced. */
+  /** Recent contents of the log's durable mark, newest last. None of them was synced. */
   #marks: Buffer[] = []
   #failures = new Map<DiskPart, DiskFailure>()
   #host: DiskHost | undefined
@@ -84,7 +83,7 @@ export class SimFiles {
     this.#logSegmentBytes = new SeededRandom(seed, `log segments ${name}`).pick(LOG_SEGMENT_BYTES)
   }
 
-  /** For one life of the member. */
+  /** Returns the files for one run of the member. */
   open(host: DiskHost, log: DiskSchedule, state: DiskSchedule): Files {
     this.#host = host
     this.durableLog.load(new Map(this.#logParts().flatMap(([, { base }]) => [...base])))
@@ -148,7 +147,7 @@ export class SimFiles {
     }
   }
 
-  /** Writes fail from now on. */
+  /** Makes writes fail from now on. */
   fail(part: DiskPart, failure: DiskFailure): void {
     this.#failures.set(part, failure)
   }
@@ -157,7 +156,7 @@ export class SimFiles {
     return this.#failures.size > 0
   }
 
-  /** How many failures the stores were told of since the last call. */
+  /** Returns how many operations have failed since the last call. */
   takeFailures(): number {
     const failed = this.#failed
     this.#failed = 0
@@ -168,12 +167,12 @@ export class SimFiles {
     this.#failures.clear()
   }
 
-  /** The process has ended, the system has not: what was written is there. */
+  /** The process has exited but the system is still up, so every write survives. */
   settle(): void {
     for (const disk of this.#tree.databases.values()) disk.settle()
   }
 
-  /** Power is cut. */
+  /** Cuts the power. */
   crash(choice: CrashChoice): { readonly log: CrashEffect; readonly state: CrashEffect } {
     const effects = new Map(
       [...this.#tree.databases].map(([path, disk]) => [path, disk.crash(choice)]),
@@ -187,7 +186,7 @@ export class SimFiles {
     return { log: log.reduce(bothOf, NOTHING), state: effects.get(STATE) ?? NOTHING }
   }
 
-  /** A bit of a group commit that is still needed flips. False: there is none. */
+  /** Damages a group commit that is still needed. Returns false if there is none. */
   corruptLog(draws: SeededRandom): boolean {
     const parts = this.#logParts().map(([, { base }]) => base)
     const anchor = parts.find((base) => base.has(ANCHOR_KEY))?.get(ANCHOR_KEY)
@@ -198,8 +197,8 @@ export class SimFiles {
     const newest = blocks.toSorted().at(-1)!
     const key = draws.chance(0.5) ? draws.pick(blocks) : newest
     const base = parts.find((part) => part.has(key))!
-    // A record that its reader drops leaves a hole, or a log that ends early: the mark beside it
-    // tells, unless it was written before that record was.
+    // A dropped record leaves a gap or a short log. The durable mark reveals a short log, unless
+    // the mark is older than that record.
     const isTold = key !== newest || sequenceOf(key) <= this.#markedSequence
     if (isTold && draws.chance(0.5)) base.delete(key)
     else flip(base, key, draws)
@@ -216,7 +215,8 @@ export class SimFiles {
     const records = [...(base?.keys() ?? [])].filter((key) => key[0] === '\u0002')
     if (base === undefined || records.length === 0) return false
     flip(base, draws.pick(records), draws)
-    // A start that has a saved index reads no record: what finds the damage is the audit of tables.
+    // A start with a saved index reads no records. Only the table audit would find the damage, and
+    // the simulator has none.
     this.#tree.files.clear()
     return true
   }
@@ -259,7 +259,7 @@ export class SimFiles {
     }
   }
 
-  /** Takes its time; what it does is done at once. */
+  /** Waits for the disk, then applies the effect atomically. */
   #step(schedule: DiskSchedule, point: DiskPoint, effect: () => Error | undefined): Promise<void> {
     const host = this.#host
     return new Promise((resolve, reject) => {
@@ -284,7 +284,7 @@ export class SimFiles {
     return this.#failures.get(partOf(directory))
   }
 
-  /** The databases of the log that a start reads, the oldest blocks first. */
+  /** Returns the log databases that a start reads, oldest first. */
   #logParts(): [path: string, disk: LevelDisk][] {
     return this.#tree
       .below(LOG)

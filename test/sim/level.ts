@@ -1,17 +1,17 @@
 /**
- * A LevelDB database with what a crash, a full disk and a failed sync make of the real one:
+ * A model of how LevelDB behaves in a crash, on a full disk and after a failed sync.
  *
- *     base       what tables hold: durable
- *     segments   log files, oldest first; each a row of batches, of which a first part is durable
+ *     base       the contents of the tables, which are durable
+ *     segments   log files, oldest first; each is a list of batches with a durable prefix
  *
- * A synced write makes everything before it in its own segment durable, and nothing in an older one
- * (the old log file is closed without a sync). A segment that is full is left behind and becomes a
- * table some time later; a barrier waits for that. A crash keeps of what is not durable, segment by
- * segment, a first part or any whole blocks of the file, but never half a batch.
+ * A synced write makes all earlier writes in its segment durable, but none in an older segment,
+ * because LevelDB closes the old log file without a sync. A full segment is retired and later
+ * becomes a table; a barrier waits for that. Of each segment's unsynced batches, a crash keeps a
+ * prefix or any whole blocks of the file, but never half a batch.
  *
- * A write that fails for want of space spoils its segment: what is written to it later is
- * acknowledged and lost. A failed sync leaves a handle that takes no more writes, and the batch may
- * be there at the next start.
+ * A write that fails for lack of space spoils its segment: later writes to it are acknowledged and
+ * lost. After a failed sync the handle accepts no more writes, and the batch may or may not be
+ * there at the next start.
  */
 
 import type { SeededRandom } from '../support/seeded-random.ts'
@@ -19,10 +19,10 @@ import { applyWrites, type Write } from '../../src/storage/memory/memory-level.t
 
 interface Batch {
   readonly writes: readonly Write[]
-  /** Where in the log file it lies. */
+  /** The batch's position in the log file. */
   readonly start: number
   readonly end: number
-  /** Written behind a failed one, or not at all: no reader finds it. */
+  /** No reader will find it, because it follows a failed write or was never written. */
   readonly isLost: boolean
   isInFlight: boolean
 }
@@ -30,7 +30,7 @@ interface Batch {
 interface Segment {
   readonly batches: Batch[]
   bytes: number
-  /** The first so many batches are durable. */
+  /** The number of leading batches that are durable. */
   durable: number
   isSpoiled: boolean
 }
@@ -39,9 +39,9 @@ export type DiskFailure = 'full' | 'failed-sync'
 
 export interface CrashChoice {
   readonly draws: SeededRandom
-  /** What is being written reaches the disk, whole and with all before it; or does not. */
+  /** Whether the write in flight reaches the disk, whole and with all earlier writes. */
   readonly keepInFlight: boolean
-  /** Nothing that was not durable remains, but what `keepInFlight` wants. */
+  /** Drops all unsynced writes, except those that `keepInFlight` keeps. */
   readonly loseUnsynced: boolean
 }
 
@@ -50,19 +50,19 @@ export interface CrashEffect {
   readonly kept: number
   readonly inFlightLost: number
   readonly inFlightKept: number
-  /** An older batch is gone and a younger one is there. */
+  /** An older batch was lost while a newer one survived. */
   readonly isTorn: boolean
 }
 
 const BATCH_BYTES = 19
 const WRITE_BYTES = 6
-/** How often the blocks of a file get to the disk in no order. */
+/** The probability that a file's blocks reach the disk out of order. */
 const ANY_ORDER = 0.1
 
 export class LevelDisk {
   readonly #segmentBytes: number
   readonly #blockBytes: number
-  /** A segment is a table so many writes after it was left behind. */
+  /** A retired segment becomes a table after this many more writes. */
   readonly #flushWrites: number
   #writesToFlush = 0
   #base = new Map<string, Buffer>()
@@ -71,20 +71,20 @@ export class LevelDisk {
   #isDead = false
   #rotations = 0
 
-  /** Sizes are those of LevelDB in small, so that short runs fill them. */
+  /** The sizes are scaled down from LevelDB's, so that short runs reach them. */
   constructor(segmentBytes: number, blockBytes: number, flushWrites: number) {
     this.#segmentBytes = segmentBytes
     this.#blockBytes = blockBytes
     this.#flushWrites = flushWrites
   }
 
-  /** What reads see. */
+  /** The records that a read sees. */
   get live(): Map<string, Buffer> {
     this.#live ??= new Map(this.#base)
     return this.#live
   }
 
-  /** What is durable at a start, where nothing else is there. */
+  /** The durable records. Right after a recovery, these are all the records. */
   get base(): Map<string, Buffer> {
     return this.#base
   }
@@ -97,7 +97,7 @@ export class LevelDisk {
     return this.#isDead
   }
 
-  /** It is on its way to the file. The result completes it. */
+  /** Starts a write. The returned function completes it. */
   begin(writes: readonly Write[], isSync: boolean): (failure?: DiskFailure) => boolean {
     if (this.#current.bytes > this.#segmentBytes) this.rotate()
     const segment = this.#current
@@ -110,17 +110,17 @@ export class LevelDisk {
     return (failure) => this.#finish(segment, batch, isSync, failure)
   }
 
-  /** The segment in use is left behind: it becomes a table later, `flushOld` at the latest. */
+  /** Retires the current segment. It becomes a table later, in `flushOld` at the latest. */
   rotate(): void {
     this.#rotations++
     this.#segments.push(newSegment())
     this.#writesToFlush = this.#flushWrites
   }
 
-  /** All segments but the one in use are tables now. */
+  /** Turns all retired segments into tables. */
   flushOld(): void {
     while (this.#segments.length > 1) {
-      // LevelDB makes tables of what memory has, not of what it wrote to the file.
+      // LevelDB builds tables from the memtable, not from the log file.
       const [oldest] = this.#segments
       if (oldest?.batches.some(({ isInFlight }) => isInFlight) === true) return
       for (const { writes } of oldest?.batches ?? []) applyWrites(this.#base, writes)
@@ -136,12 +136,12 @@ export class LevelDisk {
     for (const segment of this.#segments) segment.durable = segment.batches.length
   }
 
-  /** As a start finds it after the process ended while the system lived on. */
+  /** Recovers after the process has exited while the system stayed up. */
   settle(): void {
     this.#recover((segment) => segment.batches.map(({ isInFlight }) => !isInFlight))
   }
 
-  /** Power is cut. */
+  /** Cuts the power. */
   crash({ draws, keepInFlight, loseUnsynced }: CrashChoice): CrashEffect {
     return this.#recover((segment) => {
       const unsynced = segment.batches.slice(segment.durable)

@@ -1,4 +1,6 @@
-/** One member over all its lives, each booted as in production from what the disks still have. */
+/**
+ * One simulated member across its restarts. Each run boots as in production from what is on disk.
+ */
 
 import type { Logger, LogFields } from '../../src/base/ports.ts'
 import type { RawNode } from '../../src/raft/raw-node.ts'
@@ -46,13 +48,13 @@ export interface Surroundings {
 export type MemberState = 'down' | 'starting' | 'up' | 'gone'
 
 export interface PowerCut {
-  /** What is drawn of what remains. */
+  /** Seeds the choice of the unsynced writes that survive. */
   readonly keeps: number
   readonly keepInFlight: boolean
   readonly loseUnsynced: boolean
 }
 
-/** The power is cut when the disk gets to that point the next time. */
+/** Cuts the power the next time that the disk reaches this point. */
 export interface Trap extends PowerCut {
   readonly point: DiskPoint
   readonly phase: Phase
@@ -66,10 +68,10 @@ export class SimMember {
   readonly peerUrl: string
   state: MemberState = 'down'
   hasDisk = true
-  /** Snapshots put in place. */
+  /** The number of installed snapshots. */
   installs = 0
-  /** Called when the life that is running ends. */
-  readonly #mourners = new Set<() => void>()
+  /** Called when the current run ends. */
+  readonly #endListeners = new Set<() => void>()
   readonly #around: Surroundings
   readonly files: SimFiles
   readonly #logDisk: SimDisk
@@ -84,10 +86,10 @@ export class SimMember {
   #isPaused = false
   #isReceiving = false
   #trap: Trap | undefined
-  /** Acknowledged bytes of its disk are damaged: it must not come back. */
+  /** Acknowledged data on its disk is damaged, so it must not serve again. */
   #isDamaged = false
   #isAbandoned = false
-  /** How far its wall clock is off. */
+  /** The offset of its wall clock. */
   #wallOffMs: number | undefined = 0
 
   constructor(around: Surroundings, number: number, id: MemberId, origin: Origin) {
@@ -143,7 +145,7 @@ export class SimMember {
     })
   }
 
-  /** Power is cut. */
+  /** Cuts the power. */
   crash({ keeps, keepInFlight, loseUnsynced }: PowerCut): void {
     if (!this.isRunning) return
     const { census, timeline } = this.#around
@@ -167,7 +169,7 @@ export class SimMember {
     return this.#isDamaged
   }
 
-  /** Its disk has lost what it must not lose, while it is down. */
+  /** Records that its disk lost acknowledged data while it was down. */
   damage(): void {
     this.#isDamaged = true
     this.#around.invariants.promises.onDamage(this.id)
@@ -183,17 +185,17 @@ export class SimMember {
     )
   }
 
-  /** Its monotonic clock shows more than it did. */
+  /** Moves its monotonic clock forward. */
   jump(ms: number): void {
     this.#owner?.jump(ms)
   }
 
-  /** Its wall clock is off by so much; undefined: each start is at the same time. */
+  /** Sets the offset of its wall clock. With undefined, every start sees the same time. */
   setWallClock(offMs: number | undefined): void {
     this.#wallOffMs = offMs
   }
 
-  /** The process ends. What it wrote is there at the next start. */
+  /** Kills the process. All completed writes survive. */
   kill(): void {
     if (!this.isRunning) return
     this.#around.timeline.add(this.name, 'is killed')
@@ -201,7 +203,7 @@ export class SimMember {
     this.#end('down')
   }
 
-  /** As when it gets SIGTERM. Resolves when it is down. */
+  /** Stops as on SIGTERM. Resolves when it is down. */
   stop(to: 'down' | 'gone' = 'down'): Promise<void> {
     const { world } = this.#around
     const owner = this.#owner
@@ -210,13 +212,13 @@ export class SimMember {
     this.#around.timeline.add(this.name, 'stops')
     this.state = 'starting'
     return new Promise((resolve) => {
-      this.#mourners.add(resolve)
+      this.#endListeners.add(resolve)
       world.soon(owner, 'stop', () => {
         const stop = async (): Promise<void> => {
-          const hasHeir = await test.server.handOver()
+          const hasSuccessor = await test.server.handOver()
           test.server.endStreams()
           await this.#drain()
-          if (hasHeir) await test.server.handOver()
+          if (hasSuccessor) await test.server.handOver()
           await test.server.stop()
         }
         void stop().then(() => {
@@ -228,7 +230,7 @@ export class SimMember {
     })
   }
 
-  /** Its clients take the answers that they still get. */
+  /** Gives clients time to receive their pending responses. */
   #drain(): Promise<void> {
     const { plan } = this.#around
     const draws = new SeededRandom(plan.seed, `drain of life ${this.#lives} of ${this.name}`)
@@ -236,39 +238,39 @@ export class SimMember {
     return drainMs === 0 ? Promise.resolve() : new Promise((end) => setTimeout(end, drainMs))
   }
 
-  /** It is removed and its disk is lost. */
+  /** Removes it for good, with its disk. */
   dispose(): void {
     this.crash({ keeps: 0, keepInFlight: false, loseUnsynced: true })
     this.state = 'gone'
   }
 
-  /** Its process ends and its disk is not there any more: another process may take its place. */
+  /** Ends its process and takes away its disk, so that a new process may replace it. */
   loseDisk(): void {
     this.crash({ keeps: 0, keepInFlight: true, loseUnsynced: false })
     this.hasDisk = false
     this.#around.timeline.add(this.name, 'has lost its disk')
   }
 
-  /** With all that was on it. */
+  /** Gives back the disk with all its data. */
   findDisk(): void {
     this.hasDisk = true
     this.start()
   }
 
-  /** Another one has taken its place. */
+  /** Marks it as replaced by another member. */
   leave(): void {
     this.state = 'gone'
   }
 
-  /** Nobody counts on it any more, nor talks to it; if it runs, it goes on by itself. */
+  /** Stops relying on it and talking to it. If it is running, it continues by itself. */
   abandon(): void {
     this.#isAbandoned = true
     this.state = 'gone'
     this.#around.timeline.add(this.name, 'is left behind')
-    this.#mourn()
+    this.#notifyEnd()
   }
 
-  /** A member of the cluster of which nothing is expected. */
+  /** Whether it is still a member, but nothing is expected of it. */
   get isAbandoned(): boolean {
     return this.#isAbandoned
   }
@@ -308,7 +310,10 @@ export class SimMember {
     this.#stateDisk.heal()
   }
 
-  /** Runs it in a step of the member; `onGone` if its life ends before `forget` is called. */
+  /**
+   * Runs `run` in a step of the member. Calls `onGone` if the member ends before the returned
+   * function is called.
+   */
   enter(kind: string, run: (test: TestServer) => void, onGone: () => void): () => void {
     const owner = this.#owner
     const test = this.#test
@@ -316,12 +321,12 @@ export class SimMember {
       onGone()
       return () => undefined
     }
-    this.#mourners.add(onGone)
+    this.#endListeners.add(onGone)
     this.#around.world.soon(owner, kind, () => run(test))
-    return () => this.#mourners.delete(onGone)
+    return () => this.#endListeners.delete(onGone)
   }
 
-  /** Who is in the cluster, as far as one has applied it that does not serve yet. */
+  /** Returns the members known to a member that does not serve yet. */
   peekMembers(): Promise<readonly ClusterMember[]> {
     const owner = this.#owner
     const test = this.#test
@@ -331,10 +336,10 @@ export class SimMember {
     return new Promise((resolve) => {
       const onGone = (): void => resolve([])
       const finish = (members: readonly ClusterMember[]): void => {
-        this.#mourners.delete(onGone)
+        this.#endListeners.delete(onGone)
         resolve(members)
       }
-      this.#mourners.add(onGone)
+      this.#endListeners.add(onGone)
       this.#around.world.soon(owner, 'members', () => {
         const list = test.call<{ members?: readonly ClusterMember[] }>('Cluster.MemberList', {})
         void list.then(({ members = [] }) => finish(members), onGone)
@@ -396,7 +401,7 @@ export class SimMember {
       this.#notBooted(error.message)
     })
     if (server === undefined) return
-    // Whoever does not say otherwise administers.
+    // Callers without a certificate name act as root.
     this.#test = new TestServer(server, 'root')
     await server.start()
     if (this.#owner !== owner) return
@@ -438,14 +443,14 @@ export class SimMember {
     this.#end('gone')
   }
 
-  /** As it must be. */
+  /** A member with a damaged disk is right to refuse to start. */
   #refused(message: string): void {
     this.#around.census.count('start refused on a damaged disk')
     this.#around.timeline.add(this.name, `refuses its disk: ${message}`)
     this.#end('gone')
   }
 
-  /** The process ends: no further step of it. */
+  /** Ends the process: it takes no further step. */
   #onFatal(owner: Owner, error: Error): void {
     const { world } = this.#around
     owner.isDoomed = true
@@ -461,7 +466,7 @@ export class SimMember {
     this.#around.timeline.add(this.name, `ends: ${error.message}`)
     if (this.files.takeFailures() === 0) report('fatal', `${this.name}: ${error.message}`)
     census.count('member that ended on a failed write')
-    // The system may drop what it could not write, and may go down with it.
+    // The system may drop the failed writes, and may crash too.
     const draws = new SeededRandom(
       this.#around.plan.seed,
       `end of life ${this.#lives} of ${this.name}`,
@@ -485,7 +490,8 @@ export class SimMember {
       this.crash(trap)
       trap.onSprung()
     }
-    // A step of the world, so that nobody else's promises run in a step of the one who is gone.
+    // Crash in a separate step, so that other members' promises never run in a step of the dead
+    // one.
     if (phase === 'done') owner.pause()
     world.after(world.outside, 0, 'power', spring)
     return phase === 'done'
@@ -521,10 +527,10 @@ export class SimMember {
     }
   }
 
-  #mourn(): void {
-    const mourners = [...this.#mourners]
-    this.#mourners.clear()
-    for (const mourner of mourners) mourner()
+  #notifyEnd(): void {
+    const listeners = [...this.#endListeners]
+    this.#endListeners.clear()
+    for (const listener of listeners) listener()
   }
 
   #end(state: 'down' | 'gone'): void {
@@ -539,6 +545,6 @@ export class SimMember {
     this.#stateDisk.close()
     void this.#transport?.stop()
     this.#transport = undefined
-    this.#mourn()
+    this.#notifyEnd()
   }
 }

@@ -501,7 +501,7 @@ describe('the checkpoint', () => {
     expect(decodeCheckpoint(other)).toBeUndefined()
   })
 
-  test('is not changed by later entries', async () => {
+  test('later entries do not change a checkpoint', async () => {
     const log = await Log.start()
     log.member.apply(confChangeEntry(ConfChange_Type.ADD_VOTER, MEMBER_ID, ++log.index))
     const checkpoint = log.member.applier.checkpoint()

@@ -70,7 +70,7 @@ describe('a grant', () => {
     expect(log.grant(-1n)).toMatchObject({ ok: true })
   })
 
-  test('is rejected under NOSPACE and CORRUPT, while a revocation needs no space', async () => {
+  test('fails under NOSPACE and CORRUPT, while a revocation needs no space', async () => {
     const log = await Log.start()
     log.grant(7n)
     const raise = (alarm: number): Outcome => {
@@ -176,7 +176,7 @@ describe('a revocation', () => {
 describe('a checkpoint of remaining TTLs', () => {
   const saved = (log: Log): unknown => log.member.applier.checkpoint().leases
 
-  test('is ignored if it is from another term, or for an earlier or unknown lease', async () => {
+  test('takes effect unless it is from another term, or for an earlier or unknown lease', async () => {
     const log = await Log.start()
     log.grant(1n)
     log.grant(2n)

@@ -84,7 +84,7 @@ function effect(parts: Partial<Effect> = {}): Effect {
 const CHANGELESS = effect({ commits: [], operation: 'leaseGrant' })
 
 describe('members that apply the same entries', () => {
-  test('have the same hash at every index', () => {
+  test('the hashes agree at every index', () => {
     fc.assert(
       fc.property(effectsArbitrary, (effects) => {
         const one = feedAll(effects)
@@ -95,7 +95,7 @@ describe('members that apply the same entries', () => {
     )
   })
 
-  test('have the same hash after one of them restarts from a checkpoint', () => {
+  test('the hashes agree after one member restarts from a checkpoint', () => {
     fc.assert(
       fc.property(effectsArbitrary, fc.nat(), (effects, at) => {
         const cut = at % (effects.length + 1)
@@ -108,7 +108,7 @@ describe('members that apply the same entries', () => {
     )
   })
 
-  test('have the same hash as in earlier releases', () => {
+  test('the hashes agree with those of earlier releases', () => {
     const effects = [effect(), CHANGELESS, effect({ outcome: 'no-space', commits: [] })]
     expect(feedAll(effects).value).toBe(3197657915)
   })

@@ -289,7 +289,7 @@ describe('an unreachable member', () => {
     expect(cluster.raised).toEqual([])
   })
 
-  test('has its failure count reset when the leader is elected again', async () => {
+  test('the failure count restarts when the leader is elected again', async () => {
     const cluster = new Cluster(2)
     cluster.node(2).isUp = false
     cluster.apply(1)
@@ -302,7 +302,7 @@ describe('an unreachable member', () => {
     expect(cluster.node(1).level('warn')).toHaveLength(1)
   })
 
-  test('has its failure count reset when it responds', async () => {
+  test('the failure count restarts when the member responds', async () => {
     const cluster = new Cluster(2)
     cluster.apply(1)
     for (let i = 0; i < 4; i++) {

@@ -371,7 +371,7 @@ describe('a late tick', () => {
     expect(harness.logger.messages).toContain(late)
   })
 
-  test('has no effect on a follower', async () => {
+  test('a follower ignores it', async () => {
     const harness = await NodeHarness.start()
     harness.node.tick()
     harness.clock.advance(5000)
@@ -423,7 +423,7 @@ describe('a received snapshot', () => {
     expect(node).toMatchObject({ isInstalling: false, committedIndex: 10 })
   })
 
-  test('has no effect unless it is newer', async () => {
+  test('the node ignores a snapshot that is not newer', async () => {
     const harness = await follower()
     expect(harness.node.offerSnapshot(snapshot(10))).toBe(true)
     expect(harness.node.offerSnapshot(snapshot(20))).toBe(false)

@@ -96,7 +96,7 @@ describe('the answer', () => {
     expect(await waiting).toBe('ready')
   })
 
-  test('has no effect if it belongs to another round', async () => {
+  test('a confirmation of another round is ignored', async () => {
     const { reads } = setUp()
     const waiting = reads.wait()
     reads.flush()

@@ -29,7 +29,7 @@ describe('Downgrade', () => {
     expect(answer(VALIDATE, version)).toBe('etcdserver: wrong downgrade target version format')
   })
 
-  it('has no downgrade to cancel, explains how to go back, and needs a cluster version', () => {
+  it('finds no downgrade to cancel, explains how to go back, and needs a cluster version', () => {
     expect(answer(CANCEL, '')).toBe('3.6')
     expect(answer(ENABLE, '3.5')).toMatch('save a snapshot and restore it there')
     expect(answer(ENABLE, '3.4')).toBe('etcdserver: invalid downgrade target version')

@@ -14,7 +14,7 @@ const header = { clusterId: '00000000000000c1', memberId: '0000000000000001', re
 const yieldTurn = (): Promise<void> => Promise.resolve()
 const newSlice = () => () => false
 
-/** `count` values of so many bytes, read a few at a time. */
+/** Returns `count` values of the given size, which are read a few at a time. */
 function deletion(count: number, bytes: number): { late: DeferredValues; whole: object } {
   const response: DeleteRangeResponseInput = { header, deleted: count, prevKvs: [] }
   const prevKvs = Array.from({ length: count }, (_, i) => Buffer.alloc(bytes, i))
@@ -27,7 +27,7 @@ function deletion(count: number, bytes: number): { late: DeferredValues; whole: 
   return { late, whole: { ...response, prevKvs } }
 }
 
-test('an answer made of slices has the bytes that it has in one piece', async () => {
+test('a response built in slices has the same bytes as one built at once', async () => {
   const sizes: [count: number, bytes: number][] = [
     [1, 0],
     [2500, 3],
@@ -40,7 +40,7 @@ test('an answer made of slices has the bytes that it has in one piece', async ()
   }
 })
 
-test('in the answer to a transaction every value is in its place', async () => {
+test("a transaction's response has every value in the right place", async () => {
   const first = deletion(1200, 20)
   const second = deletion(3, 1)
   const txnOf = (a: object, b: object): TxnResponseInput => {
@@ -67,7 +67,7 @@ test('in the answer to a transaction every value is in its place', async () => {
   expect(Buffer.from(whole).equals(encoded)).toBe(true)
 })
 
-test('values that no answer has room for end it, and are not read to the last', async () => {
+test('a response that grows too large fails before all its values are read', async () => {
   const { late } = deletion(100, 200_000)
   const answer = encodeDeferred(late.response, [late], yieldTurn, newSlice, 5_000_000)
   await expect(answer).rejects.toThrow('trying to send message larger than max')

@@ -161,7 +161,7 @@ describe('a stream', () => {
     expect(limited.messages.at(-1)?.rangeResponse).toMatchObject({ more: true, count: 3 })
   })
 
-  test('has no values with keys_only', async () => {
+  test('omits the values with keys_only', async () => {
     const client = new Client()
     await start(filled(3, 100), client, { keysOnly: true })
     expect(client.chunks.flat().map(({ value }) => value)).toEqual(['', '', ''])
