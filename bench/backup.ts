@@ -13,7 +13,7 @@ import { callOnce } from './load-generator/call.ts'
 import type { GrpcConnection } from './load-generator/connection.ts'
 import type { Options } from './options.ts'
 import { measureDuring } from './responsive.ts'
-import type { Target } from './server-process.ts'
+import { environment, type Endpoint, type Target } from './server-process.ts'
 import { count, fixed, median, table } from './table.ts'
 import { inTurns, withServer } from './turns.ts'
 
@@ -40,7 +40,7 @@ export async function benchBackup(
     const folder = mkdtempSync(path.join(options.dataDir, 'quorate-bench-'))
     try {
       const saved = await measureSave(target, options, folder)
-      const restored = await measureRestore(target, options, folder)
+      const restored = await measureRestore(target, folder)
       const sample = { target: target.label, round, ...saved, ...restored }
       report(sample)
       return [sample]
@@ -61,10 +61,18 @@ async function measureSave(target: Target, options: Options, folder: string): Pr
     const { workMs, maxMs, errorCount } = await measureDuring(server, saveAll)
     clearInterval(look)
     assert(errorCount === 0, 'puts go on while a snapshot is saved')
-    const url = `http://${server.host}:${server.port}`
-    await run([process.execPath, options.server, 'backup', folder, '--endpoints', url])
+    await saveBackup(server, options, folder)
     return { saveMs: workMs, saveRssBytes: Math.max(0, peak - rssBytes), worstPutMs: maxMs }
   })
+}
+
+/** Saves a snapshot of any server into `folder`, with our own command. */
+export async function saveBackup(
+  { host, port }: Endpoint,
+  { server }: Options,
+  folder: string,
+): Promise<void> {
+  await run([process.execPath, server, 'backup', folder, '--endpoints', `http://${host}:${port}`])
 }
 
 function saveAll(connection: GrpcConnection): Promise<{ elapsedMs: number; bytes: number }> {
@@ -74,23 +82,22 @@ function saveAll(connection: GrpcConnection): Promise<{ elapsedMs: number; bytes
 
 type Restored = Pick<BackupSample, 'fileBytes' | 'restoreMs' | 'restoreRssBytes'>
 
-async function measureRestore(
-  target: Target,
-  { server }: Options,
-  folder: string,
-): Promise<Restored> {
+/** Restores the snapshot in `folder` with the target's own tool, then removes the result. */
+export async function measureRestore(target: Target, folder: string): Promise<Restored> {
   const [name = ''] = readdirSync(folder)
   const file = path.join(folder, name)
-  const into = ['--data-dir', path.join(folder, 'restored')]
+  const restored = path.join(folder, 'restored')
+  const into = ['--data-dir', restored]
   const { elapsedMs, peakBytes } =
     target.kind === 'quorate'
-      ? await run([process.execPath, server, 'restore', file, ...into])
+      ? await run([process.execPath, target.entry, 'restore', file, ...into])
       : await run([...restorerOf(target), 'snapshot', 'restore', file, ...into])
+  rmSync(restored, { recursive: true })
   return { fileBytes: statSync(file).size, restoreMs: elapsedMs, restoreRssBytes: peakBytes }
 }
 
 /** etcdctl gave this command to etcdutl. */
-function restorerOf({ command: [etcd = ''] }: Target): string[] {
+function restorerOf({ entry: etcd }: Target): string[] {
   const folders = etcd.includes('/') ? [path.dirname(etcd)] : (process.env['PATH'] ?? '').split(':')
   const programs = folders.flatMap((folder) =>
     ['etcdutl', 'etcdctl'].map((name) => path.join(folder, name)),
@@ -105,7 +112,7 @@ async function run([program = '', ...args]: readonly string[]): Promise<{
   peakBytes: number
 }> {
   const startMs = performance.now()
-  const child = spawn(program, args, { stdio: ['ignore', 'ignore', 'inherit'] })
+  const child = spawn(program, args, { stdio: ['ignore', 'ignore', 'inherit'], env: environment })
   let peakBytes = 0
   const look = setInterval(() => (peakBytes = peakOf(child.pid) ?? peakBytes), LOOK_MS)
   const [code] = (await once(child, 'exit')) as [number | null]

@@ -7,6 +7,7 @@ import { withTls } from './certificate.ts'
 import { comparisonTable } from './comparison.ts'
 import { benchDns, dnsTable } from './dns.ts'
 import { benchEmbedded, embeddedTable } from './embedded.ts'
+import { benchEtcdTool } from './etcd-tool/rows.ts'
 import { benchFailOver, failOverTable } from './fail-over.ts'
 import { benchH2load, h2loadTable } from './h2load.ts'
 import { benchIdle, idleTable } from './idle.ts'
@@ -22,7 +23,8 @@ import { benchPut, putCases } from './put.ts'
 import { benchRange, rangeCases } from './range.ts'
 import { reportPage, type Report } from './report-page.ts'
 import { benchResponsive, responsiveTable } from './responsive.ts'
-import { benchRows, rowsTable, type Row } from './rows.ts'
+import { rowsTable, type Row } from './row.ts'
+import { benchRows } from './rows.ts'
 import type { Target } from './server-process.ts'
 import { benchServices, servicesTable } from './services.ts'
 import { benchSize, sizeTable } from './size.ts'
@@ -41,8 +43,10 @@ const benchmarks: Readonly<
   Record<string, (targets: readonly Target[], options: Options) => Promise<Result>>
 > = {
   async all(targets, options) {
-    const samples = await benchRows(targets, options)
-    return { samples, text: rowsTable(targets, samples) }
+    return resultOf(targets, await benchRows(targets, options))
+  },
+  async 'etcd-tool'(targets, options) {
+    return resultOf(targets, await benchEtcdTool(targets, options))
   },
   async put(targets, options) {
     const samples = await benchPut(targets, options)
@@ -126,9 +130,16 @@ const benchmarks: Readonly<
   },
 }
 
+/** A failed row also fails the command. */
+function resultOf(targets: readonly Target[], rows: readonly Row[]): Result {
+  if (rows.some(({ failed = [] }) => failed.length > 0)) process.exitCode = 1
+  return { samples: rows, text: rowsTable(targets, rows) }
+}
+
 /** What a benchmark needs when nothing else is given. */
 const defaults: Readonly<Record<string, readonly string[]>> = {
   all: ['--rounds', '2', '--seconds', '4'],
+  'etcd-tool': ['--rounds', '1', '--seconds', '4', '--warm-up', '1'],
   responsive: ['--keys', '200000'],
   lease: ['--keys', '10000'],
   list: ['--clients', '32', '--keys', '10000', '--value-bytes', '10240'],

@@ -2,7 +2,25 @@
 
 import { tmpdir } from 'node:os'
 import { parseArgs } from 'node:util'
-import { groupNames } from './rows.ts'
+
+/** The groups of rows in `all`, by the names that `--only` takes. */
+const groupNames = [
+  'etcd-tool',
+  'put',
+  'read',
+  'list',
+  'tls',
+  'watch',
+  'lease',
+  'size',
+  'backup',
+  'responsive',
+  'kubernetes',
+  'put-3-nodes',
+  'fail-over',
+] as const
+
+export type GroupName = (typeof groupNames)[number]
 
 export interface Options {
   readonly clients: readonly number[]
@@ -23,6 +41,10 @@ export interface Options {
   /** Our server's entry point and extra flags for it. */
   readonly server: string
   readonly serverFlags: readonly string[]
+  /** The entry point of another build of Quorate to compare with. */
+  readonly baseline: string | undefined
+  /** The path of etcd's `benchmark` program. */
+  readonly etcdTool: string | undefined
   readonly dataDir: string
   readonly json: string | undefined
   readonly report: boolean
@@ -33,7 +55,8 @@ export interface Options {
 const sides = ['quorate', 'etcd'] as const
 
 export const usage = `npm run bench [-- [all] [--report] [options]]
-npm run bench -- report FILE        the page of what "all --json FILE" wrote
+npm run bench -- report FILE       the page of what "all --json FILE" wrote
+npm run bench -- etcd-tool         the rows that etcd's own benchmark tool drives
 npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fanout |
                  watch-memory | size | backup | soak | h2load | kubernetes | json | dns | services |
                  embedded | idle | fail-over [options]
@@ -53,6 +76,8 @@ npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fa
                          ${groupNames.slice(0, 7).join(', ')},
                          ${groupNames.slice(7).join(', ')}
   --etcd PATH            a real etcd to compare with; may be repeated
+  --etcd-tool PATH       etcd's benchmark tool (default: built with Go on first use)
+  --baseline PATH        the entry point of another build of Quorate to compare with
   --server PATH          our server's entry point (default dist/server/index.js)
   --server-flag FLAG     one more flag for our server; may be repeated
   --data-dir DIR         where data folders are made: a real disk (default: the temporary folder)
@@ -77,6 +102,8 @@ export function parseOptions(args: readonly string[]): Options {
       etcd: { type: 'string', multiple: true, default: [] },
       server: { type: 'string', default: 'dist/server/index.js' },
       'server-flag': { type: 'string', multiple: true, default: [] },
+      baseline: { type: 'string' },
+      'etcd-tool': { type: 'string' },
       'data-dir': { type: 'string', default: tmpdir() },
       json: { type: 'string' },
       report: { type: 'boolean', default: false },
@@ -100,6 +127,8 @@ export function parseOptions(args: readonly string[]): Options {
     etcds: values.etcd,
     server: values.server,
     serverFlags: values['server-flag'],
+    baseline: values.baseline,
+    etcdTool: values['etcd-tool'],
     dataDir: values['data-dir'],
     json: values.json,
     report: values.report,
@@ -124,7 +153,7 @@ function isSide(name: string): name is (typeof sides)[number] {
 
 function groupsIn(only: readonly string[]): string[] {
   const groups = only.filter((name) => !isSide(name))
-  const wrong = groups.find((name) => !groupNames.includes(name))
+  const wrong = groups.find((name) => !groupNames.some((group) => group === name))
   if (wrong === undefined) return groups
   throw new Error(`--only takes ${[...sides, ...groupNames].join(', ')}, not "${wrong}"`)
 }

@@ -1,7 +1,7 @@
 /** The rows of one run as a page: a picture for each etcd, and the table. No script, no network. */
 
 import type { Machine } from './machine.ts'
-import { figureText, isReached, ratioOf, type Row } from './rows.ts'
+import { figureText, isReached, ratioOf, type Row } from './row.ts'
 import { fixed } from './table.ts'
 
 export interface Report {

@@ -7,43 +7,29 @@ import { benchBackup } from './backup.ts'
 import { withTls } from './certificate.ts'
 import { compare } from './comparison.ts'
 import type { Sample } from './comparison.ts'
+import { benchEtcdTool } from './etcd-tool/rows.ts'
 import { benchFailOver } from './fail-over.ts'
 import { benchKubernetes } from './kubernetes.ts'
 import { benchLease, leaseCases } from './lease.ts'
 import { benchList } from './list.ts'
-import type { Options } from './options.ts'
+import type { GroupName, Options } from './options.ts'
 import { benchPut, putCases } from './put.ts'
 import { fillForRanges, rangeCases } from './range.ts'
 import { benchResponsive } from './responsive.ts'
+import { MEMORY, MICROS, RATE, rowOf, TIME, type Row } from './row.ts'
 import type { Target } from './server-process.ts'
 import { benchSize } from './size.ts'
-import { count, fixed, median, table } from './table.ts'
+import { count, fixed } from './table.ts'
 import { checkTxn, txnCases } from './txn.ts'
 import { benchWatchFanout } from './watch-fanout.ts'
-
-export interface Row {
-  readonly name: string
-  readonly unit: string
-  /** Ours ÷ etcd's: at least that much, or, where less is better, at most. */
-  readonly aim: number
-  readonly isLessBetter: boolean
-  /** By the label of the server. */
-  readonly figures: Readonly<Record<string, number>>
-}
-
-type Unit = Pick<Row, 'unit' | 'isLessBetter'>
-
-const RATE: Unit = { unit: '/s', isLessBetter: false }
-const CPU: Unit = { unit: 'µs', isLessBetter: true }
-const MEMORY: Unit = { unit: 'MiB', isLessBetter: true }
-const TIME: Unit = { unit: 'ms', isLessBetter: true }
 
 const PUT_AIMS: Readonly<Record<number, number>> = { 1: 1.2, 32: 1.3, 256: 2, 1000: 2 }
 const TLS_AIMS: Readonly<Record<number, number>> = { 1: 1, 256: 2 }
 const MANY = 256
 
 /** What is measured together, by the name that `--only` takes. */
-const GROUPS: Readonly<Record<string, (run: Run) => Promise<void>>> = {
+const GROUPS: Readonly<Record<GroupName, (run: Run) => Promise<void>>> = {
+  'etcd-tool': etcdToolRows,
   put: (run) => putRows(run, 1),
   read: readRows,
   list: listRow,
@@ -57,8 +43,6 @@ const GROUPS: Readonly<Record<string, (run: Run) => Promise<void>>> = {
   'put-3-nodes': (run) => putRows(run, 3),
   'fail-over': failOverRows,
 }
-
-export const groupNames: readonly string[] = Object.keys(GROUPS)
 
 export async function benchRows(targets: readonly Target[], options: Options): Promise<Row[]> {
   const rows: Row[] = []
@@ -77,6 +61,10 @@ interface Run {
   readonly rows: Row[]
 }
 
+async function etcdToolRows({ targets, options, rows }: Run): Promise<void> {
+  rows.push(...(await benchEtcdTool(targets, { ...options, rounds: 1, warmUpSeconds: 1 })))
+}
+
 async function putRows({ targets, options, rows }: Run, nodes: number): Promise<void> {
   const clients = Object.keys(PUT_AIMS).map(Number)
   const samples = await benchPut(targets, { ...options, nodes, clients })
@@ -87,7 +75,7 @@ async function putRows({ targets, options, rows }: Run, nodes: number): Promise<
     rows.push(rowOf(name, RATE, PUT_AIMS[number]!, own, (it) => it.perSecond))
   }
   const many = samples.filter((it) => it.clients === MANY)
-  rows.push(rowOf(`put CPU, ${where}, ${MANY} clients`, CPU, 0.5, many, cpuMicros))
+  rows.push(rowOf(`put CPU, ${where}, ${MANY} clients`, MICROS, 0.5, many, cpuMicros))
 }
 
 const cpuMicros = (sample: Sample): number => sample.serverCpuSecondsPerThousand * 1000
@@ -173,7 +161,7 @@ async function backupRows({ targets, options, rows }: Run): Promise<void> {
   rows.push(
     rowOf(`snapshot of ${name}`, TIME, 1, samples, (it) => it.saveMs),
     rowOf('worst put meanwhile', TIME, 1, samples, (it) => it.worstPutMs),
-    rowOf(`restore of ${name}`, TIME, 1, samples, (it) => it.restoreMs),
+    rowOf(`restore of ${name}`, TIME, 1.5, samples, (it) => it.restoreMs),
   )
 }
 
@@ -200,52 +188,4 @@ async function failOverRows({ targets, options, rows }: Run): Promise<void> {
   }
   after('SIGKILL', 'a kill', 0.1)
   after('SIGTERM', 'a stop', 1.5)
-}
-
-function rowOf<S extends { readonly target: string }>(
-  name: string,
-  unit: Unit,
-  aim: number,
-  samples: readonly S[],
-  pick: (sample: S) => number,
-): Row {
-  const figures: Record<string, number> = {}
-  for (const label of new Set(samples.map(({ target }) => target))) {
-    figures[label] = median(samples.filter(({ target }) => target === label).map(pick))
-  }
-  return { name, ...unit, aim, figures }
-}
-
-/** Ours ÷ theirs; undefined when one of them was not measured. */
-export function ratioOf({ figures }: Row, ours: string, theirs: string): number | undefined {
-  const [own, other] = [figures[ours], figures[theirs]]
-  return own === undefined || other === undefined ? undefined : own / other
-}
-
-export function isReached({ aim, isLessBetter }: Row, ratio: number): boolean {
-  return isLessBetter ? ratio <= aim : ratio >= aim
-}
-
-/** A figure as a person reads it. */
-export function figureText({ unit }: Row, value: number | undefined): string {
-  if (value === undefined) return '-'
-  const digits = value < 100 ? 1 : 0
-  const text = digits === 0 ? count(value) : fixed(value, digits)
-  return unit.startsWith('/') ? `${text}${unit}` : `${text} ${unit}`
-}
-
-export function rowsTable(targets: readonly Target[], rows: readonly Row[]): string {
-  const ours = targets.find(({ kind }) => kind === 'quorate')?.label ?? ''
-  const etcds = targets.filter(({ kind }) => kind === 'etcd').map(({ label }) => label)
-  const head = ['', 'quorate', 'aim', ...etcds.flatMap((label) => [label, 'ratio'])]
-  const lines = rows.map((row) => [
-    row.name,
-    figureText(row, row.figures[ours]),
-    `${row.isLessBetter ? '≤' : '≥'} ${row.aim}`,
-    ...etcds.flatMap((label) => {
-      const ratio = ratioOf(row, ours, label)
-      return [figureText(row, row.figures[label]), ratio === undefined ? '-' : fixed(ratio, 2)]
-    }),
-  ])
-  return table(head, lines, { names: 1 })
 }

@@ -19,6 +19,8 @@ export interface Target {
   readonly kind: 'quorate' | 'etcd'
   /** Program and leading arguments. */
   readonly command: readonly string[]
+  /** The server's own file: our entry point, or etcd's binary. */
+  readonly entry: string
   /** With it clients speak TLS. */
   readonly certificate?: ServerCertificate
   /** With it authentication is on, and clients have a user's token. */
@@ -63,7 +65,7 @@ const stopTimeoutMs = 20_000
 const clockTicksPerSecond = 100
 const keptLogBytes = 8192
 /** Node would read all of this machine's certificates at each start, twice as long as the rest of its start. */
-const environment = { ...process.env, NODE_EXTRA_CA_CERTS: undefined }
+export const environment = { ...process.env, NODE_EXTRA_CA_CERTS: undefined }
 
 export class ServerProcess implements Server {
   readonly host = '127.0.0.1'

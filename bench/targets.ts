@@ -6,11 +6,11 @@ import path from 'node:path'
 import type { Options } from './options.ts'
 import type { Target } from './server-process.ts'
 
-/** Ours first when it is built, then each etcd. Throws when nothing is left to measure. */
+/** Ours first when it is built, then each etcd, then the baseline. Throws when nothing is left to measure. */
 export function findTargets(options: Options): Target[] {
   const ours = options.only === 'etcd' ? [] : findOurs(options)
   const etcds = options.only === 'quorate' ? [] : etcdPrograms(options).flatMap(asEtcd)
-  const targets = [...ours, ...etcds]
+  const targets = [...ours, ...etcds, ...findBaseline(options)]
   if (targets.length === 0) {
     throw new Error('nothing to measure: run "npm run build" first, or name an etcd with --etcd')
   }
@@ -27,7 +27,13 @@ function findOurs(options: Options): Target[] {
       ? []
       : ['--cpu-prof', `--cpu-prof-dir=${path.resolve(options.profileDir)}`]
   const command = [process.execPath, ...profile, options.server, ...options.serverFlags]
-  return [{ label: 'quorate', kind: 'quorate', command }]
+  return [{ label: 'quorate', kind: 'quorate', command, entry: options.server }]
+}
+
+function findBaseline({ baseline, serverFlags }: Options): Target[] {
+  if (baseline === undefined) return []
+  const command = [process.execPath, baseline, ...serverFlags]
+  return [{ label: 'baseline', kind: 'quorate', command, entry: baseline }]
 }
 
 function etcdPrograms(options: Options): readonly string[] {
@@ -39,7 +45,7 @@ function asEtcd(program: string): Target[] {
   try {
     const text = execFileSync(program, ['--version'], { encoding: 'utf8' })
     const version = /etcd Version: (\S+)/.exec(text)?.[1] ?? '?'
-    return [{ label: `etcd ${version}`, kind: 'etcd', command: [program] }]
+    return [{ label: `etcd ${version}`, kind: 'etcd', command: [program], entry: program }]
   } catch {
     console.error(`${program} cannot be run: measuring without it`)
     return []
