@@ -78,7 +78,7 @@ export class Measurement {
   async record(rows: readonly RowName[], measure: () => Promise<readonly Figure[]>): Promise<void> {
     const target = this.#target
     const figures = await measure().catch((error: unknown) => {
-      console.error(`${target}: ${reasonOf(error).slice(0, 1000)}`)
+      console.error(`${target}: ${reasonOf(error)}`)
       return []
     })
     for (const [i, row] of rows.entries()) {

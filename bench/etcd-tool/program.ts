@@ -2,15 +2,14 @@
 
 import { execFile } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
-import { join, resolve } from 'node:path'
-import { promisify } from 'node:util'
+import { join } from 'node:path'
 import { findGo, goCommand } from '../../test/support/go.ts'
 import type { Endpoint } from '../server-process.ts'
 import { parseSummary, type Summary } from './summary.ts'
 
 const PACKAGE = 'go.etcd.io/etcd/v3/tools/benchmark'
 const VERSION = 'v3.7.3'
-const CACHE = resolve('node_modules/.cache/etcd-benchmark', VERSION)
+const CACHE = join(process.cwd(), 'node_modules/.cache/etcd-benchmark', VERSION)
 const GO = { GO111MODULE: 'on', GOFLAGS: '-mod=mod -buildvcs=false' }
 const BUILD_LIMIT_MS = 15 * 60_000
 /** The tool waits forever for a server that does not respond. */
@@ -44,11 +43,15 @@ export async function runTool(
   words: readonly string[],
 ): Promise<Summary> {
   const addresses = endpoints.map(({ host, port }) => `${host}:${port}`).join(',')
-  const { stdout } = await promisify(execFile)(
-    program,
-    [`--endpoints=${addresses}`, '--precise', ...words],
-    // With 1,000 clients, gRPC's log on stderr has megabytes.
-    { timeout: RUN_LIMIT_MS, killSignal: 'SIGKILL', maxBuffer: 256 * 2 ** 20 },
-  )
-  return parseSummary(stdout)
+  const args = [`--endpoints=${addresses}`, '--precise', ...words]
+  // With 1,000 clients, gRPC's log on stderr has megabytes.
+  const limits = { timeout: RUN_LIMIT_MS, killSignal: 'SIGKILL', maxBuffer: 256 * 2 ** 20 } as const
+  const output = await new Promise<string>((resolve, reject) => {
+    execFile(program, args, limits, (error, stdout, stderr) => {
+      if (error === null) return resolve(stdout)
+      const reason = error.killed === true ? 'it timed out' : stderr.slice(-200) || error.message
+      reject(new Error(`benchmark ${words.join(' ')} failed: ${reason}`))
+    })
+  })
+  return parseSummary(output)
 }
