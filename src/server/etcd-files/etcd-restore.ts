@@ -10,10 +10,9 @@
 
 import { AuthStore } from '../../auth/auth-store.ts'
 import { AssertionError } from '../../base/assert.ts'
-import type { BackendRecord, Logger } from '../../base/ports.ts'
+import type { Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { DamagedDatabaseError, DatabaseReader } from '../../bbolt/database-reader.ts'
-import { IndexRestore } from '../../mvcc/restore.ts'
 import { encodeRevisionParts } from '../../mvcc/revision.ts'
 import { buildDataDirectory, type AddRecords } from '../../storage/data-directory.ts'
 import {
@@ -25,6 +24,7 @@ import {
 } from '../apply/checkpoint.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
 import { EtcdStateError, readEtcdState, type EtcdState } from './etcd-state.ts'
+import { HistoryCheck } from './history-check.ts'
 import { SnapshotFile } from './snapshot-file.ts'
 
 /** The new cluster and this member's id in it. */
@@ -65,15 +65,16 @@ export async function restoreSnapshot(options: RestoreOptions, logger: Logger): 
     const problem = skipHashCheck ? undefined : source.findHashProblem()
     if (problem !== undefined) return refused(file, problem + USE_ANOTHER)
     const database = new DatabaseReader(source)
-    const history = new HistoryCheck(bumpRevision > 0)
+    const history = new HistoryCheck()
     const place = { logger, logDisk: walDirectory }
     let result: Restored | undefined
     const failure = await buildDataDirectory(dataDirectory, place, async (add) => {
-      const found = await readEtcdState(database, async (records, compactedRevision) => {
-        history.add(records, compactedRevision)
-        await add(records)
+      const found = await readEtcdState(database, (records, compactedRevision) => {
+        const compacted = bumpRevision > 0 ? Infinity : compactedRevision
+        for (const record of records) history.add(record, compacted)
+        return add(records)
       })
-      const keys = history.finish()
+      const keys = history.liveCount
       const state = bumpRevision === 0 ? found : await bump(found, bumpRevision, add)
       result = { ok: true, revision: state.revision, keys, leases: state.leases.length }
       return (storage) =>
@@ -97,34 +98,6 @@ function phraseOf(error: unknown): string {
   if (error instanceof AssertionError)
     return `its history is inconsistent: ${error.message}${USE_ANOTHER}`
   return reasonOf(error)
-}
-
-/** Reads the records as startup does, to fail now instead of then. */
-class HistoryCheck {
-  readonly #isAllCompacted: boolean
-  #index: IndexRestore | undefined
-
-  constructor(isAllCompacted: boolean) {
-    this.#isAllCompacted = isAllCompacted
-    this.#index = undefined
-  }
-
-  /** Throws an AssertionError when there is a gap. */
-  add(records: readonly BackendRecord[], compactedRevision: number): void {
-    const compacted = this.#isAllCompacted ? Infinity : compactedRevision
-    // Compacted records are deleted when the server starts.
-    this.#index ??= new IndexRestore(
-      { delete: () => undefined },
-      { revision: Infinity, compactedRevision: compacted, finishedCompactRevision: compacted },
-    )
-    for (const record of records) this.#index.add(record)
-  }
-
-  /** Returns the number of keys. */
-  finish(): number {
-    this.#index?.finish()
-    return this.#index?.index.liveCount ?? 0
-  }
 }
 
 /** Like etcdutl: adds an empty record at the new revision and compacts everything up to it. */

@@ -50,11 +50,12 @@ export class SnapshotFile implements ByteSource {
     }
     const hash = createHash('sha256')
     const end = this.size - HASH_BYTES
+    const piece = new Uint8Array(WINDOW_BYTES)
     for (let at = 0; at < end; at += WINDOW_BYTES) {
-      hash.update(this.#load(at, Math.min(WINDOW_BYTES, end - at)))
+      hash.update(this.#fill(piece.subarray(0, Math.min(WINDOW_BYTES, end - at)), at))
     }
     const actual = hash.digest('hex')
-    const expected = this.#load(end, HASH_BYTES).toString('hex')
+    const expected = Buffer.from(this.#load(end, HASH_BYTES)).toString('hex')
     return actual === expected
       ? undefined
       : `it is damaged: expected sha256 ${expected}, got ${actual}`
@@ -65,8 +66,13 @@ export class SnapshotFile implements ByteSource {
   }
 
   /** Allocates a new buffer, so that earlier results stay valid. */
-  #load(start: number, length: number): Buffer {
-    const bytes = Buffer.allocUnsafeSlow(length)
+  #load(start: number, length: number): Uint8Array {
+    // Views of a plain array are cheaper to make than views of a Buffer.
+    return this.#fill(new Uint8Array(Buffer.allocUnsafeSlow(length).buffer), start)
+  }
+
+  #fill(bytes: Uint8Array, start: number): Uint8Array {
+    const { length } = bytes
     let done = 0
     while (done < length) {
       const count = readSync(this.#file, bytes, done, length - done, start + done)

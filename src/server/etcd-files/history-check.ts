@@ -1,0 +1,51 @@
+/**
+ * Rejects the histories that a start would reject (mvcc/restore.ts), so that a restore fails now
+ * instead of then. It builds no ordered index, which would take half of a restore's time.
+ */
+
+import { assert } from '../../base/assert.ts'
+import type { BackendRecord } from '../../base/ports.ts'
+import { isRevisionMark, StoredFields } from '../../mvcc/kv.ts'
+import { decodeRevision } from '../../mvcc/revision.ts'
+import { KeyNumbering } from './key-numbering.ts'
+
+/** The versions of keys that are not live. Compaction forgets a deleted key. */
+const DELETED = 0
+const UNKNOWN = -1
+
+export class HistoryCheck {
+  readonly #keys = new KeyNumbering()
+  /** The newest version and the create revision of each key, by its number. */
+  readonly #versions: number[] = []
+  readonly #createRevisions: number[] = []
+  readonly #fields = new StoredFields()
+  #last = { main: -1, sub: 0 }
+
+  /** The number of keys that are not deleted. */
+  get liveCount(): number {
+    return this.#versions.reduce((count, version) => (version > DELETED ? count + 1 : count), 0)
+  }
+
+  /** Takes the records in key order. Throws an AssertionError if one is missing. */
+  add({ key, value }: BackendRecord, compactedRevision: number): void {
+    const { revision, tombstone } = decodeRevision(key)
+    const { main, sub } = revision
+    assert(main > this.#last.main || sub > this.#last.sub, 'revisions ascend')
+    this.#last = revision
+    if (isRevisionMark(value)) return
+    this.#fields.read(value)
+    const { version, createRevision } = this.#fields
+    const number = this.#keys.numberOf(this.#fields.key)
+    const previous = this.#versions[number] ?? UNKNOWN
+    if (previous !== UNKNOWN && main > compactedRevision) {
+      const created = previous === DELETED ? main : this.#createRevisions[number]
+      const follows = tombstone
+        ? previous !== DELETED
+        : version === previous + 1 && createRevision === created
+      if (!follows) assert(false, 'no record is missing in the backend', { main, version })
+    }
+    if (!tombstone) this.#versions[number] = version
+    else this.#versions[number] = main < compactedRevision ? UNKNOWN : DELETED
+    this.#createRevisions[number] = createRevision
+  }
+}
