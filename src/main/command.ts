@@ -14,6 +14,7 @@ import { EXPOSED, exposedUrls } from '../config/exposure.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import { tellSystemd } from '../server/monitoring/readiness.ts'
 import { firstSteps } from './first-steps.ts'
+import { keepHeapHeadroom } from './heap-headroom.ts'
 import { Shutdown } from './shutdown.ts'
 
 export async function main(): Promise<void> {
@@ -84,6 +85,7 @@ async function runServer(config: Config, log: Log): Promise<void> {
   })
   if (!started.ok) return exit(started.message)
   shutdown.server = started.server
+  keepHeapHeadroom()
   tellSystemd(process.env, logger)
   const { config: bound, server } = started.server
   const urls = exposedUrls(bound, server.isAuthEnabled)

@@ -21,6 +21,7 @@ import {
 import Module, { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { cachedDataVersionTag } from 'node:v8'
 import { Script } from 'node:vm'
 
 /** By this time startup has finished, and the functions it called are compiled. */
@@ -69,6 +70,8 @@ class Loader {
   readonly #scripts: LoadedScript[] = []
   /** Whether a second save is scheduled. */
   #savesAgain = false
+  /** Changes with V8's flags (heap-headroom.ts). The next start would reject such code. */
+  readonly #versionTag = cachedDataVersionTag()
 
   /** `folder` holds the cache. */
   constructor(folder: string) {
@@ -143,6 +146,7 @@ class Loader {
   }
 
   #keep(name: string, { code, hasCalls }: CachedCode): void {
+    if (cachedDataVersionTag() !== this.#versionTag) return
     const unfinished = join(this.#folder, `${name}.${process.pid}`)
     const flags = Buffer.alloc(HEADER_BYTES - DIGEST_BYTES, hasCalls ? 1 : 0)
     try {

@@ -3,6 +3,7 @@ import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { setFlagsFromString } from 'node:v8'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { loadCompiled } from '../../src/main/compiled-code.ts'
 
@@ -77,4 +78,13 @@ test('functions called after startup are added to the cache', () => {
   const before = files()
   start()
   expect(files()).toEqual(before)
+})
+
+test("code is not cached after V8's flags have changed, because no start could use it", () => {
+  const path = join(folder, 'third.js')
+  loadCompiled(pathToFileURL(path))
+  setFlagsFromString('--heap-growing-percent=300')
+  vi.runAllTimers()
+  setFlagsFromString('--heap-growing-percent=0')
+  expect(readdirSync(folder)).not.toContain('.cache')
 })
