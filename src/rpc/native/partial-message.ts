@@ -5,6 +5,8 @@ import { MESSAGE_PREFIX_BYTES } from './protocol.ts'
 const NOTHING = Buffer.alloc(0)
 /** The initial buffer is capped at this size, whatever length the prefix announces. */
 const FIRST_BYTES = 16 * 1024
+/** The buffer takes the announced length once this share of it has arrived. */
+const TRUSTED_SHARE = 1 / 16
 
 export class PartialMessage {
   readonly #prefix = Buffer.alloc(MESSAGE_PREFIX_BYTES)
@@ -52,7 +54,8 @@ export class PartialMessage {
     const stop = Math.min(end, at + messageBytes - this.#bodyBytes)
     const needed = this.#bodyBytes + stop - at
     if (needed > this.#body.length) {
-      const capacity = Math.min(messageBytes, Math.max(needed * 2, FIRST_BYTES))
+      const isTrusted = needed >= messageBytes * TRUSTED_SHARE || messageBytes <= FIRST_BYTES
+      const capacity = isTrusted ? messageBytes : Math.max(needed * 2, FIRST_BYTES)
       const grown = Buffer.allocUnsafeSlow(capacity)
       this.#body.copy(grown, 0, 0, this.#bodyBytes)
       this.#body = grown
