@@ -27,7 +27,7 @@ export class KeyNumbering {
     const hash = this.#hashOf(key)
     let at = slotOf(slots, hash)
     for (; slots[at + 1] !== 0; at = nextSlot(slots, at)) {
-      const number = slots[at + 1]! - 1
+      const number = (slots[at + 1] ?? 0) - 1
       if (slots[at] === hash && this.#equals(number, key)) return number
     }
     this.#append(key)
@@ -45,8 +45,8 @@ export class KeyNumbering {
   }
 
   #equals(number: number, key: Key): boolean {
-    const start = this.#ends[number]!
-    if (this.#ends[number + 1]! - start !== key.length) return false
+    const start = this.#ends[number] ?? 0
+    if (this.#ends[number + 1] !== start + key.length) return false
     for (let i = 0; i < key.length; i++) {
       if (this.#bytes[start + i] !== key.charCodeAt(i)) return false
     }
@@ -54,7 +54,7 @@ export class KeyNumbering {
   }
 
   #append(key: Key): void {
-    const start = this.#ends[this.size]!
+    const start = this.#ends[this.size] ?? 0
     const end = start + key.length
     if (end > this.#bytes.length) {
       const larger = new Uint8Array(Math.ceil(1.5 * end))
@@ -78,10 +78,10 @@ function doubled(slots: Int32Array): Int32Array<ArrayBuffer> {
   const larger = new Int32Array(2 * slots.length)
   for (let from = 0; from < slots.length; from += 2) {
     if (slots[from + 1] === 0) continue
-    let at = slotOf(larger, slots[from]!)
+    let at = slotOf(larger, slots[from] ?? 0)
     while (larger[at + 1] !== 0) at = nextSlot(larger, at)
-    larger[at] = slots[from]!
-    larger[at + 1] = slots[from + 1]!
+    larger[at] = slots[from] ?? 0
+    larger[at + 1] = slots[from + 1] ?? 0
   }
   return larger
 }
