@@ -14,6 +14,7 @@ import { GrpcClient, type CallResult, type Message } from '../support/grpc-clien
 import { findEtcd, isMissing, programOf, suiteName } from '../support/programs.ts'
 import { TestBed, type RunningServer } from '../support/test-bed.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
+import { bytes } from '../support/bytes.ts'
 
 const RUNS = 8 * TEST_FACTOR
 const ARGS = ['--bcrypt-cost', '4']
@@ -26,8 +27,6 @@ interface Operation {
   /** The user whose latest token is sent, or '' for no token. */
   readonly as: string
 }
-
-const bytes = (text: string): Buffer => Buffer.from(text, 'latin1')
 
 /** etcd treats a range end that is present but empty as an open end. */
 function intervalOf(start = '', end = ''): Message {

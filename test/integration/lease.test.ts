@@ -9,6 +9,7 @@ import { findEtcd, findEtcdctl, isMissing, programOf, suiteName } from '../suppo
 import type { RunningServer } from '../support/test-bed.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
+import { bytes } from '../support/bytes.ts'
 
 const etcdctl = findEtcdctl()
 const etcd = findEtcd()
@@ -18,10 +19,6 @@ afterAll(async () => {
   for (const client of clients) client.close()
   await bed.cleanUp()
 })
-
-function bytes(text: string): Buffer {
-  return Buffer.from(text, 'latin1')
-}
 
 /** For leases that must last between two calls, since a busy machine may stall for seconds. */
 const TTL_S = 4

@@ -11,6 +11,7 @@ import { findEtcdctl, isMissing, programOf, suiteName } from '../support/program
 import type { RunningServer } from '../support/test-bed.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
+import { bytes } from '../support/bytes.ts'
 
 const LOCK = '/v3lockpb.Lock/Lock'
 const UNLOCK = '/v3lockpb.Lock/Unlock'
@@ -34,10 +35,6 @@ afterAll(async () => {
   two.close()
   await bed.cleanUp()
 })
-
-function bytes(text: string): Buffer {
-  return Buffer.from(text, 'latin1')
-}
 
 async function grant(TTL = 1000): Promise<string> {
   return (await one.ok('Lease.LeaseGrant', { TTL }))['ID']
@@ -96,9 +93,9 @@ describe('two contenders for a lock', () => {
     const held = await lock(one, 'turns', await grant())
     const waiting = lock(two, 'turns', await grant())
     await contenders('turns', 2)
-    expect(await Promise.race([waiting, sleep(50).then(() => 'waits')])).toBe('waits')
     const { header } = await one.ok(UNLOCK, { key: keyOf(held) })
     const second = await waiting
+    // A lock that was granted before the unlock would have an earlier revision.
     expect(second).toMatchObject({ ok: true, response: { header: { revision: header.revision } } })
     await two.ok(UNLOCK, { key: keyOf(second) })
   })

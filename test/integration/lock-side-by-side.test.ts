@@ -21,6 +21,7 @@ import { TestBed } from '../support/test-bed.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 import { TEST_SEED } from '../support/test-seed.ts'
 import { until } from '../support/until.ts'
+import { bytes } from '../support/bytes.ts'
 
 const RUNS = 8 * TEST_FACTOR
 
@@ -54,10 +55,6 @@ const script = fc.array(
   }),
   { minLength: 10, maxLength: 40, size: 'max' },
 )
-
-function bytes(text: string): Buffer {
-  return Buffer.from(text, 'latin1')
-}
 
 function keyOf(name: string, lease: string): string {
   return `${name}/${BigInt(lease).toString(16)}`

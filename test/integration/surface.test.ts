@@ -8,6 +8,7 @@ import { GrpcClient, loadMethods } from '../support/grpc-client.ts'
 import type { Message } from '../support/grpc-client.ts'
 import type { RunningServer } from '../support/test-bed.ts'
 import { DEFAULT_CLUSTER_ID, DEFAULT_MEMBER_ID, TestBed } from '../support/test-bed.ts'
+import { bytes } from '../support/bytes.ts'
 
 const MEMBER_ID = BigInt(`0x${DEFAULT_MEMBER_ID}`).toString()
 const CLUSTER_ID = BigInt(`0x${DEFAULT_CLUSTER_ID}`).toString()
@@ -17,7 +18,6 @@ const INVALID_ARGUMENT = 3
 const RESOURCE_EXHAUSTED = 8
 const UNIMPLEMENTED = 12
 
-const bytes = (text: string): Buffer => Buffer.from(text, 'latin1')
 const put = (key: string, value: string | Buffer): Message => ({
   key: bytes(key),
   value: typeof value === 'string' ? bytes(value) : value,

@@ -5,6 +5,7 @@
  */
 
 import type { CallResult, GrpcClient, Message } from '../../support/grpc-client.ts'
+import { bytes } from '../../support/bytes.ts'
 
 export const REGISTRY = '/registry/'
 /** Sorts after every key that starts with REGISTRY. */
@@ -156,8 +157,4 @@ export function objectOf(kv: Message): StoredObject {
     value: String(kv['value']),
     revision: Number(kv['mod_revision']),
   }
-}
-
-function bytes(text: string): Buffer {
-  return Buffer.from(text)
 }
