@@ -3,22 +3,16 @@
  * loopback addresses, and the page's ports to free ones.
  */
 
-import { chmodSync, copyFileSync, readdirSync, writeFileSync } from 'node:fs'
+import { copyFileSync, readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { sectionOf } from '../docs/pages.ts'
+import { installQuorate } from '../docs/quorate-command.ts'
 import { Child } from '../support/child-process.ts'
 import { freePort } from '../support/free-port.ts'
 import { GrpcClient, type Message } from '../support/grpc-client.ts'
 import { PATIENCE_MS } from '../support/patience.ts'
-import {
-  findEtcd,
-  findEtcdctl,
-  isMissing,
-  programOf,
-  serverCommand,
-  suiteName,
-} from '../support/programs.ts'
+import { findEtcd, findEtcdctl, isMissing, programOf, suiteName } from '../support/programs.ts'
 import { READY, TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
 
@@ -54,10 +48,7 @@ class Shell {
     this.#ports = ports
     this.folder = bed.temporaryDirectory()
     this.#network = `127.${1 + ((process.pid >> 8) % 254)}.${(process.pid + number) & 255}`
-    const programs = bed.temporaryDirectory()
-    const quorate = join(programs, 'quorate')
-    writeFileSync(quorate, `#!/bin/sh\nexec ${serverCommand().join(' ')} "$@"\n`)
-    chmodSync(quorate, 0o700)
+    const programs = installQuorate(bed.temporaryDirectory())
     const others = [etcd, etcdctl].flatMap((found) =>
       found.ok ? [dirname(found.program.path)] : [],
     )
@@ -206,7 +197,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('moving', etcd, etcdctl), ()
     await shell.run([save])
     await here?.stop()
     const restorer = programOf(etcdctl).version[1] >= 6 ? 'etcdutl' : 'etcdctl'
-    await shell.run(restore.map((command) => command.replace(/^etcdctl/, restorer)))
+    await shell.run(restore.map((command) => command.replace(/^etcdutl/, restorer)))
     expect(await contentsOf(client)).toEqual(contents)
     client.close()
   })

@@ -5,9 +5,10 @@
  */
 
 import { readdirSync, readFileSync } from 'node:fs'
-import { delimiter, dirname, join } from 'node:path'
+import { delimiter, join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { sectionOf } from '../docs/pages.ts'
+import { installQuorate } from '../docs/quorate-command.ts'
 import { Child } from '../support/child-process.ts'
 import { Etcdctl } from '../support/etcdctl.ts'
 import { comparableOutput } from '../support/etcdctl-output.ts'
@@ -191,9 +192,9 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('etcdctl: users', etcd, etcd
   }
 
   async function expectRed({ endpoint }: RunningServer, commands: string): Promise<void> {
-    const last = 'etcdctl --user ann:other-secret get /config/color'
+    const last = 'quorate --user ann:other-secret get /config/color'
     const { output } = await run(`${commands}\n${last}\n`, {
-      PATH: [dirname(programOf(etcdctl).path), process.env['PATH']].join(delimiter),
+      PATH: [installQuorate(bed.temporaryDirectory()), process.env['PATH']].join(delimiter),
       ETCDCTL_ENDPOINTS: endpoint,
     })
     expect(output).toMatch(/\/config\/color\nred\n$/)

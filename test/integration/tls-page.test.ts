@@ -3,9 +3,10 @@
 import { execFileSync } from 'node:child_process'
 import { afterAll, expect, it } from 'vitest'
 import { readPage, sectionOf } from '../docs/pages.ts'
+import { installQuorate } from '../docs/quorate-command.ts'
 import { Child, cleanEnvironment } from '../support/child-process.ts'
 import { freePort } from '../support/free-port.ts'
-import { findEtcdctl, serverCommand } from '../support/programs.ts'
+import { serverCommand } from '../support/programs.ts'
 import { READY, TestBed } from '../support/test-bed.ts'
 
 const PAGE = 'docs/tls.md'
@@ -29,10 +30,11 @@ it('the commands of docs/tls.md create certificates, start members and serve a c
       .replaceAll('10.0.0.', '127.0.0.')
       .replaceAll(/\b(?=\d{4}\b)(2379|2380)\b/g, (port) => ports[Number(port) - 2379] ?? port)
   const cwd = bed.temporaryDirectory()
+  const path = `${installQuorate(bed.temporaryDirectory())}:${process.env['PATH']}`
   const run = (text: string): string =>
     execFileSync('sh', ['-e', '-c', local(text)], {
       cwd,
-      env: cleanEnvironment(),
+      env: { ...cleanEnvironment(), PATH: path },
       encoding: 'utf8',
       stdio: ['ignore', 'pipe', 'pipe'],
     })
@@ -54,11 +56,9 @@ it('the commands of docs/tls.md create certificates, start members and serve a c
   for (const member of members) await member.waitForOutput(READY)
 
   const commands = asking.trim().split('\n')
-  expect(commands.map((line) => line.split(' ')[0])).toEqual(['etcdctl', 'curl'])
+  expect(commands.map((line) => line.split(' ')[0])).toEqual(['quorate', 'curl'])
   const [get = '', health = ''] = commands
-  if (findEtcdctl().ok) {
-    run(get.replace('get hello', 'put hello world'))
-    expect(run(get)).toBe('hello\nworld\n')
-  }
+  run(get.replace('get hello', 'put hello world'))
+  expect(run(get)).toBe('hello\nworld\n')
   expect(run(`${health} --silent`)).toBe('{"health":"true","reason":""}')
 })

@@ -1,0 +1,13 @@
+/** Lets a shell run the docs' `quorate` commands as they are printed. */
+
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { serverCommand } from '../support/programs.ts'
+
+/** Writes a `quorate` script into `folder`, and returns that folder for use in `PATH`. */
+export function installQuorate(folder: string): string {
+  // Drops QUORATE_TEST_FLAGS, because client commands reject server flags.
+  const program = serverCommand().slice(0, 2).join(' ')
+  writeFileSync(join(folder, 'quorate'), `#!/bin/sh\nexec ${program} "$@"\n`, { mode: 0o700 })
+  return folder
+}
