@@ -51,7 +51,7 @@ function brokenLinks(page: string): readonly string[] {
 }
 
 describe.each(pageNames())('%s', (page) => {
-  test('has no broken links', () => {
+  test('links only to files and headings that exist', () => {
     expect(brokenLinks(page), `fix these links in ${page}`).toEqual([])
   })
 
