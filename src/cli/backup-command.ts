@@ -1,5 +1,6 @@
 /** `quorate backup FOLDER`: saves a verified snapshot in a folder, once or on a schedule. */
 
+import type { Command } from 'commander'
 import { BackupFolder } from './backup/backup-folder.ts'
 import { BackupJob } from './backup/backup-job.ts'
 import { BackupMetrics } from './backup/backup-metrics.ts'
@@ -20,8 +21,8 @@ interface Flags {
   readonly listenMetricsUrl?: string
 }
 
-export function runBackup(words: readonly string[]): Promise<number> {
-  const command = clientCommand(
+export function backupCommand(): Command {
+  return clientCommand(
     'backup',
     'Saves a snapshot of the running cluster in a folder, verifies it, ' +
       'and prunes older backups. Restore one with "quorate restore".',
@@ -39,6 +40,10 @@ export function runBackup(words: readonly string[]): Promise<number> {
       '--listen-metrics-url <url>',
       'serve /metrics at this URL, including the last backup time',
     )
+}
+
+export function runBackup(words: readonly string[]): Promise<number> {
+  const command = backupCommand()
   return runClientCommand(command, words, async (client, [path = '']) => {
     const { every, keepHourly, keepDaily, keepWeekly, listenMetricsUrl } = command.opts<Flags>()
     const metrics = new BackupMetrics()

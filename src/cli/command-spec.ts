@@ -38,6 +38,8 @@ interface Described {
   readonly details?: string
   /** Marks a command that etcdctl lacks: it has no abbreviations, and a flag beats its variable. */
   readonly isExtension?: boolean
+  /** Omits the command from help, completion and the manual. */
+  readonly isHidden?: boolean
 }
 
 export interface CommandSpec extends Described {
@@ -59,6 +61,8 @@ export interface GroupSpec extends Described {
 /** A command that declares and parses its own flags, with `clientCommand`. */
 export interface StandaloneSpec extends Described {
   readonly loadStandalone: () => Promise<(words: readonly string[]) => Promise<number>>
+  /** Loads its arguments, flags and subcommands, for completion and the manual. */
+  readonly loadDeclaration?: () => Promise<Command>
 }
 
 export type CommandEntry = CommandSpec | GroupSpec | StandaloneSpec

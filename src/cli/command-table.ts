@@ -24,9 +24,7 @@ export const COMMANDS: CommandTable = Object.fromEntries(
 /** The end of `quorate --help`. */
 export function commandList(): string {
   const sections = Object.entries(SECTIONS).map(([title, table]) => {
-    const rows = Object.entries(table).map(
-      ([name, { summary }]) => `    ${name.padEnd(13)}${summary}`,
-    )
+    const rows = shownIn(table).map(([name, { summary }]) => `    ${name.padEnd(13)}${summary}`)
     return `  ${title}\n${rows.join('\n')}\n`
   })
   return `\nAll commands (those of etcdctl have the same flags and output):\n${sections.join('')}`
@@ -34,8 +32,12 @@ export function commandList(): string {
 
 /** Lists every command and subcommand by its full name, such as `lease grant`. */
 export function allCommands(table = COMMANDS, prefix = ''): [name: string, CommandEntry][] {
-  return Object.entries(table).flatMap(([name, entry]): [string, CommandEntry][] => [
+  return shownIn(table).flatMap(([name, entry]): [string, CommandEntry][] => [
     [prefix + name, entry],
     ...('subcommands' in entry ? allCommands(entry.subcommands, `${prefix}${name} `) : []),
   ])
+}
+
+export function shownIn(table: CommandTable): [name: string, CommandEntry][] {
+  return Object.entries(table).filter(([, entry]) => entry.isHidden !== true)
 }

@@ -39,7 +39,7 @@ interface Flags extends ClientFlags {
 }
 
 export function runImportCommand(words: readonly string[]): Promise<number> {
-  const command = newCommand()
+  const command = importCommand()
   return runClientCommand(command, words, async (to) => {
     const flags = command.opts<Flags>()
     const from = await sourceOptions(flags)
@@ -68,7 +68,7 @@ export function runImportCommand(words: readonly string[]): Promise<number> {
   })
 }
 
-function newCommand(): Command {
+export function importCommand(): Command {
   const description =
     'Copies the keys of a running cluster to another one, then follows changes until stopped. ' +
     'After a restart it resumes where it left off. To migrate: let it catch up, stop the writers, and ' +

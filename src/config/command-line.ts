@@ -76,7 +76,7 @@ export function helpText(): string {
   return newProgram().helpInformation() + EXAMPLES
 }
 
-const SHORTHAND_HELP = {
+export const SHORTHAND_HELP = {
   '--port <number>': 'client port, instead of the URL flags; a free port is used for peers',
   '--host <address>': 'client address (default: 127.0.0.1)',
 }

@@ -42,13 +42,17 @@ const SPAWN_REASONS: Readonly<Record<string, string>> = {
   EACCES: 'it is not an executable file',
 }
 
-export function runProgram(words: readonly string[]): Promise<number> {
-  const command = withServiceFlags(
+export function runCommand(): Command {
+  return withServiceFlags(
     clientCommand(
       'service run',
       'Runs a program, and lists it as a service while it runs and its check passes.',
     ),
   ).argument('<program...>', 'the program and its arguments, after --')
+}
+
+export function runProgram(words: readonly string[]): Promise<number> {
+  const command = runCommand()
   return runClientCommand(command, words, async (options, [program = '', ...args]) => {
     const service = listedService(options, command.opts<ServiceFlags>())
     const child = spawn(program, args, { stdio: 'inherit' })
@@ -76,13 +80,17 @@ async function exitCodeOf(child: ChildProcess): Promise<number> {
   return code ?? 128 + (signal === null ? 0 : constants.signals[signal])
 }
 
-export function register(words: readonly string[]): Promise<number> {
-  const command = withServiceFlags(
+export function registerCommand(): Command {
+  return withServiceFlags(
     clientCommand(
       'service register',
       'Lists an already running program as a service until this command is stopped.',
     ),
   )
+}
+
+export function register(words: readonly string[]): Promise<number> {
+  const command = registerCommand()
   return runClientCommand(command, words, async (options) => {
     const service = listedService(options, command.opts<ServiceFlags>())
     service.begin()

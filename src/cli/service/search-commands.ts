@@ -29,10 +29,14 @@ interface ListFlags {
   readonly writeOut: string
 }
 
-export function list(words: readonly string[]): Promise<number> {
-  const command = withListFlags(
+export function listCommand(): Command {
+  return withListFlags(
     clientCommand('service list', 'Prints the instances of a service, or of all services.'),
   )
+}
+
+export function list(words: readonly string[]): Promise<number> {
+  const command = listCommand()
   return runClientCommand(command, words, async (options, [service = '']) => {
     const { zone, writeOut, dc: datacenter } = command.opts<ListFlags>()
     const client = new EtcdClient(options)
@@ -49,10 +53,14 @@ export function list(words: readonly string[]): Promise<number> {
   })
 }
 
-export function watch(words: readonly string[]): Promise<number> {
-  const command = withListFlags(
+export function watchCommand(): Command {
+  return withListFlags(
     clientCommand('service watch', 'Prints the instances, then each one that is added or removed.'),
   )
+}
+
+export function watch(words: readonly string[]): Promise<number> {
+  const command = watchCommand()
   return runClientCommand(command, words, async (options, [service = '']) => {
     const { zone, writeOut, dc: datacenter } = command.opts<ListFlags>()
     const client = new EtcdClient(options)

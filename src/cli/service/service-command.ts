@@ -1,8 +1,9 @@
 /** `quorate service run | register | list | watch`: service discovery from the command line. */
 
+import { Command } from 'commander'
 import { splitCommand } from '../command-name.ts'
-import { register, runProgram } from './program-commands.ts'
-import { list, watch } from './search-commands.ts'
+import { register, registerCommand, runCommand, runProgram } from './program-commands.ts'
+import { list, listCommand, watch, watchCommand } from './search-commands.ts'
 
 const USAGE = `quorate service run --name web --port 80 --check http://127.0.0.1/ -- PROGRAM…
 quorate service register --name db --port 5432 --check tcp://127.0.0.1:5432
@@ -16,6 +17,13 @@ const RUN: Readonly<Record<string, (words: readonly string[]) => Promise<number>
   register,
   list,
   watch,
+}
+
+export function serviceCommand(): Command {
+  const group = new Command('service')
+  for (const one of [runCommand, registerCommand, listCommand, watchCommand])
+    group.addCommand(one())
+  return group
 }
 
 export async function runService(words: readonly string[]): Promise<number> {

@@ -86,5 +86,6 @@ export const COORDINATION_COMMANDS: CommandTable = {
     summary: 'Register services and find them',
     isExtension: true,
     loadStandalone: async () => (await import('../service/service-command.ts')).runService,
+    loadDeclaration: async () => (await import('../service/service-command.ts')).serviceCommand(),
   },
 }

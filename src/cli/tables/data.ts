@@ -82,6 +82,7 @@ export const DATA_COMMANDS: CommandTable = {
     summary: 'Save verified snapshots to a folder, once or on a schedule',
     isExtension: true,
     loadStandalone: async () => (await import('../backup-command.ts')).runBackup,
+    loadDeclaration: async () => (await import('../backup-command.ts')).backupCommand(),
   },
   restore: {
     ...RESTORE,
@@ -92,6 +93,7 @@ export const DATA_COMMANDS: CommandTable = {
     summary: 'Move a running cluster here, with its leases and users',
     isExtension: true,
     loadStandalone: async () => (await import('../import-command.ts')).runImportCommand,
+    loadDeclaration: async () => (await import('../import-command.ts')).importCommand(),
   },
   'make-mirror': {
     summary: 'Copy keys to another cluster, and then every change',

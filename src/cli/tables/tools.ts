@@ -39,6 +39,31 @@ export const TOOL_COMMANDS: CommandTable = {
       },
     },
   },
+  completion: {
+    summary: 'Print the script that completes commands, flags and keys in a shell',
+    details:
+      'Add the line for your shell to its startup file:\n\n' +
+      '  source <(quorate completion bash)\n' +
+      '  source <(quorate completion zsh)\n' +
+      '  quorate completion fish | source',
+    args: [{ syntax: '<shell>', help: 'your shell', choices: ['bash', 'zsh', 'fish'] }],
+    isExtension: true,
+    isOffline: true,
+    load: async () => (await import('../completion/scripts.ts')).printScript,
+  },
+  __complete: {
+    summary: 'List the candidates for the end of a command line',
+    isExtension: true,
+    isHidden: true,
+    loadStandalone: async () => (await import('../completion/complete.ts')).complete,
+  },
+  manual: {
+    summary: 'Print the manual page in roff',
+    isExtension: true,
+    isHidden: true,
+    isOffline: true,
+    load: async () => (await import('../manual.ts')).manual,
+  },
   options: {
     summary: 'List the flags that all commands share',
     isOffline: true,

@@ -1,7 +1,7 @@
 /** Flags for forming a cluster and managing its members. */
 
 import { anyText, endpoints, oneOf, wholeNumber, type Parsed } from '../flag-values.ts'
-import { BOOLEAN, CLIENT_URLS, DURATION, PEER_URLS, type Flag } from './flag.ts'
+import { BOOLEAN, CLIENT_URLS, DURATION, PEER_URLS, type Flag, choice } from './flag.ts'
 
 export const CLUSTER_FLAGS = {
   'advertise-client-urls': {
@@ -68,6 +68,7 @@ export const CLUSTER_FLAGS = {
   },
   'initial-cluster-state': {
     placeholder: 'state',
+    choices: ['new', 'existing'],
     default: 'new',
     description: 'new to found a cluster, or existing to join one that has added this member',
     parse: clusterState,
@@ -105,7 +106,7 @@ export const CLUSTER_FLAGS = {
     default: 'periodic',
     description:
       'periodic to measure --auto-compaction-retention in time, or revision to count revisions',
-    parse: oneOf(['periodic', 'revision']),
+    ...choice(['periodic', 'revision']),
   },
   'auto-compaction-retention': {
     placeholder: 'length',

@@ -1,6 +1,6 @@
 /** The Flag type, and the kinds of values that several flags share. */
 
-import { anyText, boolean, duration, urlsOr, type Parsed } from '../flag-values.ts'
+import { anyText, boolean, duration, oneOf, urlsOr, type Parsed } from '../flag-values.ts'
 import { PEER_SCHEMES } from '../server-url.ts'
 
 export interface Flag<T> {
@@ -12,6 +12,8 @@ export interface Flag<T> {
   readonly shownDefault?: string
   readonly description: string
   readonly parse: (text: string) => Parsed<T>
+  /** The values that completion offers. */
+  readonly choices?: readonly string[]
 }
 
 const DEFAULT_CLIENT_URL = 'http://localhost:2379'
@@ -37,3 +39,10 @@ export const HTTP_URLS = {
   shownDefault: 'none',
   parse: urlsOr(undefined, ['http', 'https']),
 } as const
+
+/** A flag whose value is one of a few words. */
+export function choice<const T extends string>(
+  choices: readonly T[],
+): Pick<Flag<T>, 'parse' | 'choices'> {
+  return { choices, parse: oneOf(choices) }
+}

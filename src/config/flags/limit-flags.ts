@@ -1,8 +1,8 @@
 /** Flags for client limits and the gRPC engine. */
 
 import type { EngineName } from '../../rpc/engines.ts'
-import { oneOf, uint32, wholeNumber } from '../flag-values.ts'
-import { BOOLEAN, DURATION, type Flag } from './flag.ts'
+import { uint32, wholeNumber } from '../flag-values.ts'
+import { BOOLEAN, DURATION, type Flag, choice } from './flag.ts'
 
 export const LIMIT_FLAGS = {
   'quota-backend-bytes': {
@@ -40,7 +40,7 @@ export const LIMIT_FLAGS = {
     placeholder: 'engine',
     default: 'native',
     description: 'gRPC implementation: native, or the slower reference grpc-js',
-    parse: oneOf<EngineName>(['native', 'grpc-js']),
+    ...choice<EngineName>(['native', 'grpc-js']),
   },
   'rpc-thread': {
     ...BOOLEAN,

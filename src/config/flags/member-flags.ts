@@ -4,13 +4,12 @@ import {
   anyText,
   datacenter,
   milliseconds,
-  oneOf,
   resolvers,
   urlsOr,
   wholeNumber,
   zones,
 } from '../flag-values.ts'
-import { BOOLEAN, CLIENT_URLS, FILE, HTTP_URLS, PEER_URLS, type Flag } from './flag.ts'
+import { BOOLEAN, CLIENT_URLS, FILE, HTTP_URLS, PEER_URLS, type Flag, choice } from './flag.ts'
 
 export const MEMBER_FLAGS = {
   name: {
@@ -50,7 +49,7 @@ export const MEMBER_FLAGS = {
     placeholder: 'on|read-only|off',
     default: 'on',
     description: 'web console at /ui/; read-only disables changes',
-    parse: oneOf(['on', 'read-only', 'off']),
+    ...choice(['on', 'read-only', 'off']),
   },
   'listen-dns-urls': {
     placeholder: 'urls',

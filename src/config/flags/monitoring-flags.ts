@@ -2,13 +2,14 @@
 
 import { logOutputs, oneOf, type Parsed } from '../flag-values.ts'
 import { logRotation } from '../log-rotation.ts'
-import { BOOLEAN, DURATION, HTTP_URLS, type Flag } from './flag.ts'
+import { BOOLEAN, DURATION, HTTP_URLS, type Flag, choice } from './flag.ts'
 
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'panic', 'fatal'] as const
 
 export const MONITORING_FLAGS = {
   'log-level': {
     placeholder: 'level',
+    choices: LOG_LEVELS,
     default: 'info',
     description: LOG_LEVELS.join(', '),
     parse: logLevel,
@@ -36,7 +37,7 @@ export const MONITORING_FLAGS = {
     placeholder: 'format',
     default: 'auto',
     description: 'json, console, or auto: console on a terminal, json elsewhere',
-    parse: oneOf(['auto', 'json', 'console']),
+    ...choice(['auto', 'json', 'console']),
   },
   'warning-apply-duration': {
     ...DURATION,
@@ -52,7 +53,7 @@ export const MONITORING_FLAGS = {
     placeholder: 'detail',
     default: 'basic',
     description: 'basic, or extensive to also measure the duration of each call',
-    parse: oneOf(['basic', 'extensive']),
+    ...choice(['basic', 'extensive']),
   },
   'listen-metrics-urls': {
     ...HTTP_URLS,
