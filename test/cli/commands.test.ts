@@ -11,7 +11,7 @@ import { keyFromText } from '../../src/base/key.ts'
 import { perfVerdict } from '../../src/cli/actions/checks.ts'
 import { runLoad } from '../../src/cli/actions/write-load.ts'
 import { OFFLINE } from '../../src/cli/client-options.ts'
-import { allCommands, commandList, COMMANDS } from '../../src/cli/command-table.ts'
+import { allCommands, commandList, COMMANDS, shownIn } from '../../src/cli/command-table.ts'
 import { durationText, quote, unquote } from '../../src/cli/formats/go-text.ts'
 import { sizeText } from '../../src/cli/output.ts'
 import { bytesOfText, textOfBytes } from '../../src/cli/raw-text.ts'
@@ -248,7 +248,7 @@ test('sizes and durations are written as Go writes them', () => {
 
 test('the help and the manual list every command', () => {
   const [help, manual] = [commandList(), readPage('docs/commands.md')]
-  expect(Object.keys(COMMANDS).filter((name) => !help.includes(`  ${name} `))).toEqual([])
+  expect(shownIn(COMMANDS).filter(([name]) => !help.includes(`  ${name} `))).toEqual([])
   expect(
     allCommands().filter(([name]) => !new RegExp(`\`(quorate )?${name}\\b`).test(manual)),
   ).toEqual([])
