@@ -1,7 +1,7 @@
 /**
- * The simulator's LevelDB against the real one: while nothing crashes or fails, the same calls get
- * the same answers. (What crashes and failing disks leave behind cannot be had from the real one
- * here; the power cuts and failing calls of `test/chaos` are for that.)
+ * Compares the simulator's LevelDB with the real one. Without crashes or failures, the same calls
+ * must give the same results. Crashes and failing disks cannot be reproduced on the real one here,
+ * so `test/chaos` covers them with power cuts and failing system calls.
  */
 
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ import { temporaryDirectory } from '../support/storage.ts'
 import { SimFiles, STATE } from './files.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
-/** As many of this byte: failures are shown whole. */
+/** A repeated byte, which keeps failure reports short. */
 interface Value {
   readonly byte: number
   readonly length: number
@@ -25,18 +25,18 @@ interface Value {
 
 interface Write {
   readonly key: Buffer
-  /** Undefined deletes. */
+  /** Undefined means a delete. */
   readonly value: Value | undefined
 }
 
 type Command =
   | { readonly type: 'put'; readonly key: Buffer; readonly value: Value; readonly sync: boolean }
   | { readonly type: 'batch'; readonly writes: readonly Write[] }
-  /** All begun before one is done; no key is in two of them. */
+  /** All writes start before any finishes. No key appears in two of them. */
   | { readonly type: 'puts-at-once'; readonly writes: readonly Write[] }
   | { readonly type: 'get'; readonly key: Buffer }
   | { readonly type: 'take-snapshot' }
-  /** Reads what there is, or what there was when the snapshot was taken. */
+  /** Reads the current state, or the state of a snapshot. */
   | {
       readonly type: 'begin-reading'
       readonly from: Buffer
@@ -49,14 +49,14 @@ type Command =
   | { readonly type: 'reopen'; readonly how: 'same-life' | 'next-life' | 'moved' | 'removed' }
 
 const LEVEL_OPTIONS = {
-  // Small, so that tables are made and merged.
+  // Small, so that tables are created and merged.
   writeBufferSize: 64 * 1024,
   cacheSize: 1024 * 1024,
   maxFileSize: 1024 * 1024,
   maxOpenFiles: 100,
 }
 
-/** One of the two, and what is open in it. */
+/** One of the two databases, and its open readers. */
 class Subject {
   readonly #newLife: () => Files
   readonly #directory: string
@@ -77,7 +77,7 @@ class Subject {
     this.#db = opened.db
   }
 
-  /** What is answered, as text. */
+  /** Returns the result as text. */
   async run(command: Command): Promise<string> {
     const db = this.#opened
     switch (command.type) {
@@ -150,7 +150,7 @@ class Subject {
     return rowsOf(iterator, count).catch(() => 'refused')
   }
 
-  /** What is open in it ends with it, and who still holds it gets nothing any more. */
+  /** Closing the database closes its readers, and later reads from them return nothing. */
   async #reopen(how: Extract<Command, { type: 'reopen' }>['how']): Promise<string> {
     const old = this.#opened
     const twice = await this.#files.openLevel(this.#directory, LEVEL_OPTIONS)
@@ -176,7 +176,7 @@ class Subject {
   }
 }
 
-/** The real one may give less at a time than it was asked for. */
+/** The real iterator may return fewer rows than requested. */
 async function rowsOf(iterator: LevelIterator, count: number): Promise<string> {
   const rows: string[] = []
   while (rows.length < count) {
@@ -283,7 +283,7 @@ function put(): fc.Arbitrary<Command> {
   })
 }
 
-/** Writes are done at once. */
+/** Its writes complete at once. */
 function simulated(seed: number): Subject {
   const files = new SimFiles(seed, 'm1')
   return new Subject(STATE, () => {
@@ -292,7 +292,7 @@ function simulated(seed: number): Subject {
   })
 }
 
-test('the simulated LevelDB answers as the real one does', async () => {
+test('the simulated LevelDB gives the same results as the real one', async () => {
   const folder = await temporaryDirectory()
   let runs = 0
   await fc.assert(

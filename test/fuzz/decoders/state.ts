@@ -1,6 +1,6 @@
 /**
- * What is behind the decoders: requests and messages that could be read, with whatever is in them,
- * given to the state and to a whole server in memory.
+ * Fuzzes the code behind the decoders. Requests and messages that decode, whatever they contain, go
+ * to the state machine and to a whole in-memory server.
  */
 
 import { decodeMessages, packedMessages } from '../../../src/peer/message-codec.ts'
@@ -21,14 +21,14 @@ import { Finding, hold, isSame, type Decoder, unlessRefused } from '../decoder.t
 import { codecOf, loadProto, seedsOf, type MessageCodec } from './messages.ts'
 
 const INPUTS = 200_000
-/** After so many inputs all begins anew, so that it does not grow for ever. */
+/** The state is reset after this many inputs, so that it does not grow forever. */
 const LIFE = 2000
 
 export function stateDecoders(): Decoder[] {
   return [entriesDecoder(), callsDecoder(), peerInputDecoder()]
 }
 
-/** Two members apply the same: the first byte says whether it is a change of the configuration. */
+/** Two members apply the same entry. The first byte says whether it is a configuration change. */
 function entriesDecoder(): Decoder {
   let members: readonly [Member, Member] | undefined
   let applied = 0
@@ -46,11 +46,11 @@ function entriesDecoder(): Decoder {
       members ??= [await Member.start(), await Member.start()]
       const [one, other] = members
       const type = (bytes[0] ?? 0) % 2 === 0 ? 'EntryNormal' : 'EntryConfChange'
-      // The state keeps what it is given.
+      // The state keeps the buffer, so it needs a copy.
       const data = Buffer.from(bytes.subarray(1))
       const entry: Entry = { index: one.applier.appliedIndex + 1, term: 1, type, data }
       const end = endOf(one, entry)
-      hold(end === endOf(other, entry), 'one member goes on and the other does not')
+      hold(end === endOf(other, entry), 'one member fails and the other does not')
       const hashes = [one, other].map(({ applier }) => applier.stateHash.value)
       hold(hashes[0] === hashes[1], 'the state hashes differ')
       one.commits.length = other.commits.length = 0
@@ -63,7 +63,7 @@ function entriesDecoder(): Decoder {
   }
 }
 
-/** The sentence with which it ends over an entry that no service would have proposed, or none. */
+/** Returns the fatal error, if any, for an entry that no service would have proposed. */
 function endOf(member: Member, entry: Entry): string | undefined {
   try {
     member.apply(entry)
@@ -74,10 +74,7 @@ function endOf(member: Member, entry: Entry): string | undefined {
   }
 }
 
-/**
- * These would leave the only member without a quorum, or the cluster without service; or are not
- * served.
- */
+/** These would cost the only member its quorum, stop the service, or are not implemented. */
 const LEFT_OUT = ['MemberAdd', 'MemberRemove', 'MemberPromote', 'MoveLeader', 'Alarm', 'Downgrade']
 
 interface Callable {
@@ -85,7 +82,7 @@ interface Callable {
   readonly codec: MessageCodec
 }
 
-/** The first byte says which method; the rest is its request. */
+/** The first byte selects the method, and the rest is its request. */
 function callsDecoder(): Decoder {
   let server: TestServer | undefined
   let calls = 0
@@ -129,7 +126,7 @@ function unaryMethods(): Callable[] {
   )
 }
 
-/** A call that waits, as a lock may, is cancelled. */
+/** Cancels a call that waits, as a lock may. */
 async function answered(server: TestServer, path: string, message: object): Promise<boolean> {
   const listeners: (() => void)[] = []
   let cancelled = false
@@ -153,7 +150,7 @@ async function answered(server: TestServer, path: string, message: object): Prom
     for (const listener of listeners) listener()
     const gaveUp = new Promise((resolve) => setTimeout(resolve, 1000))
     await Promise.race([settled, gaveUp])
-    hold(isSettled, `${path} neither answers nor gives up`)
+    hold(isSettled, `${path} neither responds nor ends when cancelled`)
   }
   return outcome
 }
@@ -162,7 +159,7 @@ function refusedWell(path: string, error: unknown): boolean {
   if (!(error instanceof StatusError)) {
     throw new Finding(`${path} failed: ${error instanceof Error ? error.stack : String(error)}`)
   }
-  // Locks and elections answer UNKNOWN for what they expect too, as etcd does.
+  // As in etcd, locks and elections also return UNKNOWN for expected errors.
   const isKnown = error.code !== STATUS.UNKNOWN || !path.startsWith('/etcdserverpb.')
   const isFault = error.code === STATUS.INTERNAL || !isKnown
   hold(!isFault, `${path} failed: ${error.code} ${error.message}`)
@@ -178,7 +175,7 @@ function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }
 
-// What another member sends.
+// Input from other members.
 
 const PEER: MemberId = '00000000000000f0'
 const ROUTE = { from: PEER, to: MEMBER_ID }
@@ -189,8 +186,8 @@ const READABLE = encodeInternalRequest({
 })
 
 /**
- * The first byte tells messages of Raft from calls. Whatever their numbers, the member goes on. The
- * entries in them are made readable: what a leader says is in the log is believed.
+ * The first byte selects a Raft message or a call. The member must survive any numbers in them.
+ * Their entries are made decodable, because a member trusts the log that its leader sends.
  */
 function peerInputDecoder(): Decoder {
   let server: TestServer | undefined
@@ -214,7 +211,7 @@ function peerInputDecoder(): Decoder {
       const body = Buffer.from(bytes.subarray(1))
       const peers = server!.server.peers
       if ((bytes[0] ?? 0) % 2 === 1) {
-        // One that has to wait is answered or refused when the server ends.
+        // A call that has to wait is answered or refused when the server stops.
         return Promise.race([peers.onCall(PEER, body).then(() => true, refusedCall), aWhile()])
       }
       const read = decodeMessages(body, ROUTE)

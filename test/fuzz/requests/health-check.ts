@@ -54,7 +54,7 @@ async function restart(batch: Batch, crashes: boolean): Promise<void> {
   const before = await summaryOf(client)
   if (crashes) {
     disks.crash()
-    // It gets no further than its dead disks.
+    // Its dead disks keep it from making progress.
     void batch.founder.stop()
   } else await batch.founder.stop()
   batch.founder = await batch.members.start(await disks.open())
@@ -100,7 +100,7 @@ async function open(dataDirectory: string): Promise<OpenedStorage> {
   return opened.storage
 }
 
-/** Stops both members in the end, and returns their last checkpoint. */
+/** Stops both members at the end, and returns their last checkpoint. */
 async function addMember(batch: Batch, expected: Answer): Promise<Checkpoint> {
   const { client, members } = batch
   const disks = new Disks()

@@ -1,6 +1,6 @@
 /**
- * The members of one batch, in this process. The founder leads throughout: nobody else ever campaigns,
- * and leases age only when `ageClock` is advanced.
+ * The members of one batch, in this process. The founder leads throughout: no other member
+ * campaigns, and leases age only when `ageClock` is advanced.
  */
 
 import { createHash } from 'node:crypto'
@@ -18,11 +18,11 @@ import { bootServer } from '../../server/support/test-server.ts'
 export interface Running {
   readonly server: Server
   readonly client: Client
-  /** Cuts it off from the others and stops it. */
+  /** Cuts the member off from the others and stops it. */
   readonly stop: () => Promise<void>
 }
 
-/** In the form of bcrypt, without its cost. */
+/** Hashes in bcrypt's format, without its cost. */
 const PASSWORDS: Passwords = {
   hash: async (password) =>
     `$2b$04$${createHash('sha256').update(password).digest('hex').slice(0, 53)}`,
