@@ -11,7 +11,7 @@ import { searchLinearization } from './search.ts'
 import { ANSWER_MUTATIONS } from './support/answer-mutations.ts'
 import { MEMBER_MUTATIONS } from './support/member-mutations.ts'
 import { draftOf, type Draft, type Mutation } from './support/mutation.ts'
-import { OFFICE_MUTATIONS } from './support/office-mutations.ts'
+import { ELECTION_MUTATIONS } from './support/election-mutations.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
 import { randomHistory } from './support/random-history.ts'
 import { VALUE_MUTATIONS } from './support/value-mutations.ts'
@@ -31,7 +31,7 @@ const MUTATIONS: Readonly<Record<string, Mutation>> = {
   ...WATCH_MUTATIONS,
   ...MEMBER_MUTATIONS,
   ...VALUE_MUTATIONS,
-  ...OFFICE_MUTATIONS,
+  ...ELECTION_MUTATIONS,
 }
 
 /** Flaws with the same needs share their correct histories. */

@@ -5,10 +5,10 @@ import { LEASE_MUTANTS } from './lease-mutants.ts'
 import { MEMBER_MUTANTS } from './member-mutants.ts'
 import { FAULT_MUTANTS } from './fault-mutants.ts'
 import type { Mutant } from './mutant.ts'
-import { OFFICE_MUTANTS } from './office-mutants.ts'
+import { ELECTION_MUTANTS } from './election-mutants.ts'
 import { RAFT_MUTANTS } from './raft-mutants.ts'
 import { READ_MUTANTS } from './read-mutants.ts'
-import { RIGHTS_MUTANTS } from './rights-mutants.ts'
+import { PERMISSION_MUTANTS } from './permission-mutants.ts'
 import { STORAGE_MUTANTS } from './storage-mutants.ts'
 import { WATCH_MUTANTS } from './watch-mutants.ts'
 
@@ -20,7 +20,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...KV_MUTANTS,
   ...WATCH_MUTANTS,
   ...LEASE_MUTANTS,
-  ...OFFICE_MUTANTS,
+  ...ELECTION_MUTANTS,
   ...MEMBER_MUTANTS,
-  ...RIGHTS_MUTANTS,
+  ...PERMISSION_MUTANTS,
 ]

@@ -18,7 +18,7 @@ import {
 const ELECTED = { locks: true, elections: true, operations: 120, logs: true, unknown: 0.05 }
 const CRAMPED = { space: true, operations: 120, unknown: 0.05 }
 
-export const OFFICE_MUTATIONS: Readonly<Record<string, Mutation>> = {
+export const ELECTION_MUTATIONS: Readonly<Record<string, Mutation>> = {
   'a campaign that is won too early': {
     kinds: ['lock-not-owner', 'lock-twice'],
     needs: ELECTED,

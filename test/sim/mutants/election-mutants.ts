@@ -2,7 +2,7 @@
 
 import type { Mutant } from './mutant.ts'
 
-export const OFFICE_MUTANTS: readonly Mutant[] = [
+export const ELECTION_MUTANTS: readonly Mutant[] = [
   {
     name: 'campaign-after-expiry',
     bug: 'a campaign succeeds though its session ended while it waited',

@@ -2,7 +2,7 @@
 
 import type { Mutant } from './mutant.ts'
 
-export const RIGHTS_MUTANTS: readonly Mutant[] = [
+export const PERMISSION_MUTANTS: readonly Mutant[] = [
   {
     name: 'nested-unchecked',
     bug: 'a nested transaction needs no permissions (CVE-2026-33343)',
