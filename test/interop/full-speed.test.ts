@@ -54,7 +54,7 @@ type Command = readonly [program: string, ...args: string[]]
 interface RealClient {
   readonly name: string
   readonly needs: readonly Found[]
-  /** Returns the command, or the reason why its library cannot be had. */
+  /** Returns the command, or the reason why its library is unavailable. */
   readonly prepare: (folder: string) => Command | string
 }
 
@@ -118,7 +118,7 @@ for (const { name, needs, prepare } of CLIENTS) {
     })
 
     test.for(['http', 'https'])(
-      'has no failed call and keeps its one connection over %s',
+      'completes every call and keeps its one connection over %s',
       { timeout: RUN_LIMIT_MS + PATIENCE_MS },
       async (scheme, { skip, annotate, onTestFinished }) => {
         if (typeof command === 'string') return skip(command)

@@ -1,8 +1,8 @@
 /**
- * The eight programs of a tutorial, written in Go with etcd's own client library, run against this
- * server and against a real etcd: both print the same lines. The programs are built once, with the
- * library as Debian packages it (golang-go and golang-etcd-server-dev); with
- * QUORATE_TEST_GO_MODULES=1 also with current libraries, which the go command downloads.
+ * Runs eight tutorial programs, written with etcd's Go client, against this server and a real etcd.
+ * Both must print the same lines. The programs are built once with Debian's library (golang-go and
+ * golang-etcd-server-dev). With QUORATE_TEST_GO_MODULES=1, they are also built with current
+ * libraries, which the go command downloads.
  */
 
 import { cpSync, existsSync } from 'node:fs'
@@ -22,7 +22,7 @@ const LIBRARIES = ['go.etcd.io/etcd/client/v3 v3.6.14', NEWEST_CLIENT]
 const BUILD_TIMEOUT_MS = 240_000
 const PROGRAM_TIMEOUT_MS = 25_000
 
-/** In the order in which they run. The later ones run at the same time. */
+/** In run order. The later programs run concurrently. */
 const TRANSCRIPTS: readonly (readonly [program: string, lines: readonly string[]])[] = [
   [
     'connect',
@@ -139,7 +139,7 @@ const TRANSCRIPTS: readonly (readonly [program: string, lines: readonly string[]
     ],
   ],
 ]
-/** In 3.4 no client with a token can log in again: the old token is refused first. */
+/** In 3.4, a client with a token cannot log in again, because the old token is refused first. */
 const ONE_BY_ONE = TRANSCRIPTS.slice(0, 3)
 const TOGETHER = TRANSCRIPTS.slice(3)
 
@@ -177,7 +177,7 @@ function suite(name: string, client: Found, build: (folder: string) => void): vo
 
     describe.each(SERVERS)('against %s', (server) => {
       const against = server === 'a real etcd' ? [etcd] : []
-      describe.skipIf(isMissing(...against))(suiteName('prints what it should', ...against), () => {
+      describe.skipIf(isMissing(...against))(suiteName('prints the expected lines', ...against), () => {
         let endpoint: string
         beforeAll(async () => {
           const node =

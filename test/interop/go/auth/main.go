@@ -1,4 +1,4 @@
-// Auth switches authentication on, works as a user with some rights, and switches it off again.
+// Auth enables authentication, works as a user with limited permissions, and disables it again.
 package main
 
 import (
@@ -55,7 +55,7 @@ func main() {
 	_, err = ann.UserList(ctx)
 	fmt.Printf("ann lists users: %v\n", err)
 
-	// All tokens end with that, and the clients log in again without a word.
+	// This invalidates all tokens, and the clients silently log in again.
 	_, err = root.AuthDisable(ctx)
 	must(err)
 	_, err = nobody.AuthEnable(ctx)

@@ -1,4 +1,4 @@
-// Discovery registers services under leases and follows who is there by a watch.
+// Discovery registers services under leases and tracks them with a watch.
 package main
 
 import (
@@ -39,7 +39,7 @@ func main() {
 
 	register(ctx, ctx, client, "api/1", "10.0.0.1:80")
 
-	// What is there now, and then every change after it.
+	// Reads the current services, and then watches every later change.
 	known := map[string]string{}
 	list, err := client.Get(ctx, prefix, clientv3.WithPrefix())
 	if err != nil {

@@ -1,4 +1,4 @@
-// Lease binds a key to a lease of five seconds and sees the key go.
+// Lease binds a key to a lease of five seconds and sees the key expire.
 package main
 
 import (
@@ -15,7 +15,7 @@ func main() {
 	client, ctx, stop := setup.Start()
 	defer stop()
 
-	// Before the request: the server's five seconds begin later than this.
+	// Taken before the request, so the server's five seconds start later.
 	granted := time.Now()
 	lease, err := client.Grant(ctx, 5)
 	if err != nil {
@@ -39,7 +39,7 @@ func main() {
 	}
 	fmt.Printf("the lease of %d s holds %q\n", ttl.GrantedTTL, ttl.Keys)
 
-	// From the revision after the put on, so that nothing is missed.
+	// Starts at the revision after the put, so that nothing is missed.
 	for response := range client.Watch(ctx, "lease/key", clientv3.WithRev(put.Header.Revision+1)) {
 		if err := response.Err(); err != nil {
 			log.Fatal(err)

@@ -1,4 +1,4 @@
-// Package setup has the lines that every program of the tutorial begins with.
+// Package setup contains the start-up code that all tutorial programs share.
 package setup
 
 import (
@@ -10,7 +10,7 @@ import (
 	"go.etcd.io/etcd/clientv3"
 )
 
-// Connect connects to the endpoint in the first argument, as nobody if user is empty.
+// Connect connects to the endpoint in the first argument, anonymously if user is empty.
 func Connect(user, password string) (*clientv3.Client, error) {
 	return clientv3.New(clientv3.Config{
 		Endpoints:   os.Args[1:2],

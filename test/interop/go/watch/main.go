@@ -11,7 +11,7 @@ import (
 	"tutorial/setup"
 )
 
-// show prints the next count events; revisions are told relative to start.
+// show prints the next count events, with revisions relative to start.
 func show(label string, events clientv3.WatchChan, start int64, count int) {
 	for count > 0 {
 		response, open := <-events
