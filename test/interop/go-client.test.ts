@@ -177,27 +177,30 @@ function suite(name: string, client: Found, build: (folder: string) => void): vo
 
     describe.each(SERVERS)('against %s', (server) => {
       const against = server === 'a real etcd' ? [etcd] : []
-      describe.skipIf(isMissing(...against))(suiteName('prints the expected lines', ...against), () => {
-        let endpoint: string
-        beforeAll(async () => {
-          const node =
-            server === 'a real etcd'
-              ? await bed.startEtcd(programOf(etcd))
-              : await bed.startQuorate()
-          endpoint = node.endpoint
-        })
+      describe.skipIf(isMissing(...against))(
+        suiteName('prints the expected lines', ...against),
+        () => {
+          let endpoint: string
+          beforeAll(async () => {
+            const node =
+              server === 'a real etcd'
+                ? await bed.startEtcd(programOf(etcd))
+                : await bed.startQuorate()
+            endpoint = node.endpoint
+          })
 
-        const isOld = server === 'a real etcd' && etcd.ok && etcd.program.version[1] < 5
-        it.each(isOld ? ONE_BY_ONE.filter(([name]) => name !== 'auth') : ONE_BY_ONE)(
-          '%s',
-          async (program, lines) => {
+          const isOld = server === 'a real etcd' && etcd.ok && etcd.program.version[1] < 5
+          it.each(isOld ? ONE_BY_ONE.filter(([name]) => name !== 'auth') : ONE_BY_ONE)(
+            '%s',
+            async (program, lines) => {
+              await run(bed, join(programs, program), endpoint, lines)
+            },
+          )
+          it.concurrent.each(TOGETHER)('%s', async (program, lines) => {
             await run(bed, join(programs, program), endpoint, lines)
-          },
-        )
-        it.concurrent.each(TOGETHER)('%s', async (program, lines) => {
-          await run(bed, join(programs, program), endpoint, lines)
-        })
-      })
+          })
+        },
+      )
     })
   })
 }

@@ -21,8 +21,8 @@ import { SimNetwork } from './network.ts'
 import { foundedOrigin, founders, foundersBy } from './origin.ts'
 import type { Plan } from './plan.ts'
 import { Recovery } from './recovery.ts'
-import { Rights } from './rights.ts'
-import { checkSpaceRecovery } from './room.ts'
+import { Permissions } from './permissions.ts'
+import { checkSpaceRecovery } from './space-recovery.ts'
 import { observeInside } from './sightings.ts'
 import { Timeline } from './timeline.ts'
 import { installGlobals } from './virtual-globals.ts'
@@ -178,7 +178,7 @@ class Run {
     const clients = this.#plan.clients.map((plan) => new SimClient(this.#commons, plan))
     this.#clients = clients
     const busy = [...clients, ...this.#watchers].map((one) => one.run())
-    if (this.#plan.hasUsers) void new Rights(this.#commons).run()
+    if (this.#plan.hasUsers) void new Permissions(this.#commons).run()
     await world.sleep(this.#plan.durationMs)
     this.#timeline.add('world', 'everything is healed')
     this.#faults.heal()

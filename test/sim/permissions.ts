@@ -14,7 +14,7 @@ import type { Request } from './check/history.ts'
 import { ask } from './client.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 import type { SimMember } from './member.ts'
-import { FOREIGN_LEASE as lease, RestrictedUser, type Level } from './right-holder.ts'
+import { FOREIGN_LEASE as lease, RestrictedUser, type Level } from './restricted-user.ts'
 import { failureOf } from './wire.ts'
 import type { Commons } from './workload.ts'
 
@@ -35,7 +35,7 @@ const TYPES: Readonly<Record<Exclude<Level, 'none'>, number>> = {
 
 type ChangeOutcome = 'done' | 'not-done' | 'unknown'
 
-export class Rights {
+export class Permissions {
   readonly #commons: Commons
   readonly #draws: SeededRandom
   /** The revision of a write that was made with authentication enabled. */
