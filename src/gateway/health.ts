@@ -17,8 +17,12 @@ export const READYZ_CHECKS: readonly CheckName[] = [
   'non_learner',
 ]
 
+const ALARM_NAMES = new Map<number, string>(
+  Object.entries(AlarmType).map(([name, type]) => [type, name]),
+)
+
 export interface HealthQuery {
-  /** Names of alarms to ignore. */
+  /** Names of alarms to ignore. An alarm of an unknown type goes by its number. */
   readonly exclude: readonly string[]
   /** Checks only this member, without a quorum. */
   readonly serializable: boolean
@@ -37,9 +41,9 @@ export class Health {
 
   /** Returns the reason that /health reports, or '' if healthy. */
   async reason({ exclude, serializable }: HealthQuery): Promise<string> {
-    for (const [name, type] of Object.entries(AlarmType)) {
-      if (type === AlarmType.NONE || exclude.includes(name)) continue
-      if (this.#applier.alarms.isActive(type)) return `ALARM ${name}`
+    for (const { type } of this.#applier.alarms.list()) {
+      const name = ALARM_NAMES.get(type)
+      if (!exclude.includes(name ?? String(type))) return `ALARM ${name ?? 'UNKNOWN'}`
     }
     if (!serializable && this.#raftNode.leader === NO_MEMBER) return 'RAFT NO LEADER'
     const failure = await this.check(serializable ? 'serializable_read' : 'linearizable_read')

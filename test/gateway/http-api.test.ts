@@ -122,6 +122,13 @@ describe('/health', () => {
     expect(await fake.brief(`/health?exclude=${other}`)).toEqual(sick(`ALARM ${name}`))
   })
 
+  test.each([7, -1])('fails with an alarm of the unknown type %i, as etcd does', async (type) => {
+    raise(type)
+    expect(await fake.brief('/health')).toEqual(sick('ALARM UNKNOWN'))
+    expect(await fake.brief('/health?exclude=NOSPACE')).toEqual(sick('ALARM UNKNOWN'))
+    expect(await fake.brief(`/health?exclude=${type}`)).toEqual(HEALTHY)
+  })
+
   test('excludes every alarm that is named', async () => {
     raise(AlarmType.NOSPACE)
     raise(AlarmType.CORRUPT)
