@@ -10,6 +10,7 @@
 import { styleText } from 'node:util'
 import { pino, type DestinationStream } from 'pino'
 import type { LogFields, Logger } from '../../base/ports.ts'
+import { reasonOf } from '../../base/reason.ts'
 import type { Config } from '../../config/config.ts'
 import { LogOutputs, type LogOutput, type StandardStream } from './log-outputs.ts'
 
@@ -161,10 +162,18 @@ function printable(fields: LogFields, withStacks: boolean): Record<string, unkno
 
 const RESERVED_KEYS = new Set(['level', 'ts', 'caller', 'msg'])
 
-/** Joins the messages of an error and its causes. */
+/** Joins the messages of an error and its causes, except those that it already quotes. */
 function messageOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error)
-  return error.cause === undefined ? error.message : `${error.message}: ${messageOf(error.cause)}`
+  let text = ''
+  for (
+    let next = error;
+    next !== undefined;
+    next = next instanceof Error ? next.cause : undefined
+  ) {
+    const reason = reasonOf(next)
+    if (!text.includes(reason)) text += text === '' ? reason : `: ${reason}`
+  }
+  return text
 }
 
 /** Formats lines for people on a terminal or when the console format is requested. */

@@ -82,6 +82,13 @@ describe('a JSON line', () => {
     expect(atInfo).not.toHaveProperty('error-stack')
     expect(atDebug?.['error-stack']).toContain('logger.test.ts')
   })
+
+  test('does not repeat a cause that the message quotes, but adds a deeper one', () => {
+    const cause = new Error('cannot write', { cause: 'disk full' })
+    const error = new Error('the checkpoint failed (cannot write); restart', { cause })
+    open().logger('a').error('failed', { error })
+    expect(records()).toMatchObject([{ error: `${error.message}: disk full` }])
+  })
 })
 
 describe('levels', () => {
