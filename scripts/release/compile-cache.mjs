@@ -5,13 +5,13 @@
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { ENVIRONMENT, output } from './tools.mjs'
 
 const START_TIMEOUT_MS = 60_000
-/** A process saves its code 2 s after it starts, and again after 20 s if clients have called. */
+/** The server saves its code 2 s after it starts, and again after 20 s if clients have called. */
 const SECOND_SAVE_MS = 22_000
 /** Unix sockets in the working directory: a build needs no free port. */
 const CLIENT_URL = 'unix://client:1'
@@ -24,41 +24,26 @@ const SERVER_FLAGS = [
 export async function fillCompileCache(folder, cwd, quick) {
   const program = join(folder, 'bin/quorate')
   const cache = join(folder, 'lib/dist/server/.cache')
-  const env = { ETCDCTL_ENDPOINTS: CLIENT_URL }
-  const running = []
-  let log = ''
-  const start = (args, variables) => {
-    const options = { cwd, env: { ...ENVIRONMENT, ...variables } }
-    const child = spawn(program, args, { ...options, stdio: ['ignore', 'ignore', 'pipe'] })
-    child.stderr.on('data', (text) => (log += text))
-    running.unshift({ child, closed: once(child, 'close') })
-    return child
-  }
+  const call = (line) => output(program, [`--endpoints=${CLIENT_URL}`, ...line.split(' ')], { cwd })
   rmSync(cache, { recursive: true, force: true })
+  const stdio = ['ignore', 'ignore', 'pipe']
+  const server = spawn(program, SERVER_FLAGS, { cwd, env: ENVIRONMENT, stdio })
+  const closed = once(server, 'close')
+  let log = ''
+  server.stderr.on('data', (text) => (log += text))
   try {
-    const server = start(SERVER_FLAGS)
     const deadline = Date.now() + START_TIMEOUT_MS
     while (!log.includes('ready to serve client requests') || !existsSync(cache)) {
       const hasFailed = server.exitCode !== null || Date.now() > deadline
       if (hasFailed) throw new Error(`the assembled server did not start:\n${log}`)
       await wait(50)
     }
-    output(program, ['put', 'key', 'value'], { cwd, env })
+    call('put key value')
     if (quick) return
-    // A watch lives long enough to save the code of the client commands.
-    start(['watch', 'key'], env)
-    for (const args of ['put key other', 'get key', 'del key', 'status', 'health']) {
-      output(program, args.split(' '), { cwd, env })
-    }
+    for (const line of ['get key', 'del key', 'lease grant 60', 'status', 'health']) call(line)
     await wait(SECOND_SAVE_MS)
   } finally {
-    for (const { child, closed } of running) {
-      child.kill()
-      await closed
-    }
-    // A process that is stopped while it saves leaves a file that ends in its ID.
-    for (const name of existsSync(cache) ? readdirSync(cache) : []) {
-      if (name.includes('.')) rmSync(join(cache, name))
-    }
+    server.kill()
+    await closed
   }
 }

@@ -58,7 +58,7 @@ export function buildDebianPackage(folder, root, out, { node, maintainer, time, 
 
 /** Copies carry the checkout's modes. Returns the paths of all files. */
 function normalizeModes(root) {
-  const isProgram = /^DEBIAN\/|\/(bin\/quorate|lib\/node|server\/index\.js)$/
+  const isProgram = /^DEBIAN\/|\/(bin\/quorate|lib\/node)$/
   const files = []
   for (const path of readdirSync(root, { recursive: true })) {
     const isFile = lstatSync(join(root, path)).isFile()

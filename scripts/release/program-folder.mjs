@@ -6,12 +6,13 @@
  *     docs/, deploy/   as in the repository
  */
 
-import { chmodSync, cpSync, mkdirSync, statSync, writeFileSync } from 'node:fs'
+import { chmodSync, cpSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 import { ROOT } from '../setup.mjs'
 import { runtimePackages } from './components.mjs'
 import { MANIFEST } from './tools.mjs'
 
+const SHEBANG = /^#!.*/
 const PAGES = ['README', 'CHANGELOG', 'ARCHITECTURE', 'CONTRIBUTING', 'SECURITY']
 const DEPLOYED = ['systemd', 'prometheus', 'grafana'].map((name) => `deploy/${name}`)
 
@@ -26,20 +27,26 @@ export function copyProgram(folder, node) {
   for (const path of ['dist/server', 'dist/package.json']) {
     copy(join(ROOT, path), join(lib, path), (file) => !/^\.cache|\.map$/.test(file))
   }
+  // Only the launcher runs the entry point, and "env node" would name another Node.
+  const entry = join(lib, 'dist/server/index.js')
+  write(entry, readFileSync(entry, 'utf8').replace(SHEBANG, ''))
+  chmodSync(entry, 0o644)
   for (const path of runtimePackages()) copyPackage(join(ROOT, path), join(lib, path), node.cpu)
   for (const path of [...PAGES.map((page) => `${page}.md`), 'LICENSE', 'docs', ...DEPLOYED]) {
     copy(join(ROOT, path), join(folder, path))
   }
 }
 
-/** Copies only the code that runs on this platform. licenses.txt has the licence. */
+/** Copies the library code for this platform, without the package's own commands. */
 function copyPackage(from, to, cpu) {
   const unused = new RegExp(
-    `^(deps|test|browser|node_modules|\\..*|prebuilds/(?!linux-${cpu}$)[^/]+)$|\\.musl\\.node$`,
+    `^(deps|test|types|browser|node_modules|\\..*|prebuilds/(?!linux-${cpu}$)[^/]+)$|\\.musl\\.node$`,
   )
   copy(from, to, (file) => {
     if (unused.test(file)) return false
-    return /\.(c?js|json|node)$/.test(file) || statSync(join(from, file)).isDirectory()
+    const path = join(from, file)
+    if (/\.c?js$/.test(file)) return !SHEBANG.test(readFileSync(path, 'latin1'))
+    return /\.(json|node)$/.test(file) || statSync(path).isDirectory()
   })
 }
 
