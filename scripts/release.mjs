@@ -11,7 +11,7 @@ import { fillCompileCache } from './release/compile-cache.mjs'
 import { componentsOf, sbomOf } from './release/components.mjs'
 import { buildDebianPackage } from './release/debian-package.mjs'
 import { inspectNode } from './release/node-runtime.mjs'
-import { copyProgram } from './release/program-folder.mjs'
+import { addShellFiles, copyProgram } from './release/program-folder.mjs'
 import { lastCommit, MANIFEST, output, writeArchive } from './release/tools.mjs'
 import { checkNode, ensureBuild, ensurePackages, fail, ROOT, say } from './setup.mjs'
 
@@ -72,6 +72,7 @@ async function buildAll(node, work, out, { quick, maintainer }) {
   say(`assembling ${name} with Node ${node.version}`)
   const components = componentsOf(node)
   copyProgram(folder, node)
+  addShellFiles(folder)
   for (const [file, text] of [
     ['sbom.cdx.json', sbomOf(components, commit.time)],
     ['licenses.txt', joinLicenses(components)],

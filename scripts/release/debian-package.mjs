@@ -22,8 +22,12 @@ const FROM_ARCHIVE = {
   'sbom.cdx.json': `${DOCS}/sbom.cdx.json`,
   'licenses.txt': `${DOCS}/licenses.txt`,
   'deploy/systemd/quorate.service': 'usr/lib/systemd/system/quorate.service',
+  'share/bash-completion': 'usr/share/bash-completion',
+  'share/zsh/site-functions': 'usr/share/zsh/vendor-completions',
+  'share/fish': 'usr/share/fish',
 }
 const COMPRESSED = {
+  'share/man/man1/quorate.1': 'usr/share/man/man1/quorate.1.gz',
   'CHANGELOG.md': `${DOCS}/NEWS.gz`,
 }
 const FROM_DEPLOY = {

@@ -3,6 +3,7 @@
  *
  *     bin/quorate      the launcher
  *     lib/             Node, the build, and the packages that stay outside the bundle
+ *     share/           the manual page and the shell completions
  *     docs/, deploy/   as in the repository
  */
 
@@ -10,11 +11,19 @@ import { chmodSync, cpSync, mkdirSync, readFileSync, statSync, writeFileSync } f
 import { dirname, join, relative } from 'node:path'
 import { ROOT } from '../setup.mjs'
 import { runtimePackages } from './components.mjs'
-import { MANIFEST } from './tools.mjs'
+import { MANIFEST, output } from './tools.mjs'
 
 const SHEBANG = /^#!.*/
 const PAGES = ['README', 'CHANGELOG', 'ARCHITECTURE', 'CONTRIBUTING', 'SECURITY']
 const DEPLOYED = ['systemd', 'prometheus', 'grafana'].map((name) => `deploy/${name}`)
+
+/** Files in share, and the commands that print them. */
+const SHELL_FILES = {
+  'man/man1/quorate.1': ['manual'],
+  'bash-completion/completions/quorate': ['completion', 'bash'],
+  'zsh/site-functions/_quorate': ['completion', 'zsh'],
+  'fish/vendor_completions.d/quorate.fish': ['completion', 'fish'],
+}
 
 export function copyProgram(folder, node) {
   const lib = join(folder, 'lib')
@@ -38,6 +47,12 @@ export function copyProgram(folder, node) {
 }
 
 /** Copies the library code for this platform, without the package's own commands. */
+export function addShellFiles(folder) {
+  for (const [file, args] of Object.entries(SHELL_FILES)) {
+    write(join(folder, 'share', file), output(join(folder, 'bin/quorate'), args))
+  }
+}
+
 function copyPackage(from, to, cpu) {
   const unused = new RegExp(
     `^(deps|test|types|browser|node_modules|\\..*|prebuilds/(?!linux-${cpu}$)[^/]+)$|\\.musl\\.node$`,

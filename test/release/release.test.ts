@@ -131,9 +131,11 @@ print(JsonStrictValidator(SchemaVersion.V1_6).validate_str(sys.argv[1]))`
     },
   )
 
-  test('unpacks to one folder with the compile cache', () => {
+  test('unpacks to one folder with the compile cache, the manual page and the completions', () => {
     expect(fs.readdirSync(dirname(installed))).toEqual([NAME])
     expect(fs.readdirSync(join(installed, 'lib/dist/server/.cache'))).not.toEqual([])
+    expect(read(installed, 'share/man/man1/quorate.1')).toMatch(/^\.TH /m)
+    expect(read(installed, 'share/zsh/site-functions/_quorate')).toMatch(/^#compdef quorate/)
   })
 
   test('serves from a read-only folder through links, with no PATH, and stops on SIGTERM', async () => {
