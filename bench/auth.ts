@@ -1,6 +1,6 @@
 /**
- * auth: the same puts and gets on two servers, one of them with users, in many short turns; then what
- * others' puts cost while a crowd logs in.
+ * auth: runs the same puts and gets on a server with auth and one without, in many short
+ * alternating runs. Then measures put latency while many users log in.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -17,7 +17,7 @@ import { addUsers, logIn } from './users.ts'
 const LOGINS = 1000
 const USERS = 100
 const QUIET_MS = 3000
-/** Of each server in a round. What else the machine does meets both alike. */
+/** Runs per server in each round. Background load affects both servers equally. */
 const TURNS = 5
 const TURN_WARM_UP_SECONDS = 0.3
 const ON = 'users on'
@@ -30,7 +30,7 @@ export interface AuthSamples {
 
 type Time = Pick<Options, 'seconds' | 'warmUpSeconds'>
 
-/** Puts of another client, without and with a crowd that logs in. */
+/** Another client's puts, with and without concurrent logins. */
 interface Crowd {
   readonly before: Measured
   readonly during: Measured
@@ -115,7 +115,7 @@ async function measureLogins(target: Target, options: Options): Promise<Crowd> {
 const isOf = (one: Case, sample: Sample): boolean =>
   sample.operation === one.operation && sample.clients === one.clients
 
-/** Of the server, for one call: it hangs less on what else the machine does. */
+/** The server's CPU time per call, which depends less on background load. */
 const cpuMicros = (sample: Sample): number => sample.serverCpuSecondsPerThousand * 1000
 
 export function authTable({ samples, crowds }: AuthSamples, options: Options): string {
@@ -124,7 +124,7 @@ export function authTable({ samples, crowds }: AuthSamples, options: Options): s
       samples.filter((it) => it.target === label && isOf(one, it)).map(pick)
     const columns = [({ perSecond }: Sample) => perSecond, cpuMicros].map((pick) => {
       const [off, on] = [figures(OFF, pick), figures(ON, pick)]
-      // Of neighbours in time.
+      // Compare runs that are adjacent in time.
       const ratio = median(on.map((value, turn) => value / off[turn]!))
       return { off: median(off), on: median(on), ratio: fixed(ratio, 3) }
     })

@@ -1,6 +1,6 @@
 /**
- * backup: what it costs to save all keys from a running server, for the puts that go on meanwhile and
- * in memory, and how long a restore of that takes, with each server's own tool.
+ * backup: measures how saving a snapshot affects put latency and memory, and how long each server's
+ * own tool takes to restore it.
  */
 
 import { spawn } from 'node:child_process'
@@ -21,7 +21,7 @@ export interface BackupSample {
   readonly target: string
   readonly round: number
   readonly saveMs: number
-  /** What the server took beyond what it had. */
+  /** The server's additional memory during the save. */
   readonly saveRssBytes: number
   readonly worstPutMs: number
   readonly fileBytes: number
@@ -29,7 +29,7 @@ export interface BackupSample {
   readonly restoreRssBytes: number
 }
 
-/** How often memory is looked at. */
+/** The interval between memory samples. */
 const LOOK_MS = 20
 
 export async function benchBackup(
@@ -60,7 +60,7 @@ async function measureSave(target: Target, options: Options, folder: string): Pr
     const look = setInterval(() => (peak = Math.max(peak, server.usage().rssBytes)), LOOK_MS)
     const { workMs, maxMs, errorCount } = await measureDuring(server, saveAll)
     clearInterval(look)
-    assert(errorCount === 0, 'puts go on while a snapshot is saved')
+    assert(errorCount === 0, 'puts succeed while a snapshot is saved')
     await saveBackup(server, options, folder)
     return { saveMs: workMs, saveRssBytes: Math.max(0, peak - rssBytes), worstPutMs: maxMs }
   })
@@ -96,14 +96,14 @@ export async function measureRestore(target: Target, folder: string): Promise<Re
   return { fileBytes: statSync(file).size, restoreMs: elapsedMs, restoreRssBytes: peakBytes }
 }
 
-/** etcdctl gave this command to etcdutl. */
+/** etcd moved the restore command from etcdctl to etcdutl. */
 function restorerOf({ entry: etcd }: Target): string[] {
   const folders = etcd.includes('/') ? [path.dirname(etcd)] : (process.env['PATH'] ?? '').split(':')
   const programs = folders.flatMap((folder) =>
     ['etcdutl', 'etcdctl'].map((name) => path.join(folder, name)),
   )
   const found = programs.find((program) => existsSync(program))
-  assert(found !== undefined, 'etcdutl or etcdctl lies beside etcd', { etcd })
+  assert(found !== undefined, 'etcdutl or etcdctl is installed next to etcd', { etcd })
   return [found]
 }
 
@@ -117,11 +117,11 @@ async function run([program = '', ...args]: readonly string[]): Promise<{
   const look = setInterval(() => (peakBytes = peakOf(child.pid) ?? peakBytes), LOOK_MS)
   const [code] = (await once(child, 'exit')) as [number | null]
   clearInterval(look)
-  assert(code === 0, 'the tool went well', { program, code })
+  assert(code === 0, 'the tool succeeds', { program, code })
   return { elapsedMs: performance.now() - startMs, peakBytes }
 }
 
-/** Undefined when the process has ended. */
+/** Returns undefined if the process has exited. */
 function peakOf(pid: number | undefined): number | undefined {
   try {
     const peak = /^VmHWM:\s+(\d+) kB/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1'))
@@ -131,7 +131,7 @@ function peakOf(pid: number | undefined): number | undefined {
   }
 }
 
-/** Progress, on stderr so that stdout holds the result alone. */
+/** Prints progress to stderr, so that stdout has only the result. */
 function report({ round, target, saveMs, worstPutMs, restoreMs }: BackupSample): void {
   console.error(
     `round ${round}  ${target}: saved in ${count(saveMs)} ms with puts of ${fixed(worstPutMs, 1)} ms ` +

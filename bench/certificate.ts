@@ -1,4 +1,4 @@
-/** One certificate for all servers that are compared over TLS, made when it is asked for. */
+/** The certificate that all servers share in TLS benchmarks. It is created on demand. */
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -24,7 +24,7 @@ export async function newCertificate(): Promise<ServerCertificate> {
   return { certFile, keyFile, text: readFileSync(certFile, 'utf8') }
 }
 
-/** The same servers, with TLS for their clients. */
+/** Returns the same targets with TLS enabled for clients. */
 export async function withTls<Target extends object>(
   targets: readonly Target[],
 ): Promise<readonly (Target & { readonly certificate: ServerCertificate })[]> {

@@ -1,7 +1,7 @@
 /**
- * The scheme that `put` and `range` share. Servers take turns (A B A B …), each turn on a fresh
- * server (or cluster) with fresh data folders; a turn goes through every case. A row shows the medians over the
- * rounds, so one slow phase of a shared machine does not decide.
+ * The procedure that `put` and `range` share. Servers alternate (A B A B …), and each round runs
+ * every case on a fresh server or cluster. A row shows the medians over the rounds, so one slow
+ * phase of a shared machine does not skew it.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -17,7 +17,7 @@ import type { Server, Target } from './server-process.ts'
 import { count, fixed, median, table } from './table.ts'
 import { inTurns } from './turns.ts'
 
-/** A single client calls so seldom that the compiler of a fresh server is at work for ten seconds. */
+/** With a single client, the JIT compiler of a fresh server needs ten seconds to warm up. */
 const WARM_UP_OF_ONE = 4
 
 /** One thing to measure on one server. */
@@ -83,7 +83,7 @@ export async function compare(
   })
 }
 
-/** Loads the server with one case, and tells of the time after its warm-up. */
+/** Runs one case, and returns the figures for the time after the warm-up. */
 export async function measure(
   server: Server,
   target: Target,
@@ -118,7 +118,7 @@ export async function measure(
   }
 }
 
-/** Progress, on stderr so that stdout holds the result alone. */
+/** Prints progress to stderr, so that stdout has only the result. */
 export function report(sample: Sample): void {
   const { round, target, operation, clients, perSecond, p99Ms, errorCount, errors } = sample
   console.error(

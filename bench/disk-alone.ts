@@ -1,6 +1,6 @@
 /**
- * What the disk alone makes a put wait: a program that only writes and syncs 4 KiB, as servers do with
- * their logs. What comes while a write is under way goes with the next one.
+ * Measures the disk's share of put latency by only writing and syncing 4 KiB, as a server does with
+ * its log. Requests that arrive during a write are batched into the next one.
  */
 
 import { constants, rmSync } from 'node:fs'
@@ -11,7 +11,10 @@ import { Histogram } from './load-generator/histogram.ts'
 
 const block = Buffer.alloc(4096, 'x')
 
-/** How long each took of those that come every `paceMs`, for `forMs`. The file below `directory` goes. */
+/**
+ * Issues a request every `paceMs` for `forMs` and records the latencies. Removes its file
+ * afterwards.
+ */
 export async function measureDisk(
   directory: string,
   paceMs: number,

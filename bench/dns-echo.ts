@@ -1,4 +1,6 @@
-/** Sends each question back as an answer: what `node:dgram` costs, whoever answers. The argument is the port. */
+/**
+ * Echoes each DNS question, to measure the cost of `node:dgram` alone. The argument is the port.
+ */
 
 import { createSocket } from 'node:dgram'
 

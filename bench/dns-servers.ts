@@ -1,6 +1,6 @@
 /**
- * Others that answer the same questions: CoreDNS from the keys of our server, dnsmasq from files, where
- * they are in the PATH; and a program that does no more than to send questions back.
+ * The DNS servers to compare with: CoreDNS (reading our server's keys) and dnsmasq (reading files),
+ * if they are in the PATH, and a program that only echoes questions.
  */
 
 import { encode } from 'dns-packet'
@@ -33,7 +33,7 @@ const ASK_AGAIN_MS = 100
 const START_LIMIT_MS = 20_000
 const ECHO = fileURLToPath(new URL('./dns-echo.js', import.meta.url))
 
-/** `endpoint` is that of our server, which has the entries. */
+/** `endpoint` is our server, which holds the entries. */
 export async function startOthers(
   ports: readonly number[],
   folder: string,
@@ -77,7 +77,7 @@ function hostLines(entries: readonly ServiceEntry[]): string {
   return lines.join('')
 }
 
-/** Resolves when something answers there. */
+/** Resolves once a server answers on `port`. */
 async function untilAnswering(port: number): Promise<void> {
   const socket = createSocket('udp4')
   const question = encode({ id: 1, questions: [{ name: `s0.${ZONE}`, type: 'A' }] })

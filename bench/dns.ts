@@ -1,6 +1,6 @@
 /**
- * dns: questions per second, asked by dnsperf over UDP, and over TCP on one connection. 1,000 services
- * have three instances each; the names are asked in turn.
+ * dns: measures questions per second with dnsperf, over UDP and over one TCP connection. It cycles
+ * through the names of 1,000 services with three instances each.
  */
 
 import { execFileSync, spawnSync } from 'node:child_process'
@@ -26,7 +26,7 @@ export interface DnsSample {
   readonly perSecond: number
   readonly meanMs: number
   readonly lost: number
-  /** Of the server, for one answer. */
+  /** The server's CPU time per answer. */
   readonly cpuMicros: number
 }
 
@@ -43,7 +43,7 @@ const ENTRIES: readonly ServiceEntry[] = Array.from({ length: SERVICES * INSTANC
 export async function benchDns(targets: readonly Target[], options: Options): Promise<DnsSample[]> {
   checkInstalled()
   const target = targets.find(({ kind }) => kind === 'quorate')
-  assert(target !== undefined, 'etcd answers no DNS')
+  assert(target !== undefined, 'etcd does not serve DNS')
   const samples: DnsSample[] = []
   const folder = mkdtempSync(path.join(tmpdir(), 'quorate-dns-'))
   try {
@@ -131,7 +131,7 @@ async function putServices(server: ServerProcess): Promise<void> {
 
 interface Load {
   readonly port: number
-  /** The questions. */
+  /** The file that lists the questions. */
   readonly file: string
   readonly clients: number
   readonly transport: DnsTransport
@@ -149,11 +149,13 @@ function runDnsperf(
     ],
     { encoding: 'utf8', timeout: (seconds + 20) * 1000 },
   )
-  assert(status === 0, 'dnsperf runs to its end', { stderr })
+  assert(status === 0, 'dnsperf succeeds', { stderr })
   const rate = /Queries per second:\s+([\d.]+)/.exec(stdout)
   const latency = /Average Latency \(s\):\s+([\d.]+)/.exec(stdout)
   const lost = /Queries lost:\s+(\d+)/.exec(stdout)
-  assert(rate !== null && latency !== null && lost !== null, 'dnsperf says what it did', { stdout })
+  assert(rate !== null && latency !== null && lost !== null, 'dnsperf prints its figures', {
+    stdout,
+  })
   return { perSecond: Number(rate[1]), meanMs: Number(latency[1]) * 1000, lost: Number(lost[1]) }
 }
 

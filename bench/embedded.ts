@@ -1,7 +1,7 @@
 /**
- * embedded: how long a test waits for a server, and for a cluster of three: in its own process, in
- * memory, and as processes that write to a disk. Each round of the former is a process of its own,
- * since nothing is compiled yet when a test file begins.
+ * embedded: measures how long a test waits for one server and for a cluster of three, both embedded
+ * (in memory) and as separate processes (on disk). Each embedded round runs in a new process,
+ * because a test file also starts with no compiled code.
  */
 
 import { execFileSync } from 'node:child_process'

@@ -1,14 +1,14 @@
 /**
- * fail-over: how long a cluster of three acknowledges no write after its leader was killed, and
- * after it was asked to stop.
+ * fail-over: measures how long a cluster of three acknowledges no writes after its leader is killed
+ * or stopped gracefully.
  *
  *     acknowledged  ─┼─┼─┼─┼─┤              ├─┼─┼─┼─┼─
  *     write begun    │ │ │ │ │ ✗ ✗ ✗ ✗ ✗ │ │ │ │ │
  *                            ▲ signal       ▲ next: begun after the signal, and acknowledged
  *
- * A write is begun every few milliseconds, on the members by turns, whether or not earlier ones
- * have been answered; one that fails is tried on the next member at once. The member is started
- * again before the next round, and the cluster is fresh after some rounds.
+ * A write starts every few milliseconds, round-robin over the members, without waiting for earlier
+ * ones. A failed write is retried on the next member at once. The leader is restarted before the
+ * next round, and the cluster is replaced every few rounds.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -27,11 +27,11 @@ export interface FailOverSample {
   readonly target: string
   readonly ending: Ending
   readonly round: number
-  /** From the signal to the answer of the first write begun after it. */
+  /** The time from the signal to the response to the first write started after it. */
   readonly nextMs: number
-  /** The longest time without an answer, from the signal until writes have been well for a while. */
+  /** The longest time without a response, from the signal until writes are stable again. */
   readonly gapMs: number
-  /** From the signal to the end of the process. */
+  /** The time from the signal until the process exits. */
   readonly exitMs: number
 }
 
@@ -43,11 +43,11 @@ const endings: readonly [ending: Ending, title: string][] = [
 const paceMs = 5
 /** Writes that must have been acknowledged before the signal. */
 const settledWrites = 50
-/** How long writes are observed after the first one that went well. */
+/** How long to observe writes after the first successful one. */
 const observedMs = 1000
 const patienceMs = 30_000
 const reconnectMs = 20
-/** Rounds on one cluster; then it is the next program's turn. */
+/** The number of rounds on one cluster before switching to the next target. */
 const roundsInTurn = 10
 const keySpace = 1000
 
@@ -62,7 +62,8 @@ export async function benchFailOver(
       const cluster = await ServerCluster.start(target, options.dataDir, options.nodes)
       const load = new EveryMemberLoad(cluster.members, options.valueBytes)
       try {
-        // Not by turns: a member that is asked to stop waits for writes that a kill has lost.
+        // Do not alternate the signals: a stopping member waits for writes that an earlier kill
+        // lost.
         for (const [ending] of endings) {
           for (let round = first; round <= last; round++) {
             samples.push(await measure(cluster, load, target, round, ending))
@@ -133,7 +134,7 @@ class EveryMemberLoad {
     for (const connection of this.#connections) connection?.close()
   }
 
-  /** Drops the answers so far; only the last round's are looked at. */
+  /** Drops the recorded responses, because only the last round's are used. */
   forget(): void {
     this.#acknowledged = []
   }
@@ -143,7 +144,7 @@ class EveryMemberLoad {
     await this.#until(() => (this.#acknowledged.length >= wanted ? 0 : undefined))
   }
 
-  /** When the first write was answered that was begun at `time` or later. */
+  /** Returns when the first write started at or after `time` was acknowledged. */
   async nextAfter(time: number): Promise<number> {
     return await this.#until(() => this.#acknowledged.find(({ begunAt }) => begunAt >= time)?.at)
   }
@@ -170,7 +171,7 @@ class EveryMemberLoad {
     for (; this.#dueAt <= now; this.#dueAt += paceMs) this.#begin(this.#endpoints.length)
   }
 
-  /** Begins a write on the next member that is connected, and at most `attempts` in all. */
+  /** Starts a write on the next connected member, and tries at most `attempts` times. */
   #begin(attempts: number): void {
     if (attempts === 0 || this.#isStopped) return
     const connection = this.#nextConnection()
@@ -204,13 +205,13 @@ class EveryMemberLoad {
           if (isWanted) this.#connections[n] = connection
           else connection.close()
         },
-        () => undefined, // it does not run now: tried again
+        () => undefined, // the member is down; retry later
       )
     }
   }
 }
 
-/** One row per ending and target. */
+/** One row per signal and target. */
 export function failOverTable(
   targets: readonly Target[],
   samples: readonly FailOverSample[],

@@ -1,6 +1,6 @@
 /**
- * h2load: puts and gets of one key driven by nghttp2's h2load, as a second opinion on the project's own
- * load generator. It looks at the HTTP status alone, so a put and a get are checked by hand first.
+ * h2load: drives puts and gets of one key with nghttp2's h2load, to cross-check our own load
+ * generator. h2load checks only the HTTP status, so one put and one get are verified first.
  */
 
 import { execFileSync, spawnSync } from 'node:child_process'
@@ -95,13 +95,13 @@ async function measureServer(
   })
 }
 
-/** What was put is got. */
+/** Checks that a get returns the value that was put. */
 async function checkCalls(server: ServerProcess, [put, get]: readonly Call[]): Promise<void> {
   const connection = await connectTo(server)
   await callOnce(connection, put!.path, put!.message)
   const { message } = await callOnce(connection, get!.path, get!.message)
   const [kv] = readField(message, 2)
-  assert(readField(kv as Buffer, 5).length === 1, 'a get answers what was put')
+  assert(readField(kv as Buffer, 5).length === 1, 'a get returns the value that was put')
   connection.close()
 }
 
@@ -128,7 +128,7 @@ function runH2load(
     ],
     { encoding: 'utf8', timeout: (seconds + warmUpSeconds + 20) * 1000 },
   )
-  assert(status === 0, 'h2load runs to its end', { stderr })
+  assert(status === 0, 'h2load succeeds', { stderr })
   return figuresOf(stdout)
 }
 
@@ -139,7 +139,9 @@ function figuresOf(
   const rate = /finished in \S+, ([\d.]+) req\/s/.exec(stdout)
   const counts = /(\d+) failed, (\d+) errored, (\d+) timeout/.exec(stdout)
   const times = /time for request:\s+(\S+)\s+(\S+)\s+(\S+)/.exec(stdout)
-  assert(rate !== null && counts !== null && times !== null, 'h2load says what it did', { stdout })
+  assert(rate !== null && counts !== null && times !== null, 'h2load prints its figures', {
+    stdout,
+  })
   return {
     perSecond: Number(rate[1]),
     failed: Number(counts[1]) + Number(counts[2]) + Number(counts[3]),
@@ -154,7 +156,7 @@ function milliseconds(text: string): number {
   return text.endsWith('ms') ? value : value * 1000
 }
 
-/** Progress, on stderr so that stdout holds the result alone. */
+/** Prints progress to stderr, so that stdout has only the result. */
 function report({ round, target, operation, clients, perSecond }: H2loadSample): void {
   console.error(
     `round ${round}  ${target}  ${operation}  ${clients} clients: ${count(perSecond)}/s`,

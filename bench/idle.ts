@@ -1,4 +1,4 @@
-/** idle: what a server takes that has nothing to do, from the moment on when it is ready. */
+/** idle: measures the memory and CPU time of an idle server, starting when it is ready. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Options } from './options.ts'

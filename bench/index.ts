@@ -136,7 +136,7 @@ function resultOf(targets: readonly Target[], rows: readonly Row[]): Result {
   return { samples: rows, text: rowsTable(targets, rows) }
 }
 
-/** What a benchmark needs when nothing else is given. */
+/** Each benchmark's default arguments. */
 const defaults: Readonly<Record<string, readonly string[]>> = {
   all: ['--rounds', '2', '--seconds', '4'],
   'etcd-tool': ['--rounds', '1', '--seconds', '4', '--warm-up', '1'],
@@ -189,7 +189,7 @@ async function main(given: readonly string[]): Promise<void> {
   if (options.profileDir !== undefined) printProfiles(options.profileDir)
 }
 
-/** Undefined when they are not what the usage says. */
+/** Returns undefined if the arguments are invalid. */
 function optionsOf(args: readonly string[]): Options | undefined {
   try {
     return parseOptions(args)
@@ -199,7 +199,7 @@ function optionsOf(args: readonly string[]): Options | undefined {
   }
 }
 
-/** From what `all` wrote with --json. */
+/** Draws the report from the file that `all --json` wrote. */
 function drawReport(file: string): void {
   const { machine, servers, samples } = JSON.parse(readFileSync(file, 'utf8')) as Report & {
     readonly samples: readonly Row[]
@@ -212,7 +212,7 @@ function writeReport(report: Report): void {
   console.log(`\nwrote ${reportFile}`)
 }
 
-// An exit that servers notice: their 'exit' handlers run, which a bare signal would skip.
+// Exit explicitly, so that the 'exit' handlers stop the servers. A bare signal would skip them.
 process.once('SIGINT', () => process.exit(130))
 process.once('SIGTERM', () => process.exit(143))
 await main(process.argv.slice(2))

@@ -16,7 +16,7 @@ export interface JsonSample extends HttpLoadResult {
 }
 
 const OPERATIONS = ['put', 'get'] as const
-/** Requests are made before the load, which would else spend its time on them. */
+/** Requests are built in advance, so that the load generator spends no time on them. */
 const REQUESTS = 4096
 
 export async function benchJson(

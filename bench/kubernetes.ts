@@ -1,6 +1,6 @@
 /**
- * kubernetes: what an API server of Kubernetes costs its store from the start of both on, with
- * nobody else there: it creates its own objects, and looks after them.
+ * kubernetes: measures the load that a new Kubernetes API server puts on its store while it creates
+ * and maintains its own objects, with no other clients.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -18,7 +18,7 @@ export interface KubernetesSample {
   readonly rssBytes: number
 }
 
-/** None when the API server has not been built. */
+/** Returns no samples if the API server has not been built. */
 export async function benchKubernetes(
   targets: readonly Target[],
   options: Options,

@@ -1,4 +1,4 @@
-/** lease: keep-alives of random leases, on streams that stay open and on a stream each. */
+/** lease: keep-alives of random leases, on long-lived streams and on one stream per request. */
 
 import { assert } from '../src/base/assert.ts'
 import { compare, connectTo } from './comparison.ts'
@@ -36,7 +36,7 @@ export function benchLease(
   })
 }
 
-/** An unknown lease is answered without an error: make sure that the first and last are known. */
+/** Checks that the first and last leases exist, because renewing an unknown one is not an error. */
 async function checkKeepAlive(server: Server, { keys }: Options): Promise<void> {
   const connection = await connectTo(server)
   for (const id of [firstLeaseId, firstLeaseId + keys - 1]) {

@@ -1,7 +1,7 @@
 /**
- * list: large objects, read in pages by many clients as Kubernetes' API servers and their clients
- * do, while 1,000 watches follow them and an object changes every 10 ms. Each watch has its share of
- * the objects, so that a change is told to one of them.
+ * list: many clients read large objects in pages, as Kubernetes does, while 1,000 watches follow
+ * them and one object changes every 10 ms. The watches do not overlap, so each change goes to one
+ * of them.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -91,7 +91,7 @@ async function measure(
   }
 }
 
-/** The load counts bytes only; this makes sure once that a page has its objects. */
+/** Checks once that a page has its objects, because the load generator only counts bytes. */
 async function checkPage(server: ServerProcess, { keys }: Options): Promise<void> {
   const connection = await connectTo(server)
   const { message } = await callOnce(connection, '/etcdserverpb.KV/Range', pageMessage(PAGE_SIZE))
@@ -129,7 +129,7 @@ export function listTable(
   })
 }
 
-/** Progress, on stderr so that stdout holds the result alone. */
+/** Prints progress to stderr, so that stdout has only the result. */
 function report({ round, target, clients, pagesPerSecond, p99Ms }: ListSample): void {
   const rate = `${count(pagesPerSecond)} pages/s, p99 ${fixed(p99Ms, 1)} ms`
   console.error(`round ${round}  ${target}  ${clients} clients: ${rate}`)

@@ -1,7 +1,6 @@
 /**
- * How late a Node server's event loop was, as its /metrics tell: the 99th percentile since they
- * were last asked, which starts a new count. The histogram's timer fires every 10 ms when nothing
- * holds it up, and counts those in.
+ * Reads a Node server's event-loop delay from /metrics: the 99th percentile since the last scrape,
+ * which resets it. The figure includes the 10 ms interval of the histogram's timer.
  */
 
 import type { ServerProcess } from './server-process.ts'

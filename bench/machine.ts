@@ -1,4 +1,4 @@
-/** What a figure is worth nothing without: the machine it was measured on. */
+/** Describes the machine that the figures were measured on. */
 
 import { execFileSync } from 'node:child_process'
 import { cpus, release, totalmem } from 'node:os'

@@ -24,7 +24,7 @@ export type GroupName = (typeof groupNames)[number]
 
 export interface Options {
   readonly clients: readonly number[]
-  /** How often each server is measured; servers take turns. */
+  /** How many times each server is measured. Servers alternate. */
   readonly rounds: number
   /** Members of each cluster. */
   readonly nodes: number
@@ -35,7 +35,7 @@ export interface Options {
   readonly connections: number | undefined
   readonly workers: number | undefined
   readonly only: 'quorate' | 'etcd' | undefined
-  /** Of the rows of `all`, those that are measured alone; none for all. */
+  /** The groups of `all` to measure. Empty means every group. */
   readonly groups: readonly string[]
   readonly etcds: readonly string[]
   /** Our server's entry point and extra flags for it. */
@@ -55,33 +55,33 @@ export interface Options {
 const sides = ['quorate', 'etcd'] as const
 
 export const usage = `npm run bench [-- [all] [--report] [options]]
-npm run bench -- report FILE       the page of what "all --json FILE" wrote
+npm run bench -- report FILE       draw the report from the output of "all --json FILE"
 npm run bench -- etcd-tool         the rows that etcd's own benchmark tool drives
 npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fanout |
                  watch-memory | size | backup | soak | h2load | kubernetes | json | dns | services |
                  embedded | idle | fail-over [options]
 
   --clients 1,32,256     numbers of clients to measure (watch-…: of watchers)
-  --rounds 3             measure every server this often, in turns (fail-over: 50 fail-overs each)
+  --rounds 3             runs per server, alternating (fail-over: 50 fail-overs each)
   --nodes 1              members of each cluster (put, range, lease, idle; fail-over: 3)
-  --tls                  clients speak TLS (put, range, txn, lease)
+  --tls                  clients use TLS (put, range, txn, lease)
   --seconds 5            length of one measurement (soak: 1500)
-  --warm-up 3            seconds before it that do not count (a single client: four times as many)
+  --warm-up 3            unmeasured seconds before it (four times as long for a single client)
   --value-bytes 256      size of a value
   --keys 100000          key space (responsive: 200000; lease: 10000; size, backup: 1000000)
   --connections N        connections for all clients (default: one each, at most 32)
   --workers N            threads of the load generator (default: 1 below 16 clients, else 2)
-  --only quorate|etcd    measure one side alone
-  --only ROWS            (all) measure these alone; may be repeated:
+  --only quorate|etcd    measure only one side
+  --only ROWS            (all) measure only these rows; may be repeated:
                          ${groupNames.slice(0, 7).join(', ')},
                          ${groupNames.slice(7).join(', ')}
   --etcd PATH            a real etcd to compare with; may be repeated
   --etcd-tool PATH       etcd's benchmark tool (default: built with Go on first use)
   --baseline PATH        the entry point of another build of Quorate to compare with
   --server PATH          our server's entry point (default dist/server/index.js)
-  --server-flag FLAG     one more flag for our server; may be repeated
-  --data-dir DIR         where data folders are made: a real disk (default: the temporary folder)
-  --json FILE            write every figure there too
+  --server-flag FLAG     an extra flag for our server; may be repeated
+  --data-dir DIR         parent of the data directories, on a real disk (default: the temporary folder)
+  --json FILE            also write all figures to FILE
   --report               (all) write bench/report.html
   --profile DIR          run our server with --cpu-prof and print where its time went`
 
@@ -121,7 +121,7 @@ export function parseOptions(args: readonly string[]): Options {
     keys: positive('--keys', values.keys ?? '100000'),
     connections: optional('--connections', values.connections),
     workers: optional('--workers', values.workers),
-    // A benchmark may have a side of its own, which stands before what is given.
+    // A benchmark's default side comes before the user's arguments, so the last one wins.
     only: values.only.filter(isSide).at(-1),
     groups: groupsIn(values.only),
     etcds: values.etcd,

@@ -23,7 +23,7 @@ interface Profile {
 
 const shownRows = 25
 
-/** The functions of one profile by self time, and their sum by place, idle time left out. */
+/** Returns self time by function and by origin, excluding idle time. */
 export function summarizeProfile(profile: Profile): string {
   const frameOf = new Map(profile.nodes.map((node) => [node.id, node.callFrame]))
   const byFunction = new Map<string, number>()
@@ -63,7 +63,7 @@ function topTable(title: string, sums: ReadonlyMap<string, number>, busy: number
   return table([title, 'self ms', 'of busy'], rows, { names: 1 })
 }
 
-/** Prints every profile of a folder, the longest first: that is the main thread's. */
+/** Prints every profile in a folder. The longest, which is the main thread's, comes first. */
 export function printProfiles(folder: string): void {
   const files = readdirSync(folder).filter((file) => file.endsWith('.cpuprofile'))
   const profiles = files.map((file) => ({
@@ -81,7 +81,7 @@ function functionLabel(frame: CallFrame): string {
   return frame.url === '' ? name : `${name} ${shortUrl(frame)}:${frame.lineNumber + 1}`
 }
 
-/** A folder of ours, a package, a part of Node, or V8's own "(garbage collector)" and the like. */
+/** Returns a frame's origin: one of our folders, a package, a Node module, or a V8 label. */
 function placeLabel(frame: CallFrame): string {
   if (frame.url === '') return frame.functionName.startsWith('(') ? frame.functionName : '(native)'
   const parts = shortUrl(frame).split('/')

@@ -1,4 +1,4 @@
-/** put: values of one size to random keys of a key space, by more and more clients. */
+/** put: writes values of one size to random keys, with increasing numbers of clients. */
 
 import { compare } from './comparison.ts'
 import type { Case, Sample } from './comparison.ts'

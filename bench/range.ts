@@ -30,7 +30,7 @@ export async function fillForRanges(server: Server, options: Options): Promise<v
   await checkPrefix(server, options)
 }
 
-/** The load counts bytes only; this makes sure once that a prefix answers its 100 keys. */
+/** Checks once that a prefix returns 100 keys, because the load generator only counts bytes. */
 async function checkPrefix(server: Server, options: Options): Promise<void> {
   const connection = await connectTo(server)
   const start = `${keyPrefix}0000000`

@@ -1,4 +1,4 @@
-/** The rows of one run as a page: a picture for each etcd, and the table. No script, no network. */
+/** Renders a run as a self-contained page, with a chart for each etcd version and a table. */
 
 import type { Machine } from './machine.ts'
 import { figureText, isReached, ratioOf, type Row } from './row.ts'
@@ -14,7 +14,7 @@ export interface Report {
 const BAR_HEIGHT = 22
 const NAMES_WIDTH = 330
 const BARS_WIDTH = 520
-/** Ratios from 1/8 to 8 have room; the scale is that of factors, so 1/2 is as far from 1 as 2. */
+/** The chart shows ratios from 1/8 to 8 on a logarithmic scale. */
 const FACTOR_MAX = 8
 
 export function reportPage({ machine, servers, rows }: Report): string {
@@ -76,7 +76,7 @@ function bar(row: Row, ratio: number, y: number): string {
 <text ${labelAt} y="${y + 15}">${fixed(ratio, 2)}</text>`
 }
 
-/** More is better. */
+/** Normalizes a ratio so that higher is better. */
 function goodness(row: Row, ratio: number): number {
   return row.isLessBetter ? 1 / ratio : ratio
 }

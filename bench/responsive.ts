@@ -1,10 +1,10 @@
 /**
- * responsive: what a put costs while the server does something long for somebody else. A paced
- * client puts once every 2 ms on a connection of its own, without waiting for answers, so every put
- * that a stall delays is counted with its whole delay. Meanwhile another connection ranges over all
- * keys, compares all values in one transaction, deletes all in one request, without or with an answer
- * that has their values, ends a lease that has all of them, or compacts all revisions and waits until
- * that is physically done. A program that only writes to the disk tells what no server could be below.
+ * responsive: measures put latency while the server runs a long request for another client. A paced
+ * client sends a put every 2 ms without waiting for responses, so a stall counts in full for every
+ * put that it delays. The long request is one of: a range over all keys, a transaction that
+ * compares all values, a deletion of all keys with or without their previous values, a revocation
+ * of a lease that holds all keys, or a physical compaction. A program that only writes to the disk
+ * gives the lower bound.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -24,7 +24,7 @@ import { inTurns, withServer } from './turns.ts'
 
 const paceMs = 2
 const quietMs = 2000
-/** Puts go on this long after the long work, to see what it leaves behind. */
+/** Puts continue this long after the long request, to catch its background work. */
 const tailMs = 1000
 /** Keys that hold the revisions to compact: nearly all of them are superseded. */
 const compactedKeys = 1000
@@ -33,13 +33,13 @@ export interface ResponsiveSample extends LoadResult {
   readonly target: string
   readonly during: string
   readonly round: number
-  /** How long the long work took, for its client. */
+  /** The latency of the long request. */
   readonly workMs: number
   readonly workBytes: number
   readonly loopP99Ms: number
 }
 
-/** Long work on a connection of its own: resolves when it is answered. */
+/** Sends a long request on a separate connection, and resolves with its response. */
 type LongWork = (connection: GrpcConnection) => Promise<{ elapsedMs: number; bytes: number }>
 
 export async function benchResponsive(
@@ -157,7 +157,7 @@ const rangeOverAll: LongWork = (connection) => {
   return callOnce(connection, '/etcdserverpb.KV/Range', request, { keepBody: false })
 }
 
-/** No value is empty, so every one has to be looked at before the put is made. */
+/** No value is empty, so the server must compare all of them before the put. */
 const compareAll: LongWork = (connection) => {
   const [notEqual, value] = [3, 3]
   const compare = [
@@ -177,7 +177,7 @@ const deleteAll: LongWork = (connection) => {
   return callOnce(connection, '/etcdserverpb.KV/DeleteRange', request)
 }
 
-/** The answer has the values. */
+/** Deletes all keys and requests their previous values. */
 const takeAll: LongWork = (connection) => {
   const prevKv = 1
   const request = Buffer.concat([keyField, bytesField(2, rangeEnd), varintField(3, prevKv)])

@@ -1,6 +1,6 @@
 /**
- * all: every row of the comparison with etcd in one run, each with the ratio that is aimed at. A
- * row is one figure of each server; where its samples come from several rounds it is their median.
+ * all: measures every row of the comparison with etcd in one run, each with its target ratio. A row
+ * has one figure per server: the median over the rounds.
  */
 
 import { benchBackup } from './backup.ts'
@@ -27,7 +27,7 @@ const PUT_AIMS: Readonly<Record<number, number>> = { 1: 1.2, 32: 1.3, 256: 2, 10
 const TLS_AIMS: Readonly<Record<number, number>> = { 1: 1, 256: 2 }
 const MANY = 256
 
-/** What is measured together, by the name that `--only` takes. */
+/** The groups of rows that are measured together, by the names that `--only` takes. */
 const GROUPS: Readonly<Record<GroupName, (run: Run) => Promise<void>>> = {
   'etcd-tool': etcdToolRows,
   put: (run) => putRows(run, 1),
@@ -99,7 +99,7 @@ async function readRows({ targets, options, rows }: Run): Promise<void> {
   }
 }
 
-/** As large lists in Kubernetes, see `list.ts`. */
+/** Measures large lists, as in Kubernetes (see `list.ts`). */
 async function listRow({ targets, options, rows }: Run): Promise<void> {
   const large = { ...options, keys: 10_000, valueBytes: 10_240, clients: [32] }
   const samples = await benchList(targets, large)

@@ -37,12 +37,12 @@ export class ServerCluster implements Server {
     return cluster
   }
 
-  /** The leader of the start comes first. */
+  /** The initial leader comes first. */
   get endpoints(): readonly Endpoint[] {
     return this.#endpoints
   }
 
-  /** CPU of all members together, memory of the largest. */
+  /** Returns the total CPU time of all members, and the memory of the largest. */
   usage(): Usage {
     const usages = this.members.map((member) => member.usage())
     return {
@@ -52,11 +52,11 @@ export class ServerCluster implements Server {
   }
 
   async stop(): Promise<void> {
-    // All at once: a leader that waits for others that have gone would take longer.
+    // Stop them all at once, because a leader would wait for members that have already exited.
     await Promise.all(this.members.map((member) => member.stop()))
   }
 
-  /** The leader that all members name, once they do. */
+  /** Resolves with the leader once all members agree on it. */
   async leader(): Promise<ServerProcess> {
     const connections = await Promise.all(
       this.members

@@ -1,6 +1,6 @@
 /**
- * A server under measurement: a process of its own on random loopback ports, with a fresh data
- * folder on a real disk, and what Linux says it has used. One member of a cluster is one too.
+ * A server or cluster member under measurement: a process on random loopback ports, with a fresh
+ * data directory on a real disk. Linux reports its resource usage.
  */
 
 import { spawn } from 'node:child_process'
@@ -21,31 +21,31 @@ export interface Target {
   readonly command: readonly string[]
   /** The server's own file: our entry point, or etcd's binary. */
   readonly entry: string
-  /** With it clients speak TLS. */
+  /** If set, clients use TLS. */
   readonly certificate?: ServerCertificate
-  /** With it authentication is on, and clients have a user's token. */
+  /** If true, authentication is enabled and clients send a user's token. */
   readonly hasUsers?: boolean
 }
 
 export interface Endpoint {
   readonly host: string
   readonly port: number
-  /** The certificate to trust, where TLS is spoken. */
+  /** The certificate to trust, if the server uses TLS. */
   readonly certificate?: string
-  /** Of a user who may read and write the keys of the benchmarks. */
+  /** The token of a user who may read and write the benchmark's keys. */
   readonly token?: string
 }
 
-/** What is measured: one server, or a cluster of them. */
+/** The system under measurement: one server or a cluster. */
 export interface Server {
   /** One for each member, the leader's first. */
   readonly endpoints: readonly Endpoint[]
   usage(): Usage
-  /** Ends it, by force if it takes too long, and removes its data. */
+  /** Stops it, by force if it takes too long, and removes its data. */
   stop(): Promise<void>
 }
 
-/** Where a member lives, from its first start to its last. */
+/** A member's name, ports and data directory, which stay the same across restarts. */
 export interface Place {
   readonly name: string
   readonly dataDir: string
@@ -64,7 +64,7 @@ const stopTimeoutMs = 20_000
 /** Linux reports process times in these ticks on every common architecture (USER_HZ). */
 const clockTicksPerSecond = 100
 const keptLogBytes = 8192
-/** Node would read all of this machine's certificates at each start, twice as long as the rest of its start. */
+/** Otherwise Node loads all the machine's certificates, which triples its startup time. */
 export const environment = { ...process.env, NODE_EXTRA_CA_CERTS: undefined }
 
 export class ServerProcess implements Server {
@@ -76,7 +76,7 @@ export class ServerProcess implements Server {
   #child: ChildProcess
   #log = ''
   #token: string | undefined
-  /** Nothing outlives this process, whatever ends it. */
+  /** Kills the server when this process exits. */
   readonly #onExit = (): void => {
     this.#child.kill('SIGKILL')
     rmSync(this.#place.dataDir, { recursive: true, force: true })
@@ -117,7 +117,7 @@ export class ServerProcess implements Server {
     return readUsage(this.#child.pid!)
   }
 
-  /** Resolves when the running process has said that it is ready; it is stopped when it does not. */
+  /** Resolves when the process logs that it is ready. Stops the process if it never does. */
   async ready(): Promise<void> {
     try {
       await this.#untilReady()
@@ -133,7 +133,7 @@ export class ServerProcess implements Server {
     rmSync(this.#place.dataDir, { recursive: true, force: true })
   }
 
-  /** Ends the process, by force if it takes too long, and keeps its data for `restart`. */
+  /** Stops the process, by force if it takes too long, and keeps its data for `restart`. */
   async end(signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return
     const exited = once(this.#child, 'exit')
@@ -143,7 +143,7 @@ export class ServerProcess implements Server {
     clearTimeout(force)
   }
 
-  /** Starts the ended process again on its data; resolves when it is ready. */
+  /** Restarts the stopped process on its data, and resolves when it is ready. */
   async restart(): Promise<void> {
     this.#log = ''
     this.#child = this.#spawn()
@@ -178,7 +178,7 @@ export class ServerProcess implements Server {
       this.#child.once('error', (error) => fail(error.message))
       this.#child.once('exit', (code, signal) => {
         clearTimeout(timer)
-        fail(`the server ended with ${code ?? signal}`)
+        fail(`the server exited with ${code ?? signal}`)
       })
       onOutput()
     })
@@ -191,7 +191,9 @@ export async function newPlace(name: string, parentDir: string): Promise<Place> 
   return { name, port, peerPort, dataDir: mkdtempSync(path.join(parentDir, 'quorate-bench-')) }
 }
 
-/** The same flags for every server: room for the data that the benchmarks write, else defaults. */
+/**
+ * Every server gets the same flags: defaults, except for a quota that fits the benchmarks' data.
+ */
 function flags(
   place: Place,
   members: readonly Place[],
@@ -219,7 +221,7 @@ function peerUrl({ peerPort }: Place): string {
   return `http://127.0.0.1:${peerPort}`
 }
 
-/** Systems take the ports of outgoing connections from above: a server that starts there may meet one. */
+/** Stay below the ephemeral port range, where an outgoing connection could take a server's port. */
 const FIRST_PORT = 10_000
 const LAST_PORT = 32_000
 

@@ -1,7 +1,7 @@
 /**
- * services: what many instances cost a cluster, each with a connection of its own and a check every 10
- * s, beside the same leases kept alive by hand, and beside an idle cluster. The load's own processor
- * time is not in the figures.
+ * services: measures a cluster's cost for many instances, each with its own connection and a check
+ * every 10 s. It compares that with renewing the same leases directly, and with an idle cluster.
+ * The figures exclude the load generator's CPU time.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -30,13 +30,13 @@ const WAYS = ['idle', 'by hand', 'checked'] as const
 export interface ServiceSample {
   readonly way: (typeof WAYS)[number]
   readonly round: number
-  /** Of all members, for a second. */
+  /** The CPU time of all members per second. */
   readonly cpuMs: number
   readonly writesPerSecond: number
   readonly renewalsPerSecond: number
 }
 
-/** Ends it. */
+/** A function that stops the instance. */
 type Instance = () => Promise<void>
 
 const TTL_SECONDS = 15
@@ -90,11 +90,11 @@ async function measure(
     writesPerSecond: (after.writes - before.writes) / seconds,
     renewalsPerSecond: (after.renewals - before.renewals) / seconds,
   }
-  console.error(`${way}: ${fixed(sample.cpuMs, 1)} ms of processor time a second`)
+  console.error(`${way}: ${fixed(sample.cpuMs, 1)} ms of CPU time per second`)
   return sample
 }
 
-/** By turns to each member. */
+/** Assigns clients to members round-robin. */
 function clientFor(endpoints: readonly Endpoint[], i: number): EtcdClient {
   const { host, port } = endpoints[i % endpoints.length]!
   const times = { dialTimeoutMs: 20_000, callTimeoutMs: 20_000 }
@@ -111,7 +111,7 @@ const fieldsOf = (i: number): { readonly host: string; readonly port: number } =
   port: 80,
 })
 
-/** As `quorate service run` does it. */
+/** Registers an instance with a health check, as `quorate service run` does. */
 async function checked(endpoints: readonly Endpoint[], i: number): Promise<Instance> {
   const key = keyOfInstance(`s${i % 1000}`, `i${i}`, 'skydns.local')
   const instance = { key, fields: async () => fieldsOf(i) }

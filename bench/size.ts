@@ -1,7 +1,6 @@
 /**
- * size: what a million keys take. Every key is written once, and a third of them again; then memory
- * and disk are looked at, the server is stopped and started on its data, and looked at again, also
- * while clients write to it.
+ * size: measures memory and disk usage for a million keys. It writes every key once and a third of
+ * them twice, measures, restarts the server, and measures again, both idle and under writes.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -24,18 +23,18 @@ export interface SizeSample {
   readonly fillSeconds: number
   readonly rssBytes: number
   readonly diskBytes: number
-  /** From the start of the process until it says that it is ready; the median of some starts. */
+  /** The time from process start until it is ready, as the median of several starts. */
   readonly restartMs: number
   readonly restartedRssBytes: number
-  /** Processor time of the server for a put of 32 clients. */
+  /** The server's CPU time per put, with 32 clients. */
   readonly putCpuMicroseconds: number
-  /** How late its event loop was during these puts; NaN for a server that has none. */
+  /** The event-loop delay during these puts. NaN for etcd. */
   readonly loopDelayP99Ms: number
 }
 
-/** Until buffers are written and garbage is collected. */
+/** The time to wait for buffers to be flushed and for GC. */
 const SETTLE_MS = 5000
-/** Single starts of one program on one directory differ by a quarter. */
+/** Startup times on the same directory vary by a quarter. */
 const STARTS = 3
 
 export async function benchSize(
@@ -75,7 +74,7 @@ async function measure(
   await checkCount(server, keys)
   await sleep(SETTLE_MS)
   const restartedRssBytes = server.usage().rssBytes
-  await loopDelayP99Ms(server) // begins a new count
+  await loopDelayP99Ms(server) // resets the histogram
   const workload = { kind: 'put', keySpace: keys, valueBytes: options.valueBytes } as const
   const put = { operation: 'put', clients: 32, workload }
   const { serverCpuSecondsPerThousand } = await measureLoad(server, target, put, round, options)
@@ -92,7 +91,7 @@ async function measure(
   }
 }
 
-/** What the files take on the disk, which is less than their length where nothing was written. */
+/** Returns the allocated size of the files, which is less than their length if they are sparse. */
 function allocatedBytes(folder: string): number {
   let bytes = 0
   for (const entry of readdirSync(folder, { withFileTypes: true, recursive: true })) {
@@ -115,7 +114,7 @@ async function checkCount(server: ServerProcess, keys: number): Promise<void> {
   connection.close()
 }
 
-/** Progress, on stderr so that stdout holds the result alone. */
+/** Prints progress to stderr, so that stdout has only the result. */
 function report({ round, target, rssBytes, diskBytes, restartMs }: SizeSample): void {
   console.error(
     `round ${round}  ${target}: ${count(rssBytes / 2 ** 20)} MiB in memory, ` +

@@ -1,8 +1,7 @@
 /**
- * soak: a long run of everything that a server forgets again: a key space that is written over and
- * over, history that is compacted, leases that end, connections and watches that come and go. Its
- * memory has to stay where it is. `--seconds` is the whole length; at 30,000 calls per second 25 minutes
- * are as many calls as 500 per second make in a day.
+ * soak: checks that memory stays flat during a long run of overwrites, compactions, expiring
+ * leases, and short-lived connections and watches. `--seconds` is the total duration. 25 minutes at
+ * 30,000 calls per second equal a day at 500 per second.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -19,13 +18,13 @@ import { ServerProcess } from './server-process.ts'
 import type { Target } from './server-process.ts'
 import { count, fixed, median, table } from './table.ts'
 
-/** What was seen of a server in a tenth of the run. */
+/** A server's measurements for one tenth of the run. */
 export interface SoakSample {
   readonly target: string
   readonly tenth: number
   readonly revision: number
   readonly perSecond: number
-  /** Looked at once a second. */
+  /** Sampled once a second. */
   readonly rssBytes: readonly number[]
   readonly loopP99Ms: number
 }
@@ -88,7 +87,7 @@ async function soakTenth(
   }
   const revision = await revisionOf(admin)
   const elapsedSeconds = (performance.now() - fromMs) / 1000
-  // One call of five is a put, and every put makes a revision.
+  // One call in five is a put, and every put creates a revision.
   const perSecond = ((revision - fromRevision) * 5) / elapsedSeconds
   const loopP99Ms = await loopDelayP99Ms(server)
   return { target: target.label, tenth, revision, perSecond, rssBytes, loopP99Ms }
@@ -129,7 +128,7 @@ async function compact(admin: GrpcConnection): Promise<void> {
   if (revision > 1) await callOnce(admin, '/etcdserverpb.KV/Compact', varintField(1, revision))
 }
 
-/** Progress, on stderr so that stdout holds the result alone. */
+/** Prints progress to stderr, so that stdout has only the result. */
 function report({ target, tenth, perSecond, rssBytes }: SoakSample): void {
   const rss = fixed(median(rssBytes) / 2 ** 20, 0)
   console.error(`${target}  ${tenth}/${TENTHS}: ${count(perSecond)}/s, ${rss} MiB`)
@@ -164,7 +163,7 @@ export function soakTable(targets: readonly Target[], samples: readonly SoakSamp
   return `${table(head, rows, { names: 2 })}\n\n${slopes.join('\n')}`
 }
 
-/** By least squares through the medians of the second half. */
+/** Fits a least-squares line through the medians of the second half. */
 function slopeOf(samples: readonly SoakSample[]): number {
   const points = samples
     .slice(samples.length / 2)

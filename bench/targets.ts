@@ -6,7 +6,7 @@ import path from 'node:path'
 import type { Options } from './options.ts'
 import type { Target } from './server-process.ts'
 
-/** Ours first when it is built, then each etcd, then the baseline. Throws when nothing is left to measure. */
+/** Returns our build if it exists, then each etcd, then the baseline. Throws if there is none. */
 export function findTargets(options: Options): Target[] {
   const ours = options.only === 'etcd' ? [] : findOurs(options)
   const etcds = options.only === 'quorate' ? [] : etcdPrograms(options).flatMap(asEtcd)
@@ -19,7 +19,7 @@ export function findTargets(options: Options): Target[] {
 
 function findOurs(options: Options): Target[] {
   if (!existsSync(options.server)) {
-    console.error(`${options.server} does not exist (npm run build): measuring etcd alone`)
+    console.error(`${options.server} does not exist (npm run build): measuring only etcd`)
     return []
   }
   const profile =
@@ -47,7 +47,7 @@ function asEtcd(program: string): Target[] {
     const version = /etcd Version: (\S+)/.exec(text)?.[1] ?? '?'
     return [{ label: `etcd ${version}`, kind: 'etcd', command: [program], entry: program }]
   } catch {
-    console.error(`${program} cannot be run: measuring without it`)
+    console.error(`${program} cannot be run; skipping it`)
     return []
   }
 }

@@ -1,4 +1,4 @@
-/** Servers take turns, A B A B …, so that what changes on the machine meanwhile meets all of them. */
+/** Alternates between servers (A B A B …), so that changes in machine load affect all of them. */
 
 import type { Options } from './options.ts'
 import { ServerProcess, type Target } from './server-process.ts'
@@ -16,7 +16,7 @@ export async function inTurns<Sample>(
   return samples
 }
 
-/** A server of its own, with an empty data folder, for as long as `use` takes. */
+/** Runs `use` with a fresh server that has an empty data directory. */
 export async function withServer<Result>(
   target: Target,
   { dataDir }: Pick<Options, 'dataDir'>,

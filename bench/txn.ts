@@ -30,7 +30,7 @@ export function benchTxn(targets: readonly Target[], options: Options): Promise<
   })
 }
 
-/** The load looks at the status alone; this makes sure once that the comparison holds. */
+/** Checks once that the comparison succeeds, because the load generator only checks the status. */
 export async function checkTxn(server: Server, { valueBytes }: Options): Promise<void> {
   const connection = await connectTo(server)
   const { message } = await callOnce(connection, '/etcdserverpb.KV/Txn', txnMessage(valueBytes))

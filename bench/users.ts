@@ -1,4 +1,4 @@
-/** Switches authentication on for a benchmark: root administers, and "bench" works on its keys. */
+/** Enables authentication for a benchmark, with root and a user "bench" who owns its keys. */
 
 import { callOnce } from './load-generator/call.ts'
 import { GrpcConnection } from './load-generator/connection.ts'
@@ -42,7 +42,7 @@ export async function logIn(
   return String(readField(answer, 2)[0])
 }
 
-/** So many users with passwords of their own, made by root. */
+/** Adds users as root, each with a different password. */
 export async function addUsers(connection: GrpcConnection, count: number): Promise<void> {
   const token = await logIn(connection, 'root')
   const all = Array.from({ length: count }, (_, i) =>
@@ -51,7 +51,7 @@ export async function addUsers(connection: GrpcConnection, count: number): Promi
   await Promise.all(all)
 }
 
-/** Fields 1, 2, … of the request, in order. */
+/** Calls an Auth method with the given values as fields 1, 2, … of the request. */
 async function askAuth(
   connection: GrpcConnection,
   method: string,

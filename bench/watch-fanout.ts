@@ -1,5 +1,5 @@
 /**
- * watch-fanout: one key, more and more who watch it. Two figures for each number of watchers:
+ * watch-fanout: one key with increasing numbers of watchers, measured in two ways:
  *
  * - flat out: writers put to the key as fast as they are answered; events delivered per second,
  *   and how long after the last put the last watcher has the last event;
@@ -27,7 +27,7 @@ export interface FanoutSample {
   readonly round: number
   readonly eventsPerSecond: number
   readonly putsPerSecond: number
-  /** After the last put, until the last watcher had everything. */
+  /** The time from the last put until every watcher has every event. */
   readonly catchUpMs: number
   readonly p50Ms: number
   readonly p99Ms: number
@@ -173,14 +173,14 @@ async function runPaced(
   return latency
 }
 
-/** How often the key was put. */
+/** Returns the number of puts to the key. */
 async function versionOf(writer: GrpcConnection): Promise<number> {
   const { message } = await callOnce(writer, '/etcdserverpb.KV/Range', bytesField(1, KEY))
   const [kv] = readField(message, 2)
   return readField(kv as Buffer, 4)[0] as number
 }
 
-/** Puts that were under way when the load ended may still come. */
+/** Waits for puts that were still in flight when the load ended. */
 async function finalVersionOf(writer: GrpcConnection): Promise<number> {
   for (let version = await versionOf(writer); ;) {
     await sleep(200)
@@ -190,7 +190,7 @@ async function finalVersionOf(writer: GrpcConnection): Promise<number> {
   }
 }
 
-/** Progress, on stderr so that stdout holds the result alone. */
+/** Prints progress to stderr, so that stdout has only the result. */
 function report(sample: FanoutSample): void {
   const { round, target, watchers, eventsPerSecond, putsPerSecond, p99Ms } = sample
   console.error(

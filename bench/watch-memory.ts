@@ -1,7 +1,7 @@
 /**
- * watch-memory: streams that never read while events are written, and what that costs the server.
- * Then some of them read: nothing may be missing. `--clients` streams (default 1,000), `--keys` events
- * (default 100,000) of `--value-bytes` (default 1,024).
+ * watch-memory: measures the server's memory while events are written to streams that do not read.
+ * Then some streams read, and must get every event. It uses `--clients` streams (default 1,000) and
+ * `--keys` events (default 100,000) of `--value-bytes` (default 1,024).
  */
 
 import { Client, credentials, Metadata, type ClientDuplexStream } from '@grpc/grpc-js'
@@ -19,7 +19,7 @@ export interface MemorySample {
   readonly streams: number
   readonly events: number
   readonly startRssBytes: number
-  /** With the streams open, and the events written without anyone reading them. */
+  /** Measured while the streams are open and their events are unread. */
   readonly peakRssBytes: number
   readonly putsPerSecond: number
   /** From the first read until each of the readers had every event. */
@@ -28,7 +28,9 @@ export interface MemorySample {
 }
 
 const CONNECTIONS = 20
-/** So many read in the end; with all of them the client would be measured. */
+/**
+ * The number of streams that read at the end. With all of them, the client would be the bottleneck.
+ */
 const READERS = 20
 const EVENTS_FIELD = 11
 const sameBytes = (bytes: Buffer): Buffer => bytes
@@ -104,7 +106,7 @@ function newClient(server: ServerProcess): Client {
   })
 }
 
-/** A watch on every key of the load that has been created, and is read no further. */
+/** Creates a watch on every key of the load, then stops reading from it. */
 function watch(client: Client): Promise<ClientDuplexStream<Buffer, Buffer>> {
   const call = client.makeBidiStreamRequest(
     '/etcdserverpb.Watch/Watch',
@@ -125,7 +127,7 @@ function watch(client: Client): Promise<ClientDuplexStream<Buffer, Buffer>> {
   })
 }
 
-/** Every event's revision follows on the one before. */
+/** Reads all events, and checks that their revisions are consecutive. */
 function readAll(call: ClientDuplexStream<Buffer, Buffer>, events: number): Promise<void> {
   let heard = 0
   let revision = 0
@@ -135,7 +137,7 @@ function readAll(call: ClientDuplexStream<Buffer, Buffer>, events: number): Prom
       for (const event of readField(message, EVENTS_FIELD)) {
         const [kv] = readField(event as Buffer, 2)
         const [modified] = readField(kv as Buffer, 3)
-        assert(revision === 0 || modified === revision + 1, 'no event is missing or comes twice')
+        assert(revision === 0 || modified === revision + 1, 'no event is missing or duplicated')
         revision = modified as number
         heard++
       }

@@ -1,4 +1,4 @@
-/** Many watchers on a few connections, and what they have heard. */
+/** Runs many watchers on a few connections, and counts their events. */
 
 import { setTimeout as sleep } from 'node:timers/promises'
 import { assert } from '../src/base/assert.ts'
@@ -9,7 +9,7 @@ import { encodeRequest } from './load-generator/request.ts'
 
 const CONNECTIONS_MAX = 32
 const CATCH_UP_LIMIT_MS = 120_000
-/** In a WatchResponse. */
+/** The field number of `events` in a WatchResponse. */
 export const EVENTS_FIELD = 11
 
 export class Watching {
@@ -45,7 +45,7 @@ export class Watching {
     return watching
   }
 
-  /** Resolves when every watcher has heard so many events, and fails when one does not. */
+  /** Resolves when every watcher has received `events` events. Rejects if one does not. */
   async untilEach(events: number): Promise<void> {
     const endMs = performance.now() + CATCH_UP_LIMIT_MS
     while (this.#heard.some((heard) => heard < events)) {
@@ -55,17 +55,17 @@ export class Watching {
     }
   }
 
-  /** Resolves when all together have heard so many events. */
+  /** Resolves when the watchers have received `events` events in total. */
   async untilAll(events: number): Promise<void> {
     const endMs = performance.now() + CATCH_UP_LIMIT_MS
     while (this.events < events) {
       assert(this.#failure === undefined, `a watch ended: ${this.#failure}`)
-      assert(performance.now() < endMs, 'every event is heard', { events, heard: this.events })
+      assert(performance.now() < endMs, 'every event is received', { events, heard: this.events })
       await sleep(1)
     }
   }
 
-  /** The same, and no more than that. */
+  /** Like `untilEach`, but also fails if a watcher receives more. */
   async untilExactly(events: number): Promise<void> {
     await this.untilEach(events)
     const isExact = this.#heard.every((heard) => heard === events)
@@ -102,7 +102,7 @@ export class Watching {
   }
 }
 
-/** Occurrences of the field of events; nothing else is looked at. */
+/** Counts occurrences of the `events` field without decoding them. */
 function countEvents(bytes: Buffer, start: number, end: number): number {
   let events = 0
   let at = start

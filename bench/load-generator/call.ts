@@ -1,12 +1,12 @@
-/** One whole unary call, for set-up and checks; the load itself does not go through here. */
+/** A single unary call, for setup and checks. The measured load does not use it. */
 
 import type { GrpcConnection } from './connection.ts'
 import { encodeRequest, messagePrefixBytes } from './request.ts'
 
 export interface CallResult {
-  /** The first answer message; empty unless `keepBody` was set. */
+  /** The first response message. Empty unless `keepBody` was set. */
   readonly message: Buffer
-  /** DATA received. */
+  /** The number of DATA bytes received. */
   readonly bytes: number
   readonly elapsedMs: number
 }

@@ -1,8 +1,8 @@
 /**
- * One HTTP/2 client connection for gRPC calls with small requests: the least that a load generator
- * needs, so that it costs a fraction of what the server does. Calls started in one turn leave in
- * one write. The receive windows are opened as wide as the protocol allows, so a server is never
- * held back by this client; the server's own windows and stream limit are obeyed.
+ * A minimal HTTP/2 client connection for gRPC calls with small requests, which costs a fraction of
+ * the server's CPU time. Calls started in one turn are sent in one write. The receive windows are
+ * as large as the protocol allows, so this client never slows the server down. It obeys the
+ * server's windows and stream limit.
  */
 
 import net from 'node:net'
@@ -23,7 +23,7 @@ import { HpackDecoder } from './hpack-decoder.ts'
 import type { HeaderField } from './hpack-decoder.ts'
 import type { Request } from './request.ts'
 
-/** gRPC's own code for a connection that failed, and for an answer without a status. */
+/** gRPC's code for a failed connection, or for a response without a status. */
 export const statusUnavailable = 14
 export const statusUnknown = 2
 
@@ -33,18 +33,21 @@ const windowTopUpBytes = 2 ** 28
 const outputChunkBytes = 65_536
 
 export interface CallListener {
-  /** A piece of the answer's DATA, gRPC prefix included; valid during the call only. */
+  /**
+   * Receives a chunk of the response's DATA, with the gRPC prefix. Valid only during the callback.
+   */
   onData?(bytes: Buffer, start: number, end: number): void
   /**
-   * The call has ended, exactly once. `status` is the gRPC code, `message` its text (percent-encoded
-   * as sent), `bytes` the DATA received, `at` the `performance.now()` of the answer's arrival.
+   * Called exactly once, when the call ends. `status` is the gRPC code, `message` its
+   * percent-encoded text, `bytes` the DATA received, and `at` the `performance.now()` when the
+   * response arrived.
    */
   onEnd(status: number, message: string, bytes: number, at: number): void
 }
 
-/** A call that is kept open: every request gets one answer on it. */
+/** A streaming call on which every request gets one response. */
 export interface OpenCall {
-  /** Sends the request's message alone; its bytes are copied at once. */
+  /** Sends only the request's message. Its bytes are copied at once. */
   send(request: Request): void
 }
 
@@ -70,9 +73,9 @@ export class GrpcConnection {
   readonly #onSettings: () => void
   #nextStreamId = 1
   #closedBy: string | undefined
-  // Why the server wants no new calls; those in flight still get their answers.
+  // The reason why the server accepts no new calls. Calls in flight still complete.
   #leavingBy: string | undefined
-  // What the server allows.
+  // The server's limits.
   #sendWindow = defaultWindowBytes
   #streamWindow = defaultWindowBytes
   #maxConcurrentStreams = largestWindowBytes
@@ -112,8 +115,8 @@ export class GrpcConnection {
   }
 
   /**
-   * Resolves when the server has announced its settings; rejects when it cannot be reached. With a
-   * certificate to trust TLS is spoken.
+   * Resolves when the server has sent its settings, and rejects if it is unreachable. Uses TLS if
+   * given a certificate to trust.
    */
   static connect(host: string, port: number, certificate?: string): Promise<GrpcConnection> {
     return new Promise((resolve, reject) => {
@@ -150,7 +153,7 @@ export class GrpcConnection {
     })
   }
 
-  /** Takes no new calls. */
+  /** Whether the connection refuses new calls. */
   get isClosed(): boolean {
     return (this.#closedBy ?? this.#leavingBy) !== undefined
   }
@@ -169,8 +172,8 @@ export class GrpcConnection {
   }
 
   /**
-   * Starts a call that stays open after its first request. Only for a few small messages in
-   * flight: the stream's own window is taken to be topped up by the server in time.
+   * Starts a call that stays open after its first request. Use it only for a few small messages in
+   * flight: it assumes that the server tops up the stream's window in time.
    */
   open(request: Request, listener: CallListener): OpenCall {
     assert(this.#canSend(request.flowBytes), 'an open call is not made to wait')
@@ -182,7 +185,7 @@ export class GrpcConnection {
     return { send: (next) => this.#sendMessage(streamId, next) }
   }
 
-  /** Ends the connection; calls in flight end with UNAVAILABLE. */
+  /** Closes the connection. Calls in flight end with UNAVAILABLE. */
   close(): void {
     this.#fail('closed by this client')
     this.#socket.destroy()
@@ -222,7 +225,7 @@ export class GrpcConnection {
     this.#waiting.splice(0, sent)
   }
 
-  /** Room for `length` bytes in the output; returns where they go and plans the flush. */
+  /** Reserves `length` bytes of output, schedules a flush, and returns their offset. */
   #reserve(length: number): number {
     if (this.#outputEnd + length > this.#output.length) {
       this.#flush()
@@ -239,7 +242,7 @@ export class GrpcConnection {
     return at
   }
 
-  // Why a fresh range each time: the socket may still hold the previous one.
+  // Uses a new range each time, because the socket may still hold the previous one.
   #flush(): void {
     this.#isFlushPlanned = false
     if (this.#outputStart === this.#outputEnd) return
@@ -288,7 +291,7 @@ export class GrpcConnection {
         }
         return
       case frameType.windowUpdate:
-        // Requests are one frame within the stream's first window: only the connection's counts.
+        // A request fits the stream's initial window, so only the connection's window matters.
         if (streamId === 0) this.#sendWindow += bytes.readUInt32BE(start)
         return this.#sendWaiting()
       case frameType.resetStream:
@@ -341,7 +344,7 @@ export class GrpcConnection {
     this.#onSettings()
   }
 
-  /** Ends a call with the status its headers brought; without one it failed for `reason`. */
+  /** Ends a call with the status from its headers, or fails it with `reason` if there is none. */
   #end(streamId: number, reason: string): void {
     const stream = this.#streams.get(streamId)
     if (stream === undefined) return
@@ -353,7 +356,7 @@ export class GrpcConnection {
     if (this.#leavingBy !== undefined) this.#leaveWhenIdle()
   }
 
-  /** The server shuts down: calls that wait fail now, and the connection ends behind the others. */
+  /** Handles a server shutdown: fails queued calls now, and closes after the others complete. */
   #leave(reason: string): void {
     this.#leavingBy ??= reason
     const waiting = this.#waiting.splice(0)
@@ -377,7 +380,7 @@ export class GrpcConnection {
   }
 }
 
-/** The part of a HEADERS payload that is header block. */
+/** Returns the header block within a HEADERS payload. */
 function unpadded(flags: number, bytes: Buffer, start: number, end: number): [number, number] {
   const hasPadding = (flags & frameFlag.padded) !== 0
   const from = start + (hasPadding ? 1 : 0) + ((flags & frameFlag.priority) === 0 ? 0 : 5)

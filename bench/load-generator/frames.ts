@@ -81,12 +81,12 @@ export type FrameListener = (
   end: number,
 ) => void
 
-/** For a socket to read into: the start of a frame, and what a read gives at most. */
+/** The size of the read buffer: a partial frame plus the largest read. */
 const inputBytes = 96 * 1024
 
 /**
- * Cuts a byte stream into frames, whatever the chunk borders. The bytes come as chunks, or are read
- * into memory of the reader's own, which spares a copy and fresh memory for each read.
+ * Splits a byte stream into frames, regardless of chunk boundaries. The caller either passes
+ * chunks, or reads into the reader's own buffer, which saves a copy and an allocation per read.
  */
 export class FrameReader {
   readonly #onFrame: FrameListener
@@ -99,14 +99,14 @@ export class FrameReader {
     this.#maxFrameBytes = maxFrameBytes
   }
 
-  /** Where the next bytes are to be read into, behind a frame that is not complete. */
+  /** Returns the space for the next read, after any incomplete frame. */
   room(): Buffer {
     this.#input ??= Buffer.allocUnsafeSlow(inputBytes)
     if (this.#rest !== undefined) this.#input.set(this.#rest)
     return this.#input.subarray(this.#rest?.length ?? 0)
   }
 
-  /** So many bytes were read into the room that was given last. */
+  /** Consumes `length` bytes that were read into the space from the last `room` call. */
   onRead(length: number): void {
     const bytes = this.#input?.subarray(0, (this.#rest?.length ?? 0) + length)
     if (bytes !== undefined) this.#cut(bytes)

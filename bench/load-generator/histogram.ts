@@ -43,7 +43,7 @@ export class Histogram {
     if (value > this.#maxMicros) this.#maxMicros = value
   }
 
-  /** The smallest bucket's upper end under which at least `quantile` (0–1) of the values lie. */
+  /** Returns the upper bound of the bucket that contains `quantile` (0–1). */
   quantileMicros(quantile: number): number {
     const wanted = Math.max(1, Math.ceil(this.#total * quantile))
     let seen = 0

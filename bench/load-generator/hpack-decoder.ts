@@ -27,7 +27,7 @@ const staticFields =
   'proxy-authorization|range|referer|refresh|retry-after|server|set-cookie|' +
   'strict-transport-security|transfer-encoding|user-agent|vary|via|www-authenticate'
 
-/** What an entry costs beyond its octets (RFC 7541 §4.1). */
+/** The size of an entry in addition to its name and value (RFC 7541 §4.1). */
 const entryOverheadBytes = 32
 
 export class HpackDecoder {

@@ -1,4 +1,4 @@
-/** JSON over HTTP/1.1 by as many clients as wanted: a connection each, one request in flight. */
+/** Generates JSON load over HTTP/1.1. Each client has one connection and one request in flight. */
 
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
@@ -9,7 +9,7 @@ export interface HttpLoadResult {
   readonly p50Ms: number
   readonly p99Ms: number
   readonly errorCount: number
-  /** Processor time for a call, the server's and that of this process. */
+  /** CPU time per call, for the server and for this process. */
   readonly serverCpuMicros: number
   readonly generatorCpuMicros: number
 }
@@ -20,9 +20,9 @@ export interface HttpLoadPlan {
   readonly clients: number
   readonly warmUpSeconds: number
   readonly seconds: number
-  /** The next request, as `httpRequest` makes it. */
+  /** Returns the next request, built by `httpRequest`. */
   readonly next: () => Buffer
-  /** What the server has used so far. */
+  /** Returns the server's CPU time so far. */
   readonly serverCpuSeconds: () => number
 }
 
@@ -112,7 +112,7 @@ class HttpClient {
     if (headEnd < 0) return
     const head = this.#answer.toString('latin1', 0, headEnd)
     const length = Number(/content-length: (\d+)/i.exec(head)?.[1] ?? NaN)
-    if (Number.isNaN(length)) throw new Error(`an answer without a length: ${head}`)
+    if (Number.isNaN(length)) throw new Error(`the response has no Content-Length: ${head}`)
     if (this.#answer.length < headEnd + HEAD_END.length + length) return
     if (this.#answer.compare(OK, 0, OK.length, 0, OK.length) === 0) this.completed++
     else this.errorCount++

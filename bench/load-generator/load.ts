@@ -10,7 +10,7 @@ import type { WorkerCommand, WorkerMessage, WorkerPlan, WorkerReport } from './w
 import type { Workload } from './workload.ts'
 
 export interface LoadPlan {
-  /** Connections are spread over them. */
+  /** Connections are spread over these endpoints. */
   readonly endpoints: WorkerPlan['endpoints']
   readonly clients: number
   /** Default: as many as clients, at most 32. */
@@ -18,7 +18,7 @@ export interface LoadPlan {
   /** Threads. Default: 1 below 16 clients, else 2. */
   readonly workers?: number
   readonly workload: Workload
-  /** See WorkerPlan.paceMs; then there is one client on one connection. */
+  /** See WorkerPlan.paceMs. If set, there is one client on one connection. */
   readonly paceMs?: number
 }
 
@@ -30,7 +30,7 @@ export interface LoadResult {
   readonly p50Ms: number
   readonly p99Ms: number
   readonly maxMs: number
-  /** DATA bytes per answer. */
+  /** DATA bytes per response. */
   readonly bytesPerAnswer: number
   /** CPU that this process, its workers included, spent in the window. */
   readonly generatorCpuSeconds: number
@@ -48,7 +48,7 @@ export class Load {
     this.#workers = workers
   }
 
-  /** Resolves when every connection stands and the clients run. */
+  /** Resolves when all connections are open and the clients are running. */
   static async start(plan: LoadPlan): Promise<Load> {
     const connections = plan.connections ?? connectionsFor(plan.clients)
     const count = Math.min(plan.workers ?? (plan.clients < 16 ? 1 : 2), connections)
@@ -68,7 +68,7 @@ export class Load {
     return new Load(workers)
   }
 
-  /** Begins the measured window: what was counted so far is forgotten. */
+  /** Starts the measured window and resets the counters. */
   mark(): void {
     this.#cpuAtMark = process.cpuUsage()
     for (const worker of this.#workers) worker.send('mark')
@@ -88,7 +88,7 @@ export class Load {
   }
 }
 
-/** Runs a bounded workload to its end; rejects when a call failed. */
+/** Runs a bounded workload to completion. Rejects if a call failed. */
 export async function runToEnd(plan: LoadPlan): Promise<LoadResult> {
   const load = await Load.start(plan)
   await load.exhausted()
@@ -114,12 +114,12 @@ class LoadWorker {
           else if (message.kind === 'failed') reject(new Error(message.reason))
         })
         this.#worker.once('error', reject)
-        this.#worker.once('exit', () => reject(new Error('the load worker has ended')))
+        this.#worker.once('exit', () => reject(new Error('the load worker exited')))
       })
     this.connected = next('connected').then(() => undefined)
     this.exhausted = next('exhausted').then(() => undefined)
     this.report = next('report').then((message) => message.report)
-    // A failure is reported by whichever of them is awaited; the others must not crash the process.
+    // The awaited promise reports a failure. The others must not crash the process.
     for (const promise of [this.connected, this.exhausted, this.report]) promise.catch(() => {})
   }
 

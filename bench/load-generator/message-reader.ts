@@ -1,10 +1,10 @@
-/** gRPC messages out of the DATA of one stream, however it is cut. */
+/** Extracts gRPC messages from a stream's DATA, regardless of chunk boundaries. */
 
 import { messagePrefixBytes } from './request.ts'
 
 export class MessageReader {
   readonly #onMessage: (bytes: Buffer, start: number, end: number) => void
-  /** The beginning of a message whose rest has not come yet. */
+  /** The start of an incomplete message. */
   #partial = Buffer.alloc(0)
 
   /** The bytes are valid during the call only. */
@@ -21,7 +21,7 @@ export class MessageReader {
     this.#keep(joined, this.#read(joined, 0, joined.length), joined.length)
   }
 
-  /** Hands out whole messages; returns where the rest begins. */
+  /** Emits complete messages, and returns the offset of the remainder. */
   #read(bytes: Buffer, start: number, end: number): number {
     let at = start
     while (end - at >= messagePrefixBytes) {

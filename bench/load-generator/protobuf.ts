@@ -1,4 +1,4 @@
-/** The few protobuf primitives that the benchmarks need: fields out, one varint field back in. */
+/** Minimal protobuf encoding and decoding for the benchmarks. */
 
 const wireVarint = 0
 const wireFixed64 = 1

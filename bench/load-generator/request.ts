@@ -28,14 +28,14 @@ export interface Request {
   readonly dataOffset: number
   /** Where the protobuf message begins. */
   readonly messageOffset: number
-  /** What the call takes from the flow-control windows. */
+  /** The bytes that the call consumes from the flow-control windows. */
   readonly flowBytes: number
 }
 
-/** An authority like "127.0.0.1:2379", perhaps with the token of a user there. */
+/** An authority such as "127.0.0.1:2379", optionally with a user's token. */
 export type Recipient = string | { readonly authority: string; readonly token: string }
 
-/** `path` like "/etcdserverpb.KV/Put". */
+/** Encodes a call to a `path` such as "/etcdserverpb.KV/Put". */
 export function encodeRequest(path: string, to: Recipient, message: Uint8Array): Request {
   const { authority, token } = typeof to === 'string' ? { authority: to, token: '' } : to
   const block = Buffer.concat([

@@ -1,10 +1,10 @@
-/** What the main thread and a load worker say to each other. */
+/** The messages between the main thread and a load worker. */
 
 import type { HistogramData } from './histogram.ts'
 import type { Workload } from './workload.ts'
 
 export interface WorkerPlan {
-  /** Connection i of all workers together goes to endpoint i, round and round. */
+  /** Connections are assigned to these round-robin, across all workers. */
   readonly endpoints: readonly {
     readonly host: string
     readonly port: number
@@ -23,15 +23,18 @@ export interface WorkerPlan {
   readonly paceMs?: number
 }
 
-/** start: once connected. mark: forget what was counted so far, errors excepted. finish: start no new calls, report, close. */
+/**
+ * `start` follows connecting. `mark` resets all counters except errors. `finish` stops new calls,
+ * reports, and closes.
+ */
 export type WorkerCommand = 'start' | 'mark' | 'finish'
 
 export interface WorkerReport {
   readonly latency: HistogramData
   readonly completed: number
-  /** DATA bytes of the answers. */
+  /** DATA bytes of the responses. */
   readonly bytes: number
-  /** Answers with a status other than OK, by "code: message". */
+  /** Counts of responses with a status other than OK, by "code: message". */
   readonly errors: ReadonlyMap<string, number>
   /** From mark (or start) to finish. */
   readonly elapsedMs: number
@@ -40,6 +43,6 @@ export interface WorkerReport {
 export type WorkerMessage =
   | { readonly kind: 'connected' }
   | { readonly kind: 'failed'; readonly reason: string }
-  /** A bounded workload is used up and answered. */
+  /** Every call of a bounded workload has completed. */
   | { readonly kind: 'exhausted' }
   | { readonly kind: 'report'; readonly report: WorkerReport }

@@ -23,7 +23,7 @@ class LoadClients {
   #isStopped = false
   #pace: NodeJS.Timeout | undefined
 
-  /** `onIdle` runs when a bounded workload is used up and the last answer is in. */
+  /** `onIdle` runs when the last call of a bounded workload completes. */
   constructor(plan: WorkerPlan, connections: readonly GrpcConnection[], onIdle: () => void) {
     this.#plan = plan
     this.#connections = connections
@@ -68,7 +68,7 @@ class LoadClients {
     return report
   }
 
-  /** A closed loop: the answer to one call starts the next. */
+  /** A closed loop: each response starts the next call. */
   #startClient(client: number): void {
     const connection = this.#connections[client % this.#connections.length]
     assert(connection !== undefined, 'a client has a connection')
@@ -90,7 +90,7 @@ class LoadClients {
     callNext(performance.now())
   }
 
-  /** A closed loop on one call that stays open: the answer to one message sends the next. */
+  /** A closed loop on one streaming call: each response sends the next message. */
   #startOpenClient(client: number): void {
     const connection = this.#connections[client % this.#connections.length]
     const first = this.#source.next()
@@ -100,10 +100,10 @@ class LoadClients {
     this.#inFlight++
     const call = connection.open(first, {
       onData: (bytes, start, end) => {
-        // An answer may come in pieces; its length stands at its beginning, which is never cut.
+        // A response may arrive in chunks. Its length prefix is never split.
         if (missingBytes === 0) missingBytes = messagePrefixBytes + bytes.readUInt32BE(start + 1)
         missingBytes -= end - start
-        assert(missingBytes >= 0, 'one answer at a time')
+        assert(missingBytes >= 0, 'one response at a time')
         if (missingBytes > 0) return
         const at = performance.now()
         this.#count(0, '', end - start, at - startedAt)
@@ -123,7 +123,7 @@ class LoadClients {
     if (this.#inFlight === 0 && !this.#isStopped) this.#onIdle()
   }
 
-  /** An open loop; timers have a step of 1 ms, so calls that fell due together go together. */
+  /** An open loop. Timers have a resolution of 1 ms, so all calls that are due start together. */
   #startPace(paceMs: number): void {
     const connection = this.#connections[0]
     assert(connection !== undefined, 'the paced client has a connection')
@@ -156,7 +156,7 @@ class LoadClients {
   }
 }
 
-/** Where this worker's n-th connection goes. */
+/** Returns the endpoint for this worker's n-th connection. */
 function endpointOf({ endpoints, share }: WorkerPlan, n: number): WorkerPlan['endpoints'][number] {
   const endpoint = endpoints[(share.index + n * share.count) % endpoints.length]
   assert(endpoint !== undefined, 'a load has an endpoint')

@@ -1,6 +1,6 @@
 /**
- * What the clients ask for. A workload makes its request once and then, before every call, writes
- * only the next key's digits into it.
+ * The requests that clients send. A workload builds its request once, and before each call
+ * overwrites only the key's digits.
  *
  * Keys look like "bench/000012345": a fixed prefix and 9 decimal digits. The 100 keys that share
  * the first 7 digits form a group, which is what a prefix range asks for.
@@ -15,7 +15,7 @@ export const keyPrefix = 'bench/'
 const keyDigits = 9
 const groupDigits = 7
 export const keysPerGroup = 100
-/** From here on lease ids have four octets as varints, for more than 200 million of them. */
+/** Lease ids from here on encode as four-byte varints, for more than 200 million ids. */
 export const firstLeaseId = 2 ** 21
 const leaseIdOctets = 4
 
@@ -28,27 +28,27 @@ export type Workload =
       readonly count: number
       readonly keySpace: number
       readonly valueBytes: number
-      /** That all of them get. */
+      /** The lease to attach to every key. */
       readonly lease?: number
     }
   /** Gets one random key. */
   | { readonly kind: 'get'; readonly keySpace: number; readonly serializable: boolean }
   /** Ranges over the 100 keys of one random group, linearizable. */
   | { readonly kind: 'prefix'; readonly keySpace: number }
-  /** Reads one random page of a list of all keys: so many, from a key on. */
+  /** Reads one random page of `pageSize` keys. */
   | { readonly kind: 'page'; readonly keySpace: number; readonly pageSize: number }
   /**
    * A transaction on one random key: if it exists, put it, else get it. The key space is filled
    * before, so that it is always a put.
    */
   | { readonly kind: 'txn'; readonly keySpace: number; readonly valueBytes: number }
-  /** Four calls of five get a random key, linearizable, and one puts one. */
+  /** Four linearizable gets for every put, all of random keys. */
   | { readonly kind: 'mixed'; readonly keySpace: number; readonly valueBytes: number }
   /** Grants leases 0, 1, 2 … `count`−1 for an hour, each once over all clients. */
   | { readonly kind: 'grant'; readonly count: number }
   /**
-   * Keeps one random lease of `leases` alive: each client on a stream that stays open, as a client
-   * library does it, or each time on a stream of its own, as KeepAliveOnce does.
+   * Renews a random one of `leases`, either on a long-lived stream as client libraries do, or on a
+   * new stream each time as KeepAliveOnce does.
    */
   | { readonly kind: 'keep-alive'; readonly leases: number; readonly isOpen: boolean }
 
@@ -189,7 +189,7 @@ function zeroKey(digits: number): Buffer {
   return Buffer.from(keyPrefix + '0'.repeat(digits), 'latin1')
 }
 
-/** Wherever a key stands in the request. */
+/** Returns the offset of every key in the request. */
 function keyOffsets({ frames, messageOffset }: Request): number[] {
   const offsets: number[] = []
   for (let at = messageOffset; ; at++) {
@@ -222,7 +222,7 @@ function getRequest(to: Recipient, serializable: boolean): Request {
   return rangeRequest(to, serializable ? [key, varintField(7, 1)] : [key])
 }
 
-/** Of the range [key, the end of all keys). */
+/** Encodes a request for one page of the range from a key to the end of the prefix. */
 export function pageMessage(pageSize: number): Buffer {
   return Buffer.concat([
     bytesField(1, zeroKey(keyDigits)),

@@ -30,12 +30,12 @@ describe("the report of etcd's benchmark tool", () => {
     })
   })
 
-  it('is rejected if a single call failed', () => {
+  it('a report with a single failed call is rejected', () => {
     const errors = '\nError distribution:\n  [1]\tetcdserver: request timed out\n'
     expect(() => parseSummary(summary('500', '0.1', '0.2') + errors)).toThrow('request timed out')
   })
 
-  it('is rejected if it has no summary', () => {
+  it('a report without a summary is rejected', () => {
     expect(() => parseSummary('')).toThrow('no summary')
   })
 })

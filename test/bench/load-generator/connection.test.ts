@@ -1,6 +1,6 @@
 /**
- * The load generator's connection against node:http2, an implementation that is not ours and that
- * answers with Huffman strings and a dynamic table.
+ * Tests the load generator's connection against node:http2, an independent implementation that
+ * responds with Huffman strings and a dynamic table.
  */
 
 import { once } from 'node:events'
@@ -56,7 +56,7 @@ async function connectTo(
   return { connection, sessions }
 }
 
-/** Answers as a gRPC server does: headers, the message, trailers. */
+/** Responds as a gRPC server does: headers, the message, trailers. */
 function answerOk(stream: http2.ServerHttp2Stream, message: Buffer): void {
   stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true })
   stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0', 'grpc-message': '' }))
@@ -65,7 +65,7 @@ function answerOk(stream: http2.ServerHttp2Stream, message: Buffer): void {
   stream.end(Buffer.concat([prefix, message]))
 }
 
-test('a call carries its path and message, and brings the answer back', async () => {
+test('a call sends its path and message, and returns the response', async () => {
   const { connection } = await connectTo((stream, path, body) =>
     answerOk(stream, Buffer.concat([Buffer.from(`${path} `), body.subarray(5)])),
   )
@@ -75,7 +75,7 @@ test('a call carries its path and message, and brings the answer back', async ()
   }
 })
 
-test('an error status in a trailers-only answer is reported with its message', async () => {
+test('an error status in a trailers-only response is reported with its message', async () => {
   const { connection } = await connectTo((stream) =>
     stream.respond(
       { ':status': 200, 'grpc-status': '11', 'grpc-message': 'has been compacted' },
@@ -87,14 +87,14 @@ test('an error status in a trailers-only answer is reported with its message', a
   )
 })
 
-test('a large answer arrives whole', async () => {
+test('a large response arrives complete', async () => {
   const bytes = 3_000_000
   const { connection } = await connectTo((stream) => answerOk(stream, Buffer.alloc(bytes, 7)))
   const { message } = await callOnce(connection, '/a/b', Buffer.alloc(0))
   expect(message.equals(Buffer.alloc(bytes, 7))).toBe(true)
 })
 
-test('calls beyond the stream limit wait and are then answered, each once', async () => {
+test('calls beyond the stream limit are queued, and each completes once', async () => {
   let open = 0
   let mostOpen = 0
   const { connection } = await connectTo(
@@ -112,8 +112,8 @@ test('calls beyond the stream limit wait and are then answered, each once', asyn
 })
 
 test("a call beyond the connection's send window waits for it to open", async () => {
-  // A server of bare frames that keeps its first window, 65,535 bytes, shut. After 7 calls of 9,005
-  // bytes it sends a PING: what comes before the answer is all that the client dares to send.
+  // A raw-frame server that never extends its initial window of 65,535 bytes. After 7 calls of
+  // 9,005 bytes it sends a PING, so everything before the ack was sent within that window.
   const seen: string[] = []
   const server = net.createServer((socket) => {
     const reader = new FrameReader((type, flags) => {
@@ -173,7 +173,7 @@ test('calls in flight end as unavailable when the server goes away', async () =>
   expect(connection.isClosed).toBe(true)
 })
 
-test('a reset stream fails its call alone', async () => {
+test('a reset stream fails only its own call', async () => {
   const { connection } = await connectTo((stream, path) => {
     if (path === '/bad') stream.close(http2.constants.NGHTTP2_CANCEL)
     else answerOk(stream, Buffer.from('fine'))
@@ -184,6 +184,6 @@ test('a reset stream fails its call alone', async () => {
   expect((await good).message.toString()).toBe('fine')
 })
 
-test('a request that does not fit one frame is refused when it is made', () => {
+test('encoding a request that exceeds one frame throws', () => {
   expect(() => encodeRequest('/a/b', 'bench', Buffer.alloc(16_384))).toThrow('fits one frame')
 })

@@ -30,7 +30,7 @@ const frameArbitrary = fc.record({
   payload: fc.uint8Array({ maxLength: 40 }).map((bytes) => Buffer.from(bytes).toString('hex')),
 })
 
-test('frames come out as they went in, wherever the chunks are cut', () => {
+test('frames round-trip regardless of chunk boundaries', () => {
   fc.assert(
     fc.property(fc.array(frameArbitrary), fc.array(fc.nat(400)), (frames, cuts) => {
       const bytes = Buffer.concat(

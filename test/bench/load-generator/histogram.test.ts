@@ -4,7 +4,7 @@ import { Histogram } from '../../../bench/load-generator/histogram.ts'
 
 const latencies = fc.array(fc.integer({ min: 0, max: 2 ** 32 }), { minLength: 1 })
 
-/** The dumb model: sort and pick. */
+/** The reference model: sorts the values and picks one. */
 function exactQuantile(values: readonly number[], quantile: number): number {
   const sorted = [...values].sort((a, b) => a - b)
   return sorted[Math.max(1, Math.ceil(values.length * quantile)) - 1]!
@@ -23,7 +23,7 @@ test('a quantile is never too low and at most 0.8 % too high', () => {
   )
 })
 
-test('adding two histograms is recording all their values in one', () => {
+test('adding two histograms equals recording all their values in one', () => {
   fc.assert(
     fc.property(latencies, latencies, (left, right) => {
       const [one, two, both] = [new Histogram(), new Histogram(), new Histogram()]

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { MessageReader } from '../../../bench/load-generator/message-reader.ts'
 
-test('messages come out whole, however their bytes are cut', () => {
+test('messages are reassembled regardless of chunk boundaries', () => {
   fc.assert(
     fc.property(
       fc.array(fc.uint8Array({ maxLength: 20 }), { maxLength: 10 }),

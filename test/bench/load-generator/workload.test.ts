@@ -13,7 +13,7 @@ function nextField(source: RequestSource, field: number): string | undefined {
   return (readField(message, field)[0] as Buffer).toString('latin1')
 }
 
-test('a fill puts every number once over all workers, and then ends', () => {
+test('a fill puts every number once across all workers, then ends', () => {
   const workload = { kind: 'fill', count: 7, keySpace: 100, valueBytes: 3 } as const
   const keys = [0, 1].flatMap((index) => {
     const source = openWorkload(workload, 'bench', { index, count: 2 })
@@ -26,7 +26,7 @@ test('a fill puts every number once over all workers, and then ends', () => {
   expect(keys.sort()).toEqual([0, 1, 2, 3, 4, 5, 6].map((number) => `bench/00000000${number}`))
 })
 
-test('a prefix range ends where the next group begins, also after a 9', () => {
+test('a prefix range ends where the next group begins, even after a 9', () => {
   const source = openWorkload({ kind: 'prefix', keySpace: 2000 }, 'bench', alone)
   for (let round = 0; round < 200; round++) {
     const request = source.next()!
@@ -40,7 +40,7 @@ test('a prefix range ends where the next group begins, also after a 9', () => {
   }
 })
 
-test('pages begin at each five-hundredth key, and end after as many', () => {
+test('pages start at every 500th key and are limited to 500 keys', () => {
   const workload = { kind: 'page', keySpace: 1200, pageSize: 500 } as const
   const source = openWorkload(workload, 'bench', alone)
   const starts = new Set(Array.from({ length: 100 }, () => nextField(source, 1)))
@@ -50,7 +50,7 @@ test('pages begin at each five-hundredth key, and end after as many', () => {
   expect(readField(frames.subarray(messageOffset), 3)).toEqual([500])
 })
 
-test('only a serializable get asks for it', () => {
+test('only a serializable get sets the serializable flag', () => {
   const isSerializable = (serializable: boolean): boolean => {
     const workload = { kind: 'get', keySpace: 10, serializable } as const
     const request = openWorkload(workload, 'bench', alone).next()!
