@@ -200,7 +200,7 @@ test('a start that waits for other members logs it, can be aborted, and frees it
   await expect.poll(() => isListening(port)).toBe(true)
   await expect
     .poll(() => readFileSync(log, 'utf8'))
-    .toContain('clients are served when 2 of the 2 members run and reach each other')
+    .toContain('waiting for a quorum: 2 of 2 members must be running and connected')
   abort.abort()
   await given
   await newServer({ port })

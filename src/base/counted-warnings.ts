@@ -21,7 +21,7 @@ export class CountedWarnings {
   readonly #clock: Clock
   readonly #intervalMs: number
   readonly #onFirst: () => void
-  readonly #fresh = new Map<string, Warning>()
+  readonly #recent = new Map<string, Warning>()
 
   /** `onFirst` is called when ticks become necessary after a quiet period. */
   constructor(
@@ -38,26 +38,26 @@ export class CountedWarnings {
 
   /** Whether `tick` has nothing to do. */
   get isQuiet(): boolean {
-    return this.#fresh.size === 0
+    return this.#recent.size === 0
   }
 
   /** Warnings with the same `key` are counted together, and the latest fields are logged. */
   warn(key: string, message: string, fields: LogFields = {}): void {
-    const before = this.#fresh.get(key)
-    if (before === undefined && this.#fresh.size >= MAX_KEYS) return
+    const before = this.#recent.get(key)
+    if (before === undefined && this.#recent.size >= MAX_KEYS) return
     const { count, loggedMs } = before ?? { count: 0, loggedMs: -Infinity }
     const warning = { message, fields, count: count + 1, loggedMs }
     if (this.isQuiet) this.#onFirst()
-    this.#fresh.set(key, warning)
+    this.#recent.set(key, warning)
     if (this.#isDue(warning)) this.#log(warning)
   }
 
   /** Call periodically: logs pending counts and forgets old keys. */
   tick(): void {
-    for (const [key, warning] of this.#fresh) {
+    for (const [key, warning] of this.#recent) {
       if (!this.#isDue(warning)) continue
       if (warning.count > 0) this.#log(warning)
-      else this.#fresh.delete(key)
+      else this.#recent.delete(key)
     }
   }
 

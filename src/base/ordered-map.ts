@@ -12,8 +12,8 @@
  *             newest    [ 907  812   915]
  *
  * Invariants: keys ascend; a child's keys lie in [keys[i], keys[i + 1]); all leaves have the same
- * depth; live and newest are exact; no node but an empty root is empty. A node that deletes have
- * left small merges with a neighbour when both fit into one.
+ * depth; live and newest are exact; only the root may be empty. A node that shrinks merges with a
+ * neighbour when both fit into one.
  *
  * In a large map the keys of most leaves are packed into one string, and are unpacked when a
  * key is deleted.
@@ -228,16 +228,16 @@ export class OrderedMap<V> {
   /**
    * Visits the entries in [start, end) with a stamp of at least `floor()`, newest subtree first and
    * the last of equals first. The visitor may raise the floor to skip the rest. Subtrees without
-   * live values are skipped unless `seesDead`. The map must not change during the walk.
+   * live values are skipped unless `includesDead`. The map must not change during the walk.
    */
   visitNewest(
     start: Key | undefined,
     end: Key | undefined,
     floor: () => number,
     visit: (key: Key, value: V) => void,
-    seesDead = true,
+    includesDead = true,
   ): void {
-    walkNewest(this.#root, start, end, floor, visit, seesDead, this.#measure)
+    walkNewest(this.#root, start, end, floor, visit, includesDead, this.#measure)
   }
 
   /**

@@ -1,4 +1,4 @@
-/** Tells a client command from a start of the server, which loads none of the commands. */
+/** Distinguishes a client command from a server start, which loads none of the commands. */
 
 import { splitCommand } from './command-name.ts'
 

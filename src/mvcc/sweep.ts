@@ -20,7 +20,7 @@ import type { TreeIndex } from './tree-index.ts'
 /** The position of a sweep within its transaction. */
 export interface SweepPlace {
   readonly revision: number
-  /** The sub of its first key. */
+  /** The sub-revision of its first key. */
   readonly sub: number
   /** The number of individual changes before it. */
   readonly changesBefore: number

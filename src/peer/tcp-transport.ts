@@ -262,7 +262,7 @@ export class TcpTransport implements Transport {
   #reportRemoved(): void {
     if (this.#isRemovalReported || this.#isStopped) return
     this.#isRemovalReported = true
-    this.#options.logger.warn('a peer says that this member has been removed from the cluster', {
+    this.#options.logger.warn('a peer reports that this member has been removed from the cluster', {
       'local-member-id': this.#options.memberId,
     })
     this.#options.events.onRemoved()

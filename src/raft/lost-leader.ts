@@ -17,7 +17,7 @@ import { NO_MEMBER, type MemberId } from './types.ts'
 
 export function forgetLeader(raft: Raft, id: MemberId): void {
   if (!raft.config.preVote || raft.role !== 'follower' || raft.leader !== id) return
-  raft.logger.info('the process of the leader has ended', { leader: id, term: raft.term })
+  raft.logger.info('leader process exited', { leader: id, term: raft.term })
   raft.leader = NO_MEMBER
   const { unansweredPreVote } = raft
   raft.ticksToCampaign = turnOf(raft, id) + 1

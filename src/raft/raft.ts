@@ -213,7 +213,7 @@ export class Raft {
     if (this.#electionElapsed >= this.config.electionTicks) {
       this.#electionElapsed = 0
       if (this.config.checkQuorum && !this.tracker.takeQuorumActive(this.id)) {
-        this.logger.warn('stepped down, since the quorum is not active', { term: this.term })
+        this.logger.warn('stepped down: the quorum is not active', { term: this.term })
         this.becomeFollower(this.term, NO_MEMBER)
         return
       }
@@ -438,7 +438,7 @@ export class Raft {
   #onNewConfiguration(): void {
     const { leadTransferee } = this
     if (leadTransferee !== NO_MEMBER && !this.tracker.isVoter(leadTransferee)) {
-      abortTransfer(this, 'no voter any more')
+      abortTransfer(this, 'the target is no longer a voter')
     }
     this.appendsDue = true
     maybeCommit(this)

@@ -98,7 +98,7 @@ export function onSnapshot(raft: Raft, message: MsgSnap): void {
   const { snapshot } = message
   const { index, term } = snapshot
   if (raft.offer !== undefined) {
-    raft.logger.warn('ignored a snapshot, since one is being installed', { index })
+    raft.logger.warn('ignored a snapshot: another is being installed', { index })
   } else if (index <= log.committed) {
     raft.accept(message.from, log.committed)
   } else if (log.matches(index, term)) {
@@ -107,7 +107,7 @@ export function onSnapshot(raft: Raft, message: MsgSnap): void {
   } else if (!membersOf(snapshot.confState).includes(raft.id)) {
     raft.logger.warn('ignored a snapshot without this member', { index })
   } else {
-    raft.logger.info('takes a snapshot', { index, term, from: message.from })
+    raft.logger.info('accepted snapshot', { index, term, from: message.from })
     raft.offer = { snapshot, handedOut: false }
   }
 }

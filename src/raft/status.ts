@@ -30,7 +30,7 @@ export interface RaftStatus {
   readonly durable: number
   readonly voters: readonly MemberId[]
   readonly learners: readonly MemberId[]
-  /** The member that this leader hands the leadership over to, or NO_MEMBER. */
+  /** The target of a leadership transfer, or NO_MEMBER. */
   readonly leadTransferee: MemberId
   /** By member, learners and this one included; empty unless this member leads. */
   readonly progress: ReadonlyMap<MemberId, ProgressStatus>

@@ -16,7 +16,7 @@ export function campaign(raft: Raft, transfer: boolean): void {
   if (raft.role === 'leader') return
   const { log } = raft
   if (!raft.promotable || log.hasConfChange(log.applied + 1, log.committed)) {
-    raft.logger.debug('does not campaign', { promotable: raft.promotable })
+    raft.logger.debug('not campaigning', { promotable: raft.promotable })
     return
   }
   const alone = raft.tracker.isOnlyVoter(raft.id)

@@ -122,7 +122,7 @@ function onRejected(raft: Raft, progress: Progress, message: MsgAppResp): void {
 
 function onAccepted(raft: Raft, progress: Progress, message: MsgAppResp): void {
   if (message.index > raft.log.lastIndex) {
-    raft.logger.error('ignored an answer beyond the log', { from: message.from })
+    raft.logger.error('ignored a response for an index beyond the log', { from: message.from })
     return
   }
   // Index 0 acknowledges no entry: it responds to a message of an earlier term.
@@ -176,7 +176,7 @@ function onHeartbeatResp(raft: Raft, message: MsgHeartbeatResp): void {
 function maybeStepDown(raft: Raft): void {
   const { tracker, log, term } = raft
   if (tracker.knownCommitIndex() < log.lastIndex) return
-  raft.logger.info('stepped down, since it was removed', { term })
+  raft.logger.info('stepped down: this member was removed', { term })
   const successor = tracker.members.find((id) => {
     const progress = tracker.progress(id)
     if (!tracker.isVoter(id) || progress?.match !== log.lastIndex) return false

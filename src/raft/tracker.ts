@@ -32,7 +32,7 @@ export class Tracker {
     return this.#confState
   }
 
-  /** The members, voters and learners, in the order of ids. */
+  /** All voters and learners, sorted by id. */
   get members(): readonly MemberId[] {
     return this.#members
   }
@@ -68,7 +68,7 @@ export class Tracker {
   }
 
   #adopt(confState: ConfState, nextIndex: number): void {
-    assert(isValidConfState(confState), 'a configuration that contradicts itself')
+    assert(isValidConfState(confState), 'the configuration is inconsistent')
     this.#confState = { voters: sorted(confState.voters), learners: sorted(confState.learners) }
     this.#members = membersOf(confState)
     const progress = new Map<MemberId, Progress>()
@@ -117,7 +117,7 @@ export class Tracker {
     this.#votes.clear()
   }
 
-  /** The first answer of a member counts. */
+  /** Only a member's first vote counts. */
   recordVote(id: MemberId, granted: boolean): VoteResult {
     if (!this.#votes.has(id)) this.#votes.set(id, granted)
     return voteResult(this.#confState.voters, this.#votes)

@@ -29,7 +29,7 @@ export function startTransfer(raft: Raft, to: MemberId, orAnyVoter: boolean): Tr
   raft.transferTicks = 0
   raft.appendsDue = true
   maybeHandOver(raft, to)
-  raft.logger.info('hands the leadership over', { to, term: raft.term })
+  raft.logger.info('transferring leadership', { to, term: raft.term })
   return { ok: true }
 }
 
@@ -51,11 +51,11 @@ export function maybeHandOver(raft: Raft, from: MemberId): void {
 export function tickTransfer(raft: Raft): void {
   if (raft.leadTransferee === NO_MEMBER) return
   raft.transferTicks++
-  if (raft.transferTicks >= raft.config.electionTicks) abortTransfer(raft, 'not answered')
+  if (raft.transferTicks >= raft.config.electionTicks) abortTransfer(raft, 'timed out')
 }
 
 export function abortTransfer(raft: Raft, reason: string): void {
-  raft.logger.warn('keeps the leadership', { to: raft.leadTransferee, reason })
+  raft.logger.warn('leadership transfer aborted', { to: raft.leadTransferee, reason })
   raft.leadTransferee = NO_MEMBER
   raft.successor = NO_MEMBER
 }

@@ -13,8 +13,8 @@ export interface BidiHost {
   onThrown(thrown: unknown): void
   credit(flowBytes: number): void
   /**
-   * Accounts for buffered bytes (negative to release). Over the limit: ends the call, returns
-   * false.
+   * Counts buffered bytes (negative to release). If they exceed the limit, ends the call and
+   * returns false.
    */
   hold(bytes: number): boolean
 }

@@ -43,13 +43,13 @@ export class CommittedEntries {
       const appliedMs = clock.nowMs()
       metrics.observeApply(operation, outcome.ok, (appliedMs - startMs) / 1000)
       if (operation === 'alarm') this.#ports.onAlarms()
-      const asked = proposer.onApplied(applied)
-      if (asked === undefined) continue
-      const tookMs = appliedMs - asked.askedMs
+      const proposal = proposer.onApplied(applied)
+      if (proposal === undefined) continue
+      const tookMs = appliedMs - proposal.askedMs
       metrics.observeRequest(operation, outcome.ok, tookMs / 1000)
       const { slowRequests } = this.#ports
       if (!slowRequests.isSlow(tookMs, appliedMs - startMs)) continue
-      const stages = raftNode.stagesOf(entry.index, { ...asked, committedMs, appliedMs })
+      const stages = raftNode.stagesOf(entry.index, { ...proposal, committedMs, appliedMs })
       slowRequests.onWrite(entry, tookMs, stages)
     }
   }

@@ -32,9 +32,9 @@ export function corrupt(directory: string, where: string): StorageFailure {
 /** Explanations of system errors, matched in both Node's and LevelDB's spelling. */
 const SYSTEM_ERRORS: readonly (readonly [RegExp, string])[] = [
   [/EEXIST|ENOTDIR|Not a directory/, 'is a file, or has a file in its path'],
-  [/ENOLCK|No locks available/, 'is on a file system that gives no locks'],
-  [/EXDEV|cross-device link/, 'is on a file system that does not rename directories'],
-  [/EIO|EUCLEAN|Input\/output error|needs cleaning/, 'is on a disk that fails'],
+  [/ENOLCK|No locks available/, 'is on a file system that does not support locks'],
+  [/EXDEV|cross-device link/, 'is on a file system that cannot rename directories'],
+  [/EIO|EUCLEAN|Input\/output error|needs cleaning/, 'is on a failing disk'],
   [/EMFILE|ENFILE|Too many open files/, 'needs more open files than the system allows'],
 ]
 

@@ -12,7 +12,7 @@ import type { Recorder } from './recorder.ts'
 import type { Security } from './security.ts'
 
 export interface Fault {
-  /** In kebab case, as `--only` takes it. */
+  /** The name in kebab case, as passed to `--only`. */
   readonly name: string
   /** One line for `--list`. */
   readonly about: string

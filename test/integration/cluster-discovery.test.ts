@@ -78,7 +78,7 @@ test('members register under a token, one of them twice, and form a cluster', as
   await formed(members)
   await first?.terminate()
   first?.relaunch()
-  await first?.waitForOutput(/discovery is ignored: the data directory knows the cluster/)
+  await first?.waitForOutput(/skipping discovery: the data directory has the membership/)
   await formed(members)
 })
 

@@ -101,7 +101,7 @@ async function ask(port: number, name: string, type: RecordType): Promise<object
     const { answers = [], additionals = [], ...rest } = decode(await answer)
     const { rcode } = rest as unknown as { readonly rcode: string }
     return {
-      // CoreDNS denies a name that has no alias itself, even if there are names below it.
+      // CoreDNS returns NXDOMAIN for a name without an alias, even if there are names below it.
       rcode: type === 'CNAME' || type === 'PTR' ? answers.length > 0 : rcode,
       answers: unique(answers),
       // For MX, CoreDNS adds addresses of names that appear in no answer.

@@ -64,7 +64,7 @@ describe('a leader whose process has ended', () => {
     ['2', '3'],
     ['3', '2'],
   ])(
-    'is replaced by a member with its log, not by the first one (%s learns of it before %s)',
+    'the successor is a member with the leader’s log, not the first member (%s learns of it before %s)',
     (...told) => {
       const network = cluster(3)
       network.loses = ({ to }) => to === '2'

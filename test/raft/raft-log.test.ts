@@ -179,7 +179,7 @@ describe('raft log', () => {
     expect(log.findConflictByTerm(1, 9)).toBe(1)
   })
 
-  test('a completed write does not count for entries that were replaced meanwhile (ABA)', () => {
+  test('a completed write does not count for entries that were replaced during it (ABA)', () => {
     const log = logOf(1)
     log.maybeAppend(1, 1, [entry(2, 2), entry(3, 2)])
     log.beginWrite()

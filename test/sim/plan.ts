@@ -127,7 +127,7 @@ const DURATIONS_MS = [20_000, 60_000, 300_000, 300_000, 420_000, 600_000]
 /** One in this many schedules is searched for a linearization. */
 const SEARCHED = 8
 /** The share of schedules that have users and permissions. */
-const RIGHTS_SHARE = 0.04
+const AUTH_SHARE = 0.04
 /** Most schedules use the production limit. */
 const MESSAGE_BYTES = [undefined, undefined, undefined, 1] as const
 const INFLIGHT_MESSAGES = [undefined, undefined, 1, 8] as const
@@ -148,7 +148,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     Object.entries(PROFILES).map(([name, { share }]) => [name, share]),
   ) as Record<ProfileName, number>
   const usual = draws.weighted(shares)
-  const drawn = new SeededRandom(seed, 'rights').chance(RIGHTS_SHARE) ? 'rights' : usual
+  const drawn = new SeededRandom(seed, 'rights').chance(AUTH_SHARE) ? 'rights' : usual
   const profileName = options.profile ?? drawn
   const profile: Profile = PROFILES[profileName]
   const durationMs = options.durationMs ?? draws.pick(DURATIONS_MS)
@@ -240,7 +240,7 @@ const WEIGHTS: Readonly<Record<Action, number>> = {
 }
 
 /** The share of schedules with a small quota and an operator who frees space. */
-const CRAMPED = 0.15
+const SMALL_QUOTA_SHARE = 0.15
 const MAKE_ROOM = 6
 /** The size of a key, and the number of keys besides those of the plan. */
 const KEY_BYTES = 70
@@ -249,7 +249,7 @@ const OTHER_KEYS = 10
 /** After a compaction, the quota always fits all keys and one more put. */
 function quotaOf(seed: number, keys: number): number {
   const draws = new SeededRandom(seed, 'quota')
-  if (!draws.chance(CRAMPED)) return 0
+  if (!draws.chance(SMALL_QUOTA_SHARE)) return 0
   return (keys + OTHER_KEYS) * KEY_BYTES + draws.pick([500, 900, 2000])
 }
 

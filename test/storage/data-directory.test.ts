@@ -29,7 +29,7 @@ async function created(): Promise<string> {
 }
 
 describe('the data directory', () => {
-  test('is created with owner-only access, and reopens with both stores', async () => {
+  test('a new directory has owner-only access, and reopens with both stores', async () => {
     const path = await created()
     expect((await stat(path)).mode & 0o777).toBe(0o700)
     expect((await stat(join(path, 'member'))).mode & 0o777).toBe(0o700)
@@ -41,7 +41,7 @@ describe('the data directory', () => {
     await (await mustOpenState(again.directory.state)).store.close()
   })
 
-  test('is rebuilt if a crash left it unfinished', async () => {
+  test('a directory that a crash left unfinished is rebuilt', async () => {
     const path = await temporaryDirectory()
     await mkdir(join(path, 'member.tmp', 'log'), { recursive: true })
     await writeFile(join(path, 'member.tmp', 'log', 'CURRENT'), 'MANIFEST-000001\n')
@@ -49,7 +49,7 @@ describe('the data directory', () => {
     expect(await readdir(path)).toEqual(['member'])
   })
 
-  test('is reported as in use while another process creates it', async () => {
+  test('a directory is reported as in use while another process creates it', async () => {
     const path = await temporaryDirectory()
     const log = join(path, 'member.tmp', 'log')
     await (await mustOpenLog(log)).store.close()
@@ -57,7 +57,7 @@ describe('the data directory', () => {
     expect(await open(path)).toMatchObject({ ok: false, error: 'in-use' })
   })
 
-  test('is rejected if it belongs to etcd', async () => {
+  test('a directory that belongs to etcd is rejected', async () => {
     const path = await temporaryDirectory()
     await mkdir(join(path, 'member', 'wal'), { recursive: true })
     await mkdir(join(path, 'member', 'snap'))
@@ -68,7 +68,7 @@ describe('the data directory', () => {
     })
   })
 
-  test('names the folders to move if etcd was also started in it', async () => {
+  test('the error names the folders to move if etcd was also started in the directory', async () => {
     const path = await created()
     await mkdir(join(path, 'member', 'wal'))
     await mkdir(join(path, 'member', 'snap'))
@@ -82,7 +82,7 @@ describe('the data directory', () => {
     expect(await open(path)).toMatchObject({ ok: true, directory: { isNew: false } })
   })
 
-  test('may hold other files, which are left alone', async () => {
+  test('unrelated files are left alone', async () => {
     const path = await temporaryDirectory()
     await mkdir(join(path, 'lost+found'))
     await writeFile(join(path, '.gitkeep'), '')
@@ -92,13 +92,13 @@ describe('the data directory', () => {
     expect(await readdir(path)).toEqual(['.gitkeep', 'lost+found', 'member'])
   })
 
-  test('is rejected if another program owns its member folder', async () => {
+  test('a member folder that belongs to another program is rejected', async () => {
     const path = await temporaryDirectory()
     await mkdir(join(path, 'member'))
     expect(await open(path)).toMatchObject({ ok: false, error: 'foreign' })
   })
 
-  test('is not created inside another data directory', async () => {
+  test('a directory is not created inside another data directory', async () => {
     const path = await created()
     const inside = join(path, 'member')
     expect(await open(inside)).toEqual({
@@ -108,7 +108,7 @@ describe('the data directory', () => {
     })
   })
 
-  test('is not reported as damaged if it belongs to another version', async () => {
+  test('a directory of another version is not reported as damaged', async () => {
     const path = join(await temporaryDirectory(), 'data')
     await open(path)
     await writeFile(join(path, 'member', 'format'), 'quorate data 1\n')
@@ -119,15 +119,18 @@ describe('the data directory', () => {
     })
   })
 
-  test.each(['log', 'state', 'format'])('is corrupt without member/%s', async (name) => {
-    const path = await created()
-    await rm(join(path, 'member', name), { recursive: true })
-    const opened = await open(path)
-    expect(opened).toMatchObject({ ok: false, error: 'corrupt' })
-    expect(opened.ok ? '' : opened.message).toContain(`member/${name} is missing`)
-  })
+  test.each(['log', 'state', 'format'])(
+    'a directory without member/%s is corrupt',
+    async (name) => {
+      const path = await created()
+      await rm(join(path, 'member', name), { recursive: true })
+      const opened = await open(path)
+      expect(opened).toMatchObject({ ok: false, error: 'corrupt' })
+      expect(opened.ok ? '' : opened.message).toContain(`member/${name} is missing`)
+    },
+  )
 
-  test('gets a clear error if it is a file or has a file in its path', async () => {
+  test('a path that is or passes through a file gets a clear error', async () => {
     const path = join(await temporaryDirectory(), 'file')
     await writeFile(path, '')
     for (const place of [path, join(path, 'data')]) {
@@ -139,7 +142,9 @@ describe('the data directory', () => {
     }
   })
 
-  test('is reported as not writable on a read-only disk, new or not', async ({ skip }) => {
+  test('a new or existing directory on a read-only disk is reported as not writable', async ({
+    skip,
+  }) => {
     const mount = await mountTmpfs('8m')
     if (typeof mount === 'string') return skip(mount)
     await open(join(mount.path, 'old'))
@@ -150,7 +155,7 @@ describe('the data directory', () => {
     }
   })
 
-  test('opens with a warning if other users may read it', async () => {
+  test('a directory that other users can read opens with a warning', async () => {
     const path = await created()
     await chmod(path, 0o755)
     const logger = recordedLogger()

@@ -8,10 +8,10 @@ function failed(code: string, message: string): Error {
 
 describe('a system error is named, and never reported as damage', () => {
   test.each([
-    ['EIO', 'EIO: i/o error, read', 'is on a disk that fails: '],
-    ['LEVEL_IO_ERROR', 'IO error: /d/000005.log: Input/output error', 'is on a disk that fails: '],
-    ['EXDEV', 'EXDEV: cross-device link not permitted, rename', 'does not rename directories: '],
-    ['LEVEL_LOCKED', 'IO error: lock /d/LOCK: No locks available', 'gives no locks: '],
+    ['EIO', 'EIO: i/o error, read', 'is on a failing disk: '],
+    ['LEVEL_IO_ERROR', 'IO error: /d/000005.log: Input/output error', 'is on a failing disk: '],
+    ['EXDEV', 'EXDEV: cross-device link not permitted, rename', 'cannot rename directories: '],
+    ['LEVEL_LOCKED', 'IO error: lock /d/LOCK: No locks available', 'does not support locks: '],
     ['ENOSPC', 'ENOSPC: no space left on device, write', 'is not writable: '],
     ['LEVEL_IO_ERROR', 'IO error: /d/LOCK: Permission denied', 'is not writable: '],
     ['ESTALE', 'ESTALE: stale file handle, open', 'is not writable: '],

@@ -35,7 +35,7 @@ async function folderWith(...names: readonly string[]): Promise<string> {
 }
 
 describe('directories that the system does not rename', () => {
-  test('are replaced by their copies, and nothing else is left', async () => {
+  test('each directory is replaced by its copy, and nothing else is left', async () => {
     const parent = await folderWith('state', 'state.old', 'log')
     const renameDirectory = await renameOf(join(parent, 'state'), join(parent, 'log'))
     await makeMovable(parent, 'state', renameDirectory)
@@ -45,7 +45,7 @@ describe('directories that the system does not rename', () => {
     await expect(renameDirectory(join(parent, 'log'), join(parent, 'x'))).rejects.toThrow('EXDEV')
   })
 
-  test('are complete after the next start if a crash interrupted their replacement', async () => {
+  test('the next start completes a replacement that a crash interrupted', async () => {
     const parent = await folderWith('a', 'a.copying', 'b.copied', 'c', 'c.copied')
     await makeMovable(parent, '')
     expect(await readdir(parent)).toEqual(['a', 'b', 'c'])
@@ -55,7 +55,7 @@ describe('directories that the system does not rename', () => {
     expect(await Promise.all(texts)).toEqual(['a', 'b.copied', 'c.copied'])
   })
 
-  test('need not exist', async () => {
+  test('a missing directory is skipped', async () => {
     const parent = await temporaryDirectory()
     await makeMovable(join(parent, 'none'), '')
     await makeMovable(parent, '')

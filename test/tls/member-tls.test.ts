@@ -77,7 +77,7 @@ test.each<[string, () => Partial<TlsSettings>, Partial<TlsSettings>, string]>([
     'client certificate authentication failed',
   ],
   [
-    'of an unknown authority',
+    'from an unknown authority',
     () => identity('unknown', undefined, newAuthority()),
     {},
     'tls: failed to verify certificate: x509: certificate signed by unknown authority',

@@ -18,7 +18,7 @@ import {
 
 const auth = pb.AuthService
 const { READ, WRITE, READWRITE } = Permission_Type
-/** The role root may do everything without any permission. */
+/** The root role has full access without any explicit permission. */
 const EVERYTHING: Permission = { permType: READWRITE, key: EMPTY_KEY, rangeEnd: ZERO_KEY }
 
 export function add(invocation: Invocation<[role: string]>): Promise<void> {

@@ -29,7 +29,7 @@ export interface CallHost {
   readonly deadlines: DeadlineWheel
   readonly decompressor: Decompressor
   readonly responseBudget: ResponseBudget
-  /** Whether so many responses are pending that small ones also count against the budget. */
+  /** Whether enough responses are pending that small ones also count against the budget. */
   readonly hasManySmallResponses: boolean
   readonly peerAddress: string
   readonly certificateName: string | undefined

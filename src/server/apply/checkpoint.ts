@@ -23,7 +23,7 @@ export interface Checkpoint {
   readonly revision: number
   /** -1 when nothing was ever compacted. */
   readonly compactedRevision: number
-  /** Below `compactedRevision` while its records are still being cut. */
+  /** Below `compactedRevision` while its records are still being removed. */
   readonly finishedCompactRevision: number
   readonly membership: MembershipState
   readonly alarms: readonly Alarm[]
@@ -76,7 +76,7 @@ export function initialCheckpoint(clusterId: string, memberId: MemberId): Checkp
 
 /** Asserts the checks of `decodeCheckpoint`, so that a member can start from what it wrote. */
 export function encodeCheckpoint(checkpoint: Checkpoint): Uint8Array {
-  assert(isCheckpoint(checkpoint), 'a checkpoint can be read again')
+  assert(isCheckpoint(checkpoint), 'an encoded checkpoint is decodable')
   const { voters, learners } = checkpoint.confState
   const confState: StoredConfState = {
     voters,
@@ -136,8 +136,8 @@ function isCheckpoint(value: Fields<Checkpoint>): boolean {
 
 /** Checks that finished <= compacted <= revision. */
 function isHistory(finished: unknown, compacted: unknown, revision: unknown): boolean {
-  const isMark = (value: unknown): value is number => value === -1 || isCount(value)
-  const areNumbers = isMark(finished) && isMark(compacted) && isCount(revision)
+  const isRevisionOrNone = (value: unknown): value is number => value === -1 || isCount(value)
+  const areNumbers = isRevisionOrNone(finished) && isRevisionOrNone(compacted) && isCount(revision)
   return areNumbers && finished <= compacted && compacted <= revision
 }
 

@@ -202,7 +202,7 @@ async function restart(
   const gap = findGap(checkpoint, found)
   if (gap !== undefined) return { ok: false, message: withDamageAdvice(gap) }
   warnOfOtherIdentity(checkpoint, expected, logger)
-  if (discovers) logger.info('discovery is ignored: the data directory knows the cluster')
+  if (discovers) logger.info('skipping discovery: the data directory has the membership')
   if (!forceNewCluster) {
     logStart(logger, 'restarting local member', checkpoint, found.hardState.commit)
     return { ok: true, checkpoint, log: found }

@@ -137,7 +137,7 @@ async function askAll(
   const asked = urls.map(async (url): Promise<[string, RemoteCluster][]> => {
     const answer = await query(url, FOUNDING_TIMEOUT_MS)
     if (answer.ok) return [[url, answer.cluster]]
-    logger.debug('no answer about the cluster yet', { url, reason: answer.reason })
+    logger.debug('no cluster information from a peer yet', { url, reason: answer.reason })
     return []
   })
   return new Map((await Promise.all(asked)).flat())

@@ -38,7 +38,7 @@ export function patientLookup(logger: Logger): ResolveHost {
     for (let tries = 1; ; tries++) {
       const addresses = await lookUpHost(host)
       if (addresses.length > 0 || tries === LOOKUPS_MAX) return addresses
-      logger.warn('the host of a peer URL is not known yet', { host })
+      logger.warn('cannot resolve the host of a peer URL yet', { host })
       await delay(LOOKUP_PAUSE_MS)
     }
   }

@@ -204,8 +204,8 @@ export class Rejoin {
     const silent = others.filter(({ peerUrls }) => !peerUrls.some((url) => answering.includes(url)))
     if (silent.length === 0) return
     this.#ports.logger.warn(
-      'this member has no data: it waits for all others, to found a cluster, or for a majority of ' +
-        'one that knows it',
+      'this member has no data: waiting for all other members to create a new cluster, or for a ' +
+        'majority of its existing cluster',
       { silent: silent.map(({ name }) => name) },
     )
   }

@@ -116,8 +116,8 @@ export class Startup {
     const needed = Math.floor(count / 2) + 1
     logger.warn(
       count === 0
-        ? 'clients are served when the cluster has sent its state to this new member'
-        : `clients are served when ${needed} of the ${count} members run and reach each other`,
+        ? 'waiting for the cluster to send its state to this new member before serving clients'
+        : `waiting for a quorum: ${needed} of ${count} members must be running and connected`,
     )
   }
 

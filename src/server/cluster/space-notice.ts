@@ -4,7 +4,7 @@ import type { Logger } from '../../base/ports.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
 import type { Alarm } from '../apply/alarms.ts'
 
-const FULL =
+const QUOTA_EXHAUSTED =
   'the space quota is exhausted: all members reject writes that need space. Compact the history or raise ' +
   '--quota-backend-bytes, then run "etcdctl alarm disarm"'
 
@@ -22,6 +22,6 @@ export class SpaceNotice {
     if ((raised !== undefined) === this.#isFull) return
     this.#isFull = raised !== undefined
     if (raised === undefined) this.#logger.info('writes that need space are accepted again')
-    else this.#logger.warn(FULL, { 'raised-by': raised.memberId })
+    else this.#logger.warn(QUOTA_EXHAUSTED, { 'raised-by': raised.memberId })
   }
 }

@@ -1,7 +1,7 @@
 /**
  * Linearizable reads (Raft thesis §6.4): ask Raft for the current commit index, confirmed by a
  * quorum, wait until it is applied, then read locally. All reads of one event-loop turn share a
- * round. Every attempt has its own ID, so late answers to earlier ones are ignored.
+ * round. Every attempt has its own ID, so late responses to earlier ones are ignored.
  */
 
 import type { Clock } from '../../base/ports.ts'
@@ -11,7 +11,7 @@ import type { ReadState } from '../../raft/types.ts'
 export interface ReadIndexSource {
   /** Signals the first read of a round. The source must call `flush` later in this turn. */
   onGathering(): void
-  /** Starts a round; its answer comes back through `onReadStates` with the same context. */
+  /** Starts a round; its result comes back through `onReadStates` with the same context. */
   readIndex(context: string): void
   readonly appliedIndex: number
   /** Whether reads must wait, because the disk stalls or a snapshot is being installed. */

@@ -29,14 +29,14 @@ export function tellSystemd(env: NodeJS.ProcessEnv, logger: Logger): void {
     pause: (ms) => wait(ms, undefined, { ref: false }),
   }
   reportReady(process.pid, ports, logger).catch((error: unknown) => {
-    logger.warn('cannot tell systemd that the server is ready', { error: error as Error })
+    logger.warn('cannot notify systemd that the server is ready', { error: error as Error })
   })
 }
 
 export async function reportReady(pid: number, ports: SystemdPorts, logger: Logger): Promise<void> {
   for (let sent = 1; ; sent++) {
     await ports.run('systemd-notify', ['--ready', `--pid=${pid}`])
-    if (sent === 1) logger.info('told systemd that the server is ready; needs NotifyAccess=all')
+    if (sent === 1) logger.info('notified systemd that the server is ready; needs NotifyAccess=all')
     await ports.pause(Math.min(sent * PAUSE_STEP_MS, PAUSE_MAX_MS))
     const state = await unitState(pid, ports)
     if (state === undefined ? sent >= BLIND_MESSAGES_MAX : state !== 'activating') return

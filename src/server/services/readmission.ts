@@ -65,7 +65,7 @@ export class Readmission {
       return membership.isRemoved(formerId) ? undefined : errorText('member-not-found')
     }
     if (former.name !== name && former.name !== '') {
-      return `member ${formerId} has the name ${former.name}, not ${name}`
+      return `member ${formerId} is named ${former.name}, not ${name}`
     }
     if (activeSinceMs(formerId) !== undefined) return `member ${formerId} is still running`
     const learners = membership.learnerCount - (former.isLearner ? 1 : 0)

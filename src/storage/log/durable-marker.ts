@@ -1,7 +1,7 @@
 /**
- * A small file next to the log that records how far the log was durable. LevelDB treats a cut or
- * damaged tail as the trace of a crash and silently drops it. Only an outside record can show that
- * the dropped writes had been acknowledged.
+ * A small file next to the log that records how far the log was durable. LevelDB assumes that a
+ * truncated or damaged tail comes from a crash, and silently drops it. Only a separate record can
+ * show that the dropped writes had been acknowledged.
  *
  *   0 magic 'QDM1'   4 CRC-32 of the rest   8 sequence (u64)   16 last index (u64)
  *   24 checksum of that block

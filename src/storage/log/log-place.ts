@@ -29,7 +29,7 @@ export async function placeLog(member: string, disk: string | undefined): Promis
 /** Syncs the member's folder and its log, wherever that is. */
 export async function syncMember(member: string): Promise<void> {
   await syncTree(member)
-  const place = await linkedPlace(member)
+  const place = await linkTarget(member)
   if (place === undefined) return
   await syncTree(place)
   await syncPath(dirname(place))
@@ -37,14 +37,14 @@ export async function syncMember(member: string): Promise<void> {
 
 /** Removes the log first: while the link exists, an interrupted removal can be repeated. */
 export async function removeMember(member: string): Promise<void> {
-  const place = await linkedPlace(member)
+  const place = await linkTarget(member)
   if (place !== undefined) await rm(place, { recursive: true, force: true })
   await rm(member, { recursive: true, force: true })
 }
 
 /** Returns the target of a dangling log link, which usually means an unmounted disk. */
 export async function missingPlace(member: string): Promise<string | undefined> {
-  const place = await linkedPlace(member)
+  const place = await linkTarget(member)
   if (place === undefined) return undefined
   return realpath(place).then(
     () => undefined,
@@ -62,13 +62,13 @@ export async function warnOfOtherPlace(
   const log = join(member, LOG)
   const wanted = await realpath(disk).catch(() => resolve(disk))
   if (dirname(await realpath(log)) === wanted) return
-  logger.warn('the log is not moved to --wal-dir: stop the server to move it, and leave a link', {
+  logger.warn('the log is not in --wal-dir: stop the server, move it there, and leave a symlink', {
     log,
     'wal-dir': disk,
   })
 }
 
-async function linkedPlace(member: string): Promise<string | undefined> {
+async function linkTarget(member: string): Promise<string | undefined> {
   const log = join(member, LOG)
   const isLink = await lstat(log).then(
     (found) => found.isSymbolicLink(),

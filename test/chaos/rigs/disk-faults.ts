@@ -24,7 +24,7 @@ const EXIT_DEADLINE_MS = 4000
 const CONTROL_LOAD_MS = 400
 /** The one-line log messages that an operator may see when a disk fails. */
 const SENTENCE =
-  /failed: |is not writable: |is on a disk that fails: |is corrupt: |are missing|cannot /
+  /failed: |is not writable: |is on a failing disk: |is corrupt: |are missing|cannot /
 
 function imageOf(site: Site, member: ClusterMember): Ext4Volume | undefined {
   const volume = volumeOf(site, member)

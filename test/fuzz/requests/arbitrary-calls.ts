@@ -77,8 +77,8 @@ function fieldsOf(type: protobuf.Type, depth: number): fc.Arbitrary<Fields> {
   const fields = type.fieldsArray.filter((field) => depth < NESTING_MAX || !isMessage(field))
   const plain = fields.filter(({ partOf }) => partOf === null).map((one) => fieldOf(one, depth))
   const unions = type.oneofsArray.map((union) => {
-    const rivals = fields.filter(({ partOf }) => partOf === union)
-    return fc.oneof(fc.constant([]), ...rivals.map((rival) => fieldOf(rival, depth)))
+    const alternatives = fields.filter(({ partOf }) => partOf === union)
+    return fc.oneof(fc.constant([]), ...alternatives.map((field) => fieldOf(field, depth)))
   })
   return fc.tuple(...plain, ...unions).map((all) => all.flat())
 }

@@ -15,7 +15,7 @@ const LOOPBACK = Array.from({ length: 20 }, (_, i) => `IP:127.0.0.${i + 1}`).joi
 const MEMBER = `${LOOPBACK},DNS:members.test`
 const CLIENT = 'DNS:clients.test'
 
-// The type of the result is its definition.
+// The `Servers` type is inferred from this function's result.
 // eslint-disable-next-line typescript/explicit-module-boundary-types, typescript/explicit-function-return-type
 export async function startServers(bed: TestBed) {
   const folder = bed.temporaryDirectory()

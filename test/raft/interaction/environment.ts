@@ -20,7 +20,7 @@
  *   stabilize [ids]           until nothing is left to do or to deliver between them; states are
  *                             not sent by themselves
  *   settle [ids]              the same, without showing how
- *   crash id [synced]         loses what was not synced, and starts anew
+ *   crash id [synced]         loses what was not synced, and restarts
  *   status [ids], log [ids], progress id, wire
  */
 

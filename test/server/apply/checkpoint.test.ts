@@ -53,7 +53,7 @@ test('accepts every alarm that a client can raise', () => {
 })
 
 test('refuses to encode a checkpoint that could not be decoded', () => {
-  expect(() => encodeCheckpoint({ ...full, revision: 0.5 })).toThrow('can be read again')
+  expect(() => encodeCheckpoint({ ...full, revision: 0.5 })).toThrow('is decodable')
 })
 
 test('validates the items of the lists in a checkpoint', () => {

@@ -96,7 +96,7 @@ test.each<[string, (subject: Subject) => void, Partial<ReadmissionQuestion>, Reg
   ['too few would remain', (one) => (one.problem = 'unhealthy'), {}, /unhealthy/],
   ['the member is connected', (one) => (one.activeSinceMs = 1), {}, /is still running/],
   ['there is a learner already', (one) => (one.maxLearners = 0), {}, /too many learner/],
-  ['it has another name', () => undefined, { name: 'b' }, /has the name c, not b/],
+  ['it has another name', () => undefined, { name: 'b' }, /is named c, not b/],
   ['nobody knows it', () => undefined, { formerId: NEW }, /member not found/],
 ])('removes no member when %s', async (_when, arrange, request, reason) => {
   const subject = new Subject()

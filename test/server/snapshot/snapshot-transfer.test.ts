@@ -233,7 +233,7 @@ describe('a follower behind the compacted log', () => {
     // The disk completes every other write before it continues with the checkpoint.
     await cluster.until(() => {
       if (far.stateDisk.heldCount > 1) far.stateDisk.finishNewest()
-      return far.logger.messages.includes('takes a snapshot') && far.stateDisk.heldCount === 1
+      return far.logger.messages.includes('accepted snapshot') && far.stateDisk.heldCount === 1
     })
     await cluster.advance(500)
     expect(hasReceived(far)).toBe(false)

@@ -54,7 +54,7 @@ const valueBytes = fc.oneof(
 describe.each(['with-write', 'after-write', 'never'] as const)(
   'entries added and synced %s',
   (sync) => {
-    test('are all found by LevelDB, also after a second round', async () => {
+    test('LevelDB finds every entry, even after a second round', async () => {
       const sizes = fc.array(valueBytes, { minLength: 1, maxLength: 12 })
       await fc.assert(
         fc.asyncProperty(fc.array(sizes, { minLength: 1, maxLength: 2 }), async (lives) => {

@@ -139,7 +139,7 @@ describe.each([
     await third.close()
   })
 
-  test('keep no trace of deleted records after a defragment from that key on', async () => {
+  test('the tables keep no trace of deleted records after a defragment from that key on', async () => {
     const directory = await temporaryDirectory()
     const first = (await mustOpenState(directory)).store
     for (const key of ['a', 'b', 'c', 'd']) first.put(bytes(key), bytes('old'))

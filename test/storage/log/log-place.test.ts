@@ -38,7 +38,7 @@ describe('a log on another disk', () => {
     logger = recordedLogger()
   })
 
-  test('is found with and without the setting', async () => {
+  test('the log is found with and without --wal-dir', async () => {
     expect(await openDataDirectory(data, logger, disk)).toMatchObject({ ok: true })
     const [name = '', ...others] = await readdir(disk)
     expect(others).toEqual([])
@@ -55,7 +55,7 @@ describe('a log on another disk', () => {
     expect(logger.warnings).toEqual([])
   })
 
-  test('is removed if the first start did not finish, and other logs are kept', async () => {
+  test('the log of an unfinished first start is removed, and other logs are kept', async () => {
     const [unfinished, other] = [join(disk, 'log-000000'), join(disk, 'log-000001')]
     for (const log of [unfinished, other])
       await mkdir(join(log, 'segment-000001.new'), { recursive: true })
@@ -66,7 +66,7 @@ describe('a log on another disk', () => {
     expect((await readdir(disk)).toSorted()).toEqual([basename(other), place].toSorted())
   })
 
-  test('gets an error that asks whether its disk is mounted', async () => {
+  test('the error for a missing log asks whether its disk is mounted', async () => {
     await openDataDirectory(data, logger, disk)
     const place = await readlink(join(data, 'member', 'log'))
     await rename(disk, `${disk}.away`)
@@ -79,10 +79,10 @@ describe('a log on another disk', () => {
     expect(await openDataDirectory(data, logger, disk)).toMatchObject({ ok: true })
   })
 
-  test('can be moved there by hand, and causes a warning until then', async () => {
+  test('an existing log causes a warning until it is moved to --wal-dir by hand', async () => {
     await openDataDirectory(data, logger)
     expect(await openDataDirectory(data, logger, disk)).toMatchObject({ ok: true })
-    expect(logger.warnings).toEqual([expect.stringContaining('the log is not moved to --wal-dir')])
+    expect(logger.warnings).toEqual([expect.stringContaining('the log is not in --wal-dir')])
     const log = join(data, 'member', 'log')
     await mkdir(disk, { recursive: true })
     await cp(log, join(disk, 'n1'), { recursive: true })
@@ -94,7 +94,7 @@ describe('a log on another disk', () => {
     expect(logger.warnings).toHaveLength(1)
   })
 
-  test('names a folder in which it cannot be created, and leaves nothing behind', async () => {
+  test('an unusable --wal-dir is named in the error, and nothing is left behind', async () => {
     await mkdir(dirname(disk), { recursive: true })
     await writeFile(disk, '')
     const opened = await openDataDirectory(data, logger, disk)
@@ -105,7 +105,7 @@ describe('a log on another disk', () => {
     expect(await readdir(data)).toEqual([])
   })
 
-  test('is removed with its member', async () => {
+  test('removing a member removes its log', async () => {
     await openDataDirectory(data, logger, disk)
     await removeMember(join(data, 'member'))
     expect([await readdir(data), await readdir(disk)]).toEqual([[], []])

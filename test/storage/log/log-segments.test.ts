@@ -31,7 +31,7 @@ const ENTRY_BYTES = 1000
 const BLOCKS = 8
 const logSegmentBytes = BLOCKS * ENTRY_BYTES
 
-/** Real files on which the second segment is `begun`, and not ready until `go`. */
+/** Real files on which preparing the second segment resolves `begun`, then blocks until `go`. */
 function slowToPrepare(): {
   readonly watched: WatchedFiles
   readonly begun: Promise<void>
@@ -88,7 +88,7 @@ async function logFileIn(segment: string): Promise<Buffer> {
   return readFile(join(segment, name))
 }
 
-/** Blocks of one entry in the log file of a segment: 75 bytes are the block's own, 32 LevelDB's. */
+/** Counts a segment's single-entry blocks. Each has 75 bytes of its own and 32 from LevelDB. */
 async function blocksIn(segment: string): Promise<number> {
   return Math.round(recordsOf(await logFileIn(segment)).length / (ENTRY_BYTES + 75 + 32))
 }
@@ -107,7 +107,7 @@ function expectEntries(opened: OpenedRaftLog, from: number, to: number): void {
 }
 
 describe('the segments of a log', () => {
-  test('fill in order, and the next one is prepared in time', async () => {
+  test('segments fill in order, and the next one is prepared in time', async () => {
     const directory = await newDirectory()
     const watched = new WatchedFiles({ logSegmentBytes })
     const opened = await openSmall(directory, watched)
@@ -127,7 +127,7 @@ describe('the segments of a log', () => {
     expectEntries(await reopened(directory), 1, 20)
   })
 
-  test('are removed once none of their blocks is needed, and not earlier', async () => {
+  test('a segment is removed once none of its blocks is needed, and not earlier', async () => {
     const directory = await newDirectory()
     const watched = new WatchedFiles({ logSegmentBytes })
     const opened = await openSmall(directory, watched)
@@ -143,7 +143,7 @@ describe('the segments of a log', () => {
     expectEntries(await reopened(directory), 21, 22)
   })
 
-  test('continue after a restart, even if the newest one is still empty', async () => {
+  test('appends continue after a restart, even if the newest segment is empty', async () => {
     const directory = await newDirectory()
     for (let from = 1; from <= 26; from += 5) {
       const watched = new WatchedFiles({ logSegmentBytes })
@@ -159,7 +159,7 @@ describe('the segments of a log', () => {
     expect((await segmentsIn(directory)).length).toBeLessThanOrEqual(7)
   })
 
-  test('are ignored if a crash left them half created or half removed', async () => {
+  test('segments that a crash left half created or half removed are ignored', async () => {
     const directory = await newDirectory()
     const watched = new WatchedFiles({ logSegmentBytes })
     const opened = await openSmall(directory, watched)
@@ -174,7 +174,7 @@ describe('the segments of a log', () => {
     expect(await segmentsIn(directory)).toEqual(['segment-000002'])
   })
 
-  test('are removed again if a crash undid their removal', async () => {
+  test('a segment is removed again if a crash undid its removal', async () => {
     const directory = await newDirectory()
     const watched = new WatchedFiles({ logSegmentBytes })
     const opened = await openSmall(directory, watched)
@@ -187,7 +187,7 @@ describe('the segments of a log', () => {
     expect(await segmentsIn(directory)).toEqual(['segment-000003', 'segment-000004'])
   })
 
-  test('cause an error if any one of them is lost', async () => {
+  test('losing any one segment causes an error', async () => {
     const directory = await newDirectory()
     const watched = new WatchedFiles({ logSegmentBytes })
     const opened = await openSmall(directory, watched)
@@ -204,7 +204,7 @@ describe('the segments of a log', () => {
     }
   })
 
-  test('cause an error if all of them and the marker are lost', async () => {
+  test('losing all segments and the marker causes an error', async () => {
     const directory = await newDirectory()
     const watched = new WatchedFiles({ logSegmentBytes })
     const opened = await openSmall(directory, watched)
@@ -221,7 +221,7 @@ describe('the segments of a log', () => {
     }
   })
 
-  test('are open one at a time while a start reads them', async () => {
+  test('startup opens one segment at a time', async () => {
     const directory = await newDirectory()
     const watched = new WatchedFiles({ logSegmentBytes })
     const opened = await openSmall(directory, watched)
@@ -246,7 +246,7 @@ describe('the segments of a log', () => {
     await again.store.close()
   })
 
-  test('do not block appends while one is slow to prepare', async () => {
+  test('a segment that is slow to prepare does not block appends', async () => {
     const directory = await newDirectory()
     const { watched, begun, go } = slowToPrepare()
     const opened = await openSmall(directory, watched)
@@ -264,7 +264,7 @@ describe('the segments of a log', () => {
   })
 
   test.each([undefined, false, true])(
-    'are synced unless unsafeNoFsync is set (%s)',
+    'segments are synced unless unsafeNoFsync is set (%s)',
     async (unsafeNoFsync) => {
       const asked: boolean[] = []
       const watched = new WatchedFiles({
@@ -286,7 +286,7 @@ describe('the segments of a log', () => {
     },
   )
 
-  test('can be closed while one is being prepared', async () => {
+  test('the log can be closed while a segment is being prepared', async () => {
     const directory = await newDirectory()
     const { watched, begun, go } = slowToPrepare()
     const { store } = await openSmall(directory, watched)
@@ -303,7 +303,7 @@ describe('the segments of a log', () => {
     ['preparing a segment of', 'move', 'segment-000002'],
     ['compacting', 'move', 'segment-000001.old'],
     ['compacting', 'remove', 'segment-000001.old'],
-  ] as const)('stop the process if %s them fails', async (doing, call, path) => {
+  ] as const)('the process stops if %s the log fails', async (doing, call, path) => {
     const directory = await newDirectory()
     const real: (...given: [string, string & number]) => Promise<void> = REAL_FILES[call]
     const watched = new WatchedFiles({
@@ -334,7 +334,7 @@ describe('the segments of a log', () => {
     expectEntries(found, acknowledged >= 10 ? 10 : 1, acknowledged)
   })
 
-  test('stop the process if a full one cannot be closed', async () => {
+  test('the process stops if a full segment cannot be closed', async () => {
     const directory = await newDirectory()
     const watched = new WatchedFiles({
       logSegmentBytes,
@@ -362,7 +362,7 @@ describe('the segments of a log', () => {
 })
 
 describe('the log file of a segment', () => {
-  test('is preallocated, and its contents are read back', async () => {
+  test('the file is preallocated, and its contents are read back', async () => {
     const directory = await newDirectory()
     const { store } = await mustOpenLog(directory)
     await store.append({ entries: entriesFrom(1, 3) })
@@ -377,7 +377,7 @@ describe('the log file of a segment', () => {
     await again.store.close()
   })
 
-  test('is preallocated in a prepared segment too', async () => {
+  test('the file of a prepared segment is preallocated too', async () => {
     const directory = await newDirectory()
     const watched = new WatchedFiles({ logSegmentBytes })
     const opened = await openSmall(directory, watched)
@@ -387,7 +387,7 @@ describe('the log file of a segment', () => {
     await opened.store.close()
   })
 
-  test('still works if the file system refuses to preallocate it', async () => {
+  test('the file still works if the file system refuses to preallocate it', async () => {
     const directory = await newDirectory()
     const refuse = (): Promise<void> => Promise.reject(new Error('EFBIG'))
     const watched = new WatchedFiles({ logSegmentBytes, extendLogFile: refuse })
@@ -398,7 +398,7 @@ describe('the log file of a segment', () => {
     expectEntries(await reopened(directory), 1, 3)
   })
 
-  test('is left alone if it is already longer', async () => {
+  test('a file that is already longer is left alone', async () => {
     const directory = await newDirectory()
     const { store } = await mustOpenLog(directory)
     const segment = join(directory, 'segment-000001')

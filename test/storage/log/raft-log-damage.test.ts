@@ -101,7 +101,7 @@ function expectWholeOrRefused(opened: OpenedRaftLog, where: string): 'whole' | '
 }
 
 describe.each([0, ZEROS_BEHIND])('a log cut anywhere and followed by %i zeros', (zerosBehind) => {
-  test('is refused when acknowledged blocks are gone, and opens without a torn tail', async () => {
+  test('the log is refused if acknowledged blocks are gone, and otherwise opens without its torn tail', async () => {
     const { directory, image, markers } = await writtenLog()
     const [name, content] = logFileOf(image)
     const counts = new Set<number>()
@@ -127,7 +127,7 @@ describe.each([0, ZEROS_BEHIND])('a log cut anywhere and followed by %i zeros', 
     expect([...counts].sort((a, b) => a - b)).toEqual([-1, 4, 5, 6, 7, 8])
   })
 
-  test('opens with a warning and a true prefix when the marker is lost as well', async () => {
+  test('the log opens with a warning and a valid prefix if the marker is also lost', async () => {
     const { directory, image } = await writtenLog()
     const [name, content] = logFileOf(image)
     const cut = cutLog(content, content.length - 10, zerosBehind)
@@ -264,7 +264,7 @@ describe('one flipped bit', () => {
 })
 
 describe('a log with lost files', () => {
-  test('is refused whichever file is missing, except the marker', async () => {
+  test('the log is refused if any file other than the marker is missing', async () => {
     const { directory, image: log } = await writtenLog()
     await restoreImage(directory, log)
     await openAndClose(directory)
@@ -277,7 +277,7 @@ describe('a log with lost files', () => {
     }
   })
 
-  test('is refused while a file is unreadable, and is complete once it is readable again', async () => {
+  test('the log is refused while a file is unreadable, and is complete afterwards', async () => {
     const { directory, image } = await writtenLog()
     await restoreImage(directory, image)
     const path = join(directory, logFileOf(image)[0])
@@ -292,7 +292,7 @@ describe('a log with lost files', () => {
     expect(expectWholeOrRefused(await openAndClose(directory), 'put back')).toBe('whole')
   })
 
-  test('is refused if it was restored from an older copy', async () => {
+  test('a log restored from an older copy is refused', async () => {
     const { directory, image, markers } = await writtenLog()
     const { store } = await mustOpenLog(join(directory, '..', 'other'))
     for (let block = 0; block < BLOCKS; block++) {

@@ -72,7 +72,7 @@ async function damageOldest(directory: string): Promise<void> {
 }
 
 describe('a saved index', () => {
-  test('is complete after the store is reopened', async () => {
+  test('the index is complete after the store is reopened', async () => {
     const directory = await tables()
     const { store } = await mustOpenState(directory)
     expect(await kept(store)).toEqual(BLOCKS)
@@ -112,7 +112,7 @@ describe('a saved index', () => {
     await store.close()
   })
 
-  test('is removed when another state is installed', async () => {
+  test('the index is removed when another state is installed', async () => {
     const { store } = await mustOpenState(await tables())
     const staged = await store.stage()
     await staged.write([{ key: keyOf(1), value: bytes('other') }])

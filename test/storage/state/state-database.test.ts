@@ -21,7 +21,7 @@ function putRound(store: StateStore, round: number): void {
 }
 
 describe('the databases of a state', () => {
-  test('never merge record tables, however many checkpoints are saved', async () => {
+  test('record tables are never merged, however many checkpoints are saved', async () => {
     const directory = join(await temporaryDirectory(), 'state')
     const { store } = await mustOpenState(directory)
     for (let round = 0; round < ROUNDS; round++) {
@@ -37,9 +37,9 @@ describe('the databases of a state', () => {
   })
 
   test.each([
-    ['told by the next write', failAtBarriers, 'Input/output error'],
+    ['which the next write reports', failAtBarriers, 'Input/output error'],
     ['which reports no error', skipBarriers, 'created no new log file after'],
-  ])('write no checkpoint after a failed barrier, %s', async (_how, spoil, reason) => {
+  ])('no checkpoint is written after a failed barrier, %s', async (_how, spoil, reason) => {
     const directory = join(await temporaryDirectory(), 'state')
     let isFailing = false
     const files = {
@@ -68,7 +68,7 @@ describe('the databases of a state', () => {
     await again.store.close()
   })
 
-  test('are refused if the checkpoint database is missing or empty', async () => {
+  test('a missing or empty checkpoint database is refused', async () => {
     const directory = join(await temporaryDirectory(), 'state')
     const { store } = await mustOpenState(directory)
     putRound(store, 1)
@@ -85,7 +85,7 @@ describe('the databases of a state', () => {
     }
   })
 
-  test('delete no record when they probe for a failed barrier', async () => {
+  test('probing for a failed barrier deletes no record', async () => {
     const directory = join(await temporaryDirectory(), 'state')
     const { store } = await mustOpenState(directory)
     const keys = ['a\0\0', 'a\0', 'a']

@@ -92,7 +92,7 @@ async function builtStates(...names: readonly string[]): Promise<Record<string, 
 }
 
 describe('a start', () => {
-  const constellations: readonly (readonly [Record<string, string>, string])[] = [
+  const layouts: readonly (readonly [Record<string, string>, string])[] = [
     [{ state: 'old' }, 'old'],
     // Staging has not finished, and there is no database yet.
     [{ state: 'old', 'state.staging': 'new' }, 'old'],
@@ -110,7 +110,7 @@ describe('a start', () => {
     [{ state: 'new', 'state.old': 'rubbish', 'state.staged': 'old' }, 'new'],
   ]
 
-  test.each(constellations)('on %j finds the %s state', async (places, expected) => {
+  test.each(layouts)('on %j finds the %s state', async (places, expected) => {
     const built = await builtStates('old', 'new')
     const member = await temporaryDirectory()
     for (const [place, name] of Object.entries(places)) {
@@ -143,7 +143,7 @@ describe('a start', () => {
 })
 
 describe('the data directory', () => {
-  test('is accepted between the two renames of an installation, and left unchanged', async () => {
+  test('a directory between the two renames of an installation is accepted and left unchanged', async () => {
     const root = join(await temporaryDirectory(), 'data')
     const created = await openDataDirectory(root, recordedLogger())
     if (!created.ok) throw new Error(created.message)
@@ -244,7 +244,7 @@ describe('an installation that fails', () => {
     },
   )
 
-  test('because the staged state is damaged stops the process', async () => {
+  test('a damaged staged state stops the process', async () => {
     const { member, store, fatal } = await doomedStore()
     const staged = await gather(store, 'new')
     await staged.finish(bytes('new'))

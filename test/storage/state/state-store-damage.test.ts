@@ -86,11 +86,11 @@ describe('a damaged state store', () => {
         names.add(await openAndCheck(directory, `${name} cut at ${length}`))
       }
     }
-    // Neither the records of "two" nor its copies are in a log file any more.
+    // Neither the records of "two" nor its copies are in a log file by now.
     expect([...names]).toEqual(['two'])
   })
 
-  test('has every record of a checkpoint in a table before the checkpoint is written', async () => {
+  test('every record of a checkpoint is in a table before the checkpoint is written', async () => {
     const directory = join(await temporaryDirectory(), 'state')
     const { store } = await mustOpenState(directory)
     put(store, [0, 10])
@@ -132,7 +132,7 @@ describe('a damaged state store', () => {
     expect(await openAndCheck(directory, 'the repaired copy')).toBe('two')
   })
 
-  test('is refused when both copies of the checkpoint are damaged', async () => {
+  test('the store is refused when both copies of the checkpoint are damaged', async () => {
     const { directory } = await writtenState()
     await damageCopies(directory, [0, 1])
     const opened = await openStateStore(directory, quietOptions())

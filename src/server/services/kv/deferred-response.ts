@@ -50,10 +50,10 @@ export async function encodeDeferred(
   bytesMax = ANSWER_BYTES_MAX,
 ): Promise<{ readonly parts: MessageParts }> {
   const read = new Map<object, Parts>()
-  let room = bytesMax
+  let bytesLeft = bytesMax
   for (const values of deferred) {
-    const parts = await readParts(values, yieldTurn, newSlice, room)
-    room -= sizeOf(parts)
+    const parts = await readParts(values, yieldTurn, newSlice, bytesLeft)
+    bytesLeft -= sizeOf(parts)
     read.set(values.response, parts)
   }
   const own = read.get(response)
