@@ -38,6 +38,8 @@ interface Described {
   readonly details?: string
   /** Marks a command that etcdctl lacks: it has no abbreviations, and a flag beats its variable. */
   readonly isExtension?: boolean
+  /** A flag beats its variable, as it has since 0.2.0, although etcdctl rejects setting both. */
+  readonly flagBeatsVariable?: boolean
   /** Omits the command from help, completion and the manual. */
   readonly isHidden?: boolean
 }

@@ -57,7 +57,8 @@ async function runGroup(name: string, group: GroupSpec, words: readonly string[]
 function runAction(name: string, spec: CommandSpec, words: readonly string[]): Promise<number> {
   const command = commandOf(name, spec)
   return exitCodeOf(command, async () => {
-    const afterDashes = parseFlags(command, words, { rejectsConflicts: !spec.isExtension })
+    const rejectsConflicts = !spec.isExtension && !spec.flagBeatsVariable
+    const afterDashes = parseFlags(command, words, { rejectsConflicts })
     const { args = [] } = spec
     const extra = args.at(-1)?.syntax.includes('...') ? [] : command.args.slice(args.length)
     if (extra.length > 0) warn(`quorate: ignoring extra arguments: ${visible(extra.join(' '))}`)

@@ -174,13 +174,15 @@ test.skipIf(!hasScript)('a typed password is not echoed, and its token logs in',
   expect(await run(`user list --auth-jwt-token=${token}`, there)).toBe('root\n')
 })
 
-test('a flag conflicts with its variable only in the commands of etcdctl', async () => {
+test('a flag conflicts with its variable, except in the commands that 0.2.0 had', async () => {
   const env = { ETCDCTL_ENDPOINTS: '127.0.0.1:1' }
-  expect(await runInProcess(['get', 'a', '--endpoints', endpoint], '', env)).toMatchObject({
+  expect(await runInProcess(['lease', 'list', '--endpoints', endpoint], '', env)).toMatchObject({
     code: 2,
     stderr: 'error: both --endpoints and ETCDCTL_ENDPOINTS are set; remove one of them\n',
   })
-  expect((await runInProcess(['health', '--endpoints', endpoint], '', env)).code).toBe(0)
+  for (const words of [['health'], ['put', 'both', '1'], ['get', 'both'], ['del', 'both']]) {
+    expect((await runInProcess([...words, '--endpoints', endpoint], '', env)).code).toBe(0)
+  }
 })
 
 test('txn compares the lease of a key', async () => {

@@ -35,6 +35,7 @@ export const KEY_COMMANDS = {
     ],
     formats: WITH_FIELDS,
     ignoresExtraArgs: true,
+    flagBeatsVariable: true,
     load: async () => (await keys()).put,
   },
   get: {
@@ -59,6 +60,7 @@ export const KEY_COMMANDS = {
     ],
     formats: WITH_FIELDS,
     ignoresExtraArgs: true,
+    flagBeatsVariable: true,
     load: async () => (await keys()).get,
   },
   del: {
@@ -70,6 +72,7 @@ export const KEY_COMMANDS = {
       { syntax: '--range', help: 'no effect; etcdctl pauses without it' },
     ],
     formats: WITH_FIELDS,
+    flagBeatsVariable: true,
     load: async () => (await keys()).del,
   },
   txn: {
@@ -107,6 +110,7 @@ A request is a put, get or del, with the flags of that command.`,
       { syntax: '-i, --interactive', help: 'read "watch <key>" and "progress" lines' },
     ],
     formats: WITH_FIELDS,
+    flagBeatsVariable: true,
     load: async () => (await import('../actions/watch.ts')).watch,
   },
   compaction: {

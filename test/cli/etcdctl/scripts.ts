@@ -177,7 +177,7 @@ const KEYS: Step[] = [
   { run: 'get k1', env: { ETCDCTL_HEX: 'true', ETCDCTL_DIAL_TIMEOUT: '3s', ETCDCTL_API: '3' } },
   { run: 'get k1', env: { ETCDCTL_HEX: '0', ETCDCTL_WRITE_OUT: '' } },
   { run: 'get k', env: { ETCDCTL_PREFIX: 'true' } },
-  { run: 'get k1 -w json', env: { ETCDCTL_WRITE_OUT: 'json' } },
+  { run: 'lease list -w json', env: { ETCDCTL_WRITE_OUT: 'json' } },
   { run: 'get k1 --user a:b', env: { ETCDCTL_USER: '' } },
   ...inFormats('del p% --prev-kv'),
   ...inFormats('del none'),
