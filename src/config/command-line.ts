@@ -145,12 +145,4 @@ Examples:
   quorate --name n1 --listen-peer-urls http://10.0.0.1:2380 \\
     --initial-advertise-peer-urls http://n1:2380 \\
     --initial-cluster n1=http://n1:2380,n2=http://n2:2380,n3=http://n3:2380
-
-Other commands (each has its own --help; etcd clients work too):
-  quorate put greeting hello            # also: get, del, watch
-  quorate status                        # also: health, for probes
-  quorate service list                  # also: run, register, watch
-  quorate backup /var/backups --every 1h
-  quorate restore backup.db --data-dir n1.etcd
-  quorate import --from http://10.0.0.9:2379
 `

@@ -3,6 +3,7 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { allCommands } from '../../src/cli/command-table.ts'
 import { environmentNameOf } from '../../src/config/flags.ts'
 import { UNSUPPORTED_FLAGS } from '../../src/config/unsupported-flags.ts'
 import { GATEWAY_PATHS } from '../../src/gateway/gateway-paths.ts'
@@ -43,12 +44,9 @@ function candidatesFor(installed: Installation): Surface {
     ...optionsIn(help()).filter((name) => /^--(?!help$|version$)/.test(name)),
     ...Object.keys(UNSUPPORTED_FLAGS).map((name) => `--${name}`),
   ]
-  const examples = help().matchAll(/^ {2}quorate ([a-z]+)\b(?:.*# also: (.*))?/gm)
-  const commands = [...examples].flatMap(([, name = '', others = '']) => {
-    const more = others.split(', ').filter((other) => /^[a-z]+$/.test(other))
-    if (name !== 'service') return [name, ...more]
-    return ['list', ...more].map((verb) => `service ${verb}`)
-  })
+  const commands = allCommands()
+    .filter(([, entry]) => !('subcommands' in entry))
+    .map(([name]) => name)
   const posts = ['/v3', '/v3beta'].flatMap((prefix) =>
     [...GATEWAY_PATHS.keys()].map((path) => `POST ${prefix}/${path}`),
   )
