@@ -41,7 +41,7 @@ export const PEER_DEFAULTS: PeerLimits = {
   silenceTicks: 5,
   snapshotSilenceTicks: 30,
   progressTicks: 10,
-  lookupTimeoutMs: 20_000,
+  lookupTimeoutMs: 45_000,
   connectTimeoutMs: 5000,
   handshakeTimeoutMs: 5000,
   reconnectMinMs: 50,
