@@ -228,7 +228,7 @@ async function reportWhenReady() {
   const endpoints = members.map(({ clientUrl }) => clientUrl).join(',')
   say(`open ${members[0].clientUrl}/ui/ in a browser to look inside`)
   say(
-    `all members are ready; try: etcdctl --endpoints ${endpoints}${clientFlags()} endpoint status -w table`,
+    `all members are ready; try: npx quorate --endpoints ${endpoints}${clientFlags()} endpoint status -w table`,
   )
 }
 

@@ -77,7 +77,7 @@ describe('npm run cluster', () => {
       child.signal('SIGINT')
     }
     expect((await child.waitForExit()).code).toBe(0)
-    const [, line = ''] = /try: (etcdctl .*)/.exec(child.output) ?? []
+    const [, line = ''] = /try: npx (quorate .*)/.exec(child.output) ?? []
     expect(line).toContain(`--endpoints https://127.0.0.1:${port},https://`)
     const shell = [
       '-c',
