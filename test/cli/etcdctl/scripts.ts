@@ -178,7 +178,7 @@ const KEYS: Step[] = [
   { run: 'get k1', env: { ETCDCTL_HEX: '0', ETCDCTL_WRITE_OUT: '' } },
   { run: 'get k', env: { ETCDCTL_PREFIX: 'true' } },
   { run: 'lease list -w json', env: { ETCDCTL_WRITE_OUT: 'json' } },
-  { run: 'get k1 --user a:b', env: { ETCDCTL_USER: '' } },
+  { run: 'lease list --user a:b', env: { ETCDCTL_USER: '' } },
   ...inFormats('del p% --prev-kv'),
   ...inFormats('del none'),
   ...[
