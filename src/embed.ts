@@ -129,7 +129,7 @@ export async function startServer(options: ServerOptions = {}): Promise<Server> 
   const { config } = parsed
   const isInMemory = options.dataDir === undefined && options.configFile === undefined
   if (isInMemory && config.selfSigned.length > 0) {
-    throw new StartError('ERR_OPTION', 'autoTls keeps certificates in a folder: give a dataDir')
+    throw new StartError('ERR_OPTION', 'autoTls keeps certificates in a folder: set dataDir')
   }
   const world = new World()
   const settings = { ...parsed, isInMemory, hasPeerPort, isSilent: isSilent(options) }

@@ -55,7 +55,7 @@ export class Members {
 
   /** Resolves when everything that expires within `ms` is gone. */
   async advance(ms: number): Promise<void> {
-    if (!(ms >= 0 && ms < Infinity)) throw new RangeError(`time cannot move by ${ms} ms`)
+    if (!(ms >= 0 && ms < Infinity)) throw new RangeError(`cannot advance time by ${ms} ms`)
     const stepMs = this.#stepMs(ms)
     for (let leftMs = ms; leftMs > 0; leftMs -= stepMs) {
       this.#world.moveClock(Math.min(stepMs, leftMs))

@@ -92,6 +92,6 @@ function unimplemented(name: string): StatusError {
 }
 
 function tooLarge(maxBytes: number): StatusError {
-  const text = `the body is larger than ${maxBytes} bytes, the limit that follows from --max-request-bytes`
+  const text = `the body is larger than ${maxBytes} bytes, a limit derived from --max-request-bytes`
   return new StatusError(STATUS.RESOURCE_EXHAUSTED, text)
 }

@@ -125,7 +125,7 @@ export function bindFailure(url: ServerUrl, code: string, flag: string): BindFai
 function reason(code: string, flag: string): string {
   switch (code) {
     case 'EADDRINUSE':
-      return `address already in use; stop what listens there, or choose another with --${flag}`
+      return `address already in use; stop the other process, or choose another with --${flag}`
     case 'EADDRNOTAVAIL':
       return `it is not an address of this machine; choose another with --${flag}`
     case 'EACCES':

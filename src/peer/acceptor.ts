@@ -344,7 +344,7 @@ function listenFailure({ href }: ListenUrl, code: string): string {
   const flag = 'listen-peer-urls'
   switch (code) {
     case 'EADDRINUSE':
-      return `cannot listen on ${href}: address already in use; stop what listens there, or choose another with --${flag}`
+      return `cannot listen on ${href}: address already in use; stop the other process, or choose another with --${flag}`
     case 'EADDRNOTAVAIL':
       return `cannot listen on ${href}: it is not an address of this machine; choose another with --${flag}`
     case 'EACCES':

@@ -100,7 +100,7 @@ describe('listening', () => {
     })
     expect(again).toEqual({
       ok: false,
-      message: `cannot listen on ${url}: address already in use; stop what listens there, or choose another with --listen-peer-urls`,
+      message: `cannot listen on ${url}: address already in use; stop the other process, or choose another with --listen-peer-urls`,
     })
   })
 })

@@ -89,7 +89,7 @@ describe.skipIf(unfit !== undefined)(`a release${unfit ?? ''}`, () => {
     run('chmod', ['-R', 'a-w', installed])
   })
 
-  test('has a correct checksum for each of its files', () => {
+  test('every file has a correct checksum', () => {
     const checked = run('sha256sum', ['--check', 'SHA256SUMS'], out).trim().split('\n')
     const files = [
       ...['tar.gz', 'sbom.cdx.json', 'licenses.txt'].map((ending) => `${NAME}.${ending}`),
@@ -152,7 +152,7 @@ print(JsonStrictValidator(SchemaVersion.V1_6).validate_str(sys.argv[1]))`
     expect(await server.stop()).toMatchObject({ code: 0, signal: null })
   })
 
-  test('has the native checksum, whose absence would only slow the server down', () => {
+  test('the native checksum is included; without it the server would silently be slower', () => {
     const lib = join(installed, 'lib')
     const code = `require('@node-rs/crc32').crc32c('123456789').toString(16)`
     expect(run(join(lib, 'node'), ['-p', code], lib)).toBe('e3069283\n')
@@ -166,7 +166,7 @@ print(JsonStrictValidator(SchemaVersion.V1_6).validate_str(sys.argv[1]))`
     expect(server.output).toContain('soon')
   })
 
-  test('has a Debian package that keeps data and settings through upgrade and removal', async () => {
+  test('the Debian package keeps data and settings through upgrade and removal', async () => {
     const root = join(folder, 'root')
     const calls = join(folder, 'calls')
     const mocks = writableFolder(join(folder, 'mocks'))

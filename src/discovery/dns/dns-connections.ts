@@ -18,7 +18,7 @@ const WAITING_BYTES_MAX = 64 * 1024
 
 export const DNS_LIMITS = {
   'dns-connections': `more than ${CONNECTIONS_MAX} DNS connections are open, and this one was idle longest`,
-  'dns-idle': `a DNS client neither asked nor read an answer for ${IDLE_MS / 1000} s`,
+  'dns-idle': `a DNS client sent no question and read no answer for ${IDLE_MS / 1000} s`,
 }
 
 export type ClosedDnsConnections = Pick<ClosedConnections<keyof typeof DNS_LIMITS>, 'record'>

@@ -118,7 +118,7 @@ async function resolveFounding(
     if (isAwaited) {
       return {
         ok: false,
-        message: `a cluster runs at ${urls[0]} already: to join it, ${START_EXISTING}`,
+        message: `a cluster is already running at ${urls[0]}: to join it, ${START_EXISTING}`,
       }
     }
     if (round % LOG_ROUNDS === 0) {

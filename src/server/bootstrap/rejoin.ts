@@ -185,7 +185,7 @@ export class Rejoin {
   #unknownMessage(peerUrls: readonly string[]): string {
     const { name } = this.#config
     const hint = addHint(name, [{ name, peerUrls }])
-    return `${name} is not a member of the cluster that answers: ${hint}`
+    return `${name} is not a member of the running cluster: ${hint}`
   }
 
   /** Logs each reason once, because the request is retried several times a second. */

@@ -114,7 +114,7 @@ function markOf({ meta }: DatabaseReader): string {
 function refuseRunning(path: string, logger: Logger): void {
   const lock = lockOf(path)
   if (lock === 'held') {
-    throw new EtcdStateError('it is running; stop it first, or move with a snapshot of it')
+    throw new EtcdStateError('it is running; stop it first, or migrate with a snapshot')
   }
   if (lock === 'unknown') logger.warn(NO_FLOCK, { path })
 }
@@ -123,7 +123,7 @@ function onlyMember(members: readonly Member[], { memberId, changes }: EtcdLog):
   const [member] = members
   if (members.length > 1) {
     throw new EtcdStateError(
-      `its cluster has ${members.length} members, and no single one is sure to have every write; ` +
+      `its cluster has ${members.length} members, and none is guaranteed to have every write; ` +
         'save a snapshot from the running cluster, and give that to "quorate restore"' +
         (changes === undefined ? STALE_MEMBERS : ''),
     )

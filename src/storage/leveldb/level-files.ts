@@ -40,7 +40,7 @@ export async function findDamage(
   if (logNumber > 0) {
     const log = fileName(logNumber, 'log')
     const found = await stat(join(directory, log)).catch(() => undefined)
-    if (found === undefined) return `its log file ${log} is missing, or the manifest lost its end`
+    if (found === undefined) return `its log file ${log} is missing, or the manifest is truncated`
     await readLogs(directory, logNumber)
   }
   const checked: LiveTable[] = []
@@ -51,7 +51,7 @@ export async function findDamage(
     }
     const name = fileName(table.number, 'ldb')
     const found = await stat(join(directory, name)).catch(() => undefined)
-    if (found?.size !== table.size) return `table ${name} is missing, or not as long as it was`
+    if (found?.size !== table.size) return `table ${name} is missing or has the wrong size`
   }
   for await (const { name, content } of readTables(directory, checked)) {
     const damage = damageIn(content)

@@ -50,7 +50,7 @@ export function tableDamage(table: Buffer): string | undefined {
 function rootsOf(table: Buffer): readonly [BlockHandle, BlockHandle] | string {
   const footer = table.subarray(table.length - FOOTER_BYTES)
   if (table.length < FOOTER_BYTES || !footer.subarray(40).equals(TABLE_MAGIC)) {
-    return 'its footer is not that of a table'
+    return 'its footer is not a table footer'
   }
   const reader = new ByteReader(footer)
   const roots = [readHandle(reader), readHandle(reader)] as const
@@ -63,7 +63,8 @@ function readHandle(reader: ByteReader): BlockHandle {
 
 function blockDamage(table: DataView, { offset, size }: BlockHandle): string | undefined {
   const end = offset + size
-  if (end + BLOCK_TRAILER_BYTES > table.byteLength) return `a block at ${offset} passes its end`
+  if (end + BLOCK_TRAILER_BYTES > table.byteLength)
+    return `a block at ${offset} extends past its end`
   const expected = table.getUint32(end + 1, true)
   return masked(rangeCrc32c(table, offset, end + 1)) === expected
     ? undefined
@@ -212,7 +213,7 @@ export class TableCursor {
   }
 
   #enterBlock(): boolean {
-    if (this.#at > this.#blockEnd) throw new Error('an entry passes the end of its block')
+    if (this.#at > this.#blockEnd) throw new Error('an entry extends past the end of its block')
     const block = this.#blocks[this.#nextBlock++]
     if (block === undefined) return false
     const { offset, size } = block

@@ -149,12 +149,12 @@ function readEntries(bytes: Buffer, start: number, count: number): Entry[] | str
   const firstIndex = readUint64(bytes, 36)
   let offset = start
   for (let i = 0; i < count; i++) {
-    if (offset + ENTRY_HEADER_BYTES > bytes.length) return 'an entry header passes its end'
+    if (offset + ENTRY_HEADER_BYTES > bytes.length) return 'an entry header extends past its end'
     const type = TYPES[bytes[offset + 8] ?? 255]
     if (type === undefined) return 'an entry has an unknown type'
     const dataAt = offset + ENTRY_HEADER_BYTES
     const end = dataAt + bytes.readUInt32BE(offset + 9)
-    if (end > bytes.length) return 'an entry passes its end'
+    if (end > bytes.length) return 'an entry extends past its end'
     const term = readUint64(bytes, offset)
     entries.push({ index: firstIndex + i, term, type, data: bytes.subarray(dataAt, end) })
     offset = end

@@ -275,7 +275,7 @@ describe('founding', () => {
 
   test('fails for a member that a running cluster has added and is waiting for', async () => {
     expect(await failure(founding(), { [URLS.a]: REMOTE, [URLS.b]: REMOTE })).toBe(
-      `a cluster runs at ${URLS.a} already: to join it, start with --initial-cluster-state existing`,
+      `a cluster is already running at ${URLS.a}: to join it, start with --initial-cluster-state existing`,
     )
   })
 

@@ -207,7 +207,7 @@ test("an unknown member's error explains how to add it", async () => {
   expect(await processes.start('c')).toEqual({
     ok: false,
     message:
-      'c is not a member of the cluster that answers: add this member with ' +
+      'c is not a member of the running cluster: add this member with ' +
       'etcdctl member add c --learner --peer-urls=http://10.0.0.3:2380',
   })
 })
