@@ -54,6 +54,15 @@ export const CLUSTER_COMMANDS: CommandTable = {
     isExtension: true,
     load: async () => (await import('../actions/probe.ts')).probe,
   },
+  doctor: {
+    summary: 'Examine the cluster, and explain what is wrong and what to do',
+    details:
+      'It only reads. The exit code is 0 if nothing was found, 3 for warnings, 4 for a critical ' +
+      'problem, and 1 if the cluster could not be examined.',
+    formats: ['simple', 'json'],
+    isExtension: true,
+    load: async () => (await import('../doctor/doctor.ts')).doctor,
+  },
   endpoint: {
     summary: 'Inspect individual servers',
     subcommands: {

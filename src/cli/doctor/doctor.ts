@@ -1,0 +1,55 @@
+/** `quorate doctor`: examines a running cluster, and prints what is wrong and what to do. */
+
+import { diagnose, type Diagnosis } from '../../client/diagnosis/diagnose.ts'
+import { listed } from '../../client/diagnosis/verdict.ts'
+import { visible } from '../../config/texts.ts'
+import type { Invocation } from '../command-spec.ts'
+import { counted, print } from '../output.ts'
+import { gatherFacts } from './gather.ts'
+
+/** 2 means wrong usage, as in every command. */
+const EXIT_CODES = { healthy: 0, unknown: 1, warning: 3, critical: 4 } as const
+
+export async function doctor({ options, flags }: Invocation): Promise<number> {
+  const diagnosis = diagnose(await gatherFacts(options))
+  print(flags.writeOut === 'json' ? [JSON.stringify(diagnosis)] : linesOf(diagnosis).map(visible))
+  return EXIT_CODES[diagnosis.health]
+}
+
+function linesOf(diagnosis: Diagnosis): string[] {
+  const gaps = gapLines(diagnosis)
+  return [
+    ...diagnosis.findings.flatMap(({ severity, problem, advice }) => [
+      `${severity.toUpperCase()}: ${problem}`,
+      `  ${advice}`,
+      '',
+    ]),
+    ...(gaps.length === 0 ? [] : ['Not checked:', ...gaps, '']),
+    summaryOf(diagnosis),
+  ]
+}
+
+/** Prints each reason once for all the checks and servers that share it. */
+function gapLines({ unchecked }: Diagnosis): string[] {
+  const groups = new Map<string, Set<string>>()
+  for (const { check, reason } of unchecked) {
+    const alike = unchecked.filter((one) => one.check === check && one.reason === reason)
+    const subjects = alike.flatMap(({ subject }) => subject ?? [])
+    const end = `${subjects.length === 0 ? '' : ` (${listed(subjects)})`}: ${reason}`
+    groups.set(end, (groups.get(end) ?? new Set<string>()).add(check))
+  }
+  return [...groups].map(([end, checks]) => `  ${[...checks].join(', ')}${end}`)
+}
+
+function summaryOf({ health, findings, unchecked }: Diagnosis): string {
+  if (health === 'unknown') return "The cluster's health is unknown: no server gave its status."
+  if (health === 'healthy') {
+    return `No problems found${unchecked.length === 0 ? '' : ' in the other checks'}.`
+  }
+  const critical = findings.filter(({ severity }) => severity === 'critical').length
+  const counts = [
+    counted(critical, 'critical problem'),
+    counted(findings.length - critical, 'warning'),
+  ]
+  return `Found ${listed(counts.filter((text) => !text.startsWith('0')))}.`
+}

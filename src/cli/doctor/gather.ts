@@ -1,0 +1,196 @@
+/** Gathers the facts about a running cluster. It only reads, and a failure becomes a fact too. */
+
+import { keyFromText } from '../../base/key.ts'
+import { reasonOf } from '../../base/reason.ts'
+import { CallError } from '../../client/client-call.ts'
+import type { ClusterFacts, Seen, ServerFacts, StatusFacts } from '../../client/diagnosis/facts.ts'
+import { connectionReason, DialError } from '../../client/dial.ts'
+import { withClient, withEndpoint } from '../../client/endpoints.ts'
+import type { ClientOptions } from '../../client/etcd-client.ts'
+import { readPage } from '../../client/page.ts'
+import * as pb from '../../codec/etcdserverpb.ts'
+import { STATUS } from '../../rpc/status.ts'
+import { activeAlarms, alarmName } from '../actions/maintenance.ts'
+import { EMPTY_REQUEST } from '../actions/request.ts'
+import { readCertificates, usesTls } from './certificates.ts'
+import { metricFacts } from './metric-facts.ts'
+
+type Status = StatusFacts & { readonly memberId: string; readonly committedIndex: number }
+type Server = ServerFacts & { readonly status: Seen<Status> }
+
+const NO_RESPONSE = { ok: false, reason: 'no response' } as const
+const NEEDS_LOGIN = /user name is empty|permission denied/
+
+export async function gatherFacts(options: ClientOptions): Promise<ClusterFacts> {
+  const given = await Promise.all(
+    [...new Set(options.endpoints)].map((one) => examine(one, options)),
+  )
+  const members = await fromAny(given, options, async (reachable) => {
+    // The empty request is serializable, so it needs no leader.
+    const { path } = pb.ClusterService.memberList
+    const response = await withClient(reachable, (client) => client.call(path, EMPTY_REQUEST))
+    return pb.decodeMemberListResponse(response).members
+  })
+  const listed = members.ok ? members.value : []
+  const found = await Promise.all(
+    listed
+      .filter(({ clientUrls }) => clientUrls.length > 0)
+      .map((one) => find(one, given, options)),
+  )
+  const strangers = given.filter(
+    (one) => !found.some((other) => isSame(one, other) || urlOf(one) === urlOf(other)),
+  )
+  const first = [...found, ...strangers]
+  const tlsUrls = new Set([
+    ...[...given, ...found].map(({ endpoint }) => endpoint).filter((one) => usesTls(one, options)),
+    ...listed.flatMap(({ peerUrls }) => peerUrls).filter((url) => url.startsWith('https:')),
+  ])
+  const [servers, alarms, certificates] = await Promise.all([
+    Promise.all(first.map((server) => withNewStatus(server, options))),
+    fromAny(first, options, (reachable) => readAlarms(first, reachable)),
+    Promise.all(
+      [...tlsUrls].map(async (url) => ({
+        url,
+        certificates: await seen(readCertificates(url, options)),
+      })),
+    ),
+  ])
+  const indexes = found.map(({ status }) => (status.ok ? status.value.committedIndex : 0))
+  const clusters = new Set(first.flatMap(({ status }) => (status.ok ? status.value.clusterId : [])))
+  // The indexes of different clusters cannot be compared.
+  const committedIndex = clusters.size > 1 ? 0 : Math.max(0, ...indexes)
+  return { nowMs: Date.now(), members, alarms, servers, committedIndex, certificates }
+}
+
+function isSame(a: Server, b: Server): boolean {
+  return a.memberId !== undefined && a.memberId === b.memberId && clusterOf(a) === clusterOf(b)
+}
+
+function clusterOf({ status }: Server): string | undefined {
+  return status.ok ? status.value.clusterId : undefined
+}
+
+function urlOf({ endpoint }: Pick<Server, 'endpoint'>): string {
+  return endpoint.replace(/^https?:\/\//, '')
+}
+
+/** Prefers a given endpoint: a member's own URLs may not lead to it from here, as in Docker. */
+async function find(member: pb.Member, given: Server[], options: ClientOptions): Promise<Server> {
+  const known = given.find(({ memberId }) => memberId === member.id)
+  if (known !== undefined) return known
+  const tried = await Promise.all(
+    member.clientUrls.map(async (endpoint): Promise<Server> => {
+      const same = given.find((one) => urlOf(one) === urlOf({ endpoint }))
+      const server = same ?? (await examine(endpoint, options))
+      if ((server.memberId ?? member.id) === member.id) return { ...server, memberId: member.id }
+      const status = { ok: false, reason: 'another server answers at that address' } as const
+      return { ...silentServer(endpoint), memberId: member.id, status }
+    }),
+  )
+  return tried.find(({ responds }) => responds) ?? tried[0] ?? silentServer('')
+}
+
+function silentServer(endpoint: string): Server {
+  const unseen = { status: NO_RESPONSE, metrics: NO_RESPONSE, admitsAnyone: NO_RESPONSE }
+  return { endpoint, memberId: undefined, responds: false, ...unseen }
+}
+
+async function examine(endpoint: string, options: ClientOptions): Promise<Server> {
+  const asked = readStatus(endpoint, options)
+  const [status, isRefused, metrics, admitsAnyone] = await Promise.all([
+    seen(asked),
+    asked.then(() => false, isRefusal),
+    seen(readMetrics(endpoint, options), 'no metrics: '),
+    seen(readAnonymously(endpoint, options)),
+  ])
+  if (!status.ok && !isRefused && !metrics.ok) return { ...silentServer(endpoint), status }
+  const { memberId } = status.ok ? status.value : metrics.ok ? metrics.value : {}
+  return { endpoint, memberId, responds: true, status, metrics, admitsAnyone }
+}
+
+/** Tells a server's own error from a failure of the connection. */
+function isRefusal(error: unknown): boolean {
+  return error instanceof CallError && error.message.startsWith('etcdserver:')
+}
+
+async function withNewStatus(server: Server, options: ClientOptions): Promise<Server> {
+  if (!server.status.ok) return server
+  return { ...server, status: await seen(readStatus(server.endpoint, options)) }
+}
+
+async function readStatus(endpoint: string, options: ClientOptions): Promise<Status> {
+  const { path } = pb.MaintenanceService.status
+  const status = pb.decodeStatusResponse(
+    await withEndpoint(options, endpoint, (client) => client.call(path, EMPTY_REQUEST)),
+  )
+  const { clusterId = '', memberId = '', revision = 0 } = status.header ?? {}
+  return {
+    ...{ clusterId, memberId, revision, version: status.version },
+    hasLeader: /[^0]/.test(status.leader),
+    committedIndex: status.raftIndex,
+    appliedIndex: status.raftAppliedIndex,
+    fileBytes: status.dbSize,
+    usedBytes: status.dbSizeInUse,
+    quotaBytes: status.dbSizeQuota,
+  }
+}
+
+async function readMetrics(endpoint: string, options: ClientOptions) {
+  const { status, body } = await readPage(endpoint, '/metrics', options)
+  if (status !== 200) throw new Error(`HTTP status ${status}`)
+  return metricFacts(body)
+}
+
+/** Counts one key without credentials. Nothing secret is sent, so any certificate will do. */
+async function readAnonymously(endpoint: string, options: ClientOptions): Promise<boolean> {
+  const tls = options.tls && { rejectUnauthorized: false }
+  const anonymous = { ...options, tls, user: undefined, token: undefined }
+  const query = { key: keyFromText('health'), countOnly: true, serializable: true }
+  try {
+    await withEndpoint(anonymous, endpoint, (client) =>
+      client.call(pb.KVService.range.path, pb.encodeRangeRequest(query)),
+    )
+    return true
+  } catch (error) {
+    if (NEEDS_LOGIN.test(reasonOf(error))) return false
+    if (error instanceof DialError && /certificate/.test(error.reason)) return false
+    throw error
+  }
+}
+
+async function readAlarms(servers: readonly Server[], options: ClientOptions) {
+  if (servers.every(({ status }) => !status.ok || !status.value.hasLeader)) {
+    // The request passes through the log, so it would only time out.
+    if (servers.some(({ status }) => status.ok)) throw new Error('listing them needs a leader')
+  }
+  const alarms = await withClient(options, activeAlarms)
+  return alarms.map((alarm) => ({ memberId: alarm.memberId, name: alarmName(alarm) }))
+}
+
+/** Runs `read` with the servers that respond. Those with a leader come first. */
+async function fromAny<Value>(
+  servers: readonly Server[],
+  options: ClientOptions,
+  read: (reachable: ClientOptions) => Promise<Value>,
+): Promise<Seen<Value>> {
+  const rank = ({ status }: Server): number => Number(status.ok && status.value.hasLeader)
+  const up = servers.filter(({ responds }) => responds).toSorted((a, b) => rank(b) - rank(a))
+  if (up.length === 0) return NO_RESPONSE
+  return seen(read({ ...options, endpoints: up.map(({ endpoint }) => endpoint) }))
+}
+
+async function seen<Value>(reading: Promise<Value>, lead = ''): Promise<Seen<Value>> {
+  try {
+    return { ok: true, value: await reading }
+  } catch (error) {
+    return { ok: false, reason: lead + reasonFor(error) }
+  }
+}
+
+function reasonFor(error: unknown): string {
+  if (error instanceof DialError) return error.reason
+  const reason = connectionReason(error)
+  if (NEEDS_LOGIN.test(reason)) return 'permission denied; log in with --user root'
+  const isLate = error instanceof CallError && error.code === STATUS.DEADLINE_EXCEEDED
+  return isLate ? 'no response in time' : reason
+}

@@ -1,0 +1,26 @@
+/** Picks the doctor's facts from a page of Prometheus metrics. */
+
+import { SLOW_SYNC_MS, type MetricFacts } from '../../client/diagnosis/facts.ts'
+
+const SYNCS = 'etcd_disk_wal_fsync_duration_seconds'
+
+export function metricFacts(page: string): MetricFacts & { readonly memberId: string | undefined } {
+  const lines = page.split('\n')
+  const valueOf = (series: string): number | undefined => {
+    const line = lines.find((one) => one.startsWith(`${series} `))
+    const value = Number(line?.slice(series.length).trim().split(' ')[0])
+    return Number.isNaN(value) ? undefined : value
+  }
+  const hasLeader = valueOf('etcd_server_has_leader')
+  if (hasLeader === undefined) throw new Error('the page is not that of a member')
+  const count = valueOf(`${SYNCS}_count`)
+  const fast = valueOf(`${SYNCS}_bucket{le="${SLOW_SYNC_MS / 1000}"}`)
+  return {
+    memberId: /^etcd_server_id\{server_id="([\da-f]+)"/m.exec(page)?.[1]?.padStart(16, '0'),
+    isQuorate: /^quorate_/m.test(page),
+    hasLeader: hasLeader === 1,
+    quotaBytes: valueOf('etcd_server_quota_backend_bytes'),
+    compactedRevision: valueOf('etcd_debugging_mvcc_compact_revision'),
+    syncs: count === undefined || fast === undefined ? undefined : { count, slow: count - fast },
+  }
+}

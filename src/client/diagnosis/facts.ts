@@ -1,0 +1,75 @@
+/** The facts about a cluster that the rules judge. They are plain data, however they were gathered. */
+
+export type Seen<Value> =
+  { readonly ok: true; readonly value: Value } | { readonly ok: false; readonly reason: string }
+
+export interface ClusterFacts {
+  /** Milliseconds since 1970. */
+  readonly nowMs: number
+  readonly members: Seen<readonly MemberFacts[]>
+  readonly alarms: Seen<readonly { readonly memberId: string; readonly name: string }[]>
+  /** One for each started member, and for each given endpoint that is not known to be a member. */
+  readonly servers: readonly ServerFacts[]
+  /** The highest commit index, read before any `appliedIndex`, so that new writes are not lag. */
+  readonly committedIndex: number
+  readonly certificates: readonly PortCertificates[]
+}
+
+export interface MemberFacts {
+  readonly id: string
+  readonly name: string
+  readonly isLearner: boolean
+  /** Empty until the member has started for the first time. */
+  readonly clientUrls: readonly string[]
+}
+
+export interface ServerFacts {
+  readonly endpoint: string
+  readonly memberId: string | undefined
+  /** A refusal is a response too. */
+  readonly responds: boolean
+  readonly status: Seen<StatusFacts>
+  readonly metrics: Seen<MetricFacts>
+  /** Whether a read succeeds without a login and without a client certificate. */
+  readonly admitsAnyone: Seen<boolean>
+}
+
+export interface StatusFacts {
+  readonly clusterId: string
+  readonly version: string
+  readonly hasLeader: boolean
+  readonly appliedIndex: number
+  readonly revision: number
+  readonly fileBytes: number
+  readonly usedBytes: number
+  /** 0 if the server does not report it, and negative without a quota. */
+  readonly quotaBytes: number
+}
+
+/** A field is undefined if the server lacks its metric. */
+export interface MetricFacts {
+  readonly isQuorate: boolean
+  readonly hasLeader: boolean | undefined
+  readonly quotaBytes: number | undefined
+  /** 0 or less before the first compaction. */
+  readonly compactedRevision: number | undefined
+  /** The log's syncs since the server started, and how many took longer than SLOW_SYNC_MS. */
+  readonly syncs: { readonly count: number; readonly slow: number } | undefined
+}
+
+/** The histogram bucket nearest to the default heartbeat interval of 100 ms. */
+export const SLOW_SYNC_MS = 128
+
+export interface PortCertificates {
+  readonly url: string
+  /** The server's chain, and the client certificate that was used for it. */
+  readonly certificates: Seen<readonly CertificateFacts[]>
+}
+
+export interface CertificateFacts {
+  readonly role: 'server' | 'CA' | 'client'
+  readonly name: string
+  readonly fingerprint: string
+  readonly validFromMs: number
+  readonly validToMs: number
+}

@@ -1,0 +1,135 @@
+/** The rules about membership, leadership and replication. */
+
+import type { ClusterFacts, ServerFacts } from './facts.ts'
+import {
+  critical,
+  eachServer,
+  grouped,
+  listed,
+  serverName,
+  warning,
+  type Verdict,
+} from './verdict.ts'
+
+/** etcd's members start to refuse writes when they are 5,000 entries behind their own log. */
+const MAX_LAG_ENTRIES = 1000
+
+export function voters({ members }: ClusterFacts): Verdict[] {
+  if (!members.ok) return [{ reason: members.reason }]
+  const count = members.value.filter(({ isLearner }) => !isLearner).length
+  if (count % 2 === 1) return []
+  return [
+    warning(
+      `The cluster has ${count} voters, and survives no more failures than it would with ${count - 1}.`,
+      'Add a voter with "quorate member add", or remove one with "quorate member remove".',
+    ),
+  ]
+}
+
+export function reachability(facts: ClusterFacts): Verdict[] {
+  const { members, servers } = facts
+  const isAnyUp = servers.some(({ responds }) => responds)
+  const silent = servers.flatMap((server) => {
+    const { responds, status, endpoint } = server
+    if (responds || status.ok) return []
+    const name = serverName(facts, server)
+    return (isAnyUp ? warning : critical)(
+      `${name === endpoint ? name : `${name} (${endpoint})`} cannot be reached from here: ${status.reason}.`,
+      isAnyUp
+        ? 'Check that it runs and that this machine may connect to it. Replace a member that is lost.'
+        : 'Check that the server runs, and that --endpoints and the TLS flags are right.',
+    )
+  })
+  if (!members.ok) return [...silent, { subject: 'other members', reason: members.reason }]
+  const unstarted = members.value
+    .filter(({ clientUrls }) => clientUrls.length === 0)
+    .map(({ id }) =>
+      warning(
+        `Member ${id} was added, but has not joined yet.`,
+        `Start it, or run "quorate member remove ${id}".`,
+      ),
+    )
+  return [...silent, ...unstarted]
+}
+
+export function identity(facts: ClusterFacts): Verdict[] {
+  const groups = groupedBy(facts, ({ status }) => (status.ok ? status.value.clusterId : undefined))
+  if (groups.length < 2) return []
+  return [
+    critical(
+      `The servers belong to different clusters: ${groups.join('; ')}.`,
+      'Correct --endpoints, or the --initial-cluster of the member that founded its own cluster.',
+    ),
+  ]
+}
+
+export function leader(facts: ClusterFacts): Verdict[] {
+  const known = facts.servers.filter((server) => hasLeader(server) !== undefined)
+  const without = known.filter((server) => hasLeader(server) === false)
+  if (without.length > 0 && without.length === known.length) {
+    const names = listed(without.map((server) => serverName(facts, server)))
+    return [
+      critical(
+        `No leader is known to ${names}, so writes there fail.`,
+        'An election takes seconds. If this lasts, start the stopped voters or repair the network ' +
+          'between them. If a majority is lost for good, restore a backup.',
+      ),
+    ]
+  }
+  return [...cutOff(facts)]
+}
+
+const cutOff = eachServer((server, name) => {
+  if (hasLeader(server) !== false) {
+    return server.status.ok || hasLeader(server) ? undefined : server.status.reason
+  }
+  return warning(
+    `${name} has no leader, although other members have one.`,
+    'Check the network between its peer URLs and those of the others.',
+  )
+})
+
+/** The metrics need no login, which itself needs a leader. */
+function hasLeader({ status, metrics }: ServerFacts): boolean | undefined {
+  if (status.ok) return status.value.hasLeader
+  return metrics.ok ? metrics.value.hasLeader : undefined
+}
+
+export const lag = eachServer(({ status }, name, { committedIndex }) => {
+  if (!status.ok) return status.reason
+  const entries = committedIndex - status.value.appliedIndex
+  if (entries <= MAX_LAG_ENTRIES) return undefined
+  return warning(
+    `${name} is ${grouped(entries)} entries behind the cluster.`,
+    'A member that has just started catches up by itself. Otherwise check its disk, CPU and network.',
+  )
+})
+
+export function versions(facts: ClusterFacts): Verdict[] {
+  const gaps = eachServer(({ status, metrics }) => {
+    if (!status.ok) return status.reason
+    const isHidden = metrics.ok && metrics.value.isQuorate && facts.servers.length > 1
+    return isHidden ? 'Quorate reports its etcd version, not its own release' : undefined
+  })(facts)
+  const groups = groupedBy(facts, ({ status }) => (status.ok ? status.value.version : undefined))
+  if (groups.length < 2) return [...gaps]
+  return [
+    warning(
+      `The members report different versions: ${groups.join('; ')}.`,
+      'Finish the upgrade, one member at a time.',
+    ),
+    ...gaps,
+  ]
+}
+
+/** Returns a phrase for each value, such as `3.6.4 on n1 and n2`. */
+function groupedBy(
+  facts: ClusterFacts,
+  valueOf: (server: ServerFacts) => string | undefined,
+): string[] {
+  const values = new Set(facts.servers.map(valueOf).filter((value) => value !== undefined))
+  return [...values].map((value) => {
+    const servers = facts.servers.filter((server) => valueOf(server) === value)
+    return `${value} on ${listed(servers.map((server) => serverName(facts, server)))}`
+  })
+}

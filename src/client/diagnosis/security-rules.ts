@@ -1,0 +1,64 @@
+/** The rules about certificates and access. */
+
+import { placeOf } from '../dial.ts'
+import type { CertificateFacts, ClusterFacts } from './facts.ts'
+import { critical, eachServer, listed, warning, type Verdict } from './verdict.ts'
+
+const DAY_MS = 24 * 60 * 60 * 1000
+const NOTICE_MS = 30 * DAY_MS
+/** Tools renew short-lived certificates with a third of their life left, so warn only after that. */
+const NOTICE_SHARE = 0.2
+
+export function certificates({ certificates: ports, nowMs }: ClusterFacts): Verdict[] {
+  const gaps: Verdict[] = []
+  const found = new Map<string, { certificate: CertificateFacts; urls: string[] }>()
+  for (const { url, certificates: seen } of ports) {
+    if (!seen.ok) gaps.push({ subject: url, reason: seen.reason })
+    for (const certificate of seen.ok ? seen.value : []) {
+      const urls = found.get(certificate.fingerprint)?.urls ?? []
+      found.set(certificate.fingerprint, { certificate, urls: [...new Set([...urls, url])] })
+    }
+  }
+  const problems = [...found.values()].flatMap(({ certificate, urls }) => {
+    const { role, name, validFromMs, validToMs } = certificate
+    const place = role === 'client' ? 'in --cert' : `of ${listed(urls)}`
+    const subject = `The ${role} certificate ${name === '' ? '' : `"${name}" `}${place}`
+    const advice = 'Connections fail with an expired certificate. Issue and install a new one.'
+    if (nowMs > validToMs) return critical(`${subject} expired on ${timeText(validToMs)}.`, advice)
+    if (nowMs < validFromMs) {
+      const problem = `${subject} is not valid until ${timeText(validFromMs)}.`
+      return critical(problem, 'Check the clocks of this machine and of the issuer.')
+    }
+    const noticeMs = Math.min(NOTICE_MS, (validToMs - validFromMs) * NOTICE_SHARE)
+    if (validToMs - nowMs > noticeMs) return []
+    return warning(`${subject} expires on ${timeText(validToMs)}.`, advice)
+  })
+  return [...problems, ...gaps]
+}
+
+function timeText(timeMs: number): string {
+  return `${new Date(timeMs).toISOString().slice(0, 16).replace('T', ' at ')} UTC`
+}
+
+export const access = eachServer(({ admitsAnyone, endpoint, memberId }, name, { members }) => {
+  if (!admitsAnyone.ok) return admitsAnyone.reason
+  if (!admitsAnyone.value) return undefined
+  const advice =
+    'Anyone who can connect can read and change all data. Add users and run "quorate auth enable", ' +
+    'or require client certificates with --trusted-ca-file.'
+  if (!isLocal(endpoint)) {
+    const place = name === endpoint ? '' : ` at ${endpoint}`
+    return warning(`${name} serves clients${place} without a login or a certificate.`, advice)
+  }
+  const member = members.ok ? members.value.find(({ id }) => id === memberId) : undefined
+  // A port with TLS may require a certificate, although the local one does not.
+  const open = member?.clientUrls.find((url) => url.startsWith('http:') && !isLocal(url))
+  if (open !== undefined)
+    return warning(`${name} requires no login, and advertises ${open}.`, advice)
+  return 'no login is required on loopback, and other listening addresses are not visible'
+})
+
+function isLocal(endpoint: string): boolean {
+  const { hostname } = new URL(placeOf(endpoint, false).url)
+  return /^(localhost|127\.[\d.]+|\[::1\])$/.test(hostname)
+}

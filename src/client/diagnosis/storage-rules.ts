@@ -1,0 +1,110 @@
+/** The rules about disks, space and alarms. */
+
+import { SLOW_SYNC_MS, type ClusterFacts } from './facts.ts'
+import {
+  critical,
+  eachServer,
+  grouped,
+  listed,
+  memberName,
+  warning,
+  type Verdict,
+} from './verdict.ts'
+
+/** Fewer slow syncs than this may be a single stall, such as one at startup. */
+const MIN_SLOW_SYNCS = 5
+const MAX_SLOW_SHARE = 0.01
+const MIN_SYNCS = 20
+const QUOTA_WARNING = 0.8
+const QUOTA_CRITICAL = 0.95
+/** The revisions that may be kept before any compaction, and since the last one. */
+const MAX_UNCOMPACTED = 10_000
+const MAX_HISTORY = 1_000_000
+
+export const disk = eachServer(({ metrics }, name) => {
+  if (!metrics.ok) return metrics.reason
+  if (metrics.value.syncs === undefined) return 'the metrics have no sync times'
+  const { count, slow } = metrics.value.syncs
+  if (slow < MIN_SLOW_SYNCS || slow <= count * MAX_SLOW_SHARE) {
+    return count < MIN_SYNCS ? 'too few writes since the start' : undefined
+  }
+  return warning(
+    `${name} has been slow to sync its log: ${grouped(slow)} of ${grouped(count)} syncs since its ` +
+      `start took over ${SLOW_SYNC_MS} ms.`,
+    'Slow syncs delay writes and can cause elections. Give the log an SSD of its own (--wal-dir).',
+  )
+})
+
+export const quota = eachServer(({ status, metrics }, name) => {
+  if (!status.ok) return status.reason
+  const { fileBytes, usedBytes } = status.value
+  const limit = status.value.quotaBytes || (metrics.ok ? metrics.value.quotaBytes : undefined)
+  if (!limit) return metrics.ok ? 'the server does not report its quota' : metrics.reason
+  if (limit < 0) return undefined
+  // etcd's quota counts the whole file, and Quorate's only the bytes in use.
+  const isEtcd = metrics.ok && !metrics.value.isQuorate
+  const bytes = isEtcd ? fileBytes : usedBytes
+  if (bytes < limit * QUOTA_WARNING) {
+    return metrics.ok || fileBytes < limit * QUOTA_WARNING ? undefined : metrics.reason
+  }
+  const defrag = metrics.ok && !isEtcd ? '' : ' and then "quorate defrag"'
+  return (bytes < limit * QUOTA_CRITICAL ? warning : critical)(
+    `${name} uses ${Math.floor((100 * bytes) / limit)}% of its quota of ${sizeText(limit)}.`,
+    `Writes fail at 100%. Run "quorate compaction"${defrag}, or raise --quota-backend-bytes.`,
+  )
+})
+
+function sizeText(bytes: number): string {
+  const [unit, size] = bytes < 2 ** 30 ? ['MiB', bytes / 2 ** 20] : ['GiB', bytes / 2 ** 30]
+  return `${Number(size.toFixed(2))} ${unit}`
+}
+
+/** No server reports its compaction settings, so this judges the history that they leave. */
+export function compaction({ servers }: ClusterFacts): Verdict[] {
+  const histories = servers.flatMap(({ status, metrics }) => {
+    const compacted = metrics.ok ? metrics.value.compactedRevision : undefined
+    return status.ok && compacted !== undefined ? { ...status.value, compacted } : []
+  })
+  const newest = histories.toSorted((a, b) => b.revision - a.revision)[0]
+  if (newest === undefined) {
+    const failed = servers.flatMap(({ status, metrics }) => [status, metrics]).find(({ ok }) => !ok)
+    const isUp = servers.some(({ responds }) => responds)
+    const reason = failed?.ok === false ? failed.reason : 'the metrics have no compacted revision'
+    return [{ reason: isUp ? reason : 'no response' }]
+  }
+  const { revision, compacted } = newest
+  const advice =
+    'History grows until it fills the quota. Unless a client compacts it, as Kubernetes does, ' +
+    'check that every member has --auto-compaction-retention, such as 1h.'
+  if (compacted > 0) {
+    const problem = `The history holds ${grouped(revision - compacted)} revisions since its last compaction.`
+    return revision - compacted > MAX_HISTORY ? [warning(problem, advice)] : []
+  }
+  if (revision <= MAX_UNCOMPACTED) {
+    return [{ reason: 'servers do not report the setting, and the history is too short to tell' }]
+  }
+  return [
+    warning(`The history of ${grouped(revision)} revisions has never been compacted.`, advice),
+  ]
+}
+
+const ALARM_ADVICE: Readonly<Record<string, string>> = {
+  NOSPACE:
+    'Writes that need space fail. Run "quorate compaction", "quorate defrag --cluster" and then ' +
+    '"quorate alarm disarm".',
+  CORRUPT:
+    "A member's data differs from the others'. Remove that member, add a new one, and then run " +
+    '"quorate alarm disarm".',
+}
+
+export function alarms(facts: ClusterFacts): Verdict[] {
+  if (!facts.alarms.ok) return [{ reason: facts.alarms.reason }]
+  const active = facts.alarms.value
+  return [...new Set(active.map(({ name }) => name))].map((alarm) => {
+    const names = active
+      .filter(({ name }) => name === alarm)
+      .map(({ memberId }) => memberName(facts, memberId) ?? `member ${memberId}`)
+    const advice = ALARM_ADVICE[alarm] ?? "Read the member's log."
+    return critical(`The ${alarm} alarm is active for ${listed(names)}.`, advice)
+  })
+}

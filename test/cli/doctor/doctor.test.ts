@@ -1,0 +1,66 @@
+/** Runs `quorate doctor` against real servers. The rules have their own tests. */
+
+import { expect, onTestFinished, test } from 'vitest'
+import type { Diagnosis } from '../../../src/client/diagnosis/diagnose.ts'
+import { startCluster, startServer } from '../../../src/embed.ts'
+import { CertificateFolder } from '../../support/certificates.ts'
+import { gatherFacts } from '../../../src/cli/doctor/gather.ts'
+import { clientOptions } from '../../../src/cli/client-options.ts'
+import { PATIENCE_MS } from '../../support/patience.ts'
+import { runInProcess } from '../in-process.ts'
+
+const PATIENT = [`--dial-timeout=${PATIENCE_MS}ms`, `--command-timeout=${PATIENCE_MS}ms`]
+
+async function doctor(endpoint = ''): Promise<[code: number | undefined, ...checks: string[]]> {
+  const { code, stdout } = await runInProcess([
+    'doctor',
+    '-wjson',
+    '--endpoints',
+    endpoint,
+    ...PATIENT,
+  ])
+  const { findings } = JSON.parse(String(stdout)) as Diagnosis
+  return [code, ...findings.map(({ check }) => check)]
+}
+
+test('doctor finds all members from one endpoint, and its exit code follows the severity', async () => {
+  const cluster = await startCluster(3)
+  onTestFinished(() => cluster.stop())
+  const [first, second, third] = cluster.members
+  await expect.poll(() => doctor(first?.endpoints[0])).toEqual([0])
+  await third?.kill()
+  await expect.poll(() => doctor(first?.endpoints[0])).toEqual([3, 'reachability'])
+  await second?.kill()
+  const leader = ['leader', 'reachability', 'reachability']
+  const status = ['status', '-wfields', '--endpoints', first?.endpoints[0] ?? '']
+  await expect
+    .poll(async () => String((await runInProcess(status)).stdout))
+    .toContain('"Leader" : 0\n')
+  expect(await doctor(first?.endpoints[0])).toEqual([4, ...leader])
+})
+
+test('doctor explains an alarm, and lists the checks that it could not make', async () => {
+  const server = await startServer({ quotaBackendBytes: 1000 })
+  onTestFinished(() => server.stop())
+  const flags = ['--endpoints', server.endpoints.join(), ...PATIENT]
+  await runInProcess(['put', 'key', 'x'.repeat(2000), ...flags])
+  const output = async () => String((await runInProcess(['doctor', ...flags])).stdout)
+  await expect.poll(output).toMatch(/^CRITICAL: The NOSPACE alarm is active for \w+\.\n  Writes/)
+  expect(await output()).toMatch(/\nNot checked:\n  compaction: .*\n  disk \(/)
+})
+
+test('doctor reads the certificates, and sees that one is required', async () => {
+  const files = new CertificateFolder()
+  onTestFinished(() => files.remove())
+  const { caFile, certFile, keyFile } = files
+  const server = await startServer({ certFile, keyFile, trustedCaFile: caFile })
+  onTestFinished(() => server.stop())
+  const times = { dialTimeout: PATIENCE_MS, commandTimeout: PATIENCE_MS }
+  const tls = { cacert: caFile, cert: certFile, key: keyFile }
+  const facts = await gatherFacts(
+    await clientOptions({ endpoints: server.endpoints, ...tls, ...times }),
+  )
+  expect(facts.servers).toMatchObject([{ status: { ok: true }, admitsAnyone: { value: false } }])
+  const value = [{ role: 'client' }, { role: 'server', name: 'server' }, { role: 'CA' }]
+  expect(facts.certificates).toMatchObject([{ certificates: { value } }])
+})

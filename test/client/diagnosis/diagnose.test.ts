@@ -1,0 +1,177 @@
+import { expect, test } from 'vitest'
+import { diagnose, type Check } from '../../../src/client/diagnosis/diagnose.ts'
+import type * as facts from '../../../src/client/diagnosis/facts.ts'
+
+const DAY_MS = 86_400_000
+const GIB = 2 ** 30
+const ok = <Value>(value: Value) => ({ ok: true, value }) as const
+const unseen = (reason: string) => ({ ok: false, reason }) as const
+
+type Change = Partial<Omit<facts.ServerFacts, 'status' | 'metrics'>> & {
+  readonly status?: Partial<facts.StatusFacts> | string
+  readonly metrics?: Partial<facts.MetricFacts> | string
+  readonly member?: Partial<facts.MemberFacts>
+}
+
+/** Returns a healthy cluster with one member for each change. */
+function cluster(...changes: Change[]): facts.ClusterFacts {
+  const members = changes.map(({ member }, at) => {
+    const name = `n${at + 1}`
+    return {
+      id: `0${at + 1}`,
+      name,
+      isLearner: false,
+      clientUrls: [`http://${name}:2379`],
+      ...member,
+    }
+  })
+  const servers = changes.map(({ status, metrics, member: _member, ...rest }, at) => ({
+    ...{ endpoint: `http://n${at + 1}:2379`, memberId: `0${at + 1}` },
+    ...{ responds: true, admitsAnyone: ok(false), ...rest },
+    status:
+      typeof status === 'string'
+        ? unseen(status)
+        : ok({
+            ...{ clusterId: 'c1', version: '3.6.4', hasLeader: true, appliedIndex: 5000 },
+            ...{ revision: 900, fileBytes: 100, usedBytes: 100, quotaBytes: GIB, ...status },
+          }),
+    metrics:
+      typeof metrics === 'string'
+        ? unseen(metrics)
+        : ok({
+            ...{ isQuorate: false, hasLeader: true, quotaBytes: GIB, compactedRevision: 800 },
+            ...{ syncs: { count: 1000, slow: 0 }, ...metrics },
+          }),
+  }))
+  const rest = { nowMs: 0, alarms: ok([]), committedIndex: 5000, certificates: [] }
+  return { members: ok(members), servers, ...rest }
+}
+
+function withCertificate(fromDay: number, toDay: number): facts.ClusterFacts {
+  const validity = { validFromMs: fromDay * DAY_MS, validToMs: toDay * DAY_MS }
+  const certificates = ok([{ role: 'server', name: 'db', fingerprint: 'f', ...validity } as const])
+  return { ...cluster({}), certificates: ['a:1', 'b:1'].map((url) => ({ url, certificates })) }
+}
+
+const DOWN: Change = { responds: false, status: 'refused', metrics: 'refused' }
+const LOST: Change = { status: { hasLeader: false } }
+const FULL_FILE = { fileBytes: 0.96 * GIB }
+const OPEN: Change = { admitsAnyone: ok(true) }
+const LOCAL: Change = { ...OPEN, endpoint: '127.0.0.1:2379' }
+const never = (revision: number): Change => ({
+  status: { revision },
+  metrics: { compactedRevision: -1 },
+})
+
+test.for<[Check, string, string, facts.ClusterFacts]>([
+  ['voters', 'warning', 'has 2 voters', cluster({}, {})],
+  ['reachability', 'warning', 'n3 (http://n3:2379) cannot be reached', cluster({}, {}, DOWN)],
+  ['reachability', 'critical', 'from here: refused', cluster(DOWN)],
+  [
+    'reachability',
+    'warning',
+    '02 was added',
+    cluster({}, { member: { clientUrls: [], isLearner: true } }),
+  ],
+  [
+    'identity',
+    'critical',
+    'c1 on n1 and n2; c2 on n3',
+    cluster({}, {}, { status: { clusterId: 'c2' } }),
+  ],
+  ['leader', 'critical', 'No leader is known to n1, n2 and n3', cluster(LOST, LOST, LOST)],
+  [
+    'leader',
+    'critical',
+    'No leader',
+    cluster({ status: 'timeout', metrics: { hasLeader: false } }),
+  ],
+  ['leader', 'warning', 'n2 has no leader', cluster({}, LOST, {})],
+  ['lag', 'warning', 'n1 is 1,001 entries behind', cluster({ status: { appliedIndex: 3999 } })],
+  ['versions', 'warning', '3.5.9 on n3', cluster({}, {}, { status: { version: '3.5.9' } })],
+  [
+    'disk',
+    'warning',
+    '11 of 1,000 syncs',
+    cluster({ metrics: { syncs: { count: 1000, slow: 11 } } }),
+  ],
+  [
+    'quota',
+    'critical',
+    '96% of its quota of 1 GiB',
+    cluster({ status: { ...FULL_FILE, quotaBytes: 0 } }),
+  ],
+  [
+    'quota',
+    'warning',
+    '80%',
+    cluster({ status: { usedBytes: 0.8 * GIB }, metrics: { isQuorate: true } }),
+  ],
+  ['compaction', 'warning', '10,001 revisions has never been', cluster(never(10_001))],
+  [
+    'compaction',
+    'warning',
+    '1,000,001 revisions since',
+    cluster({ status: { revision: 1_000_801 } }),
+  ],
+  [
+    'alarms',
+    'critical',
+    'CORRUPT alarm is active for n1',
+    { ...cluster({}), alarms: ok([{ memberId: '01', name: 'CORRUPT' }]) },
+  ],
+  ['certificates', 'warning', 'of a:1 and b:1 expires on 1970-01-30', withCertificate(-300, 29)],
+  ['certificates', 'critical', 'expired on', withCertificate(-300, -1)],
+  ['certificates', 'critical', 'is not valid until', withCertificate(1, 300)],
+  ['access', 'warning', 'at http://n1:2379 without a login', cluster(OPEN)],
+  ['access', 'warning', 'advertises http://n1:2379', cluster(LOCAL)],
+])('the %s check reports one %s: "%s"', ([check, severity, text, given]) => {
+  const { health, findings } = diagnose(given)
+  expect(findings).toMatchObject([{ check, severity, problem: expect.stringContaining(text) }])
+  expect(health).toBe(severity)
+})
+
+test.for<[string, facts.ClusterFacts]>([
+  ['three healthy members', cluster({}, {}, {})],
+  ['a learner beside one voter', cluster({}, { member: { isLearner: true } })],
+  ['a lag of 1,000 entries', cluster({ status: { appliedIndex: 4000 } })],
+  ['1% of slow syncs', cluster({ metrics: { syncs: { count: 1000, slow: 10 } } })],
+  ['a few slow syncs at startup', cluster({ metrics: { syncs: { count: 30, slow: 4 } } })],
+  ['79% of the quota', cluster({ status: { fileBytes: 0.79 * GIB } })],
+  ['a large file in Quorate', cluster({ status: FULL_FILE, metrics: { isQuorate: true } })],
+  ['a server without a quota', cluster({ status: { ...FULL_FILE, quotaBytes: -1 } })],
+  ['a long history that is compacted', cluster({ status: { revision: 1_000_800 } })],
+  ['a certificate with 31 days left', withCertificate(-300, 31)],
+  ['a short-lived certificate with a third left', withCertificate(-2, 1)],
+])('nothing is reported for %s', ([, given]) => {
+  expect(diagnose(given)).toEqual({ health: 'healthy', findings: [], unchecked: [] })
+})
+
+test.for<[string, Check[], facts.ClusterFacts]>([
+  [
+    'without metrics',
+    ['quota', 'compaction', 'disk'],
+    cluster({ status: FULL_FILE, metrics: '404' }),
+  ],
+  ['with a short history', ['compaction'], cluster(never(10_000))],
+  ['after few writes', ['disk'], cluster({ metrics: { syncs: { count: 3, slow: 0 } } })],
+  ['on loopback', ['access'], cluster({ ...LOCAL, member: { clientUrls: ['http://[::1]:2379'] } })],
+  [
+    'without a member list',
+    ['reachability', 'voters'],
+    { ...cluster({}), members: unseen('denied') },
+  ],
+])('%s, the checks %j are listed as not made', ([, checks, given]) => {
+  const { findings, unchecked } = diagnose(given)
+  expect(findings).toEqual([])
+  expect(unchecked.map(({ check }) => check)).toEqual(checks)
+})
+
+test('a cluster whose status cannot be read is not called healthy', () => {
+  expect(diagnose(cluster({ status: 'permission denied' })).health).toBe('unknown')
+})
+
+test('critical findings come before warnings', () => {
+  const { health, findings } = diagnose(cluster({}, { status: FULL_FILE }))
+  expect([health, ...findings.map(({ check }) => check)]).toEqual(['critical', 'quota', 'voters'])
+})
