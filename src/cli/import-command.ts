@@ -19,9 +19,8 @@ import { ImportMetrics } from './import/import-metrics.ts'
 import { runImport } from './import/importer.ts'
 import { Lag } from './import/lag.ts'
 import type { Proof } from './import/options.ts'
-import { grouped, keysText } from './import/progress.ts'
 import { checkCopiesOfServices, orderedSections, type Section } from './import/sections.ts'
-import { print } from './output.ts'
+import { grouped, keysText, print } from './output.ts'
 
 interface Flags extends ClientFlags {
   readonly from: readonly string[]
@@ -62,7 +61,8 @@ export function runImportCommand(words: readonly string[]): Promise<number> {
       report,
       progress: process.stderr,
     })
-    if (proof === undefined) print(['the import is over: another process has cut over'])
+    if (proof === undefined)
+      print(['this import has stopped: another process has taken it over with --cut-over'])
     else print(reportOf(proof))
     return 0
   })

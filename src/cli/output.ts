@@ -39,3 +39,12 @@ export function sizeText(bytes: number): string {
 export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`
 }
+
+/** `1 key`, `1,234 keys`. */
+export function keysText(count: number): string {
+  return `${grouped(count)} ${count === 1 ? 'key' : 'keys'}`
+}
+
+export function grouped(value: number): string {
+  return value.toLocaleString('en-US')
+}

@@ -9,6 +9,7 @@ import { restoreSnapshot, type RestoreOptions } from '../../server/etcd-files/et
 import { visible } from '../../config/texts.ts'
 import type { Action, Invocation } from '../command-spec.ts'
 import { counted, warn } from '../output.ts'
+import { Progress } from '../progress.ts'
 
 interface Flags {
   readonly name: string
@@ -27,7 +28,9 @@ export function restore(report: NodeJS.WritableStream): Action {
   return async ({ args: [file], flags }: Invocation<[file: string], Flags>) => {
     const options = await optionsOf(file, flags)
     if (typeof options === 'string') return fail(options, 2)
-    const restored = await restoreSnapshot(options, LOGGER)
+    const restored = await new Progress().during((progress) =>
+      restoreSnapshot({ ...options, onRead: progress.reading('restoring') }, LOGGER),
+    )
     if (!restored.ok) return fail(restored.message, 1)
     const contents = `${counted(restored.keys, 'key')} and ${counted(restored.leases, 'lease')}`
     report.write(

@@ -1,24 +1,20 @@
 /** `snapshot save` and `snapshot status`. */
 
-import { createWriteStream } from 'node:fs'
 import { rename, rm } from 'node:fs/promises'
-import { dirname } from 'node:path'
-import { pipeline } from 'node:stream/promises'
 import { crc32c } from '../../base/crc32c.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { DatabaseReader } from '../../bbolt/database-reader.ts'
-import { decodeSnapshotResponse, MaintenanceService } from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
 import { REVISION_BYTES } from '../../mvcc/revision.ts'
 import { SnapshotFile } from '../../server/etcd-files/snapshot-file.ts'
-import { RoomWatch } from '../../storage/disk-room.ts'
+import { downloadSnapshot } from '../backup/snapshot-download.ts'
 import type { Invocation } from '../command-spec.ts'
 import { fieldLines } from '../formats/fields.ts'
 import { printReport } from '../formats/report.ts'
 import { print, sizeText } from '../output.ts'
+import { Progress } from '../progress.ts'
 import { textOfBytes } from '../raw-text.ts'
 import { UsageError } from '../usage-error.ts'
-import { EMPTY_REQUEST } from './request.ts'
 
 const HEADINGS = ['HASH', 'REVISION', 'TOTAL KEYS', 'TOTAL SIZE', 'VERSION']
 
@@ -35,30 +31,24 @@ export async function save({
   const hasLimit = command.getOptionValueSource('commandTimeout') !== 'default'
   const timeoutMs = hasLimit ? options.callTimeoutMs : undefined
   const partial = `${path}.part`
-  let version = ''
-  async function* blobs(): AsyncGenerator<Uint8Array> {
-    const room = new RoomWatch(dirname(path))
-    const { snapshot } = MaintenanceService
-    for await (const message of client.stream(snapshot.path, EMPTY_REQUEST, timeoutMs)) {
-      const response = decodeSnapshotResponse(message)
-      version ||= response.version
-      await room.onWrite(response.blob.length, response.remainingBytes)
-      yield response.blob
+  const version = await new Progress().during(async (progress) => {
+    try {
+      const sent = await downloadSnapshot(client, partial, progress, timeoutMs)
+      const problem = withSnapshot(partial, progress, (file) => file.findHashProblem())
+      if (problem !== undefined) throw new Error(`cannot save ${path}: ${problem}`)
+      await rename(partial, path)
+      return sent
+    } finally {
+      await rm(partial, { force: true })
     }
-  }
-  try {
-    await pipeline(blobs(), createWriteStream(partial, { mode: 0o600, flush: true }))
-    const problem = withSnapshot(partial, (file) => file.findHashProblem())
-    if (problem !== undefined) throw new Error(`cannot save ${path}: ${problem}`)
-    await rename(partial, path)
-  } finally {
-    await rm(partial, { force: true })
-  }
+  })
   print([`Snapshot saved at ${path}`, ...(version === '' ? [] : [`Server version ${version}`])])
 }
 
 export async function status({ args: [path], flags }: Invocation<[file: string]>): Promise<void> {
-  const summary = withSnapshot(path, (file) => summarize(new DatabaseReader(file)))
+  const summary = await new Progress().during(async (progress) =>
+    withSnapshot(path, progress, (file) => summarize(new DatabaseReader(file))),
+  )
   const { hash, revision, totalKey, totalSize, version } = summary
   const row = [hash.toString(16), String(revision), String(totalKey), sizeText(totalSize), version]
   printReport(flags, {
@@ -89,10 +79,14 @@ function summarize(database: DatabaseReader) {
   return { hash: hash >>> 0, revision, totalKey: liveKeys.size, totalSize, version }
 }
 
-function withSnapshot<Result>(path: string, read: (file: SnapshotFile) => Result): Result {
+function withSnapshot<Result>(
+  path: string,
+  progress: Progress,
+  read: (file: SnapshotFile) => Result,
+): Result {
   let file: SnapshotFile | undefined
   try {
-    file = new SnapshotFile(path)
+    file = new SnapshotFile(path, progress.reading('reading'))
     return read(file)
   } catch (error) {
     throw new Error(`cannot read ${path}: ${reasonOf(error)}`, { cause: error })

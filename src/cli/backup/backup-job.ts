@@ -8,10 +8,11 @@
 
 import { rm } from 'node:fs/promises'
 import { reasonOf } from '../../base/reason.ts'
-import { checkSnapshot } from '../../server/etcd-files/snapshot-check.ts'
+import { checkSnapshot, type CheckedSnapshot } from '../../server/etcd-files/snapshot-check.ts'
 import { delay } from '../../server/turn.ts'
 import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
 import { sizeText } from '../output.ts'
+import { Progress } from '../progress.ts'
 import type { BackupFolder } from './backup-folder.ts'
 import type { BackupMetrics } from './backup-metrics.ts'
 import type { Retention } from './retention.ts'
@@ -49,8 +50,7 @@ export class BackupJob {
     try {
       cluster = await findSource(client)
       part = await folder.begin(cluster, timeMs)
-      await downloadSnapshot(client, part)
-      const checked = await checkSnapshot(part)
+      const checked = await saveChecked(client, part)
       const path = await folder.finish(part)
       metrics.countSuccess({ ...checked, timeMs })
       report(`saved ${path}: revision ${checked.revision}, ${sizeText(checked.bytes)}`)
@@ -95,6 +95,13 @@ export class BackupJob {
       await client.close()
     }
   }
+}
+
+function saveChecked(client: EtcdClient, path: string): Promise<CheckedSnapshot> {
+  return new Progress().during(async (progress) => {
+    await downloadSnapshot(client, path, progress)
+    return checkSnapshot(path, progress.reading('verifying'))
+  })
 }
 
 /** Returns early if `timeMs` is more than `longestMs` away, which means the clock was set back. */

@@ -6,30 +6,31 @@
 import { createWriteStream } from 'node:fs'
 import { dirname } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import {
-  decodeSnapshotResponse,
-  encodeSnapshotRequest,
-  MaintenanceService,
-} from '../../codec/etcdserverpb.ts'
+import { decodeSnapshotResponse, MaintenanceService } from '../../codec/etcdserverpb.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { RoomWatch } from '../../storage/disk-room.ts'
+import { EMPTY_REQUEST } from '../actions/request.ts'
+import type { Progress } from '../progress.ts'
 
-/** Resolves once the file is on disk. Does not verify it. */
-export async function downloadSnapshot(client: EtcdClient, path: string): Promise<void> {
-  await pipeline(
-    blobsOf(client, dirname(path)),
-    createWriteStream(path, { mode: 0o600, flush: true }),
-  )
-}
-
-async function* blobsOf(client: EtcdClient, folder: string): AsyncGenerator<Uint8Array, void> {
-  const call = await client.open(MaintenanceService.snapshot.path)
-  call.send(encodeSnapshotRequest({}))
-  call.end()
-  const room = new RoomWatch(folder)
-  for await (const answer of call.answers()) {
-    const { remainingBytes, blob } = decodeSnapshotResponse(answer)
-    await room.onWrite(blob.length, remainingBytes)
-    yield blob
+/** Resolves with the server's version, if it sends one, once the file is on disk. Does not verify it. */
+export async function downloadSnapshot(
+  client: EtcdClient,
+  path: string,
+  progress: Progress,
+  timeoutMs?: number,
+): Promise<string> {
+  let version = ''
+  async function* blobs(): AsyncGenerator<Uint8Array, void> {
+    const room = new RoomWatch(dirname(path))
+    const { snapshot } = MaintenanceService
+    for await (const message of client.stream(snapshot.path, EMPTY_REQUEST, timeoutMs)) {
+      const { blob, remainingBytes, ...response } = decodeSnapshotResponse(message)
+      version ||= response.version
+      await room.onWrite(blob.length, remainingBytes)
+      progress.add('downloading', blob.length, blob.length + remainingBytes)
+      yield blob
+    }
   }
+  await pipeline(blobs(), createWriteStream(path, { mode: 0o600, flush: true }))
+  return version
 }

@@ -6,7 +6,7 @@ import type { Cluster, Present } from './cluster.ts'
 import { MARKS } from '../../discovery/datacenters.ts'
 import { decodeMark, markKey, type Mark, type Position } from './mark.ts'
 import type { SessionParts } from './options.ts'
-import { keysText } from './progress.ts'
+import { keysText } from '../output.ts'
 import { feedsItself, haveTargetsInCommon, prefixRange, type Section } from './sections.ts'
 import { Target } from './target.ts'
 import { UsageError } from '../client-command.ts'
@@ -14,7 +14,7 @@ import { CallError } from '../../client/client-call.ts'
 import { DialError } from '../../client/dial.ts'
 import { STATUS } from '../../rpc/status.ts'
 
-/** The clients have moved. Copying again would undo their writes since the cutover. */
+/** The clients have moved, or are about to. Copying again would undo their writes since the cutover. */
 export class ImportOverError extends Error {
   override readonly name = 'ImportOverError'
 }
@@ -30,7 +30,7 @@ export interface Past {
 
 /** Takes over the mark, or rejects with a message for the operator. */
 export async function beginImport(
-  { source, to, sections, maxTxnOps, overwrites, lag }: SessionParts,
+  { source, to, sections, maxTxnOps, overwrites, cutsOver, lag }: SessionParts,
   { owner, hasBegun, isForgotten }: Past,
 ): Promise<Target> {
   const found = await Target.find(to, sections).catch(needsMark('--endpoints'))
@@ -38,6 +38,9 @@ export async function beginImport(
   const present = await readSource(source, sections)
   if (found?.isOver === true) throw new ImportOverError(overText(sections))
   if (hasBegun && found?.owner !== owner) {
+    // A mirror that yields to the cutover has not failed. If it did, its supervisor would
+    // restart it, and it would take the mark back.
+    if (found?.cutsOver === true && !cutsOver) throw new ImportOverError('the cutover has begun')
     throw new Error('another process has taken this import over')
   }
   if (found === undefined && !overwrites) {
@@ -51,7 +54,7 @@ export async function beginImport(
   const before = startsOver || found.inStepAt === undefined ? {} : { inStepAt: found.inStepAt }
   const mark = {
     ...before,
-    ...{ owner, source: present.clusterId, sections, position, isOver: false },
+    ...{ owner, source: present.clusterId, sections, position, cutsOver, isOver: false },
   }
   const target = await Target.take(to, mark, maxTxnOps, lag)
   if (found === undefined && feedsItself(sections)) await refuseItself(source, to, mark)

@@ -26,8 +26,8 @@ const FIRST_PAUSE_MS = 200
 const LONGEST_PAUSE_MS = 10_000
 
 /**
- * Resolves when the import has cut over, with undefined if another process did it. Rejects with a
- * message for the operator when it cannot start or continue.
+ * Resolves when the import has cut over, or with undefined if another process does that.
+ * Rejects with a message for the operator when it cannot start or continue.
  */
 export async function runImport(
   options: ImportOptions,

@@ -22,6 +22,8 @@ export interface Mark extends Pulse {
   readonly source?: string
   readonly sections: readonly Section[]
   readonly position: Position
+  /** The owner was started with --cut-over. Absent in marks from earlier versions. */
+  readonly cutsOver?: boolean
   /** The clients have moved, so nothing more is copied. */
   readonly isOver: boolean
 }

@@ -4,7 +4,7 @@ import type { ClientOptions } from '../../client/etcd-client.ts'
 import type { Cluster } from './cluster.ts'
 import type { ImportMetrics } from './import-metrics.ts'
 import type { Lag } from './lag.ts'
-import type { ProgressOutput } from './progress.ts'
+import type { ProgressOutput } from '../progress.ts'
 import type { Section } from './sections.ts'
 
 export interface ImportOptions {

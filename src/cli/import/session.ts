@@ -2,11 +2,13 @@
 
 import { EMPTY_KEY, type Key } from '../../base/key.ts'
 import { delay } from '../../server/turn.ts'
+import { keysText } from '../output.ts'
+import { Progress } from '../progress.ts'
 import { Backlog } from './backlog.ts'
-import { copySections } from './copy.ts'
+import { copySections, type CopiedPage } from './copy.ts'
 import { carryUsers, cutOver, type Equal } from './cut-over.ts'
+import type { Position } from './mark.ts'
 import type { CarriedUsers, Proof, SessionParts } from './options.ts'
-import { keysText, Progress } from './progress.ts'
 import { prefixRange } from './sections.ts'
 import { SourceWatch } from './source-watch.ts'
 import type { Target } from './target.ts'
@@ -49,22 +51,31 @@ export class Session {
   }
 
   async #copy(): Promise<void> {
-    const { metrics, progress: output, nowMs, report } = this.#parts
+    const { metrics, report } = this.#parts
     const { position } = this.#target
     const revision = position.copied === undefined ? await this.#revision() : position.revision
     const total = await this.#count(revision)
-    const progress = new Progress(total, output, nowMs)
-    const from = { ...position, revision }
-    for await (const { keys, changes } of copySections(
-      { ...this.#parts, target: this.#target },
-      from,
-    )) {
-      progress.add(keys)
-      metrics.countChanges(changes)
-    }
-    progress.end()
+    await this.#walk('copying', { ...position, revision }, total, ({ changes }) =>
+      metrics.countChanges(changes),
+    )
     await this.#target.write([], { revision })
     report(`copied ${keysText(total)}, as of revision ${revision}`)
+  }
+
+  /** Makes the target match the source, and shows the progress. */
+  #walk(
+    label: string,
+    from: Position,
+    total: number,
+    onPage: (page: CopiedPage) => void,
+  ): Promise<void> {
+    const { progress: output, nowMs } = this.#parts
+    return new Progress(output, nowMs).during(async (progress) => {
+      for await (const page of copySections({ ...this.#parts, target: this.#target }, from)) {
+        progress.add(label, page.keys, total, 'keys')
+        onPage(page)
+      }
+    })
   }
 
   #revision(): Promise<number> {
@@ -135,15 +146,16 @@ export class Session {
 
   /** Compares all keys and recopies those that differ, until none does. */
   async #prove(revision: number): Promise<Equal> {
+    // Clients are waiting, so count only if someone sees the progress.
+    const total = this.#parts.progress.isTTY === true ? await this.#count(revision) : 0
     for (;;) {
       const leaseOfKey = new Map<Key, bigint>()
       let [keyCount, differences] = [0, 0]
-      const parts = { ...this.#parts, target: this.#target }
-      for await (const { keys, changes, leases } of copySections(parts, { revision })) {
+      await this.#walk('comparing', { revision }, total, ({ keys, changes, leases }) => {
         keyCount += keys
         differences += changes
         for (const [key, lease] of leases) leaseOfKey.set(key, lease)
-      }
+      })
       if (differences === 0) return { revision, keys: keyCount, leaseOfKey }
       await this.#target.write([], { revision })
       this.#parts.report(`${keysText(differences)} differed, copied again`)

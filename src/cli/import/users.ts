@@ -30,6 +30,7 @@ import { wirePermission } from '../../server/apply/apply-auth.ts'
 import { errorText } from '../../server/errors.ts'
 import { usersIn } from '../../server/etcd-files/snapshot-users.ts'
 import { downloadSnapshot } from '../backup/snapshot-download.ts'
+import { Progress } from '../progress.ts'
 import { CallError } from '../../client/client-call.ts'
 import type { Cluster } from './cluster.ts'
 
@@ -50,7 +51,7 @@ export async function readUsers(source: Cluster): Promise<AuthState | undefined>
   const folder = await mkdtemp(join(tmpdir(), 'quorate-import-'))
   try {
     const file = join(folder, 'snapshot.db')
-    await downloadSnapshot(source, file)
+    await new Progress().during((progress) => downloadSnapshot(source, file, progress))
     return usersIn(file)
   } finally {
     await rm(folder, { recursive: true, force: true })

@@ -25,7 +25,7 @@ import {
 import type { Checkpoint } from '../apply/checkpoint.ts'
 import { EtcdStateError, readEtcdState, type EtcdState } from './etcd-state.ts'
 import { HistoryCheck } from './history-check.ts'
-import { SnapshotFile } from './snapshot-file.ts'
+import { SnapshotFile, type OnRead } from './snapshot-file.ts'
 
 /** The new cluster and this member's id in it. */
 export interface RestoredIdentity {
@@ -47,6 +47,7 @@ export interface RestoreOptions {
   readonly skipHashCheck: boolean
   /** Raises the revision by this much and compacts everything before it. 0 does neither. */
   readonly bumpRevision: number
+  readonly onRead?: OnRead
 }
 
 export type Restored =
@@ -61,7 +62,7 @@ export async function restoreSnapshot(options: RestoreOptions, logger: Logger): 
   const { file, dataDirectory, walDirectory, identity, skipHashCheck, bumpRevision } = options
   let source: SnapshotFile | undefined
   try {
-    source = new SnapshotFile(file)
+    source = new SnapshotFile(file, options.onRead)
     const problem = skipHashCheck ? undefined : source.findHashProblem()
     if (problem !== undefined) return refused(file, problem + USE_ANOTHER)
     const database = new DatabaseReader(source)

@@ -2,7 +2,7 @@
 
 import { DatabaseReader } from '../../bbolt/database-reader.ts'
 import { readEtcdState } from './etcd-state.ts'
-import { SnapshotFile } from './snapshot-file.ts'
+import { SnapshotFile, type OnRead } from './snapshot-file.ts'
 
 export interface CheckedSnapshot {
   readonly revision: number
@@ -10,8 +10,8 @@ export interface CheckedSnapshot {
 }
 
 /** Reads the whole file. Rejects with a phrase that says what is wrong. */
-export async function checkSnapshot(path: string): Promise<CheckedSnapshot> {
-  const file = new SnapshotFile(path)
+export async function checkSnapshot(path: string, onRead?: OnRead): Promise<CheckedSnapshot> {
+  const file = new SnapshotFile(path, onRead)
   try {
     const problem = file.findHashProblem()
     if (problem !== undefined) throw new Error(problem)

@@ -15,14 +15,19 @@ const SECTOR_BYTES = 512
 /** The read-ahead size: most pages are small and adjacent. */
 const WINDOW_BYTES = 1024 * 1024
 
+/** Reports that a pass over a file of `size` bytes has read `bytes` more. */
+export type OnRead = (pass: 'hash' | 'pages', bytes: number, size: number) => void
+
 export class SnapshotFile implements ByteSource {
   readonly size: number
   readonly #file: number
+  readonly #onRead: OnRead | undefined
   #window: Uint8Array
   #windowStart: number
 
   /** Throws if the file cannot be opened. */
-  constructor(path: string) {
+  constructor(path: string, onRead?: OnRead) {
+    this.#onRead = onRead
     this.#file = openSync(path, 'r')
     const status = fstatSync(this.#file)
     if (status.isDirectory()) throw new Error('it is a folder; name a file in it')
@@ -32,6 +37,7 @@ export class SnapshotFile implements ByteSource {
   }
 
   read(start: number, length: number): Uint8Array {
+    this.#onRead?.('pages', length, this.size)
     const end = start + length
     if (start < this.#windowStart || end > this.#windowStart + this.#window.length) {
       this.#windowStart = start
@@ -53,6 +59,7 @@ export class SnapshotFile implements ByteSource {
     const piece = new Uint8Array(WINDOW_BYTES)
     for (let at = 0; at < end; at += WINDOW_BYTES) {
       hash.update(this.#fill(piece.subarray(0, Math.min(WINDOW_BYTES, end - at)), at))
+      this.#onRead?.('hash', WINDOW_BYTES, end)
     }
     const actual = hash.digest('hex')
     const expected = Buffer.from(this.#load(end, HASH_BYTES)).toString('hex')

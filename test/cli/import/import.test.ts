@@ -139,6 +139,22 @@ describe('an import', () => {
     expect(await contentsOf(to!)).toEqual(wanted)
   })
 
+  test('stops without an error when it loses the mark to a cutover that is still running', async () => {
+    const [from, to] = [await open(startServer()), await open(startServer())]
+    await put(from, 'key', 'old')
+    const first = start(from, to)
+    await until('a copy', () => first.lag.isInStep)
+    // Hold the cutover before it reads the source's users, until the first import has ended.
+    beforeCall(AuthService.userList, 1, async () => {
+      await put(from, 'key', 'new')
+      await first.end.catch(() => undefined)
+    })
+    const second = start(from, to, { cutsOver: true })
+    await expect(first.end).resolves.toBeUndefined()
+    expect(await second.end).toMatchObject({ keys: 1 })
+    expect(await contentsOf(to)).toEqual({ key: 'new' })
+  })
+
   test('copies prefixes under other names, and changes nothing else', async () => {
     const [from, to] = [await open(startServer()), await open(startServer())]
     for (const key of ['a/1', 'a/2', 'b/1', 'c/1']) await put(from, key, key)

@@ -1,0 +1,92 @@
+/**
+ * Shows the progress of long work in one line that updates in place. It writes only to a terminal,
+ * so logs and pipes stay clean.
+ *
+ *     copying ███████░░░░░░░░░░░░░  35%  350,000 of 1,000,000 keys, 14 s left
+ */
+
+import type { OnRead } from '../server/etcd-files/snapshot-file.ts'
+import { grouped, keysText, sizeText } from './output.ts'
+
+const BAR_WIDTH = 20
+/** Also the delay before the first line, so that quick work shows none. */
+const REDRAW_MS = 100
+const CLEAR = '\u001b[K'
+
+export interface ProgressOutput {
+  readonly isTTY?: boolean
+  readonly columns?: number
+  write(text: string): unknown
+}
+
+interface Stage {
+  readonly label: string
+  readonly total: number
+  readonly unit: 'keys' | 'bytes'
+  readonly startMs: number
+  done: number
+}
+
+export class Progress {
+  readonly #output: ProgressOutput
+  readonly #nowMs: () => number
+  #stage: Stage | undefined
+  #drawnAtMs: number
+  #isDrawn = false
+
+  constructor(output: ProgressOutput = process.stderr, nowMs = () => performance.now()) {
+    this.#output = output
+    this.#nowMs = nowMs
+    this.#drawnAtMs = nowMs()
+  }
+
+  /** Counts `amount` toward `total`. A new label starts a new stage, which keeps its first total. */
+  add(label: string, amount: number, total: number, unit: Stage['unit'] = 'bytes'): void {
+    if (this.#output.isTTY !== true) return
+    const nowMs = this.#nowMs()
+    if (this.#stage?.label !== label) this.#stage = { label, total, unit, startMs: nowMs, done: 0 }
+    this.#stage.done += amount
+    if (nowMs - this.#drawnAtMs < REDRAW_MS) return
+    this.#drawnAtMs = nowMs
+    this.#isDrawn = true
+    // A line that wraps cannot be overwritten.
+    const line = lineOf(this.#stage, nowMs).slice(0, (this.#output.columns || 80) - 1)
+    this.#output.write(`\r${line}${CLEAR}`)
+  }
+
+  /** Follows both passes over a snapshot file. `label` names the second. */
+  reading(label: string): OnRead {
+    return (pass, bytes, size) => this.add(pass === 'hash' ? 'checking hash' : label, bytes, size)
+  }
+
+  /** Runs `work`, and clears the line for the result or the error that follows. */
+  async during<Result>(work: (progress: this) => Promise<Result>): Promise<Result> {
+    try {
+      return await work(this)
+    } finally {
+      if (this.#isDrawn) this.#output.write(`\r${CLEAR}`)
+    }
+  }
+}
+
+function lineOf({ label, total, unit, startMs, done: counted }: Stage, nowMs: number): string {
+  const done = Math.min(counted, total)
+  const share = total === 0 ? 1 : done / total
+  const full = Math.round(BAR_WIDTH * share)
+  const bar = '█'.repeat(full) + '░'.repeat(BAR_WIDTH - full)
+  const percent = `${Math.floor(share * 100)}%`.padStart(4)
+  const amounts =
+    unit === 'keys'
+      ? `${grouped(done)} of ${keysText(total)}`
+      : `${sizeText(done)} of ${sizeText(total)}`
+  const leftMs = ((nowMs - startMs) * (1 - share)) / share
+  const left = leftMs > 0 && leftMs < Infinity ? `, ${durationText(leftMs)} left` : ''
+  return `${label} ${bar} ${percent}  ${amounts}${left}`
+}
+
+function durationText(ms: number): string {
+  const seconds = Math.ceil(ms / 1000)
+  if (seconds < 60) return `${seconds} s`
+  const minutes = Math.ceil(seconds / 60)
+  return minutes < 60 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`
+}
