@@ -3,7 +3,13 @@
 import { keyFromText } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { CallError } from '../../client/client-call.ts'
-import type { ClusterFacts, Seen, ServerFacts, StatusFacts } from '../../client/diagnosis/facts.ts'
+import {
+  TIMED_OUT,
+  type ClusterFacts,
+  type Seen,
+  type ServerFacts,
+  type StatusFacts,
+} from '../../client/diagnosis/facts.ts'
 import { connectionReason, DialError } from '../../client/dial.ts'
 import { withClient, withEndpoint } from '../../client/endpoints.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
@@ -192,5 +198,5 @@ function reasonFor(error: unknown): string {
   const reason = connectionReason(error)
   if (NEEDS_LOGIN.test(reason)) return 'permission denied; log in with --user root'
   const isLate = error instanceof CallError && error.code === STATUS.DEADLINE_EXCEEDED
-  return isLate ? 'no response in time' : reason
+  return isLate ? TIMED_OUT : reason
 }

@@ -3,6 +3,9 @@
 export type Seen<Value> =
   { readonly ok: true; readonly value: Value } | { readonly ok: false; readonly reason: string }
 
+/** The reason for a request that was sent, but timed out. */
+export const TIMED_OUT = 'no response in time'
+
 export interface ClusterFacts {
   /** Milliseconds since 1970. */
   readonly nowMs: number

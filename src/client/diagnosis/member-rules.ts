@@ -1,6 +1,6 @@
 /** The rules about membership, leadership and replication. */
 
-import type { ClusterFacts, ServerFacts } from './facts.ts'
+import { TIMED_OUT, type ClusterFacts, type ServerFacts } from './facts.ts'
 import {
   critical,
   eachServer,
@@ -31,8 +31,16 @@ export function reachability(facts: ClusterFacts): Verdict[] {
   const isAnyUp = servers.some(({ responds }) => responds)
   const silent = servers.flatMap((server) => {
     const { responds, status, endpoint } = server
-    if (responds || status.ok) return []
+    if (status.ok) return []
     const name = serverName(facts, server)
+    if (responds) {
+      // Without a leader, the login times out; the leader check reports that.
+      if (status.reason !== TIMED_OUT || hasLeader(server) === false) return []
+      return warning(
+        `${name} serves its metrics, but did not report its status in time.`,
+        'It may be stuck on its disk, or overloaded. Read its log.',
+      )
+    }
     return (isAnyUp ? warning : critical)(
       `${name === endpoint ? name : `${name} (${endpoint})`} cannot be reached from here: ${status.reason}.`,
       isAnyUp

@@ -31,7 +31,7 @@ export const disk = eachServer(({ metrics }, name) => {
   return warning(
     `${name} has been slow to sync its log: ${grouped(slow)} of ${grouped(count)} syncs since its ` +
       `start took over ${SLOW_SYNC_MS} ms.`,
-    'Slow syncs delay writes and can cause elections. Give the log an SSD of its own (--wal-dir).',
+    'Slow syncs delay writes and can cause elections. Unless the machine is short of CPU, give the log an SSD of its own (--wal-dir).',
   )
 })
 

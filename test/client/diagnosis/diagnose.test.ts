@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { diagnose, type Check } from '../../../src/client/diagnosis/diagnose.ts'
+import { TIMED_OUT } from '../../../src/client/diagnosis/facts.ts'
 import type * as facts from '../../../src/client/diagnosis/facts.ts'
 
 const DAY_MS = 86_400_000
@@ -66,6 +67,7 @@ const never = (revision: number): Change => ({
 test.for<[Check, string, string, facts.ClusterFacts]>([
   ['voters', 'warning', 'has 2 voters', cluster({}, {})],
   ['reachability', 'warning', 'n3 (http://n3:2379) cannot be reached', cluster({}, {}, DOWN)],
+  ['reachability', 'warning', 'status in time', cluster({}, {}, { status: TIMED_OUT })],
   ['reachability', 'critical', 'from here: refused', cluster(DOWN)],
   [
     'reachability',
@@ -84,7 +86,7 @@ test.for<[Check, string, string, facts.ClusterFacts]>([
     'leader',
     'critical',
     'No leader',
-    cluster({ status: 'timeout', metrics: { hasLeader: false } }),
+    cluster({ status: TIMED_OUT, metrics: { hasLeader: false } }),
   ],
   ['leader', 'warning', 'n2 has no leader', cluster({}, LOST, {})],
   ['lag', 'warning', 'n1 is 1,001 entries behind', cluster({ status: { appliedIndex: 3999 } })],
