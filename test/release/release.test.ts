@@ -117,7 +117,7 @@ describe.skipIf(unfit !== undefined)(`a release${unfit ?? ''}`, () => {
 
   const python = findPython()
   test.skipIf(isMissing(python))(
-    suiteName('has an SBOM that follows the CycloneDX schema', python),
+    suiteName('writes an SBOM that follows the CycloneDX schema', python),
     { timeout: PIP_TIMEOUT_MS },
     () => {
       const own = pythonWith(folder, ['cyclonedx-python-lib[json-validation]'], PIP_TIMEOUT_MS)
