@@ -23,6 +23,7 @@ etcd_server_has_leader 0
 
 const REPLIES = new Map<string, readonly [status: number, body: string]>([
   ['/livez', [200, 'ok\n']],
+  ['/livez/serializable_read', [200, 'ok\n']],
   ['/metrics', [200, METRICS]],
   ['/readyz', [503, 'the member is starting\n']],
   ['/health', [503, '{"health":"false","reason":"RAFT NO LEADER"}\n']],

@@ -2,6 +2,7 @@
 
 import { request } from 'node:https'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { LIVEZ_CHECKS } from '../../src/gateway/health.ts'
 import { CertificateFolder } from '../support/certificates.ts'
 import { Child } from '../support/child-process.ts'
 import { freePort } from '../support/free-port.ts'
@@ -45,7 +46,9 @@ test.each(['metrics', 'client'] as const)(
   'a waiting member is live on its %s URL',
   async (kind) => {
     const get = (path: string): Promise<Response> => fetch(`${urls[kind]}${path}`)
-    expect(await (await get('/livez')).text()).toBe('ok\n')
+    for (const path of ['/livez', ...LIVEZ_CHECKS.map((check) => `/livez/${check}`)]) {
+      expect(await (await get(path)).text()).toBe('ok\n')
+    }
     expect(await (await get('/metrics')).text()).toMatch(/^etcd_server_has_leader 0$/m)
     expect((await get('/readyz')).status).toBe(503)
     expect((await get('/health?serializable=true')).status).toBe(503)
