@@ -41,6 +41,8 @@ export class EmbeddedMember {
   #id: MemberId = NO_MEMBER
   #starting: { readonly abort: AbortController; readonly started: Promise<void> } | undefined
   #running: RunningServer | undefined
+  /** Resolves when a server whose disk failed has released its ports and its folder. */
+  #abandoned: Promise<void> | undefined
   /** Reserves the member's addresses while it is not running. */
   #held: Addresses | undefined
 
@@ -104,6 +106,7 @@ export class EmbeddedMember {
     const running = this.#takeRunning()
     this.#pause.end()
     await running?.stop(handsOver)
+    await this.#abandoned
     await this.#freeAddress()
   }
 
@@ -176,7 +179,7 @@ export class EmbeddedMember {
   }
 
   #onFatal(error: Error): void {
-    void this.#takeRunning()?.abandon()
+    this.#abandoned = this.#takeRunning()?.abandon() ?? this.#abandoned
     this.#onFailed(error)
   }
 

@@ -312,7 +312,8 @@ function logConsoleUrl(config: Config, log: Log): void {
 
 async function abandon({ server, storage }: Pick<OpenParts, 'server' | 'storage'>): Promise<void> {
   server.endStreams()
-  await Promise.race([server.stop(), delay(ABANDON_LIMIT_MS)])
+  // A job that ran into the failed disk rejects the stop. That failure is already reported.
+  await Promise.race([server.stop().catch(() => undefined), delay(ABANDON_LIMIT_MS)])
   await closeStorage(storage)
 }
 

@@ -5,6 +5,7 @@
  */
 
 import { reasonOf } from '../base/reason.ts'
+import { StorageFatalError } from '../storage/fail-stop.ts'
 import { nextTurn } from './turn.ts'
 
 /** The message is one sentence for the operator. */
@@ -18,7 +19,9 @@ export class JobError extends Error {
  */
 export function inBackground(name: string, work: Promise<unknown>): void {
   work.catch((cause: unknown) => {
-    throw jobError(name, cause)
+    const error = jobError(name, cause)
+    // A store reports its own failure, which stops the server but not a program that embeds it.
+    if (!(error.cause instanceof StorageFatalError)) throw error
   })
 }
 
