@@ -224,6 +224,10 @@ export class RaftLog {
     return this.#durable < this.lastIndex
   }
 
+  get unstableCount(): number {
+    return this.lastIndex - this.#durable
+  }
+
   /** Hands out everything that is not on disk yet. One write at a time. */
   beginWrite(): Entry[] {
     assert(this.#write === undefined, 'an append is already in flight')

@@ -69,6 +69,7 @@ export class RawNode {
   #held: Message[] = []
   /** The commit index on disk. */
   #durableCommit: number
+  #isAppendDelayed = false
 
   constructor(config: RaftConfig) {
     this.#raft = new Raft(config)
@@ -216,6 +217,16 @@ export class RawNode {
     this.#raft.appendsDue ||= this.#raft.owesCommit
   }
 
+  /** The number of entries that the next append would write. */
+  get queuedEntries(): number {
+    return this.#raft.log.unstableCount
+  }
+
+  /** While this is set, Readys carry no append, as if the previous one were still in flight. */
+  delayAppend(isDelayed: boolean): void {
+    this.#isAppendDelayed = isDelayed
+  }
+
   /** Whether ready() would return any work. */
   hasReady(): boolean {
     const raft = this.#raft
@@ -312,7 +323,8 @@ export class RawNode {
   }
 
   #mayAppend(): boolean {
-    return !this.#raft.log.writing && !this.#installing && this.#mustWrite()
+    if (this.#raft.log.writing || this.#installing || this.#isAppendDelayed) return false
+    return this.#mustWrite()
   }
 
   #maySendPromises(): boolean {

@@ -32,6 +32,7 @@ import { inBackground } from '../job.ts'
 import { COMMIT_DELAY_MS, CommitDelay } from './commit-delay.ts'
 import { LoneWriter } from './lone-writer.ts'
 import type { Stages } from '../stages.ts'
+import { WriteDelay } from './write-delay.ts'
 import { BlockWrites, type WriteTimes } from './write-stages.ts'
 
 /**
@@ -84,6 +85,9 @@ export class RaftNode {
   #writingSinceMs: number | undefined
   readonly #blockWrites = new BlockWrites()
   readonly #commitDelay = new CommitDelay()
+  readonly #writeDelay = new WriteDelay()
+  /** Runs while the next write waits for more entries. */
+  #writeTimer: NodeJS.Timeout | undefined
   readonly #loneWriter = new LoneWriter()
   /** Runs while a new commit index is being held back from followers. */
   #commitTimer: NodeJS.Timeout | undefined
@@ -285,6 +289,7 @@ export class RaftNode {
   async stop(): Promise<void> {
     this.#stopped = true
     clearTimeout(this.#commitTimer)
+    clearTimeout(this.#writeTimer)
     await this.#installing
     await this.#writing
   }
@@ -296,6 +301,7 @@ export class RaftNode {
     this.#onSoftState(this.#raw.leader, this.#raw.role)
     this.#noteAddressee()
     this.#events?.onBeforeReady()
+    this.#timeWrite()
     if (!this.#raw.hasReady()) return
     const ready = this.#raw.ready(this.#commitDelay.isLikely)
     if (ready.softState !== undefined)
@@ -315,6 +321,21 @@ export class RaftNode {
     this.#events?.onAdvanced()
     this.#timeCommit()
     if (this.#raw.hasReady()) this.schedule()
+  }
+
+  /** Holds back the next write while more entries are expected for it. */
+  #timeWrite(): void {
+    const waitMs = this.#writeDelay.remainingMs(this.#raw.queuedEntries, this.#ports.clock.nowMs())
+    this.#raw.delayAppend(waitMs > 0)
+    if (waitMs > 0) {
+      this.#writeTimer ??= setTimeout(() => {
+        this.#writeTimer = undefined
+        this.schedule()
+      }, Math.ceil(waitMs))
+    } else if (this.#writeTimer !== undefined) {
+      clearTimeout(this.#writeTimer)
+      this.#writeTimer = undefined
+    }
   }
 
   /** Sends a delayed commit index after a short timeout, unless new entries carry it first. */
@@ -344,10 +365,13 @@ export class RaftNode {
       this.#writingSinceMs = undefined
       const endMs = clock.nowMs()
       this.#loneWriter.onWritten(endMs - startMs)
-      onSynced((endMs - startMs) / 1000, entryBytes(block.entries))
+      const bytes = entryBytes(block.entries)
+      onSynced((endMs - startMs) / 1000, bytes)
       const last = block.entries.at(-1)
       if (last !== undefined) this.#blockWrites.onWritten(last.index, startMs, endMs)
       this.#raw.appended()
+      const write = { startMs, endMs, entries: block.entries.length, bytes }
+      this.#writeDelay.onWritten(write, this.#raw.queuedEntries)
       // Run now, so that entries committed by this write are applied and answered in this turn.
       if (!this.#stopped) this.#run()
     })
