@@ -9,6 +9,7 @@ import { ClassicLevel, type Iterator } from 'classic-level'
 
 import { syncPath } from '../fsync.ts'
 import { findDamage } from './level-files.ts'
+import { ReusedBatch, type WriteBatch } from './reused-batch.ts'
 import { removeLinks, TableLinks } from './table-links.ts'
 import { corrupt, explainOpenFailure, inUse, isNotFound, type StorageFailure } from '../failure.ts'
 
@@ -33,6 +34,8 @@ export interface UsableLevel {
   readonly db: LevelDatabase
   /** The hard links to the database's files, if any. Notify them of every write. */
   readonly links?: TableLinks
+  /** A batch that can be written many times, if the database has one. */
+  readonly batch?: WriteBatch
 }
 
 /**
@@ -68,7 +71,7 @@ export async function openLevel(
     }
     const links = await TableLinks.open(directory)
     db.attachResource(links)
-    return { ok: true, db, links }
+    return { ok: true, db, links, batch: new ReusedBatch(db) }
   } catch (error) {
     return explainOpenFailure(directory, error)
   }

@@ -19,6 +19,7 @@ import type { CheckpointCopy, FoundCopy } from './checkpoint-record.ts'
 import type { Files } from '../files.ts'
 import { newestLogFile } from '../leveldb/level-files.ts'
 import type { LevelDatabase, UsableLevel } from '../leveldb/level.ts'
+import type { WriteBatch } from '../leveldb/reused-batch.ts'
 import { RECORD_PREFIX } from '../record-codec.ts'
 import { corrupt, type StorageFailure, unwritable } from '../failure.ts'
 import type { TableLinks } from '../leveldb/table-links.ts'
@@ -143,6 +144,7 @@ export class StateDatabase {
   /** Whether all tables were verified when the database was opened. */
   readonly isChecked: boolean
   readonly #links: TableLinks | undefined
+  readonly #batch: WriteBatch | undefined
   readonly #copies: UsableLevel
   readonly #files: Files
   readonly #directory: string
@@ -156,16 +158,17 @@ export class StateDatabase {
   ) {
     this.records = records.db
     this.#links = records.links
+    this.#batch = records.batch
     this.isChecked = isChecked
     this.#copies = copies
     this.#files = files
     this.#directory = directory
   }
 
-  /** Starts a batch of record writes. */
-  batch(): ReturnType<LevelDatabase['batch']> {
+  /** Starts a batch of record writes. The previous one must have been written. */
+  batch(): WriteBatch {
     this.#links?.onWrite()
-    return this.records.batch()
+    return this.#batch ?? this.records.batch()
   }
 
   /**
