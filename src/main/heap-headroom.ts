@@ -12,24 +12,30 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 const HEADROOM_BYTES = 96 * 1024 * 1024
 /** A larger heap gets enough room from V8's own factor. */
 const SMALL_HEAP_BYTES = 128 * 1024 * 1024
-/** Full GCs that are further apart cost too little to spend memory on. */
-const FREQUENT_MS = 3000
+/** Fewer full GCs cost too little to spend memory on. An idle process runs up to three in a row. */
+const FREQUENT_GCS = 5
+const WINDOW_MS = 20_000
 const V8_DECIDES = 0
 
-/** Returns the value for V8's `--heap-growing-percent` after a full GC. */
-export function growingPercent(heapBytes: number, sinceLastGcMs: number): number {
-  if (sinceLastGcMs > FREQUENT_MS || heapBytes > SMALL_HEAP_BYTES) return V8_DECIDES
-  return Math.round((100 * HEADROOM_BYTES) / heapBytes)
+export class HeapGrowth {
+  /** The times of the latest full GCs. */
+  #gcTimesMs: readonly number[] = []
+
+  /** Returns the value for V8's `--heap-growing-percent`. */
+  onFullGc(heapBytes: number, nowMs: number): number {
+    const recent = this.#gcTimesMs.filter((ms) => ms > nowMs - WINDOW_MS)
+    this.#gcTimesMs = [...recent, nowMs].slice(-FREQUENT_GCS)
+    if (this.#gcTimesMs.length < FREQUENT_GCS || heapBytes > SMALL_HEAP_BYTES) return V8_DECIDES
+    return Math.round((100 * HEADROOM_BYTES) / heapBytes)
+  }
 }
 
 /** Affects the whole process, so an embedded server does not call it. */
 export function keepHeapHeadroom(): void {
-  let lastGcMs = -Infinity
+  const growth = new HeapGrowth()
   let percent = V8_DECIDES
   afterEachFullGc(() => {
-    const nowMs = performance.now()
-    const next = growingPercent(getHeapStatistics().used_heap_size, nowMs - lastGcMs)
-    lastGcMs = nowMs
+    const next = growth.onFullGc(getHeapStatistics().used_heap_size, performance.now())
     if (next !== percent) setFlagsFromString(`--heap-growing-percent=${next}`)
     percent = next
   })
