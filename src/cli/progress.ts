@@ -11,6 +11,8 @@ import { grouped, keysText, sizeText } from './output.ts'
 const BAR_WIDTH = 20
 /** Also the delay before the first line, so that quick work shows none. */
 const REDRAW_MS = 100
+/** An earlier estimate of the remaining time would be far off. */
+const ESTIMATE_AFTER_MS = 1000
 const CLEAR = '\u001b[K'
 
 export interface ProgressOutput {
@@ -80,7 +82,8 @@ function lineOf({ label, total, unit, startMs, done: counted }: Stage, nowMs: nu
       ? `${grouped(done)} of ${keysText(total)}`
       : `${sizeText(done)} of ${sizeText(total)}`
   const leftMs = ((nowMs - startMs) * (1 - share)) / share
-  const left = leftMs > 0 && leftMs < Infinity ? `, ${durationText(leftMs)} left` : ''
+  const isKnown = nowMs - startMs >= ESTIMATE_AFTER_MS && share > 0 && share < 1
+  const left = isKnown ? `, ${durationText(leftMs)} left` : ''
   return `${label} ${bar} ${percent}  ${amounts}${left}`
 }
 

@@ -25,6 +25,14 @@ test('progress redraws one line on a terminal, and clears it even after a failur
   ])
 })
 
+test('progress estimates no time in its first second', async () => {
+  expect((await outputOf({ isTTY: true }, 600)).map((line) => line.includes('left'))).toEqual([
+    false,
+    true,
+    false,
+  ])
+})
+
 test('progress fits a narrow terminal', async () => {
   const [line] = await outputOf({ isTTY: true, columns: 10 }, 1000)
   expect(line).toBe('\rcopying █\u001b[K')

@@ -1,6 +1,9 @@
 /** Runs `quorate doctor` against real servers. The rules have their own tests. */
 
 import { expect, onTestFinished, test } from 'vitest'
+import { keyFromText } from '../../../src/base/key.ts'
+import { withClient } from '../../../src/client/endpoints.ts'
+import { encodePutRequest, KVService } from '../../../src/codec/etcdserverpb.ts'
 import type { Diagnosis } from '../../../src/client/diagnosis/diagnose.ts'
 import { startCluster, startServer } from '../../../src/embed.ts'
 import { CertificateFolder } from '../../support/certificates.ts'
@@ -9,6 +12,7 @@ import { clientOptions } from '../../../src/cli/client-options.ts'
 import { PATIENCE_MS } from '../../support/patience.ts'
 import { runInProcess } from '../in-process.ts'
 
+const TIMES = { dialTimeout: PATIENCE_MS, commandTimeout: PATIENCE_MS }
 const PATIENT = [`--dial-timeout=${PATIENCE_MS}ms`, `--command-timeout=${PATIENCE_MS}ms`]
 
 async function doctor(endpoint = ''): Promise<[code: number | undefined, ...checks: string[]]> {
@@ -26,17 +30,26 @@ async function doctor(endpoint = ''): Promise<[code: number | undefined, ...chec
 test('doctor finds all members from one endpoint, and its exit code follows the severity', async () => {
   const cluster = await startCluster(3)
   onTestFinished(() => cluster.stop())
-  const [first, second, third] = cluster.members
-  await expect.poll(() => doctor(first?.endpoints[0])).toEqual([0])
+  const first = await cluster.leader()
+  const [second, third] = cluster.members.filter((member) => member !== first)
+  await expect.poll(() => doctor(first.endpoints[0])).toEqual([0])
+  cluster.partition([first, second!], [third!])
+  const options = await clientOptions({ endpoints: first.endpoints, ...TIMES })
+  await withClient(options, async (client) => {
+    const put = () => client.call(KVService.put.path, encodePutRequest({ key: keyFromText('k') }))
+    await expect.poll(put).toBeDefined()
+    await Promise.all(Array.from({ length: 1001 }, put))
+  })
+  await expect.poll(() => doctor(first.endpoints[0])).toEqual([3, 'leader', 'lag'])
   await third?.kill()
-  await expect.poll(() => doctor(first?.endpoints[0])).toEqual([3, 'reachability'])
+  await expect.poll(() => doctor(first.endpoints[0])).toEqual([3, 'reachability'])
   await second?.kill()
   const leader = ['leader', 'reachability', 'reachability']
-  const status = ['status', '-wfields', '--endpoints', first?.endpoints[0] ?? '']
+  const status = ['status', '-wfields', '--endpoints', first.endpoints[0] ?? '']
   await expect
     .poll(async () => String((await runInProcess(status)).stdout))
     .toContain('"Leader" : 0\n')
-  expect(await doctor(first?.endpoints[0])).toEqual([4, ...leader])
+  expect(await doctor(first.endpoints[0])).toEqual([4, ...leader])
 })
 
 test('doctor explains an alarm, and lists the checks that it could not make', async () => {
@@ -55,10 +68,9 @@ test('doctor reads the certificates, and sees that one is required', async () =>
   const { caFile, certFile, keyFile } = files
   const server = await startServer({ certFile, keyFile, trustedCaFile: caFile })
   onTestFinished(() => server.stop())
-  const times = { dialTimeout: PATIENCE_MS, commandTimeout: PATIENCE_MS }
   const tls = { cacert: caFile, cert: certFile, key: keyFile }
   const facts = await gatherFacts(
-    await clientOptions({ endpoints: server.endpoints, ...tls, ...times }),
+    await clientOptions({ endpoints: server.endpoints, ...tls, ...TIMES }),
   )
   expect(facts.servers).toMatchObject([{ status: { ok: true }, admitsAnyone: { value: false } }])
   const value = [{ role: 'client' }, { role: 'server', name: 'server' }, { role: 'CA' }]
