@@ -13,4 +13,4 @@ export type Identity =
   /** A client. An anonymous one has an empty user name and auth revision 0. */
   | ({ readonly type: 'client' } & AuthenticatedUser)
   /** A client whose token is invalid or has expired. */
-  | { readonly type: 'impostor' }
+  | { readonly type: 'invalid-token' }

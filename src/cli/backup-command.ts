@@ -6,7 +6,7 @@ import { BackupJob } from './backup/backup-job.ts'
 import { BackupMetrics } from './backup/backup-metrics.ts'
 import {
   clientCommand,
-  endWhenAsked,
+  exitOnSignal,
   parseDuration,
   parseWholeNumber,
   runClientCommand,
@@ -62,7 +62,7 @@ export function runBackup(words: readonly string[]): Promise<number> {
       const { serveMetrics } = await import('./metrics-page.ts')
       await serveMetrics(listenMetricsUrl, metrics.registry)
     }
-    endWhenAsked()
+    exitOnSignal()
     return job.repeat(every)
   })
 }

@@ -73,7 +73,7 @@ function hintFor(reason: string, { options }: Command): string | undefined {
  * Makes a signal a successful exit, for commands that run until they are stopped. The first process
  * of a container only receives the signals that it listens for.
  */
-export function endWhenAsked(): void {
+export function exitOnSignal(): void {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, exitQuietly)
 }
 

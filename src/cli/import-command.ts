@@ -6,7 +6,7 @@ import { keyFromText } from '../base/key.ts'
 import {
   clientCommand,
   clientOptions,
-  endWhenAsked,
+  exitOnSignal,
   option,
   parseEndpoints,
   parseWholeNumber,
@@ -50,7 +50,7 @@ export function runImportCommand(words: readonly string[]): Promise<number> {
       const { serveMetrics } = await import('./metrics-page.ts')
       await serveMetrics(flags.listenMetricsUrl, metrics.registry)
     }
-    endWhenAsked()
+    exitOnSignal()
     const report = (text: string): void => print([text])
     const { maxTxnOps, overwrite = false, cutOver = false } = flags
     const options = { from, to, sections, maxTxnOps, overwrites: overwrite, cutsOver: cutOver }

@@ -40,7 +40,12 @@ import { parseRetention } from './retention.ts'
 import { withShortAddress } from './short-address.ts'
 import { quoted, visible } from './texts.ts'
 import type { ServerUrl } from './server-url.ts'
-import { checkClientUrls, checkSettings, doubtsAbout, MAX_REQUEST_BYTES } from './settings-check.ts'
+import {
+  checkClientUrls,
+  checkSettings,
+  warningsAbout,
+  MAX_REQUEST_BYTES,
+} from './settings-check.ts'
 import { versionText } from './version.ts'
 
 export interface Config {
@@ -241,7 +246,7 @@ function toConfig(
   if (!discovery.ok) throw new Refusal(discovery.message)
   warnings.push(...discovery.warnings)
   const quota = settings['quota-backend-bytes']
-  warnings.push(...doubtsAbout(settings))
+  warnings.push(...warningsAbout(settings))
   return {
     name: settings.name,
     dataDirectory,

@@ -99,7 +99,7 @@ export function checkClientUrls({ texts, fromFile: inFile }: Given, warnings: st
 }
 
 /** Returns warnings about values that are accepted but may be unintended. */
-export function doubtsAbout(settings: Settings): readonly string[] {
+export function warningsAbout(settings: Settings): readonly string[] {
   const doubts: string[] = []
   const quota = settings['quota-backend-bytes']
   if (quota > RECOMMENDED_QUOTA_BYTES) {

@@ -60,8 +60,8 @@ export class ClientSockets {
       const all = isForHttp ? config.listenClientHttpUrls : config.listenClientUrls
       for (const one of new Set(all.map(address))) {
         const urls = all.filter((url) => address(url) === one)
-        const isGrpcAlone = !isForHttp && config.listenClientHttpUrls.length > 0
-        const failure = await this.#listenForClients(urls, config.clientTls, flag, isGrpcAlone)
+        const isGrpcOnly = !isForHttp && config.listenClientHttpUrls.length > 0
+        const failure = await this.#listenForClients(urls, config.clientTls, flag, isGrpcOnly)
         if (failure !== undefined) return failure
       }
     }
@@ -87,7 +87,7 @@ export class ClientSockets {
     urls: readonly ServerUrl[],
     tls: TlsSettings | undefined,
     flag: 'listen-client-urls' | 'listen-client-http-urls',
-    isGrpcAlone: boolean,
+    isGrpcOnly: boolean,
   ): Promise<BindFailure | undefined> {
     const [url] = urls
     if (url === undefined) return undefined
@@ -105,7 +105,7 @@ export class ClientSockets {
       path: url.path,
       taken,
       isUnref: !keepsAlive,
-      isGrpcAlone,
+      isGrpcOnly,
       ...security,
     }
     const listening = await Listener.listen(at, { ...wire, limits, isHeld: true })

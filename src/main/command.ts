@@ -12,7 +12,7 @@ import { inFlags, runCommand } from '../cli/commands.ts'
 import { parseCommandLine, type Config } from '../config/config.ts'
 import { EXPOSED, exposedUrls } from '../config/exposure.ts'
 import type { Log } from '../server/monitoring/logger.ts'
-import { tellSystemd } from '../server/monitoring/readiness.ts'
+import { notifySystemd } from '../server/monitoring/readiness.ts'
 import { firstSteps } from './first-steps.ts'
 import { keepHeapHeadroom } from './heap-headroom.ts'
 import { Shutdown } from './shutdown.ts'
@@ -86,7 +86,7 @@ async function runServer(config: Config, log: Log): Promise<void> {
   if (!started.ok) return exit(started.message)
   shutdown.server = started.server
   keepHeapHeadroom()
-  tellSystemd(process.env, logger)
+  notifySystemd(process.env, logger)
   const { config: bound, server } = started.server
   const urls = exposedUrls(bound, server.isAuthEnabled)
   if (urls.length > 0) logger.warn(EXPOSED, { urls })

@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Logger } from '../base/ports.ts'
 import type { Config } from '../config/config.ts'
-import type { Lobby } from '../peer/lobby.ts'
+import type { NewcomerListener } from '../peer/newcomer-listener.ts'
 import { FoundingWitness } from '../server/bootstrap/founding-witness.ts'
 import type { SearchResult } from '../server/bootstrap/member-search.ts'
 import { resolveOrigin, type Origin } from '../server/bootstrap/origin.ts'
@@ -22,7 +22,7 @@ export class OriginSearch {
   readonly #surroundings: Surroundings
   readonly #logger: Logger
   readonly #abort = new AbortController()
-  #lobby: Lobby | undefined
+  #listener: NewcomerListener | undefined
 
   constructor(surroundings: Surroundings, logger: Logger) {
     this.#surroundings = surroundings
@@ -41,20 +41,20 @@ export class OriginSearch {
     const ports = { query, resolve, pause, logger: this.#logger }
     if (!config.rejoinAfterLoss || newcomers === undefined) return resolveOrigin(config, ports)
     const { witness } = this
-    const opened = await newcomers.openLobby(addresses, async (question) =>
+    const opened = await newcomers.listenForNewcomers(addresses, async (question) =>
       question.type === 'founding' ? witness.answer(question) : NOT_READY,
     )
     if (!opened.ok) return opened
-    this.#lobby = opened.lobby
+    this.#listener = opened.listener
     return new Rejoin(config, { ...ports, ask: newcomers.ask, witness }).resolve()
   }
 
   /** Stops searching, and frees the peer ports for the transport. */
   async close(): Promise<void> {
-    const lobby = this.#lobby
-    this.#lobby = undefined
+    const listener = this.#listener
+    this.#listener = undefined
     this.#abort.abort()
-    await lobby?.close()
+    await listener?.close()
   }
 
   /** Returns the settings with the initial members filled in by discovery, if that is configured. */

@@ -9,7 +9,7 @@ import type { Clock, Random } from '../base/ports.ts'
 import { reasonOf } from '../base/reason.ts'
 import type { ListenUrl } from '../peer/acceptor.ts'
 import { queryCluster } from '../peer/cluster-query.ts'
-import { openLobby, type OpenedLobby } from '../peer/lobby.ts'
+import { listenForNewcomers, type NewcomerListenResult } from '../peer/newcomer-listener.ts'
 import type { NewcomerAnswer, NewcomerQuestion } from '../peer/newcomer-codec.ts'
 import { askAsNewcomer } from '../peer/newcomer-query.ts'
 import type { Transport } from '../peer/ports.ts'
@@ -21,7 +21,7 @@ import { TlsDialer } from '../tls/tls-dialer.ts'
 import { bindHost, type Addresses } from './addresses.ts'
 import type { OpenedStorage } from '../server/bootstrap/bootstrap.ts'
 import type { ClusterIdentity, QueryCluster } from '../server/bootstrap/origin.ts'
-import { patientLookup, type ResolveHost } from '../server/bootstrap/peer-places.ts'
+import { retryingLookup, type ResolveHost } from '../server/bootstrap/peer-places.ts'
 import type { FoundingWitness } from '../server/bootstrap/founding-witness.ts'
 import type { AskAsNewcomer } from '../server/bootstrap/rejoin.ts'
 import type { PeerGateway } from '../server/cluster/peer-gateway.ts'
@@ -58,10 +58,10 @@ export interface Surroundings {
 export interface NewcomerPorts {
   readonly ask: AskAsNewcomer
   /** Listens for other members' requests until this one has become a member. */
-  readonly openLobby: (
+  readonly listenForNewcomers: (
     addresses: Addresses,
     answer: (question: NewcomerQuestion) => Promise<NewcomerAnswer>,
-  ) => Promise<OpenedLobby>
+  ) => Promise<NewcomerListenResult>
 }
 
 export type StorageResult = { readonly ok: true; readonly storage: OpenedStorage } | StorageFailure
@@ -98,11 +98,11 @@ export function realSurroundings(config: Config, log: Log): Surroundings {
     openStorage: (onFatal) => openStorage(config, log, onFatal),
     openTransport: (local) => listenForPeers(local, dialer, log),
     query: (url, timeoutMs) => askForCluster(url, timeoutMs, dialer),
-    resolve: patientLookup(log.logger('server')),
+    resolve: retryingLookup(log.logger('server')),
     newcomers: {
       ask: (url, question, timeoutMs) => askAsNewcomer(url, question, timeoutMs, CLOCK, dialer),
-      openLobby: async (addresses, answerNewcomer) =>
-        openLobby({
+      listenForNewcomers: async (addresses, answerNewcomer) =>
+        listenForNewcomers({
           listenUrls: await peerAddresses(addresses),
           tls: addresses.config.peerTls,
           answerNewcomer,

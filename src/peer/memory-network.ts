@@ -84,7 +84,7 @@ export class MemoryNetwork {
     this.update()
     for (const [id, member] of this.#members) {
       const isCut = this.#cuts.has(linkOf(id, memberId)) || this.#cuts.has(linkOf(memberId, id))
-      if (!isCut && member.isPeer(memberId)) member.reportAbsent(memberId)
+      if (!isCut && member.isPeer(memberId)) member.reportProcessExit(memberId)
     }
   }
 
@@ -263,7 +263,7 @@ class MemoryTransport implements Transport {
     }
   }
 
-  reportAbsent(id: MemberId): void {
+  reportProcessExit(id: MemberId): void {
     this.#network.scheduler.schedule(() => {
       if (!this.#isStopped) this.#events.onAbsent(id)
     })

@@ -125,7 +125,7 @@ export function describeReady(ready: Ready): string[] {
   }
   for (const { index, context } of ready.readStates) lines.push(`read: ${context} at ${index}`)
   for (const id of ready.refusedProposals) lines.push(`refused: proposals id=${id}`)
-  for (const id of ready.snapshotsDue) lines.push(`snapshot due: ${id}`)
+  for (const id of ready.snapshotsToSend) lines.push(`snapshot due: ${id}`)
   if (ready.snapshot !== undefined) lines.push(`install: ${describeSnapshot(ready.snapshot)}`)
   return lines
 }

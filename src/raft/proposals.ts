@@ -57,13 +57,13 @@ export function propose(raft: Raft, type: EntryType, data: Uint8Array): ProposeR
       ? { ok: true, index: append(raft, type, data) }
       : { ok: false, error }
   }
-  const to = addressee(raft)
+  const to = proposalTarget(raft)
   if (to === NO_MEMBER) return { ok: false, error: 'no-leader' }
   return { ok: true, forwardId: forward(raft, to, { type, data }) }
 }
 
 /** Returns the member that proposals go to, as far as this one knows. */
-export function addressee({ leader, successor }: Raft): MemberId {
+export function proposalTarget({ leader, successor }: Raft): MemberId {
   return successor === NO_MEMBER ? leader : successor
 }
 

@@ -53,10 +53,10 @@ export class RaftLog {
   #durable: number
   #write: LogWrite | undefined
   /** The index of the last founding entry, or 0. */
-  readonly #foundingEnd: number
+  readonly #lastFoundingIndex: number
 
   constructor(initial: Omit<InitialState, 'confState'>) {
-    this.#foundingEnd = initial.foundingEnd ?? 0
+    this.#lastFoundingIndex = initial.lastFoundingIndex ?? 0
     this.#snapshotIndex = initial.snapshotIndex
     this.#snapshotTerm = initial.snapshotTerm
     for (const entry of initial.entries) this.#push(entry)
@@ -123,7 +123,7 @@ export class RaftLog {
 
   /** Whether this is an uncommitted founding entry, which may differ from the cluster's. */
   #isUnsettled(index: number): boolean {
-    return index > this.#committed && index <= this.#foundingEnd
+    return index > this.#committed && index <= this.#lastFoundingIndex
   }
 
   /** Whether a log that ends in this entry is at least as up-to-date as this one (Raft §5.4.1). */

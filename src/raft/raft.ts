@@ -93,7 +93,7 @@ export class Raft {
   /** Forward ids of the proposals that the leader refused. */
   refusedProposals: number[] = []
   /** Members that need a snapshot; the next Ready lists those that still do. */
-  snapshotsDue: MemberId[] = []
+  snapshotsToSend: MemberId[] = []
   openProposal: OpenProposal | undefined
   /** The snapshot that this member has accepted but not installed yet. */
   offer: SnapshotOffer | undefined
@@ -101,7 +101,7 @@ export class Raft {
   /** The leader has entries, a commit index or a probe to send. */
   appendsDue = false
   /** The leader has delayed sending its commit index to some follower. */
-  owesCommit = false
+  hasDelayedCommit = false
   /** A leader accepts a membership change only when its applied index is not below this. */
   pendingConfIndex = 0
   /** Invariant: on a leader, the payload of all entries beyond the commit index. */
@@ -366,7 +366,7 @@ export class Raft {
     const { electionTicks } = this.config
     this.#electionTimeout = electionTicks + this.#random.below(electionTicks)
     this.appendsDue = false
-    this.owesCommit = false
+    this.hasDelayedCommit = false
     this.pendingConfIndex = 0
     this.uncommittedBytes = 0
     this.leadTransferee = NO_MEMBER
@@ -446,10 +446,10 @@ export class Raft {
   }
 
   /** Turns the work queued since the last Ready into messages: one MsgApp for many proposals. */
-  flush(commitMayWait: boolean): void {
+  flush(mayDelayCommit: boolean): void {
     if (this.role === 'leader') {
       startReads(this)
-      broadcastAppend(this, commitMayWait)
+      broadcastAppend(this, mayDelayCommit)
     } else {
       forwardReads(this)
     }

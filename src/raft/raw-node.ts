@@ -7,7 +7,7 @@
  *      keep coming in the meantime, and new entries collect for the next one.
  *   3. Apply `committedEntries` in order (applyConfChange() for membership changes), then call
  *      applied(). Later entries are handed out without waiting for that call.
- *   4. Send a snapshot to each member in `snapshotsDue`, and call reportSnapshot().
+ *   4. Send a snapshot to each member in `snapshotsToSend`, and call reportSnapshot().
  *
  * Step a MsgSnap once the leader's snapshot has fully arrived; `pendingSnapshot` then shows whether
  * it was accepted. A later Ready carries it in `snapshot` when no write or apply is in progress. No
@@ -31,7 +31,7 @@
 
 import { assert } from '../base/assert.ts'
 import { forgetLeader } from './lost-leader.ts'
-import { addressee, propose, type ProposeResult } from './proposals.ts'
+import { proposalTarget, propose, type ProposeResult } from './proposals.ts'
 import { Raft } from './raft.ts'
 import { finishSnapshot, reportSnapshot } from './snapshots.ts'
 import { statusOf, type RaftStatus } from './status.ts'
@@ -100,8 +100,8 @@ export class RawNode {
   }
 
   /** The member that proposals go to: the leader, or the target of a leadership transfer. */
-  get addressee(): MemberId {
-    return addressee(this.#raft)
+  get proposalTarget(): MemberId {
+    return proposalTarget(this.#raft)
   }
 
   get committed(): number {
@@ -181,13 +181,13 @@ export class RawNode {
    * If that member is the leader, the pre-vote starts sooner. If it is the target of a transfer,
    * the transfer is aborted.
    */
-  reportAbsent(id: MemberId): void {
-    if (this.#raft.leadTransferee === id) abortTransfer(this.#raft, 'its process has ended')
+  reportProcessExit(id: MemberId): void {
+    if (this.#raft.leadTransferee === id) abortTransfer(this.#raft, 'the target exited')
     forgetLeader(this.#raft, id)
   }
 
   /**
-   * Reports the result of sending a snapshot to a member of Ready.snapshotsDue. `ok` means that it
+   * Reports the result of sending a snapshot to a member of Ready.snapshotsToSend. `ok` means that it
    * has received all of it. A stale report is harmless.
    */
   reportSnapshot(id: MemberId, ok: boolean): void {
@@ -208,13 +208,13 @@ export class RawNode {
   }
 
   /** Whether the commit index was delayed for some follower. */
-  get owesCommit(): boolean {
-    return this.#raft.owesCommit
+  get hasDelayedCommit(): boolean {
+    return this.#raft.hasDelayedCommit
   }
 
   /** Makes the next Ready send the delayed commit index, unless it may wait again. */
-  tellCommit(): void {
-    this.#raft.appendsDue ||= this.#raft.owesCommit
+  sendDelayedCommit(): void {
+    this.#raft.appendsDue ||= this.#raft.hasDelayedCommit
   }
 
   /** The number of entries that the next append would write. */
@@ -235,7 +235,7 @@ export class RawNode {
       raft.appendsDue ||
       raft.readStates.length > 0 ||
       raft.refusedProposals.length > 0 ||
-      raft.snapshotsDue.length > 0 ||
+      raft.snapshotsToSend.length > 0 ||
       this.#hasCommitted() ||
       this.#mayAppend() ||
       this.#maySendPromises() ||
@@ -247,14 +247,14 @@ export class RawNode {
   }
 
   /**
-   * With `commitMayWait`, followers that have all entries get the commit index only with the next
-   * entries or after tellCommit(). It is never delayed for a membership change, or for a follower
+   * With `mayDelayCommit`, followers that have all entries get the commit index only with the next
+   * entries or after sendDelayedCommit(). It is never delayed for a membership change, or for a follower
    * whose proposal or read waits for it. Raft knows nothing about their watches.
    */
-  ready(commitMayWait = false): Ready {
+  ready(mayDelayCommit = false): Ready {
     const raft = this.#raft
     if (!raft.log.writing && !this.#mustWrite()) this.#releasePromises()
-    raft.flush(commitMayWait)
+    raft.flush(mayDelayCommit)
     const append = this.#beginAppend()
     const softState = this.#takeSoftState()
     const { messages, readStates, refusedProposals } = raft
@@ -265,14 +265,14 @@ export class RawNode {
       ? raft.log.beginApply(this.#maxCommittedBytes, this.#applyLimit)
       : []
     const snapshot = this.#takeSnapshot()
-    const snapshotsDue = this.#takeSnapshotsDue()
+    const snapshotsToSend = this.#takeSnapshotsDue()
     // An object literal with spreads would cost more than the rest of the turn.
     const ready: { -readonly [Part in keyof Ready]: Ready[Part] } = {
       messages,
       committedEntries,
       readStates,
       refusedProposals,
-      snapshotsDue,
+      snapshotsToSend,
     }
     if (append !== undefined) ready.append = append
     if (snapshot !== undefined) ready.snapshot = snapshot
@@ -309,8 +309,8 @@ export class RawNode {
 
   #takeSnapshotsDue(): MemberId[] {
     const raft = this.#raft
-    const due = raft.snapshotsDue
-    raft.snapshotsDue = []
+    const due = raft.snapshotsToSend
+    raft.snapshotsToSend = []
     return due.filter((id) => raft.tracker.progress(id)?.state === 'StateSnapshot')
   }
 

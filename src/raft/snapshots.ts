@@ -2,7 +2,7 @@
  * Catches up a member whose next entry is compacted (Raft §7).
  *
  *   leader                                 follower
- *   StateSnapshot, listed in snapshotsDue
+ *   StateSnapshot, listed in snapshotsToSend
  *       ---- the state, sent separately ---->  received and verified
  *   reportSnapshot(ok)                     step(MsgSnap): an offer; the log is frozen
  *                                          Ready.snapshot, once no write is in progress
@@ -47,7 +47,7 @@ export function startSnapshot(raft: Raft, to: MemberId, progress: Progress): voi
   }
   raft.logger.info('follower needs compacted entries', { id: to, next: progress.next })
   progress.becomeSnapshot()
-  if (!raft.snapshotsDue.includes(to)) raft.snapshotsDue.push(to)
+  if (!raft.snapshotsToSend.includes(to)) raft.snapshotsToSend.push(to)
 }
 
 export function reportSnapshot(raft: Raft, id: MemberId, ok: boolean): void {

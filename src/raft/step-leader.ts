@@ -42,19 +42,19 @@ export function maybeCommit(raft: Raft): void {
 }
 
 /**
- * Sends each follower its missing entries, up to its window. With `commitMayWait`, sends no bare
+ * Sends each follower its missing entries, up to its window. With `mayDelayCommit`, sends no bare
  * commit index unless the follower waits for it.
  */
-export function broadcastAppend(raft: Raft, commitMayWait: boolean): void {
+export function broadcastAppend(raft: Raft, mayDelayCommit: boolean): void {
   if (!raft.appendsDue) return
   raft.appendsDue = false
-  raft.owesCommit = false
+  raft.hasDelayedCommit = false
   raft.tracker.eachPeer(raft.id, (id, progress) => {
     const probes = progress.state === 'StateProbe' && progress.match < raft.log.lastIndex
     const canSendCommit = progress.canBumpCommit(raft.log.committed)
-    const sendsCommit = canSendCommit && (!commitMayWait || progress.awaitsCommit)
+    const sendsCommit = canSendCommit && (!mayDelayCommit || progress.awaitsCommit)
     if (!maybeSendAppend(raft, id, progress, probes || sendsCommit)) {
-      if (canSendCommit && !progress.paused) raft.owesCommit = true
+      if (canSendCommit && !progress.paused) raft.hasDelayedCommit = true
       return
     }
     while (progress.next <= raft.log.lastIndex && maybeSendAppend(raft, id, progress, false)) {

@@ -219,7 +219,7 @@ export interface Ready {
    * Members that need compacted entries. Send each a snapshot, then call RawNode.reportSnapshot();
    * a member is not listed again until then.
    */
-  readonly snapshotsDue: readonly MemberId[]
+  readonly snapshotsToSend: readonly MemberId[]
   /**
    * A leader's snapshot to install. It comes only in a Ready without an append or entries, and
    * while no append is in flight. No Ready has either until RawNode.snapshotInstalled().
@@ -241,7 +241,7 @@ export interface InitialState {
   /** The state machine's applied index; later entries are handed out again. */
   readonly applied: number
   /** The index of the last founding entry, while those are uncommitted. See RaftLog. */
-  readonly foundingEnd?: number
+  readonly lastFoundingIndex?: number
 }
 
 export interface RaftConfig {

@@ -39,7 +39,7 @@ export interface ListenAddress {
   /** Also accepts plaintext connections. */
   readonly isTlsOptional?: boolean
   /** Serves only gRPC; other HTTP requests have their own address. */
-  readonly isGrpcAlone?: boolean
+  readonly isGrpcOnly?: boolean
   /** Does not keep the process alive. */
   readonly isUnref?: boolean
   /** A server that already listens on the address. The listener replaces it without a gap. */
@@ -158,7 +158,7 @@ export class Listener {
   }
 
   static listen(address: ListenAddress, options: ListenerOptions): Promise<ListenResult> {
-    const onHttp = address.isGrpcAlone === true ? refuseHttp : options.onHttp
+    const onHttp = address.isGrpcOnly === true ? refuseHttp : options.onHttp
     const listener = new Listener({ ...options, onHttp })
     const failure = address.tls === undefined ? undefined : listener.#secure(address.tls)
     if (failure !== undefined) {

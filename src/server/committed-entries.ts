@@ -45,7 +45,7 @@ export class CommittedEntries {
       if (operation === 'alarm') this.#ports.onAlarms()
       const proposal = proposer.onApplied(applied)
       if (proposal === undefined) continue
-      const tookMs = appliedMs - proposal.askedMs
+      const tookMs = appliedMs - proposal.requestedMs
       metrics.observeRequest(operation, outcome.ok, tookMs / 1000)
       const { slowRequests } = this.#ports
       if (!slowRequests.isSlow(tookMs, appliedMs - startMs)) continue

@@ -152,7 +152,7 @@ export class Server {
       onSnapshot: (snapshot) => this.peers.install(snapshot),
       onInstalled: () => this.#onInstalled(),
       onLeader: (leader) => this.#onLeader(leader),
-      onAddressee: () => proposer.offerHeld(),
+      onProposalTarget: () => proposer.retryHeld(),
       onAdvanced: () => {
         this.#pulse.wake()
         leadership.onChange()

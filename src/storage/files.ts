@@ -17,11 +17,11 @@ import { makeMovable } from './movable-directories.ts'
 import { TABLE_AUDIT, type TableAudit } from './leveldb/table-audit.ts'
 import { TableScan } from './leveldb/table-scan.ts'
 import { isNotFound } from './failure.ts'
-import { readPieces, writeWhole } from './whole-file.ts'
+import { readPieces, writeAtomically } from './whole-file.ts'
 import type { ViewHost } from './open-reads.ts'
 
 /** A small file that is repeatedly overwritten in place, without a sync. */
-export interface RewrittenFile {
+export interface OverwritableFile {
   /** Calls back when the write returns. Do not change `bytes` until then. */
   rewrite(bytes: Uint8Array, done: (error: Error | null) => void): void
   close(): Promise<void>
@@ -54,9 +54,9 @@ export interface Files {
   syncTree(path: string): Promise<void>
   /** Returns undefined if the file cannot be read. */
   read(path: string): Promise<Buffer | undefined>
-  openRewritten(path: string): Promise<RewrittenFile>
+  openOverwritable(path: string): Promise<OverwritableFile>
   /** See whole-file.ts. */
-  writeWhole(path: string, pieces: AsyncIterable<Uint8Array>): Promise<void>
+  writeAtomically(path: string, pieces: AsyncIterable<Uint8Array>): Promise<void>
   /** See whole-file.ts. */
   readPieces(path: string): AsyncIterable<Uint8Array>
   /** See table-scan.ts. Absent if the databases have no table files. */
@@ -86,7 +86,7 @@ export const REAL_FILES: Files = {
   makeMovable: (parent, prefix) => makeMovable(parent, prefix),
   remove: (path) => rm(path, { recursive: true, force: true }),
   read: (path) => readFile(path).catch(() => undefined),
-  openRewritten: async (path) => {
+  openOverwritable: async (path) => {
     const open = promisify(openCallback)
     const descriptor = await open(path, 'r+', 0o600).catch(() => open(path, 'w+', 0o600))
     return {
@@ -95,7 +95,7 @@ export const REAL_FILES: Files = {
       close: () => promisify(close)(descriptor),
     }
   },
-  writeWhole,
+  writeAtomically,
   readPieces,
   scanTables: (directory, host, start) => new TableScan(directory, host, start),
 }

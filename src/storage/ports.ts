@@ -76,10 +76,10 @@ export interface RecordView extends AsyncIterable<readonly BackendRecord[]> {
   close(): Promise<void>
 }
 
-/** The result of exportRecords. `taken` is the value that its `atOnce` returned. */
+/** The result of exportRecords. `captured` is the value that its `capture` returned. */
 export interface Exported<T> {
   readonly records: RecordView
-  readonly taken: T
+  readonly captured: T
 }
 
 /**
@@ -101,16 +101,16 @@ export interface StagedState {
 
 export interface StateStore extends Backend {
   /**
-   * Returns a view of all records at the moment `atOnce` is called, so a checkpoint taken in
-   * `atOnce` matches them exactly. The view holds disk space until it is closed. Rejects with a
+   * Returns a view of all records at the moment `capture` is called, so a checkpoint taken in
+   * `capture` matches them exactly. The view holds disk space until it is closed. Rejects with a
    * ViewEndedError if the store is closed or replaced first.
    */
-  exportRecords<T>(atOnce: () => T): Promise<Exported<T>>
+  exportRecords<T>(capture: () => T): Promise<Exported<T>>
   /**
    * Whether a scan or an export is starting or running. Do not delete records while it is true: see
    * server/upkeep/compactor.ts.
    */
-  readonly isRead: boolean
+  readonly hasOpenReads: boolean
   /** Resolves in the event-loop turn in which the last read ends, or after `withinMs`. */
   readsEnded(withinMs: number): Promise<void>
   /**

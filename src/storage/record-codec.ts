@@ -89,7 +89,7 @@ export class RecordCodec {
 
 /** Returns a view of a stored record's value, or undefined if it is damaged. */
 export function decodeRecord(storedKey: Uint8Array, stored: Uint8Array): Uint8Array | undefined {
-  const isWhole = isRecordWhole(
+  const isWhole = isRecordIntact(
     viewOf(storedKey),
     storedKey.length,
     viewOf(stored),
@@ -103,7 +103,7 @@ export function decodeRecord(storedKey: Uint8Array, stored: Uint8Array): Uint8Ar
  * Verifies a record's checksum. The key is at the start of `keys`, the value at [start, end) of
  * `values`.
  */
-export function isRecordWhole(
+export function isRecordIntact(
   keys: DataView,
   keyLength: number,
   values: DataView,

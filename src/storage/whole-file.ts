@@ -3,7 +3,7 @@
 import { open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 
-import { checkRoom, RoomWatch } from './disk-room.ts'
+import { checkFreeSpace, FreeSpaceCheck } from './free-space.ts'
 import { syncPath } from './fsync.ts'
 import { isNotFound } from './failure.ts'
 
@@ -14,13 +14,13 @@ const UNFINISHED = '.tmp'
  * Replaces the file, and resolves when the new one is durable. If the disk or `pieces` fails, the
  * old file is kept. It leaves a reserve of free disk space.
  */
-export async function writeWhole(
+export async function writeAtomically(
   path: string,
   pieces: AsyncIterable<Uint8Array>,
-  check = checkRoom,
+  check = checkFreeSpace,
 ): Promise<void> {
   const unfinished = path + UNFINISHED
-  const room = new RoomWatch(dirname(path), check)
+  const room = new FreeSpaceCheck(dirname(path), check)
   try {
     const file = await open(unfinished, 'w', 0o600)
     try {

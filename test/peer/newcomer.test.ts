@@ -1,10 +1,10 @@
-/** Questions from processes that are not members yet, to a lobby and to a member. */
+/** Questions from processes that are not members yet, to a newcomer listener and to a member. */
 
 import { afterEach, expect, test } from 'vitest'
 import { queryCluster } from '../../src/peer/cluster-query.ts'
 import { dial } from '../../src/peer/dial.ts'
 import { PEER_DEFAULTS } from '../../src/peer/limits.ts'
-import { openLobby, type Lobby } from '../../src/peer/lobby.ts'
+import { listenForNewcomers, type NewcomerListener } from '../../src/peer/newcomer-listener.ts'
 import type { NewcomerAnswer, NewcomerQuestion } from '../../src/peer/newcomer-codec.ts'
 import { askAsNewcomer } from '../../src/peer/newcomer-query.ts'
 import { NO_OBSERVER } from '../../src/peer/observer.ts'
@@ -29,9 +29,9 @@ afterEach(async () => {
 
 type Answering = (question: NewcomerQuestion) => Promise<NewcomerAnswer>
 
-async function lobbyAt(port: number, answerNewcomer: Answering): Promise<Lobby> {
+async function listenerAt(port: number, answerNewcomer: Answering): Promise<NewcomerListener> {
   const listenUrls = [{ host: '127.0.0.1', port, href: `http://127.0.0.1:${port}` }]
-  const opened = await openLobby({
+  const opened = await listenForNewcomers({
     listenUrls,
     tls: undefined,
     answerNewcomer,
@@ -39,8 +39,8 @@ async function lobbyAt(port: number, answerNewcomer: Answering): Promise<Lobby> 
     logger: new LogRecorder(),
   })
   if (!opened.ok) throw new Error(opened.message)
-  open.push(() => opened.lobby.close())
-  return opened.lobby
+  open.push(() => opened.listener.close())
+  return opened.listener
 }
 
 test('every kind of newcomer question and answer round-trips', async () => {
@@ -52,7 +52,7 @@ test('every kind of newcomer question and answer round-trips', async () => {
   const heard: NewcomerQuestion[] = []
   const port = await freePort()
   let next = 0
-  await lobbyAt(port, async (question) => {
+  await listenerAt(port, async (question) => {
     heard.push(question)
     return answers[next++]!
   })
@@ -64,9 +64,9 @@ test('every kind of newcomer question and answer round-trips', async () => {
   expect(heard).toEqual(questions)
 })
 
-test('a lobby refuses cluster queries and members, and is silent once closed', async () => {
+test('a newcomer listener refuses cluster queries and members, and is silent once closed', async () => {
   const port = await freePort()
-  const lobby = await lobbyAt(port, () => Promise.reject(new Error('nobody asks')))
+  const listener = await listenerAt(port, () => Promise.reject(new Error('nobody asks')))
   const url = `http://127.0.0.1:${port}`
   expect(await queryCluster(url, TIMEOUT_MS, clock)).toMatchObject({ error: 'refused' })
   const hello = { kind: 'messages', clusterId: CLUSTER, from: A, to: B } as const
@@ -74,7 +74,7 @@ test('a lobby refuses cluster queries and members, and is silent once closed', a
     dial(url, hello, { limits: PEER_DEFAULTS, clock }, resolve)
   })
   expect(dialed).toMatchObject({ ok: false, refusal: 'not-ready' })
-  await lobby.close()
+  await listener.close()
   expect(await askAsNewcomer(url, FOUNDING, TIMEOUT_MS, clock)).toBeUndefined()
 })
 

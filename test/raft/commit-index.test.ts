@@ -33,19 +33,19 @@ describe('the commit index', () => {
   test('the leader sends a new commit index at once by default', () => {
     const { raw } = leader()
     expect(told(raw.ready())).toEqual(['2', '3'])
-    expect(raw.owesCommit).toBe(false)
+    expect(raw.hasDelayedCommit).toBe(false)
   })
 
-  test('the leader may delay the commit index until tellCommit()', () => {
+  test('the leader may delay the commit index until sendDelayedCommit()', () => {
     const { raw } = leader()
     const ready = raw.ready(true)
     expect(ready.committedEntries).toHaveLength(1)
     expect(told(ready)).toEqual([])
-    expect(raw.owesCommit).toBe(true)
+    expect(raw.hasDelayedCommit).toBe(true)
     expect(raw.hasReady()).toBe(false)
-    raw.tellCommit()
+    raw.sendDelayedCommit()
     expect(told(raw.ready())).toEqual(['2', '3'])
-    expect(raw.owesCommit).toBe(false)
+    expect(raw.hasDelayedCommit).toBe(false)
   })
 
   test('a delayed commit index goes out with the next entries', () => {
@@ -56,7 +56,7 @@ describe('the commit index', () => {
       { to: '2', commit: LAST, entries: [{ index: LAST + 1 }] },
       { to: '3', commit: LAST, entries: [{ index: LAST + 1 }] },
     ])
-    expect(raw.owesCommit).toBe(false)
+    expect(raw.hasDelayedCommit).toBe(false)
   })
 
   test('the commit index is not delayed for the follower that proposed the entry', () => {
@@ -64,7 +64,7 @@ describe('the commit index', () => {
     const prop = { type: 'MsgProp', from: '2', to: '1', term: 0, forwardId: 7, entries } as const
     const { raw } = leader({}, prop)
     expect(told(raw.ready(true))).toEqual(['2'])
-    expect(raw.owesCommit).toBe(true)
+    expect(raw.hasDelayedCommit).toBe(true)
   })
 
   test('the commit index is not delayed for a follower with a pending read', () => {
@@ -100,8 +100,8 @@ describe('the commit index', () => {
   test('the leader owes no commit index to a paused follower', () => {
     const { raw } = leader({ maxInflightMessages: 1 })
     raw.ready(true)
-    raw.tellCommit()
+    raw.sendDelayedCommit()
     expect(told(raw.ready())).toEqual(['2'])
-    expect(raw.owesCommit).toBe(false)
+    expect(raw.hasDelayedCommit).toBe(false)
   })
 })

@@ -16,7 +16,7 @@ function cluster(count: number, options = OPTIONS): Network {
 
 function tell(network: Network, ids: readonly MemberId[], ended = '1'): void {
   for (const id of ids) {
-    network.member(id).raw.reportAbsent(ended)
+    network.member(id).raw.reportProcessExit(ended)
     network.run()
   }
 }

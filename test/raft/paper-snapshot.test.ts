@@ -54,12 +54,12 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
   test('a leader requests one snapshot for a follower that needs compacted entries', () => {
     const member = compactedLeader()
     member.raw.step(rejectedAt(3))
-    expect(member.raw.ready().snapshotsDue).toEqual(['3'])
+    expect(member.raw.ready().snapshotsToSend).toEqual(['3'])
     expect(stateOf(member)).toBe('StateSnapshot')
     for (let tick = 0; tick < 200; tick++) {
       member.raw.tick()
       member.raw.step(beat(0))
-      expect(member.raw.ready().snapshotsDue).toEqual([])
+      expect(member.raw.ready().snapshotsToSend).toEqual([])
     }
     member.raw.propose(bytes('x'))
     expect(drain(member).filter(({ type, to }) => type === 'MsgApp' && to === '3')).toEqual([])
@@ -69,7 +69,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     const member = compactedLeader()
     for (let tick = 0; tick < 5; tick++) {
       member.raw.tick()
-      expect(member.raw.ready().snapshotsDue).toEqual([])
+      expect(member.raw.ready().snapshotsToSend).toEqual([])
     }
   })
 
@@ -108,9 +108,9 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     drain(member)
     member.raw.reportSnapshot('3', false)
     member.raw.propose(bytes('x'))
-    expect(member.raw.ready().snapshotsDue).toEqual([])
+    expect(member.raw.ready().snapshotsToSend).toEqual([])
     member.raw.step(beat(0))
-    expect(member.raw.ready().snapshotsDue).toEqual(['3'])
+    expect(member.raw.ready().snapshotsToSend).toEqual(['3'])
   })
 
   test('a leader retries a snapshot that is never acknowledged', () => {
@@ -122,7 +122,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     for (let tick = 1; tick <= 60; tick++) {
       member.raw.tick()
       member.raw.step(beat(0))
-      if (member.raw.ready().snapshotsDue.length > 0) due.push(tick)
+      if (member.raw.ready().snapshotsToSend.length > 0) due.push(tick)
     }
     expect(due).toEqual([50])
   })
@@ -136,7 +136,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     for (let tick = 1; tick <= 260; tick++) {
       member.raw.tick()
       member.raw.step(beat(0, tick <= 200))
-      if (member.raw.ready().snapshotsDue.length > 0) due.push(tick)
+      if (member.raw.ready().snapshotsToSend.length > 0) due.push(tick)
     }
     expect(due).toEqual([250])
   })
@@ -145,11 +145,11 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     const member = compactedLeader()
     member.raw.step(beat(0, true))
     member.raw.step(rejectedAt(3))
-    expect(member.raw.ready().snapshotsDue).toEqual([])
+    expect(member.raw.ready().snapshotsToSend).toEqual([])
     member.raw.step(beat(0, true))
-    expect(member.raw.ready().snapshotsDue).toEqual([])
+    expect(member.raw.ready().snapshotsToSend).toEqual([])
     member.raw.step(beat(0))
-    expect(member.raw.ready().snapshotsDue).toEqual(['3'])
+    expect(member.raw.ready().snapshotsToSend).toEqual(['3'])
   })
 
   test('a leader probes when a heartbeat response shows that the snapshot was installed', () => {
@@ -175,9 +175,9 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     member.checkpoint()
     member.raw.step(accepted('3', 2, 4))
     expect(stateOf(member)).toBe('StateSnapshot')
-    expect(member.raw.ready().snapshotsDue).toEqual([])
+    expect(member.raw.ready().snapshotsToSend).toEqual([])
     member.raw.reportSnapshot('3', true)
-    expect(member.raw.ready().snapshotsDue).toEqual(['3'])
+    expect(member.raw.ready().snapshotsToSend).toEqual(['3'])
   })
 
   test('a leader sends a second snapshot if the response is before its first entry', () => {
@@ -190,12 +190,12 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     drain(member)
     member.checkpoint()
     member.raw.reportSnapshot('3', true)
-    expect(member.raw.ready().snapshotsDue).toEqual([])
+    expect(member.raw.ready().snapshotsToSend).toEqual([])
     member.raw.step(accepted('3', 2, 4))
-    expect(member.raw.ready().snapshotsDue).toEqual(['3'])
+    expect(member.raw.ready().snapshotsToSend).toEqual(['3'])
     // Nothing has answered the second one yet.
     member.raw.reportSnapshot('3', true)
-    expect(member.raw.ready().snapshotsDue).toEqual([])
+    expect(member.raw.ready().snapshotsToSend).toEqual([])
   })
 
   test('a leader does not mistake a late or impossible response for that to the snapshot', () => {
@@ -208,7 +208,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     member.raw.step(accepted('3', 2, 2))
     member.raw.step(beat(1000))
     expect(stateOf(member)).toBe('StateSnapshot')
-    expect(member.raw.ready().snapshotsDue).toEqual([])
+    expect(member.raw.ready().snapshotsToSend).toEqual([])
   })
 
   test('a leader lists a due snapshot once, even if it starts over before the next Ready', () => {
@@ -219,7 +219,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     member.raw.step(beat(0))
     member.raw.reportSnapshot('3', false)
     member.raw.step(beat(0))
-    expect(member.raw.ready().snapshotsDue).toEqual(['3'])
+    expect(member.raw.ready().snapshotsToSend).toEqual(['3'])
   })
 
   test('a leader sends no snapshot to a follower that went silent', () => {
@@ -239,16 +239,16 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     drain(member)
     member.raw.reportUnreachable('3')
     member.raw.propose(bytes('y'))
-    expect(member.raw.ready().snapshotsDue).toEqual([])
+    expect(member.raw.ready().snapshotsToSend).toEqual([])
     member.raw.step(beat(4))
-    expect(member.raw.ready().snapshotsDue).toEqual(['3'])
+    expect(member.raw.ready().snapshotsToSend).toEqual(['3'])
   })
 
   test('a leader drops the due snapshot of a removed member', () => {
     const member = compactedLeader()
     member.raw.step(rejectedAt(3))
     member.raw.applyConfChange({ type: 'remove', id: '3' })
-    expect(member.raw.ready().snapshotsDue).toEqual([])
+    expect(member.raw.ready().snapshotsToSend).toEqual([])
     member.raw.reportSnapshot('3', false)
   })
 
@@ -256,7 +256,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
     const member = compactedLeader()
     member.raw.step(rejectedAt(3))
     member.raw.step(append(9, 4, 2))
-    expect(member.raw.ready().snapshotsDue).toEqual([])
+    expect(member.raw.ready().snapshotsToSend).toEqual([])
     member.raw.reportSnapshot('3', true)
   })
 })

@@ -44,7 +44,7 @@ describe('leadership transfer (thesis §3.10)', () => {
   test('the leader forwards proposals to the target only after telling it to campaign', () => {
     const member = leader()
     member.raw.transferLeadership('2')
-    expect(member.raw.addressee).toBe('2')
+    expect(member.raw.proposalTarget).toBe('2')
     const { forwardId = 0 } = member.raw.propose(bytes('x')) as { forwardId?: number }
     expect(drain(member)).toMatchObject([
       { type: 'MsgTimeoutNow', to: '2' },
@@ -53,7 +53,7 @@ describe('leadership transfer (thesis §3.10)', () => {
     member.raw.transferLeadership('3', true)
     member.raw.transferLeadership('2')
     for (let tick = 0; tick < 10; tick++) member.raw.tick()
-    expect(member.raw.addressee).toBe('1')
+    expect(member.raw.proposalTarget).toBe('1')
   })
 
   test('the transfer target includes early proposals in its first write as leader', () => {

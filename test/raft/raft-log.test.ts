@@ -295,7 +295,7 @@ describe('the entries of a founder', () => {
       snapshotTerm: 0,
       applied: 0,
       entries: [named(1, 1, 'a'), named(2, 1, 'x'), ...more],
-      foundingEnd: 2,
+      lastFoundingIndex: 2,
     })
   const texts = (log: RaftLog): string[] =>
     log.slice(1, log.lastIndex, Infinity).map(({ data }) => Buffer.from(data).toString())

@@ -208,7 +208,7 @@ describe('flow control', () => {
     member.checkpoint()
     const reject = { reject: true, rejectHint: 0, logTerm: 0 }
     member.raw.step({ type: 'MsgAppResp', from: '3', to: '1', term: 2, index: 3, ...reject })
-    expect(member.raw.ready().snapshotsDue).toEqual(['3'])
+    expect(member.raw.ready().snapshotsToSend).toEqual(['3'])
     member.raw.reportUnreachable('3')
     expect(member.raw.status().progress.get('3')?.state).toBe('StateSnapshot')
   })

@@ -207,7 +207,7 @@ class Victim {
       case 'unreachable':
         return raw.reportUnreachable(action.id)
       case 'absent':
-        return raw.reportAbsent(action.id)
+        return raw.reportProcessExit(action.id)
       case 'sent':
         return raw.reportSnapshot(action.id, true)
       case 'failed':

@@ -8,7 +8,7 @@
  *                a rename is either durable or not done
  */
 
-import type { Files, RewrittenFile } from '../../src/storage/files.ts'
+import type { Files, OverwritableFile } from '../../src/storage/files.ts'
 import type { LevelDatabase } from '../../src/storage/leveldb/level.ts'
 import { decodeAnchor } from '../../src/storage/log/log-block.ts'
 import { readUint64 } from '../../src/storage/uint64.ts'
@@ -137,7 +137,7 @@ export class SimFiles {
         })
       },
       read: async () => this.#marks.at(-1),
-      openRewritten: async (): Promise<RewrittenFile> => ({
+      openOverwritable: async (): Promise<OverwritableFile> => ({
         rewrite: (bytes, done) => {
           this.#marks = [...this.#marks.slice(-4), Buffer.from(bytes)]
           queueMicrotask(() => done(null))

@@ -19,7 +19,7 @@ const NOTHING: Ready = {
   committedEntries: [],
   readStates: [],
   refusedProposals: [],
-  snapshotsDue: [],
+  snapshotsToSend: [],
 }
 
 const entry = (index: number, term: number, data = ''): Entry => ({

@@ -98,8 +98,8 @@ export class Invariants {
     let commit = 0
     const sightings = new LogSightings(this.#census)
     sightings.watch(raw)
-    raw.ready = (commitMayWait) => {
-      const result = ready(delaysCommits && commitMayWait)
+    raw.ready = (mayDelayCommit) => {
+      const result = ready(delaysCommits && mayDelayCommit)
       this.#onReady(raw, owner, result)
       this.promises.onReady(raw, owner.name, result)
       reads.onReady(owner.name, result)

@@ -19,7 +19,7 @@ const NOTHING: Ready = {
   committedEntries: [],
   readStates: [],
   refusedProposals: [],
-  snapshotsDue: [],
+  snapshotsToSend: [],
 }
 
 /** Member `a` of three in term 3. Its log holds 1/2 and 2/3, and the disk of `b` is empty. */

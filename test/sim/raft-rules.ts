@@ -47,7 +47,7 @@ export class RaftRules {
     raw.step = (message) => checked(this.#step(life, message, () => step.call(raw, message)))
     raw.appended = () => checked(appended.call(raw))
     raw.applyConfChange = (change) => checked(applyConfChange.call(raw, change))
-    raw.ready = (commitMayWait) => checked(this.#onReady(life, ready.call(raw, commitMayWait)))
+    raw.ready = (mayDelayCommit) => checked(this.#onReady(life, ready.call(raw, mayDelayCommit)))
     raw.applied = (index) => {
       applied.call(raw, index)
       this.#checkConfiguration(life, index)

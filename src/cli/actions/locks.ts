@@ -5,7 +5,7 @@ import { keepLeaseAlive } from '../../client/lease-keeper.ts'
 import { WaitQueue } from '../../client/wait-queue.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
-import { endWhenAsked } from '../client-command.ts'
+import { exitOnSignal } from '../client-command.ts'
 import type { Invocation, OutputFlags } from '../command-spec.ts'
 import { printResponse } from '../formats/report.ts'
 import { warn } from '../output.ts'
@@ -49,7 +49,7 @@ export async function elect(
   if (proposal !== undefined) {
     return hold(invocation, { name, ttl: DEFAULT_TTL, value: bytesOfText(proposal) })
   }
-  endWhenAsked()
+  exitOnSignal()
   const owners = new WaitQueue(client, keyOfText(name), reportBreak).owners()
   for (;;) printOwner((await owners.next()).value, flags)
 }

@@ -2,7 +2,7 @@
 
 import type { Logger } from '../../base/ports.ts'
 import { founding } from '../../server/bootstrap/origin.ts'
-import { leadToSame, lookUpHost } from '../../server/bootstrap/peer-places.ts'
+import { resolveToSameAddresses, lookUpHost } from '../../server/bootstrap/peer-places.ts'
 import { readInitialCluster } from '../../config/initial-cluster.ts'
 import { parseUrls, PEER_SCHEMES } from '../../config/server-url.ts'
 import { restoreSnapshot, type RestoreOptions } from '../../server/etcd-files/etcd-restore.ts'
@@ -52,7 +52,10 @@ async function optionsOf(file: string, flags: Flags): Promise<RestoreOptions | s
   const cluster = readInitialCluster(initialCluster, '--initial-cluster', settings)
   if (!cluster.ok) return cluster.message
   const { doubt } = cluster
-  if (doubt !== undefined && !(await leadToSame(doubt.listed, doubt.advertised, lookUpHost))) {
+  if (
+    doubt !== undefined &&
+    !(await resolveToSameAddresses(doubt.listed, doubt.advertised, lookUpHost))
+  ) {
     return doubt.message
   }
   return {

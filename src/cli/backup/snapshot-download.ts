@@ -8,7 +8,7 @@ import { dirname } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import { decodeSnapshotResponse, MaintenanceService } from '../../codec/etcdserverpb.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
-import { RoomWatch } from '../../storage/disk-room.ts'
+import { FreeSpaceCheck } from '../../storage/free-space.ts'
 import { EMPTY_REQUEST } from '../actions/request.ts'
 import type { Progress } from '../progress.ts'
 
@@ -21,7 +21,7 @@ export async function downloadSnapshot(
 ): Promise<string> {
   let version = ''
   async function* blobs(): AsyncGenerator<Uint8Array, void> {
-    const room = new RoomWatch(dirname(path))
+    const room = new FreeSpaceCheck(dirname(path))
     const { snapshot } = MaintenanceService
     for await (const message of client.stream(snapshot.path, EMPTY_REQUEST, timeoutMs)) {
       const { blob, remainingBytes, ...response } = decodeSnapshotResponse(message)

@@ -42,7 +42,7 @@ export function problemWithKeys(
   request: KeyRequest,
 ): ErrorName | undefined {
   if (!auth.enabled || identity.type === 'server') return undefined
-  if (identity.type === 'impostor') return 'invalid-auth-token'
+  if (identity.type === 'invalid-token') return 'invalid-auth-token'
   const found = auth.permissionsOf(identity)
   if (!found.ok) return found.error
   const { permissions } = found
@@ -53,7 +53,7 @@ export function problemWithKeys(
 /** Whether a user who was allowed to read the range still is. */
 export function mayStillRead(auth: AuthStore, identity: Identity, range: KeyRange): boolean {
   if (!auth.enabled || identity.type === 'server') return true
-  if (identity.type === 'impostor') return false
+  if (identity.type === 'invalid-token') return false
   const found = auth.permissionsOf(identity)
   return found.ok && found.permissions.allow('read', range)
 }
@@ -64,14 +64,14 @@ export function problemWithAdministrator(
   identity: Identity,
 ): ErrorName | undefined {
   if (!auth.enabled || identity.type === 'server') return undefined
-  if (identity.type === 'impostor') return 'invalid-auth-token'
+  if (identity.type === 'invalid-token') return 'invalid-auth-token'
   return auth.problemWithAdministrator(identity)
 }
 
 /** Returns an error unless the caller is authenticated. */
 export function problemWithIdentity(auth: AuthStore, identity: Identity): ErrorName | undefined {
   if (!auth.enabled || identity.type === 'server') return undefined
-  if (identity.type === 'impostor') return 'invalid-auth-token'
+  if (identity.type === 'invalid-token') return 'invalid-auth-token'
   return auth.problemWithIdentity(identity)
 }
 

@@ -341,7 +341,7 @@ function newRawNode(checkpoint: Checkpoint, log: RecoveredLog, options: Bootstra
       hardState,
       confState: checkpoint.confState,
       applied: checkpoint.appliedIndex,
-      foundingEnd: unsettledEnd(checkpoint, log),
+      lastFoundingIndex: unsettledEnd(checkpoint, log),
       ...beginningOf(checkpoint, log),
     },
   })

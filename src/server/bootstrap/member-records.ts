@@ -15,7 +15,7 @@ import { reasonOf } from '../../base/reason.ts'
 import type { RecordDiscovery } from '../../config/discovery-settings.ts'
 import type { InitialMember } from '../../config/initial-cluster.ts'
 import type { FoundMembers } from './member-registry.ts'
-import { leadToSame, type ResolveHost } from './peer-places.ts'
+import { resolveToSameAddresses, type ResolveHost } from './peer-places.ts'
 
 /** Throws when there are none. */
 export type LookUpRecords = (name: string) => Promise<readonly SrvRecord[]>
@@ -73,7 +73,7 @@ function findOwn(
 ): Promise<string | undefined> {
   const searches = urls.flatMap((url) =>
     peerUrls.map(async (own) => {
-      if (await leadToSame([url], [own], resolve)) return url
+      if (await resolveToSameAddresses([url], [own], resolve)) return url
       throw new Error(`${url} is another member's`)
     }),
   )

@@ -13,7 +13,7 @@ import type { Config } from '../../config/config.ts'
 import type { InitialCluster, InitialMember } from '../../config/initial-cluster.ts'
 import { clusterIdOf, memberIdOf } from '../cluster/member-id.ts'
 import type { Member } from '../apply/membership.ts'
-import { leadToSame, type ResolveHost } from './peer-places.ts'
+import { resolveToSameAddresses, type ResolveHost } from './peer-places.ts'
 
 /** A cluster as one of its members describes it. */
 export interface RemoteCluster {
@@ -171,7 +171,7 @@ export async function advertisingProblem(
   resolve: ResolveHost,
 ): Promise<string | undefined> {
   if (doubt === undefined) return undefined
-  const isSame = await leadToSame(doubt.listed, doubt.advertised, resolve)
+  const isSame = await resolveToSameAddresses(doubt.listed, doubt.advertised, resolve)
   return isSame ? undefined : doubt.message
 }
 
@@ -318,7 +318,7 @@ async function pair(
   let memberId: MemberId | undefined
   for (const { id, peerUrls } of remote.members) {
     const isSame = await Promise.all(
-      local.map((member) => leadToSame(member.peerUrls, peerUrls, resolve)),
+      local.map((member) => resolveToSameAddresses(member.peerUrls, peerUrls, resolve)),
     )
     const match = local.find((_member, i) => isSame[i])
     if (match === undefined) {

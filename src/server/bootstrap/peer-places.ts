@@ -16,7 +16,7 @@ export type ResolveHost = (host: string) => Promise<readonly string[]>
 const LOOKUPS_MAX = 30
 const LOOKUP_PAUSE_MS = 1000
 
-export async function leadToSame(
+export async function resolveToSameAddresses(
   left: readonly string[],
   right: readonly string[],
   resolve: ResolveHost,
@@ -33,7 +33,7 @@ export async function lookUpHost(host: string): Promise<readonly string[]> {
   return found.map(({ address }) => address)
 }
 
-export function patientLookup(logger: Logger): ResolveHost {
+export function retryingLookup(logger: Logger): ResolveHost {
   return async (host) => {
     for (let tries = 1; ; tries++) {
       const addresses = await lookUpHost(host)

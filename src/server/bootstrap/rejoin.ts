@@ -29,7 +29,7 @@ import {
   type OriginPorts,
   type RemoteCluster,
 } from './origin.ts'
-import { leadToSame } from './peer-places.ts'
+import { resolveToSameAddresses } from './peer-places.ts'
 
 /** Resolves with undefined if there is no response. Never rejects. */
 export type AskAsNewcomer = (
@@ -170,7 +170,7 @@ export class Rejoin {
     peerUrls: readonly string[],
   ): Promise<{ readonly id: MemberId; readonly isExpected: boolean } | undefined> {
     for (const { id, name, isLearner, peerUrls: known } of members) {
-      if (!(await leadToSame(peerUrls, known, this.#ports.resolve))) continue
+      if (!(await resolveToSameAddresses(peerUrls, known, this.#ports.resolve))) continue
       // A voter that was added but never started: the cluster may have no quorum without it.
       this.#formerId = id
       return { id, isExpected: name === '' && !isLearner }

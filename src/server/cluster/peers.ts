@@ -251,7 +251,7 @@ export class Peers implements TransportEvents {
   }
 
   onAbsent(id: MemberId): void {
-    this.#ports.raftNode.reportAbsent(id)
+    this.#ports.raftNode.reportProcessExit(id)
   }
 
   onCall(_from: MemberId, request: Uint8Array): Promise<Uint8Array> {

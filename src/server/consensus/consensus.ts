@@ -81,7 +81,7 @@ export class Consensus {
       firstRequestId: firstRequestId(options.random),
       timeoutError: (startMs) => timeoutCause.of(startMs),
       needsUser: () => applier.auth.enabled,
-      awaitPresent: (waiter) => this.readIndex.join(waiter),
+      awaitReadIndex: (waiter) => this.readIndex.join(waiter),
     })
     this.readIndex = new ReadIndex(this.#readSource(), clock, requestTimeoutMs)
   }
@@ -108,13 +108,13 @@ export class Consensus {
   /** Whether ticks can pause: this member is the only voter and has no pending work. */
   get isIdle(): boolean {
     const isAwaited = this.proposer.pendingCount > 0 || !this.readIndex.isIdle
-    return this.raftNode.decidesAlone && !isAwaited && this.#ports.unwrittenBytes() === 0
+    return this.raftNode.isSoleVoter && !isAwaited && this.#ports.unwrittenBytes() === 0
   }
 
   /** Runs at every heartbeat. `afterMs` is the planned time since the previous tick. */
   tick(afterMs: number): void {
     this.proposer.expire()
-    this.proposer.offerHeld()
+    this.proposer.retryHeld()
     this.readIndex.expire()
     this.leadership.tick()
     // Tick Raft last, so that it carries out what the calls above requested.
@@ -125,7 +125,7 @@ export class Consensus {
     this.#timeoutCause.onLeader(leader)
     this.leadership.onChange()
     if (leader === NO_MEMBER) return
-    this.proposer.offerHeld()
+    this.proposer.retryHeld()
     this.readIndex.onLeader()
   }
 
@@ -142,8 +142,9 @@ export class Consensus {
     return {
       propose: (type, data) => {
         // A proposal sent to an unreachable member may be lost. A held one can safely be retried.
-        const { addressee, memberId } = raftNode
-        const isReachable = addressee === memberId || activeSinceMs(addressee) !== undefined
+        const { proposalTarget, memberId } = raftNode
+        const isReachable =
+          proposalTarget === memberId || activeSinceMs(proposalTarget) !== undefined
         return isReachable ? raftNode.propose(type, data) : { ok: false, error: 'no-leader' }
       },
       get leader() {
@@ -162,10 +163,10 @@ export class Consensus {
     const { raftNode, reads } = this
     const { applier } = this.#ports
     return {
-      get isHeldUp() {
+      get isBlocked() {
         return !reads.isOpen || (raftNode.isLeader && raftNode.isStalled)
       },
-      onGathering: () => raftNode.schedule(),
+      onFirstRead: () => raftNode.schedule(),
       readIndex: (context) => raftNode.readIndex(context),
       get appliedIndex() {
         return applier.appliedIndex

@@ -75,7 +75,7 @@ export interface ProposerOptions {
   /** Whether authentication is enabled in this member's applied state. */
   readonly needsUser: () => boolean
   /** Notifies the waiter once this member has applied everything that is committed now. */
-  readonly awaitPresent: (waiter: ReadWaiter) => void
+  readonly awaitReadIndex: (waiter: ReadWaiter) => void
 }
 
 export type ProposedRequest = NonNullable<InternalRequest['request']>
@@ -100,7 +100,7 @@ const NO_USER = { ok: false, error: 'user-empty' } as const
  * entry.
  */
 function credentialsOf(
-  identity: Exclude<Identity, { readonly type: 'impostor' }>,
+  identity: Exclude<Identity, { readonly type: 'invalid-token' }>,
 ): Pick<InternalRequestInput, 'isInternal' | 'username' | 'authRevision'> {
   if (identity.type === 'server') return { isInternal: true }
   return { username: identity.user, authRevision: identity.authRevision }
@@ -120,9 +120,9 @@ class Proposal {
   readonly caller: Caller
   readonly type: EntryType
   readonly data: Uint8Array
-  readonly askedMs: number
+  readonly requestedMs: number
   /** The time at which Raft accepted it. */
-  takenMs: number
+  acceptedMs: number
   readonly listener: OutcomeListener
 
   constructor(
@@ -131,7 +131,7 @@ class Proposal {
     caller: Caller,
     type: EntryType,
     data: Uint8Array,
-    askedMs: number,
+    requestedMs: number,
     listener: OutcomeListener,
   ) {
     this.requestId = requestId
@@ -139,8 +139,8 @@ class Proposal {
     this.caller = caller
     this.type = type
     this.data = data
-    this.askedMs = askedMs
-    this.takenMs = askedMs
+    this.requestedMs = requestedMs
+    this.acceptedMs = requestedMs
     this.listener = listener
   }
 }
@@ -197,7 +197,7 @@ export class Proposer {
     if (this.#stopped) return listener.onOutcome(STOPPED)
     if (lane === 'client' && this.#isOverloaded()) return listener.onOutcome(OVERLOADED)
     const { identity } = caller
-    if (identity.type === 'impostor') return listener.onOutcome(INVALID_TOKEN)
+    if (identity.type === 'invalid-token') return listener.onOutcome(INVALID_TOKEN)
     if (identity.type === 'client' && identity.user === '' && this.#options.needsUser()) {
       return this.#rejectAnonymous(request, caller, lane, listener)
     }
@@ -234,7 +234,7 @@ export class Proposer {
       else if (this.#options.needsUser()) listener.onOutcome(NO_USER)
       else this.submit(request, caller, lane, listener)
     }
-    this.#options.awaitPresent({ onRead })
+    this.#options.awaitReadIndex({ onRead })
   }
 
   /** Like `propose`, for a membership change. It is held until the previous change is applied. */
@@ -262,8 +262,8 @@ export class Proposer {
     data: Uint8Array,
     listener: OutcomeListener,
   ): void {
-    const askedMs = this.#options.clock.nowMs()
-    const proposal = new Proposal(requestId, lane, caller, type, data, askedMs, listener)
+    const requestedMs = this.#options.clock.nowMs()
+    const proposal = new Proposal(requestId, lane, caller, type, data, requestedMs, listener)
     this.#waiting.set(requestId, proposal)
     this.#offer(proposal)
   }
@@ -299,14 +299,14 @@ export class Proposer {
   }
 
   /** Retries the held proposals. Runs on every tick, and when a leader appears. */
-  offerHeld(): void {
+  retryHeld(): void {
     for (const proposal of [...this.#held.values()]) {
       if (proposal.caller.cancelled) {
         this.#fail(proposal, 'timeout')
         continue
       }
       this.#release(proposal)
-      proposal.takenMs = this.#options.clock.nowMs()
+      proposal.acceptedMs = this.#options.clock.nowMs()
       this.#offer(proposal)
     }
   }
@@ -324,14 +324,14 @@ export class Proposer {
       hasNewLeader ||= forwarded.leader !== this.#sink.leader
     }
     // Retry at once only with a new leader: the same one would reject them again in a tight loop.
-    if (hasNewLeader) this.offerHeld()
+    if (hasNewLeader) this.retryHeld()
   }
 
   /**
    * Passes the outcome to its listener if this member proposed the entry, and returns the
    * proposal's times.
    */
-  onApplied(applied: Applied): Pick<Proposal, 'askedMs' | 'takenMs'> | undefined {
+  onApplied(applied: Applied): Pick<Proposal, 'requestedMs' | 'acceptedMs'> | undefined {
     if (applied.proposer !== this.#options.memberId) return undefined
     const proposal = this.#waiting.delete(applied.requestId)
     proposal?.listener.onOutcome(applied.outcome)
@@ -354,9 +354,11 @@ export class Proposer {
   expire(): void {
     const { clock, timeoutMs, timeoutError } = this.#options
     const startedBeforeMs = clock.nowMs() - timeoutMs
-    const overdue = this.#waiting.values().filter(({ askedMs }) => askedMs <= startedBeforeMs)
+    const overdue = this.#waiting
+      .values()
+      .filter(({ requestedMs }) => requestedMs <= startedBeforeMs)
     for (const proposal of inOrder(overdue)) {
-      const error = timeoutError(proposal.askedMs)
+      const error = timeoutError(proposal.requestedMs)
       // No leader accepted it. In that case etcd reports only that the deadline passed.
       const isHeld = error === 'timeout' && this.#held.has(proposal.requestId)
       this.#fail(proposal, isHeld ? 'deadline-exceeded' : error)

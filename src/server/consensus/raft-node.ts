@@ -54,7 +54,7 @@ export interface RaftNodeEvents {
   onInstalled(): void
   onLeader(leader: MemberId): void
   /** Proposals now go to a different member: the leader, or the target of a leadership transfer. */
-  onAddressee(): void
+  onProposalTarget(): void
   /** Runs after the entries and read states of each Ready. */
   onAdvanced(): void
   /** Runs before a Ready is taken, to submit the requests collected during this turn. */
@@ -93,7 +93,7 @@ export class RaftNode {
   #commitTimer: NodeJS.Timeout | undefined
   #installing: Promise<void> | undefined
   #leader: MemberId = NO_MEMBER
-  #addressee: MemberId = NO_MEMBER
+  #proposalTarget: MemberId = NO_MEMBER
   #role: Role = 'follower'
   #leaderChanges = 0
   #lateHeartbeats = 0
@@ -119,8 +119,8 @@ export class RaftNode {
   }
 
   /** The member that proposals are sent to. */
-  get addressee(): MemberId {
-    return this.#raw.addressee
+  get proposalTarget(): MemberId {
+    return this.#raw.proposalTarget
   }
 
   get isLeader(): boolean {
@@ -133,7 +133,7 @@ export class RaftNode {
   }
 
   /** Whether this member is the leader and the only voter. */
-  get decidesAlone(): boolean {
+  get isSoleVoter(): boolean {
     return this.isLeader && this.#raw.isOnlyVoter
   }
 
@@ -170,7 +170,7 @@ export class RaftNode {
     this.#raw.tick()
     if (this.isLeader && this.isStalled) this.handOver('its disk stalls')
     // Most ticks of a member without work change nothing.
-    if (this.#raw.hasReady() || this.addressee !== this.#addressee) this.schedule()
+    if (this.#raw.hasReady() || this.proposalTarget !== this.#proposalTarget) this.schedule()
   }
 
   /** The number of ticks that came so late that this leader's heartbeats were late too. */
@@ -242,8 +242,8 @@ export class RaftNode {
     this.schedule()
   }
 
-  reportAbsent(id: MemberId): void {
-    this.#raw.reportAbsent(id)
+  reportProcessExit(id: MemberId): void {
+    this.#raw.reportProcessExit(id)
     this.schedule()
   }
 
@@ -299,7 +299,7 @@ export class RaftNode {
     if (this.#stopped) return
     // Do this first, so that proposals waiting for a leader go into the first block of its term.
     this.#onSoftState(this.#raw.leader, this.#raw.role)
-    this.#noteAddressee()
+    this.#noteProposalTarget()
     this.#events?.onBeforeReady()
     this.#timeWrite()
     if (!this.#raw.hasReady()) return
@@ -317,7 +317,7 @@ export class RaftNode {
     }
     if (ready.readStates.length > 0) this.#events?.onReadStates(ready.readStates)
     if (ready.refusedProposals.length > 0) this.#events?.onRefused(ready.refusedProposals)
-    if (ready.snapshotsDue.length > 0) this.#events?.onSnapshotsDue(ready.snapshotsDue)
+    if (ready.snapshotsToSend.length > 0) this.#events?.onSnapshotsDue(ready.snapshotsToSend)
     this.#events?.onAdvanced()
     this.#timeCommit()
     if (this.#raw.hasReady()) this.schedule()
@@ -340,11 +340,11 @@ export class RaftNode {
 
   /** Sends a delayed commit index after a short timeout, unless new entries carry it first. */
   #timeCommit(): void {
-    if (this.#raw.owesCommit) {
+    if (this.#raw.hasDelayedCommit) {
       this.#commitTimer ??= setTimeout(() => {
         this.#commitTimer = undefined
         this.#commitDelay.onWasted()
-        this.#raw.tellCommit()
+        this.#raw.sendDelayedCommit()
         this.schedule()
       }, COMMIT_DELAY_MS)
     } else if (this.#commitTimer !== undefined) {
@@ -409,11 +409,11 @@ export class RaftNode {
     await this.#log.reset(snapshot.index)
   }
 
-  #noteAddressee(): void {
-    const { addressee } = this.#raw
-    if (addressee === this.#addressee) return
-    this.#addressee = addressee
-    if (addressee !== NO_MEMBER) this.#events?.onAddressee()
+  #noteProposalTarget(): void {
+    const { proposalTarget } = this.#raw
+    if (proposalTarget === this.#proposalTarget) return
+    this.#proposalTarget = proposalTarget
+    if (proposalTarget !== NO_MEMBER) this.#events?.onProposalTarget()
   }
 
   #onSoftState(leader: MemberId, role: Role): void {

@@ -10,12 +10,12 @@ import type { ReadState } from '../../raft/types.ts'
 /** The part of the Raft node that the read index uses. */
 export interface ReadIndexSource {
   /** Signals the first read of a round. The source must call `flush` later in this turn. */
-  onGathering(): void
+  onFirstRead(): void
   /** Starts a round; its result comes back through `onReadStates` with the same context. */
   readIndex(context: string): void
   readonly appliedIndex: number
   /** Whether reads must wait, because the disk stalls or a snapshot is being installed. */
-  readonly isHeldUp: boolean
+  readonly isBlocked: boolean
 }
 
 /** An unanswered round is retried with a new ID after this long. */
@@ -81,7 +81,7 @@ export class ReadIndex {
     }
     if (this.#gathering === undefined) {
       this.#gathering = this.#newRound()
-      this.#source.onGathering()
+      this.#source.onFirstRead()
     }
     this.#gathering.waiters.push(waiter)
   }
@@ -106,8 +106,8 @@ export class ReadIndex {
    * arrive.
    */
   onApplied(): void {
-    const { appliedIndex, isHeldUp } = this.#source
-    if (isHeldUp) return
+    const { appliedIndex, isBlocked } = this.#source
+    if (isBlocked) return
     for (const [id, round] of this.#rounds) {
       if (round.index === undefined || round.index > appliedIndex) continue
       this.#rounds.delete(id)

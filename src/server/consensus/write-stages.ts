@@ -10,9 +10,9 @@ interface BlockWrite {
 
 /** Timestamps from the server's clock. */
 export interface WriteTimes {
-  readonly askedMs: number
-  /** The time at which Raft accepted it. It is later than `askedMs` if there was no leader. */
-  readonly takenMs: number
+  readonly requestedMs: number
+  /** The time at which Raft accepted it. It is later than `requestedMs` if there was no leader. */
+  readonly acceptedMs: number
   /** The time at which its batch was known to be committed. */
   readonly committedMs: number
   readonly appliedMs: number
@@ -35,13 +35,13 @@ export class BlockWrites {
    * the leader's. A majority may have the entry before the local disk does.
    */
   stagesOf(index: number, isLeader: boolean, times: WriteTimes): Stages {
-    const { askedMs, takenMs, committedMs, appliedMs } = times
+    const { requestedMs, acceptedMs, committedMs, appliedMs } = times
     const write = this.#writes.find(({ lastIndex }) => lastIndex >= index)
     const startMs = Math.min(write?.startMs ?? committedMs, committedMs)
     const endMs = Math.min(write?.endMs ?? startMs, committedMs)
     return {
-      'no-leader-ms': takenMs - askedMs,
-      [isLeader ? 'queue-ms' : 'leader-ms']: startMs - takenMs,
+      'no-leader-ms': acceptedMs - requestedMs,
+      [isLeader ? 'queue-ms' : 'leader-ms']: startMs - acceptedMs,
       'disk-ms': endMs - startMs,
       'majority-ms': committedMs - endMs,
       'apply-ms': appliedMs - committedMs,

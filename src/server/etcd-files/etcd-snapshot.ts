@@ -43,14 +43,14 @@ export class EtcdSnapshot {
    * Rejects with a ViewEndedError if the store closes first. The caller must `close` the result.
    */
   static async take(state: StateStore, checkpoint: () => Checkpoint): Promise<EtcdSnapshot> {
-    const { records, taken } = await state.exportRecords(() => ({
+    const { records, captured } = await state.exportRecords(() => ({
       checkpoint: checkpoint(),
       size: { records: state.recordsInUse, bytes: state.bytesInUse },
     }))
     const name = Buffer.from(KEY_BUCKET)
     // A tombstone's key is one byte longer.
-    const keys = { name, ...taken.size, longestKey: REVISION_BYTES + 1 }
-    return new EtcdSnapshot(records, taken.checkpoint, keys)
+    const keys = { name, ...captured.size, longestKey: REVISION_BYTES + 1 }
+    return new EtcdSnapshot(records, captured.checkpoint, keys)
   }
 
   /**

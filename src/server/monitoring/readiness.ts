@@ -22,7 +22,7 @@ const BLIND_MESSAGES_MAX = 20
 const PAUSE_STEP_MS = 250
 const PAUSE_MAX_MS = 5000
 
-export function tellSystemd(env: NodeJS.ProcessEnv, logger: Logger): void {
+export function notifySystemd(env: NodeJS.ProcessEnv, logger: Logger): void {
   if ((env['NOTIFY_SOCKET'] ?? '') === '') return
   const ports: SystemdPorts = {
     run: async (program, words) => (await promisify(execFile)(program, words, { env })).stdout,

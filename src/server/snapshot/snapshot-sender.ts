@@ -128,7 +128,9 @@ export class SnapshotSender {
     if (!pending.isReady()) await sweepUntil(pending.isReady)
     if (this.#stopped || this.#ports.term() !== term || !pending.isReady()) return false
     try {
-      const { records, taken: checkpoint } = await state.exportRecords(() => this.#newest(pending))
+      const { records, captured: checkpoint } = await state.exportRecords(() =>
+        this.#newest(pending),
+      )
       const isCurrent = this.#ports.term() === term
       const ok =
         isCurrent &&

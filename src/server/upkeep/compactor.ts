@@ -27,7 +27,7 @@ const BLOCKED_RETRY_MS = 10
 
 export class Compactor {
   readonly #store: Store
-  readonly #state: Pick<StateStore, 'isRead' | 'readsEnded' | 'pendingBytes' | 'flushBatch'>
+  readonly #state: Pick<StateStore, 'hasOpenReads' | 'readsEnded' | 'pendingBytes' | 'flushBatch'>
   readonly #snapshotter: Snapshotter
   readonly #clock: Clock
   readonly #logger: Logger
@@ -40,7 +40,7 @@ export class Compactor {
 
   constructor(
     store: Store,
-    state: Pick<StateStore, 'isRead' | 'readsEnded' | 'pendingBytes' | 'flushBatch'>,
+    state: Pick<StateStore, 'hasOpenReads' | 'readsEnded' | 'pendingBytes' | 'flushBatch'>,
     snapshotter: Snapshotter,
     clock: Clock,
     logger: Logger,
@@ -92,7 +92,7 @@ export class Compactor {
     if (compaction === undefined) return
     for (;;) {
       if (this.#job.isHalted) return
-      if (this.#state.isRead) {
+      if (this.#state.hasOpenReads) {
         await this.#state.readsEnded(READ_RETRY_MS)
         continue
       }

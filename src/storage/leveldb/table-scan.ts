@@ -15,7 +15,7 @@
 import type { BackendRecord } from '../../base/ports.ts'
 import { readVersion, type LiveTable, type Version } from './level-manifest.ts'
 import { TableCursor } from './level-table.ts'
-import { CHECKSUM_BYTES, isRecordWhole } from '../record-codec.ts'
+import { CHECKSUM_BYTES, isRecordIntact } from '../record-codec.ts'
 import {
   NO_THREADS,
   TABLE_THREADS,
@@ -262,7 +262,7 @@ export class TableScan implements OpenRead {
     this.#keepKey(cursor)
     if (cursor.isDeletion) return undefined
     const { keyView, keyLength, tableView, valueStart, valueEnd } = cursor
-    const isWhole = isChecked || isRecordWhole(keyView, keyLength, tableView, valueStart, valueEnd)
+    const isWhole = isChecked || isRecordIntact(keyView, keyLength, tableView, valueStart, valueEnd)
     const value = isWhole
       ? cursor.table.subarray(valueStart, valueEnd - CHECKSUM_BYTES)
       : this.#host.decode(cursor.key, cursor.table.subarray(valueStart, valueEnd))

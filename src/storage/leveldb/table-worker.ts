@@ -5,7 +5,7 @@ import { parentPort } from 'node:worker_threads'
 import { assert } from '../../base/assert.ts'
 import { readTable } from './level-files.ts'
 import { TableCursor } from './level-table.ts'
-import { isRecordWhole } from '../record-codec.ts'
+import { isRecordIntact } from '../record-codec.ts'
 import type { TableRequest } from './table-reader.ts'
 
 assert(parentPort !== null, 'this file runs in a worker thread')
@@ -26,7 +26,7 @@ function areRecordsWhole(table: Buffer): boolean {
     while (cursor.next()) {
       const { keyView, keyLength, tableView, valueStart, valueEnd } = cursor
       if (cursor.isDeletion) continue
-      if (!isRecordWhole(keyView, keyLength, tableView, valueStart, valueEnd)) return false
+      if (!isRecordIntact(keyView, keyLength, tableView, valueStart, valueEnd)) return false
     }
     return true
   } catch {

@@ -12,7 +12,7 @@
 
 import { crc32 } from 'node:zlib'
 
-import type { Files, RewrittenFile } from '../files.ts'
+import type { Files, OverwritableFile } from '../files.ts'
 import { readUint64, writeUint64 } from '../uint64.ts'
 
 const MAGIC = 0x5144_4d31
@@ -44,14 +44,14 @@ export async function readMarker(files: Files, path: string): Promise<RecoveredM
 }
 
 export class DurableMarker {
-  readonly #file: RewrittenFile
+  readonly #file: OverwritableFile
   readonly #onError: (error: Error) => void
   readonly #bytes: Buffer
   #next: DurableMark | undefined
   #timer: NodeJS.Timeout | undefined
   #writing: Promise<void> | undefined
 
-  private constructor(file: RewrittenFile, onError: (error: Error) => void) {
+  private constructor(file: OverwritableFile, onError: (error: Error) => void) {
     this.#file = file
     this.#onError = onError
     this.#bytes = Buffer.alloc(BYTES)
@@ -65,7 +65,7 @@ export class DurableMarker {
     path: string,
     onError: (error: Error) => void,
   ): Promise<DurableMarker> {
-    return new DurableMarker(await files.openRewritten(path), onError)
+    return new DurableMarker(await files.openOverwritable(path), onError)
   }
 
   /**

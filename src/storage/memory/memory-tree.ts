@@ -57,14 +57,14 @@ export class MemoryTree<Database extends MemoryDatabase> {
         if (this.below(path).length > 0) await write('remove', path, () => this.remove(path))
       },
       read: async (path) => files.get(path),
-      openRewritten: async (path) => ({
+      openOverwritable: async (path) => ({
         rewrite: (bytes, done) => {
           files.set(path, Buffer.from(bytes))
           queueMicrotask(() => done(null))
         },
         close: async () => undefined,
       }),
-      writeWhole: async (path, pieces) => {
+      writeAtomically: async (path, pieces) => {
         const content: Uint8Array[] = []
         for await (const piece of pieces) content.push(Uint8Array.from(piece))
         await write('write-file', path, () => files.set(path, Buffer.concat(content)))

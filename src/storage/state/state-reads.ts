@@ -86,7 +86,7 @@ export class StateReads {
    * Under constant writes the buffer is never empty, so the view includes it. Deletions are blocked
    * from the start, so none can be stored after the view is taken.
    */
-  async exportRecords<T>(atOnce: () => T): Promise<Exported<T>> {
+  async exportRecords<T>(capture: () => T): Promise<Exported<T>> {
     const { database, flusher } = this.#source
     let scan: TableScan | undefined
     return this.#open.begin(
@@ -96,13 +96,13 @@ export class StateReads {
         this.#checkAllowed()
       },
       () => {
-        // `atOnce` may write records that belong to the export.
-        const taken = atOnce()
+        // `capture` may write records that belong to the export.
+        const captured = capture()
         const stored =
           scan === undefined
             ? new IteratedRecords(database.records, RECORDS.start, RECORDS.end, this.#host)
             : new ScannedRecords(database.records, scan)
-        return { records: this.#view('export', stored, flusher.pending()), taken }
+        return { records: this.#view('export', stored, flusher.pending()), captured }
       },
     )
   }

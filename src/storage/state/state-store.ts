@@ -140,7 +140,7 @@ export class LevelStateStore implements StateStore {
     return this.#flusher.bytes
   }
 
-  get isRead(): boolean {
+  get hasOpenReads(): boolean {
     return !this.#reads.isEmpty
   }
 
@@ -190,9 +190,9 @@ export class LevelStateStore implements StateStore {
     return this.#reads.readAll(start)
   }
 
-  async exportRecords<T>(atOnce: () => T): Promise<Exported<T>> {
+  async exportRecords<T>(capture: () => T): Promise<Exported<T>> {
     this.#checkLive()
-    return this.#reads.exportRecords(atOnce)
+    return this.#reads.exportRecords(capture)
   }
 
   readsEnded(withinMs: number): Promise<void> {
@@ -262,7 +262,7 @@ export class LevelStateStore implements StateStore {
 
   saveIndex(blocks: AsyncIterable<Uint8Array>): Promise<void> {
     this.#checkLive()
-    return this.#directory.files.writeWhole(this.#indexPath, toPieces(blocks))
+    return this.#directory.files.writeAtomically(this.#indexPath, toPieces(blocks))
   }
 
   readIndex(): AsyncIterable<Uint8Array> {

@@ -87,7 +87,7 @@ export class Environment {
       this.#result(this.#network.member(id ?? '').raw.transferLeadership(to ?? ''))
     },
     unreachable: ([id, to]) => this.#network.member(id ?? '').raw.reportUnreachable(to ?? ''),
-    absent: ([id, ended]) => this.#network.member(id ?? '').raw.reportAbsent(ended ?? ''),
+    absent: ([id, ended]) => this.#network.member(id ?? '').raw.reportProcessExit(ended ?? ''),
     read: ([id, context]) => {
       this.#result(this.#network.member(id ?? '').raw.readIndex(context ?? ''))
     },
@@ -152,7 +152,7 @@ export class Environment {
     }
     const ready = member.takeReady()
     for (const line of describeReady(ready)) this.#print(`${id} ${line}`)
-    for (const to of ready.snapshotsDue) this.#network.due.push({ from: id, to })
+    for (const to of ready.snapshotsToSend) this.#network.due.push({ from: id, to })
     this.#network.send(ready.messages)
   }
 

@@ -45,7 +45,7 @@ export class Network {
       const ready = member.takeReady()
       for (const read of ready.readStates) this.reads.push({ member: id, read })
       for (const forwardId of ready.refusedProposals) this.refused.push({ member: id, forwardId })
-      for (const to of ready.snapshotsDue) this.due.push({ from: id, to })
+      for (const to of ready.snapshotsToSend) this.due.push({ from: id, to })
       this.send(ready.messages)
       if (member.writing !== undefined) member.finishAppend()
       if (member.installing !== undefined) member.finishInstall()

@@ -78,7 +78,7 @@ describe('the guard', () => {
         firstRequestId: 1,
         timeoutError: () => 'timeout',
         needsUser: () => false,
-        awaitPresent: () => undefined,
+        awaitReadIndex: () => undefined,
       })
     }
 

@@ -61,7 +61,7 @@ function setUp(): SetUp {
     firstRequestId: 500,
     timeoutError: (startMs) => (startMs < 3000 ? 'timeout' : 'timeout-leader-fail'),
     needsUser: () => setting.users,
-    awaitPresent: (waiter) => void waiters.push(waiter),
+    awaitReadIndex: (waiter) => void waiters.push(waiter),
   })
   const setting: SetUp = { sink, clock, proposer, waiters, users: false }
   return setting
@@ -249,13 +249,13 @@ describe('a proposal that is in no log', () => {
     void put(proposer)
     sink.unwrittenBytes++
     const waiting = put(proposer)
-    proposer.offerHeld()
+    proposer.retryHeld()
     expect(sink.proposed).toHaveLength(1)
     expect(await isSettled(waiting)).toBe(false)
     void proposer.propose({ case: 'clusterVersion', value: { version: '3.6.0' } }, SERVER, 'upkeep')
     expect(sink.proposed).toHaveLength(2)
     sink.unwrittenBytes--
-    proposer.offerHeld()
+    proposer.retryHeld()
     expect(sink.proposed).toHaveLength(3)
   })
 
@@ -265,11 +265,11 @@ describe('a proposal that is in no log', () => {
       const { sink, proposer } = setUp()
       sink.error = error
       const waiting = put(proposer)
-      proposer.offerHeld()
+      proposer.retryHeld()
       expect(await isSettled(waiting)).toBe(false)
       sink.error = undefined
-      proposer.offerHeld()
-      proposer.offerHeld()
+      proposer.retryHeld()
+      proposer.retryHeld()
       expect(sink.proposed).toHaveLength(1)
       const requestId = sink.id(0)
       proposer.onApplied({ operation: 'put', proposer: MEMBER, requestId, outcome: outcome(2) })
@@ -282,7 +282,7 @@ describe('a proposal that is in no log', () => {
     sink.error = 'no-leader'
     for (let i = 0; i < 3; i++) void put(proposer)
     sink.error = undefined
-    proposer.offerHeld()
+    proposer.retryHeld()
     expect([0, 1, 2].map((i) => sink.id(i))).toEqual([500, 501, 502])
   })
 
@@ -294,7 +294,7 @@ describe('a proposal that is in no log', () => {
     const taken = put(proposer)
     proposer.onRefused([7])
     proposer.onRefused([7])
-    proposer.offerHeld()
+    proposer.retryHeld()
     expect(sink.proposed.map((_, i) => sink.id(i))).toEqual([500, 501, 502, 500, 501])
     for (const requestId of [500, 501, 502]) {
       proposer.onApplied({ operation: 'put', proposer: MEMBER, requestId, outcome: outcome(2) })
@@ -309,7 +309,7 @@ describe('a proposal that is in no log', () => {
     proposer.onRefused([6])
     expect(sink.proposed).toHaveLength(1)
     sink.leader = 'the next'
-    proposer.offerHeld()
+    proposer.retryHeld()
     proposer.onRefused([7])
     expect(sink.proposed.map((_, i) => sink.id(i))).toEqual([500, 500])
     proposer.onRefused([7])
@@ -322,11 +322,11 @@ describe('a proposal that is in no log', () => {
     const caller = { ...SERVER, cancelled: false }
     const request = putRequest({ key: k('a'), value: bytes('v') })
     const waiting = proposer.propose({ case: 'put', value: request }, caller)
-    proposer.offerHeld()
+    proposer.retryHeld()
     expect(await isSettled(waiting)).toBe(false)
     caller.cancelled = true
     sink.error = undefined
-    proposer.offerHeld()
+    proposer.retryHeld()
     expect(await waiting).toEqual(failed('timeout'))
     expect(sink.proposed).toEqual([])
     expect(proposer.pendingCount).toBe(0)
@@ -340,7 +340,7 @@ describe('a proposal that is in no log', () => {
     proposer.expire()
     expect(await waiting).toEqual(failed('timeout'))
     proposer.onRefused([7])
-    proposer.offerHeld()
+    proposer.retryHeld()
     expect(sink.proposed).toHaveLength(1)
   })
 })
@@ -364,7 +364,7 @@ test('a membership change carries its proposer and an ID, and waits like a reque
   const member = { id: '00000000000000c3' }
   const waiting = proposer.proposeConfChange({ type: 1, member }, SERVER)
   sink.error = undefined
-  proposer.offerHeld()
+  proposer.retryHeld()
   const change = decodeConfChange(sink.proposed[0] ?? new Uint8Array(0))
   expect(change).toMatchObject({ type: 1, member, proposer: MEMBER, requestId: 500 })
   const { requestId } = change

@@ -342,7 +342,7 @@ describe('handing over', () => {
     harness.node.reportUnreachable(SECOND)
     expect(harness.node.handOver('test')).toBe('started')
     expect(harness.raw.status().leadTransferee).toBe(THIRD)
-    harness.node.reportAbsent(THIRD)
+    harness.node.reportProcessExit(THIRD)
     expect(harness.node.isHandingOver).toBe(false)
     expect(harness.node.handOver('test')).toBe('started')
   })

@@ -9,9 +9,9 @@ class Source implements ReadIndexSource {
   readonly asked: string[] = []
   gatherings = 0
   appliedIndex = 10
-  isHeldUp = false
+  isBlocked = false
 
-  onGathering(): void {
+  onFirstRead(): void {
     this.gatherings++
   }
 
@@ -185,10 +185,10 @@ describe('a stall or a snapshot installation', () => {
     const { source, reads } = setUp()
     const waiting = reads.wait()
     reads.flush()
-    source.isHeldUp = true
+    source.isBlocked = true
     answer(reads, source.asked[0] ?? '', 10)
     expect(await isSettled(waiting)).toBe(false)
-    source.isHeldUp = false
+    source.isBlocked = false
     reads.expire()
     expect(await waiting).toBe('ready')
   })

@@ -7,7 +7,7 @@ import { bytes, deleteRequest, k, putRequest, rangeRequest } from '../support/re
 import { TestServer } from '../support/test-server.ts'
 
 describe('the time of a write', () => {
-  const times = { askedMs: 100, takenMs: 130, committedMs: 200, appliedMs: 207 }
+  const times = { requestedMs: 100, acceptedMs: 130, committedMs: 200, appliedMs: 207 }
 
   function writes(...ends: readonly [lastIndex: number, startMs: number, endMs: number][]) {
     const found = new BlockWrites()

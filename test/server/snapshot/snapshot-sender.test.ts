@@ -49,10 +49,10 @@ async function sending(meanwhile: () => void = () => undefined): Promise<Sending
   const sent: string[] = []
   const state: Pick<StateStore, 'exportRecords' | 'bytesInUse'> = {
     bytesInUse: 1000,
-    exportRecords: async (atOnce) => {
+    exportRecords: async (capture) => {
       await turns(1)
       meanwhile()
-      return store.exportRecords(atOnce)
+      return store.exportRecords(capture)
     },
   }
   const sender = new SnapshotSender({
@@ -93,7 +93,7 @@ test('the leader sends a snapshot in its term', async () => {
   const all = await sending()
   await send(all)
   expect(all).toMatchObject({ sent: ['b 2'], reports: [true] })
-  expect(all.store.isRead).toBe(false)
+  expect(all.store.hasOpenReads).toBe(false)
 })
 
 test('running sweeps neither delay a snapshot nor appear in it', async () => {
@@ -125,7 +125,7 @@ test('a member sends no snapshot if its term has changed in the meantime', async
   const all: Sending = await sending(() => void all.member.term++)
   await send(all)
   expect(all).toMatchObject({ sent: [], reports: [false] })
-  expect(all.store.isRead).toBe(false)
+  expect(all.store.hasOpenReads).toBe(false)
 })
 
 test('a member sends no snapshot if its state store was closed or replaced in the meantime', async () => {

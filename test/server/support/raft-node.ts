@@ -181,7 +181,7 @@ export class NodeHarness implements RaftNodeEvents {
     this.events.push('advanced')
   }
 
-  onAddressee(): void {}
+  onProposalTarget(): void {}
 
   onBeforeReady(): void {
     this.beforeReady?.()

@@ -39,7 +39,7 @@ export const PERMISSION_MUTANTS: readonly Mutant[] = [
   {
     name: 'compaction-unchecked',
     bug: 'every user may compact the history (CVE-2026-33413)',
-    file: 'server/services/auth/call-rights.ts',
+    file: 'server/services/auth/call-permissions.ts',
     was: "  '/etcdserverpb.KV/Compact': 'administrator'",
     is: "  '/etcdserverpb.KV/Compact': 'user'",
     also: [

@@ -1,5 +1,5 @@
 /**
- * Checks each call against its entry in call-rights.ts while authentication is on. Rejections, by
+ * Checks each call against its entry in call-permissions.ts while authentication is on. Rejections, by
  * this check or by the handler, go to the audit log.
  */
 
@@ -16,7 +16,7 @@ import type { ClientCall } from '../../caller.ts'
 import { etcdError } from '../../errors.ts'
 import type { ServiceMethod } from '../rpc.ts'
 import type { AuditLog } from './audit-log.ts'
-import { requiredPermission, type RequiredPermission } from './call-rights.ts'
+import { requiredPermission, type RequiredPermission } from './call-permissions.ts'
 
 export class AccessGuard {
   readonly #auth: AuthStore

@@ -115,7 +115,7 @@ export class AuthService {
   }
 
   async #status(call: ClientCall): Promise<Answer & { enabled: boolean; authRevision: number }> {
-    if (call.identity.type === 'impostor') throw etcdError('invalid-auth-token')
+    if (call.identity.type === 'invalid-token') throw etcdError('invalid-auth-token')
     await this.#awaitRead()
     const { enabled, revision: authRevision } = this.#parts.auth
     return { header: this.#header(), enabled, authRevision }

@@ -27,7 +27,7 @@ export interface AuthenticatorParts {
   readonly awaitRead: () => Promise<void>
 }
 
-const IMPOSTOR: Identity = { type: 'impostor' }
+const INVALID_TOKEN_IDENTITY: Identity = { type: 'invalid-token' }
 
 export class Authenticator {
   readonly #auth: AuthStore
@@ -48,7 +48,7 @@ export class Authenticator {
     const token = tokenOf(context)
     if (token !== undefined) {
       const identity = this.#identityBy(token)
-      const isKnown = identity !== IMPOSTOR && identity !== ANONYMOUS
+      const isKnown = identity !== INVALID_TOKEN_IDENTITY && identity !== ANONYMOUS
       return !isKnown && this.#isTooEarlyFor(token) ? this.#identifyLater(token) : identity
     }
     if (!this.#auth.enabled) return ANONYMOUS
@@ -74,10 +74,10 @@ export class Authenticator {
     const { tokens } = this.#parts
     if (tokens.type === 'simple') {
       const user = tokens.tokens.userOf(token)
-      return user === undefined ? IMPOSTOR : this.#userNow(user)
+      return user === undefined ? INVALID_TOKEN_IDENTITY : this.#userNow(user)
     }
     const claims = tokens.tokens.userOf(token)
-    return claims === undefined ? IMPOSTOR : { type: 'client', ...claims }
+    return claims === undefined ? INVALID_TOKEN_IDENTITY : { type: 'client', ...claims }
   }
 
   /**

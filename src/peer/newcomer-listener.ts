@@ -11,7 +11,7 @@ import { PEER_DEFAULTS } from './limits.ts'
 import type { NewcomerAnswer, NewcomerQuestion } from './newcomer-codec.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
 
-export interface LobbyOptions {
+export interface NewcomerListenerOptions {
   readonly listenUrls: readonly ListenUrl[]
   /** For https URLs. */
   readonly tls: TlsSettings | undefined
@@ -20,18 +20,21 @@ export interface LobbyOptions {
   readonly logger: Logger
 }
 
-export interface Lobby {
+export interface NewcomerListener {
   close(): Promise<void>
 }
 
-export type OpenedLobby =
-  | { readonly ok: true; readonly lobby: Lobby }
+export type NewcomerListenResult =
+  | { readonly ok: true; readonly listener: NewcomerListener }
   /** One sentence for the operator. */
   | { readonly ok: false; readonly message: string }
 
 const NOBODY = ''
 
-export async function openLobby({ listenUrls, ...options }: LobbyOptions): Promise<OpenedLobby> {
+export async function listenForNewcomers({
+  listenUrls,
+  ...options
+}: NewcomerListenerOptions): Promise<NewcomerListenResult> {
   const connections = new Set<Connection>()
   const listening = await Acceptor.listen(listenUrls, {
     ...options,
@@ -54,5 +57,5 @@ export async function openLobby({ listenUrls, ...options }: LobbyOptions): Promi
     clearInterval(ticker)
     await acceptor.stop()
   }
-  return { ok: true, lobby: { close } }
+  return { ok: true, listener: { close } }
 }

@@ -12,7 +12,7 @@ const FREE_SHARE_MIN = 0.1
 const CHECK_BYTES = 16 * 1024 * 1024
 
 /** Rejects if writing `neededBytes` to `folder` would use up the reserve. */
-export async function checkRoom(folder: string, neededBytes: number): Promise<void> {
+export async function checkFreeSpace(folder: string, neededBytes: number): Promise<void> {
   const { bavail, blocks, bsize } = await statfs(folder)
   const freeBytes = bavail * bsize
   const keptBytes = Math.min(FREE_BYTES_MIN, blocks * bsize * FREE_SHARE_MIN)
@@ -24,12 +24,12 @@ export async function checkRoom(folder: string, neededBytes: number): Promise<vo
 }
 
 /** Rechecks the free space periodically during a long write. */
-export class RoomWatch {
+export class FreeSpaceCheck {
   readonly #folder: string
-  readonly #check: typeof checkRoom
+  readonly #check: typeof checkFreeSpace
   #sinceCheck = CHECK_BYTES
 
-  constructor(folder: string, check = checkRoom) {
+  constructor(folder: string, check = checkFreeSpace) {
     this.#folder = folder
     this.#check = check
   }
