@@ -6,6 +6,7 @@ import { ImportMetrics } from '../../src/cli/import/import-metrics.ts'
 import { Lag } from '../../src/cli/import/lag.ts'
 import { Datacenters } from '../../src/discovery/datacenters.ts'
 import { DnsCounts } from '../../src/discovery/dns/dns-counts.ts'
+import { ProcessMetrics } from '../../src/server/monitoring/process-metrics.ts'
 import { PeerMetrics } from '../../src/server/monitoring/peer-metrics.ts'
 import { newMemoryServer } from '../support/memory-server.ts'
 import { codeWords, readPage } from './pages.ts'
@@ -18,6 +19,7 @@ const { view } = await newMemoryServer({ metrics: 'extensive' })
 const { registry } = view.metrics
 new PeerMetrics('8e9e05c52164694d').register(registry)
 new Datacenters(view.applier.store, view.wallMs).register(registry)
+view.metrics.process = new ProcessMetrics(registry)
 new DnsCounts().register(registry)
 const registries = [
   registry,

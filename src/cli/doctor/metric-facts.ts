@@ -18,6 +18,7 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
   return {
     memberId: /^etcd_server_id\{server_id="([\da-f]+)"/m.exec(page)?.[1]?.padStart(16, '0'),
     isQuorate: /^quorate_/m.test(page),
+    release: /^quorate_build_info\{version="([^"]+)"/m.exec(page)?.[1],
     hasLeader: hasLeader === 1,
     quotaBytes: valueOf('etcd_server_quota_backend_bytes'),
     compactedRevision: valueOf('etcd_debugging_mvcc_compact_revision'),

@@ -52,6 +52,8 @@ export interface StatusFacts {
 /** A field is undefined if the server lacks its metric. */
 export interface MetricFacts {
   readonly isQuorate: boolean
+  /** Quorate's own version. Undefined for etcd, and up to 0.2.0. */
+  readonly release?: string | undefined
   readonly hasLeader: boolean | undefined
   readonly quotaBytes: number | undefined
   /** 0 or less before the first compaction. */

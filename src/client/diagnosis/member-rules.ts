@@ -114,12 +114,14 @@ export const lag = eachServer(({ status }, name, { committedIndex }) => {
 })
 
 export function versions(facts: ClusterFacts): Verdict[] {
-  const gaps = eachServer(({ status, metrics }) => {
-    if (!status.ok) return status.reason
-    const isHidden = metrics.ok && metrics.value.isQuorate && facts.servers.length > 1
-    return isHidden ? 'Quorate reports its etcd version, not its own release' : undefined
-  })(facts)
-  const groups = groupedBy(facts, ({ status }) => (status.ok ? status.value.version : undefined))
+  const gaps = eachServer(({ status }) => (status.ok ? undefined : status.reason))(facts)
+  const releases = groupedBy(facts, ({ metrics }) =>
+    metrics.ok && metrics.value.isQuorate
+      ? `Quorate ${metrics.value.release ?? '0.2.0 or older'}`
+      : undefined,
+  )
+  const etcd = groupedBy(facts, ({ status }) => (status.ok ? status.value.version : undefined))
+  const groups = releases.length > 1 ? releases : etcd
   if (groups.length < 2) return [...gaps]
   return [
     warning(

@@ -4,7 +4,8 @@
  * scrape.
  */
 
-import { collectDefaultMetrics, Counter, type Registry } from 'prom-client'
+import { collectDefaultMetrics, Counter, Gauge, type Registry } from 'prom-client'
+import { packageVersion } from '../../config/version.ts'
 import { delay } from '../turn.ts'
 import { registerOpenFiles } from './open-files.ts'
 
@@ -17,6 +18,15 @@ export class ProcessMetrics {
 
   constructor(registry: Registry) {
     this.#registry = registry
+    const help = "Quorate's own release. 1 for the running version."
+    const labelNames = ['version']
+    const release = new Gauge({
+      name: 'quorate_build_info',
+      help,
+      labelNames,
+      registers: [registry],
+    })
+    release.set({ version: packageVersion() }, 1)
   }
 
   /** Starts collecting, once. Resolves when the first values are available. */

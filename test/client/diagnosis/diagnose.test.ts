@@ -54,6 +54,7 @@ function withCertificate(fromDay: number, toDay: number): facts.ClusterFacts {
   return { ...cluster({}), certificates: ['a:1', 'b:1'].map((url) => ({ url, certificates })) }
 }
 
+const UPGRADED: Change = { metrics: { isQuorate: true, release: '0.3.0' } }
 const DOWN: Change = { responds: false, status: 'refused', metrics: 'refused' }
 const LOST: Change = { status: { hasLeader: false } }
 const FULL_FILE = { fileBytes: 0.96 * GIB }
@@ -90,6 +91,12 @@ test.for<[Check, string, string, facts.ClusterFacts]>([
   ],
   ['leader', 'warning', 'n2 has no leader', cluster({}, LOST, {})],
   ['lag', 'warning', 'n1 is 1,001 entries behind', cluster({ status: { appliedIndex: 3999 } })],
+  [
+    'versions',
+    'warning',
+    'Quorate 0.2.0 or older on n3',
+    cluster(UPGRADED, UPGRADED, { metrics: { isQuorate: true } }),
+  ],
   ['versions', 'warning', '3.5.9 on n3', cluster({}, {}, { status: { version: '3.5.9' } })],
   [
     'disk',
@@ -140,6 +147,7 @@ test.for<[string, facts.ClusterFacts]>([
   ['1% of slow syncs', cluster({ metrics: { syncs: { count: 1000, slow: 10 } } })],
   ['a few slow syncs at startup', cluster({ metrics: { syncs: { count: 30, slow: 4 } } })],
   ['79% of the quota', cluster({ status: { fileBytes: 0.79 * GIB } })],
+  ['members of one Quorate release', cluster(UPGRADED, UPGRADED, UPGRADED)],
   ['a large file in Quorate', cluster({ status: FULL_FILE, metrics: { isQuorate: true } })],
   ['a server without a quota', cluster({ status: { ...FULL_FILE, quotaBytes: -1 } })],
   ['a long history that is compacted', cluster({ status: { revision: 1_000_800 } })],

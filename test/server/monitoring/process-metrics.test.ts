@@ -10,7 +10,8 @@ async function valuesOf(registry: Registry): Promise<ReadonlyMap<string, number>
 test('process metrics start at the first scrape and cover the whole process lifetime', async () => {
   const registry = new Registry()
   const metrics = new ProcessMetrics(registry)
-  expect(await registry.metrics()).toBe('\n')
+  expect(registry.getMetricsAsArray().map(({ name }) => name)).toEqual(['quorate_build_info'])
+  expect(await registry.metrics()).toMatch(/^quorate_build_info\{version="\d+\.\d+\.\d+.*"\} 1$/m)
   await Promise.all([metrics.observe(), metrics.observe()])
   const values = await valuesOf(registry)
   const { user, system } = process.cpuUsage()
