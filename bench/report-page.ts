@@ -12,7 +12,7 @@ export interface Report {
 }
 
 const BAR_HEIGHT = 22
-const NAMES_WIDTH = 330
+const NAMES_WIDTH = 400
 const BARS_WIDTH = 520
 /** The chart shows ratios from 1/8 to 8 on a logarithmic scale. */
 const FACTOR_MAX = 8
@@ -70,7 +70,7 @@ function bar(row: Row, ratio: number, y: number): string {
   const aim = middle + offset(goodness(row, row.aim))
   const [from, to] = [Math.min(middle, end), Math.max(middle, end)]
   const labelAt = end >= middle ? `x="${to + 6}"` : `x="${from - 6}" text-anchor="end"`
-  return `<text x="${NAMES_WIDTH - 8}" y="${y + 15}" text-anchor="end">${text(row.name)}</text>
+  return `<text x="${NAMES_WIDTH - 8}" y="${y + 15}" text-anchor="end">${text(nameOf(row))}</text>
 <rect class="${reached}" x="${from}" y="${y + 4}" width="${to - from}" height="${BAR_HEIGHT - 8}"/>
 <line class="aim" x1="${aim}" x2="${aim}" y1="${y + 2}" y2="${y + BAR_HEIGHT - 2}"/>
 <text ${labelAt} y="${y + 15}">${fixed(ratio, 2)}</text>`
@@ -96,10 +96,14 @@ function figures(rows: readonly Row[], ours: string, etcds: readonly string[]): 
       return [cell(figureText(row, row.figures[label])), `<td class="${reached}">${shown}</td>`]
     })
     const aim = `${row.isLessBetter ? '≤' : '≥'} ${row.aim}`
-    return `<tr>${cell(row.name)}${cell(figureText(row, row.figures[ours]))}${cell(aim)}${cells.join('')}</tr>`
+    return `<tr>${cell(nameOf(row))}${cell(figureText(row, row.figures[ours]))}${cell(aim)}${cells.join('')}</tr>`
   })
   const head = heads.map((title) => `<th>${text(title)}</th>`).join('')
   return `<table>\n<tr>${head}</tr>\n${lines.join('\n')}\n</table>`
+}
+
+function nameOf({ section, name }: Row): string {
+  return section === undefined ? name : `${section}: ${name}`
 }
 
 function cell(content: string): string {

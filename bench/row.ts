@@ -5,6 +5,8 @@ import { count, fixed, median, table } from './table.ts'
 
 export interface Row extends Unit {
   readonly name: string
+  /** The heading of this row and its neighbours. */
+  readonly section?: string
   /** Ours ÷ etcd's: a minimum, or a maximum where less is better. */
   readonly aim: number
   /** Keyed by the server's label. */
@@ -72,27 +74,34 @@ export function rowsTable(targets: readonly Target[], rows: readonly Row[]): str
   const [ours = '', ...others] = targets.map(({ label }) => label)
   const hasCpu = rows.some(({ cpuMicros }) => cpuMicros !== undefined)
   const pair = (figure: string, cpu: string): string[] => (hasCpu ? [figure, cpu] : [figure])
-  const figures = (row: Row, label: string): string[] =>
-    pair(
+  const figures = (row: Row, label: string): string[] => {
+    const cpuMicros = row.cpuMicros?.[label]
+    return pair(
       row.failed?.includes(label) === true ? 'failed' : figureText(row, row.figures[label]),
-      figureText(MICROS, row.cpuMicros?.[label]),
+      cpuMicros === undefined ? '' : count(cpuMicros),
     )
-  const ratio = (of: Row['figures'] | undefined, label: string): string =>
-    fixed(ratioOf({ figures: of ?? {} }, ours, label) ?? NaN, 2)
+  }
   const head = [
     '',
-    ...pair(ours, 'CPU'),
-    ...others.flatMap((label) => [...pair(label, 'CPU'), ...pair('ratio', 'CPU ratio')]),
+    ...pair(ours, 'CPU µs'),
+    ...others.flatMap((label) => [...pair(label, 'CPU µs'), 'ratio']),
     'aim',
   ]
-  const lines = rows.map((row) => [
-    row.name,
-    ...figures(row, ours),
-    ...others.flatMap((label) => [
-      ...figures(row, label),
-      ...pair(ratio(row.figures, label), ratio(row.cpuMicros, label)),
-    ]),
-    `${row.isLessBetter ? '≤' : '≥'} ${row.aim}`,
-  ])
+  const lines = rows.flatMap((row, i) => {
+    const line = [
+      row.name,
+      ...figures(row, ours),
+      ...others.flatMap((label) => [
+        ...figures(row, label),
+        fixed(ratioOf(row, ours, label) ?? NaN, 2),
+      ]),
+      `${row.isLessBetter ? '≤' : '≥'} ${row.aim}`,
+    ]
+    if (row.section === rows[i - 1]?.section) return [line]
+    return [
+      head.map((_, column) => (column === 0 ? `**${row.section ?? 'our own generator'}**` : '')),
+      line,
+    ]
+  })
   return table(head, lines, { names: 1 })
 }

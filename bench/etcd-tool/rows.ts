@@ -44,7 +44,7 @@ export async function benchEtcdTool(targets: readonly Target[], options: Options
         await cluster.stop()
       }
     })
-    return rowsOf(samples, nodes === 1 ? '' : `${nodes} members: `)
+    return rowsOf(samples, `etcd's tool, ${nodes} ${nodes === 1 ? 'member' : 'members'}`)
   }
   const rows: Row[] = []
   for (const nodes of [1, 3]) {
@@ -93,7 +93,7 @@ async function putReadKeys({ host, port }: Endpoint): Promise<void> {
 }
 
 /** A server that failed in any round gets no figure in that row. */
-export function rowsOf(samples: readonly Sample[], prefix: string): Row[] {
+export function rowsOf(samples: readonly Sample[], section: string): Row[] {
   const rows = new Map(samples.map(({ row }) => [row.name, row]))
   return [...rows.values()].map((row) => {
     const own = samples.filter((sample) => sample.row.name === row.name)
@@ -104,7 +104,7 @@ export function rowsOf(samples: readonly Sample[], prefix: string): Row[] {
     const withCpu = passed.filter(({ cpuMicros }) => cpuMicros !== undefined)
     return {
       ...row,
-      name: prefix + row.name,
+      section,
       figures: mediansOf(passed, ({ value }) => value),
       cpuMicros: mediansOf(withCpu, ({ cpuMicros = NaN }) => cpuMicros),
       failed,

@@ -50,15 +50,15 @@ describe("the rows of etcd's benchmark tool", () => {
     { row, target: 'theirs', figure: { value: 1000, cpuMicros: 100 } },
   ]
   const cells = (samples: readonly Sample[]): string =>
-    rowsTable(targets, rowsOf(samples, '')).split('\n')[2]!.replaceAll(/ +/g, ' ')
+    rowsTable(targets, rowsOf(samples, 'section')).split('\n')[3]!.replaceAll(/ +/g, ' ')
 
-  it('show the CPU time beside each rate, and both ratios', () => {
-    expect(cells(passed)).toBe('| put | 3,000/s | 25.0 µs | 1,000/s | 100 µs | 3.00 | 0.25 | ≥ 2 |')
+  it('show the CPU time beside each rate, and the ratio', () => {
+    expect(cells(passed)).toBe('| put | 3,000/s | 25 | 1,000/s | 100 | 3.00 | ≥ 2 |')
   })
 
   it('show no figure for a server that failed in one round', () => {
     expect(cells([...passed, { row, target: 'ours', figure: undefined }])).toBe(
-      '| put | failed | - | 1,000/s | 100 µs | - | - | ≥ 2 |',
+      '| put | failed | | 1,000/s | 100 | - | ≥ 2 |',
     )
   })
 })
