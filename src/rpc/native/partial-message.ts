@@ -48,7 +48,7 @@ export class PartialMessage {
     return at
   }
 
-  /** Like `takePrefix`, for the body. The buffer doubles, but never beyond the announced length. */
+  /** Like `takePrefix`, for the body. The buffer grows with the bytes that have arrived. */
   takeBody(bytes: Buffer, at: number, end: number): number {
     const messageBytes = this.messageBytes
     const stop = Math.min(end, at + messageBytes - this.#bodyBytes)
