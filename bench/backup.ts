@@ -112,12 +112,14 @@ async function run([program = '', ...args]: readonly string[]): Promise<{
   peakBytes: number
 }> {
   const startMs = performance.now()
-  const child = spawn(program, args, { stdio: ['ignore', 'ignore', 'inherit'], env: environment })
+  const child = spawn(program, args, { stdio: ['ignore', 'ignore', 'pipe'], env: environment })
+  let log = ''
+  child.stderr.on('data', (chunk: Buffer) => (log += chunk.toString()))
   let peakBytes = 0
   const look = setInterval(() => (peakBytes = peakOf(child.pid) ?? peakBytes), LOOK_MS)
   const [code] = (await once(child, 'exit')) as [number | null]
   clearInterval(look)
-  assert(code === 0, 'the tool succeeds', { program, code })
+  assert(code === 0, 'the tool succeeds', { program, code, log })
   return { elapsedMs: performance.now() - startMs, peakBytes }
 }
 
