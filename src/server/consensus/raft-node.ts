@@ -371,7 +371,7 @@ export class RaftNode {
       if (last !== undefined) this.#blockWrites.onWritten(last.index, startMs, endMs)
       this.#raw.appended()
       const write = { startMs, endMs, entries: block.entries.length, bytes }
-      this.#writeDelay.onWritten(write, this.#raw.queuedEntries)
+      if (this.#raw.isOnlyVoter) this.#writeDelay.onWritten(write, this.#raw.queuedEntries)
       // Run now, so that entries committed by this write are applied and answered in this turn.
       if (!this.#stopped) this.#run()
     })

@@ -7,7 +7,8 @@
  *     without   | a b      | c d      | a b      | c d      |
  *     with      | a b      |·| c d a b  |·| c d a b  |·| c d a b  |
  *
- * The wait ends as soon as the expected entries are there, so a single client never waits.
+ * The wait ends as soon as the expected entries are there, so a single client never waits. Only a
+ * single voter uses it: the members of a cluster sync out of step, so waiting merges nothing there.
  */
 
 import { WaitBackoff } from './wait-backoff.ts'

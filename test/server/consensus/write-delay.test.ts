@@ -65,6 +65,14 @@ describe('a member with a slow disk', () => {
     expect(harness.blockTexts).toEqual([['a1'], ['b1'], ['a2', 'b2']])
   })
 
+  test('does not wait if there are other voters', async () => {
+    const harness = await NodeHarness.leadingOthers()
+    harness.propose('a1')
+    await sync(harness, 'b1')
+    await sync(harness, 'a2')
+    expect(harness.blockTexts.at(-1)).toEqual(['a2'])
+  })
+
   test('never delays a single client', async () => {
     const harness = await NodeHarness.leading()
     for (const text of ['a', 'b', 'c', 'd']) {
