@@ -51,7 +51,7 @@ function slowPut(clients: number, aim: number): Load {
   return { ...fast, name: `${fast.name}, ${SYNC_MS} ms syncs`, perSecondMax }
 }
 
-/** Runs first on every fresh server, so that no row measures the compiler. */
+/** Runs first on every fresh server, so that V8 has compiled most of the write path. */
 export const WARM_UP = put(256, 100, 1)
 
 export const SMALL_VALUES: readonly Load[] = [
