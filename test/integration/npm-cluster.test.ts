@@ -40,7 +40,7 @@ describe('npm run cluster', () => {
       await child.waitForOutput(/all members are ready/)
       const endpoints = STEPS.map((step) => `127.0.0.1:${port + step}`)
       const urls = endpoints.map((endpoint) => `http://${endpoint}`)
-      expect(child.output).toContain(`etcdctl --endpoints ${urls.join(',')} `)
+      expect(child.output).toContain(`quorate --endpoints ${urls.join(',')} `)
       for (const endpoint of endpoints) {
         const client = new GrpcClient(endpoint)
         const { members } = await client.ok('Cluster.MemberList', {})
