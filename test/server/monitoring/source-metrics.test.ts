@@ -57,7 +57,8 @@ test("a request's duration includes its wait for the disk, by type and success",
   const subject = await TestServer.start({
     clock,
     schedule: (finish) => {
-      clock.advance(3)
+      // On a slower disk, a write would wait for more entries, and this clock would never move on.
+      clock.advance(1.5)
       queueMicrotask(finish)
     },
   })
@@ -68,14 +69,14 @@ test("a request's duration includes its wait for the disk, by type and success",
   await subject.server.stop()
   expect(
     text.match(
-      /^etcd_server_request_duration_seconds_(?:sum.*"Put"|bucket.*"Put".*le="0.00[24]").*/gm,
+      /^etcd_server_request_duration_seconds_(?:sum.*"Put"|bucket.*"Put".*le="0.00[12]").*/gm,
     ),
   ).toEqual([
-    'etcd_server_request_duration_seconds_bucket{type="Put",success="true",le="0.002"} 0',
-    'etcd_server_request_duration_seconds_bucket{type="Put",success="true",le="0.004"} 1',
-    'etcd_server_request_duration_seconds_sum{type="Put",success="true"} 0.003',
-    'etcd_server_request_duration_seconds_bucket{type="Put",success="false",le="0.002"} 0',
-    'etcd_server_request_duration_seconds_bucket{type="Put",success="false",le="0.004"} 1',
-    'etcd_server_request_duration_seconds_sum{type="Put",success="false"} 0.003',
+    'etcd_server_request_duration_seconds_bucket{type="Put",success="true",le="0.001"} 0',
+    'etcd_server_request_duration_seconds_bucket{type="Put",success="true",le="0.002"} 1',
+    'etcd_server_request_duration_seconds_sum{type="Put",success="true"} 0.0015',
+    'etcd_server_request_duration_seconds_bucket{type="Put",success="false",le="0.001"} 0',
+    'etcd_server_request_duration_seconds_bucket{type="Put",success="false",le="0.002"} 1',
+    'etcd_server_request_duration_seconds_sum{type="Put",success="false"} 0.0015',
   ])
 })
