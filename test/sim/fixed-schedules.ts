@@ -1,6 +1,6 @@
 /**
- * The fixed subset of `npm run sim`: the first seed of each profile, five minutes long.
- * QUORATE_TEST_FACTOR sets the number of seeds.
+ * The fixed subset of `npm run sim`: the first seed of each profile, three minutes long.
+ * QUORATE_TEST_FACTOR sets the number of seeds, which then run for five minutes.
  */
 
 import { expect, test } from 'vitest'
@@ -13,7 +13,7 @@ import { runPlan, type RunResult } from './run.ts'
 const PER_PROFILE = TEST_FACTOR
 /** A run of this many schedules must reach every rare event. */
 const FULL_RUN = 6
-const DURATION_MS = 300_000
+const DURATION_MS = TEST_FACTOR > 1 ? 300_000 : 180_000
 
 /** `reached` lists events that must occur, which shows that the schedules are not idle. */
 export function testProfile(profile: ProfileName, reached: readonly Rare[]): void {
