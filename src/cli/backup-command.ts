@@ -4,6 +4,7 @@ import type { Command } from 'commander'
 import { BackupFolder } from './backup/backup-folder.ts'
 import { BackupJob } from './backup/backup-job.ts'
 import { BackupMetrics } from './backup/backup-metrics.ts'
+import { openBackupStore } from './backup/backup-store.ts'
 import {
   clientCommand,
   exitOnSignal,
@@ -49,7 +50,7 @@ export function runBackup(words: readonly string[]): Promise<number> {
     const metrics = new BackupMetrics()
     const job = new BackupJob({
       client,
-      folder: new BackupFolder(path),
+      folder: new BackupFolder(await openBackupStore(path)),
       retention: { hourly: keepHourly, daily: keepDaily, weekly: keepWeekly },
       metrics,
       report: (text) => print([text]),

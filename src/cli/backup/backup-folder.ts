@@ -7,65 +7,54 @@
  * - `quorate-20261222T110000Z.db`: from an earlier version; its members identify the cluster
  */
 
-import { readdir, rename, rm, stat } from 'node:fs/promises'
-import { join } from 'node:path'
-import { reasonOf } from '../../base/reason.ts'
-import { syncPath } from '../../storage/fsync.ts'
-import { makeFolder } from '../../storage/make-folder.ts'
+import type { BackupStore, FileUser } from './backup-store.ts'
 import { keptTimes, type Retention } from './retention.ts'
 import { isSnapshotOf, type SourceCluster } from './source-cluster.ts'
 
 export interface Backup {
-  readonly path: string
+  readonly name: string
   /** Milliseconds since 1970. */
   readonly timeMs: number
 }
 
 const NAME = /^quorate-(?:([0-9a-f]{16})-)?(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z\.db$/
-const PART = '.part'
-/** A partial file untouched for this long is abandoned: servers drop a stalled reader sooner. */
-const ABANDONED_MS = 600_000
 
 export class BackupFolder {
-  readonly #path: string
+  readonly #store: BackupStore
 
-  constructor(path: string) {
-    this.#path = path
+  constructor(store: BackupStore) {
+    this.#store = store
   }
 
-  /** Lists the backups of one cluster, or of all, newest first. A missing folder has none. */
+  /** Lists the backups of one cluster, or of all, newest first. */
   async list(cluster?: SourceCluster): Promise<readonly Backup[]> {
-    const names = await readdir(this.#path).catch(() => [])
-    const backups = names.flatMap((name) => {
+    const backups: Backup[] = []
+    for (const { name } of await this.#store.list('quorate-')) {
       const parts = partsOf(name)
-      const path = join(this.#path, name)
-      if (parts === undefined || !belongsTo(cluster, parts.clusterId, path)) return []
-      return [{ path, timeMs: parts.timeMs }]
-    })
+      if (parts === undefined) continue
+      if (cluster === undefined || (await this.#belongsTo(cluster, name, parts))) {
+        backups.push({ name, timeMs: parts.timeMs })
+      }
+    }
     return backups.toSorted((a, b) => b.timeMs - a.timeMs)
   }
 
-  /** Returns the path for a new backup, after removing the remains of interrupted ones. */
-  async begin({ id }: SourceCluster, timeMs: number): Promise<string> {
-    await makeFolder(this.#path).catch((error: unknown) => {
-      throw new Error(`cannot create folder ${this.#path}: ${reasonOf(error)}`, { cause: error })
+  /** Adds the file that `save` writes and verifies, after removing the remains of interrupted ones. */
+  async add<Saved>(
+    { id }: SourceCluster,
+    timeMs: number,
+    save: FileUser<Saved>,
+  ): Promise<Saved & { readonly path: string }> {
+    const name = nameOf(id, timeMs)
+    return this.#store.withScratch(name, async (scratchPath) => {
+      await this.#store.removeAbandoned((other) => {
+        const parts = partsOf(other)
+        return parts !== undefined && (parts.clusterId ?? id) === id
+      })
+      const saved = await save(scratchPath)
+      await this.#store.store(name, scratchPath)
+      return { ...saved, path: this.#store.locationOf(name) }
     })
-    for (const name of await readdir(this.#path)) {
-      const parts = name.endsWith(PART) ? partsOf(name.slice(0, -PART.length)) : undefined
-      if (parts === undefined || (parts.clusterId ?? id) !== id) continue
-      const path = join(this.#path, name)
-      const { mtimeMs } = await stat(path)
-      if (Date.now() - mtimeMs > ABANDONED_MS) await rm(path, { force: true })
-    }
-    return join(this.#path, nameOf(id, timeMs) + PART)
-  }
-
-  /** Gives a verified file its final name. */
-  async finish(part: string): Promise<string> {
-    const path = part.slice(0, -PART.length)
-    await rename(part, path)
-    await syncPath(this.#path)
-    return path
   }
 
   /**
@@ -82,9 +71,16 @@ export class BackupFolder {
       backups.map(({ timeMs }) => timeMs),
       retention,
     )
-    const surplus = backups.filter(({ timeMs }) => !kept.has(timeMs)).map(({ path }) => path)
-    for (const path of surplus) await rm(path, { force: true })
-    return surplus
+    const surplus = backups.filter(({ timeMs }) => !kept.has(timeMs)).map(({ name }) => name)
+    for (const name of surplus) await this.#store.remove(name)
+    return surplus.map((name) => this.#store.locationOf(name))
+  }
+
+  async #belongsTo(cluster: SourceCluster, name: string, parts: NameParts): Promise<boolean> {
+    if (parts.clusterId !== undefined) return parts.clusterId === cluster.id
+    return this.#store
+      .withFile(name, async (path) => isSnapshotOf(path, cluster))
+      .catch(() => false)
   }
 }
 
@@ -104,13 +100,4 @@ function partsOf(name: string): NameParts | undefined {
   if (match === null) return undefined
   const [year = 0, month = 0, ...rest] = match.slice(2).map(Number)
   return { clusterId: match[1], timeMs: Date.UTC(year, month - 1, ...rest) }
-}
-
-function belongsTo(
-  cluster: SourceCluster | undefined,
-  id: string | undefined,
-  path: string,
-): boolean {
-  if (cluster === undefined) return true
-  return id === undefined ? isSnapshotOf(path, cluster) : id === cluster.id
 }

@@ -6,7 +6,6 @@
  * A failure at any step leaves the existing backups in place.
  */
 
-import { rm } from 'node:fs/promises'
 import { reasonOf } from '../../base/reason.ts'
 import { checkSnapshot, type CheckedSnapshot } from '../../server/etcd-files/snapshot-check.ts'
 import { delay } from '../../server/turn.ts'
@@ -45,18 +44,16 @@ export class BackupJob {
     const { folder, retention, metrics, report } = this.#parts
     const timeMs = Date.now()
     const client = new EtcdClient(this.#parts.client)
-    let part: string | undefined
     let cluster: SourceCluster
     try {
       cluster = await findSource(client)
-      part = await folder.begin(cluster, timeMs)
-      const checked = await saveChecked(client, part)
-      const path = await folder.finish(part)
+      const { path, ...checked } = await folder.add(cluster, timeMs, (to) =>
+        saveChecked(client, to),
+      )
       metrics.countSuccess({ ...checked, timeMs })
       report(`saved ${path}: revision ${checked.revision}, ${sizeText(checked.bytes)}`)
     } catch (error) {
       metrics.countFailure()
-      if (part !== undefined) await rm(part, { force: true })
       throw error
     } finally {
       await client.close()
@@ -68,7 +65,8 @@ export class BackupJob {
   async repeat(everyMs: number): Promise<never> {
     const { folder, metrics, report } = this.#parts
     const nowMs = Date.now()
-    const backups = await folder.list(await this.#findSource())
+    // The next backup reports why the folder cannot be read.
+    const backups = await folder.list(await this.#findSource()).catch(() => [])
     const newest = backups.find(({ timeMs }) => timeMs <= nowMs)?.timeMs ?? 0
     metrics.foundBackup(newest)
     for (let dueMs = newest + everyMs; ;) {

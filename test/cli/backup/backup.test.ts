@@ -18,6 +18,7 @@ import { startServer } from '../../../src/embed.ts'
 import { BackupFolder } from '../../../src/cli/backup/backup-folder.ts'
 import { BackupJob } from '../../../src/cli/backup/backup-job.ts'
 import { BackupMetrics } from '../../../src/cli/backup/backup-metrics.ts'
+import { FolderStore } from '../../../src/cli/backup/folder-store.ts'
 import { checkSnapshot } from '../../../src/server/etcd-files/snapshot-check.ts'
 import { GrpcClient } from '../../support/grpc-client.ts'
 import { temporaryDirectory } from '../../support/storage.ts'
@@ -40,7 +41,7 @@ function newJob(endpoint: string, folder: string): Tested {
       ...{ endpoints: [endpoint], tls: undefined, user: undefined },
       ...{ dialTimeoutMs: 20_000, callTimeoutMs: 20_000 },
     },
-    folder: new BackupFolder(folder),
+    folder: new BackupFolder(new FolderStore(folder)),
     retention: RETENTION,
     metrics,
     report: (text) => void messages.push(text),
