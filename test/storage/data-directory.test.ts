@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { chmod, mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises'
+import { chmod, mkdir, readdir, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -190,4 +190,23 @@ test('a log is in use while another process holds it, and free after that proces
   holder.kill('SIGKILL')
   await once(holder, 'exit')
   await (await mustOpenLog(directory)).store.close()
+})
+
+// LevelDB deletes and renames files in the background, so a second process may find any of these.
+test.each<[string, (directory: string) => Promise<void>]>([
+  ['a log file that vanishes', (directory) => symlink('gone', join(directory, '999999.log'))],
+  ['no CURRENT file', (directory) => rm(join(directory, 'CURRENT'))],
+  [
+    'a manifest that vanishes',
+    (directory) => writeFile(join(directory, 'CURRENT'), 'MANIFEST-9\n'),
+  ],
+])('a log with %s is corrupt only if no process holds it', async (_name, change) => {
+  const directory = join(await temporaryDirectory(), 'log')
+  await (await mustOpenLog(directory)).store.close()
+  const holder = await holdInAnotherProcess(directory)
+  await change(directory)
+  expect(await openRaftLogStore(directory, quietOptions())).toMatchObject({ error: 'in-use' })
+  holder.kill('SIGKILL')
+  await once(holder, 'exit')
+  expect(await openRaftLogStore(directory, quietOptions())).toMatchObject({ error: 'corrupt' })
 })

@@ -48,6 +48,17 @@ export async function openLevel(
   options: LevelOptions,
   checkedFrom?: Buffer,
 ): Promise<OpenedLevel> {
+  const opened = await checkAndOpen(directory, options, checkedFrom)
+  // Files vanish and look damaged while another process is writing them.
+  const seemsCorrupt = !opened.ok && opened.error === 'corrupt'
+  return seemsCorrupt && (await isLocked(directory)) ? inUse(directory) : opened
+}
+
+async function checkAndOpen(
+  directory: string,
+  options: LevelOptions,
+  checkedFrom: Buffer | undefined,
+): Promise<OpenedLevel> {
   try {
     await mkdir(directory, { recursive: true, mode: 0o700 })
     const names = await readdir(directory)
@@ -55,8 +66,6 @@ export async function openLevel(
       return corrupt(directory, 'its CURRENT file is missing')
     }
     const damage = await findDamage(directory, checkedFrom)
-    // Files look damaged while another process is writing them.
-    if (damage !== undefined && (await isLocked(directory))) return inUse(directory)
     if (damage !== undefined) return corrupt(directory, damage)
     const db = newLevel(directory, options)
     await removeLinks(directory)
