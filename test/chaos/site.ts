@@ -3,9 +3,8 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as elapse } from 'node:timers/promises'
-import { ProcessCluster } from '../support/cluster.ts'
+import type { ProcessCluster } from '../support/cluster.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
-import { programUnderTest } from '../support/cluster-program.ts'
 import { freePort } from '../support/free-port.ts'
 import type { Request } from '../sim/check/history.ts'
 import type { TestBed } from '../support/test-bed.ts'
@@ -132,7 +131,7 @@ export class ChaosSite implements Site {
       this.#volumes.set(`m${n}`, await volume(`m${n}`))
     }
     const folder = bed.temporaryDirectory()
-    this.#cluster = await ProcessCluster.start(bed, programUnderTest(), {
+    this.#cluster = await bed.startCluster({
       size: nodes,
       token: TOKEN,
       ...(this.#security !== undefined && { certificates: this.#security }),

@@ -3,8 +3,7 @@
 import type { Route } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { MemberResponse } from '../../src/console/api-types.ts'
-import { ProcessCluster } from '../support/cluster.ts'
-import { programUnderTest } from '../support/cluster-program.ts'
+import type { ProcessCluster } from '../support/cluster.ts'
 import { findChromium, isMissing, suiteName } from '../support/programs.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { TestBrowser } from './test-page.ts'
@@ -19,10 +18,7 @@ describe.skipIf(isMissing(chromium))(suiteName('members in the console', chromiu
   let leaderUrl: string
 
   beforeAll(async () => {
-    ;[cluster, browser] = await Promise.all([
-      ProcessCluster.start(bed, programUnderTest()),
-      TestBrowser.launch(),
-    ])
+    ;[cluster, browser] = await Promise.all([bed.startCluster(), TestBrowser.launch()])
     leaderUrl = (await cluster.leader()).clientUrl
   })
   afterAll(async () => {

@@ -5,8 +5,7 @@
  */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { freePorts, ProcessCluster } from '../support/cluster.ts'
-import type { Ports } from '../support/cluster.ts'
+import { freePorts, type Ports, type ProcessCluster } from '../support/cluster.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
 import { etcdProgram, programUnderTest } from '../support/cluster-program.ts'
 import type { ClusterProgram } from '../support/cluster-program.ts'
@@ -193,7 +192,7 @@ class Session {
   }
 
   static async start(bed: TestBed, program: ClusterProgram, ports: Ports[]): Promise<Session> {
-    const cluster = await ProcessCluster.start(bed, program, { ports: ports.slice(0, 3) })
+    const cluster = await bed.startCluster({ program, ports: ports.slice(0, 3) })
     const session = new Session(cluster, cluster.outsider(ports[3]!))
     cluster.adopt(session.member('m4'))
     for (const member of cluster.awake) {

@@ -1,8 +1,6 @@
 /** When a leader's process dies but its machine stays up, failover needs no election timeout. */
 
 import { afterAll, expect, it } from 'vitest'
-import { ProcessCluster } from '../support/cluster.ts'
-import { programUnderTest } from '../support/cluster-program.ts'
 import { ClusterRun } from '../support/cluster-run.ts'
 import { TestBed } from '../support/test-bed.ts'
 
@@ -15,7 +13,7 @@ afterAll(() => bed.cleanUp())
 
 it('a new leader is elected before the election timeout, and no write is lost', async (test) => {
   const args = ['--heartbeat-interval', `${HEARTBEAT_MS}`, '--election-timeout', `${ELECTION_MS}`]
-  const cluster = await ProcessCluster.start(bed, programUnderTest(), { test, args })
+  const cluster = await bed.startCluster({ test, args })
   const run = await ClusterRun.start(cluster)
   const leader = await cluster.leader()
   const killedAt = performance.now()

@@ -7,9 +7,8 @@
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import { afterAll, describe, expect, it } from 'vitest'
-import { ProcessCluster } from '../support/cluster.ts'
+import type { ProcessCluster } from '../support/cluster.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
-import { programUnderTest } from '../support/cluster-program.ts'
 import { ClusterRun } from '../support/cluster-run.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
@@ -95,7 +94,7 @@ const FAULTS = [
 
 describe('under load from clients of all members', () => {
   it(`${FAULTS.map(([name]) => name).join(', ')}: the history has every acknowledged write exactly once`, async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
+    const cluster = await bed.startCluster({ test })
     const run = await ClusterRun.start(cluster)
     for (let round = 0; round < TEST_FACTOR; round++) {
       for (const [, choose, fault] of FAULTS) await fault(cluster, run, choose)

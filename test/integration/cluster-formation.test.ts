@@ -1,9 +1,9 @@
 /** Three members that start at the same time with etcd's flags form one cluster. */
 
 import { afterAll, describe, expect, it } from 'vitest'
-import { ProcessCluster } from '../support/cluster.ts'
+import type { ProcessCluster } from '../support/cluster.ts'
 import { NOBODY } from '../support/cluster-member.ts'
-import { etcdProgram, programUnderTest } from '../support/cluster-program.ts'
+import { etcdProgram } from '../support/cluster-program.ts'
 import { findEtcd, isMissing, programOf, suiteName } from '../support/programs.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
@@ -14,7 +14,7 @@ afterAll(() => bed.cleanUp())
 
 describe.concurrent('three members started together', () => {
   it('form a cluster in which each serves reads and writes', async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
+    const cluster = await bed.startCluster({ test })
     const leader = await cluster.leader()
     const statuses = await Promise.all(cluster.members.map((member) => member.status()))
     expect(new Set(statuses.map(({ clusterId }) => clusterId)).size).toBe(1)
@@ -47,7 +47,7 @@ describe.concurrent('three members started together', () => {
   })
 
   it('a minority serves serializable reads, but has no leader and no linearizable reads', async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
+    const cluster = await bed.startCluster({ test })
     await cluster.member(0).ok('KV.Put', { key: Buffer.from('a'), value: Buffer.from('1') })
     await cluster.hashes()
     await Promise.all([cluster.member(1).kill9(), cluster.member(2).kill9()])
@@ -70,7 +70,7 @@ describe.concurrent('three members started together', () => {
   })
 
   it('keep every write when all are killed at once and restarted', async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
+    const cluster = await bed.startCluster({ test })
     const last = await putMany(cluster, 200)
     await Promise.all(cluster.members.map((member) => member.kill9()))
     for (const member of cluster.members) member.relaunch()
@@ -86,11 +86,12 @@ describe.concurrent('three members started together', () => {
 
 describe.skipIf(isMissing(etcd))(suiteName('identity', etcd), () => {
   it('get the same IDs, names and addresses as etcd does with the same flags', async (test) => {
-    const ours = await ProcessCluster.start(bed, programUnderTest(), { test, token: 'some token' })
+    const ours = await bed.startCluster({ test, token: 'some token' })
     const expected = await describeMembers(ours)
     const { ports } = ours
     await ours.killAll()
-    const theirs = await ProcessCluster.start(bed, etcdProgram(programOf(etcd)), {
+    const theirs = await bed.startCluster({
+      program: etcdProgram(programOf(etcd)),
       test,
       token: 'some token',
       ports,

@@ -2,9 +2,8 @@
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import { afterAll, describe, expect, it } from 'vitest'
-import { ProcessCluster } from '../support/cluster.ts'
+import type { ProcessCluster } from '../support/cluster.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
-import { programUnderTest } from '../support/cluster-program.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
 
@@ -72,7 +71,7 @@ async function keepAliveOnce(member: ClusterMember, id: string): Promise<number 
 
 describe.concurrent('leases', () => {
   it('after the leader is killed, a renewed lease survives and another expires on time', async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
+    const cluster = await bed.startCluster({ test })
     const leader = await cluster.leader()
     const [a, b] = (await cluster.followers()) as [ClusterMember, ClusterMember]
     const TTL = 4
@@ -110,7 +109,7 @@ describe.concurrent('leases', () => {
   })
 
   it('a paused leader neither revokes nor renews a lease when it resumes', async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
+    const cluster = await bed.startCluster({ test })
     const old = await cluster.leader()
     const TTL = 5
     const id = await grant(old, TTL, 2001)
@@ -133,7 +132,7 @@ describe.concurrent('leases', () => {
 
 describe.concurrent('locks', () => {
   it('stays held across a leader change, and then passes to the next waiter', async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
+    const cluster = await bed.startCluster({ test })
     const [a, b] = (await cluster.followers()) as [ClusterMember, ClusterMember]
     const holder = await grant(a, 60, 3001)
     const waiter = await grant(b, 60, 3002)

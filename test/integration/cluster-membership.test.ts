@@ -5,7 +5,7 @@
  */
 
 import { afterAll, describe, expect, it } from 'vitest'
-import { ProcessCluster, readyToServe } from '../support/cluster.ts'
+import { readyToServe, type ProcessCluster } from '../support/cluster.ts'
 import { decimalId } from '../support/cluster-member.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
 import { programUnderTest } from '../support/cluster-program.ts'
@@ -39,7 +39,7 @@ async function isRefusedAfterRemoval(member: ClusterMember): Promise<void> {
 
 describe.concurrent('under load', () => {
   it('a learner is added and promoted, then a follower and the leader are removed', async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
+    const cluster = await bed.startCluster({ test })
     const run = await ClusterRun.start(cluster)
     const learner = await cluster.add({ isLearner: true })
     await until('the learner runs', async () => await learner.status())
@@ -63,7 +63,7 @@ describe.concurrent('under load', () => {
   })
 
   it('a lost member is replaced, and another moves to a new peer address', async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
+    const cluster = await bed.startCluster({ test })
     const run = await ClusterRun.start(cluster)
     const [lost] = (await cluster.followers()) as [ClusterMember]
     const { id } = await lost.status()
@@ -109,7 +109,7 @@ async function removeWhileItRuns(
 
 describe.concurrent('one by one', () => {
   it(`a cluster grows from one member to ${LARGEST}, and shrinks to one, which cannot be removed`, async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test, size: 1 })
+    const cluster = await bed.startCluster({ test, size: 1 })
     const put = async (n: number): Promise<void> => {
       const member = cluster.members[n % cluster.members.length]!
       await member.ok('KV.Put', { key: key('size'), value: key(`${n}`) })
@@ -145,7 +145,7 @@ describe.concurrent('one by one', () => {
   })
 
   it('changes that would lose the quorum are refused', async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
+    const cluster = await bed.startCluster({ test })
     const leader = await cluster.leader()
     const [down, other] = (await cluster.followers()) as [ClusterMember, ClusterMember]
     const { id } = await other.status()

@@ -2,7 +2,7 @@
 
 import { rmSync } from 'node:fs'
 import { afterAll, expect, it } from 'vitest'
-import { ProcessCluster, readyToServe } from '../support/cluster.ts'
+import { readyToServe } from '../support/cluster.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
 import { programUnderTest } from '../support/cluster-program.ts'
 import { ClusterRun } from '../support/cluster-run.ts'
@@ -24,7 +24,7 @@ async function restartWithoutData(...members: readonly ClusterMember[]): Promise
 }
 
 it.skipIf(isEtcd)('a leader that lost its data rejoins as a new voter', async (test) => {
-  const cluster = await ProcessCluster.start(bed, programUnderTest(), { test, ...OPTIONS })
+  const cluster = await bed.startCluster({ test, ...OPTIONS })
   const run = await ClusterRun.start(cluster)
   await run.load.more(MORE_WRITES)
   const lost = await cluster.leader()
@@ -42,7 +42,7 @@ it.skipIf(isEtcd)('a leader that lost its data rejoins as a new voter', async (t
 })
 
 it.skipIf(isEtcd)('two of three members that lost their data are not readmitted', async (test) => {
-  const cluster = await ProcessCluster.start(bed, programUnderTest(), { test, ...OPTIONS })
+  const cluster = await bed.startCluster({ test, ...OPTIONS })
   const [one, other, left] = cluster.members as [ClusterMember, ClusterMember, ClusterMember]
   await left.ok('KV.Put', { key: Buffer.from('a'), value: Buffer.from('1') })
   await restartWithoutData(one, other)

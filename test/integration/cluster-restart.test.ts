@@ -2,7 +2,7 @@
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import { afterAll, describe, expect, it } from 'vitest'
-import { ProcessCluster, readyToServe } from '../support/cluster.ts'
+import { readyToServe } from '../support/cluster.ts'
 import { NOBODY } from '../support/cluster-member.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
 import { programUnderTest } from '../support/cluster-program.ts'
@@ -32,7 +32,7 @@ describe('a rolling restart by SIGTERM', () => {
   const ELECTION_TIMEOUT_MS = 5000
 
   it('the leader restarts last and transfers leadership before it exits, and writes continue', async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), {
+    const cluster = await bed.startCluster({
       test,
       args: ['--election-timeout', String(ELECTION_TIMEOUT_MS)],
     })
@@ -71,7 +71,7 @@ async function newLeader(member: ClusterMember, old: string): Promise<{ term: nu
 
 describe.concurrent('--force-new-cluster', () => {
   it('one survivor of three continues alone with all data, and accepts new members', async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
+    const cluster = await bed.startCluster({ test })
     for (let n = 0; n < 50; n++) {
       await cluster.member(n % 3).ok('KV.Put', { key: key(`k${n}`), value: key(`${n}`) })
     }
@@ -109,12 +109,12 @@ describe.concurrent('--force-new-cluster', () => {
 
 describe.concurrent('a member of another cluster', () => {
   it('gets refused by name at the address of one of ours, and neither side accepts any data', async (test) => {
-    const theirs = await ProcessCluster.start(bed, programUnderTest(), { test, token: 'theirs' })
+    const theirs = await bed.startCluster({ test, token: 'theirs' })
     await theirs.member(0).ok('KV.Put', { key: key('theirs'), value: key('1') })
     await theirs.hashes()
     await Promise.all(theirs.members.map((member) => member.kill9()))
 
-    const ours = await ProcessCluster.start(bed, programUnderTest(), {
+    const ours = await bed.startCluster({
       test,
       token: 'ours',
       ports: theirs.ports,
@@ -145,7 +145,7 @@ describe.concurrent('a member of another cluster', () => {
 
 describe.concurrent('two members at each other’s addresses', () => {
   it('accept nothing that is meant for the other, and recover when they swap back', async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
+    const cluster = await bed.startCluster({ test })
     const run = await ClusterRun.start(cluster)
     const [one, other] = [cluster.member(1), cluster.member(2)]
     for (let turn = 0; turn < 2; turn++) {

@@ -8,7 +8,7 @@
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import { afterAll, describe, expect, it } from 'vitest'
-import { ProcessCluster, readyToServe } from '../support/cluster.ts'
+import { readyToServe } from '../support/cluster.ts'
 import {
   endOfPrefix,
   FollowedWatch,
@@ -74,7 +74,8 @@ async function leasesOf(member: ClusterMember): Promise<unknown[]> {
 describe('a follower behind the log', () => {
   it(`catches up by snapshot after missing ${WRITES} writes, and its watches miss nothing`, async (test) => {
     const program = programUnderTest()
-    const cluster = await ProcessCluster.start(bed, program, {
+    const cluster = await bed.startCluster({
+      program,
       test,
       args: smallLogFlags(program, SNAPSHOT_COUNT, KEPT_ENTRIES),
     })

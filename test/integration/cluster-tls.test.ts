@@ -8,9 +8,8 @@ import {
   signedBy,
   type ClientCertificates,
 } from '../support/certificates.ts'
-import { ProcessCluster, readyToServe } from '../support/cluster.ts'
+import { readyToServe } from '../support/cluster.ts'
 import { decimalId, type ClusterMember } from '../support/cluster-member.ts'
-import { programUnderTest } from '../support/cluster-program.ts'
 import { ClusterRun } from '../support/cluster-run.ts'
 import { GrpcClient } from '../support/grpc-client.ts'
 import { PATIENCE_MS } from '../support/patience.ts'
@@ -44,7 +43,7 @@ async function restart(member: ClusterMember, urls: readonly string[]): Promise<
 }
 
 it('switching from http to https loses no write', async (test) => {
-  const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
+  const cluster = await bed.startCluster({ test })
   const run = await ClusterRun.start(cluster)
   for (const member of cluster.members) await restart(member, [member.peerUrl, secured(member)])
   for (const member of cluster.members) {
@@ -76,7 +75,7 @@ it('rotating certificates, CAs and revocation lists breaks no connection', async
   test.onTestFinished(() => certificates.remove())
   const crlFile = certificates.write('revoked.crl', revocationList())
   const args = ['--client-crl-file', crlFile, '--peer-crl-file', crlFile]
-  const cluster = await ProcessCluster.start(bed, programUnderTest(), { test, certificates, args })
+  const cluster = await bed.startCluster({ test, certificates, args })
   // However slow the machine is, no call may fail.
   const run = await ClusterRun.start(cluster, { patienceMs: PATIENCE_MS })
   const { term } = await cluster.member(0).status()

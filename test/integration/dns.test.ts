@@ -4,8 +4,6 @@ import { createSocket } from 'node:dgram'
 import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
-import { ProcessCluster } from '../support/cluster.ts'
-import { programUnderTest } from '../support/cluster-program.ts'
 import { freePort } from '../support/free-port.ts'
 import { GrpcClient } from '../support/grpc-client.ts'
 import { serverArguments, TestBed } from '../support/test-bed.ts'
@@ -87,7 +85,7 @@ test('a wildcard listener does not share its UDP port with another server', asyn
 
 test('a member answers alone, without a leader', async (test) => {
   const port = await freePort()
-  const cluster = await ProcessCluster.start(bed, programUnderTest(), {
+  const cluster = await bed.startCluster({
     test,
     commandOf: (name, command) =>
       name === 'm1' ? [...command, `--listen-dns-urls=dns://127.0.0.1:${port}`] : command,

@@ -5,9 +5,7 @@
 
 import { afterAll, expect, test } from 'vitest'
 import { Child } from '../support/child-process.ts'
-import { ProcessCluster } from '../support/cluster.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
-import { programUnderTest } from '../support/cluster-program.ts'
 import { TestBed } from '../support/test-bed.ts'
 
 const PREFIX = '/apisix/'
@@ -50,7 +48,7 @@ async function put({ clientUrl }: ClusterMember, value: string): Promise<void> {
 }
 
 test('watches continue or resume after the leader is lost, and miss nothing', async (test) => {
-  const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
+  const cluster = await bed.startCluster({ test })
   const leader = await cluster.leader()
   const follower = cluster.other(leader)
   const atLeader = await watch(leader)

@@ -9,9 +9,8 @@ import { createServer, connect } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Child } from '../support/child-process.ts'
-import { ProcessCluster } from '../support/cluster.ts'
+import type { ProcessCluster } from '../support/cluster.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
-import { programUnderTest } from '../support/cluster-program.ts'
 import { freePort } from '../support/free-port.ts'
 import type { Message } from '../support/grpc-client.ts'
 import { serverCommand } from '../support/programs.ts'
@@ -46,7 +45,7 @@ let cluster: ProcessCluster
 
 beforeAll(async () => {
   for (const name of ['m1', 'm2', 'm3']) dns[name] = await freePort()
-  cluster = await ProcessCluster.start(bed, programUnderTest(), {
+  cluster = await bed.startCluster({
     commandOf: (name, command) => [...command, `--listen-dns-urls=dns://127.0.0.1:${dns[name]}`],
   })
 })

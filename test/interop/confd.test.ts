@@ -8,8 +8,6 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Child } from '../support/child-process.ts'
-import { ProcessCluster } from '../support/cluster.ts'
-import { programUnderTest } from '../support/cluster-program.ts'
 import { findGoModules, goCommand } from '../support/go.ts'
 import { isMissing, suiteName } from '../support/programs.ts'
 import { TestBed } from '../support/test-bed.ts'
@@ -42,7 +40,7 @@ describe.skipIf(isMissing(go))(suiteName("confd's calls", go), () => {
   afterAll(() => bed.cleanUp())
 
   test('see every change, including across a leader change', async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
+    const cluster = await bed.startCluster({ test })
     const leader = await cluster.leader()
     const follower = cluster.other(leader)
     const put = async (value: string): Promise<void> => {

@@ -10,8 +10,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { TestContext } from 'vitest'
 import { Child } from '../support/child-process.ts'
-import { ProcessCluster } from '../support/cluster.ts'
-import { programUnderTest } from '../support/cluster-program.ts'
+import type { ProcessCluster } from '../support/cluster.ts'
 import { freePort } from '../support/free-port.ts'
 import { isMissing, suiteName } from '../support/programs.ts'
 import { TestBed } from '../support/test-bed.ts'
@@ -52,7 +51,7 @@ describe.skipIf(isMissing(asked))(suiteName('a Kubernetes API server', asked), (
     context: TestContext,
     flags: readonly string[],
   ): Promise<{ cluster: ProcessCluster; server: ApiServer }> {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test: context })
+    const cluster = await bed.startCluster({ test: context })
     const urls = cluster.members.map(({ clientUrl }) => clientUrl)
     const server = await ApiServer.start(programs[0]!, urls, flags)
     context.onTestFinished(() => server.stop())

@@ -8,8 +8,6 @@
  */
 
 import { afterAll, expect, test } from 'vitest'
-import { ProcessCluster } from '../support/cluster.ts'
-import { programUnderTest } from '../support/cluster-program.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 import { until } from '../support/until.ts'
@@ -30,7 +28,7 @@ interface Acknowledged {
 }
 
 test('API servers and controllers survive a killed member, and see one history', async (context) => {
-  const cluster = await ProcessCluster.start(bed, programUnderTest(), { test: context })
+  const cluster = await bed.startCluster({ test: context })
   const clients = cluster.members.map(({ client }) => client)
   const setUp = new ObjectStore(clients, 0)
   for (let i = 0; i < CONFIG_MAPS; i++) await setUp.create(`${REGISTRY}configmaps/${i}`, 'old')

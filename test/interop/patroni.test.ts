@@ -6,8 +6,6 @@
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, test } from 'vitest'
 import { Child } from '../support/child-process.ts'
-import { ProcessCluster } from '../support/cluster.ts'
-import { programUnderTest } from '../support/cluster-program.ts'
 import { isMissing, suiteName, type Found } from '../support/programs.ts'
 import { TestBed } from '../support/test-bed.ts'
 
@@ -23,7 +21,7 @@ describe.skipIf(isMissing(patroni))(suiteName('Patroni', patroni), () => {
   afterAll(() => bed.cleanUp())
 
   test('Patroni nodes agree on a primary across a leader change', async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
+    const cluster = await bed.startCluster({ test })
     const hosts = cluster.members.map(({ endpoint }) => endpoint).join(',')
     const nodes = new Child('python3', [SCRIPT, hosts], {
       env: { PYTHONPATH: packages },

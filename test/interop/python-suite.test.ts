@@ -8,8 +8,6 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, test } from 'vitest'
 import { Child } from '../support/child-process.ts'
-import { ProcessCluster } from '../support/cluster.ts'
-import { programUnderTest } from '../support/cluster-program.ts'
 import { findEtcdctl, isMissing, programOf, suiteName } from '../support/programs.ts'
 import { findPython, pythonWith } from '../support/python.ts'
 import { TestBed } from '../support/test-bed.ts'
@@ -43,7 +41,7 @@ describe.skipIf(isMissing(python, etcdctl))(
       run(own, '-m', 'pip', 'download', '--quiet', ...source)
       run('tar', 'xzf', `${CLIENT}.tar.gz`)
 
-      const cluster = await ProcessCluster.start(bed, programUnderTest(), { test: context })
+      const cluster = await bed.startCluster({ test: context })
       const left = [...ELSEWHERE, ...OLD].map((name) => `not ${name}`).join(' and ')
       const env = {
         PYTHON_ETCD_HTTP_URL: cluster.member(0).clientUrl,

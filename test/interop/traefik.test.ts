@@ -8,8 +8,6 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, describe, expect, test } from 'vitest'
 import { Child } from '../support/child-process.ts'
-import { ProcessCluster } from '../support/cluster.ts'
-import { programUnderTest } from '../support/cluster-program.ts'
 import { freePort } from '../support/free-port.ts'
 import { findTraefik, isMissing, programOf, suiteName } from '../support/programs.ts'
 import { TestBed } from '../support/test-bed.ts'
@@ -22,7 +20,7 @@ describe.skipIf(isMissing(traefik))(suiteName('Traefik', traefik), () => {
   afterAll(() => bed.cleanUp())
 
   test('Traefik serves the routes in the keys across a leader change', async (test) => {
-    const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
+    const cluster = await bed.startCluster({ test })
     const leader = await cluster.leader()
     const follower = cluster.other(leader)
     const put = async (name: string, value: string): Promise<void> => {

@@ -3,7 +3,8 @@
 import { describe, expect, test } from 'vitest'
 import type { Message, MsgApp, Ready } from '../../src/raft/types.ts'
 import { accepted, become, drain, memberWith } from './paper-member.ts'
-import { bytes, encodeConfChange } from './support/member.ts'
+import { bytes } from '../support/bytes.ts'
+import { encodeConfChange } from './support/member.ts'
 import type { Member, Options } from './support/member.ts'
 
 const LAST = 3

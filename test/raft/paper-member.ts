@@ -1,7 +1,8 @@
 /** A member in a given state, and the messages that paper tests send to it. */
 
 import type { Entry, MemberId, Message, Role } from '../../src/raft/types.ts'
-import { bytes, confStateOf, Disk, Member, type Options } from './support/member.ts'
+import { bytes } from '../support/bytes.ts'
+import { confStateOf, Disk, Member, type Options } from './support/member.ts'
 
 /** A member of 1..count whose log, already applied configuration included, has these terms. */
 export function memberWith(terms: number[], count = 3, options: Options = {}, commit = 0): Member {

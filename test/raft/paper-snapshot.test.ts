@@ -5,7 +5,8 @@ import { AssertionError } from '../../src/base/assert.ts'
 import type { ConfState, Message, MsgSnap } from '../../src/raft/types.ts'
 import { accepted, append, become, drain, entry, memberWith } from './paper-member.ts'
 import { termsOf, voteRequest } from './paper-member.ts'
-import { bytes, confStateOf, type Member } from './support/member.ts'
+import { bytes } from '../support/bytes.ts'
+import { confStateOf, type Member } from './support/member.ts'
 
 const three = confStateOf(['1', '2', '3'])
 

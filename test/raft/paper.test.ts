@@ -7,7 +7,8 @@ import { describe, expect, test } from 'vitest'
 import type { MemberId, Role } from '../../src/raft/types.ts'
 import { accepted, append, become, drain, entry, grant } from './paper-member.ts'
 import { memberWith, termsOf, voteRequest } from './paper-member.ts'
-import { bytes, Member } from './support/member.ts'
+import { bytes } from '../support/bytes.ts'
+import { Member } from './support/member.ts'
 import { Network } from './support/network.ts'
 
 const roles: Role[] = ['follower', 'candidate', 'leader']

@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest'
 import { AssertionError } from '../../src/base/assert.ts'
 import type { Message, MsgProp } from '../../src/raft/types.ts'
 import { accepted, append, become, drain, grant, memberWith } from './paper-member.ts'
-import { bytes, confStateOf, Disk, encodeConfChange, Member } from './support/member.ts'
+import { bytes } from '../support/bytes.ts'
+import { confStateOf, Disk, encodeConfChange, Member } from './support/member.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 
 const add = encodeConfChange('add-learner', '4')

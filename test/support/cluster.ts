@@ -2,7 +2,7 @@
  * A cluster of real processes on free loopback ports, all running one program with etcd's flags.
  * Nothing here sleeps: it polls the members for the leader and for their progress.
  *
- *     const cluster = await ProcessCluster.start(bed, programUnderTest(), { test })
+ *     const cluster = await bed.startCluster({ test })
  *     const leader = await cluster.leader()
  *     await leader.kill9()
  *
@@ -16,7 +16,7 @@ import type { TestContext } from 'vitest'
 import type { ServerCertificates } from './certificates.ts'
 import { ClusterMember, decimalId, hexId, NOBODY } from './cluster-member.ts'
 import type { MemberPlace } from './cluster-member.ts'
-import type { ClusterProgram } from './cluster-program.ts'
+import { programUnderTest, type ClusterProgram } from './cluster-program.ts'
 import { freePort } from './free-port.ts'
 import type { Message } from './grpc-client.ts'
 import { PATIENCE_MS } from './patience.ts'
@@ -26,6 +26,8 @@ import { until } from './until.ts'
 export interface ClusterOptions {
   /** The cluster stops with this test. Without one, as in a hook, the caller calls `killAll`. */
   readonly test?: TestContext
+  /** Defaults to the server under test. */
+  readonly program?: ClusterProgram
   /** Defaults to 3. */
   readonly size?: number
   /** Extra flags for every member. */
@@ -85,11 +87,8 @@ export class ProcessCluster {
   }
 
   /** Resolves when every member answers a linearizable read. */
-  static async start(
-    bed: TestBed,
-    program: ClusterProgram,
-    options: ClusterOptions = {},
-  ): Promise<ProcessCluster> {
+  static async start(bed: TestBed, options: ClusterOptions): Promise<ProcessCluster> {
+    const { program = programUnderTest() } = options
     for (let attempt = 1; ; attempt++) {
       const cluster = new ProcessCluster(bed, program, options)
       try {

@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Child } from './child-process.ts'
 import type { ExitResult } from './child-process.ts'
+import { ProcessCluster, type ClusterOptions } from './cluster.ts'
 import { freePort } from './free-port.ts'
 import type { Program } from './programs.ts'
 import { serverCommand } from './programs.ts'
@@ -71,6 +72,11 @@ export class TestBed {
 
   async startEtcd(program: Program, options: StartOptions = {}): Promise<RunningServer> {
     return await this.#startServer([program.path], options)
+  }
+
+  /** Starts three members of Quorate, unless the options say otherwise, and waits for a leader. */
+  startCluster(options: ClusterOptions = {}): Promise<ProcessCluster> {
+    return ProcessCluster.start(this, options)
   }
 
   /** Runs the server until it exits, for starts that must fail. */

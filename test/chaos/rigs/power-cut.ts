@@ -14,9 +14,13 @@ import { setTimeout as elapse } from 'node:timers/promises'
 import { judge } from '../../sim/check/judge.ts'
 import type { Violation } from '../../sim/check/violation.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
-import { ProcessCluster, freePorts, type Ports } from '../../support/cluster.ts'
+import {
+  freePorts,
+  type ClusterOptions,
+  type Ports,
+  type ProcessCluster,
+} from '../../support/cluster.ts'
 import type { ClusterMember } from '../../support/cluster-member.ts'
-import { programUnderTest } from '../../support/cluster-program.ts'
 import { TestBed } from '../../support/test-bed.ts'
 import { until } from '../../support/until.ts'
 import { finalStates, finishWrites } from '../final-states.ts'
@@ -115,7 +119,7 @@ class Chain {
       this.#ports.push(await freePorts())
     }
     if (!isWithoutSync && this.#draws.chance(0.7)) await this.#cutFirstStart()
-    const cluster = await ProcessCluster.start(this.#bed, programUnderTest(), this.#options())
+    const cluster = await this.#bed.startCluster(this.#options())
     this.#cluster = cluster
     // The control should lose acknowledged writes, not the whole data directory.
     if (isWithoutSync) await this.#syncAll()
@@ -148,7 +152,7 @@ class Chain {
     return [...this.#cuts.values()].reduce((sum, count) => sum + count, 0)
   }
 
-  #options(): Parameters<typeof ProcessCluster.start>[2] {
+  #options(): ClusterOptions {
     const { nodes, isWithoutSync = false, seed } = this.#plan
     const flags = new SeededRandom(seed, 'flags').pick(FLAGS)
     return {
@@ -164,7 +168,7 @@ class Chain {
   /** Nothing was acknowledged, so the cluster only has to start afterwards. */
   async #cutFirstStart(): Promise<void> {
     const options = this.#options()
-    const starting = ProcessCluster.start(this.#bed, programUnderTest(), options).then(
+    const starting = this.#bed.startCluster(options).then(
       async (cluster) => await cluster.killAll(),
       () => undefined,
     )

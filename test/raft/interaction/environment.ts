@@ -32,7 +32,8 @@ import {
   describeReady,
 } from '../../../src/raft/describe.ts'
 import type { MemberId, Message } from '../../../src/raft/types.ts'
-import { bytes, Disk, Member, type Options } from '../support/member.ts'
+import { bytes } from '../../support/bytes.ts'
+import { Disk, Member, type Options } from '../support/member.ts'
 import { Network } from '../support/network.ts'
 
 type Command = (args: readonly string[]) => void

@@ -23,10 +23,6 @@ export const SILENT: Logger = { debug() {}, info() {}, warn() {}, error() {} }
 /** Always the shortest election timeout. */
 export const NO_JITTER: Random = { below: () => 0 }
 
-export function bytes(text: string): Uint8Array {
-  return Buffer.from(text, 'latin1')
-}
-
 export function text(data: Uint8Array): string {
   return Buffer.from(data).toString('latin1')
 }
