@@ -1,0 +1,244 @@
+/**
+ * Follows all keys of a cluster, Quorate or etcd, and yields whole, consecutive revisions with the
+ * records that the source stores. Appended to a snapshot, they reproduce the source's HashKV.
+ *
+ * Every watch starts at the last revision received, not at the next one. etcd silently drops events
+ * of the revision that it has compacted at, so a compaction at the next one must cancel the watch.
+ * The repeated revision also exposes a source that was restored and has written another history.
+ *
+ * Fragments are never requested: etcd cuts them in quadratic time, and may split a revision.
+ */
+
+import { setTimeout as elapse } from 'node:timers/promises'
+import { ZERO_KEY, type Key } from '../base/key.ts'
+import {
+  decodeRangeResponse,
+  decodeWatchResponse,
+  encodeRangeRequest,
+  encodeWatchRequest,
+  KVService,
+  WatchService,
+  type WatchResponse,
+} from '../codec/etcdserverpb.ts'
+import { decodeKeyValue, Event_EventType, type Event } from '../codec/mvccpb.ts'
+import { encodeTombstone } from '../mvcc/kv.ts'
+import { STATUS } from '../rpc/status.ts'
+import { CallError } from './client-call.ts'
+import { DialError } from './dial.ts'
+import type { EtcdClient } from './etcd-client.ts'
+import { isMemberFailure, isStaleLogin, retryPauseMs } from './retry-policy.ts'
+
+export interface Change {
+  readonly key: Key
+  readonly isDeletion: boolean
+  /** 0n for a deletion, and for a key without a lease. */
+  readonly lease: bigint
+  /** The stored `mvccpb.KeyValue`, which has only the key for a deletion. */
+  readonly record: Uint8Array
+}
+
+export interface WholeRevision {
+  readonly revision: number
+  /** A change's index is its sub-revision. A key may occur twice, so never sort or merge them. */
+  readonly changes: readonly Change[]
+}
+
+export interface FeedPosition {
+  /** The caller has everything up to this revision. */
+  readonly revision: number
+  /** All stored records of that revision, if known. The source must have no others. */
+  readonly records?: readonly Uint8Array[] | undefined
+  /** The source's id. Defaults to the id in its first response. */
+  readonly clusterId?: string | undefined
+}
+
+export interface FeedBatch {
+  /** Empty if the source only reports progress. */
+  readonly revisions: readonly WholeRevision[]
+  /** The last revision yielded so far. */
+  readonly revision: number
+  /** The source has reached at least this revision. It shows the lag, and is never a position. */
+  readonly sourceRevision: number
+}
+
+export interface FeedOptions {
+  /** Ends the feed without an error. */
+  readonly signal?: AbortSignal | undefined
+  /** Runs once for each outage, which the feed outlasts unless this throws. */
+  readonly onOutage?: (error: unknown) => void
+  /** How often an idle source is asked for its progress. Defaults to a second. */
+  readonly progressMs?: number
+}
+
+export type FeedBreakKind = 'compacted' | 'gap' | 'rolled-back' | 'other-cluster'
+
+/** The source cannot continue the caller's history. Only a new snapshot helps. */
+export class FeedBreak extends Error {
+  override readonly name = 'FeedBreak'
+  readonly kind: FeedBreakKind
+
+  constructor(kind: FeedBreakKind, message: string) {
+    super(message)
+    this.kind = kind
+  }
+}
+
+class WatchRefusal extends CallError {}
+
+const PROGRESS_REQUEST = encodeWatchRequest({
+  requestUnion: { case: 'progressRequest', value: {} },
+})
+
+/**
+ * Yields the revisions after `from`, moving to another member when one fails. It reads only as fast
+ * as the caller iterates. Throws a FeedBreak, or a CallError if the source refuses the user.
+ */
+export async function* followRevisions(
+  client: EtcdClient,
+  from: FeedPosition,
+  options: FeedOptions = {},
+): AsyncGenerator<FeedBatch, void> {
+  const { signal, onOutage } = options
+  const isAborted = (): boolean => signal?.aborted === true
+  const cursor = new FeedCursor(from)
+  let mayLogIn = true
+  for (let failures = 0; !isAborted();) {
+    try {
+      for await (const response of watchAll(client, cursor.revision, options)) {
+        const batch = cursor.advance(response)
+        // A member may lag, so only a linearizable read proves that the cluster is behind.
+        if (response.created && (response.header?.revision ?? 0) < cursor.revision) {
+          cursor.checkReached(await currentRevision(client))
+        }
+        failures = 0
+        mayLogIn = true
+        yield batch
+      }
+    } catch (error) {
+      if (isAborted()) return
+      if (mayLogIn && (error instanceof WatchRefusal || isStaleLogin(error))) {
+        // A watch reports an expired token as a refusal. A unary call logs in again.
+        mayLogIn = await currentRevision(client).then(() => false, isOutage)
+      } else if (!isOutage(error)) throw error
+      else if (failures === 0) onOutage?.(error)
+      const pauseMs = retryPauseMs(++failures, client.endpointCount)
+      await elapse(pauseMs, undefined, { signal }).catch(() => undefined)
+    }
+  }
+}
+
+/** Reads the cluster's revision linearizably. */
+export async function currentRevision(client: EtcdClient): Promise<number> {
+  const request = encodeRangeRequest({ key: ZERO_KEY, countOnly: true })
+  return decodeRangeResponse(await client.call(KVService.range.path, request)).header?.revision ?? 0
+}
+
+function isOutage(error: unknown): boolean {
+  return error instanceof DialError || isMemberFailure(error)
+}
+
+async function* watchAll(
+  client: EtcdClient,
+  startRevision: number,
+  { signal, progressMs = 1000 }: FeedOptions,
+): AsyncGenerator<WatchResponse, never> {
+  const call = await client.open(WatchService.watch.path)
+  const value = { key: ZERO_KEY, rangeEnd: ZERO_KEY, startRevision }
+  call.send(encodeWatchRequest({ requestUnion: { case: 'createRequest', value } }))
+  // Requests would pile up while the caller is busy.
+  let isWaiting = true
+  const timer = setInterval(() => isWaiting && call.send(PROGRESS_REQUEST), progressMs)
+  const abort = (): void => call.expire()
+  signal?.addEventListener('abort', abort)
+  if (signal?.aborted === true) abort()
+  try {
+    for await (const message of call.answers()) {
+      isWaiting = false
+      yield decodeWatchResponse(message)
+      isWaiting = true
+    }
+  } finally {
+    clearInterval(timer)
+    signal?.removeEventListener('abort', abort)
+  }
+  throw new CallError(STATUS.UNAVAILABLE, 'the server has ended the watch')
+}
+
+/** Turns watch responses into batches, and checks that they continue one history. */
+export class FeedCursor {
+  revision: number
+  #records: readonly Uint8Array[] | undefined
+  #clusterId: string
+  #sourceRevision = 0
+
+  constructor({ revision, records, clusterId = '' }: FeedPosition) {
+    this.revision = revision
+    this.#records = records
+    this.#clusterId = clusterId
+  }
+
+  advance(response: WatchResponse): FeedBatch {
+    const { header, events, canceled, compactRevision, cancelReason } = response
+    this.#checkCluster(header?.clusterId ?? '')
+    if (compactRevision > 0) {
+      const text = `the source has compacted its history up to revision ${compactRevision}`
+      throw new FeedBreak('compacted', `${text}, and the copy ends at ${this.revision}`)
+    }
+    if (canceled) {
+      throw new WatchRefusal(STATUS.PERMISSION_DENIED, `the watch was refused: ${cancelReason}`)
+    }
+    const revisions = wholeRevisions(events)
+    if (revisions[0]?.revision === this.revision) this.#checkRepeated(revisions.shift()?.changes)
+    for (const { revision } of revisions) {
+      if (revision !== this.revision + 1) {
+        const text = `the source sent revision ${revision} after ${this.revision}`
+        throw new FeedBreak('gap', text)
+      }
+      this.revision = revision
+    }
+    this.#records = revisions.at(-1)?.changes.map(({ record }) => record) ?? this.#records
+    this.#sourceRevision = Math.max(this.#sourceRevision, this.revision, header?.revision ?? 0)
+    return { revisions, revision: this.revision, sourceRevision: this.#sourceRevision }
+  }
+
+  checkReached(sourceRevision: number): void {
+    if (sourceRevision >= this.revision) return
+    const text = `the source has gone back from revision ${this.revision} to ${sourceRevision}`
+    throw new FeedBreak('rolled-back', text)
+  }
+
+  #checkCluster(id: string): void {
+    this.#clusterId ||= id
+    if (id === '' || id === this.#clusterId) return
+    throw new FeedBreak('other-cluster', `the source is now cluster ${id}, not ${this.#clusterId}`)
+  }
+
+  /** A compaction may have removed some changes of the repeated revision, but adds none. */
+  #checkRepeated(changes: readonly Change[] = []): void {
+    const known = this.#records
+    if (known === undefined) return
+    let at = 0
+    for (const { record } of changes) {
+      let own = known[at++]
+      while (own !== undefined && Buffer.compare(own, record) !== 0) own = known[at++]
+      if (own !== undefined) continue
+      const text = `the source has gone back and written another revision ${this.revision}`
+      throw new FeedBreak('rolled-back', text)
+    }
+  }
+}
+
+function wholeRevisions(events: readonly Event[]): WholeRevision[] {
+  const revisions: WholeRevision[] = []
+  let changes: Change[] = []
+  for (const { type, kv } of events) {
+    if (kv === undefined) continue
+    const { key, modRevision, lease } = decodeKeyValue(kv)
+    if (modRevision !== revisions.at(-1)?.revision) {
+      revisions.push({ revision: modRevision, changes: (changes = []) })
+    }
+    const isDeletion = type === Event_EventType.DELETE
+    changes.push({ key, isDeletion, lease, record: isDeletion ? encodeTombstone(key) : kv })
+  }
+  return revisions
+}
