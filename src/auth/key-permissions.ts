@@ -9,17 +9,21 @@ export type Access = 'read' | 'write'
 export interface KeyPermissions {
   /** Whether the whole range may be read or written. */
   allow(access: Access, range: KeyRange): boolean
+  readonly readable: KeySet
 }
 
 /** For administrators, and for everyone while authentication is off. */
-export const ALL_PERMISSIONS: KeyPermissions = { allow: () => true }
+export const ALL_PERMISSIONS: KeyPermissions = {
+  allow: () => true,
+  readable: new KeySet([{ type: 'all' }]),
+}
 
 export function keyPermissionsOf(permissions: readonly Permission[]): KeyPermissions {
   const sets = {
     read: keysBy(permissions, 'read'),
     write: keysBy(permissions, 'write'),
   }
-  return { allow: (access, range) => sets[access].holds(range) }
+  return { allow: (access, range) => sets[access].holds(range), readable: sets.read }
 }
 
 function keysBy(permissions: readonly Permission[], access: PermissionType): KeySet {

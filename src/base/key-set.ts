@@ -8,7 +8,7 @@
 import { rangeEnd, rangeStart, type KeyRange } from './key-range.ts'
 import { ZERO_KEY, type Key } from './key.ts'
 
-interface Interval {
+export interface Interval {
   readonly start: Key
   /** The first key after the interval, or undefined for no upper bound. */
   readonly end: Key | undefined
@@ -36,6 +36,17 @@ export class KeySet {
     if (interval === undefined || !endsAfter(interval.end, start)) return false
     if (end === undefined || interval.end === undefined) return interval.end === undefined
     return interval.start < end && end <= interval.end
+  }
+
+  /** Returns the parts of the range that are in the set, in order. */
+  within(range: KeyRange): Interval[] {
+    const { start, end } = intervalOf(range)
+    return this.#intervals
+      .map((own) => ({
+        start: own.start > start ? own.start : start,
+        end: own.end !== undefined && endsAfter(end, own.end) ? own.end : end,
+      }))
+      .filter((part) => endsAfter(part.end, part.start))
   }
 
   /** The fast path for a single key, which avoids building an end bound. */

@@ -3,7 +3,7 @@
  * there, keys, prefixes and values are base64, and omitted fields have their defaults.
  */
 
-/** Lists the keys and folders directly below a prefix. */
+/** Lists the keys and folders directly below a prefix, as far as the user may read them. */
 export interface FolderRequest {
   readonly prefix?: string
   /** The string that ends a folder name. */
@@ -11,12 +11,15 @@ export interface FolderRequest {
   /** The previous response's `next`. */
   readonly after?: string
   readonly limit?: number
+  readonly withDetails?: boolean
 }
 
 export interface FolderResponse {
   readonly revision: number
   /** The number of keys below the prefix, at any depth. */
   readonly count: number
+  /** The user may read only a part of the prefix, and everything here describes that part. */
+  readonly isPartial: boolean
   /** In key order. */
   readonly entries: readonly FolderEntry[]
   /** The cursor for the next page; null at the end. */
@@ -28,9 +31,27 @@ export interface FolderEntry {
   readonly key: string
   /** The number of keys in a folder; absent for a key. */
   readonly count?: number
+  /** Present for a key if the request asked for it. */
+  readonly details?: KeyDetails
 }
 
-/** Finds keys below a prefix whose name or value contains a text. */
+/** A key's current version, as a table row shows it. */
+export interface KeyDetails {
+  /** The whole value if it is short, and otherwise the part that starts at `offset`. */
+  readonly excerpt: string
+  readonly offset: number
+  /** The length of the whole value in bytes. */
+  readonly size: number
+  /** The mod revision. */
+  readonly revision: number
+  readonly isLeased: boolean
+  /** Unix time in milliseconds; null if it is unknown. */
+  readonly time: number | null
+  /** The user who wrote this version; empty if there was none or it is unknown. */
+  readonly user: string
+}
+
+/** Finds the readable keys below a prefix whose name or value contains a text. */
 export interface SearchRequest {
   readonly prefix?: string
   /** Case-insensitive if it is all ASCII. */
@@ -43,6 +64,10 @@ export interface SearchRequest {
 /** The matches found within one request's time budget. */
 export interface SearchResponse {
   readonly keys: readonly string[]
+  /** One for each key. The excerpt of a long value contains the match. */
+  readonly details: readonly KeyDetails[]
+  /** The user may read only a part of the prefix, and only that part was searched. */
+  readonly isPartial: boolean
   /** The number of keys scanned. */
   readonly looked: number
   /** The cursor for the next request; null at the end. */

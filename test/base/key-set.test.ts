@@ -24,6 +24,20 @@ test('a range is in the set when every key of it is in one of the intervals', ()
   )
 })
 
+test('the parts of a range that are in the set contain exactly the keys that both contain', () => {
+  fc.assert(
+    fc.property(fc.array(anyRange, { maxLength: 5 }), anyRange, (granted, asked) => {
+      const parts = new KeySet(granted).within(asked)
+      const bounds = [asked, ...granted].flatMap((range) => [rangeStart(range), rangeEnd(range)])
+      for (const key of bounds.map((bound) => (bound ?? GREATEST) || ('\0' as Key))) {
+        const isInBoth = rangeContains(asked, key) && granted.some((one) => rangeContains(one, key))
+        const inParts = parts.filter(({ start, end }) => start <= key && (!end || key < end))
+        expect(inParts).toHaveLength(isInBoth ? 1 : 0)
+      }
+    }),
+  )
+})
+
 test('adjacent intervals merge, but a gap of one key separates them', () => {
   const range = (start: string, end: string) => keyRange(start as Key, end as Key)
   const set = new KeySet([range('c', 'e'), range('a', 'c'), range('e\0', '\0')])

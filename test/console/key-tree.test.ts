@@ -25,6 +25,7 @@ async function answer(question: FolderRequest): Promise<FolderResponse> {
   return {
     revision: 1,
     count: below.length,
+    isPartial: false,
     entries: entries.slice(0, limit).map(([key, count]) => ({
       key: toBase64(fromText(key)),
       ...(count !== undefined && { count }),

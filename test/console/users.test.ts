@@ -33,8 +33,8 @@ test('the console API returns only the keys that the user may read', async () =>
   }
   await ann.logIn('ann', 'ann')
   expect(await ask('folder', { prefix: base64('/shop/') })).toHaveProperty('count', 1)
-  await expect(ask('folder', {})).rejects.toThrow('permission denied')
-  await expect(ask('search', { text: base64('gold'), inValues: true })).rejects.toThrow('denied')
+  await expect(ask('folder', { prefix: base64('/vault/') })).rejects.toThrow('permission denied')
+  expect(await ask('search', { text: base64('gold'), inValues: true })).toHaveProperty('keys', [])
   await expect(ask('history', { key: base64('/vault/1') })).rejects.toThrow('permission denied')
   await expect(ask('services', { prefix: base64('/skydns/') })).rejects.toThrow('permission denied')
   expect(await ask('member', {})).toHaveProperty('keyCount', 3)

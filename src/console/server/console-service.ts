@@ -23,6 +23,7 @@ import { viewLocks } from './lock-view.ts'
 import { viewMember } from './member-view.ts'
 import { pairOfKey, pairOfPrefix, type KeyPair } from './prefix.ts'
 import { ConsoleRequest, invalidArgument } from './console-request.ts'
+import { ReadableKeys } from './readable-keys.ts'
 import { viewServices } from './service-view.ts'
 import { viewSlow } from './slow-view.ts'
 import { viewTraffic } from './traffic-view.ts'
@@ -37,6 +38,7 @@ export interface ConsolePorts extends MemberView {
 }
 
 type Read = (request: ConsoleRequest, yieldTurn: Yield, call: ClientCall) => Promise<object>
+type List = (keys: ReadableKeys, request: ConsoleRequest, yieldTurn: Yield) => Promise<object>
 
 export class ConsoleService {
   readonly #ports: ConsolePorts
@@ -50,11 +52,9 @@ export class ConsoleService {
     const { applier, clock, figures, access, datacenters } = this.#ports
     const { store, leases } = applier
     return [
-      this.#read('/quorate.Keys/folder', belowPrefix, (request, yieldTurn) =>
-        folderPage(store, request, yieldTurn),
-      ),
-      this.#read('/quorate.Keys/search', belowPrefix, (request, yieldTurn) =>
-        searchKeys(store, request, clock, yieldTurn),
+      this.#list('/quorate.Keys/folder', folderPage),
+      this.#list('/quorate.Keys/search', (keys, request, yieldTurn) =>
+        searchKeys(keys, request, clock, yieldTurn),
       ),
       this.#read('/quorate.Keys/history', ofKeyOrFolder, (request, yieldTurn) =>
         keyHistory(store, figures, request, yieldTurn),
@@ -86,6 +86,18 @@ export class ConsoleService {
       reads.run(call, (yieldTurn) => {
         access.check({ case: 'range', value: reach(request) }, call)
         return read(request, yieldTurn, call)
+      }),
+    )
+  }
+
+  /** Defines a read below `prefix` that leaves out the keys that the caller may not read. */
+  #list(path: ConsolePath, list: List): ServiceMethod {
+    const { applier, figures, reads, access } = this.#ports
+    return own(path, (request, call) =>
+      reads.run(call, (yieldTurn) => {
+        const allowed = access.readableKeys(call)
+        const keys = new ReadableKeys(applier.store, figures, allowed, request.key('prefix'))
+        return list(keys, request, yieldTurn)
       }),
     )
   }

@@ -4,46 +4,50 @@
  */
 
 import type { FolderResponse, FolderEntry } from '../api-types.ts'
-import { endOfPrefix, prefixRange } from '../../base/key-range.ts'
+import { endOfPrefix } from '../../base/key-range.ts'
 import { keyFromText, type Key } from '../../base/key.ts'
-import type { Store } from '../../mvcc/store.ts'
+import type { KeyVersion } from '../../mvcc/store.ts'
 import type { Yield } from '../../server/consensus/sliced-reads.ts'
-import { base64, startOfPage } from './prefix.ts'
+import { base64 } from './prefix.ts'
 import type { ConsoleRequest } from './console-request.ts'
+import type { ReadableKeys } from './readable-keys.ts'
 
 const ENTRIES = 200
 const ENTRIES_MAX = 1000
-/** Entries per slice: about half a millisecond of work. */
+/** Ends a page of large values early, because an open table asks for it again and again. */
+const PAGE_BYTES = 16 * 1024 * 1024
+/** Entries per slice: about half a millisecond of work. A long value ends its slice. */
 const SLICE_ENTRIES = 100
+const LONG_VALUE_BYTES = 16 * 1024
 
 export async function folderPage(
-  store: Store,
+  keys: ReadableKeys,
   request: ConsoleRequest,
   yieldTurn: Yield,
 ): Promise<FolderResponse> {
-  const prefix = request.key('prefix')
+  const { prefix, revision, isPartial } = keys
   const separator = request.key('separator') || keyFromText('/')
   const limit = request.limit('limit', ENTRIES, ENTRIES_MAX)
-  const revision = store.currentRevision
-  const count = store.count(prefixRange(prefix), revision)
-  const end = endOfPrefix(prefix)
-  const firstFrom = (start: Key | undefined): Key | undefined =>
-    start === undefined ? undefined : store.versionsAt(start, end, store.currentRevision, 1)[0]?.key
+  const withDetails = request.flag('withDetails')
+  const count = keys.count(prefix)
+  const firstFrom = (start: Key | undefined): KeyVersion | undefined =>
+    start === undefined ? undefined : keys.from(start, 1)[0]
   const entries: FolderEntry[] = []
-  let key = firstFrom(startOfPage(prefix, request.key('after')))
-  while (key !== undefined && entries.length < limit) {
-    const folder = folderOf(key, prefix, separator)
-    if (folder === undefined) {
-      entries.push({ key: base64(key) })
-      key = firstFrom(`${key}\0` as Key)
-    } else {
-      const keys = store.count(prefixRange(folder), store.currentRevision)
-      entries.push({ key: base64(folder), count: keys })
-      key = firstFrom(endOfPrefix(folder))
-    }
-    if (entries.length % SLICE_ENTRIES === 0) await yieldTurn()
+  let bytes = 0
+  let version = firstFrom(request.key('after'))
+  while (version !== undefined && entries.length < limit && bytes < PAGE_BYTES) {
+    const folder = folderOf(version.key, prefix, separator)
+    const details = withDetails && folder === undefined ? keys.details(version) : undefined
+    if (folder === undefined)
+      entries.push({ key: base64(version.key), ...(details && { details }) })
+    else entries.push({ key: base64(folder), count: keys.count(folder) })
+    const size = details?.size ?? 0
+    bytes += size
+    if (entries.length % SLICE_ENTRIES === 0 || size > LONG_VALUE_BYTES) await yieldTurn()
+    version = firstFrom(folder === undefined ? (`${version.key}\0` as Key) : endOfPrefix(folder))
   }
-  return { revision, count, entries, next: key === undefined ? null : base64(key) }
+  const next = version === undefined ? null : base64(version.key)
+  return { revision, count, isPartial, entries, next }
 }
 
 /** Up to the next separator; one that comes first belongs to the name, as in `/registry/pods`. */

@@ -3,15 +3,14 @@
  * returns a cursor for the next one.
  */
 
-import type { SearchResponse } from '../api-types.ts'
-import { endOfPrefix } from '../../base/key-range.ts'
+import type { KeyDetails, SearchResponse } from '../api-types.ts'
 import { keyFromBytes, type Key } from '../../base/key.ts'
 import type { Clock } from '../../base/ports.ts'
-import { valueOf } from '../../mvcc/kv.ts'
-import type { KeyVersion, Store } from '../../mvcc/store.ts'
+import type { KeyVersion } from '../../mvcc/store.ts'
 import type { Yield } from '../../server/consensus/sliced-reads.ts'
-import { base64, startOfPage } from './prefix.ts'
+import { base64 } from './prefix.ts'
 import { invalidArgument, type ConsoleRequest } from './console-request.ts'
+import type { ReadableKeys } from './readable-keys.ts'
 
 const FOUND = 100
 const FOUND_MAX = 1000
@@ -23,41 +22,42 @@ const SLICE_KEYS = 1000
 /** Keys per slice when searching values; fewer if the values are long. */
 const SLICE_VALUES = 100
 const SLICE_BYTES = 256 * 1024
+/** The bytes of a long value that are shown before the match. */
+const CONTEXT_BYTES = 16
 
 export async function searchKeys(
-  store: Store,
+  keys: ReadableKeys,
   request: ConsoleRequest,
   clock: Clock,
   yieldTurn: Yield,
 ): Promise<SearchResponse> {
-  const prefix = request.key('prefix')
   const text = request.key('text')
   if (text === '') throw invalidArgument('text is required')
   if (text.length > TEXT_MAX) throw invalidArgument(`text is longer than ${TEXT_MAX} bytes`)
   const limit = request.limit('limit', FOUND, FOUND_MAX)
-  const search = new KeySearch(store, endOfPrefix(prefix), text, request.flag('inValues'))
+  const search = new KeySearch(keys, text, request.flag('inValues'))
   const endMs = clock.nowMs() + REQUEST_MS
-  let start: Key | undefined = startOfPage(prefix, request.key('after'))
+  let start: Key | undefined = request.key('after')
   while (start !== undefined) {
     start = search.step(start, limit)
     if (search.found.length >= limit || clock.nowMs() >= endMs) break
     if (start !== undefined) await yieldTurn()
   }
+  const { found, details, looked } = search
   const next = start === undefined ? null : base64(start)
-  return { keys: search.found.map(base64), looked: search.looked, next }
+  return { keys: found.map(base64), details, isPartial: keys.isPartial, looked, next }
 }
 
 class KeySearch {
   readonly found: Key[] = []
+  readonly details: KeyDetails[] = []
   looked = 0
-  readonly #store: Store
-  readonly #end: Key | undefined
+  readonly #keys: ReadableKeys
   readonly #text: RegExp
   readonly #inValues: boolean
 
-  constructor(store: Store, end: Key | undefined, text: Key, inValues: boolean) {
-    this.#store = store
-    this.#end = end
+  constructor(keys: ReadableKeys, text: Key, inValues: boolean) {
+    this.#keys = keys
     this.#text = patternOf(text)
     this.#inValues = inValues
   }
@@ -65,12 +65,12 @@ class KeySearch {
   /** Scans one slice. Returns the next slice's start, or undefined at the end. */
   step(start: Key, limit: number): Key | undefined {
     const max = this.#inValues ? SLICE_VALUES : SLICE_KEYS
-    const versions = this.#store.versionsAt(start, this.#end, this.#store.currentRevision, max)
+    const versions = this.#keys.from(start, max)
     let bytes = 0
     for (const version of versions) {
       if (this.found.length >= limit || bytes >= SLICE_BYTES) return version.key
       this.looked++
-      if (this.#text.test(version.key)) this.found.push(version.key)
+      if (this.#text.test(version.key)) bytes += this.#add(version, 0)
       else if (this.#inValues) bytes += this.#lookInside(version)
     }
     const last = versions.at(-1)
@@ -78,10 +78,18 @@ class KeySearch {
   }
 
   /** Searches a key's value, and returns its length. */
-  #lookInside({ key, modRevision }: KeyVersion): number {
-    const value = valueOf(this.#store.record(modRevision))
-    if (this.#text.test(keyFromBytes(value))) this.found.push(key)
-    return value.length
+  #lookInside(version: KeyVersion): number {
+    const value = this.#keys.value(version)
+    const at = keyFromBytes(value).search(this.#text)
+    return at === -1 ? value.length : this.#add(version, Math.max(0, at - CONTEXT_BYTES))
+  }
+
+  /** Records a match, and returns the length of its value. */
+  #add(version: KeyVersion, offset: number): number {
+    const details = this.#keys.details(version, offset)
+    this.found.push(version.key)
+    this.details.push(details)
+    return details.size
   }
 }
 

@@ -3,11 +3,6 @@
 import { endOfPrefix } from '../../base/key-range.ts'
 import { EMPTY_KEY, keyToBytes, ZERO_KEY, type Key } from '../../base/key.ts'
 
-/** Clamps the cursor to the prefix, because the caller may not be allowed to read earlier keys. */
-export function startOfPage(prefix: Key, after: Key): Key {
-  return after > prefix ? after : prefix
-}
-
 /** A key range in the API's form. */
 export interface KeyPair {
   readonly key: Key

@@ -1,7 +1,9 @@
 /** Lets services check whether the caller may access the keys that they read or keep alive. */
 
 import type { AuthStore } from '../../../auth/auth-store.ts'
+import { ALL_PERMISSIONS } from '../../../auth/key-permissions.ts'
 import type { KeyRange } from '../../../base/key-range.ts'
+import type { KeySet } from '../../../base/key-set.ts'
 import type { LeaseTable } from '../../../lease/lease-table.ts'
 import { mayStillRead, problemWithKeys, type KeyRequest } from '../../apply/permission-check.ts'
 import type { Identity } from '../../../auth/identity.ts'
@@ -33,6 +35,15 @@ export class KeyAccess {
 
   problemWith(request: KeyRequest, identity: Identity): ErrorName | undefined {
     return problemWithKeys(this.#auth, this.#leases, identity, request)
+  }
+
+  /** Returns all keys that the caller may read. Throws a StatusError if the caller is unknown. */
+  readableKeys({ identity }: Caller): KeySet {
+    if (!this.#auth.enabled || identity.type === 'server') return ALL_PERMISSIONS.readable
+    if (identity.type === 'invalid-token') throw etcdError('invalid-auth-token')
+    const found = this.#auth.permissionsOf(identity)
+    if (!found.ok) throw etcdError(found.error)
+    return found.permissions.readable
   }
 
   /** Whether the caller of a long-running read, such as a watch, still has read permission. */
