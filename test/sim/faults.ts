@@ -1,13 +1,13 @@
 /** Injects the faults of a plan into the cluster, and heals them at the end. */
 
-import { Changes } from './changes.ts'
+import { Changes } from './membership-changes.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 import type { Fault, Target } from './fault.ts'
 import { LostDisks } from './lost-disks.ts'
 import { strikeOf } from './strikes.ts'
 import { ELECTION_MS, type PowerCut, type SimMember } from './member.ts'
-import { transferWhileCutOff } from './old-office.ts'
-import { ShortReigns } from './short-reigns.ts'
+import { transferWhileCutOff } from './cut-off-transfer.ts'
+import { ShortReigns } from './short-terms.ts'
 import type { Commons } from './workload.ts'
 
 /** The time that a joining member gets to catch up. */

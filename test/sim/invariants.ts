@@ -23,11 +23,11 @@ import { StateHash, type StatePoint } from '../../src/server/apply/state-hash.ts
 import type { Census } from './census.ts'
 import type { KvEvent, MemberLog, RevisionChanges } from './check/history.ts'
 import { Moments } from './moments.ts'
-import { Promises, ReadBounds } from './promises.ts'
+import { Promises, ReadBounds } from './durability-rules.ts'
 import { RaftRules } from './raft-rules.ts'
 import type { DurableLog } from './durable-log.ts'
 import type { Owner, World } from './world.ts'
-import { LogSightings } from './sightings.ts'
+import { LogSightings } from './rare-events.ts'
 
 interface Fingerprint {
   readonly term: number

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import type { RawNode } from '../../src/raft/raw-node.ts'
 import type { Entry, Message, Ready, Role } from '../../src/raft/types.ts'
 import { DurableLog } from './durable-log.ts'
-import { Promises, ReadBounds } from './promises.ts'
+import { Promises, ReadBounds } from './durability-rules.ts'
 import { RaftRules } from './raft-rules.ts'
 
 const entry = (index: number, term: number, type: Entry['type'] = 'EntryNormal'): Entry => ({

@@ -6,7 +6,7 @@
 import type { RawNode } from '../../src/raft/raw-node.ts'
 import type { Append, MemberId, Message, MsgVote, Ready } from '../../src/raft/types.ts'
 import { FOUNDING_TERM } from '../../src/server/bootstrap/founding-entries.ts'
-import type { Promises, Report } from './promises.ts'
+import type { Promises, Report } from './durability-rules.ts'
 
 /** One process of a member. */
 interface Life {

@@ -8,7 +8,7 @@ import { Elections } from './elections.ts'
 import type { SimMember, Surroundings } from './member.ts'
 import type { Action, ClientPlan } from './plan.ts'
 import { RequestMaker } from './request-maker.ts'
-import { Upkeep } from './upkeep.ts'
+import { Upkeep } from './maintenance.ts'
 
 export interface HashSeen {
   readonly hash: number

@@ -5,7 +5,7 @@
  *     grant ──── transfer, cut off ── renewal ── reconnect ── transfer ──── check the TTL
  */
 
-import type { Changes } from './changes.ts'
+import type { Changes } from './membership-changes.ts'
 import type { Outcome, Request } from './check/history.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 import type { SimMember } from './member.ts'
