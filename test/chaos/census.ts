@@ -42,7 +42,7 @@ export class Census {
   }
 
   addHistory({ operations, watches }: History): void {
-    const told = new Set<string>()
+    const delivered = new Set<string>()
     const deleted = new Set<string>()
     for (const { request, responses } of watches) {
       if ((request.startRevision ?? 0) > 1) this.add('a watch resumed')
@@ -50,7 +50,7 @@ export class Census {
         if (type === 'canceled' && compactRevision > 0)
           this.add('a watch was outrun by a compaction')
         for (const event of events) {
-          if (event.type === 'put') told.add(event.kv.value)
+          if (event.type === 'put') delivered.add(event.kv.value)
           else deleted.add(event.kv.key)
         }
       }
@@ -62,7 +62,7 @@ export class Census {
       if (outcome.type === 'failed') this.add(`refused: ${outcome.error}`)
       if (request.type !== 'put' || outcome.type !== 'unknown') continue
       this.add('a write of unknown outcome')
-      if (told.has(request.value)) this.add('a write of unknown outcome took effect')
+      if (delivered.has(request.value)) this.add('a write of unknown outcome took effect')
     }
     for (const key of deleted) {
       const lease = /^l(\d+)$/.exec(key)?.[1]

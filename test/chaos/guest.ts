@@ -80,7 +80,7 @@ export class Guest {
       { type: 'txn', compares: [], success: [], failure: [put] },
       { type: 'delete', key: '\0', rangeEnd: '\0' },
       { type: 'range', key: this.#name, rangeEnd: '\0' },
-      { type: 'compact', revision: this.#site.told },
+      { type: 'compact', revision: this.#site.watchedRevision },
     ])
   }
 

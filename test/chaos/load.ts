@@ -63,7 +63,7 @@ export interface LoadOptions {
   /** Returns the identity for new connections. Clients reconnect when the certificate changes. */
   readonly identity: () => ClientIdentity
   /** Returns the highest revision that may be compacted. */
-  readonly told: () => number
+  readonly watchedRevision: () => number
   /** Uses only single-key calls and no leases, so that each key can be checked separately. */
   readonly isPlain: boolean
 }
@@ -160,13 +160,13 @@ class LoadClient {
   }
 
   async #act(): Promise<void> {
-    const { isPlain, told } = this.#options
+    const { isPlain, watchedRevision } = this.#options
     const action = this.#draws.weighted(isPlain ? PLAIN_WEIGHTS : WEIGHTS)
     if (action === 'grant') return await this.#grant()
     const request = this.#requests.make(action)
     if (isPlain) await this.#ask(ofOneKey(request))
     else if (request.type !== 'compact') await this.#ask(request)
-    else await this.#ask({ ...request, revision: Math.min(request.revision, told()) })
+    else await this.#ask({ ...request, revision: Math.min(request.revision, watchedRevision()) })
   }
 
   async runLocks(): Promise<void> {

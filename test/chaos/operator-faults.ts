@@ -38,7 +38,7 @@ async function moveLeader(site: Site, draws: SeededRandom): Promise<void> {
 }
 
 async function compact(site: Site, draws: SeededRandom): Promise<void> {
-  const revision = Math.max(1, site.told - draws.below(100))
+  const revision = Math.max(1, site.watchedRevision - draws.below(100))
   await site.perform({ type: 'compact', revision })
 }
 

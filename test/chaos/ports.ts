@@ -57,7 +57,7 @@ export interface Site {
   /** Calls any member that is awake, and records the call whatever its outcome. */
   perform(request: Request): Promise<void>
   /** The highest revision that may be compacted: at least one watch has all events up to it. */
-  readonly told: number
+  readonly watchedRevision: number
   /** Adds a line to the run's timeline. */
   note(text: string): void
   /** Resolves after `ms`, or at once when the run is abandoned. */

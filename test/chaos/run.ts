@@ -109,7 +109,7 @@ class Run {
       bed: this.#bed,
       nodes,
       recorder: this.#recorder,
-      told: () => this.#watches.told,
+      watchedRevision: () => this.#watches.watchedRevision,
       flags: this.#flags,
       rigs: faults.flatMap(({ rig = {} }) => [rig]),
       note: (text) => this.#note(text),
@@ -127,7 +127,7 @@ class Run {
         recorder: this.#recorder,
         members: () => cluster.members,
         identity: () => site.worker,
-        told: () => this.#watches.told,
+        watchedRevision: () => this.#watches.watchedRevision,
         isPlain: this.#isPlain,
       })
       loadBefore = await this.#warmUp()
@@ -201,13 +201,13 @@ class Run {
     this.#note(`undo ${nameOf(early.map(({ fault }) => fault))}`)
     await Promise.all(early.map(async ({ undo }) => await undo()))
     this.#checkExits(site)
-    await site.mend()
+    await site.repair()
     // Newest first, because a membership change needs the members that later faults damaged.
     for (const { fault, undo } of applied.filter((one) => isLate(one.fault)).reverse()) {
       this.#note(`finish ${fault.name}`)
       await undo()
     }
-    await site.mend()
+    await site.repair()
     this.#watches.follow(site.cluster.members)
     await site.cluster.ready()
     this.#wellAt = this.#recorder.now

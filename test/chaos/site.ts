@@ -23,7 +23,7 @@ export interface SiteOptions {
   readonly rigs: readonly Rig[]
   readonly flags: readonly string[]
   readonly recorder: Recorder
-  readonly told: () => number
+  readonly watchedRevision: () => number
   readonly note: (text: string) => void
 }
 
@@ -80,8 +80,8 @@ export class ChaosSite implements Site {
     return this.#security?.worker ?? {}
   }
 
-  get told(): number {
-    return this.#options.told()
+  get watchedRevision(): number {
+    return this.#options.watchedRevision()
   }
 
   async perform(request: Request): Promise<void> {
@@ -101,7 +101,7 @@ export class ChaosSite implements Site {
   }
 
   /** Removes all leftovers of faults, and restarts stopped members. */
-  async mend(): Promise<void> {
+  async repair(): Promise<void> {
     this.network.heal()
     for (const member of this.cluster.members) {
       if (member.isRunning) member.resume()

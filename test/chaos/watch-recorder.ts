@@ -54,7 +54,7 @@ export class WatchRecorder {
   }
 
   /** The highest revision up to which at least one watch has received everything. */
-  get told(): number {
+  get watchedRevision(): number {
     return Math.max(1, ...[...this.#watchers.values()].map(({ next }) => next - 1))
   }
 

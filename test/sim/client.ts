@@ -6,7 +6,7 @@ import { Caller } from '../server/support/recipe-bench.ts'
 import type { TestServer } from '../server/support/test-server.ts'
 import type { Operation, Outcome, Request } from './check/history.ts'
 import type { SeededRandom } from '../support/seeded-random.ts'
-import type { SimMember, Surroundings } from './member.ts'
+import type { SimMember, Environment } from './member.ts'
 import { outcomeOf, type Answer } from './outcome.ts'
 import { wireCall } from './wire.ts'
 
@@ -14,7 +14,7 @@ const LATENCY_MS = 0.3
 
 /** Sends one request and cancels it on timeout. Without `user`, it uses the common credentials. */
 export function ask(
-  { world, report }: Surroundings,
+  { world, report }: Environment,
   draws: SeededRandom,
   member: SimMember,
   timeoutMs: number,
@@ -69,17 +69,17 @@ export function ask(
 
 export class Recorder {
   readonly operations: Operation[] = []
-  readonly #around: Surroundings
+  readonly #env: Environment
   readonly #pending = new Map<number, Omit<Operation, 'outcome' | 'returnedAt'>>()
   #ids = 0
 
-  constructor(around: Surroundings) {
-    this.#around = around
+  constructor(env: Environment) {
+    this.#env = env
   }
 
   /** Calls that were still pending when the run ended. */
   get unanswered(): Operation[] {
-    const returnedAt = this.#around.world.nowMs
+    const returnedAt = this.#env.world.nowMs
     return [...this.#pending.values()].map((one) => ({
       ...one,
       returnedAt,
@@ -95,12 +95,12 @@ export class Recorder {
     request: Request,
     user?: string,
   ): Promise<Outcome> {
-    const { world, census } = this.#around
+    const { world, census } = this.#env
     const id = ++this.#ids
     const call = { id, client, member: member.name, calledAt: world.nowMs, request }
     this.#pending.set(id, call)
     const answer = await ask(
-      this.#around,
+      this.#env,
       draws,
       member,
       timeoutMs,

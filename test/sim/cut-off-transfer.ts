@@ -9,14 +9,14 @@ import type { Changes } from './membership-changes.ts'
 import type { Outcome, Request } from './check/history.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 import type { SimMember } from './member.ts'
-import type { Commons } from './workload.ts'
+import type { ClientContext } from './workload.ts'
 
 const FIRST_LEASE = 1_000_000
 const TTL_S = 9
 const TIMEOUT_MS = 1500
 
 export interface OldOffice {
-  readonly commons: Commons
+  readonly context: ClientContext
   readonly changes: Changes
   readonly atMs: number
   readonly forMs: number
@@ -25,9 +25,9 @@ export interface OldOffice {
 }
 
 export async function transferWhileCutOff(office: OldOffice): Promise<void> {
-  const { commons, changes, atMs, forMs, cutOff, wait } = office
-  const { around, recorder, members } = commons
-  const draws = new SeededRandom(around.plan.seed, `office ${atMs}`)
+  const { context, changes, atMs, forMs, cutOff, wait } = office
+  const { env, recorder, members } = context
+  const draws = new SeededRandom(env.plan.seed, `office ${atMs}`)
   const lease = BigInt(FIRST_LEASE + atMs)
   const ask = async (request: Request, but?: SimMember): Promise<Outcome> => {
     const up = members.filter((one) => one.state === 'up' && one !== but)
@@ -41,10 +41,10 @@ export async function transferWhileCutOff(office: OldOffice): Promise<void> {
   const old = changes.leader()
   if (old === undefined) return
   let isBack = Promise.resolve()
-  const stop = around.invariants.moments.listen((moment, id) => {
+  const stop = env.invariants.moments.listen((moment, id) => {
     if (moment !== 'campaigns' || id === old.id) return
     stop()
-    around.census.count('leader that handed over and was not reached')
+    env.census.count('leader that handed over and was not reached')
     isBack = cutOff(old)
   })
   const moved = changes.transferAway()

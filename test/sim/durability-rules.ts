@@ -18,7 +18,7 @@ import { WrittenLogs } from './written-log.ts'
 
 export type Report = (kind: string, sentence: string) => void
 
-export class Promises {
+export class DurabilityRules {
   readonly #report: Report
   readonly #written = new WrittenLogs()
   readonly #disks = new Map<MemberId, DurableLog>()

@@ -4,7 +4,7 @@ import type { Observation, Outcome, Request } from './check/history.ts'
 import type { SeededRandom } from '../support/seeded-random.ts'
 import type { SimMember } from './member.ts'
 import { SimObservation } from './observation.ts'
-import type { Commons } from './workload.ts'
+import type { ClientContext } from './workload.ts'
 
 const ELECTIONS = ['election-a', 'election-b'] as const
 const CAMPAIGN_MS = 6000
@@ -17,13 +17,13 @@ const LATE_MS = 3000
 export type Ask = (request: Request, timeoutMs: number, member?: SimMember) => Promise<Outcome>
 
 export class Elections {
-  readonly #commons: Commons
+  readonly #context: ClientContext
   readonly #draws: SeededRandom
   readonly #client: string
   readonly #ask: Ask
 
-  constructor(commons: Commons, draws: SeededRandom, client: string, ask: Ask) {
-    this.#commons = commons
+  constructor(context: ClientContext, draws: SeededRandom, client: string, ask: Ask) {
+    this.#context = context
     this.#draws = draws
     this.#client = client
     this.#ask = ask
@@ -31,7 +31,7 @@ export class Elections {
 
   /** Grants a lease, campaigns, leads for a while, and usually resigns. */
   async campaign(lease: bigint, value: () => string): Promise<Outcome> {
-    const { world, census } = this.#commons.around
+    const { world, census } = this.#context.env
     const draws = this.#draws
     const ttl = draws.pick([2, 4, 8])
     const granted = await this.#ask({ type: 'lease-grant', lease, ttl }, ASK_MS)
@@ -64,17 +64,17 @@ export class Elections {
   }
 
   async observe(member: SimMember): Promise<Outcome> {
-    const { world, census } = this.#commons.around
+    const { world, census } = this.#context.env
     const draws = this.#draws
     const name = draws.pick(ELECTIONS)
-    const id = this.#commons.observations.length + 1
+    const id = this.#context.observations.length + 1
     const readMs = draws.pick([0, 0, 0, 700])
     const latencyMs = draws.exponential(LATENCY_MS)
     const plan = { id, client: this.#client, name, member, latencyMs, readMs }
     const observation = new SimObservation(world, plan)
     const { record } = observation
-    this.#commons.observations.push(record)
-    const isCertain = this.#commons.isHealthy && readMs === 0
+    this.#context.observations.push(record)
+    const isCertain = this.#context.isHealthy && readMs === 0
     await world.sleep(draws.pick([500, 2000, 6000]))
     if (isCertain && !observation.isOver) await this.#expectNotified(observation, member)
     observation.close()
@@ -97,13 +97,13 @@ export class Elections {
     }
     const proclaimed = await this.#ask({ type: 'proclaim', ...office }, ASK_MS)
     if (proclaimed.type !== 'failed' || proclaimed.error !== 'not-leader') return true
-    this.#commons.around.census.count('proclaim by a former leader')
+    this.#context.env.census.count('proclaim by a former leader')
     return false
   }
 
   /** Without faults, the observer must be notified of the current leader. */
   async #expectNotified(observation: SimObservation, member: SimMember): Promise<void> {
-    const { world, report } = this.#commons.around
+    const { world, report } = this.#context.env
     const { record } = observation
     const asked = await this.#ask({ type: 'leader', name: record.name }, ASK_MS, member)
     if (asked.type !== 'ok' || asked.result.type !== 'leader') return

@@ -7,8 +7,8 @@ import { LostDisks } from './lost-disks.ts'
 import { strikeOf } from './strikes.ts'
 import { ELECTION_MS, type PowerCut, type SimMember } from './member.ts'
 import { transferWhileCutOff } from './cut-off-transfer.ts'
-import { ShortReigns } from './short-terms.ts'
-import type { Commons } from './workload.ts'
+import { ShortTerms } from './short-terms.ts'
+import type { ClientContext } from './workload.ts'
 
 /** The time that a joining member gets to catch up. */
 const NEWCOMER_MS = 1500
@@ -18,16 +18,16 @@ const READ_REPLAY_SHARE = 0.5
 type Link = readonly [SimMember, SimMember]
 
 export class Faults {
-  readonly #commons: Commons
+  readonly #context: ClientContext
   readonly #changes: Changes
   readonly #lostDisks: LostDisks
   #isOver = false
   #pendingCount = 0
 
-  constructor(commons: Commons) {
-    this.#commons = commons
-    this.#changes = new Changes(commons, () => this.#isOver)
-    this.#lostDisks = new LostDisks(commons, this.#changes, () => this.#isOver)
+  constructor(context: ClientContext) {
+    this.#context = context
+    this.#changes = new Changes(context, () => this.#isOver)
+    this.#lostDisks = new LostDisks(context, this.#changes, () => this.#isOver)
   }
 
   /** The number of unfinished membership changes and similar operations. */
@@ -36,7 +36,7 @@ export class Faults {
   }
 
   plan(faults: readonly Fault[]): void {
-    const { world } = this.#commons.around
+    const { world } = this.#context.env
     for (const fault of faults) {
       world.after(world.outside, fault.atMs, 'fault', () => {
         if (!this.#isOver) void this.#begin(fault)
@@ -47,10 +47,10 @@ export class Faults {
   /** Ends all faults. The cluster may still need time to recover. */
   heal(): void {
     this.#isOver = true
-    const { network } = this.#commons.around
+    const { network } = this.#context.env
     network.heal()
     this.#leaveBehind()
-    for (const member of this.#commons.members) {
+    for (const member of this.#context.members) {
       member.resume()
       member.healDisks()
       member.setRate(1)
@@ -60,8 +60,8 @@ export class Faults {
 
   /** Leaves a minority unhealed. */
   #leaveBehind(): void {
-    const { plan, network, census } = this.#commons.around
-    const { members } = this.#commons
+    const { plan, network, census } = this.#context.env
+    const { members } = this.#context
     const { lost } = plan
     if (lost === undefined || lost.members.length * 2 >= members.length) return
     for (const position of lost.members) {
@@ -84,7 +84,7 @@ export class Faults {
   }
 
   async #begin(fault: Fault): Promise<void> {
-    const { census, timeline } = this.#commons.around
+    const { census, timeline } = this.#context.env
     census.tally(`fault: ${fault.kind}`)
     timeline.add('world', JSON.stringify(fault))
     this.#pendingCount++
@@ -93,7 +93,7 @@ export class Faults {
   }
 
   async #carryOut(fault: Fault): Promise<void> {
-    const { census, network } = this.#commons.around
+    const { census, network } = this.#context.env
     switch (fault.kind) {
       case 'crash': {
         const member = this.#pick(fault.target)
@@ -106,7 +106,7 @@ export class Faults {
       case 'ambush':
         return this.#ambush(fault)
       case 'short-reigns':
-        return this.#shortenReigns(fault.atMs, fault.forMs)
+        return this.#shortenTerms(fault.atMs, fault.forMs)
       case 'power-cut-at':
         return this.#setTrap(fault)
       case 'kill': {
@@ -133,8 +133,8 @@ export class Faults {
         return this.#cut(this.#linksOf(member, fault.way), fault.way !== 'both', fault.forMs)
       }
       case 'partition': {
-        const inside = this.#commons.members.filter((_, i) => ((fault.sides >> i) & 1) === 1)
-        const outside = this.#commons.members.filter((one) => !inside.includes(one))
+        const inside = this.#context.members.filter((_, i) => ((fault.sides >> i) & 1) === 1)
+        const outside = this.#context.members.filter((one) => !inside.includes(one))
         const links = inside.flatMap((a) => outside.flatMap((b) => linksOf(a, b, fault.isOneWay)))
         return this.#cut(links, fault.isOneWay, fault.forMs)
       }
@@ -218,7 +218,7 @@ export class Faults {
         const cutOff = (one: SimMember): Promise<void> =>
           this.#cut(this.#linksOf(one), false, forMs)
         const wait = (ms: number): Promise<void> => this.#wait(ms)
-        const office = { commons: this.#commons, changes: this.#changes, atMs, forMs, cutOff, wait }
+        const office = { context: this.#context, changes: this.#changes, atMs, forMs, cutOff, wait }
         return transferWhileCutOff(office)
       }
       case 'add-learner': {
@@ -252,7 +252,7 @@ export class Faults {
   }
 
   async #ambush(fault: Extract<Fault, { kind: 'ambush' }>): Promise<void> {
-    const { invariants, plan, world, census, timeline } = this.#commons.around
+    const { invariants, plan, world, census, timeline } = this.#context.env
     const draws = new SeededRandom(plan.seed, `ambush ${fault.atMs}`)
     let left = fault.times
     const stop = invariants.moments.listen((moment, id) => {
@@ -275,33 +275,33 @@ export class Faults {
     { id }: SimMember,
     { atMs, believers, forMs }: Extract<Fault, { kind: 'false-evidence' }>,
   ): Promise<void> {
-    const { around, members } = this.#commons
-    const draws = new SeededRandom(around.plan.seed, `false evidence ${atMs}`)
+    const { env, members } = this.#context
+    const draws = new SeededRandom(env.plan.seed, `false evidence ${atMs}`)
     const told = members.filter((member, i) => member.id !== id && ((believers >> i) & 1) === 1)
     await Promise.all(
       told.map(async (member) => {
         await this.#wait(forMs * draws.fraction())
-        if (!this.#isOver) around.network.reportExit(member.id, id)
+        if (!this.#isOver) env.network.reportExit(member.id, id)
       }),
     )
   }
 
-  async #shortenReigns(atMs: number, forMs: number): Promise<void> {
-    const { around, members } = this.#commons
-    const draws = new SeededRandom(around.plan.seed, `short reigns ${atMs}`)
-    const reigns = new ShortReigns(around, members, draws, () => this.#isOver)
+  async #shortenTerms(atMs: number, forMs: number): Promise<void> {
+    const { env, members } = this.#context
+    const draws = new SeededRandom(env.plan.seed, `short reigns ${atMs}`)
+    const reigns = new ShortTerms(env, members, draws, () => this.#isOver)
     await this.#wait(forMs)
     reigns.end(!this.#isOver)
   }
 
   /** Returns the members that may run again. */
   #present(): SimMember[] {
-    return this.#commons.members.filter(({ state }) => state !== 'gone')
+    return this.#context.members.filter(({ state }) => state !== 'gone')
   }
 
   #pick(target: Target): SimMember {
     const running = this.#present()
-    const candidates = running.length > 0 ? running : this.#commons.members
+    const candidates = running.length > 0 ? running : this.#context.members
     if (target === 'leader') {
       const leader = this.#changes.leader()
       if (leader !== undefined) return leader
@@ -319,17 +319,17 @@ export class Faults {
       const keepInFlight = ((keepsInFlight >> i) & 1) === 1
       member.crash({ ...cut, keeps: cut.keeps + i, keepInFlight })
     })
-    const { length } = this.#commons.members.filter(({ isRunning }) => isRunning)
-    const size = this.#commons.members.filter(({ state }) => state !== 'gone').length
+    const { length } = this.#context.members.filter(({ isRunning }) => isRunning)
+    const size = this.#context.members.filter(({ state }) => state !== 'gone').length
     if (size > 1 && length <= size / 2) {
-      this.#commons.around.census.count('majority lost and recovered')
+      this.#context.env.census.count('majority lost and recovered')
     }
   }
 
   async #crashAll(keeps: number, keepsInFlight: number, downMs: number): Promise<void> {
-    const all = [...this.#commons.members]
+    const all = [...this.#context.members]
     this.#crash(all, { keeps, loseUnsynced: false }, keepsInFlight)
-    this.#commons.around.census.count('all members crashed at once')
+    this.#context.env.census.count('all members crashed at once')
     await this.#wait(downMs)
     for (const member of all) member.start()
   }
@@ -359,7 +359,7 @@ export class Faults {
       if (!member.isRunning) return
       member.kill()
       if (files.corruptCheckpoint([draws.pick([1, 2] as const)], draws)) {
-        this.#commons.around.census.count('checkpoint copy damaged')
+        this.#context.env.census.count('checkpoint copy damaged')
       }
       await this.#wait(downMs)
       return member.start()
@@ -380,13 +380,13 @@ export class Faults {
         : change === 'promote'
           ? this.#changes.promote(this.#learner())
           : this.#changes.add(change === 'add-learner')
-    await this.#commons.around.world.sleep(afterMs)
-    this.#commons.around.census.count('all members crashed during a change of members')
+    await this.#context.env.world.sleep(afterMs)
+    this.#context.env.census.count('all members crashed during a change of members')
     await Promise.all([begun, this.#crashAll(keeps, keeps >> 3, downMs)])
   }
 
   async #cutInChange(fault: Extract<Fault, { kind: 'cut-in-change' }>): Promise<void> {
-    const { invariants, census } = this.#commons.around
+    const { invariants, census } = this.#context.env
     const isPromotion = fault.change === 'promote'
     const deaf = isPromotion ? await this.#readyLearner() : this.#pick(fault.target)
     if (deaf === undefined || deaf.isLeader) return
@@ -421,11 +421,11 @@ export class Faults {
 
   #learner(): SimMember | undefined {
     const learners = this.#changes.leader()?.status?.learners ?? []
-    return this.#commons.members.find(({ id }) => learners.includes(id))
+    return this.#context.members.find(({ id }) => learners.includes(id))
   }
 
   #linksOf(member: SimMember, way: 'both' | 'in' | 'out' = 'both'): Link[] {
-    const others = this.#commons.members.filter((one) => one !== member)
+    const others = this.#context.members.filter((one) => one !== member)
     return others.flatMap((other): Link[] => [
       ...(way === 'out' ? [] : [[other, member] as const]),
       ...(way === 'in' ? [] : [[member, other] as const]),
@@ -433,27 +433,27 @@ export class Faults {
   }
 
   async #cut(links: readonly Link[], isOneWay: boolean, forMs: number): Promise<void> {
-    const { network, census } = this.#commons.around
+    const { network, census } = this.#context.env
     if (this.#isOver) return
     if (isOneWay) census.count('one-way cut')
     for (const [from, to] of links) network.cut(from.id, to.id)
     await this.#wait(forMs)
     if (this.#isOver) return
-    for (const [from, to] of links) network.mend(from.id, to.id)
+    for (const [from, to] of links) network.reconnect(from.id, to.id)
   }
 
   #reset(from: SimMember, to: SimMember): void {
     if (from === to) return
-    const { network, census } = this.#commons.around
+    const { network, census } = this.#context.env
     census.count('connections broken')
     network.reset(from.id, to.id)
     network.reset(to.id, from.id)
   }
 
   async #swizzle(keeps: number, forMs: number): Promise<void> {
-    const { network, census, world } = this.#commons.around
+    const { network, census, world } = this.#context.env
     const draws = new SeededRandom(keeps, 'swizzle')
-    const { members } = this.#commons
+    const { members } = this.#context
     const links = members.flatMap((from) =>
       members.filter((to) => to !== from && draws.chance(0.6)).map((to): Link => [from, to]),
     )
@@ -472,14 +472,14 @@ export class Faults {
   }
 
   async #lose(probability: number, forMs: number): Promise<void> {
-    const { network, plan } = this.#commons.around
+    const { network, plan } = this.#context.env
     network.loss = Math.max(network.loss, probability)
     await this.#wait(forMs)
     if (!this.#isOver) network.loss = plan.loss
   }
 
   async #slow(factor: number, forMs: number): Promise<void> {
-    const { network } = this.#commons.around
+    const { network } = this.#context.env
     network.setSlowness(factor)
     await this.#wait(forMs)
     if (!this.#isOver) network.setSlowness(1)
@@ -491,7 +491,7 @@ export class Faults {
   }
 
   async #replayResponses(atMs: number, forMs: number): Promise<void> {
-    const { invariants, network, plan } = this.#commons.around
+    const { invariants, network, plan } = this.#context.env
     const draws = new SeededRandom(plan.seed, `old news ${atMs}`)
     network.keepsResponses = true
     const stop = invariants.moments.listen((moment, id) => {
@@ -504,7 +504,7 @@ export class Faults {
   }
 
   async #beHostile(duplicates: number, overtakings: number, forMs: number): Promise<void> {
-    const { network } = this.#commons.around
+    const { network } = this.#context.env
     network.duplicates = duplicates
     network.overtakings = overtakings
     await this.#wait(forMs)
@@ -514,7 +514,7 @@ export class Faults {
 
   /** Waits for `ms`, or until everything is healed. */
   async #wait(ms: number): Promise<void> {
-    const { world } = this.#commons.around
+    const { world } = this.#context.env
     const endMs = world.nowMs + ms
     while (world.nowMs < endMs && !this.#isOver) {
       await world.sleep(Math.min(500, endMs - world.nowMs))

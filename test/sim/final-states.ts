@@ -7,19 +7,19 @@ import type { FinalState } from './check/history.ts'
 import { ask } from './client.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 import { MemberLists } from './member-lists.ts'
-import type { SimMember, Surroundings } from './member.ts'
+import type { SimMember, Environment } from './member.ts'
 import { kvOf } from './wire.ts'
 
 const TIMEOUT_MS = 9000
 
 export class FinalStates {
-  readonly #around: Surroundings
+  readonly #env: Environment
   readonly #draws: SeededRandom
   readonly #memberLists = new MemberLists()
 
-  constructor(around: Surroundings) {
-    this.#around = around
-    this.#draws = new SeededRandom(around.plan.seed, 'end')
+  constructor(env: Environment) {
+    this.#env = env
+    this.#draws = new SeededRandom(env.plan.seed, 'end')
   }
 
   /** Queries the members in turn, and reports any that fails to respond or has a problem. */
@@ -27,7 +27,7 @@ export class FinalStates {
     const finals: FinalState[] = []
     for (const member of members) {
       finals.push(await this.#stateOf(member))
-      await this.#lookAround(member)
+      await this.#checkStatus(member)
     }
     return finals
   }
@@ -45,7 +45,7 @@ export class FinalStates {
     const { hash = 0, compactRevision = 0 } = hashed ?? {}
     return {
       member: member.name,
-      at: this.#around.world.nowMs,
+      at: this.#env.world.nowMs,
       revision,
       kvs: (range?.kvs ?? []).map((record) => kvOf(record)),
       ...(hashed !== undefined && { hashes: [{ revision, compactRevision, hash }] }),
@@ -53,8 +53,8 @@ export class FinalStates {
     }
   }
 
-  async #lookAround(member: SimMember): Promise<void> {
-    const { report } = this.#around
+  async #checkStatus(member: SimMember): Promise<void> {
+    const { report } = this.#env
     const status = await this.#get<{ errors?: readonly string[] }>(member, 'Maintenance.Status', {})
     const list = await this.#get<{ members?: readonly Member[] }>(member, 'Cluster.MemberList', {})
     const problem = list && this.#memberLists.problemWith(member, list.members ?? [])
@@ -68,12 +68,12 @@ export class FinalStates {
     method: string,
     request: object,
   ): Promise<Response | undefined> {
-    const answer = await ask(this.#around, this.#draws, member, TIMEOUT_MS, (test) =>
+    const answer = await ask(this.#env, this.#draws, member, TIMEOUT_MS, (test) =>
       test.call<object>(method, request),
     )
     if (answer.type === 'answered') return answer.response as Response
     const isLearner = member.status?.learners.includes(member.id) === true
-    if (!isLearner) this.#around.report('not-live', `${method} at ${member.name}: ${answer.type}`)
+    if (!isLearner) this.#env.report('not-live', `${method} at ${member.name}: ${answer.type}`)
     return undefined
   }
 }

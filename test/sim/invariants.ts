@@ -9,7 +9,7 @@
  * - Members with the same applied index have the same state.
  * - A revision consists of the same changes wherever and however often it is applied.
  *
- * promises.ts checks durability.
+ * durability-rules.ts checks durability.
  */
 
 import { crc32c } from '../../src/base/crc32c.ts'
@@ -23,11 +23,11 @@ import { StateHash, type StatePoint } from '../../src/server/apply/state-hash.ts
 import type { Census } from './census.ts'
 import type { KvEvent, MemberLog, RevisionChanges } from './check/history.ts'
 import { Moments } from './moments.ts'
-import { Promises, ReadBounds } from './durability-rules.ts'
+import { DurabilityRules, ReadBounds } from './durability-rules.ts'
 import { RaftRules } from './raft-rules.ts'
 import type { DurableLog } from './durable-log.ts'
 import type { Owner, World } from './world.ts'
-import { LogSightings } from './rare-events.ts'
+import { RareLogEvents } from './rare-events.ts'
 
 interface Fingerprint {
   readonly term: number
@@ -56,7 +56,7 @@ export class Invariants {
   readonly #promised = new Map<MemberId, number>()
   readonly #votes = new Map<string, MemberId>()
   readonly #isSnapshotUnderWay: () => boolean
-  readonly promises: Promises
+  readonly promises: DurabilityRules
   readonly rules: RaftRules
   readonly moments = new Moments()
   #committedIndex = 0
@@ -73,7 +73,7 @@ export class Invariants {
     this.#world = world
     this.#census = census
     this.#report = report
-    this.promises = new Promises(report)
+    this.promises = new DurabilityRules(report)
     this.rules = new RaftRules(report, this.promises)
   }
 
@@ -96,7 +96,7 @@ export class Invariants {
     reads.watch(raw)
     this.promises.onLife(raw.id, disk)
     let commit = 0
-    const sightings = new LogSightings(this.#census)
+    const sightings = new RareLogEvents(this.#census)
     sightings.watch(raw)
     raw.ready = (mayDelayCommit) => {
       const result = ready(delaysCommits && mayDelayCommit)

@@ -2,7 +2,7 @@
 
 import type { Outcome, Request } from './check/history.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
-import type { Commons } from './workload.ts'
+import type { ClientContext } from './workload.ts'
 
 const LEASE = 7n
 const TTL_S = 20
@@ -16,17 +16,17 @@ const TIMEOUT_MS = 9000
 export const GAIN_MS = CHANGES * GAIN_S * 1000
 
 /** Selects some of the plans that checkpoint leases often. */
-export function isForEndurance({ seed, members, limits }: Commons['around']['plan']): boolean {
+export function isForEndurance({ seed, members, limits }: ClientContext['env']['plan']): boolean {
   return seed % 3 === 0 && members > 1 && limits.leaseCheckpointMs === 1000
 }
 
 /** Runs without other faults. `transfer` moves leadership to another member. */
 export async function outliveLeaders(
-  commons: Commons,
+  context: ClientContext,
   transfer: () => Promise<void>,
 ): Promise<void> {
-  const { around, recorder, members } = commons
-  const { world, plan, report, census } = around
+  const { env, recorder, members } = context
+  const { world, plan, report, census } = env
   const draws = new SeededRandom(plan.seed, 'endurance')
   const ask = async (request: Request): Promise<Outcome> => {
     const up = members.filter(

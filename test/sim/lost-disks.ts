@@ -15,27 +15,27 @@ import type { Changes } from './membership-changes.ts'
 import { ask } from './client.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 import type { SimMember } from './member.ts'
-import type { Commons } from './workload.ts'
+import type { ClientContext } from './workload.ts'
 
 const PAUSE_MS = 250
 /** The share of responses that are lost although the request took effect. */
 const LOST_RESPONSE_SHARE = 0.15
 
 export class LostDisks {
-  readonly #commons: Commons
+  readonly #context: ClientContext
   readonly #changes: Changes
   readonly #isOver: () => boolean
   /** Processes without data, by peer URL. */
   readonly #joiners = new Map<string, FoundingWitness>()
 
-  constructor(commons: Commons, changes: Changes, isOver: () => boolean) {
-    this.#commons = commons
+  constructor(context: ClientContext, changes: Changes, isOver: () => boolean) {
+    this.#context = context
     this.#changes = changes
     this.#isOver = isOver
   }
 
   async lose(members: readonly SimMember[], forMs: number): Promise<void> {
-    const { census } = this.#commons.around
+    const { census } = this.#context.env
     const lost = members.filter((member) => member.isRunning && this.#isNotLast(member))
     if (lost.length > 1) census.count('several disks lost at once')
     await Promise.all(lost.map((member) => this.#rejoin(member, forMs)))
@@ -43,14 +43,14 @@ export class LostDisks {
 
   /** If every disk were lost, the cluster would be gone and any member could found a new one. */
   #isNotLast(member: SimMember): boolean {
-    const { members } = this.#commons
+    const { members } = this.#context
     if (!members.some((one) => one !== member && one.hasDisk && one.state !== 'gone')) return false
     member.loseDisk()
     return true
   }
 
   async #rejoin(member: SimMember, forMs: number): Promise<void> {
-    const { census, report, timeline } = this.#commons.around
+    const { census, report, timeline } = this.#context.env
     const origin = await new Rejoin(this.#configOf(member), this.#portsOf(member, forMs)).resolve()
     this.#joiners.delete(member.peerUrl)
     if (!origin.ok) {
@@ -69,7 +69,7 @@ export class LostDisks {
   }
 
   #configOf({ name, peerUrl }: SimMember): OriginConfig {
-    const others = this.#commons.members.filter((one) => one.peerUrl !== peerUrl)
+    const others = this.#context.members.filter((one) => one.peerUrl !== peerUrl)
     const urls = new Set([peerUrl, ...others.map((one) => one.peerUrl)])
     const members = [...urls].map((url) => ({
       name: url === peerUrl ? name : url,
@@ -85,8 +85,8 @@ export class LostDisks {
   }
 
   #portsOf(member: SimMember, forMs: number): RejoinPorts {
-    const { around } = this.#commons
-    const { world, plan, timeline } = around
+    const { env } = this.#context
+    const { world, plan, timeline } = env
     const endMs = world.nowMs + forMs
     const draws = new SeededRandom(plan.seed, `lost disk of ${member.name} at ${world.nowMs}`)
     const witness = new FoundingWitness(`${member.name} ${world.nowMs}`)
@@ -110,9 +110,9 @@ export class LostDisks {
     question: NewcomerQuestion,
     timeoutMs: number,
   ): Promise<NewcomerAnswer | undefined> {
-    const { around } = this.#commons
+    const { env } = this.#context
     const isUnheard = draws.chance(LOST_RESPONSE_SHARE)
-    await around.world.sleep(draws.exponential(1))
+    await env.world.sleep(draws.exponential(1))
     const witness = this.#joiners.get(url)
     const running = this.#runningAt(url)
     if (question.type === 'founding') {
@@ -124,7 +124,7 @@ export class LostDisks {
         : { type: 'founding', nonce, isNew: false, knowsAsker: false }
     }
     if (running === undefined) return undefined
-    const answer = await ask(around, draws, running, timeoutMs, ({ server }) =>
+    const answer = await ask(env, draws, running, timeoutMs, ({ server }) =>
       server.peers.readmit(question),
     )
     return isUnheard || answer.type !== 'answered' ? undefined : (answer.response as NewcomerAnswer)
@@ -133,7 +133,7 @@ export class LostDisks {
   async #query(draws: SeededRandom, url: string, timeoutMs: number): Promise<ClusterAnswer> {
     const running = this.#runningAt(url)
     if (running === undefined) return { ok: false, reason: 'no process runs at this address' }
-    const answer = await ask(this.#commons.around, draws, running, timeoutMs, async (test) => {
+    const answer = await ask(this.#context.env, draws, running, timeoutMs, async (test) => {
       return test.server.peers.describeCluster() ?? { members: [] }
     })
     if (answer.type !== 'answered') return { ok: false, reason: answer.type }
@@ -141,6 +141,6 @@ export class LostDisks {
   }
 
   #runningAt(url: string): SimMember | undefined {
-    return this.#commons.members.find(({ peerUrl, state }) => peerUrl === url && state === 'up')
+    return this.#context.members.find(({ peerUrl, state }) => peerUrl === url && state === 'up')
   }
 }

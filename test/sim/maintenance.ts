@@ -12,15 +12,15 @@ import type { SimMember } from './member.ts'
 import { voteProblem } from './member-lists.ts'
 import { peerUrlOf } from './origin.ts'
 import type { Answer } from './outcome.ts'
-import type { Commons } from './workload.ts'
+import type { ClientContext } from './workload.ts'
 
 export class Upkeep {
-  readonly #commons: Commons
+  readonly #context: ClientContext
   readonly #draws: SeededRandom
   readonly #timeoutMs: number
 
-  constructor(commons: Commons, draws: SeededRandom, timeoutMs: number) {
-    this.#commons = commons
+  constructor(context: ClientContext, draws: SeededRandom, timeoutMs: number) {
+    this.#context = context
     this.#draws = draws
     this.#timeoutMs = timeoutMs
   }
@@ -36,7 +36,7 @@ export class Upkeep {
 
   /** The same history must have the same hash on every member, whenever it is requested. */
   async #compareHashes(): Promise<void> {
-    const { members, highestRevision } = this.#commons
+    const { members, highestRevision } = this.#context
     const revision = Math.max(0, highestRevision - this.#draws.below(6))
     for (const member of members.filter(({ state }) => state === 'up')) {
       await this.#compareHash(member, revision)
@@ -44,7 +44,7 @@ export class Upkeep {
   }
 
   async #compareHash(member: SimMember, revision: number): Promise<void> {
-    const { hashes, around } = this.#commons
+    const { hashes, env } = this.#context
     const answer = await this.#ask(member, 'Maintenance.HashKV', { revision })
     if (answer.type !== 'answered') return
     const { hash = 0, ...over } = answer.response as HashKVResponseInput
@@ -52,22 +52,22 @@ export class Upkeep {
     const name = `revision ${hashRevision}, compacted at ${compactRevision}`
     const other = hashes.get(name)
     if (other === undefined) hashes.set(name, { hash, member: member.name })
-    else if (other.hash === hash) around.census.count('history hash compared')
+    else if (other.hash === hash) env.census.count('history hash compared')
     else {
       const sentence = `HashKV at ${name} is ${other.hash} on ${other.member} and ${hash} on ${member.name}`
-      around.report('hash-kv-differs', sentence)
+      env.report('hash-kv-differs', sentence)
     }
   }
 
   /** Addresses have no effect in the simulator, but they are part of the member records. */
   async #update(member: SimMember): Promise<void> {
-    const running = this.#commons.members.filter(({ state }) => state !== 'gone')
+    const running = this.#context.members.filter(({ state }) => state !== 'gone')
     const learners = running.filter((one) => one.status?.learners.includes(one.id) === true)
     const { id, number } = this.#draws.pick(learners.length > 0 ? learners : running)
     const peerUrls = [peerUrlOf(number), ...(this.#draws.chance(0.5) ? [otherUrlOf(number)] : [])]
     const answer = await this.#ask(member, 'Cluster.MemberUpdate', { id, peerUrls })
     if (answer.type === 'answered' && learners.length > 0) {
-      this.#commons.around.census.tally('address of a learner changed')
+      this.#context.env.census.tally('address of a learner changed')
     }
     this.#lookAt(member, answer)
   }
@@ -78,12 +78,12 @@ export class Upkeep {
 
   #lookAt(member: SimMember, answer: Answer): void {
     const problem = voteProblem(member, answer)
-    if (problem !== undefined) this.#commons.around.report('members-disagree', problem)
+    if (problem !== undefined) this.#context.env.report('members-disagree', problem)
   }
 
   #ask(member: SimMember, method: string, request: object): Promise<Answer> {
-    const { around } = this.#commons
-    return ask(around, this.#draws, member, this.#timeoutMs, (test, caller) =>
+    const { env } = this.#context
+    return ask(env, this.#draws, member, this.#timeoutMs, (test, caller) =>
       test.call<object>(method, request, caller),
     )
   }

@@ -35,7 +35,7 @@ export const HEARTBEAT_MS = 100
 export const ELECTION_MS = 1000
 const START_WALL_MS = 1_900_000_000_000
 
-export interface Surroundings {
+export interface Environment {
   readonly plan: Plan
   readonly world: World
   readonly network: SimNetwork
@@ -72,7 +72,7 @@ export class SimMember {
   installs = 0
   /** Called when the current run ends. */
   readonly #endListeners = new Set<() => void>()
-  readonly #around: Surroundings
+  readonly #env: Environment
   readonly files: SimFiles
   readonly #logDisk: SimDisk
   readonly #stateDisk: SimDisk
@@ -92,9 +92,9 @@ export class SimMember {
   /** The offset of its wall clock. */
   #wallOffMs: number | undefined = 0
 
-  constructor(around: Surroundings, number: number, id: MemberId, origin: Origin) {
-    const { world, plan } = around
-    this.#around = around
+  constructor(env: Environment, number: number, id: MemberId, origin: Origin) {
+    const { world, plan } = env
+    this.#env = env
     this.number = number
     this.id = id
     this.name = `m${number}`
@@ -131,7 +131,7 @@ export class SimMember {
 
   start(): void {
     if (this.state !== 'down' || !this.hasDisk) return
-    const { world, timeline } = this.#around
+    const { world, timeline } = this.#env
     this.state = 'starting'
     this.#lives++
     const owner = new Owner(world, `${this.name}#${this.#lives}`, this.number, 1000 * this.#lives)
@@ -148,7 +148,7 @@ export class SimMember {
   /** Cuts the power. */
   crash({ keeps, keepInFlight, loseUnsynced }: PowerCut): void {
     if (!this.isRunning) return
-    const { census, timeline } = this.#around
+    const { census, timeline } = this.#env
     if (this.#isReceiving) census.count('crash while a snapshot comes in')
     const draws = new SeededRandom(keeps, 'power cut')
     const { log, state } = this.files.crash({ draws, keepInFlight, loseUnsynced })
@@ -172,8 +172,8 @@ export class SimMember {
   /** Records that its disk lost acknowledged data while it was down. */
   damage(): void {
     this.#isDamaged = true
-    this.#around.invariants.promises.onDamage(this.id)
-    this.#around.timeline.add(this.name, 'has a damaged disk')
+    this.#env.invariants.promises.onDamage(this.id)
+    this.#env.timeline.add(this.name, 'has a damaged disk')
   }
 
   /** Starts an election now, whether or not it has a leader. */
@@ -198,18 +198,18 @@ export class SimMember {
   /** Kills the process. All completed writes survive. */
   kill(): void {
     if (!this.isRunning) return
-    this.#around.timeline.add(this.name, 'is killed')
+    this.#env.timeline.add(this.name, 'is killed')
     this.files.settle()
     this.#end('down')
   }
 
   /** Stops as on SIGTERM. Resolves when it is down. */
   stop(to: 'down' | 'gone' = 'down'): Promise<void> {
-    const { world } = this.#around
+    const { world } = this.#env
     const owner = this.#owner
     const test = this.#test
     if (this.state !== 'up' || owner === undefined || test === undefined) return Promise.resolve()
-    this.#around.timeline.add(this.name, 'stops')
+    this.#env.timeline.add(this.name, 'stops')
     this.state = 'starting'
     return new Promise((resolve) => {
       this.#endListeners.add(resolve)
@@ -232,7 +232,7 @@ export class SimMember {
 
   /** Gives clients time to receive their pending responses. */
   #drain(): Promise<void> {
-    const { plan } = this.#around
+    const { plan } = this.#env
     const draws = new SeededRandom(plan.seed, `drain of life ${this.#lives} of ${this.name}`)
     const drainMs = draws.pick([0, 0, 50, 700])
     return drainMs === 0 ? Promise.resolve() : new Promise((end) => setTimeout(end, drainMs))
@@ -248,7 +248,7 @@ export class SimMember {
   loseDisk(): void {
     this.crash({ keeps: 0, keepInFlight: true, loseUnsynced: false })
     this.hasDisk = false
-    this.#around.timeline.add(this.name, 'has lost its disk')
+    this.#env.timeline.add(this.name, 'has lost its disk')
   }
 
   /** Gives back the disk with all its data. */
@@ -266,7 +266,7 @@ export class SimMember {
   abandon(): void {
     this.#isAbandoned = true
     this.state = 'gone'
-    this.#around.timeline.add(this.name, 'is left behind')
+    this.#env.timeline.add(this.name, 'is left behind')
     this.#notifyEnd()
   }
 
@@ -278,14 +278,14 @@ export class SimMember {
   pause(): void {
     this.#isPaused = true
     this.#owner?.pause()
-    this.#around.timeline.add(this.name, 'is paused')
+    this.#env.timeline.add(this.name, 'is paused')
   }
 
   resume(): void {
     if (!this.#isPaused) return
     this.#isPaused = false
     this.#owner?.resume()
-    this.#around.timeline.add(this.name, 'goes on')
+    this.#env.timeline.add(this.name, 'goes on')
   }
 
   setRate(rate: number): void {
@@ -322,7 +322,7 @@ export class SimMember {
       return () => undefined
     }
     this.#endListeners.add(onGone)
-    this.#around.world.soon(owner, kind, () => run(test))
+    this.#env.world.soon(owner, kind, () => run(test))
     return () => this.#endListeners.delete(onGone)
   }
 
@@ -340,7 +340,7 @@ export class SimMember {
         resolve(members)
       }
       this.#endListeners.add(onGone)
-      this.#around.world.soon(owner, 'members', () => {
+      this.#env.world.soon(owner, 'members', () => {
         const list = test.call<{ members?: readonly ClusterMember[] }>('Cluster.MemberList', {})
         void list.then(({ members = [] }) => finish(members), onGone)
       })
@@ -348,9 +348,9 @@ export class SimMember {
   }
 
   async #boot(owner: Owner): Promise<void> {
-    const { world, plan, network, invariants, report } = this.#around
+    const { world, plan, network, invariants, report } = this.#env
     const random = new SeededRandom(plan.seed, `member ${this.number} life ${this.#lives}`)
-    const logger = this.#around.timeline.logger(this.name, (message, fields) =>
+    const logger = this.#env.timeline.logger(this.name, (message, fields) =>
       this.#onLog(message, fields),
     )
     const bornMs = world.nowMs
@@ -406,7 +406,7 @@ export class SimMember {
     await server.start()
     if (this.#owner !== owner) return
     this.state = this.#isAbandoned ? 'gone' : 'up'
-    this.#around.timeline.add(this.name, 'serves')
+    this.#env.timeline.add(this.name, 'serves')
     if (this.#isDamaged) report('damage-served', `${this.name} serves from a damaged disk`)
   }
 
@@ -426,13 +426,13 @@ export class SimMember {
   #notBooted(message: string): void {
     if (this.#isDamaged) return this.#refused(message)
     if (!message.includes('removed')) {
-      this.#around.report('start-refused', `${this.name} does not start: ${message}`)
+      this.#env.report('start-refused', `${this.name} does not start: ${message}`)
     }
     this.#end('gone')
   }
 
   #notOpened({ error, message }: StorageFailure): void {
-    const { census, report } = this.#around
+    const { census, report } = this.#env
     if (error === 'unwritable' && this.files.isFailing) {
       census.count('start refused while the disk is full')
       this.files.settle()
@@ -445,14 +445,14 @@ export class SimMember {
 
   /** A member with a damaged disk is right to refuse to start. */
   #refused(message: string): void {
-    this.#around.census.count('start refused on a damaged disk')
-    this.#around.timeline.add(this.name, `refuses its disk: ${message}`)
+    this.#env.census.count('start refused on a damaged disk')
+    this.#env.timeline.add(this.name, `refuses its disk: ${message}`)
     this.#end('gone')
   }
 
   /** Ends the process: it takes no further step. */
   #onFatal(owner: Owner, error: Error): void {
-    const { world } = this.#around
+    const { world } = this.#env
     owner.isDoomed = true
     owner.pause()
     world.after(world.outside, 0, 'fatal', () => {
@@ -461,14 +461,14 @@ export class SimMember {
   }
 
   #die(error: Error): void {
-    const { census, report } = this.#around
+    const { census, report } = this.#env
     if (this.#isDamaged) return this.#refused(error.message)
-    this.#around.timeline.add(this.name, `ends: ${error.message}`)
+    this.#env.timeline.add(this.name, `ends: ${error.message}`)
     if (this.files.takeFailures() === 0) report('fatal', `${this.name}: ${error.message}`)
     census.count('member that ended on a failed write')
     // The system may drop the failed writes, and may crash too.
     const draws = new SeededRandom(
-      this.#around.plan.seed,
+      this.#env.plan.seed,
       `end of life ${this.#lives} of ${this.name}`,
     )
     if (draws.chance(0.5)) this.files.settle()
@@ -481,7 +481,7 @@ export class SimMember {
     if (trap === undefined || trap.point !== point || trap.phase !== phase) return false
     if (this.#owner !== owner) return false
     this.#trap = undefined
-    const { census, world, timeline } = this.#around
+    const { census, world, timeline } = this.#env
     const spring = (): void => {
       if (this.#owner !== owner) return
       census.tally(`power cut: ${point}`)
@@ -498,13 +498,13 @@ export class SimMember {
   }
 
   #onRemoved(): void {
-    this.#around.census.count('member removed')
+    this.#env.census.count('member removed')
     if (this.state === 'up') void this.stop('gone')
     else this.#end('gone')
   }
 
   #onLog(message: string, fields: LogFields): void {
-    const { census } = this.#around
+    const { census } = this.#env
     if (message === 'receiving database snapshot') this.#isReceiving = true
     if (message === 'replayed the Raft log' && Number(fields['entries']) > 0 && this.#lives > 1) {
       census.count('restart that replayed the log')
@@ -516,7 +516,7 @@ export class SimMember {
       census.count('start with a saved index')
     }
     if (message === 'finished scheduled compaction') {
-      this.#around.invariants.moments.onCut(this.id)
+      this.#env.invariants.moments.onCut(this.id)
     }
     if (message !== 'applied snapshot') return
     this.#isReceiving = false

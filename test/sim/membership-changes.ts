@@ -9,7 +9,7 @@ import { voteProblem } from './member-lists.ts'
 import { SimMember, type PowerCut } from './member.ts'
 import { joinedOrigin, peerUrlOf } from './origin.ts'
 import type { Answer } from './outcome.ts'
-import type { Commons } from './workload.ts'
+import type { ClientContext } from './workload.ts'
 
 export const LOSE_ALL: PowerCut = { keeps: 0, keepInFlight: false, loseUnsynced: true }
 
@@ -20,7 +20,7 @@ const RETRY_MS = 1000
 const READY_SHARE = 0.9
 
 export class Changes {
-  readonly #commons: Commons
+  readonly #context: ClientContext
   readonly #draws: SeededRandom
   readonly #isOver: () => boolean
   #numbers: number
@@ -31,16 +31,16 @@ export class Changes {
   /** The member with a damaged disk that has not been replaced yet. */
   #broken: SimMember | undefined
 
-  constructor(commons: Commons, isOver: () => boolean) {
-    this.#commons = commons
-    this.#draws = new SeededRandom(commons.around.plan.seed, 'admin')
+  constructor(context: ClientContext, isOver: () => boolean) {
+    this.#context = context
+    this.#draws = new SeededRandom(context.env.plan.seed, 'admin')
     this.#isOver = isOver
-    this.#numbers = commons.members.length
+    this.#numbers = context.members.length
   }
 
   /** Starts or retires members whose addition or removal took effect without a response. */
   async reconcile(): Promise<void> {
-    const { members } = this.#commons
+    const { members } = this.#context
     for (const member of members.slice()) {
       const all = await this.#membersAt(member)
       for (const one of all) {
@@ -61,7 +61,7 @@ export class Changes {
   }
 
   leader(): SimMember | undefined {
-    const leaders = this.#commons.members.filter((member) => member.isLeader)
+    const leaders = this.#context.members.filter((member) => member.isLeader)
     return leaders.sort((a, b) => (b.status?.term ?? 0) - (a.status?.term ?? 0))[0]
   }
 
@@ -69,26 +69,26 @@ export class Changes {
     const leader = this.leader()
     if (leader === undefined) return
     const answer = await this.#ask(leader, 'Maintenance.MoveLeader', { targetId: to.id })
-    if (answer.type === 'answered') this.#commons.around.census.count('leadership transferred')
+    if (answer.type === 'answered') this.#context.env.census.count('leadership transferred')
   }
 
   async transferAway(): Promise<void> {
     const leader = this.leader()
     const { voters = [], id } = leader?.status ?? {}
-    const to = this.#commons.members.find((one) => one.id !== id && voters.includes(one.id))
+    const to = this.#context.members.find((one) => one.id !== id && voters.includes(one.id))
     if (to !== undefined) await this.transfer(to)
   }
 
   /** Returns the new member if it was started. */
   async add(isLearner: boolean): Promise<SimMember | undefined> {
-    const { members, around } = this.#commons
+    const { members, env } = this.#context
     if (members.filter(({ state }) => state !== 'gone').length >= MEMBERS_MAX) return undefined
     const number = ++this.#numbers
     const request = { peerUrls: [peerUrlOf(number)], isLearner }
     const answer = await this.#change('Cluster.MemberAdd', request)
     if (answer?.type !== 'answered') return undefined
     const { member, members: all } = answer.response as AddedMember
-    if (!isLearner) around.census.count('voter added')
+    if (!isLearner) env.census.count('voter added')
     return this.join(number, member, all)
   }
 
@@ -109,28 +109,28 @@ export class Changes {
     const request = { id, peerUrls: [peerUrlOf(number), `http://q:${number}`] }
     const answer = await this.#ask(at, 'Cluster.MemberUpdate', request)
     const problem = voteProblem(at, answer)
-    if (problem !== undefined) this.#commons.around.report('members-disagree', problem)
+    if (problem !== undefined) this.#context.env.report('members-disagree', problem)
   }
 
   /** A promoted learner must have had 90% of the entries that were committed at the request. */
   #onPromoted({ name, status }: SimMember, committed: number): void {
-    const { around } = this.#commons
-    around.census.count('learner promoted')
+    const { env } = this.#context
+    env.census.count('learner promoted')
     if (status === undefined || status.lastIndex >= committed * READY_SHARE) return
     const sentence = `${name} was promoted with a log up to ${status.lastIndex}, when ${committed} was committed`
-    around.report('unready-promoted', sentence)
+    env.report('unready-promoted', sentence)
   }
 
   /** Returns whether the removal was acknowledged. */
   async remove(member: SimMember): Promise<boolean> {
-    const { members, around } = this.#commons
+    const { members, env } = this.#context
     if (members.filter(({ state }) => state !== 'gone').length < 2) return false
     const wasLeader = member.isLeader
     const answer = await this.#change('Cluster.MemberRemove', { id: member.id }, member)
     // An earlier attempt whose response was lost may have removed it.
     if (answer?.type === 'refused' && answer.message.includes('member not found')) return true
     if (answer?.type !== 'answered') return false
-    if (wasLeader) around.census.count('leader removed')
+    if (wasLeader) env.census.count('leader removed')
     return true
   }
 
@@ -139,7 +139,7 @@ export class Changes {
     member.crash({ keeps: downMs, keepInFlight: false, loseUnsynced: false })
     const isRemoved = await this.remove(member)
     await this.#wait(downMs)
-    if (isRemoved) this.#commons.around.census.count('removed member back with its disk')
+    if (isRemoved) this.#context.env.census.count('removed member back with its disk')
     member.start()
   }
 
@@ -163,7 +163,7 @@ export class Changes {
     if (status === undefined) return false
     const { voters } = status
     const isWell = (id: string): boolean => {
-      const one = this.#commons.members.find((other) => other.id === id)
+      const one = this.#context.members.find((other) => other.id === id)
       return one !== undefined && one.state === 'up'
     }
     return voters.length >= 3 && voters.includes(member.id) && voters.every((id) => isWell(id))
@@ -177,11 +177,11 @@ export class Changes {
     member.damage()
     await this.#wait(downMs)
     member.start()
-    while (member.isRunning) await this.#commons.around.world.sleep(100)
+    while (member.isRunning) await this.#context.env.world.sleep(100)
     // Healing does not repair a disk, so retry until the member is removed.
-    while (!(await this.remove(member))) await this.#commons.around.world.sleep(RETRY_MS)
+    while (!(await this.remove(member))) await this.#context.env.world.sleep(RETRY_MS)
     this.#broken = undefined
-    this.#commons.around.census.count('member with a damaged disk replaced')
+    this.#context.env.census.count('member with a damaged disk replaced')
     await this.#replace(member)
   }
 
@@ -189,7 +189,7 @@ export class Changes {
     const learner = await this.add(true)
     if (learner === undefined) return
     await this.#wait(afterMs)
-    const { census } = this.#commons.around
+    const { census } = this.#context.env
     const second = removes ? this.remove(learner) : this.promote(learner)
     await Promise.all([this.promote(learner), second])
     census.count('learner promotion raced with another change')
@@ -197,7 +197,7 @@ export class Changes {
 
   async #replace(member: SimMember): Promise<void> {
     member.dispose()
-    this.#commons.around.census.count('member replaced')
+    this.#context.env.census.count('member replaced')
     const isLearner = this.#draws.chance(0.5)
     const added = await this.add(isLearner)
     await this.#wait(RETRY_MS)
@@ -209,9 +209,9 @@ export class Changes {
     { id }: ClusterMember,
     all: readonly ClusterMember[],
   ): SimMember | undefined {
-    const { members, around } = this.#commons
+    const { members, env } = this.#context
     if (members.some((member) => member.id === id)) return undefined
-    const member = new SimMember(around, number, id, joinedOrigin(id, all))
+    const member = new SimMember(env, number, id, joinedOrigin(id, all))
     members.push(member)
     member.start()
     return member
@@ -225,24 +225,24 @@ export class Changes {
     this.#pendingCount--
     if (answer.type === 'timeout' || answer.type === 'broken') {
       this.#hasUnknown = true
-      this.#commons.around.census.count('membership change with unknown outcome')
+      this.#context.env.census.count('membership change with unknown outcome')
     }
     return answer
   }
 
   #anyone(but?: SimMember): SimMember {
-    const up = this.#commons.members.filter((one) => one.state === 'up' && one !== but)
-    return up.length > 0 ? this.#draws.pick(up) : this.#commons.members[0]!
+    const up = this.#context.members.filter((one) => one.state === 'up' && one !== but)
+    return up.length > 0 ? this.#draws.pick(up) : this.#context.members[0]!
   }
 
   #ask(member: SimMember, method: string, request: object): Promise<Answer> {
-    return ask(this.#commons.around, this.#draws, member, ADMIN_TIMEOUT_MS, (test, caller) =>
+    return ask(this.#context.env, this.#draws, member, ADMIN_TIMEOUT_MS, (test, caller) =>
       test.call<object>(method, request, caller),
     )
   }
 
   async #wait(ms: number): Promise<void> {
-    const { world } = this.#commons.around
+    const { world } = this.#context.env
     const endMs = world.nowMs + ms
     while (world.nowMs < endMs && !this.#isOver()) {
       await world.sleep(Math.min(500, endMs - world.nowMs))

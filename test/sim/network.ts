@@ -107,7 +107,7 @@ export class SimNetwork {
   }
 
   /** Undoes one cut. */
-  mend(from: MemberId, to: MemberId): void {
+  reconnect(from: MemberId, to: MemberId): void {
     const link = `${from}>${to}`
     const left = (this.#cuts.get(link) ?? 1) - 1
     this.#cuts.set(link, Math.max(0, left))
@@ -144,7 +144,7 @@ export class SimNetwork {
   /** Resets the connections, which loses the messages in flight. */
   reset(from: MemberId, to: MemberId): void {
     this.cut(from, to)
-    this.mend(from, to)
+    this.reconnect(from, to)
   }
 
   /** Adds this delay to all further messages from and to the member. */
@@ -274,7 +274,7 @@ export class SimNetwork {
       const receiver = this.#receivers.get(message.to)
       if (receiver === undefined || receiver.owner.isDead) return
       if (this.inner.open(message.from, message.to) === undefined) return
-      this.#world.hand(receiver.owner, 'message', () => receiver.events.onMessage(message))
+      this.#world.runAs(receiver.owner, 'message', () => receiver.events.onMessage(message))
     })
   }
 
@@ -294,7 +294,7 @@ export class SimNetwork {
         )
           return
         if (this.#isLate(message)) return
-        world.hand(owner, 'message', () => events.onMessage(message))
+        world.runAs(owner, 'message', () => events.onMessage(message))
       },
       onUnreachable: (id) => void world.soon(owner, 'unreachable', () => events.onUnreachable(id)),
       onAbsent: (ended) => this.#announceExit(id, ended),

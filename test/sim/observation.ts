@@ -5,7 +5,7 @@ import type { ResponseStream } from '../../src/rpc/engine.ts'
 import { StatusError } from '../../src/rpc/status.ts'
 import { Caller } from '../server/support/recipe-bench.ts'
 import { k } from '../server/support/requests.ts'
-import type { Observation, ToldLeader } from './check/history.ts'
+import type { Observation, ObservedLeader } from './check/history.ts'
 import type { SimMember } from './member.ts'
 import { kvOf } from './wire.ts'
 import type { World } from './world.ts'
@@ -27,7 +27,7 @@ export class SimObservation extends Caller implements ResponseStream<LeaderRespo
   readonly record: Observation
   readonly #world: World
   readonly #plan: ObservationPlan
-  readonly #told: ToldLeader[] = []
+  readonly #told: ObservedLeader[] = []
   /** Responses that were sent but not yet read. */
   #unread = 0
   #wasFull = false
@@ -89,7 +89,7 @@ export class SimObservation extends Caller implements ResponseStream<LeaderRespo
     this.#isOver = true
   }
 
-  #read(leader: Omit<ToldLeader, 'at'>): void {
+  #read(leader: Omit<ObservedLeader, 'at'>): void {
     this.#unread--
     if (this.#isOver) return
     this.#world.note(leader.revision)

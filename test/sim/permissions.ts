@@ -16,7 +16,7 @@ import { SeededRandom } from '../support/seeded-random.ts'
 import type { SimMember } from './member.ts'
 import { FOREIGN_LEASE as lease, RestrictedUser, type Level } from './restricted-user.ts'
 import { failureOf } from './wire.ts'
-import type { Commons } from './workload.ts'
+import type { ClientContext } from './workload.ts'
 
 const TIMEOUT_MS = 3000
 const ROUNDS = 8
@@ -36,27 +36,27 @@ const TYPES: Readonly<Record<Exclude<Level, 'none'>, number>> = {
 type ChangeOutcome = 'done' | 'not-done' | 'unknown'
 
 export class Permissions {
-  readonly #commons: Commons
+  readonly #context: ClientContext
   readonly #draws: SeededRandom
   /** The revision of a write that was made with authentication enabled. */
   #since = Infinity
 
-  constructor(commons: Commons) {
-    this.#commons = commons
-    this.#draws = new SeededRandom(commons.around.plan.seed, 'rights')
+  constructor(context: ClientContext) {
+    this.#context = context
+    this.#draws = new SeededRandom(context.env.plan.seed, 'rights')
   }
 
   async run(): Promise<void> {
     if (!(await this.#enable())) return
-    this.#commons.around.timeline.add('world', 'authentication is on')
+    this.#context.env.timeline.add('world', 'authentication is on')
     await this.#retryWrite(() => ({ type: 'lease-grant', lease, ttl: FOREIGN_TTL }))
     this.#since = await this.#retryWrite((value) => ({ type: 'put', key: 'q/0', value, lease }))
-    for (let number = 1; !this.#commons.isOver; number++) await this.#follow(number)
+    for (let number = 1; !this.#context.isOver; number++) await this.#follow(number)
   }
 
   /** Repeats all steps until they succeed. An earlier attempt may have done any of them. */
   async #enable(): Promise<boolean> {
-    while (!this.#commons.isOver) {
+    while (!this.#context.isOver) {
       await this.#change('UserAdd', newUser('root'))
       await this.#change('UserGrantRole', { user: 'root', role: 'root' })
       if ((await this.#change('AuthEnable', {})) === 'done') return true
@@ -67,8 +67,8 @@ export class Permissions {
 
   /** Retries until the write is acknowledged, and returns its revision. */
   async #retryWrite(make: (value: string) => Request): Promise<number> {
-    const { recorder } = this.#commons
-    for (let attempt = 1; !this.#commons.isOver; attempt++) {
+    const { recorder } = this.#context
+    for (let attempt = 1; !this.#context.isOver; attempt++) {
       const member = this.#anyone()
       const request = make(`rights.${attempt}`)
       const outcome =
@@ -87,9 +87,9 @@ export class Permissions {
       (await this.#retry('RoleAdd', { name })) &&
       (await this.#retry('UserGrantRole', { user: name, role: name }))
     if (!isThere) return this.#pause()
-    const holder = new RestrictedUser(this.#commons, name, this.#since)
+    const holder = new RestrictedUser(this.#context, name, this.#since)
     const work = holder.work()
-    for (let round = 0; round < ROUNDS && !this.#commons.isOver; round++) {
+    for (let round = 0; round < ROUNDS && !this.#context.isOver; round++) {
       const isLast = round === ROUNDS - 1
       const level = isLast ? 'none' : this.#draws.pick(['none', 'read', 'write', 'both'] as const)
       holder.onChanging()
@@ -114,7 +114,7 @@ export class Permissions {
 
   /** Retries while the request is known to have had no effect. */
   async #retry(method: string, request: object): Promise<boolean> {
-    while (!this.#commons.isOver) {
+    while (!this.#context.isOver) {
       const outcome = await this.#change(method, request)
       if (outcome !== 'not-done') return outcome === 'done'
       await this.#pause()
@@ -125,8 +125,8 @@ export class Permissions {
   async #change(method: string, request: object): Promise<ChangeOutcome> {
     const member = this.#anyone()
     if (member === undefined) return 'not-done'
-    const { around } = this.#commons
-    const answer = await ask(around, this.#draws, member, TIMEOUT_MS, (test, caller) =>
+    const { env } = this.#context
+    const answer = await ask(env, this.#draws, member, TIMEOUT_MS, (test, caller) =>
       test.call<object>(`Auth.${method}`, request, caller),
     )
     if (answer.type === 'answered') return 'done'
@@ -137,12 +137,12 @@ export class Permissions {
   }
 
   #anyone(): SimMember | undefined {
-    const up = this.#commons.members.filter(({ state }) => state === 'up')
+    const up = this.#context.members.filter(({ state }) => state === 'up')
     return up.length === 0 ? undefined : this.#draws.pick(up)
   }
 
   #pause(): Promise<void> {
-    const { world, plan } = this.#commons.around
+    const { world, plan } = this.#context.env
     const calmMs = isBusy(plan.busy, world.nowMs) ? CALM_MS : IDLE_MS
     return world.sleep(this.#draws.exponential(calmMs))
   }

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import type { RawNode } from '../../src/raft/raw-node.ts'
 import type { Entry, Message, Ready, Role } from '../../src/raft/types.ts'
 import { DurableLog } from './durable-log.ts'
-import { Promises, ReadBounds } from './durability-rules.ts'
+import { DurabilityRules, ReadBounds } from './durability-rules.ts'
 import { RaftRules } from './raft-rules.ts'
 
 const entry = (index: number, term: number, type: Entry['type'] = 'EntryNormal'): Entry => ({
@@ -39,7 +39,7 @@ class FakeNode {
 
   constructor() {
     const report = (kind: string): void => void this.reported.push(kind)
-    const promises = new Promises(report)
+    const promises = new DurabilityRules(report)
     promises.onLife('b', new DurableLog())
     new RaftRules(report, promises).watch(this as unknown as RawNode, 'a')
   }

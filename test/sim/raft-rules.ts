@@ -6,7 +6,7 @@
 import type { RawNode } from '../../src/raft/raw-node.ts'
 import type { Append, MemberId, Message, MsgVote, Ready } from '../../src/raft/types.ts'
 import { FOUNDING_TERM } from '../../src/server/bootstrap/founding-entries.ts'
-import type { Promises, Report } from './durability-rules.ts'
+import type { DurabilityRules, Report } from './durability-rules.ts'
 
 /** One process of a member. */
 interface Life {
@@ -20,7 +20,7 @@ interface Life {
 
 export class RaftRules {
   readonly #report: Report
-  readonly #promises: Promises
+  readonly #promises: DurabilityRules
   /** By index: the term of each committed entry, and the term of the leader that committed it. */
   readonly #committed: { readonly term: number; readonly leaderTerm: number }[] = []
   /** The highest commit index that each member has known. */
@@ -29,7 +29,7 @@ export class RaftRules {
   readonly #configurations = new Map<number, string>()
   #commitIndex = 0
 
-  constructor(report: Report, promises: Promises) {
+  constructor(report: Report, promises: DurabilityRules) {
     this.#report = report
     this.#promises = promises
   }

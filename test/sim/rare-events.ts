@@ -50,7 +50,7 @@ export function observeInside(census: Census): () => void {
 }
 
 /** Observes the log and leadership of one process. */
-export class LogSightings {
+export class RareLogEvents {
   readonly #census: Census
   /** Membership changes that are appended but not committed. */
   readonly #changes: number[] = []

@@ -3,7 +3,7 @@
 import type { Faults } from './faults.ts'
 import type { SimMember } from './member.ts'
 import type { SimWatcher } from './watcher.ts'
-import type { Commons } from './workload.ts'
+import type { ClientContext } from './workload.ts'
 
 const SETTLE_MS = 60_000
 const POLL_MS = 100
@@ -11,19 +11,19 @@ const POLL_MS = 100
 const STABLE_MS = 3000
 
 export class Recovery {
-  readonly #commons: Commons
+  readonly #context: ClientContext
   readonly #faults: Faults
   readonly #watchers: readonly SimWatcher[]
 
-  constructor(commons: Commons, faults: Faults, watchers: readonly SimWatcher[]) {
-    this.#commons = commons
+  constructor(context: ClientContext, faults: Faults, watchers: readonly SimWatcher[]) {
+    this.#context = context
     this.#faults = faults
     this.#watchers = watchers
   }
 
   /** Waits until there has been one leader, with all others up and following, for a while. */
   async settle(): Promise<boolean> {
-    const world = this.#commons.around.world
+    const world = this.#context.env.world
     const deadlineMs = world.nowMs + SETTLE_MS
     let wellSinceMs: number | undefined
     let state = ''
@@ -36,7 +36,7 @@ export class Recovery {
       await world.sleep(POLL_MS)
     }
     const sentence = `the cluster did not recover in ${SETTLE_MS / 1000} s: ${state}`
-    this.#commons.around.report('not-live', [sentence, ...this.#progressLines()].join('\n'))
+    this.#context.env.report('not-live', [sentence, ...this.#progressLines()].join('\n'))
     return false
   }
 
@@ -57,7 +57,7 @@ export class Recovery {
 
   /** Returns the current and future members. */
   activeMembers(): SimMember[] {
-    return this.#commons.members.filter(({ state }) => state !== 'gone')
+    return this.#context.members.filter(({ state }) => state !== 'gone')
   }
 
   /** Returns the reason why the cluster has not recovered yet. */
@@ -73,7 +73,7 @@ export class Recovery {
     const known = new Set([...status.voters, ...status.learners])
     const stranger = members.find(({ id }) => !known.has(id))
     if (stranger !== undefined) return `${stranger.name} has not learned of its removal`
-    const { length: lost } = this.#commons.members.filter(({ isAbandoned }) => isAbandoned)
+    const { length: lost } = this.#context.members.filter(({ isAbandoned }) => isAbandoned)
     if (known.size !== members.length + lost) return 'a member of the cluster is not running'
     const late = members.find(
       (member) =>
@@ -84,7 +84,7 @@ export class Recovery {
 
   /** Waits until all members have applied the same entries and notified their watches. */
   async converge(): Promise<boolean> {
-    const world = this.#commons.around.world
+    const world = this.#context.env.world
     const deadlineMs = world.nowMs + SETTLE_MS
     let missing: string | undefined
     while (world.nowMs < deadlineMs) {
@@ -92,7 +92,7 @@ export class Recovery {
       if (missing === undefined) return true
       await world.sleep(POLL_MS)
     }
-    this.#commons.around.report('not-live', `${missing} after ${SETTLE_MS / 1000} s without faults`)
+    this.#context.env.report('not-live', `${missing} after ${SETTLE_MS / 1000} s without faults`)
     return false
   }
 

@@ -17,10 +17,10 @@ export type SingleAction = Exclude<
   Action,
   | 'lock'
   | 'grant'
-  | 'bury'
-  | 'nurse'
+  | 'delete-and-compact'
+  | 'renew-near-expiry'
   | 'hand-over'
-  | 'tour'
+  | 'read-each-member'
   | 'upkeep'
   | 'campaign'
   | 'leader'

@@ -8,7 +8,7 @@ import { SeededRandom } from '../support/seeded-random.ts'
 import type { SimMember } from './member.ts'
 import { SimWatchStream, type StreamReader } from './watch-stream.ts'
 import { watchResponseOf } from './wire.ts'
-import type { Commons } from './workload.ts'
+import type { ClientContext } from './workload.ts'
 
 /** The user's permission on the keys under "p/". */
 export type Level = 'none' | 'read' | 'write' | 'both'
@@ -40,7 +40,7 @@ interface GuardedWatch {
 
 export class RestrictedUser implements StreamReader {
   readonly readMs = 0
-  readonly #commons: Commons
+  readonly #context: ClientContext
   readonly #name: string
   readonly #since: number
   readonly #draws: SeededRandom
@@ -53,15 +53,15 @@ export class RestrictedUser implements StreamReader {
   #watches: GuardedWatch[] = []
 
   /** `since` is a revision at which authentication was enabled. */
-  constructor(commons: Commons, name: string, since: number) {
-    this.#commons = commons
+  constructor(context: ClientContext, name: string, since: number) {
+    this.#context = context
     this.#since = since
     this.#name = name
-    this.#draws = new SeededRandom(commons.around.plan.seed, `right holder ${name}`)
+    this.#draws = new SeededRandom(context.env.plan.seed, `right holder ${name}`)
   }
 
   get nowMs(): number {
-    return this.#commons.around.world.nowMs
+    return this.#context.env.world.nowMs
   }
 
   get latencyMs(): number {
@@ -89,7 +89,7 @@ export class RestrictedUser implements StreamReader {
 
   /** Resolves once the user has been stopped and has finished. */
   async work(): Promise<void> {
-    const { world, plan } = this.#commons.around
+    const { world, plan } = this.#context.env
     while (!this.#isOver) {
       if (this.#draws.chance(0.2)) this.#watch()
       await this.#act()
@@ -108,7 +108,7 @@ export class RestrictedUser implements StreamReader {
     const level = this.#level
     const changes = this.#changes
     const { type } = await this.#ask(this.#name, request)
-    const { census, report } = this.#commons.around
+    const { census, report } = this.#context.env
     if (type !== 'ok' || level === undefined || changes !== this.#changes) {
       if (type === 'failed' && level === 'none') census.count('refused for lack of permission')
       return
@@ -160,7 +160,7 @@ export class RestrictedUser implements StreamReader {
     return this.#draws.pick<Request>([
       put,
       { type: 'txn', compares: [], success: [put], failure: [] },
-      { type: 'compact', revision: Math.max(1, this.#commons.highestRevision) },
+      { type: 'compact', revision: Math.max(1, this.#context.highestRevision) },
       { type: 'range', key: 'p/', rangeEnd: '\0' },
       { type: 'put', key: 'q/1', value: this.#value() },
     ])
@@ -179,14 +179,14 @@ export class RestrictedUser implements StreamReader {
   }
 
   later(delayMs: number, run: () => void): void {
-    const { world } = this.#commons.around
+    const { world } = this.#context.env
     world.after(world.outside, delayMs, 'watch', run)
   }
 
   onResponse(stream: SimWatchStream, response: WatchResponse): void {
     const watch = this.#watches.find((one) => one.stream === stream)
     if (watch === undefined) return
-    const { census, report } = this.#commons.around
+    const { census, report } = this.#context.env
     for (const { kv } of watchResponseOf(response, this.nowMs).events ?? []) {
       const isForeign = kv.key >= ALL.rangeEnd
       if (kv.modRevision < (isForeign ? this.#since : watch.forbiddenFrom)) continue
@@ -212,15 +212,15 @@ export class RestrictedUser implements StreamReader {
     this.onEnd(stream)
   }
 
-  #ask(user: string, request: Request): ReturnType<Commons['recorder']['perform']> {
+  #ask(user: string, request: Request): ReturnType<ClientContext['recorder']['perform']> {
     const member = this.#anyone()
     if (member === undefined) return Promise.resolve({ type: 'failed', error: 'refused' })
-    const { recorder } = this.#commons
+    const { recorder } = this.#context
     return recorder.perform(user, this.#draws, member, TIMEOUT_MS, request, user)
   }
 
   #anyone(): SimMember | undefined {
-    const up = this.#commons.members.filter(({ state }) => state === 'up')
+    const up = this.#context.members.filter(({ state }) => state === 'up')
     return up.length === 0 ? undefined : this.#draws.pick(up)
   }
 

@@ -16,7 +16,7 @@ import { Faults } from './faults.ts'
 import { FinalStates } from './final-states.ts'
 import { Invariants, observeStateHashes } from './invariants.ts'
 import { GAIN_MS, isForEndurance, outliveLeaders } from './lease-endurance.ts'
-import { SimMember, type Surroundings } from './member.ts'
+import { SimMember, type Environment } from './member.ts'
 import { SimNetwork } from './network.ts'
 import { foundedOrigin, founders, foundersBy } from './origin.ts'
 import type { Plan } from './plan.ts'
@@ -27,7 +27,7 @@ import { observeInside } from './rare-events.ts'
 import { Timeline } from './timeline.ts'
 import { installGlobals } from './virtual-globals.ts'
 import { SimWatcher } from './watcher.ts'
-import { SimClient, type Commons } from './workload.ts'
+import { SimClient, type ClientContext } from './workload.ts'
 import { World, type Owner } from './world.ts'
 
 const HEALTHY_MS = 5000
@@ -71,8 +71,8 @@ class Run {
   readonly #census = new Census()
   readonly #timeline: Timeline
   readonly #invariants: Invariants
-  readonly #around: Surroundings
-  readonly #commons: Commons
+  readonly #env: Environment
+  readonly #context: ClientContext
   readonly #faults: Faults
   readonly #watchers: SimWatcher[]
   readonly #recorder: Recorder
@@ -91,7 +91,7 @@ class Run {
     const network = new SimNetwork(world, plan.seed, plan.latencyMs, plan.loss, this.#census)
     const isSnapshotUnderWay = (): boolean => network.snapshots > 0
     this.#invariants = new Invariants(world, this.#census, report, isSnapshotUnderWay)
-    this.#around = {
+    this.#env = {
       plan,
       world,
       network,
@@ -100,14 +100,14 @@ class Run {
       timeline: this.#timeline,
       report,
     }
-    this.#recorder = new Recorder(this.#around)
+    this.#recorder = new Recorder(this.#env)
     const all = founders(plan.members)
-    this.#commons = {
-      around: this.#around,
+    this.#context = {
+      env: this.#env,
       recorder: this.#recorder,
       members: all.map(({ id }, i) => {
         const origin = foundedOrigin(id, foundersBy(id, all, plan.messageBytes))
-        return new SimMember(this.#around, i + 1, id, origin)
+        return new SimMember(this.#env, i + 1, id, origin)
       }),
       isOver: false,
       isHealthy: false,
@@ -117,7 +117,7 @@ class Run {
       hashes: new Map(),
       observations: [],
     }
-    this.#faults = new Faults(this.#commons)
+    this.#faults = new Faults(this.#context)
     this.#watchers = this.#newWatchers()
   }
 
@@ -149,7 +149,7 @@ class Run {
   #newWatchers(): SimWatcher[] {
     let ids = 0
     const nextId = (): number => ++ids
-    const { members } = this.#commons
+    const { members } = this.#context
     const plain = {
       key: undefined,
       prevKv: false,
@@ -162,50 +162,50 @@ class Run {
     } as const
     // Each founder has one watcher that sees every event.
     const observers = members.map(
-      (member, i) => new SimWatcher(this.#commons, { ...plain, number: 100 + i }, member, nextId),
+      (member, i) => new SimWatcher(this.#context, { ...plain, number: 100 + i }, member, nextId),
     )
     const others = this.#plan.watchers.map(
-      (watcher) => new SimWatcher(this.#commons, watcher, undefined, nextId),
+      (watcher) => new SimWatcher(this.#context, watcher, undefined, nextId),
     )
     return [...observers, ...others]
   }
 
   async #live(): Promise<void> {
-    const { members } = this.#commons
+    const { members } = this.#context
     const world = this.#world
     for (const member of members) member.start()
     this.#faults.plan(this.#plan.faults)
-    const clients = this.#plan.clients.map((plan) => new SimClient(this.#commons, plan))
+    const clients = this.#plan.clients.map((plan) => new SimClient(this.#context, plan))
     this.#clients = clients
     const busy = [...clients, ...this.#watchers].map((one) => one.run())
-    if (this.#plan.hasUsers) void new Permissions(this.#commons).run()
+    if (this.#plan.hasUsers) void new Permissions(this.#context).run()
     await world.sleep(this.#plan.durationMs)
     this.#timeline.add('world', 'everything is healed')
     this.#faults.heal()
-    const recovery = new Recovery(this.#commons, this.#faults, this.#watchers)
+    const recovery = new Recovery(this.#context, this.#faults, this.#watchers)
     if (!(await recovery.settle())) return
     this.#timeline.add('world', 'the cluster has recovered')
     this.#healthyFrom = world.nowMs
-    this.#commons.isHealthy = true
+    this.#context.isHealthy = true
     await world.sleep(HEALTHY_MS)
-    this.#commons.isOver = true
-    for (const watcher of this.#watchers) watcher.hurry()
+    this.#context.isOver = true
+    for (const watcher of this.#watchers) watcher.readAtFullSpeed()
     await Promise.all(busy.slice(0, clients.length))
     await this.#endLeases()
-    await checkSpaceRecovery(this.#commons)
-    this.#commons.isOver = false
+    await checkSpaceRecovery(this.#context)
+    this.#context.isOver = false
     for (const watcher of this.#watchers) void watcher.run()
     if (!(await recovery.converge())) return
     // Lets the watches receive the events in flight.
     await world.sleep(IN_FLIGHT_MS)
-    this.#commons.isOver = true
-    this.#finals = await new FinalStates(this.#around).collect(recovery.activeMembers())
+    this.#context.isOver = true
+    this.#finals = await new FinalStates(this.#env).collect(recovery.activeMembers())
   }
 
   async #endLeases(): Promise<void> {
     const ended = this.#world.sleep(LEASES_MS)
     if (isForEndurance(this.#plan)) {
-      await outliveLeaders(this.#commons, () => this.#faults.transferAway())
+      await outliveLeaders(this.#context, () => this.#faults.transferAway())
     }
     await ended
   }
@@ -226,7 +226,7 @@ class Run {
     return {
       operations: [...this.#recorder.operations, ...this.#recorder.unanswered],
       watches: this.#watchers.flatMap(({ watches }) => watches),
-      observations: this.#commons.observations,
+      observations: this.#context.observations,
       finals: this.#finals,
       logs: this.#invariants.memberLogs(),
     }

@@ -8,13 +8,13 @@
 
 import type { MemberId } from '../../src/raft/types.ts'
 import type { SeededRandom } from '../support/seeded-random.ts'
-import type { SimMember, Surroundings } from './member.ts'
+import type { SimMember, Environment } from './member.ts'
 import type { Moment } from './moments.ts'
 
 const ROUND_TRIPS = 4
 
-export class ShortReigns {
-  readonly #around: Surroundings
+export class ShortTerms {
+  readonly #env: Environment
   readonly #members: readonly SimMember[]
   readonly #draws: SeededRandom
   readonly #stop: () => void
@@ -26,23 +26,23 @@ export class ShortReigns {
 
   /** No member is cut off once `isHealed` returns true. */
   constructor(
-    around: Surroundings,
+    env: Environment,
     members: readonly SimMember[],
     draws: SeededRandom,
     isHealed: () => boolean,
   ) {
     this.#isHealed = isHealed
-    this.#around = around
+    this.#env = env
     this.#members = members
     this.#draws = draws
-    this.#stop = around.invariants.moments.listen((moment, id) => this.#on(moment, id))
+    this.#stop = env.invariants.moments.listen((moment, id) => this.#on(moment, id))
   }
 
   /** Stops cutting off leaders. With `heals`, also reconnects the last one. */
   end(heals: boolean): void {
     this.#isOver = true
     this.#stop()
-    if (heals) this.#mend()
+    if (heals) this.#reconnect()
   }
 
   #on(moment: Moment, id: MemberId): void {
@@ -50,19 +50,19 @@ export class ShortReigns {
     if (moment !== 'leads') return
     this.#waitsFor = undefined
     const end = this.#draws.pick(['at once', 'commits', 'later'])
-    const longMs = 2 * ROUND_TRIPS * this.#around.plan.latencyMs
+    const longMs = 2 * ROUND_TRIPS * this.#env.plan.latencyMs
     if (end === 'commits') this.#waitsFor = id
     else this.#cutOff(id, end === 'later' ? longMs * this.#draws.fraction() : 0)
   }
 
   #cutOff(id: MemberId, afterMs: number): void {
-    const { world, network, census, timeline } = this.#around
+    const { world, network, census, timeline } = this.#env
     this.#waitsFor = undefined
     world.after(world.outside, afterMs, 'fault', () => {
       if (this.#isOver || this.#isHealed()) return
       census.tally('reign cut short')
       timeline.add('world', `cuts off ${id}, since it leads`)
-      this.#mend()
+      this.#reconnect()
       this.#cut = this.#members.flatMap((member) =>
         member.id === id
           ? []
@@ -75,8 +75,8 @@ export class ShortReigns {
     })
   }
 
-  #mend(): void {
-    for (const [from, to] of this.#cut) this.#around.network.mend(from, to)
+  #reconnect(): void {
+    for (const [from, to] of this.#cut) this.#env.network.reconnect(from, to)
     this.#cut = []
   }
 }

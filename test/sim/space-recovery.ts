@@ -2,15 +2,15 @@
 
 import type { Outcome, Request } from './check/history.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
-import type { Commons } from './workload.ts'
+import type { ClientContext } from './workload.ts'
 
 const ATTEMPTS = 3
 const BETWEEN_MS = 2000
 const TIMEOUT_MS = 9000
 
 /** Runs without other clients or faults. */
-export async function checkSpaceRecovery({ around, recorder, members }: Commons): Promise<void> {
-  const { world, plan, report } = around
+export async function checkSpaceRecovery({ env, recorder, members }: ClientContext): Promise<void> {
+  const { world, plan, report } = env
   if (plan.quotaBytes === 0) return
   const draws = new SeededRandom(plan.seed, 'room')
   const ask = async (request: Request): Promise<Outcome> => {

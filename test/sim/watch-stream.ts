@@ -74,7 +74,7 @@ export class SimWatchStream
       if (this.isOver) return
       this.member.enter(
         'watch request',
-        () => this.#hand(bytes),
+        () => this.#deliver(bytes),
         () => undefined,
       )
     })
@@ -82,7 +82,7 @@ export class SimWatchStream
 
   onMessage(listener: (bytes: Uint8Array) => void): void {
     this.#listener = listener
-    this.#handHeld()
+    this.#deliverHeld()
   }
   onEnd(): void {
     return undefined
@@ -92,7 +92,7 @@ export class SimWatchStream
   }
   resume(): void {
     this.#isPaused = false
-    this.#handHeld()
+    this.#deliverHeld()
   }
   onDrain(listener: () => void): void {
     this.#onDrain = listener
@@ -117,12 +117,12 @@ export class SimWatchStream
     return hasRoom
   }
 
-  #hand(bytes: Uint8Array): void {
+  #deliver(bytes: Uint8Array): void {
     this.#held.push(bytes)
-    this.#handHeld()
+    this.#deliverHeld()
   }
 
-  #handHeld(): void {
+  #deliverHeld(): void {
     while (!this.#isPaused && this.#listener !== undefined) {
       const bytes = this.#held.shift()
       if (bytes === undefined) return

@@ -15,7 +15,7 @@ import type { SimMember } from './member.ts'
 import type { WatcherPlan } from './plan.ts'
 import { SimWatchStream, type StreamReader } from './watch-stream.ts'
 import { watchResponseOf } from './wire.ts'
-import type { Commons } from './workload.ts'
+import type { ClientContext } from './workload.ts'
 
 const LATENCY_MS = 0.5
 const SIDE_WATCHES_MAX = 4
@@ -36,7 +36,7 @@ interface OpenWatch {
 
 export class SimWatcher implements StreamReader {
   readonly watches: Recorded[] = []
-  readonly #commons: Commons
+  readonly #context: ClientContext
   readonly #plan: WatcherPlan
   readonly #draws: SeededRandom
   readonly #home: SimMember | undefined
@@ -58,20 +58,20 @@ export class SimWatcher implements StreamReader {
   #onEnd: () => void = () => undefined
 
   constructor(
-    commons: Commons,
+    context: ClientContext,
     plan: WatcherPlan,
     home: SimMember | undefined,
     nextId: () => number,
   ) {
-    this.#commons = commons
+    this.#context = context
     this.#plan = plan
     this.#home = home
     this.#nextId = nextId
-    this.#draws = new SeededRandom(commons.around.plan.seed, `watcher ${plan.number}`)
+    this.#draws = new SeededRandom(context.env.plan.seed, `watcher ${plan.number}`)
   }
 
   get nowMs(): number {
-    return this.#commons.around.world.nowMs
+    return this.#context.env.world.nowMs
   }
 
   get latencyMs(): number {
@@ -83,32 +83,32 @@ export class SimWatcher implements StreamReader {
   }
 
   /** Reads at full speed from now on, and stops changing its watches. */
-  hurry(): void {
+  readAtFullSpeed(): void {
     this.#isSlowed = false
   }
 
   later(delayMs: number, run: () => void): void {
-    const { world } = this.#commons.around
+    const { world } = this.#context.env
     world.after(world.outside, delayMs, 'watch', run)
   }
 
   async run(): Promise<void> {
-    const { world, plan } = this.#commons.around
+    const { world, plan } = this.#context.env
     const { busy } = plan
-    while (!this.#commons.isOver) {
+    while (!this.#context.isOver) {
       const stream = this.#stream
       if (stream === undefined) this.#begin()
       else if (this.nowMs - this.#streamSinceMs > this.#plan.patienceMs && this.#isSlowed) {
         this.#giveUp(stream)
       } else if (this.#isSlowed && this.#draws.chance(this.#plan.bustle)) this.#sideAction(stream)
-      if (this.#stream !== undefined && !isBusy(busy, this.nowMs)) await this.#disturbed(LOOK_MS)
+      if (this.#stream !== undefined && !isBusy(busy, this.nowMs)) await this.#waitForEnd(LOOK_MS)
       await world.sleep(20 + this.#draws.exponential(80))
     }
   }
 
   /** Resolves when the stream ends or the time has passed. */
-  #disturbed(ms: number): Promise<void> {
-    const { world } = this.#commons.around
+  #waitForEnd(ms: number): Promise<void> {
+    const { world } = this.#context.env
     return new Promise((resolve) => {
       const over = world.after(world.outside, ms, 'watch', resolve)
       this.#onEnd = () => {
@@ -134,7 +134,7 @@ export class SimWatcher implements StreamReader {
     if (this.#creating.length > 0) return 'a watch is not created'
     const all = [...this.#open.values()]
     if (all.some(({ isCancelling }) => isCancelling)) return 'a watch is not cancelled'
-    const { highestRevision } = this.#commons
+    const { highestRevision } = this.#context
     const begins = all.map(({ record }) => record?.request.startRevision ?? 0)
     if (!this.#awaitsProgress || Math.max(...begins) > highestRevision) return undefined
     return 'a progress request is not answered'
@@ -149,7 +149,7 @@ export class SimWatcher implements StreamReader {
     this.#awaitsProgress = false
     const last = this.watches.at(-1)
     if (last !== undefined && last.member !== member.name && this.next !== undefined) {
-      this.#commons.around.census.count('watch resumed on another member')
+      this.#context.env.census.count('watch resumed on another member')
     }
     stream.open()
     this.#picksIds = this.#draws.chance(0.5)
@@ -183,7 +183,7 @@ export class SimWatcher implements StreamReader {
     } else if (side.length > 0 && (side.length >= SIDE_WATCHES_MAX || draws.chance(0.4))) {
       const [watchId, watch] = draws.pick(side)
       watch.isCancelling = true
-      this.#commons.around.census.tally('watch cancelled by its client')
+      this.#context.env.census.tally('watch cancelled by its client')
       stream.ask({ case: 'cancelRequest', value: { watchId } })
     } else {
       // Avoids IDs in use: a cancellation that races with a watch's end would hit the next watch.
@@ -195,7 +195,7 @@ export class SimWatcher implements StreamReader {
 
   #sideRequest(): WatchRequest {
     const draws = this.#draws
-    const { keys } = this.#commons.around.plan
+    const { keys } = this.#context.env.plan
     const interval = draws.pick([
       { key: '\0', rangeEnd: '\0' },
       { key: 'k', rangeEnd: 'l' },
@@ -216,7 +216,7 @@ export class SimWatcher implements StreamReader {
   /** Undefined starts at the current revision. A negative start must be rejected. */
   #sideStart(): number | undefined {
     const draws = this.#draws
-    const { highestRevision, compacted } = this.#commons
+    const { highestRevision, compacted } = this.#context
     const kind = draws.weighted({
       now: 2,
       past: 2,
@@ -278,7 +278,7 @@ export class SimWatcher implements StreamReader {
     if (this.#home !== undefined && this.#home.state !== 'gone') {
       return this.#home.state === 'up' ? this.#home : undefined
     }
-    const up = this.#commons.members.filter(({ state }) => state === 'up')
+    const up = this.#context.members.filter(({ state }) => state === 'up')
     return up.length === 0 ? undefined : this.#draws.pick(up)
   }
 
@@ -307,7 +307,7 @@ export class SimWatcher implements StreamReader {
   onResponse(stream: SimWatchStream, response: WireResponse): void {
     if (this.#stream !== stream || stream.isOver) return
     const seen = watchResponseOf(response, this.nowMs)
-    const { world, census } = this.#commons.around
+    const { world, census } = this.#context.env
     world.note(seen.revision)
     census.tally('watch event', seen.events?.length ?? 0)
     if (this.readMs > 500) this.#wasSlow = true
@@ -316,7 +316,7 @@ export class SimWatcher implements StreamReader {
     const watch = this.#open.get(response.watchId)
     if (watch === undefined) {
       const what = `${stream.member.name} sent ${seen.type} for watch ${response.watchId}, which is not open`
-      return this.#commons.around.report('watch-protocol', what)
+      return this.#context.env.report('watch-protocol', what)
     }
     watch.record?.responses.push(seen)
     if (watch.isMain) this.#follow(seen)
@@ -327,11 +327,11 @@ export class SimWatcher implements StreamReader {
     const watch = this.#creating.shift()
     if (watch === undefined) {
       const what = `${stream.member.name} created a watch that was not requested`
-      return this.#commons.around.report('watch-protocol', what)
+      return this.#context.env.report('watch-protocol', what)
     }
     if (watch.record === undefined && !response.canceled) {
       const what = `${stream.member.name} created a watch from a negative revision`
-      return this.#commons.around.report('watch-protocol', what)
+      return this.#context.env.report('watch-protocol', what)
     }
     watch.record?.responses.push(seen)
     if (response.canceled) {
@@ -341,7 +341,7 @@ export class SimWatcher implements StreamReader {
 
   #onProgressOfAll(seen: WatchResponse): void {
     this.#awaitsProgress = false
-    this.#commons.around.census.count('progress request answered')
+    this.#context.env.census.count('progress request answered')
     for (const { record } of this.#open.values()) record?.responses.push(seen)
   }
 
@@ -352,7 +352,7 @@ export class SimWatcher implements StreamReader {
     { compactRevision = 0 }: WatchResponse,
   ): void {
     this.#open.delete(id)
-    const { census } = this.#commons.around
+    const { census } = this.#context.env
     if (compactRevision > 0) census.count('watch ended by a compaction')
     if (watch.record !== undefined) {
       const reason = compactRevision > 0 ? 'broken' : 'cancelled'
@@ -360,7 +360,7 @@ export class SimWatcher implements StreamReader {
     }
     if (!watch.isMain && !watch.isCancelling && compactRevision === 0) {
       const what = `${stream.member.name} cancelled a watch without a request`
-      this.#commons.around.report('watch-protocol', what)
+      this.#context.env.report('watch-protocol', what)
     }
     if (!watch.isMain) return
     this.#wasCompacted = compactRevision > 0
@@ -377,6 +377,6 @@ export class SimWatcher implements StreamReader {
     this.next = Math.max(this.next ?? 0, seen.revision + 1)
     if (!this.#wasSlow) return
     this.#wasSlow = false
-    this.#commons.around.census.count('slow watch that caught up')
+    this.#context.env.census.count('slow watch that caught up')
   }
 }

@@ -5,7 +5,7 @@ import type { Observation, Outcome, Request } from './check/history.ts'
 import type { Recorder } from './client.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 import { Elections } from './elections.ts'
-import type { SimMember, Surroundings } from './member.ts'
+import type { SimMember, Environment } from './member.ts'
 import type { Action, ClientPlan } from './plan.ts'
 import { RequestMaker } from './request-maker.ts'
 import { Upkeep } from './maintenance.ts'
@@ -16,8 +16,8 @@ export interface HashSeen {
 }
 
 /** State that all clients share: the members, and what is known of other clients' work. */
-export interface Commons {
-  readonly around: Surroundings
+export interface ClientContext {
+  readonly env: Environment
   readonly recorder: Recorder
   readonly members: SimMember[]
   isOver: boolean
@@ -36,7 +36,7 @@ const LOCKS = ['lock-a', 'lock-b'] as const
 const PREVIOUS = { prevKv: true } as const
 
 export class SimClient {
-  readonly #commons: Commons
+  readonly #context: ClientContext
   readonly #plan: ClientPlan
   readonly #name: string
   readonly #draws: SeededRandom
@@ -48,16 +48,16 @@ export class SimClient {
   /** The rounds that it has run. */
   readonly done: number[] = []
 
-  constructor(commons: Commons, plan: ClientPlan) {
-    this.#commons = commons
+  constructor(context: ClientContext, plan: ClientPlan) {
+    this.#context = context
     this.#plan = plan
     this.#name = `c${plan.number}`
-    this.#draws = new SeededRandom(commons.around.plan.seed, `client ${plan.number}`)
-    this.#requests = new RequestMaker(this.#name, this.#draws, commons, commons.around.plan.keys)
-    this.#member = commons.members[plan.number % commons.members.length]!
-    this.#upkeep = new Upkeep(commons, this.#draws, plan.timeoutMs)
+    this.#draws = new SeededRandom(context.env.plan.seed, `client ${plan.number}`)
+    this.#requests = new RequestMaker(this.#name, this.#draws, context, context.env.plan.keys)
+    this.#member = context.members[plan.number % context.members.length]!
+    this.#upkeep = new Upkeep(context, this.#draws, plan.timeoutMs)
     this.#elections = new Elections(
-      commons,
+      context,
       this.#draws,
       this.#name,
       (request, timeoutMs, member) => this.#ask(request, timeoutMs, member),
@@ -69,16 +69,16 @@ export class SimClient {
   }
 
   async run(): Promise<void> {
-    const { world } = this.#commons.around
+    const { world } = this.#context.env
     const only = this.#plan.only && new Set(this.#plan.only)
     let dueMs = 0
-    for (let round = 1; !this.#commons.isOver; round++) {
+    for (let round = 1; !this.#context.isOver; round++) {
       this.#draws.turnTo(round)
       dueMs = this.#next(dueMs)
       // Skips a round whose time passed during a slow call.
       if (dueMs < world.nowMs) continue
       await world.sleep(dueMs - world.nowMs)
-      if (this.#commons.isOver) return
+      if (this.#context.isOver) return
       if (only?.has(round) === false) continue
       this.done.push(round)
       this.#requests.begin(round)
@@ -86,13 +86,13 @@ export class SimClient {
       const outcome = await this.#act(action)
       if (outcome.type === 'ok') continue
       const mustMove = this.#member.state === 'gone'
-      if (mustMove || (this.#plan.wanders && outcome.type === 'unknown')) this.#wander()
+      if (mustMove || (this.#plan.wanders && outcome.type === 'unknown')) this.#switchMember()
     }
   }
 
   /** Returns when the next round is due, regardless of what happens until then. */
   #next(dueMs: number): number {
-    const { busy, durationMs } = this.#commons.around.plan
+    const { busy, durationMs } = this.#context.env.plan
     const { thinkMs, idleMs } = this.#plan
     const pauseMs = this.#draws.exponential(1)
     const soonMs = dueMs + pauseMs * thinkMs
@@ -106,18 +106,18 @@ export class SimClient {
     return BigInt(1000 + this.#plan.number * 100_000 + part * 50_000 + this.done.at(-1)!)
   }
 
-  #wander(): void {
-    const candidates = this.#commons.members.filter(({ state }) => state !== 'gone')
+  #switchMember(): void {
+    const candidates = this.#context.members.filter(({ state }) => state !== 'gone')
     if (candidates.length > 0) this.#member = this.#draws.pick(candidates)
   }
 
   async #act(action: Action): Promise<Outcome> {
     if (action === 'lock') return this.#lock()
     if (action === 'grant') return this.#grant()
-    if (action === 'bury') return this.#deleteAndCompact()
-    if (action === 'nurse') return this.#renewNearExpiry()
+    if (action === 'delete-and-compact') return this.#deleteAndCompact()
+    if (action === 'renew-near-expiry') return this.#renewNearExpiry()
     if (action === 'hand-over') return this.#handOver()
-    if (action === 'tour') return this.#readEachMember()
+    if (action === 'read-each-member') return this.#readEachMember()
     if (action === 'upkeep') return this.#upkeep.act(this.#member)
     if (action === 'make-room') return this.#freeSpace()
     if (action === 'campaign') {
@@ -144,7 +144,7 @@ export class SimClient {
 
   /** Recovers from a full quota like an operator: compacts the history and disarms the alarms. */
   async #freeSpace(): Promise<Outcome> {
-    const { census } = this.#commons.around
+    const { census } = this.#context.env
     const looked = await this.#ask({ type: 'alarm' })
     if (looked.type !== 'ok' || looked.result.type !== 'alarm') return looked
     const { withoutSpace } = looked.result
@@ -162,7 +162,7 @@ export class SimClient {
   /** Reads from every member in turn. */
   async #readEachMember(): Promise<Outcome> {
     let last: Outcome = { type: 'unknown' }
-    for (const member of this.#commons.members.slice()) {
+    for (const member of this.#context.members.slice()) {
       if (member.state === 'gone') continue
       const all = { type: 'range', key: '\0', rangeEnd: '\0', serializable: true } as const
       last = await this.#ask(all, this.#plan.timeoutMs, member)
@@ -172,13 +172,13 @@ export class SimClient {
 
   /** Reuses some IDs after their leases are gone. */
   async #grant(): Promise<Outcome> {
-    const { leases } = this.#commons
+    const { leases } = this.#context
     const isOld = leases.length > 0 && this.#draws.chance(0.15)
     const lease = isOld ? this.#draws.pick(leases.slice(-10)) : this.#newLease()
     const ttl = this.#draws.pick([2, 3, 5, 8])
     const outcome = await this.#ask({ type: 'lease-grant', lease, ttl })
     if (outcome.type === 'failed') return outcome
-    this.#commons.leases.push(lease)
+    this.#context.leases.push(lease)
     if (this.#draws.chance(0.4)) {
       const look = { type: 'lease-time-to-live', lease } as const
       await this.#ask(look, this.#plan.timeoutMs, this.#anyone())
@@ -192,7 +192,7 @@ export class SimClient {
    * grants the same ID again at once.
    */
   async #renewNearExpiry(): Promise<Outcome> {
-    const { world } = this.#commons.around
+    const { world } = this.#context.env
     const draws = this.#draws
     const lease = this.#newLease()
     const granted = await this.#ask({ type: 'lease-grant', lease, ttl: 2 })
@@ -201,7 +201,7 @@ export class SimClient {
     await this.#ask(look, this.#plan.timeoutMs, this.#anyone())
     await this.#ask({ type: 'put', key: `l${lease}`, value: this.#requests.value(), lease })
     let last: Outcome = granted
-    for (let left = draws.between(2, 5); left > 0 && !this.#commons.isHealthy; left--) {
+    for (let left = draws.between(2, 5); left > 0 && !this.#context.isHealthy; left--) {
       await world.sleep(2000 * (0.6 + 0.5 * draws.fraction()))
       const keepAlive = { type: 'lease-keep-alive', lease } as const
       last = await this.#ask(keepAlive, this.#plan.timeoutMs, this.#anyone())
@@ -216,7 +216,7 @@ export class SimClient {
 
   /** Releases a lock at about the time when the waiter's lease expires. */
   async #handOver(): Promise<Outcome> {
-    const { world } = this.#commons.around
+    const { world } = this.#context.env
     const draws = this.#draws
     const name = `lock-${this.#name}`
     const [holder, waiter] = [this.#newLease(), this.#newLease(1)]
@@ -238,13 +238,13 @@ export class SimClient {
   }
 
   #anyone(): SimMember {
-    const up = this.#commons.members.filter(({ state }) => state === 'up')
+    const up = this.#context.members.filter(({ state }) => state === 'up')
     return up.length === 0 ? this.#member : this.#draws.pick(up)
   }
 
   /** Grants a lease, takes the lock, holds it for a while, and unlocks. */
   async #lock(): Promise<Outcome> {
-    const { world } = this.#commons.around
+    const { world } = this.#context.env
     const draws = this.#draws
     const lease = this.#newLease()
     const granted = await this.#ask({ type: 'lease-grant', lease, ttl: draws.pick([2, 4, 8]) })
@@ -252,7 +252,7 @@ export class SimClient {
     const name = draws.pick(LOCKS)
     const fromMs = world.nowMs
     const locked = await this.#ask({ type: 'lock', name, lease }, 6000)
-    const { census } = this.#commons.around
+    const { census } = this.#context.env
     if (locked.type !== 'ok' || locked.result.type !== 'lock') {
       const error = locked.type === 'unknown' ? locked.error : undefined
       if (error?.includes('session is expired') === true) census.count('lock lost with its lease')
@@ -272,7 +272,7 @@ export class SimClient {
     timeoutMs = this.#plan.timeoutMs,
     member = this.#member,
   ): Promise<Outcome> {
-    const { recorder, around, isHealthy } = this.#commons
+    const { recorder, env, isHealthy } = this.#context
     const wasUp = member.state === 'up'
     const { installs } = member
     const outcome = await recorder.perform(
@@ -288,29 +288,29 @@ export class SimClient {
     const isExcused = !wasUp || isPassedOver || request.type === 'lock'
     if (isHealthy && !isExcused && outcome.type === 'unknown') {
       const what = `${request.type} at ${member.name} was not answered (${outcome.error})`
-      around.report('not-live', `${what}, although all faults were healed`)
+      env.report('not-live', `${what}, although all faults were healed`)
     }
     return outcome
   }
 
   #onNoSpace(): void {
-    const { census, plan, report } = this.#commons.around
+    const { census, plan, report } = this.#context.env
     census.count('refused for lack of space')
     this.#hadNoSpace = true
     if (plan.quotaBytes === 0) report('no-space', 'there is no quota')
   }
 
   #learn(request: Request, outcome: Outcome): void {
-    const { census } = this.#commons.around
+    const { census } = this.#context.env
     if (outcome.type === 'failed' && outcome.error === 'lease-not-found') {
       if (request.type !== 'lease-grant') census.tally('lease not found')
     }
     if (outcome.type === 'failed' && outcome.error === 'no-space') this.#onNoSpace()
     if (outcome.type !== 'ok') return
     const { result, revision } = outcome
-    this.#commons.highestRevision = Math.max(this.#commons.highestRevision, revision)
+    this.#context.highestRevision = Math.max(this.#context.highestRevision, revision)
     if (request.type === 'compact') {
-      this.#commons.compacted = Math.max(this.#commons.compacted, request.revision)
+      this.#context.compacted = Math.max(this.#context.compacted, request.revision)
     }
     if (result.type === 'txn' && !result.succeeded) census.count('txn that failed its compare')
     if (result.type === 'put' && this.#hadNoSpace) {

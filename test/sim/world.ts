@@ -181,7 +181,7 @@ export class World {
   }
 
   /** Hands the rest of the current step to the owner. */
-  hand(owner: Owner, kind: string, run: () => void): void {
+  runAs(owner: Owner, kind: string, run: () => void): void {
     if (owner.isDead) return
     if (owner.isPaused) {
       this.after(owner, 0, kind, run)

@@ -1,6 +1,6 @@
 /**
- * Tracks each member's completed log writes, which must be there at its next start. promises.ts
- * checks the disks themselves, while this file checks what a start recovers from them.
+ * Tracks each member's completed log writes, which must be there at its next start.
+ * durability-rules.ts checks the disks themselves; this file checks what a start recovers.
  */
 
 import type { Entry, HardState, MemberId } from '../../src/raft/types.ts'

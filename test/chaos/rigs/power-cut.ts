@@ -131,7 +131,7 @@ class Chain {
       recorder: this.#recorder,
       identity: () => ({}),
       members: () => cluster.members,
-      told: () => this.#watches.told,
+      watchedRevision: () => this.#watches.watchedRevision,
       isPlain: false,
     })
     while (this.#cutCount < cuts && this.#problems.length === 0) await this.#cutOnce(cluster)

@@ -23,7 +23,7 @@ import type {
   Observation,
   Operation,
   RevisionChanges,
-  ToldLeader,
+  ObservedLeader,
   Watch,
   WatchEnd,
   WatchResponse,
@@ -36,7 +36,7 @@ export type HistoryLine =
   | { readonly line: 'told'; readonly watch: number; readonly response: WatchResponse }
   | { readonly line: 'watch-end'; readonly watch: number; readonly end: WatchEnd }
   | { readonly line: 'observation'; readonly observation: Omit<Observation, 'told'> }
-  | { readonly line: 'leader'; readonly observation: number; readonly told: ToldLeader }
+  | { readonly line: 'leader'; readonly observation: number; readonly told: ObservedLeader }
   | { readonly line: 'final'; readonly final: FinalState }
   | { readonly line: 'log'; readonly member: string; readonly changes: RevisionChanges }
   /** The options for checking the run. The last such line wins. */
@@ -119,7 +119,7 @@ type Growing<T> = { -readonly [Field in keyof T]: T[Field] }
 export class HistoryReader {
   readonly #operations: Operation[] = []
   readonly #watches = new Map<number, Growing<Watch> & { responses: WatchResponse[] }>()
-  readonly #observations = new Map<number, Observation & { readonly told: ToldLeader[] }>()
+  readonly #observations = new Map<number, Observation & { readonly told: ObservedLeader[] }>()
   readonly #finals: FinalState[] = []
   readonly #logs = new Map<string, RevisionChanges[]>()
   options: JudgeOptions = {}

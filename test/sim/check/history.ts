@@ -240,10 +240,10 @@ export interface Observation {
   readonly member: string
   readonly calledAt: number
   readonly name: string
-  readonly told: readonly ToldLeader[]
+  readonly told: readonly ObservedLeader[]
 }
 
-export interface ToldLeader {
+export interface ObservedLeader {
   readonly at: number
   /** The revision in the response header. */
   readonly revision: number

@@ -18,7 +18,7 @@ export function isOfEverything({ request }: Watch): boolean {
   return isEverything(request) && !request.noPut && !request.noDelete
 }
 
-export interface ToldRevision extends RevisionChanges {
+export interface ObservedRevision extends RevisionChanges {
   /** False if more events may have been in flight when the watch broke. */
   readonly isWhole: boolean
 }
@@ -27,7 +27,7 @@ export interface ToldRevision extends RevisionChanges {
 export function toldRevisions(
   { responses }: Watch,
   isWanted: (revision: number) => boolean = () => true,
-): ToldRevision[] {
+): ObservedRevision[] {
   const byRevision = new Map<number, KvEvent[]>()
   for (const { events = [] } of responses) {
     for (const event of events) {

@@ -1,6 +1,6 @@
 /** Mutations of elections and the space quota. */
 
-import type { History, KeyValue, Observation, Operation, ToldLeader } from '../history.ts'
+import type { History, KeyValue, Observation, Operation, ObservedLeader } from '../history.ts'
 import { needsSpace } from '../space-checks.ts'
 import { contendersOf } from '../steps.ts'
 import {
@@ -217,7 +217,7 @@ function withLeader(
   return withAnswer(history, one, { result: { type: 'leader', kv: change(result.kv) } })
 }
 
-function withTold(history: History, one: Observation, told: readonly ToldLeader[]): History {
+function withTold(history: History, one: Observation, told: readonly ObservedLeader[]): History {
   return withObservation(history, one, { ...one, told })
 }
 

@@ -9,7 +9,7 @@ import {
   type History,
   type KeyValue,
   type Observation,
-  type ToldLeader,
+  type ObservedLeader,
   type Operation,
   type Outcome,
   type Request,
@@ -144,7 +144,7 @@ class Run {
     const { store, observers } = this.#cluster
     const name = 'lock'
     this.#agenda.at(this.#random.uniform(0, 60), () => {
-      const told: ToldLeader[] = []
+      const told: ObservedLeader[] = []
       const member = this.#random.pick(MEMBERS)
       const calledAt = this.#agenda.now
       this.#observations.push({ id: i, client: `o${i}`, member, calledAt, name, told })
