@@ -7,8 +7,10 @@ import { TEST_FACTOR } from './test/support/test-factor.ts'
 /** No test measures speed, so this timeout only ends tests that hang. */
 const TIMEOUT_MS = 3 * PATIENCE_MS * TEST_FACTOR
 
-/** These tests start processes or run whole clusters. */
-const LONG = ['test/{chaos,console,integration,interop}/**/*.test.ts', 'test/sim/**/*.test.ts']
+/** These tests replace the global timers, so each file needs a process of its own. */
+const SIMULATIONS = ['test/sim/*.test.ts', 'test/sim/profiles/*.test.ts']
+/** These tests start processes. */
+const LONG = ['test/{chaos,console,integration,interop}/**/*.test.ts']
 
 const COMMON = {
   setupFiles: ['test/support/laws.ts'],
@@ -18,6 +20,8 @@ const COMMON = {
   // A concurrent test may start its own cluster.
   maxConcurrency: 2,
   unstubEnvs: true,
+  // Starting a process and reloading the modules takes longer than most tests.
+  isolate: false,
 }
 
 export default defineConfig({
@@ -27,15 +31,14 @@ export default defineConfig({
     maxWorkers: availableParallelism() + 1,
     // Projects run in name order, so that no worker is left with a long file at the end.
     projects: [
+      { test: { ...COMMON, name: 'isolated', include: SIMULATIONS, isolate: true } },
       { test: { ...COMMON, name: 'long', include: LONG } },
       {
         test: {
           ...COMMON,
           name: 'short',
           include: ['test/**/*.test.ts'],
-          exclude: LONG,
-          // Starting a process and reloading the modules takes longer than most of these tests.
-          isolate: false,
+          exclude: [...SIMULATIONS, ...LONG],
         },
       },
     ],

@@ -17,6 +17,8 @@ ensureBuild()
 
 const vitest = join(ROOT, 'node_modules', 'vitest', 'vitest.mjs')
 const path = folder === undefined ? process.env.PATH : `${process.env.PATH}${delimiter}${folder}`
+// Every Node process would spend 60 ms loading these certificates, and tests use only loopback.
+delete process.env.NODE_EXTRA_CA_CERTS
 const child = spawn(process.execPath, [vitest, 'run', ...process.argv.slice(2)], {
   cwd: ROOT,
   stdio: 'inherit',
