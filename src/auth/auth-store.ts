@@ -22,7 +22,7 @@ import type { AuthenticatedUser } from './identity.ts'
 import { ALL_PERMISSIONS, keyPermissionsOf, type KeyPermissions } from './key-permissions.ts'
 
 /** This user must exist before authentication can be enabled. */
-const ROOT_USER = 'root'
+export const ROOT_USER = 'root'
 /** A user with this role may do everything, even if no such role has been created. */
 export const ROOT_ROLE = 'root'
 

@@ -21,6 +21,7 @@ export const ENUMS: Readonly<Record<string, Readonly<Record<string, number>>>> =
     NOT_SERVING: 2,
     SERVICE_UNKNOWN: 3,
   },
+  'standbypb.KeyChange.Kind': { PUT: 0, DELETE: 1, DELETE_RANGE: 2, REVOKE: 3 },
 }
 
 /** By full name. A field's type is one of protobuf's, or the name of an enum or a message. */
@@ -416,6 +417,69 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
   'grpc.health.v1.HealthCheckResponse': [
     [1, 'status', 'grpc.health.v1.HealthCheckResponse.ServingStatus'],
   ],
+  'standbypb.StatusRequest': [[1, 'with_leases', 'bool']],
+  'standbypb.StandbyStatus': [
+    [1, 'cluster_id', 'uint64'],
+    [2, 'source', 'string'],
+    [3, 'revision', 'int64'],
+    [4, 'compact_revision', 'int64'],
+    [5, 'auth_revision', 'uint64'],
+    [6, 'auth_enabled', 'bool'],
+    [7, 'attempt', 'uint64'],
+    [8, 'is_promoted', 'bool'],
+    [9, 'leases', 'standbypb.LeaseTtl', 'repeated'],
+  ],
+  'standbypb.LeaseTtl': [
+    [1, 'ID', 'int64'],
+    [2, 'TTL', 'int64'],
+  ],
+  'standbypb.AppendRequest': [
+    [1, 'after_revision', 'int64'],
+    [2, 'leases', 'standbypb.LeaseTtl', 'repeated'],
+    [3, 'revisions', 'standbypb.WholeRevision', 'repeated'],
+    [4, 'ended_leases', 'standbypb.LeaseTtl', 'repeated'],
+  ],
+  'standbypb.WholeRevision': [[1, 'changes', 'standbypb.KeyChange', 'repeated']],
+  'standbypb.KeyChange': [
+    [1, 'kind', 'standbypb.KeyChange.Kind'],
+    [2, 'key', 'bytes'],
+    [3, 'value', 'bytes'],
+    [4, 'lease', 'int64'],
+    [5, 'version', 'int64'],
+    [6, 'create_revision', 'int64'],
+    [7, 'range_end', 'bytes'],
+    [8, 'count', 'int64'],
+  ],
+  'standbypb.SetUsersRequest': [
+    [1, 'enabled', 'bool'],
+    [2, 'auth_revision', 'uint64'],
+    [3, 'users', 'standbypb.SourceUser', 'repeated'],
+    [4, 'roles', 'standbypb.SourceRole', 'repeated'],
+  ],
+  'standbypb.SourceUser': [
+    [1, 'name', 'string'],
+    [2, 'password_hash', 'string'],
+    [3, 'no_password', 'bool'],
+    [4, 'roles', 'string', 'repeated'],
+  ],
+  'standbypb.SourceRole': [
+    [1, 'name', 'string'],
+    [2, 'permissions', 'authpb.Permission', 'repeated'],
+  ],
+  'standbypb.CompactRequest': [[1, 'revision', 'int64']],
+  'standbypb.PrepareRequest': [],
+  'standbypb.PromoteRequest': [
+    [1, 'attempt', 'uint64'],
+    [2, 'fenced', 'standbypb.FencedSource', 'proof'],
+    [3, 'bump', 'int64', 'proof'],
+  ],
+  'standbypb.FencedSource': [
+    [1, 'revision', 'int64'],
+    [2, 'auth_revision', 'uint64'],
+    [3, 'auth_enabled', 'bool'],
+    [4, 'lease_digest', 'uint32'],
+  ],
+  'standbypb.ReleaseLeasesRequest': [],
 }
 
 /** The request and the response of each method, by its path. */
@@ -579,4 +643,11 @@ export const METHOD_TYPES: Readonly<Record<string, readonly [string, string]>> =
     'grpc.health.v1.HealthCheckRequest',
     'grpc.health.v1.HealthCheckResponse',
   ],
+  '/standbypb.Standby/Status': ['standbypb.StatusRequest', 'standbypb.StandbyStatus'],
+  '/standbypb.Standby/Append': ['standbypb.AppendRequest', 'standbypb.StandbyStatus'],
+  '/standbypb.Standby/SetUsers': ['standbypb.SetUsersRequest', 'standbypb.StandbyStatus'],
+  '/standbypb.Standby/Compact': ['standbypb.CompactRequest', 'standbypb.StandbyStatus'],
+  '/standbypb.Standby/Prepare': ['standbypb.PrepareRequest', 'standbypb.StandbyStatus'],
+  '/standbypb.Standby/Promote': ['standbypb.PromoteRequest', 'standbypb.StandbyStatus'],
+  '/standbypb.Standby/ReleaseLeases': ['standbypb.ReleaseLeasesRequest', 'standbypb.StandbyStatus'],
 }

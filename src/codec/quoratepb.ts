@@ -85,6 +85,13 @@ import {
 } from './etcdserverpb.ts'
 import { isNoId, sizeOfHexId, writeHexId } from './hex-id.ts'
 import {
+  type StandbyChange,
+  type StandbyChangeInput,
+  readStandbyChange,
+  sizeOfStandbyChange,
+  writeStandbyChange,
+} from './standbypb.ts'
+import {
   LOG_NESTING_MAX,
   NO_BYTES,
   Reader,
@@ -131,6 +138,7 @@ export interface InternalRequest {
     | { readonly case: 'roleGrantPermission'; readonly value: AuthRoleGrantPermissionRequest }
     | { readonly case: 'roleRevokePermission'; readonly value: AuthRoleRevokePermissionRequest }
     | { readonly case: 'login'; readonly value: Login }
+    | { readonly case: 'standby'; readonly value: StandbyChange }
     | undefined
 }
 
@@ -167,6 +175,7 @@ export interface InternalRequestInput {
         readonly value: AuthRoleRevokePermissionRequestInput
       }
     | { readonly case: 'login'; readonly value: LoginInput }
+    | { readonly case: 'standby'; readonly value: StandbyChangeInput }
     | undefined
 }
 
@@ -337,6 +346,12 @@ export function readInternalRequest(reader: Reader): InternalRequest {
         reader.leave(outer)
         break
       }
+      case 0x182: {
+        const outer = reader.enter()
+        request = { case: 'standby', value: readStandbyChange(reader) }
+        reader.leave(outer)
+        break
+      }
       default:
         reader.skip(tag)
     }
@@ -432,6 +447,9 @@ export function sizeOfInternalRequest(message: InternalRequestInput): number {
       break
     case 'login':
       size += 2 + sizeOfDelimited(sizeOfLogin(request.value))
+      break
+    case 'standby':
+      size += 2 + sizeOfDelimited(sizeOfStandbyChange(request.value))
       break
   }
   return size
@@ -614,6 +632,14 @@ export function writeInternalRequest(
         pos = writeLength(buffer, start, pos - start)
         buffer[--pos] = 0x02
         buffer[--pos] = 0xda
+      }
+      break
+    case 'standby':
+      {
+        const start = writeStandbyChange(buffer, pos, request.value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x03
+        buffer[--pos] = 0x82
       }
       break
   }

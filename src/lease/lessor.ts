@@ -8,8 +8,8 @@
  *                  ◄───────────────────────
  *                           demote
  *
- * Invariants: a demoted lessor has no deadlines and expires nothing; a deadline never moves
- * earlier; a lease past its deadline is not renewed. A queue entry may be earlier than the real
+ * Invariants: a demoted lessor has no deadlines and expires nothing; a finite deadline never
+ * moves earlier; a lease past its deadline is not renewed. A queue entry may be earlier than the real
  * time and is corrected when it comes due, so a renewal does not have to reorder a queue.
  */
 
@@ -79,6 +79,7 @@ export class Lessor implements LeaseObserver {
   readonly #expiryQueue: Heap<QueueNode>
   readonly #checkpointQueue: Heap<QueueNode>
   #epoch: number | undefined
+  #heldBefore = 0
 
   /** The caller must forward the table's observer events to the lessor. */
   constructor(table: LeaseTable, options: LessorOptions) {
@@ -116,6 +117,20 @@ export class Lessor implements LeaseObserver {
     assert(this.#epoch === undefined, 'only a demoted lessor is promoted')
     this.#epoch = epoch
     for (const lease of this.#table.all()) this.#start(lease, this.#options.electionTimeoutMs)
+  }
+
+  /**
+   * Leases that were granted before this log index get no deadline. Call it before `promote`. When
+   * the index falls, the leases that it releases start as they do under a new leader.
+   */
+  holdBefore(index: number): void {
+    if (index === this.#heldBefore) return
+    this.#heldBefore = index
+    for (const { lease, deadlineMs } of [...this.#terms.values()]) {
+      if (deadlineMs !== Infinity) continue
+      this.onRevoked(lease)
+      this.#start(lease, this.#options.electionTimeoutMs)
+    }
   }
 
   /** Forgets all deadlines. */
@@ -158,7 +173,8 @@ export class Lessor implements LeaseObserver {
 
   /** Milliseconds until the deadline; zero or less once it has passed. Primary only. */
   remainingMs(lease: Lease): number {
-    return this.#termOf(lease).deadlineMs - this.#options.clock.nowMs()
+    const { deadlineMs } = this.#termOf(lease)
+    return deadlineMs === Infinity ? lease.ttl * 1000 : deadlineMs - this.#options.clock.nowMs()
   }
 
   /** Returns all leases, earliest deadline first; in grant order while demoted. */
@@ -219,7 +235,7 @@ export class Lessor implements LeaseObserver {
     const { remainingTtl, ttl } = lease
     const seconds = remainingTtl > 0 ? remainingTtl : ttl
     const deadlineMs = this.#options.clock.nowMs() + seconds * 1000 + electionTimeoutMs
-    const term = new LeaseTimer(lease, deadlineMs)
+    const term = new LeaseTimer(lease, lease.grantIndex < this.#heldBefore ? Infinity : deadlineMs)
     this.#terms.set(lease, term)
     this.#expiryQueue.push(term.expiry)
     this.#queueCheckpoint(term)

@@ -78,6 +78,11 @@ export class CatchUpRound {
     return this.#isEnded || this.#members.size === 0
   }
 
+  /** True if a compaction has passed the round's start. It must then end without `history`. */
+  get isCompacted(): boolean {
+    return this.#first < this.#store.compactedRevision
+  }
+
   /** Reads the missed changes from the store, and pins them until the round ends. */
   history(): AsyncGenerator<readonly HistoricChange[]> {
     this.#pin = this.#store.pin(this.#first)

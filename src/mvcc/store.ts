@@ -8,8 +8,8 @@
  * A newer state from another member may replace the contents (see `adopt`). The store object stays
  * the same, so its users need no rewiring.
  *
- * Invariants: currentRevision grows by exactly 1 with each transaction that writes; nothing is read
- * below a cut that has begun.
+ * Invariants: currentRevision grows by exactly 1 with each transaction that writes, and otherwise
+ * only by `bump`; nothing is read below a cut that has begun.
  */
 
 import { assert } from '../base/assert.ts'
@@ -76,6 +76,7 @@ export class Store {
   /** Sweeps with unwritten records, oldest first. */
   readonly #sweeps: Sweep[]
   readonly #onSwept: OnSwept[]
+  readonly #onBumped: (() => void)[] = []
   #currentRevision: number
   #compactedRevision: number
   #finishedCompactRevision: number
@@ -324,6 +325,19 @@ export class Store {
     this.#compactedRevision = revision
     this.#hashes.onCompacted(revision)
     return { ok: true }
+  }
+
+  /** Skips to `revision` and compacts there. Like etcdutl, it leaves an empty record as a mark. */
+  bump(revision: number): void {
+    assert(revision > this.#currentRevision, 'a bump raises the revision')
+    this.#backend.put(encodeRevision({ main: revision, sub: 0 }), new Uint8Array(0))
+    this.#currentRevision = revision
+    this.markCompacted(revision)
+    for (const listener of this.#onBumped) listener()
+  }
+
+  observeBumps(listener: () => void): void {
+    this.#onBumped.push(listener)
   }
 
   /**

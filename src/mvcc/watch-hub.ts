@@ -68,6 +68,10 @@ export class WatchHub {
     this.#bytes = 0
     this.#events = 0
     store.observeSweeps((sweep, changes) => this.#deferred?.onSwept(sweep, changes))
+    store.observeBumps(() => {
+      this.endDeferred()
+      this.onAdopted()
+    })
   }
 
   /** The newest revision delivered. */

@@ -118,6 +118,23 @@ const TABLE = {
   'auth-old-revision': [STATUS.INVALID_ARGUMENT, 'etcdserver: revision of auth store is old'],
   'range-stream-sort': [STATUS.UNIMPLEMENTED, 'RangeStream does not support custom sort orders'],
   'range-stream-filter': [STATUS.UNIMPLEMENTED, 'RangeStream does not support revision filters'],
+  standby: [
+    STATUS.FAILED_PRECONDITION,
+    'etcdserver: this cluster is a read-only standby: write to its source, or run "quorate promote"',
+  ],
+  // Only in a member's status.
+  'leases-held': [
+    STATUS.FAILED_PRECONDITION,
+    'etcdserver: the leases of the former source do not expire: stop it, and run "quorate promote --release-leases"',
+  ],
+  'not-standby': [STATUS.FAILED_PRECONDITION, 'etcdserver: this cluster is not a standby'],
+  'standby-malformed': [STATUS.INVALID_ARGUMENT, 'etcdserver: malformed request for a standby'],
+  'standby-moved': [STATUS.ABORTED, 'etcdserver: the standby is not in the expected state'],
+  'standby-superseded': [STATUS.ABORTED, 'etcdserver: another promotion has started'],
+  'standby-differs': [
+    STATUS.FAILED_PRECONDITION,
+    "etcdserver: the revisions do not continue the standby's history",
+  ],
 } as const satisfies Record<string, readonly [StatusCode, string]>
 
 export type ErrorName = keyof typeof TABLE

@@ -18,7 +18,7 @@ import type { LeaseLoop } from './upkeep/lease-loop.ts'
 /** The replicated state, without the methods that apply entries. */
 export type AppliedState = Pick<
   Applier,
-  'store' | 'leases' | 'alarms' | 'membership' | 'auth' | 'appliedIndex' | 'isLearner'
+  'store' | 'leases' | 'alarms' | 'membership' | 'auth' | 'standby' | 'appliedIndex' | 'isLearner'
 >
 
 export interface MemberView {

@@ -155,6 +155,7 @@ function buildLeaseLoop(core: Core, { calls }: Peers, options: ServerOptions): L
       ageClock,
       logger,
       leadingTerm: () => consensus.leadingTerm,
+      heldBefore: () => applier.standby.heldBefore,
       confirmRead: () => readIndex.wait(),
       propose: (request) => proposer.propose(request, SERVER, 'upkeep'),
       onGranted: (ttl) => metrics.leaseTtl.observe(ttl),
@@ -178,7 +179,8 @@ function buildAutoCompactor(
   return new AutoCompactor(autoCompaction, {
     logger,
     currentRevision: () => applier.store.currentRevision,
-    isLeader: () => raftNode.isLeader,
+    // A standby compacts only after its source.
+    isLeader: () => raftNode.isLeader && !applier.standby.isFollowing,
     compact: (revision) => {
       const value = { revision, physical: false }
       return proposer.propose({ case: 'compaction', value }, SERVER, 'upkeep')

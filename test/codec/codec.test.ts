@@ -12,6 +12,7 @@ import * as health from '../../src/codec/health.ts'
 import * as mvccpb from '../../src/codec/mvccpb.ts'
 import * as etcdpb from '../../src/codec/etcdpb.ts'
 import * as quoratepb from '../../src/codec/quoratepb.ts'
+import * as standbypb from '../../src/codec/standbypb.ts'
 import * as v3electionpb from '../../src/codec/v3electionpb.ts'
 import * as v3lockpb from '../../src/codec/v3lockpb.ts'
 import { CodecError } from '../../src/codec/wire.ts'
@@ -34,6 +35,7 @@ const MODULES: Record<string, object> = {
   'grpc.health.v1': health,
   etcdpb,
   quoratepb,
+  standbypb,
 }
 
 const root = loadRoot()

@@ -8,16 +8,18 @@
 
 import { assert } from '../../base/assert.ts'
 import { AuthStore } from '../../auth/auth-store.ts'
+import type { StandbyStatusInput } from '../../codec/standbypb.ts'
 import type { LeaseTable } from '../../lease/lease-table.ts'
 import type { Commit, Store } from '../../mvcc/store.ts'
 import type { ConfChange, ConfState, Entry, MemberId } from '../../raft/types.ts'
 import { Alarms } from './alarms.ts'
-import { applyRequest, type ReplicatedState } from './apply-request.ts'
-import { AUTH_FORMAT, CHECKPOINT_FORMAT, type Checkpoint } from './checkpoint.ts'
+import { applyRequest, standbyStatusOf, type ReplicatedState } from './apply-request.ts'
+import { AUTH_FORMAT, CHECKPOINT_FORMAT, withStandby, type Checkpoint } from './checkpoint.ts'
 import { HashQueue } from './hash-queue.ts'
 import { MANY_KEYS } from './many-keys.ts'
 import { confChangeOf, membershipChange, requestOf } from './log-entry.ts'
 import { Membership, type Member, type MembershipChange } from './membership.ts'
+import { Standby } from './standby.ts'
 import { StateHash, type StatePoint } from './state-hash.ts'
 import type { Outcome } from '../errors.ts'
 
@@ -43,6 +45,7 @@ export class Applier {
   readonly membership: Membership
   readonly alarms: Alarms
   readonly auth: AuthStore
+  readonly standby: Standby
   /**
    * The rolling hash of everything applied, with recent values kept for comparison. It lags while a
    * sweep is being written.
@@ -68,6 +71,7 @@ export class Applier {
     this.membership = new Membership(checkpoint.clusterId, checkpoint.membership)
     this.alarms = new Alarms(checkpoint.alarms)
     this.auth = new AuthStore(checkpoint.auth)
+    this.standby = new Standby(checkpoint.standby)
     this.#memberId = checkpoint.memberId
     this.#appliedIndex = checkpoint.appliedIndex
     this.#appliedTerm = checkpoint.appliedTerm
@@ -84,6 +88,7 @@ export class Applier {
       membership: this.membership,
       alarms: this.alarms,
       auth: this.auth,
+      standby: this.standby,
       sweptKeysMin,
       onCommit: (commit) => {
         this.#hashes.change(commit)
@@ -109,6 +114,10 @@ export class Applier {
   /** False for a voter, and while this member is not in the cluster. */
   get isLearner(): boolean {
     return this.membership.get(this.#memberId)?.isLearner === true
+  }
+
+  get standbyStatus(): StandbyStatusInput {
+    return standbyStatusOf(this.#state)
   }
 
   /** Returns undefined for entries without a request, such as a leader's no-op. */
@@ -167,6 +176,7 @@ export class Applier {
     this.membership.adopt(checkpoint.membership)
     this.alarms.adopt(checkpoint.alarms)
     this.auth.adopt(checkpoint.auth)
+    this.standby.state = checkpoint.standby
   }
 
   /** Whether sweeps have unfinished work. */
@@ -219,6 +229,7 @@ export class Applier {
       auth: this.auth.state(),
       installed: false,
     } as const
+    const { state: standby } = this.standby
     let stateHash: number | undefined
     this.#hashes.requestHash((hash) => (stateHash = hash))
     return {
@@ -228,7 +239,7 @@ export class Applier {
           const isGoingOn = this.finishSweeps(Infinity)
           assert(isGoingOn || stateHash !== undefined, 'a state that was replaced is not saved')
         }
-        return { ...state, stateHash }
+        return withStandby({ ...state, stateHash }, standby)
       },
     }
   }

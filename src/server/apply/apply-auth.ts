@@ -58,9 +58,14 @@ function grantPermission(
   permission: WirePermission | undefined,
 ): ErrorName | undefined {
   if (permission === undefined) return 'permission-not-given'
-  const type = TYPES.get(permission.permType)
-  if (type === undefined) return 'invalid-auth-management'
-  return auth.grantPermission(role, { type, key: permission.key, rangeEnd: permission.rangeEnd })
+  const known = permissionOf(permission)
+  return known === undefined ? 'invalid-auth-management' : auth.grantPermission(role, known)
+}
+
+/** Converts a permission from its form in the API. Returns undefined for an unknown type. */
+export function permissionOf({ permType, key, rangeEnd }: WirePermission): Permission | undefined {
+  const type = TYPES.get(permType)
+  return type && { type, key, rangeEnd }
 }
 
 const TYPES = new Map<number, Permission['type']>([

@@ -4,7 +4,6 @@
  */
 
 import { AssertionError } from '../../base/assert.ts'
-import type { AuthStore } from '../../auth/auth-store.ts'
 import type { Lease } from '../../lease/lease-table.ts'
 import type { Entry } from '../../raft/types.ts'
 import {
@@ -20,20 +19,21 @@ import {
   type LeaseRevokeResponseInput,
 } from '../../codec/etcdserverpb.ts'
 import type { InternalRequest, LeaseCheckpoints, LeaseRevocation } from '../../codec/quoratepb.ts'
+import type { StandbyChange, StandbyStatusInput } from '../../codec/standbypb.ts'
 import type { Outcome } from '../errors.ts'
 import { MEMBER_ZERO, type Alarm, type Alarms } from './alarms.ts'
 import { applyAuthRequest, type AuthRequest } from './apply-auth.ts'
-import { applyDeleteRange, applyPut, applyRevoke, applyTxn, type KvState } from './apply-txn.ts'
+import { applyStandbyChange, type StandbyParts } from './apply-standby.ts'
+import { applyDeleteRange, applyPut, applyRevoke, applyTxn } from './apply-txn.ts'
 import { identityOf } from './log-entry.ts'
 import type { Membership } from './membership.ts'
 import { problemWithRequest } from './permission-check.ts'
-import { requestCost, type GrowingRequest } from './quota.ts'
+import { appendCost, requestCost, type GrowingRequest } from './quota.ts'
 
 /** Everything that entries change. */
-export interface ReplicatedState extends KvState {
+export interface ReplicatedState extends StandbyParts {
   readonly membership: Membership
   readonly alarms: Alarms
-  readonly auth: AuthStore
 }
 
 /** Checks permissions as of this entry, not as of the time when it was proposed. */
@@ -80,13 +80,16 @@ function execute(
     case 'clusterVersion':
       state.membership.setClusterVersion(request.value.version)
       return done(state, {})
+    case 'standby':
+      return changeStandby(state, request.value, entry)
     default:
       return changeAuth(state, request, entry)
   }
 }
 
-/** A CORRUPT alarm rejects every change; a NOSPACE alarm rejects those that add data. */
+/** A standby and a CORRUPT alarm reject every change; a NOSPACE alarm rejects those that add data. */
 function refuse(state: ReplicatedState, growing?: GrowingRequest): Outcome<never> | undefined {
+  if (state.standby.isFollowing) return { ok: false, error: 'standby' }
   if (state.alarms.isActive(AlarmType.CORRUPT)) return { ok: false, error: 'corrupt' }
   if (growing === undefined || !state.alarms.isActive(AlarmType.NOSPACE)) return undefined
   return requestCost(growing) > 0 ? { ok: false, error: 'no-space' } : undefined
@@ -161,9 +164,39 @@ function changeAuth(
   request: AuthRequest,
   { index }: Entry,
 ): Outcome<object> {
+  if (state.standby.isFollowing && request.case !== 'login') return { ok: false, error: 'standby' }
   const error = applyAuthRequest(state.auth, request, index)
   // A login's token includes the entry's index.
   return error === undefined ? done(state, { index }) : { ok: false, error }
+}
+
+function changeStandby(
+  state: ReplicatedState,
+  change: StandbyChange,
+  { index }: Entry,
+): Outcome<StandbyStatusInput> {
+  const { request } = change
+  if (state.alarms.isActive(AlarmType.CORRUPT)) return { ok: false, error: 'corrupt' }
+  const isFull = state.alarms.isActive(AlarmType.NOSPACE)
+  if (isFull && request?.case === 'append' && appendCost(request.value) > 0) {
+    return { ok: false, error: 'no-space' }
+  }
+  const error = applyStandbyChange(state, change, index)
+  return error === undefined ? done(state, standbyStatusOf(state)) : { ok: false, error }
+}
+
+export function standbyStatusOf(state: ReplicatedState): StandbyStatusInput {
+  const { store, auth, standby, membership } = state
+  return {
+    clusterId: membership.clusterId,
+    source: standby.state?.source ?? '',
+    revision: store.currentRevision,
+    compactRevision: store.compactedRevision,
+    authRevision: auth.revision,
+    authEnabled: auth.enabled,
+    attempt: standby.state?.attempt ?? 0,
+    isPromoted: !standby.isFollowing,
+  }
 }
 
 function alarmsDone(state: ReplicatedState, alarms: readonly Alarm[]): Outcome<AlarmResponseInput> {

@@ -12,9 +12,10 @@ import type { Peer } from '../../peer/ports.ts'
 import type { ConfState, MemberId } from '../../raft/types.ts'
 import type { Alarm } from './alarms.ts'
 import type { Member, MembershipState } from './membership.ts'
+import type { StandbyState } from './standby.ts'
 
 export interface Checkpoint {
-  readonly format: typeof CHECKPOINT_FORMAT | typeof AUTH_FORMAT
+  readonly format: typeof CHECKPOINT_FORMAT | typeof AUTH_FORMAT | typeof STANDBY_FORMAT
   readonly clusterId: string
   readonly memberId: MemberId
   readonly appliedIndex: number
@@ -35,6 +36,8 @@ export interface Checkpoint {
   readonly installed: boolean
   /** The peers that a joining member was given, used until its log contains the membership. */
   readonly joinedPeers?: readonly Peer[]
+  /** Absent in an ordinary cluster. */
+  readonly standby?: StandbyState
 }
 
 export const CHECKPOINT_FORMAT = 1
@@ -43,6 +46,8 @@ export const CHECKPOINT_FORMAT = 1
  * such a state to everyone, so it must refuse to load it.
  */
 export const AUTH_FORMAT = 2
+/** Used only while there is a `standby` field. Version 0.2.0 would accept writes and end leases. */
+export const STANDBY_FORMAT = 3
 
 export const EMPTY_CONF_STATE: ConfState = { voters: [], learners: [] }
 
@@ -72,6 +77,14 @@ export function initialCheckpoint(clusterId: string, memberId: MemberId): Checkp
     stateHash: 0,
     installed: false,
   }
+}
+
+/** Turns a checkpoint into that of a standby. An ordinary cluster passes undefined. */
+export function withStandby<State extends Pick<Checkpoint, 'format'>>(
+  checkpoint: State,
+  standby: StandbyState | undefined,
+): State {
+  return standby === undefined ? checkpoint : { ...checkpoint, format: STANDBY_FORMAT, standby }
 }
 
 /** Asserts the checks of `decodeCheckpoint`, so that a member can start from what it wrote. */
@@ -118,7 +131,9 @@ type Fields<Type> = { readonly [Name in keyof Type]: unknown }
 function isCheckpoint(value: Fields<Checkpoint>): boolean {
   const { revision, compactedRevision, finishedCompactRevision, confState, membership } = value
   return (
-    (value.format === CHECKPOINT_FORMAT || value.format === AUTH_FORMAT) &&
+    (value.standby === undefined
+      ? value.format === CHECKPOINT_FORMAT || value.format === AUTH_FORMAT
+      : value.format === STANDBY_FORMAT && isObject<StandbyState>(value.standby, isStandby)) &&
     isId(value.clusterId) &&
     isId(value.memberId) &&
     [value.appliedIndex, value.appliedTerm, value.stateHash].every(isCount) &&
@@ -172,6 +187,10 @@ function isAlarm({ memberId, type }: Fields<Alarm>): boolean {
 
 function isLease({ id, ttl, grantIndex, remainingTtl }: Fields<LeaseState>): boolean {
   return typeof id === 'bigint' && [ttl, grantIndex, remainingTtl].every(isCount)
+}
+
+function isStandby({ source, attempt, promotedIndex }: Fields<StandbyState>): boolean {
+  return isHexId(source) && isCount(attempt) && isCount(promotedIndex)
 }
 
 function isListOf<Item>(value: unknown, fits: (item: Fields<Item>) => boolean): boolean {

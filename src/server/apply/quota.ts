@@ -6,6 +6,7 @@ import type {
   RequestOp,
   TxnRequest,
 } from '../../codec/etcdserverpb.ts'
+import { KeyChange_Kind as Kind, type AppendRequest } from '../../codec/standbypb.ts'
 
 /** The overhead per key for index, revision and record, as etcd estimates it. */
 const KEY_OVERHEAD_BYTES = 256
@@ -21,7 +22,16 @@ export function requestCost(request: GrowingRequest): number {
   return 'key' in request ? putCost(request) : txnCost(request)
 }
 
-function putCost(request: PutRequest): number {
+/** Estimates the bytes that a source's revisions and leases add to a standby. */
+export function appendCost({ leases, revisions }: AppendRequest): number {
+  let cost = leases.length * LEASE_BYTES
+  for (const { changes } of revisions) {
+    for (const change of changes) if (change.kind === Kind.PUT) cost += putCost(change)
+  }
+  return cost
+}
+
+function putCost(request: Pick<PutRequest, 'key' | 'value'>): number {
   return KEY_OVERHEAD_BYTES + request.key.length + request.value.length
 }
 

@@ -213,7 +213,8 @@ export class Proposer {
     })
     const knownBytes = knownCompares ? encodeInternalRequest({ knownCompares }).length : 0
     const bytes = data.length - knownBytes - ENVELOPE_SURPLUS_BYTES
-    if (lane === 'client' && bytes > this.#options.maxRequestBytes) {
+    // A source's revision is a little larger than the request that wrote it. gRPC's limit applies.
+    if (lane === 'client' && bytes > this.#options.maxRequestBytes && request.case !== 'standby') {
       return listener.onOutcome(TOO_LARGE)
     }
     this.#begin(requestId, lane, caller, 'EntryNormal', data, listener)

@@ -3,25 +3,12 @@
 import {
   INITIAL_AUTH_STATE,
   type AuthState,
-  type Permission,
   type RoleState,
   type UserState,
 } from '../../auth/auth-state.ts'
 import type { BackendRecord } from '../../base/ports.ts'
-import {
-  decodeRole,
-  decodeUser,
-  encodeRole,
-  encodeUser,
-  Permission_Type as WireType,
-} from '../../codec/authpb.ts'
-import { wirePermission } from '../apply/apply-auth.ts'
-
-const TYPES = new Map<number, Permission['type']>([
-  [WireType.READ, 'read'],
-  [WireType.WRITE, 'write'],
-  [WireType.READWRITE, 'read-write'],
-])
+import { decodeRole, decodeUser, encodeRole, encodeUser } from '../../codec/authpb.ts'
+import { permissionOf, wirePermission } from '../apply/apply-auth.ts'
 
 export function authRecords({ enabled, revision }: AuthState): BackendRecord[] {
   return [
@@ -72,10 +59,7 @@ function readUser(bytes: Uint8Array, credentialRevision: number): UserState {
 
 function readRole(bytes: Uint8Array): RoleState {
   const { name, keyPermission } = decodeRole(bytes)
-  const permissions = keyPermission.flatMap(({ permType, key, rangeEnd }) => {
-    const type = TYPES.get(permType)
-    return type === undefined ? [] : [{ type, key, rangeEnd }]
-  })
+  const permissions = keyPermission.flatMap((permission) => permissionOf(permission) ?? [])
   return { name: textOf(name), permissions }
 }
 

@@ -21,6 +21,7 @@ import {
   EMPTY_CONF_STATE,
   encodeCheckpoint,
   initialCheckpoint,
+  withStandby,
 } from '../apply/checkpoint.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
 import { EtcdStateError, readEtcdState, type EtcdState } from './etcd-state.ts'
@@ -48,6 +49,8 @@ export interface RestoreOptions {
   /** Raises the revision by this much and compacts everything before it. 0 does neither. */
   readonly bumpRevision: number
   readonly onRead?: OnRead
+  /** Creates a standby of the cluster with this id. */
+  readonly standbyOf?: string
 }
 
 export type Restored =
@@ -78,8 +81,8 @@ export async function restoreSnapshot(options: RestoreOptions, logger: Logger): 
       const keys = history.liveCount
       const state = bumpRevision === 0 ? found : await bump(found, bumpRevision, add)
       result = { ok: true, revision: state.revision, keys, leases: state.leases.length }
-      return (storage) =>
-        storage.state.saveCheckpoint(encodeCheckpoint(newCheckpoint(state, identity)))
+      const checkpoint = asStandby(newCheckpoint(state, identity), options.standbyOf)
+      return (storage) => storage.state.saveCheckpoint(encodeCheckpoint(checkpoint))
     })
     return failure ?? result ?? refused(file, 'nothing was restored')
   } catch (error) {
@@ -106,6 +109,14 @@ async function bump(state: EtcdState, by: number, add: AddRecords): Promise<Etcd
   const revision = state.revision + by
   await add([{ key: encodeRevisionParts(revision, 0, false), value: new Uint8Array(0) }])
   return { ...state, revision, compactedRevision: revision }
+}
+
+/** The source's alarms are not the standby's, and its leases will start with their whole TTL. */
+function asStandby(checkpoint: Checkpoint, source: string | undefined): Checkpoint {
+  if (source === undefined) return checkpoint
+  const leases = checkpoint.leases.map((lease) => ({ ...lease, remainingTtl: 0 }))
+  const standby = { source, attempt: 0, promotedIndex: 0 }
+  return withStandby({ ...checkpoint, alarms: [], leases }, standby)
 }
 
 /** Returns the checkpoint after entries 1 to n, which add the founders. */

@@ -31,6 +31,7 @@ import { healthMethods } from './health-service.ts'
 import { KvService, type OnRange } from './kv/kv-service.ts'
 import { LeaseService } from './lease/lease-service.ts'
 import { MaintenanceService } from './maintenance-service.ts'
+import { StandbyService } from './standby-service.ts'
 import { WatchService } from './watch/watch-service.ts'
 import type { SlicedReads } from '../consensus/sliced-reads.ts'
 import type { SpaceGuard } from './space-guard.ts'
@@ -73,6 +74,7 @@ export class ClientServices {
   readonly #lease: LeaseService
   readonly #recipes: Recipes
   readonly #maintenance: MaintenanceService
+  readonly #standby: StandbyService
 
   constructor(parts: ServiceParts, options: ServerOptions, requestTimeoutMs: number) {
     const { auth, leases } = parts.applier
@@ -88,6 +90,7 @@ export class ClientServices {
     this.#recipes = newRecipes(parts, this.#kv, this.#lease, access)
     this.cluster = newCluster(parts, options, requestTimeoutMs)
     this.#maintenance = newMaintenance(parts, options)
+    this.#standby = new StandbyService(parts)
   }
 
   methods(): ServiceMethod[] {
@@ -99,6 +102,7 @@ export class ClientServices {
       ...this.watch.methods(),
       ...this.#recipes.methods(),
       ...this.authentication.methods(),
+      ...this.#standby.methods(),
       ...healthMethods(),
     ]
   }
@@ -176,9 +180,9 @@ function newLease(
   { startWallMs }: ServerOptions,
   access: KeyAccess,
 ): LeaseService {
-  const { store, leases } = parts.applier
+  const { store, leases, standby } = parts.applier
   const ids = new LeaseIds(parts.headers.memberId, startWallMs)
-  return new LeaseService({ ...parts, store, leases, ids, loop: parts.leaseLoop, access })
+  return new LeaseService({ ...parts, store, leases, standby, ids, loop: parts.leaseLoop, access })
 }
 
 function newRecipes(

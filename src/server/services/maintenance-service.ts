@@ -87,6 +87,8 @@ export class MaintenanceService {
     const { applier, raftNode, state, headers, quotaBackendBytes } = this.#parts
     const dbSize = await state.diskBytes()
     const errors = applier.alarms.list().map(describeAlarm)
+    const { state: standby, isFollowing } = applier.standby
+    if (standby !== undefined) errors.push(errorText(isFollowing ? 'standby' : 'leases-held'))
     if (raftNode.leader === NO_MEMBER) errors.unshift(errorText('no-leader'))
     return {
       header: headers.at(applier.store.currentRevision),

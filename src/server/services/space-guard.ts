@@ -30,7 +30,11 @@ export class SpaceGuard {
   }
 
   hasRoom(request: GrowingRequest): boolean {
-    return hasRoom(this.#usedBytes(), requestCost(request), this.#quotaBackendBytes)
+    return this.hasRoomFor(requestCost(request))
+  }
+
+  hasRoomFor(cost: number): boolean {
+    return hasRoom(this.#usedBytes(), cost, this.#quotaBackendBytes)
   }
 
   /** Raises the alarm, then rejects with a StatusError. */

@@ -27,6 +27,8 @@ export interface LeaseLoopPorts {
   readonly logger: Logger
   /** The current term if this member is the leader and has applied an entry in it. */
   readonly leadingTerm: () => number | undefined
+  /** Leases that were granted before this log index do not expire. It never grows. */
+  readonly heldBefore: () => number
   /** Resolves once a quorum has confirmed the leader and its committed entries are applied. */
   readonly confirmRead: () => Promise<ReadOutcome>
   readonly propose: (request: ProposedRequest) => Promise<Outcome<object>>
@@ -124,6 +126,7 @@ export class LeaseLoop {
 
   /** Called after entries were applied or the leader changed. */
   onAdvanced(): void {
+    this.#lessor.holdBefore(this.#ports.heldBefore())
     const term = this.#ports.leadingTerm()
     if (term === this.#lessor.epoch) return
     if (this.#lessor.epoch !== undefined) this.#lessor.demote()

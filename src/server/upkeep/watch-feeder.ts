@@ -50,7 +50,7 @@ export class WatchFeeder {
   async #feed(round: CatchUpRound): Promise<void> {
     if (round.needsHistory) {
       await this.#recorded()
-      if (round.isEmpty || this.#job.isHalted) return
+      if (round.isEmpty || round.isCompacted || this.#job.isHalted) return
       for await (const batch of round.history()) {
         round.push(batch)
         await this.#step(round)

@@ -16,6 +16,7 @@ import * as etcdserverpb from '../../../src/codec/etcdserverpb.ts'
 import * as health from '../../../src/codec/health.ts'
 import * as mvccpb from '../../../src/codec/mvccpb.ts'
 import * as quoratepb from '../../../src/codec/quoratepb.ts'
+import * as standbypb from '../../../src/codec/standbypb.ts'
 import * as v3electionpb from '../../../src/codec/v3electionpb.ts'
 import * as v3lockpb from '../../../src/codec/v3lockpb.ts'
 import { CodecError } from '../../../src/codec/wire.ts'
@@ -40,6 +41,7 @@ const MODULES: Record<string, object> = {
   v3electionpb,
   'grpc.health.v1': health,
   quoratepb,
+  standbypb,
 }
 const SEED_COUNT = 40
 const FULL_INPUTS = 1_000_000

@@ -23,7 +23,7 @@ export interface Call {
   readonly requests: readonly Fields[]
 }
 
-/** The methods of etcd's API, by path. */
+/** The methods of etcd's API and of a standby, by path. */
 export const RPCS: ReadonlyMap<string, protobuf.Method> = rpcsOf(loadProto())
 
 /** Every batch starts with these leases and keys. */
@@ -55,7 +55,14 @@ const BCRYPT = Buffer.from(`$2b$04$${'a'.repeat(53)}`).toString('base64')
 const NESTING_MAX = 3
 
 /** These methods change the state most, or have the most fields. */
-const WEIGHTS: Readonly<Record<string, number>> = { Put: 6, Txn: 6, Range: 3, Alarm: 3, Watch: 2 }
+const WEIGHTS: Readonly<Record<string, number>> = {
+  Put: 6,
+  Txn: 6,
+  Range: 3,
+  Alarm: 3,
+  Watch: 2,
+  Append: 6,
+}
 
 export function arbitraryCall(): fc.Arbitrary<Call> {
   const calls = [...RPCS].map(([path, method]) => ({
@@ -102,7 +109,7 @@ function valueOf(field: protobuf.Field, depth: number): fc.Arbitrary<Value> {
     return mostly(from(Object.values(resolvedType.values).map(BigInt)), from(ODD_ENUMS))
   }
   if (type === 'bool') return fc.boolean()
-  if (type === 'int64' || type === 'uint64') return mostly(numberOf(field), from(ODD_NUMBERS))
+  if (/^u?int\d\d$/.test(type)) return mostly(numberOf(field), from(ODD_NUMBERS))
   if (type !== 'string' && type !== 'bytes') throw new Error(`no values for the type ${type}`)
   const start = from(field.name === 'peerURLs' ? ['http://'] : ['a', '\xc3\xa9'])
   const long = fc.record({ start, length: fc.constantFrom(73, 256, 5000, 33_000, 70_000) })
@@ -112,6 +119,8 @@ function valueOf(field: protobuf.Field, depth: number): fc.Arbitrary<Value> {
 function numberOf({ name, type }: protobuf.Field): fc.Arbitrary<Value> {
   const live = (kind: Live['live'], min: number, max: number): fc.Arbitrary<Live> =>
     fc.record({ live: fc.constant(kind), offset: fc.integer({ min, max }) })
+  if (name === 'after_revision') return live('revision', 0, 0)
+  if (name === 'attempt' || name === 'auth_revision') return from([1n, 2n, 8n, 50n])
   if (type === 'uint64') return live('member', 0, 3)
   if (/rev/.test(name)) return live('revision', -6, 1)
   return name === 'ID' || name === 'lease' ? from([...LEASES, 3n]) : from([1n, 2n, 5n, 600n])
@@ -121,6 +130,7 @@ function textsOf({ name, type }: protobuf.Field): readonly string[] {
   if (name === 'range_end') return ['', '\0', 'a0', 'c']
   if (type === 'bytes') return KEYS
   if (name === 'peerURLs') return [...URLS, ...URLS, ...ODD_URLS]
+  if (name === 'password_hash') return [atob(BCRYPT), '']
   if (name === 'version') return ['3.5', '3.6.0', '3.5.0-x']
   if (name === 'hashedPassword') return [BCRYPT, 'YQ==', '/w==']
   return name === 'password' ? ['secret', 'other'] : ['root', 'alice', 'alice', 'bob', '__proto__']
@@ -139,7 +149,7 @@ function mostly<Item>(usual: fc.Arbitrary<Item>, rare: fc.Arbitrary<Item>): fc.A
 }
 
 function rpcsOf(root: protobuf.Root): Map<string, protobuf.Method> {
-  const services = ['etcdserverpb', 'v3lockpb', 'v3electionpb']
+  const services = ['etcdserverpb', 'v3lockpb', 'v3electionpb', 'standbypb']
     .flatMap((name) => (root.lookup(name) as protobuf.Namespace).nestedArray)
     .filter((nested) => nested instanceof protobuf.Service)
   return new Map(

@@ -7,6 +7,7 @@ import { descriptionFrame, queryResultOf } from '../../../src/peer/cluster-query
 import { FRAME_HEAD_BYTES } from '../../../src/peer/frame.ts'
 import type { Member } from '../../../src/server/apply/membership.ts'
 import { CLUSTER_ID, MEMBER_ID } from '../../server/support/member.ts'
+import { asStandby } from '../../server/support/standby.ts'
 import { KEYS, LEASES, RPCS, type Call, type Live } from './arbitrary-calls.ts'
 import { JSON_PATHS, type Answer, type Client, type Exchange } from './client.ts'
 import { asJson, asProtobuf } from './encoding.ts'
@@ -42,7 +43,7 @@ export class Batch {
   }
 
   /** Starts the founder with some keys, leases and users, and a learner. */
-  async begin(hasUsersOn: boolean): Promise<void> {
+  async begin(hasUsersOn: boolean, isStandby: boolean): Promise<void> {
     this.founder = await this.members.start(await this.disks.open())
     const { client } = this
     for (const [i, id] of LEASES.entries()) {
@@ -57,11 +58,14 @@ export class Batch {
     }
     const perm = { ...EVERYTHING, permType: 'READWRITE', range_end: Buffer.from('b') }
     await client.ok('Auth.RoleGrantPermission', { name: 'alice', perm })
-    await client.ok('Cluster.MemberAdd', { peerURLs: ['http://learner:1'], isLearner: true })
+    if (hasUsersOn) await client.ok('Auth.AuthEnable')
+    if (isStandby) {
+      await this.founder.stop()
+      this.founder = await this.members.start(await asStandby(await this.disks.open()))
+    }
+    await this.client.ok('Cluster.MemberAdd', { peerURLs: ['http://learner:1'], isLearner: true })
     await this.#followMembers()
-    if (!hasUsersOn) return
-    await client.ok('Auth.AuthEnable')
-    await this.#logIn()
+    if (hasUsersOn) await this.#logIn()
   }
 
   async send(call: Call): Promise<void> {

@@ -50,7 +50,7 @@ export class Client {
 
   /** Calls a unary method such as "KV.Put" as root, and rejects unless it succeeds. */
   async ok(name: string, request: object = {}): Promise<Answer> {
-    const path = `/etcdserverpb.${name.replace('.', '/')}`
+    const path = `/${name.startsWith('Standby') ? 'standbypb' : 'etcdserverpb'}.${name.replace('.', '/')}`
     const { resolvedRequestType: input, resolvedResponseType: output } = RPCS.get(path)!
     const [bytes] = await this.all(path, input!.encode(input!.fromObject(request)).finish())
     return output!.toObject(output!.decode(bytes!), { longs: String, defaults: true })

@@ -25,6 +25,8 @@ export async function checkHealth(batch: Batch, crashes: boolean): Promise<void>
   await show(batch.founder)
   batch.step = 'the restart'
   await restart(batch, crashes)
+  batch.step = 'the promotion'
+  await promote(batch.founder)
   batch.step = 'the expiry of leases'
   batch.members.ageClock.advance(60_000)
   await batch.members.until(() => !batch.founder.server.hasExpiredLeases)
@@ -61,6 +63,14 @@ async function restart(batch: Batch, crashes: boolean): Promise<void> {
   // Cancelled locks delete their keys in the background, so there may be later revisions.
   const after = await summaryOf(batch.client, before['hash_revision'])
   deepStrictEqual(after, before, 'the restart changed the state')
+}
+
+async function promote({ client, server }: Running): Promise<void> {
+  const { standby } = server.view.applier
+  if (standby.isFollowing) {
+    const { attempt } = await client.ok('Standby.Prepare')
+    await client.ok('Standby.Promote', { attempt, bump: 1000 })
+  } else if (standby.state !== undefined) await client.ok('Standby.ReleaseLeases')
 }
 
 /** A physical compaction waits for a checkpoint. */

@@ -9,6 +9,7 @@ import { checkHealth } from './health-check.ts'
 
 export interface Plan {
   readonly hasUsersOn: boolean
+  readonly isStandby?: boolean
   /** The restart follows a power cut, so the log is replayed. */
   readonly crashes: boolean
   readonly calls: readonly Call[]
@@ -30,7 +31,8 @@ const QUARANTINED = 'this member is corrupt'
 export async function checkRequests({ seed, batches, batchSize }: Run): Promise<Census> {
   const census: Census = new Map()
   const calls = fc.array(arbitraryCall(), { minLength: batchSize, maxLength: batchSize })
-  const plan = fc.record({ hasUsersOn: fc.boolean(), crashes: fc.boolean(), calls })
+  const isStandby = fc.constantFrom(false, false, false, true)
+  const plan = fc.record({ hasUsersOn: fc.boolean(), isStandby, crashes: fc.boolean(), calls })
   const property = fc.asyncProperty(fc.noBias(plan), (drawn) => runBatch(drawn, census))
   const result = await fc.check(property, { seed, numRuns: batches, endOnFailure: true })
   if (!result.failed) return census
@@ -85,8 +87,9 @@ export async function runBatch(plan: Plan, census: Census = new Map()): Promise<
   }
 }
 
-async function play(batch: Batch, { hasUsersOn, crashes, calls }: Plan): Promise<void> {
-  await batch.begin(hasUsersOn)
+async function play(batch: Batch, plan: Plan): Promise<void> {
+  const { hasUsersOn, isStandby = false, crashes, calls } = plan
+  await batch.begin(hasUsersOn, isStandby)
   for (const call of calls) {
     batch.step = call.path
     await batch.send(call)

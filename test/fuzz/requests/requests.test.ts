@@ -8,24 +8,26 @@ import { RPCS, type Call, type Fields } from './arbitrary-calls.ts'
 import { JSON_PATHS } from './client.ts'
 import { checkRequests, runBatch } from './property.ts'
 
-it('draws from all 49 RPCs, and each has a JSON path except RangeStream', async () => {
+it('draws from all 56 RPCs, and each of etcd has a JSON path except RangeStream', async () => {
   const server = await newMemoryServer()
   await server.start()
   const served = server.methods().map(({ path }) => path)
   await server.stop()
   const paths = [...RPCS.keys()]
-  expect(paths).toHaveLength(49)
+  expect(paths).toHaveLength(56)
   expect(served.filter((path) => !path.startsWith('/grpc.health')).toSorted()).toEqual(
     paths.toSorted(),
   )
-  expect(paths.filter((path) => !JSON_PATHS.has(path))).toEqual(['/etcdserverpb.KV/RangeStream'])
+  expect(paths.filter((path) => !JSON_PATHS.has(path) && !path.startsWith('/standbypb'))).toEqual([
+    '/etcdserverpb.KV/RangeStream',
+  ])
 })
 
 it('leaves a member healthy after any requests', async () => {
   const census = await checkRequests({ seed: TEST_SEED, batches: 20 * TEST_FACTOR, batchSize: 250 })
   // The requests reach deep. A few methods, such as Proclaim, succeed only after a rare run of calls.
   const neverSucceeded = [...RPCS.keys()].filter((path) => !census.has(path))
-  expect(neverSucceeded.length, neverSucceeded.join()).toBeLessThanOrEqual(5)
+  expect(neverSucceeded.length, neverSucceeded.join()).toBeLessThanOrEqual(7)
 })
 
 function call(method: string, fields: Fields): Call {

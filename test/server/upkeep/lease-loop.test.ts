@@ -39,6 +39,7 @@ class Subject implements LeaseLoopPorts {
     this.loop.onAdvanced()
   }
 
+  heldBefore = (): number => 0
   leadingTerm = (): number | undefined => this.term
 
   propose = (request: ProposedRequest): Promise<Outcome<object>> =>

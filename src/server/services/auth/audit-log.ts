@@ -10,6 +10,8 @@ import type { ClientCall } from '../../caller.ts'
 /** The status codes for an unauthenticated or unauthorized caller. */
 const REFUSALS = new Set<number>([STATUS.PERMISSION_DENIED, STATUS.UNAUTHENTICATED])
 const NO_USER = 'etcdserver: user name is empty'
+/** A standby gets these many times a second. Like reads and writes, they are logged only if refused. */
+const ROUTINE = /^\/standbypb\.Standby\/(Status|Append)$/
 /** Names are truncated, because anyone can attempt a login with any name. */
 const NAME_MAX = 256
 
@@ -39,6 +41,7 @@ export class AuditLog {
     error: StatusError | undefined,
   ): void {
     if (error !== undefined && isRefusal(error)) return this.onFailure(method, call, error)
+    if (ROUTINE.test(method)) return
     const fields = { ...who(method, call), subject: withoutSecrets(request) }
     if (error === undefined) this.#logger?.info('administrative call', fields)
     else this.#logger?.warn('administrative call failed', { ...fields, reason: error.message })
@@ -55,10 +58,12 @@ function isRefusal({ code, message }: StatusError): boolean {
   return REFUSALS.has(code) || message === NO_USER
 }
 
-/** Passwords and their hashes are the only secrets in administrative requests. */
+/** Passwords and their hashes are the only secrets. A standby's `users` contain hashes. */
 function withoutSecrets(request: object): object {
-  const { password, hashedPassword, ...subject } = request as Readonly<Record<string, unknown>>
-  void [password, hashedPassword]
+  const { password, hashedPassword, users, ...subject } = request as Readonly<
+    Record<string, unknown>
+  >
+  void [password, hashedPassword, users]
   return subject
 }
 

@@ -32,7 +32,7 @@ import { logIn, type LoginParts } from './login.ts'
 /** bcrypt ignores further bytes. */
 const PASSWORD_BYTES_MAX = 72
 /** A bcrypt hash, in one of the variants that etcd accepts. */
-const HASH_FORM = /^\$2[aby]\$\d\d\$[./A-Za-z0-9]{53}$/
+export const HASH_FORM = /^\$2[aby]\$\d\d\$[./A-Za-z0-9]{53}$/
 
 /** The permission shown for the root role, whatever was granted to it. */
 const EVERYTHING: Permission = { type: 'read-write', key: EMPTY_KEY, rangeEnd: ZERO_KEY }

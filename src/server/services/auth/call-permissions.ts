@@ -12,6 +12,7 @@ import type {
   WatchService,
 } from '../../../codec/etcdserverpb.ts'
 import type { HealthService } from '../../../codec/health.ts'
+import type { StandbyService } from '../../../codec/standbypb.ts'
 import type { ElectionService } from '../../../codec/v3electionpb.ts'
 import type { LockService } from '../../../codec/v3lockpb.ts'
 
@@ -49,6 +50,7 @@ export type CallPath =
   | PathsOf<typeof LeaseService>
   | PathsOf<typeof LockService>
   | PathsOf<typeof MaintenanceService>
+  | PathsOf<typeof StandbyService>
   | PathsOf<typeof WatchService>
 
 const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
@@ -95,6 +97,13 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/etcdserverpb.Auth/RoleDelete': 'administrator',
   '/etcdserverpb.Auth/RoleGrantPermission': 'administrator',
   '/etcdserverpb.Auth/RoleRevokePermission': 'administrator',
+  '/standbypb.Standby/Status': 'administrator',
+  '/standbypb.Standby/Append': 'administrator',
+  '/standbypb.Standby/SetUsers': 'administrator',
+  '/standbypb.Standby/Compact': 'administrator',
+  '/standbypb.Standby/Prepare': 'administrator',
+  '/standbypb.Standby/Promote': 'administrator',
+  '/standbypb.Standby/ReleaseLeases': 'administrator',
   '/v3lockpb.Lock/Lock': 'keys',
   '/v3lockpb.Lock/Unlock': 'keys',
   '/v3electionpb.Election/Campaign': 'keys',

@@ -14,6 +14,7 @@ import {
   type LeaseTimeToLiveRequest,
   type LeaseTimeToLiveResponseInput,
 } from '../../../codec/etcdserverpb.ts'
+import type { Standby } from '../../apply/standby.ts'
 import { etcdError } from '../../errors.ts'
 import { KeepAliveStream } from './keep-alive-stream.ts'
 import type { LeaseLoop } from '../../upkeep/lease-loop.ts'
@@ -30,6 +31,7 @@ const SESSION_TTL = 60
 export interface LeaseParts {
   readonly store: Store
   readonly leases: LeaseTable
+  readonly standby: Pick<Standby, 'isFollowing'>
   readonly loop: LeaseLoop
   readonly ids: LeaseIds
   readonly proposer: Proposer
@@ -106,8 +108,10 @@ export class LeaseService {
    * client never sees a lease alive at a revision where it was already gone.
    */
   async keepAlive(id: bigint, caller: Caller): Promise<LeaseKeepAliveResponseInput> {
-    const { store, loop, headers, access } = this.#parts
+    const { store, standby, loop, headers, access } = this.#parts
     access.check({ case: 'leaseRevoke', value: { lease: id } }, caller)
+    // The source would not learn of the renewal, and would give the client's lock away.
+    if (standby.isFollowing) throw etcdError('standby')
     const header = headers.at(store.currentRevision)
     const renewed = await loop.renew(id)
     if (renewed.ok) return { header, id, ttl: renewed.ttl }

@@ -112,6 +112,13 @@ const ROWS: readonly Row[] = [
   ['v3electionpb.Election/Campaign', { name: bytes('k/office'), lease: 8 }, BOTH_ALL],
   ['v3lockpb.Lock/Unlock', one, WRITE_ONE],
   ['v3lockpb.Lock/Lock', { name: bytes('k/lock'), lease: 8 }, BOTH_ALL],
+  ['standbypb.Standby/Status', {}, ROOT],
+  ['standbypb.Standby/Append', {}, ROOT],
+  ['standbypb.Standby/SetUsers', {}, ROOT],
+  ['standbypb.Standby/Compact', {}, ROOT],
+  ['standbypb.Standby/Prepare', {}, ROOT],
+  ['standbypb.Standby/Promote', {}, ROOT],
+  ['standbypb.Standby/ReleaseLeases', {}, ROOT],
   ['grpc.health.v1.Health/Check', {}, ANYBODY],
   ['grpc.health.v1.Health/Watch', {}, ANYBODY],
   // If allowed, this invalidates all tokens, so it comes last.

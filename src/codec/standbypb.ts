@@ -1,0 +1,1465 @@
+// Generated from proto/standby.proto by scripts/generate-codec.mjs. Do not edit.
+
+import type { Key } from '../base/key.ts'
+import {
+  type Permission,
+  type PermissionInput,
+  readPermission,
+  sizeOfPermission,
+  writePermission,
+} from './authpb.ts'
+import { isNoId, sizeOfHexId, writeHexId } from './hex-id.ts'
+import {
+  NO_BYTES,
+  Reader,
+  finish,
+  sizeOfBigint,
+  sizeOfDelimited,
+  sizeOfInt,
+  sizeOfString,
+  writeBigint,
+  writeBytes,
+  writeInt,
+  writeKey,
+  writeLength,
+  writeString,
+} from './wire.ts'
+
+/** Paths and codecs of standbypb.Standby. */
+export const StandbyService = {
+  status: {
+    path: '/standbypb.Standby/Status',
+    codec: { decode: decodeStatusRequest, encode: encodeStandbyStatus },
+  },
+  append: {
+    path: '/standbypb.Standby/Append',
+    codec: { decode: decodeAppendRequest, encode: encodeStandbyStatus },
+  },
+  setUsers: {
+    path: '/standbypb.Standby/SetUsers',
+    codec: { decode: decodeSetUsersRequest, encode: encodeStandbyStatus },
+  },
+  compact: {
+    path: '/standbypb.Standby/Compact',
+    codec: { decode: decodeCompactRequest, encode: encodeStandbyStatus },
+  },
+  prepare: {
+    path: '/standbypb.Standby/Prepare',
+    codec: { decode: decodePrepareRequest, encode: encodeStandbyStatus },
+  },
+  promote: {
+    path: '/standbypb.Standby/Promote',
+    codec: { decode: decodePromoteRequest, encode: encodeStandbyStatus },
+  },
+  releaseLeases: {
+    path: '/standbypb.Standby/ReleaseLeases',
+    codec: { decode: decodeReleaseLeasesRequest, encode: encodeStandbyStatus },
+  },
+} as const
+
+export interface StandbyChange {
+  readonly request:
+    | { readonly case: 'append'; readonly value: AppendRequest }
+    | { readonly case: 'setUsers'; readonly value: SetUsersRequest }
+    | { readonly case: 'compact'; readonly value: CompactRequest }
+    | { readonly case: 'prepare'; readonly value: PrepareRequest }
+    | { readonly case: 'promote'; readonly value: PromoteRequest }
+    | { readonly case: 'releaseLeases'; readonly value: ReleaseLeasesRequest }
+    | undefined
+}
+
+export interface StandbyChangeInput {
+  request?:
+    | { readonly case: 'append'; readonly value: AppendRequestInput }
+    | { readonly case: 'setUsers'; readonly value: SetUsersRequestInput }
+    | { readonly case: 'compact'; readonly value: CompactRequestInput }
+    | { readonly case: 'prepare'; readonly value: PrepareRequestInput }
+    | { readonly case: 'promote'; readonly value: PromoteRequestInput }
+    | { readonly case: 'releaseLeases'; readonly value: ReleaseLeasesRequestInput }
+    | undefined
+}
+
+export function readStandbyChange(reader: Reader): StandbyChange {
+  let request: StandbyChange['request']
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a: {
+        const outer = reader.enter()
+        request = { case: 'append', value: readAppendRequest(reader) }
+        reader.leave(outer)
+        break
+      }
+      case 0x12: {
+        const outer = reader.enter()
+        request = { case: 'setUsers', value: readSetUsersRequest(reader) }
+        reader.leave(outer)
+        break
+      }
+      case 0x1a: {
+        const outer = reader.enter()
+        request = { case: 'compact', value: readCompactRequest(reader) }
+        reader.leave(outer)
+        break
+      }
+      case 0x22: {
+        const outer = reader.enter()
+        request = { case: 'prepare', value: readPrepareRequest(reader) }
+        reader.leave(outer)
+        break
+      }
+      case 0x2a: {
+        const outer = reader.enter()
+        request = { case: 'promote', value: readPromoteRequest(reader) }
+        reader.leave(outer)
+        break
+      }
+      case 0x32: {
+        const outer = reader.enter()
+        request = { case: 'releaseLeases', value: readReleaseLeasesRequest(reader) }
+        reader.leave(outer)
+        break
+      }
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { request }
+}
+
+export function sizeOfStandbyChange(message: StandbyChangeInput): number {
+  const { request } = message
+  let size = 0
+  switch (request?.case) {
+    case 'append':
+      size += 1 + sizeOfDelimited(sizeOfAppendRequest(request.value))
+      break
+    case 'setUsers':
+      size += 1 + sizeOfDelimited(sizeOfSetUsersRequest(request.value))
+      break
+    case 'compact':
+      size += 1 + sizeOfDelimited(sizeOfCompactRequest(request.value))
+      break
+    case 'prepare':
+      size += 1 + sizeOfDelimited(sizeOfPrepareRequest(request.value))
+      break
+    case 'promote':
+      size += 1 + sizeOfDelimited(sizeOfPromoteRequest(request.value))
+      break
+    case 'releaseLeases':
+      size += 1 + sizeOfDelimited(sizeOfReleaseLeasesRequest(request.value))
+      break
+  }
+  return size
+}
+
+export function writeStandbyChange(
+  buffer: Buffer,
+  end: number,
+  message: StandbyChangeInput,
+): number {
+  const { request } = message
+  let pos = end
+  switch (request?.case) {
+    case 'append':
+      {
+        const start = writeAppendRequest(buffer, pos, request.value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x0a
+      }
+      break
+    case 'setUsers':
+      {
+        const start = writeSetUsersRequest(buffer, pos, request.value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x12
+      }
+      break
+    case 'compact':
+      {
+        const start = writeCompactRequest(buffer, pos, request.value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x1a
+      }
+      break
+    case 'prepare':
+      {
+        const start = writePrepareRequest(buffer, pos, request.value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x22
+      }
+      break
+    case 'promote':
+      {
+        const start = writePromoteRequest(buffer, pos, request.value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x2a
+      }
+      break
+    case 'releaseLeases':
+      {
+        const start = writeReleaseLeasesRequest(buffer, pos, request.value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x32
+      }
+      break
+  }
+  return pos
+}
+
+export function decodeStandbyChange(bytes: Uint8Array): StandbyChange {
+  return readStandbyChange(new Reader(bytes))
+}
+
+export function encodeStandbyChange(message: StandbyChangeInput): Uint8Array {
+  const size = sizeOfStandbyChange(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeStandbyChange(buffer, size, message))
+}
+
+export interface StatusRequest {
+  readonly withLeases: boolean
+}
+
+export interface StatusRequestInput {
+  withLeases?: boolean | undefined
+}
+
+export function readStatusRequest(reader: Reader): StatusRequest {
+  let withLeases = false
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        withLeases = reader.bool()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { withLeases }
+}
+
+export function sizeOfStatusRequest(message: StatusRequestInput): number {
+  const { withLeases } = message
+  let size = 0
+  if (withLeases === true) {
+    size += 1 + 1
+  }
+  return size
+}
+
+export function writeStatusRequest(
+  buffer: Buffer,
+  end: number,
+  message: StatusRequestInput,
+): number {
+  const { withLeases } = message
+  let pos = end
+  if (withLeases === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeStatusRequest(bytes: Uint8Array): StatusRequest {
+  return readStatusRequest(new Reader(bytes))
+}
+
+export function encodeStatusRequest(message: StatusRequestInput): Uint8Array {
+  const size = sizeOfStatusRequest(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeStatusRequest(buffer, size, message))
+}
+
+export interface StandbyStatus {
+  readonly clusterId: string
+  readonly source: string
+  readonly revision: number
+  readonly compactRevision: number
+  readonly authRevision: number
+  readonly authEnabled: boolean
+  readonly attempt: number
+  readonly isPromoted: boolean
+  readonly leases: readonly LeaseTtl[]
+}
+
+export interface StandbyStatusInput {
+  clusterId?: string | undefined
+  source?: string | undefined
+  revision?: number | undefined
+  compactRevision?: number | undefined
+  authRevision?: number | undefined
+  authEnabled?: boolean | undefined
+  attempt?: number | undefined
+  isPromoted?: boolean | undefined
+  leases?: readonly LeaseTtlInput[] | undefined
+}
+
+export function readStandbyStatus(reader: Reader): StandbyStatus {
+  let clusterId = ''
+  let source = ''
+  let revision = 0
+  let compactRevision = 0
+  let authRevision = 0
+  let authEnabled = false
+  let attempt = 0
+  let isPromoted = false
+  const leases: LeaseTtl[] = []
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        clusterId = reader.hexId()
+        break
+      case 0x12:
+        source = reader.string()
+        break
+      case 0x18:
+        revision = reader.int64()
+        break
+      case 0x20:
+        compactRevision = reader.int64()
+        break
+      case 0x28:
+        authRevision = reader.uint64()
+        break
+      case 0x30:
+        authEnabled = reader.bool()
+        break
+      case 0x38:
+        attempt = reader.uint64()
+        break
+      case 0x40:
+        isPromoted = reader.bool()
+        break
+      case 0x4a: {
+        const outer = reader.enter()
+        leases.push(readLeaseTtl(reader))
+        reader.leave(outer)
+        break
+      }
+      default:
+        reader.skip(tag)
+    }
+  }
+  return {
+    clusterId,
+    source,
+    revision,
+    compactRevision,
+    authRevision,
+    authEnabled,
+    attempt,
+    isPromoted,
+    leases,
+  }
+}
+
+export function sizeOfStandbyStatus(message: StandbyStatusInput): number {
+  const {
+    clusterId,
+    source,
+    revision,
+    compactRevision,
+    authRevision,
+    authEnabled,
+    attempt,
+    isPromoted,
+    leases,
+  } = message
+  let size = 0
+  if (clusterId !== undefined && !isNoId(clusterId)) {
+    size += 1 + sizeOfHexId(clusterId)
+  }
+  if (source !== undefined && source.length !== 0) {
+    size += 1 + sizeOfString(source)
+  }
+  if (revision !== undefined && revision !== 0) {
+    size += 1 + sizeOfInt(revision)
+  }
+  if (compactRevision !== undefined && compactRevision !== 0) {
+    size += 1 + sizeOfInt(compactRevision)
+  }
+  if (authRevision !== undefined && authRevision !== 0) {
+    size += 1 + sizeOfInt(authRevision)
+  }
+  if (authEnabled === true) {
+    size += 1 + 1
+  }
+  if (attempt !== undefined && attempt !== 0) {
+    size += 1 + sizeOfInt(attempt)
+  }
+  if (isPromoted === true) {
+    size += 1 + 1
+  }
+  if (leases !== undefined) {
+    for (const value of leases) size += 1 + sizeOfDelimited(sizeOfLeaseTtl(value))
+  }
+  return size
+}
+
+export function writeStandbyStatus(
+  buffer: Buffer,
+  end: number,
+  message: StandbyStatusInput,
+): number {
+  const {
+    clusterId,
+    source,
+    revision,
+    compactRevision,
+    authRevision,
+    authEnabled,
+    attempt,
+    isPromoted,
+    leases,
+  } = message
+  let pos = end
+  if (leases !== undefined) {
+    for (let i = leases.length - 1; i >= 0; i--) {
+      const value = leases[i]!
+      {
+        const start = writeLeaseTtl(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x4a
+      }
+    }
+  }
+  if (isPromoted === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x40
+  }
+  if (attempt !== undefined && attempt !== 0) {
+    pos = writeInt(buffer, pos, attempt)
+    buffer[--pos] = 0x38
+  }
+  if (authEnabled === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x30
+  }
+  if (authRevision !== undefined && authRevision !== 0) {
+    pos = writeInt(buffer, pos, authRevision)
+    buffer[--pos] = 0x28
+  }
+  if (compactRevision !== undefined && compactRevision !== 0) {
+    pos = writeInt(buffer, pos, compactRevision)
+    buffer[--pos] = 0x20
+  }
+  if (revision !== undefined && revision !== 0) {
+    pos = writeInt(buffer, pos, revision)
+    buffer[--pos] = 0x18
+  }
+  if (source !== undefined && source.length !== 0) {
+    pos = writeString(buffer, pos, source)
+    buffer[--pos] = 0x12
+  }
+  if (clusterId !== undefined && !isNoId(clusterId)) {
+    pos = writeHexId(buffer, pos, clusterId)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeStandbyStatus(bytes: Uint8Array): StandbyStatus {
+  return readStandbyStatus(new Reader(bytes))
+}
+
+export function encodeStandbyStatus(message: StandbyStatusInput): Uint8Array {
+  const size = sizeOfStandbyStatus(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeStandbyStatus(buffer, size, message))
+}
+
+export interface LeaseTtl {
+  readonly id: bigint
+  readonly ttl: number
+}
+
+export interface LeaseTtlInput {
+  id?: bigint | undefined
+  ttl?: number | undefined
+}
+
+export function readLeaseTtl(reader: Reader): LeaseTtl {
+  let id = 0n
+  let ttl = 0
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        id = reader.bigint()
+        break
+      case 0x10:
+        ttl = reader.int64()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { id, ttl }
+}
+
+export function sizeOfLeaseTtl(message: LeaseTtlInput): number {
+  const { id, ttl } = message
+  let size = 0
+  if (id !== undefined && id !== 0n) {
+    size += 1 + sizeOfBigint(id)
+  }
+  if (ttl !== undefined && ttl !== 0) {
+    size += 1 + sizeOfInt(ttl)
+  }
+  return size
+}
+
+export function writeLeaseTtl(buffer: Buffer, end: number, message: LeaseTtlInput): number {
+  const { id, ttl } = message
+  let pos = end
+  if (ttl !== undefined && ttl !== 0) {
+    pos = writeInt(buffer, pos, ttl)
+    buffer[--pos] = 0x10
+  }
+  if (id !== undefined && id !== 0n) {
+    pos = writeBigint(buffer, pos, id)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeLeaseTtl(bytes: Uint8Array): LeaseTtl {
+  return readLeaseTtl(new Reader(bytes))
+}
+
+export function encodeLeaseTtl(message: LeaseTtlInput): Uint8Array {
+  const size = sizeOfLeaseTtl(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeLeaseTtl(buffer, size, message))
+}
+
+export interface AppendRequest {
+  readonly afterRevision: number
+  readonly leases: readonly LeaseTtl[]
+  readonly revisions: readonly WholeRevision[]
+  readonly endedLeases: readonly LeaseTtl[]
+}
+
+export interface AppendRequestInput {
+  afterRevision?: number | undefined
+  leases?: readonly LeaseTtlInput[] | undefined
+  revisions?: readonly WholeRevisionInput[] | undefined
+  endedLeases?: readonly LeaseTtlInput[] | undefined
+}
+
+export function readAppendRequest(reader: Reader): AppendRequest {
+  let afterRevision = 0
+  const leases: LeaseTtl[] = []
+  const revisions: WholeRevision[] = []
+  const endedLeases: LeaseTtl[] = []
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        afterRevision = reader.int64()
+        break
+      case 0x12: {
+        const outer = reader.enter()
+        leases.push(readLeaseTtl(reader))
+        reader.leave(outer)
+        break
+      }
+      case 0x1a: {
+        const outer = reader.enter()
+        revisions.push(readWholeRevision(reader))
+        reader.leave(outer)
+        break
+      }
+      case 0x22: {
+        const outer = reader.enter()
+        endedLeases.push(readLeaseTtl(reader))
+        reader.leave(outer)
+        break
+      }
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { afterRevision, leases, revisions, endedLeases }
+}
+
+export function sizeOfAppendRequest(message: AppendRequestInput): number {
+  const { afterRevision, leases, revisions, endedLeases } = message
+  let size = 0
+  if (afterRevision !== undefined && afterRevision !== 0) {
+    size += 1 + sizeOfInt(afterRevision)
+  }
+  if (leases !== undefined) {
+    for (const value of leases) size += 1 + sizeOfDelimited(sizeOfLeaseTtl(value))
+  }
+  if (revisions !== undefined) {
+    for (const value of revisions) size += 1 + sizeOfDelimited(sizeOfWholeRevision(value))
+  }
+  if (endedLeases !== undefined) {
+    for (const value of endedLeases) size += 1 + sizeOfDelimited(sizeOfLeaseTtl(value))
+  }
+  return size
+}
+
+export function writeAppendRequest(
+  buffer: Buffer,
+  end: number,
+  message: AppendRequestInput,
+): number {
+  const { afterRevision, leases, revisions, endedLeases } = message
+  let pos = end
+  if (endedLeases !== undefined) {
+    for (let i = endedLeases.length - 1; i >= 0; i--) {
+      const value = endedLeases[i]!
+      {
+        const start = writeLeaseTtl(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x22
+      }
+    }
+  }
+  if (revisions !== undefined) {
+    for (let i = revisions.length - 1; i >= 0; i--) {
+      const value = revisions[i]!
+      {
+        const start = writeWholeRevision(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x1a
+      }
+    }
+  }
+  if (leases !== undefined) {
+    for (let i = leases.length - 1; i >= 0; i--) {
+      const value = leases[i]!
+      {
+        const start = writeLeaseTtl(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x12
+      }
+    }
+  }
+  if (afterRevision !== undefined && afterRevision !== 0) {
+    pos = writeInt(buffer, pos, afterRevision)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeAppendRequest(bytes: Uint8Array): AppendRequest {
+  return readAppendRequest(new Reader(bytes))
+}
+
+export function encodeAppendRequest(message: AppendRequestInput): Uint8Array {
+  const size = sizeOfAppendRequest(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeAppendRequest(buffer, size, message))
+}
+
+export interface WholeRevision {
+  readonly changes: readonly KeyChange[]
+}
+
+export interface WholeRevisionInput {
+  changes?: readonly KeyChangeInput[] | undefined
+}
+
+export function readWholeRevision(reader: Reader): WholeRevision {
+  const changes: KeyChange[] = []
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a: {
+        const outer = reader.enter()
+        changes.push(readKeyChange(reader))
+        reader.leave(outer)
+        break
+      }
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { changes }
+}
+
+export function sizeOfWholeRevision(message: WholeRevisionInput): number {
+  const { changes } = message
+  let size = 0
+  if (changes !== undefined) {
+    for (const value of changes) size += 1 + sizeOfDelimited(sizeOfKeyChange(value))
+  }
+  return size
+}
+
+export function writeWholeRevision(
+  buffer: Buffer,
+  end: number,
+  message: WholeRevisionInput,
+): number {
+  const { changes } = message
+  let pos = end
+  if (changes !== undefined) {
+    for (let i = changes.length - 1; i >= 0; i--) {
+      const value = changes[i]!
+      {
+        const start = writeKeyChange(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x0a
+      }
+    }
+  }
+  return pos
+}
+
+export function decodeWholeRevision(bytes: Uint8Array): WholeRevision {
+  return readWholeRevision(new Reader(bytes))
+}
+
+export function encodeWholeRevision(message: WholeRevisionInput): Uint8Array {
+  const size = sizeOfWholeRevision(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeWholeRevision(buffer, size, message))
+}
+
+export interface KeyChange {
+  readonly kind: KeyChange_Kind
+  readonly key: Key
+  readonly value: Uint8Array
+  readonly lease: bigint
+  readonly version: number
+  readonly createRevision: number
+  readonly rangeEnd: Key
+  readonly count: number
+}
+
+export interface KeyChangeInput {
+  kind?: KeyChange_Kind | undefined
+  key?: Key | undefined
+  value?: Uint8Array | undefined
+  lease?: bigint | undefined
+  version?: number | undefined
+  createRevision?: number | undefined
+  rangeEnd?: Key | undefined
+  count?: number | undefined
+}
+
+export function readKeyChange(reader: Reader): KeyChange {
+  let kind: KeyChange_Kind = 0
+  let key = '' as Key
+  let value: Uint8Array = NO_BYTES
+  let lease = 0n
+  let version = 0
+  let createRevision = 0
+  let rangeEnd = '' as Key
+  let count = 0
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        kind = reader.int32()
+        break
+      case 0x12:
+        key = reader.key()
+        break
+      case 0x1a:
+        value = reader.view()
+        break
+      case 0x20:
+        lease = reader.bigint()
+        break
+      case 0x28:
+        version = reader.int64()
+        break
+      case 0x30:
+        createRevision = reader.int64()
+        break
+      case 0x3a:
+        rangeEnd = reader.key()
+        break
+      case 0x40:
+        count = reader.int64()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { kind, key, value, lease, version, createRevision, rangeEnd, count }
+}
+
+export function sizeOfKeyChange(message: KeyChangeInput): number {
+  const { kind, key, value, lease, version, createRevision, rangeEnd, count } = message
+  let size = 0
+  if (kind !== undefined && kind !== 0) {
+    size += 1 + sizeOfInt(kind)
+  }
+  if (key !== undefined && key.length !== 0) {
+    size += 1 + sizeOfDelimited(key.length)
+  }
+  if (value !== undefined && value.length !== 0) {
+    size += 1 + sizeOfDelimited(value.length)
+  }
+  if (lease !== undefined && lease !== 0n) {
+    size += 1 + sizeOfBigint(lease)
+  }
+  if (version !== undefined && version !== 0) {
+    size += 1 + sizeOfInt(version)
+  }
+  if (createRevision !== undefined && createRevision !== 0) {
+    size += 1 + sizeOfInt(createRevision)
+  }
+  if (rangeEnd !== undefined && rangeEnd.length !== 0) {
+    size += 1 + sizeOfDelimited(rangeEnd.length)
+  }
+  if (count !== undefined && count !== 0) {
+    size += 1 + sizeOfInt(count)
+  }
+  return size
+}
+
+export function writeKeyChange(buffer: Buffer, end: number, message: KeyChangeInput): number {
+  const { kind, key, value, lease, version, createRevision, rangeEnd, count } = message
+  let pos = end
+  if (count !== undefined && count !== 0) {
+    pos = writeInt(buffer, pos, count)
+    buffer[--pos] = 0x40
+  }
+  if (rangeEnd !== undefined && rangeEnd.length !== 0) {
+    pos = writeKey(buffer, pos, rangeEnd)
+    buffer[--pos] = 0x3a
+  }
+  if (createRevision !== undefined && createRevision !== 0) {
+    pos = writeInt(buffer, pos, createRevision)
+    buffer[--pos] = 0x30
+  }
+  if (version !== undefined && version !== 0) {
+    pos = writeInt(buffer, pos, version)
+    buffer[--pos] = 0x28
+  }
+  if (lease !== undefined && lease !== 0n) {
+    pos = writeBigint(buffer, pos, lease)
+    buffer[--pos] = 0x20
+  }
+  if (value !== undefined && value.length !== 0) {
+    pos = writeBytes(buffer, pos, value)
+    buffer[--pos] = 0x1a
+  }
+  if (key !== undefined && key.length !== 0) {
+    pos = writeKey(buffer, pos, key)
+    buffer[--pos] = 0x12
+  }
+  if (kind !== undefined && kind !== 0) {
+    pos = writeInt(buffer, pos, kind)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeKeyChange(bytes: Uint8Array): KeyChange {
+  return readKeyChange(new Reader(bytes))
+}
+
+export function encodeKeyChange(message: KeyChangeInput): Uint8Array {
+  const size = sizeOfKeyChange(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeKeyChange(buffer, size, message))
+}
+
+export const KeyChange_Kind = {
+  PUT: 0,
+  DELETE: 1,
+  DELETE_RANGE: 2,
+  REVOKE: 3,
+} as const
+/** One of the constants, or a number that this version does not know. */
+export type KeyChange_Kind = number
+
+export interface SetUsersRequest {
+  readonly enabled: boolean
+  readonly authRevision: number
+  readonly users: readonly SourceUser[]
+  readonly roles: readonly SourceRole[]
+}
+
+export interface SetUsersRequestInput {
+  enabled?: boolean | undefined
+  authRevision?: number | undefined
+  users?: readonly SourceUserInput[] | undefined
+  roles?: readonly SourceRoleInput[] | undefined
+}
+
+export function readSetUsersRequest(reader: Reader): SetUsersRequest {
+  let enabled = false
+  let authRevision = 0
+  const users: SourceUser[] = []
+  const roles: SourceRole[] = []
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        enabled = reader.bool()
+        break
+      case 0x10:
+        authRevision = reader.uint64()
+        break
+      case 0x1a: {
+        const outer = reader.enter()
+        users.push(readSourceUser(reader))
+        reader.leave(outer)
+        break
+      }
+      case 0x22: {
+        const outer = reader.enter()
+        roles.push(readSourceRole(reader))
+        reader.leave(outer)
+        break
+      }
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { enabled, authRevision, users, roles }
+}
+
+export function sizeOfSetUsersRequest(message: SetUsersRequestInput): number {
+  const { enabled, authRevision, users, roles } = message
+  let size = 0
+  if (enabled === true) {
+    size += 1 + 1
+  }
+  if (authRevision !== undefined && authRevision !== 0) {
+    size += 1 + sizeOfInt(authRevision)
+  }
+  if (users !== undefined) {
+    for (const value of users) size += 1 + sizeOfDelimited(sizeOfSourceUser(value))
+  }
+  if (roles !== undefined) {
+    for (const value of roles) size += 1 + sizeOfDelimited(sizeOfSourceRole(value))
+  }
+  return size
+}
+
+export function writeSetUsersRequest(
+  buffer: Buffer,
+  end: number,
+  message: SetUsersRequestInput,
+): number {
+  const { enabled, authRevision, users, roles } = message
+  let pos = end
+  if (roles !== undefined) {
+    for (let i = roles.length - 1; i >= 0; i--) {
+      const value = roles[i]!
+      {
+        const start = writeSourceRole(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x22
+      }
+    }
+  }
+  if (users !== undefined) {
+    for (let i = users.length - 1; i >= 0; i--) {
+      const value = users[i]!
+      {
+        const start = writeSourceUser(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x1a
+      }
+    }
+  }
+  if (authRevision !== undefined && authRevision !== 0) {
+    pos = writeInt(buffer, pos, authRevision)
+    buffer[--pos] = 0x10
+  }
+  if (enabled === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeSetUsersRequest(bytes: Uint8Array): SetUsersRequest {
+  return readSetUsersRequest(new Reader(bytes))
+}
+
+export function encodeSetUsersRequest(message: SetUsersRequestInput): Uint8Array {
+  const size = sizeOfSetUsersRequest(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeSetUsersRequest(buffer, size, message))
+}
+
+export interface SourceUser {
+  readonly name: string
+  readonly passwordHash: string
+  readonly noPassword: boolean
+  readonly roles: readonly string[]
+}
+
+export interface SourceUserInput {
+  name?: string | undefined
+  passwordHash?: string | undefined
+  noPassword?: boolean | undefined
+  roles?: readonly string[] | undefined
+}
+
+export function readSourceUser(reader: Reader): SourceUser {
+  let name = ''
+  let passwordHash = ''
+  let noPassword = false
+  const roles: string[] = []
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        name = reader.string()
+        break
+      case 0x12:
+        passwordHash = reader.string()
+        break
+      case 0x18:
+        noPassword = reader.bool()
+        break
+      case 0x22:
+        roles.push(reader.string())
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { name, passwordHash, noPassword, roles }
+}
+
+export function sizeOfSourceUser(message: SourceUserInput): number {
+  const { name, passwordHash, noPassword, roles } = message
+  let size = 0
+  if (name !== undefined && name.length !== 0) {
+    size += 1 + sizeOfString(name)
+  }
+  if (passwordHash !== undefined && passwordHash.length !== 0) {
+    size += 1 + sizeOfString(passwordHash)
+  }
+  if (noPassword === true) {
+    size += 1 + 1
+  }
+  if (roles !== undefined) {
+    for (const value of roles) size += 1 + sizeOfString(value)
+  }
+  return size
+}
+
+export function writeSourceUser(buffer: Buffer, end: number, message: SourceUserInput): number {
+  const { name, passwordHash, noPassword, roles } = message
+  let pos = end
+  if (roles !== undefined) {
+    for (let i = roles.length - 1; i >= 0; i--) {
+      const value = roles[i]!
+      pos = writeString(buffer, pos, value)
+      buffer[--pos] = 0x22
+    }
+  }
+  if (noPassword === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x18
+  }
+  if (passwordHash !== undefined && passwordHash.length !== 0) {
+    pos = writeString(buffer, pos, passwordHash)
+    buffer[--pos] = 0x12
+  }
+  if (name !== undefined && name.length !== 0) {
+    pos = writeString(buffer, pos, name)
+    buffer[--pos] = 0x0a
+  }
+  return pos
+}
+
+export function decodeSourceUser(bytes: Uint8Array): SourceUser {
+  return readSourceUser(new Reader(bytes))
+}
+
+export function encodeSourceUser(message: SourceUserInput): Uint8Array {
+  const size = sizeOfSourceUser(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeSourceUser(buffer, size, message))
+}
+
+export interface SourceRole {
+  readonly name: string
+  readonly permissions: readonly Permission[]
+}
+
+export interface SourceRoleInput {
+  name?: string | undefined
+  permissions?: readonly PermissionInput[] | undefined
+}
+
+export function readSourceRole(reader: Reader): SourceRole {
+  let name = ''
+  const permissions: Permission[] = []
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        name = reader.string()
+        break
+      case 0x12: {
+        const outer = reader.enter()
+        permissions.push(readPermission(reader))
+        reader.leave(outer)
+        break
+      }
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { name, permissions }
+}
+
+export function sizeOfSourceRole(message: SourceRoleInput): number {
+  const { name, permissions } = message
+  let size = 0
+  if (name !== undefined && name.length !== 0) {
+    size += 1 + sizeOfString(name)
+  }
+  if (permissions !== undefined) {
+    for (const value of permissions) size += 1 + sizeOfDelimited(sizeOfPermission(value))
+  }
+  return size
+}
+
+export function writeSourceRole(buffer: Buffer, end: number, message: SourceRoleInput): number {
+  const { name, permissions } = message
+  let pos = end
+  if (permissions !== undefined) {
+    for (let i = permissions.length - 1; i >= 0; i--) {
+      const value = permissions[i]!
+      {
+        const start = writePermission(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x12
+      }
+    }
+  }
+  if (name !== undefined && name.length !== 0) {
+    pos = writeString(buffer, pos, name)
+    buffer[--pos] = 0x0a
+  }
+  return pos
+}
+
+export function decodeSourceRole(bytes: Uint8Array): SourceRole {
+  return readSourceRole(new Reader(bytes))
+}
+
+export function encodeSourceRole(message: SourceRoleInput): Uint8Array {
+  const size = sizeOfSourceRole(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeSourceRole(buffer, size, message))
+}
+
+export interface CompactRequest {
+  readonly revision: number
+}
+
+export interface CompactRequestInput {
+  revision?: number | undefined
+}
+
+export function readCompactRequest(reader: Reader): CompactRequest {
+  let revision = 0
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        revision = reader.int64()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { revision }
+}
+
+export function sizeOfCompactRequest(message: CompactRequestInput): number {
+  const { revision } = message
+  let size = 0
+  if (revision !== undefined && revision !== 0) {
+    size += 1 + sizeOfInt(revision)
+  }
+  return size
+}
+
+export function writeCompactRequest(
+  buffer: Buffer,
+  end: number,
+  message: CompactRequestInput,
+): number {
+  const { revision } = message
+  let pos = end
+  if (revision !== undefined && revision !== 0) {
+    pos = writeInt(buffer, pos, revision)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeCompactRequest(bytes: Uint8Array): CompactRequest {
+  return readCompactRequest(new Reader(bytes))
+}
+
+export function encodeCompactRequest(message: CompactRequestInput): Uint8Array {
+  const size = sizeOfCompactRequest(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeCompactRequest(buffer, size, message))
+}
+
+export type PrepareRequest = Readonly<Record<never, never>>
+
+export type PrepareRequestInput = Readonly<Record<never, never>>
+
+export function readPrepareRequest(reader: Reader): PrepareRequest {
+  while (reader.pos < reader.end) reader.skip(reader.tag())
+  return {}
+}
+
+export function sizeOfPrepareRequest(_message: PrepareRequestInput): number {
+  return 0
+}
+
+export function writePrepareRequest(
+  _buffer: Buffer,
+  end: number,
+  _message: PrepareRequestInput,
+): number {
+  return end
+}
+
+export function decodePrepareRequest(bytes: Uint8Array): PrepareRequest {
+  return readPrepareRequest(new Reader(bytes))
+}
+
+export function encodePrepareRequest(message: PrepareRequestInput): Uint8Array {
+  const size = sizeOfPrepareRequest(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writePrepareRequest(buffer, size, message))
+}
+
+export interface PromoteRequest {
+  readonly attempt: number
+  readonly proof:
+    | { readonly case: 'fenced'; readonly value: FencedSource }
+    | { readonly case: 'bump'; readonly value: number }
+    | undefined
+}
+
+export interface PromoteRequestInput {
+  attempt?: number | undefined
+  proof?:
+    | { readonly case: 'fenced'; readonly value: FencedSourceInput }
+    | { readonly case: 'bump'; readonly value: number }
+    | undefined
+}
+
+export function readPromoteRequest(reader: Reader): PromoteRequest {
+  let attempt = 0
+  let proof: PromoteRequest['proof']
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        attempt = reader.uint64()
+        break
+      case 0x12: {
+        const outer = reader.enter()
+        proof = { case: 'fenced', value: readFencedSource(reader) }
+        reader.leave(outer)
+        break
+      }
+      case 0x18:
+        proof = { case: 'bump', value: reader.int64() }
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { attempt, proof }
+}
+
+export function sizeOfPromoteRequest(message: PromoteRequestInput): number {
+  const { attempt, proof } = message
+  let size = 0
+  if (attempt !== undefined && attempt !== 0) {
+    size += 1 + sizeOfInt(attempt)
+  }
+  switch (proof?.case) {
+    case 'fenced':
+      size += 1 + sizeOfDelimited(sizeOfFencedSource(proof.value))
+      break
+    case 'bump':
+      size += 1 + sizeOfInt(proof.value)
+      break
+  }
+  return size
+}
+
+export function writePromoteRequest(
+  buffer: Buffer,
+  end: number,
+  message: PromoteRequestInput,
+): number {
+  const { attempt, proof } = message
+  let pos = end
+  switch (proof?.case) {
+    case 'fenced':
+      {
+        const start = writeFencedSource(buffer, pos, proof.value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x12
+      }
+      break
+    case 'bump':
+      pos = writeInt(buffer, pos, proof.value)
+      buffer[--pos] = 0x18
+      break
+  }
+  if (attempt !== undefined && attempt !== 0) {
+    pos = writeInt(buffer, pos, attempt)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodePromoteRequest(bytes: Uint8Array): PromoteRequest {
+  return readPromoteRequest(new Reader(bytes))
+}
+
+export function encodePromoteRequest(message: PromoteRequestInput): Uint8Array {
+  const size = sizeOfPromoteRequest(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writePromoteRequest(buffer, size, message))
+}
+
+export interface FencedSource {
+  readonly revision: number
+  readonly authRevision: number
+  readonly authEnabled: boolean
+  readonly leaseDigest: number
+}
+
+export interface FencedSourceInput {
+  revision?: number | undefined
+  authRevision?: number | undefined
+  authEnabled?: boolean | undefined
+  leaseDigest?: number | undefined
+}
+
+export function readFencedSource(reader: Reader): FencedSource {
+  let revision = 0
+  let authRevision = 0
+  let authEnabled = false
+  let leaseDigest = 0
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        revision = reader.int64()
+        break
+      case 0x10:
+        authRevision = reader.uint64()
+        break
+      case 0x18:
+        authEnabled = reader.bool()
+        break
+      case 0x20:
+        leaseDigest = reader.uint32()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { revision, authRevision, authEnabled, leaseDigest }
+}
+
+export function sizeOfFencedSource(message: FencedSourceInput): number {
+  const { revision, authRevision, authEnabled, leaseDigest } = message
+  let size = 0
+  if (revision !== undefined && revision !== 0) {
+    size += 1 + sizeOfInt(revision)
+  }
+  if (authRevision !== undefined && authRevision !== 0) {
+    size += 1 + sizeOfInt(authRevision)
+  }
+  if (authEnabled === true) {
+    size += 1 + 1
+  }
+  if (leaseDigest !== undefined && leaseDigest !== 0) {
+    size += 1 + sizeOfInt(leaseDigest)
+  }
+  return size
+}
+
+export function writeFencedSource(buffer: Buffer, end: number, message: FencedSourceInput): number {
+  const { revision, authRevision, authEnabled, leaseDigest } = message
+  let pos = end
+  if (leaseDigest !== undefined && leaseDigest !== 0) {
+    pos = writeInt(buffer, pos, leaseDigest)
+    buffer[--pos] = 0x20
+  }
+  if (authEnabled === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x18
+  }
+  if (authRevision !== undefined && authRevision !== 0) {
+    pos = writeInt(buffer, pos, authRevision)
+    buffer[--pos] = 0x10
+  }
+  if (revision !== undefined && revision !== 0) {
+    pos = writeInt(buffer, pos, revision)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeFencedSource(bytes: Uint8Array): FencedSource {
+  return readFencedSource(new Reader(bytes))
+}
+
+export function encodeFencedSource(message: FencedSourceInput): Uint8Array {
+  const size = sizeOfFencedSource(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeFencedSource(buffer, size, message))
+}
+
+export type ReleaseLeasesRequest = Readonly<Record<never, never>>
+
+export type ReleaseLeasesRequestInput = Readonly<Record<never, never>>
+
+export function readReleaseLeasesRequest(reader: Reader): ReleaseLeasesRequest {
+  while (reader.pos < reader.end) reader.skip(reader.tag())
+  return {}
+}
+
+export function sizeOfReleaseLeasesRequest(_message: ReleaseLeasesRequestInput): number {
+  return 0
+}
+
+export function writeReleaseLeasesRequest(
+  _buffer: Buffer,
+  end: number,
+  _message: ReleaseLeasesRequestInput,
+): number {
+  return end
+}
+
+export function decodeReleaseLeasesRequest(bytes: Uint8Array): ReleaseLeasesRequest {
+  return readReleaseLeasesRequest(new Reader(bytes))
+}
+
+export function encodeReleaseLeasesRequest(message: ReleaseLeasesRequestInput): Uint8Array {
+  const size = sizeOfReleaseLeasesRequest(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeReleaseLeasesRequest(buffer, size, message))
+}
+
+/** The names of the package's services. */
+export const SERVICES = ['standbypb.Standby'] as const
