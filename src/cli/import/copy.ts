@@ -1,10 +1,10 @@
 /** Walks every section of both clusters side by side and makes the target match the source. */
 
 import type { Key } from '../../base/key.ts'
+import { keyPages, type KeyPages } from '../../client/key-pages.ts'
 import type { Cluster } from './cluster.ts'
 import { compareKeys } from './differences.ts'
-import { keyPages } from './key-pages.ts'
-import type { Position } from './mark.ts'
+import { isMarkKey, type Position } from './mark.ts'
 import { prefixRange, renamed, type Section } from './sections.ts'
 import type { Target } from './target.ts'
 
@@ -33,8 +33,8 @@ export async function* copySections(
     if (i < first) continue
     let last = i === copied?.section ? copied.key : undefined
     const pages = compareKeys(
-      keyPages(source, prefixRange(section.from, last), revision),
-      keyPages(to, prefixRange(section.to, last && renamed(section, last)), 0),
+      withoutMarks(keyPages(source, prefixRange(section.from, last), revision)),
+      withoutMarks(keyPages(to, prefixRange(section.to, last && renamed(section, last)), 0)),
       (key) => renamed(section, key),
     )
     for await (const { page, changes } of pages) {
@@ -48,4 +48,8 @@ export async function* copySections(
       yield { keys: page.length, changes: changes.length, leases }
     }
   }
+}
+
+async function* withoutMarks(pages: KeyPages): KeyPages {
+  for await (const page of pages) yield page.filter(({ key }) => !isMarkKey(key))
 }

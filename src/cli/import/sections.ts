@@ -5,6 +5,7 @@
 
 import { endOfPrefix } from '../../base/key-range.ts'
 import { ZERO_KEY, type Key } from '../../base/key.ts'
+import type { WireRange } from '../../client/key-pages.ts'
 import { ALL_DATACENTERS, datacenterOfPrefix } from '../../discovery/datacenters.ts'
 import { SERVICE_PREFIX } from '../../discovery/dns-name.ts'
 import { CHECKS, COPIED_CHECKS, COPIES } from '../../discovery/service-keys.ts'
@@ -19,12 +20,6 @@ const COPIED = [
 export interface Section {
   readonly from: Key
   readonly to: Key
-}
-
-/** A key range in the form that requests use. */
-export interface WireRange {
-  readonly key: Key
-  readonly rangeEnd: Key
 }
 
 /** Sorts the sections. Throws a UsageError if two of them overlap on either side. */

@@ -1,24 +1,32 @@
 /** Reads the keys of a range in order, in pages of about a megabyte. */
 
-import type { Key } from '../../base/key.ts'
-import { decodeKeyValue, type KeyValue } from '../../codec/mvccpb.ts'
-import type { Cluster } from './cluster.ts'
-import { isMarkKey } from './mark.ts'
-import type { WireRange } from './sections.ts'
+import type { Key } from '../base/key.ts'
+import type { RangeRequestInput, RangeResponse } from '../codec/etcdserverpb.ts'
+import { decodeKeyValue, type KeyValue } from '../codec/mvccpb.ts'
 
 const PAGE_BYTES = 1_000_000
 const FIRST_KEYS = 100
 const KEYS_MAX = 2000
 
-/**
- * Prefetches one page ahead. With `revision` 0, each page is read at the current revision. Import
- * marks are skipped.
- */
+/** Keys in ascending order. Pages may have any size, including zero. */
+export type KeyPages = AsyncIterable<readonly KeyValue[]>
+
+/** A key range in the form that requests use. */
+export interface WireRange {
+  readonly key: Key
+  readonly rangeEnd: Key
+}
+
+export interface RangeReader {
+  range(request: RangeRequestInput): Promise<Pick<RangeResponse, 'kvs' | 'more'>>
+}
+
+/** Prefetches one page ahead. With `revision` 0, each page is read at the current revision. */
 export async function* keyPages(
-  cluster: Cluster,
+  cluster: RangeReader,
   { key, rangeEnd }: WireRange,
   revision: number,
-): AsyncGenerator<readonly KeyValue[], void> {
+): KeyPages {
   let limit = FIRST_KEYS
   let next = cluster.range({ key, rangeEnd, revision, limit })
   for (;;) {
@@ -31,7 +39,7 @@ export async function* keyPages(
       // Avoid an unhandled rejection: the caller may stop before this page is awaited.
       next.catch(() => undefined)
     }
-    yield page.filter((record) => !isMarkKey(record.key))
+    yield page
     if (!more || last === undefined) return
   }
 }
