@@ -5,7 +5,7 @@
 
 import { keyRange } from '../../../base/key-range.ts'
 import { withoutValue, type EncodedKeyValue } from '../../../mvcc/kv.ts'
-import type { Pin, Store } from '../../../mvcc/store.ts'
+import type { KeyVersion, Pin, Store } from '../../../mvcc/store.ts'
 import type { CallContext, ResponseStream } from '../../../rpc/engine.ts'
 import {
   RangeRequest_SortOrder as SortOrder,
@@ -23,6 +23,8 @@ import type { RangeCursor } from '../../../mvcc/range-cursor.ts'
 const FIRST_CHUNK_KEYS = 10
 /** Bounds the work of one turn, however small the records are. */
 const CHUNK_KEYS_MAX = 1000
+/** Ends a message early where large records follow small ones. */
+const CHUNK_BYTES_MAX = 8 * 1024 * 1024
 
 /** A stream supports no filters, and only the default order: ascending by the sort target. */
 export function checkStreamable(request: RangeRequest): ErrorName | undefined {
@@ -103,6 +105,8 @@ class KeyOrder implements RecordSource {
   readonly #cursor: RangeCursor
   readonly #keysOnly: boolean
   #left: number
+  /** Versions that did not fit in the last batch. */
+  #deferred: readonly KeyVersion[] = []
   more = false
 
   constructor(store: Store, request: RangeRequest, revision: number) {
@@ -117,12 +121,19 @@ class KeyOrder implements RecordSource {
       this.more ||= this.#cursor.next(1).length > 0
       return []
     }
-    const versions = this.#cursor.next(Math.min(maxKeys, this.#left))
-    this.#left -= versions.length
-    return versions.map(({ modRevision }) => {
+    const versions =
+      this.#deferred.length > 0 ? this.#deferred : this.#cursor.next(Math.min(maxKeys, this.#left))
+    const records: EncodedKeyValue[] = []
+    let bytes = 0
+    for (const { modRevision } of versions) {
+      if (bytes >= CHUNK_BYTES_MAX) break
       const record = this.#store.record(modRevision)
-      return this.#keysOnly ? withoutValue(record) : record
-    })
+      bytes += record.length
+      records.push(this.#keysOnly ? withoutValue(record) : record)
+    }
+    this.#deferred = versions.slice(records.length)
+    this.#left -= records.length
+    return records
   }
 }
 

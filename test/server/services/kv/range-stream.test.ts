@@ -179,6 +179,16 @@ describe('a stream', () => {
     expect(client.chunks.map((chunk) => chunk.length).slice(0, 4)).toEqual([10, 5, 2, 2])
   })
 
+  test('bounds a message where large values follow small ones', async () => {
+    const [kv, client] = [filled(30), new Client()]
+    const value = new Uint8Array(3 * 1024 * 1024)
+    for (let i = 0; i < 7; i++) applyPut(kv, putRequest({ key: k(`large${i}`), value }))
+    await start(kv, client, { limit: 36 })
+    const lengths = client.messages.map(({ rangeResponse }) => rangeResponse?.kvs?.length)
+    expect(lengths).toEqual([10, 20, 3, 3])
+    expect(client.messages.at(-1)?.rangeResponse?.more).toBe(true)
+  })
+
   test('reads at its revision while others write', async () => {
     const kv = filled(50)
     const client = new Client()
