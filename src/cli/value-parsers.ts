@@ -38,6 +38,13 @@ export function parseWholeNumber(text: string): number {
   throw new InvalidArgumentError('It is not a whole number.')
 }
 
+/** Rejects 0, which a request would take for the current revision. */
+export function parseRevision(text: string): number {
+  const value = parseWholeNumber(text)
+  if (value > 0) return value
+  throw new InvalidArgumentError('Revisions start at 1.')
+}
+
 /** For limits and revisions, which may be negative. Values beyond 2^53 act like 2^53. */
 export function parseInt64(text: string): number {
   const value = parseInteger(text)

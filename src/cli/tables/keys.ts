@@ -1,7 +1,7 @@
 /** The commands for keys and their history. */
 
 import type { CommandSpec } from '../command-spec.ts'
-import { parseDecimal, parseInt64, parseLeaseId } from '../value-parsers.ts'
+import { parseDecimal, parseInt64, parseLeaseId, parseRevision } from '../value-parsers.ts'
 import { CONSISTENCY, KEY, RANGE_END, RANGE_FLAGS, WITH_FIELDS } from './shared.ts'
 
 const keys = () => import('../actions/keys.ts')
@@ -112,6 +112,22 @@ A request is a put, get or del, with the flags of that command.`,
     formats: WITH_FIELDS,
     flagBeatsVariable: true,
     load: async () => (await import('../actions/watch.ts')).watch,
+  },
+  revert: {
+    summary: 'Make keys what they were at an earlier revision or time',
+    details:
+      'Shows the difference, asks, and writes it as new revisions. It leaves keys with a lease alone. ' +
+      'It also leaves keys that somebody changes in the meantime, and then exits with 3.',
+    args: [{ ...KEY, help: 'the key, or the prefix' }],
+    flags: [
+      { syntax: '--prefix', help: 'all keys that start with the key' },
+      { syntax: '--rev <revision>', help: 'go back to this revision', parse: parseRevision },
+      { syntax: '--dry-run', help: 'only show the difference' },
+      { syntax: '-y, --yes', help: 'do not ask; required without a terminal' },
+    ],
+    formats: ['simple'],
+    isExtension: true,
+    load: async () => (await import('../revert/revert-command.ts')).revertKeys,
   },
   compaction: {
     summary: 'Discard the history before a revision',

@@ -1,0 +1,132 @@
+/**
+ * Computes a revert by walking three states of a range once, in key order:
+ *
+ *     past   a=1       c=3     d=4   the state to go back to
+ *     base        b=2  c=0     d=0   the state that the user has reviewed
+ *     now         b=2  c=0     d=9
+ *            ↓    ↓    ↓       ↓
+ *       restore delete change  conflict
+ */
+
+import type { Key } from '../../base/key.ts'
+import type { KeyValue } from '../../codec/mvccpb.ts'
+import type { KeyPages } from '../key-pages.ts'
+
+export interface States {
+  readonly past: KeyPages
+  readonly base: KeyPages
+  /** Undefined if nothing has been written since `base`. */
+  readonly now?: KeyPages | undefined
+}
+
+/**
+ * The first three kinds are written, and the others are left:
+ *
+ * - leased: the key had a lease or has one. Its owner decides whether it exists.
+ * - conflict: somebody has changed the key since `base`.
+ */
+export type DifferenceKind = 'restore' | 'change' | 'delete' | 'leased' | 'conflict'
+
+export interface Difference {
+  readonly kind: DifferenceKind
+  readonly key: Key
+  readonly past: KeyValue | undefined
+  readonly now: KeyValue | undefined
+}
+
+/** Differences in ascending key order. */
+export type DifferencePages = AsyncIterable<readonly Difference[]> | Iterable<readonly Difference[]>
+
+export function isWritten({ kind }: Difference): boolean {
+  return kind !== 'leased' && kind !== 'conflict'
+}
+
+/** Holds one page of each state at a time. */
+export async function* differencesOf(states: States): AsyncGenerator<readonly Difference[], void> {
+  const past = new Cursor(states.past)
+  const base = new Cursor(states.base)
+  const later = states.now && new Cursor(states.now)
+  const cursors = later === undefined ? [past, base] : [past, base, later]
+  try {
+    for (;;) {
+      for (const cursor of cursors) await cursor.fill()
+      if (cursors.every(({ isDone }) => isDone)) return
+      const differences: Difference[] = []
+      for (let key = nextKey(cursors); key !== undefined; key = nextKey(cursors)) {
+        const then = past.take(key)
+        const reviewed = base.take(key)
+        const now = later === undefined ? reviewed : later.take(key)
+        const difference = differenceOf(key, then, now, reviewed?.modRevision !== now?.modRevision)
+        if (difference !== undefined) differences.push(difference)
+      }
+      yield differences
+    }
+  } finally {
+    for (const cursor of cursors) await cursor.close()
+  }
+}
+
+/** Compares one key. `hasChanged` means that somebody has written it since the base. */
+export function differenceOf(
+  key: Key,
+  past: KeyValue | undefined,
+  now: KeyValue | undefined,
+  hasChanged: boolean,
+): Difference | undefined {
+  return isSame(past, now) ? undefined : { kind: kindOf(hasChanged, past, now), key, past, now }
+}
+
+function kindOf(hasChanged: boolean, past?: KeyValue, now?: KeyValue): DifferenceKind {
+  if (past?.lease || now?.lease) return 'leased'
+  if (hasChanged) return 'conflict'
+  if (past === undefined) return 'delete'
+  return now === undefined ? 'restore' : 'change'
+}
+
+function isSame(one: KeyValue | undefined, other: KeyValue | undefined): boolean {
+  if (one === undefined || other === undefined) return one === other
+  return one.lease === other.lease && Buffer.compare(one.value, other.value) === 0
+}
+
+/** Returns the smallest key, or undefined at the end and when a cursor needs its next page. */
+function nextKey(cursors: readonly Cursor[]): Key | undefined {
+  let smallest: Key | undefined
+  for (const { key, isDone } of cursors) {
+    if (key === undefined && !isDone) return undefined
+    if (key !== undefined && (smallest === undefined || key < smallest)) smallest = key
+  }
+  return smallest
+}
+
+class Cursor {
+  readonly #pages: AsyncIterator<readonly KeyValue[]>
+  #page: readonly KeyValue[] = []
+  #at = 0
+  isDone = false
+
+  constructor(pages: KeyPages) {
+    this.#pages = pages[Symbol.asyncIterator]()
+  }
+
+  get key(): Key | undefined {
+    return this.#page[this.#at]?.key
+  }
+
+  async fill(): Promise<void> {
+    while (this.key === undefined && !this.isDone) {
+      const next = await this.#pages.next()
+      this.isDone = next.done === true
+      this.#page = next.done === true ? [] : next.value
+      this.#at = 0
+    }
+  }
+
+  /** Consumes the next record if it has this key. */
+  take(key: Key): KeyValue | undefined {
+    return this.key === key ? this.#page[this.#at++] : undefined
+  }
+
+  async close(): Promise<void> {
+    await this.#pages.return?.()
+  }
+}

@@ -1,0 +1,159 @@
+/**
+ * Writes batches of changes, each change only if its key is still as it was reviewed. The guards
+ * also make a batch safe to send again after a lost response.
+ */
+
+import type { Key } from '../../base/key.ts'
+import {
+  Compare_CompareTarget as CompareTarget,
+  type RequestOpInput,
+  type TxnRequestInput,
+  type TxnResponse,
+} from '../../codec/etcdserverpb.ts'
+import { decodeKeyValue } from '../../codec/mvccpb.ts'
+import type { RangeReader } from '../key-pages.ts'
+
+export interface WritePort extends RangeReader {
+  txn(request: TxnRequestInput): Promise<TxnResponse>
+  /**
+   * Called after the nth failure in a row. Resolves with true, after any pause, if the transaction
+   * should be sent again.
+   */
+  shouldRetry(error: unknown, failures: number): Promise<boolean>
+}
+
+export interface Change {
+  readonly key: Key
+  /** Undefined for a deletion. */
+  readonly value: Uint8Array | undefined
+  /** The key's mod revision when it was reviewed; 0 if it did not exist. */
+  readonly modRevision: number
+}
+
+/** A change is too large if its value fits in a request, but not together with its guard. */
+export type WriteOutcome = 'reverted' | 'conflict' | 'too-large'
+
+export interface WriteListener {
+  onOutcome(key: Key, outcome: WriteOutcome): void
+  /** Receives each revision that is known to contain changes. */
+  onRevision(revision: number): void
+}
+
+/** The default --max-txn-ops, less the one that a nested transaction needs for itself. */
+const BATCH_KEYS = 127
+/** Stays below the default request limit of 1.5 MiB. */
+const BATCH_BYTES = 1024 * 1024
+/** The bytes of a change in a request, apart from its value and two copies of its key. */
+const CHANGE_OVERHEAD = 40
+
+const TOO_MANY = /too many operations/
+const TOO_LARGE = /request is too large|larger than max|the request has \d+ bytes/
+
+export class GuardedWriter {
+  readonly #port: WritePort
+  readonly #listener: WriteListener
+  /** No API reports the server's limits, so these shrink whenever it refuses a batch. */
+  #maxKeys = BATCH_KEYS
+  #maxBytes = BATCH_BYTES
+
+  constructor(port: WritePort, listener: WriteListener) {
+    this.#port = port
+    this.#listener = listener
+  }
+
+  /** Splits changes into batches within the limits. Only the last one may have room left. */
+  batchesOf(changes: readonly Change[]): Change[][] {
+    const batches: Change[][] = []
+    let bytes = 0
+    for (const change of changes) {
+      const last = batches.at(-1)
+      bytes += sizeOf(change)
+      if (last !== undefined && last.length < this.#maxKeys && bytes <= this.#maxBytes) {
+        last.push(change)
+      } else {
+        batches.push([change])
+        bytes = sizeOf(change)
+      }
+    }
+    return batches
+  }
+
+  /** Reports an outcome for every change, or rejects. `isInDoubt` means an attempt may have won. */
+  async write(batch: readonly Change[], isInDoubt = false): Promise<void> {
+    for (let failures = 0; ;) {
+      let response: TxnResponse
+      try {
+        response = await this.#port.txn(requestOf(batch))
+      } catch (error) {
+        if (this.#lowerLimits(error, batch)) return this.#writeInParts(batch, isInDoubt)
+        if (!(await this.#port.shouldRetry(error, ++failures))) throw error
+        isInDoubt = true
+        continue
+      }
+      return this.#report(batch, response, isInDoubt)
+    }
+  }
+
+  /** Returns false unless the server refused the batch for its size. */
+  #lowerLimits(error: unknown, batch: readonly Change[]): boolean {
+    const message = error instanceof Error ? error.message : ''
+    if (batch.length > 1 && TOO_MANY.test(message)) {
+      this.#maxKeys = Math.min(this.#maxKeys, batch.length >> 1)
+      return true
+    }
+    if (!TOO_LARGE.test(message)) return false
+    const bytes = batch.reduce((sum, change) => sum + sizeOf(change), 0)
+    this.#maxBytes = Math.min(this.#maxBytes, bytes / 2)
+    return true
+  }
+
+  async #writeInParts(batch: readonly Change[], isInDoubt: boolean): Promise<void> {
+    const [only] = batch
+    if (only && batch.length === 1) return this.#listener.onOutcome(only.key, 'too-large')
+    for (const part of this.batchesOf(batch)) await this.write(part, isInDoubt)
+  }
+
+  async #report(batch: readonly Change[], txn: TxnResponse, isInDoubt: boolean): Promise<void> {
+    const failed = batch.filter((_, i) => {
+      const { response } = txn.responses[i] ?? {}
+      return !(response?.case === 'responseTxn' ? response.value : txn).succeeded
+    })
+    if (failed.length < batch.length) this.#listener.onRevision(txn.header?.revision ?? 0)
+    for (const change of batch) {
+      if (!failed.includes(change)) this.#listener.onOutcome(change.key, 'reverted')
+    }
+    for (const change of failed) {
+      const isReverted = isInDoubt && (await this.#isStored(change))
+      this.#listener.onOutcome(change.key, isReverted ? 'reverted' : 'conflict')
+    }
+  }
+
+  /** A guard also fails if an earlier attempt took effect and only its response was lost. */
+  async #isStored({ key, value }: Change): Promise<boolean> {
+    const [record] = (await this.#port.range({ key })).kvs
+    if (record === undefined || value === undefined) return record === value
+    const stored = decodeKeyValue(record)
+    return stored.lease === 0n && Buffer.compare(stored.value, value) === 0
+  }
+}
+
+/** Gives each change its own nested transaction, so that a conflict leaves the others alone. */
+function requestOf(batch: readonly Change[]): TxnRequestInput {
+  const guarded = batch.map(guardedTxn)
+  // A flat transaction is smaller, and fits even --max-txn-ops=1.
+  if (guarded[0] && guarded.length === 1) return guarded[0]
+  return { success: guarded.map((value) => ({ request: { case: 'requestTxn', value } })) }
+}
+
+function guardedTxn({ key, value, modRevision }: Change): TxnRequestInput {
+  const request: RequestOpInput['request'] =
+    value === undefined
+      ? { case: 'requestDeleteRange', value: { key } }
+      : { case: 'requestPut', value: { key, value } }
+  const targetUnion = { case: 'modRevision', value: modRevision } as const
+  return { compare: [{ key, target: CompareTarget.MOD, targetUnion }], success: [{ request }] }
+}
+
+function sizeOf({ key, value }: Change): number {
+  return 2 * key.length + (value?.length ?? 0) + CHANGE_OVERHEAD
+}

@@ -1,0 +1,86 @@
+/** The ports of a revert for a cluster that is reached over gRPC: Quorate or etcd. */
+
+import { setTimeout as elapse } from 'node:timers/promises'
+import type { Key } from '../../base/key.ts'
+import * as pb from '../../codec/etcdserverpb.ts'
+import { decodeKeyValue } from '../../codec/mvccpb.ts'
+import { STATUS } from '../../rpc/status.ts'
+import { CallError } from '../client-call.ts'
+import { DialError } from '../dial.ts'
+import type { EtcdClient } from '../etcd-client.ts'
+import { keyPages, type KeyPages, type WireRange } from '../key-pages.ts'
+import { isMemberFailure, isStaleLogin, retryPauseMs } from '../retry-policy.ts'
+import type { WritePort } from './guarded-writer.ts'
+
+/** The pauses between this many attempts add up to about 8 seconds, enough for an election. */
+const ATTEMPTS = 14
+
+export class RemoteKeys implements WritePort {
+  readonly #client: EtcdClient
+  readonly #signal: AbortSignal | undefined
+
+  /** Once `signal` aborts, reads fail at their next page, and no more writes are sent. */
+  constructor(client: EtcdClient, signal?: AbortSignal) {
+    this.#client = client
+    this.#signal = signal
+  }
+
+  async range(request: pb.RangeRequestInput): Promise<pb.RangeResponse> {
+    const { path } = pb.KVService.range
+    return pb.decodeRangeResponse(await this.#client.call(path, pb.encodeRangeRequest(request)))
+  }
+
+  async txn(request: pb.TxnRequestInput): Promise<pb.TxnResponse> {
+    this.#signal?.throwIfAborted()
+    const { path } = pb.KVService.txn
+    return pb.decodeTxnResponse(await this.#client.call(path, pb.encodeTxnRequest(request)))
+  }
+
+  async shouldRetry(error: unknown, failures: number): Promise<boolean> {
+    if (failures >= ATTEMPTS || this.#signal?.aborted || !isTransient(error)) return false
+    await elapse(retryPauseMs(failures, 1))
+    return true
+  }
+
+  /** Reads a range at one revision, and resumes after the last key when a member fails. */
+  async *pages(range: WireRange, revision: number): KeyPages {
+    let rest = range
+    let canStream = range.rangeEnd !== ''
+    for (let failures = 0; ;) {
+      try {
+        const pages = canStream ? this.#stream(rest, revision) : keyPages(this, rest, revision)
+        for await (const page of pages) {
+          this.#signal?.throwIfAborted()
+          const last = page.at(-1)
+          if (last === undefined) continue
+          rest = { ...range, key: `${last.key}\0` as Key }
+          failures = 0
+          yield page
+        }
+        return
+      } catch (error) {
+        // Before 3.7, etcd has no RangeStream.
+        if (canStream && hasCode(error, STATUS.UNIMPLEMENTED)) canStream = false
+        else if (!(await this.shouldRetry(error, ++failures))) throw error
+      }
+    }
+  }
+
+  /** Beats paging, because etcd counts all the remaining keys for every page. */
+  async *#stream(range: WireRange, revision: number): KeyPages {
+    const request = pb.encodeRangeRequest({ ...range, revision })
+    for await (const message of this.#client.stream(pb.KVService.rangeStream.path, request)) {
+      yield pb.decodeRangeStreamResponse(message).rangeResponse?.kvs.map(decodeKeyValue) ?? []
+    }
+  }
+}
+
+/** The request may succeed later. A write that failed this way may have taken effect. */
+export function isTransient(error: unknown): boolean {
+  const isBusy = error instanceof CallError && error.message === 'etcdserver: too many requests'
+  return isBusy || error instanceof DialError || isMemberFailure(error) || isStaleLogin(error)
+}
+
+function hasCode(error: unknown, code: number): boolean {
+  return error instanceof CallError && error.code === code
+}

@@ -1,0 +1,316 @@
+/** Runs `quorate revert` against servers in this process, and against etcd. */
+
+import { execFileSync } from 'node:child_process'
+import { Readable } from 'node:stream'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { Input } from '../../../src/cli/input.ts'
+import { bytesOfText } from '../../../src/cli/raw-text.ts'
+import { shellWord } from '../../../src/cli/revert/revert-text.ts'
+import { CallError } from '../../../src/client/client-call.ts'
+import { RemoteKeys } from '../../../src/client/revert/remote-keys.ts'
+import { startCluster, startServer, type Server, type ServerOptions } from '../../../src/embed.ts'
+import { STATUS } from '../../../src/rpc/status.ts'
+import { PasswordThreads } from '../../../src/server/services/auth/password-threads.ts'
+import { GrpcClient, type Message } from '../../support/grpc-client.ts'
+import { findEtcd, isMissing, programOf, suiteName } from '../../support/programs.ts'
+import { TestBed } from '../../support/test-bed.ts'
+import { runInProcess } from '../in-process.ts'
+
+/** A cluster with a client for setting the scene. */
+class Scene {
+  readonly client: GrpcClient
+  readonly endpoints: string
+
+  constructor(endpoints: readonly string[]) {
+    this.endpoints = endpoints.join()
+    this.client = new GrpcClient((endpoints.at(-1) ?? '').replace('http://', ''))
+    onTestFinished(() => this.client.close())
+  }
+
+  async put(key: string, value: string, lease = 0): Promise<number> {
+    const request = { key: bytesOfText(key), value: bytesOfText(value), lease }
+    const { header } = await this.client.ok('KV.Put', request)
+    return Number(header.revision)
+  }
+
+  /** Writes `count` keys below /f/, deletes them again, and returns the revision in between. */
+  async deletedFolder(count: number, value = 'v', batch = 100): Promise<number> {
+    for (let at = 0; at < count; at += batch) {
+      const success = Array.from({ length: Math.min(batch, count - at) }, (_, i) => ({
+        request_put: { key: Buffer.from(`/f/${1e4 + at + i}`), value: Buffer.from(value) },
+      }))
+      await this.client.ok('KV.Txn', { success })
+    }
+    const { header } = await this.client.ok('KV.DeleteRange', FOLDER)
+    return Number(header.revision) - 1
+  }
+
+  async contents(): Promise<Record<string, string>> {
+    const { kvs } = await this.client.ok('KV.Range', FOLDER)
+    return Object.fromEntries(kvs.map(({ key, value }: Message) => [`${key}`, `${value}`]))
+  }
+
+  async count(): Promise<number> {
+    return Object.keys(await this.contents()).length
+  }
+
+  async run(line: string): Promise<{ code: number | undefined; output: string }> {
+    const env = { ETCDCTL_ENDPOINTS: this.endpoints }
+    const { code, stdout, stderr } = await runInProcess(line.split(' '), '', env)
+    return { code, output: `${String(stdout)}${stderr}` }
+  }
+}
+
+const FOLDER = { key: Buffer.from('/f/'), range_end: Buffer.from('/f0') }
+
+let shared: Server
+beforeAll(async () => void (shared = await startServer()))
+afterAll(() => shared.stop())
+
+async function newScene(options?: ServerOptions): Promise<Scene> {
+  if (options === undefined) return shared.clear().then(() => new Scene(shared.endpoints))
+  const server = await startServer(options)
+  onTestFinished(() => server.stop())
+  return new Scene(server.endpoints)
+}
+
+/** Makes standard input a terminal, whose user types the result of `answer`. */
+function onPrompt(answer: () => Promise<string>): void {
+  Object.assign(Readable.prototype, { isTTY: true })
+  const spy = vi.spyOn(Input.prototype, 'line').mockImplementation(answer)
+  onTestFinished(() => {
+    spy.mockRestore()
+    Reflect.deleteProperty(Readable.prototype, 'isTTY')
+  })
+}
+
+/** Lets `around` run the command's nth transaction. */
+function aroundTxn(
+  number: number,
+  around: (send: () => Promise<unknown>) => Promise<unknown>,
+): void {
+  const txn = RemoteKeys.prototype.txn
+  let count = 0
+  const spy = vi.spyOn(RemoteKeys.prototype, 'txn')
+  spy.mockImplementation(function (this: RemoteKeys, request) {
+    const send = (): ReturnType<typeof txn> => txn.call(this, request)
+    return ++count === number ? (around(send) as ReturnType<typeof txn>) : send()
+  })
+  onTestFinished(() => spy.mockRestore())
+}
+
+async function showsAndReverts(scene: Scene): Promise<void> {
+  await scene.client.ok('Lease.LeaseGrant', { ID: 7, TTL: 1000 })
+  await scene.put('/f/lock', 'held', 7)
+  await scene.put('/f/same', '1')
+  await scene.put('/f/gone', 'old')
+  const past = await scene.put('/f/level', 'debug')
+  await scene.client.ok('KV.DeleteRange', FOLDER)
+  await scene.put('/f/same', '1')
+  await scene.put('/f/level', 'warn')
+  await scene.put('/f/new', 'x')
+  await scene.put('/f/session', 'mine', 7)
+  const start = await scene.put('/g', 'outside')
+  const before = await scene.contents()
+  const preview = `Taking the keys below /f/ back to revision ${past}:
++ /f/gone  "old"
+~ /f/level  "warn" → "debug"
+- /f/new  "x"
+1 key to restore, 1 key to change, 1 key to delete.
+Leaving 2 keys with a lease, then or now:
+  /f/lock
+  /f/session
+`
+  const line = `revert /f/ --prefix --rev ${past}`
+  expect(await scene.run(`${line} --dry-run --yes`)).toEqual({ code: 0, output: preview })
+  expect(await scene.run(line)).toEqual({
+    code: 2,
+    output: `${preview}Error: nothing was changed; without a terminal, confirm with --yes\n`,
+  })
+  expect(await scene.contents()).toEqual(before)
+
+  const undo = `revert /f/ --prefix --rev ${start} --endpoints ${scene.endpoints}`
+  expect(await scene.run(`${line} --yes`)).toEqual({
+    code: 0,
+    output: `${preview}Reverted 3 keys.\nTo undo this: quorate ${undo}\n`,
+  })
+  const reverted = { '/f/gone': 'old', '/f/level': 'debug', '/f/same': '1', '/f/session': 'mine' }
+  expect(await scene.contents()).toEqual(reverted)
+  expect((await scene.run(line)).output).toMatch(/^Nothing to revert/)
+  expect((await scene.run(`${undo} --yes`)).code).toBe(0)
+  expect(await scene.contents()).toEqual(before)
+}
+
+test('shows the difference, reverts it, and prints a command that undoes the revert', async () => {
+  await showsAndReverts(await newScene())
+})
+
+test('reverts one key, and suggests --prefix for a folder', async () => {
+  const scene = await newScene()
+  const past = await scene.put('/f/a', '1')
+  await scene.put('/f/a', '2')
+  await scene.put('/f/ab', '2')
+  expect((await scene.run(`revert /f --rev ${past}`)).output).toContain('add --prefix')
+  expect((await scene.run(`revert /f/a --rev ${past} -y`)).output).toContain('revert /f/a --rev 4 ')
+  expect(await scene.contents()).toEqual({ '/f/a': '1', '/f/ab': '2' })
+})
+
+test('changes nothing unless the user answers yes', async () => {
+  const scene = await newScene()
+  const past = await scene.deletedFolder(2)
+  onPrompt(async () => '\n')
+  const { code, output } = await scene.run(`revert /f/ --prefix --rev ${past}`)
+  expect(output).toContain('Revert 2 keys? [y/N] Error: nothing was changed\n')
+  expect([code, await scene.count()]).toEqual([1, 0])
+})
+
+test('leaves and reports keys that change during the prompt or the run', async () => {
+  const scene = await newScene()
+  const past = await scene.deletedFolder(3)
+  onPrompt(async () => {
+    await scene.put('/f/10000', 'prompt')
+    await scene.put('/f/added', 'prompt')
+    return 'Y\n'
+  })
+  aroundTxn(1, (send) => scene.put('/f/10001', 'run').then(send))
+  const { code, output } = await scene.run(`revert /f/ --prefix --rev ${past}`)
+  expect(output).toContain(`Reverted 1 key.
+Left 3 keys that somebody changed in the meantime:
+  /f/10000
+  /f/10001
+  /f/added
+`)
+  expect(code).toBe(3)
+  expect(Object.values(await scene.contents())).toEqual(['prompt', 'run', 'v', 'prompt'])
+})
+
+test('bounds its output, and escapes bytes that would control the terminal', async () => {
+  const scene = await newScene()
+  await scene.put('/f/\x1b[2J\n\u202e', '\x1b]0;x\x07\u009b\udcff')
+  await scene.put(`/f/0${'k'.repeat(5000)}`, 'é'.repeat(5000))
+  await scene.put('/f/long', `${'a'.repeat(500)}old${'b'.repeat(500)}`)
+  const past = await scene.deletedFolder(500)
+  await scene.put('/f/long', `${'a'.repeat(500)}new${'b'.repeat(500)}`)
+  const { output } = await scene.run(`revert /f/ --prefix --rev ${past} --dry-run`)
+  expect(output).toContain(String.raw`+ "/f/\x1b[2J\n\u202e"  "\x1b]0;x\a\u009b\xff"`)
+  expect(output).toMatch(/~ \/f\/long {2}…"a{12}newb+"… → …"a{12}oldb+"…\n/)
+  expect(output).toContain('  … and 482 more\n')
+  expect(output.length).toBeLessThan(1000)
+})
+
+test('quotes any key so that a shell passes it on unchanged', () => {
+  const words = ['', 'a b', "it's", '$(x)`y`!*', '~', '=x', '配置', 'a\n\x1b\\\udcff1']
+  const printed = execFileSync('bash', ['-c', `printf '%s\\0' ${words.map(shellWord).join(' ')}`])
+  expect(printed).toEqual(bytesOfText(words.map((word) => `${word}\0`).join('')))
+})
+
+test('adapts to low limits, and reports a value that leaves no room for its guard', async () => {
+  const scene = await newScene({ maxTxnOps: 5, maxRequestBytes: 2000 })
+  await scene.put('/f/fits', 'x'.repeat(1900))
+  for (let size = 2000; ; size--) {
+    const request = { key: Buffer.from('/f/full'), value: Buffer.alloc(size) }
+    if ((await scene.client.call('KV.Put', request)).ok) break
+  }
+  const past = await scene.deletedFolder(40, 'x'.repeat(800), 2)
+  const { code, output } = await scene.run(`revert /f/ --prefix --rev ${past} --yes`)
+  expect(output).toMatch(/Reverted 41 keys.\nLeft 1 key too large .*:\n {2}\/f\/full\n/)
+  expect([code, await scene.count()]).toEqual([3, 41])
+})
+
+test('counts each key once when a response is lost', async () => {
+  const scene = await newScene()
+  const past = await scene.deletedFolder(200)
+  aroundTxn(1, async (send) => {
+    await send()
+    throw new CallError(STATUS.UNAVAILABLE, 'the connection was lost')
+  })
+  const { code, output } = await scene.run(`revert /f/ --prefix --rev ${past} --yes`)
+  expect([code, output]).toEqual([0, expect.stringContaining('Reverted 200 keys.\nTo undo')])
+})
+
+test('finishes when the leader that it talks to dies', async () => {
+  const cluster = await startCluster(3)
+  onTestFinished(() => cluster.stop())
+  const leader = await cluster.leader()
+  const others = cluster.members.filter((member) => member !== leader)
+  const scene = new Scene([leader, ...others].flatMap(({ endpoints }) => endpoints))
+  const past = await scene.deletedFolder(1500)
+  aroundTxn(2, (send) => Promise.all([send(), leader.kill()]).then(([response]) => response))
+  const { code, output } = await scene.run(`revert /f/ --prefix --rev ${past} --yes`)
+  expect([code, output]).toEqual([0, expect.stringContaining('Reverted 1,500 keys.\nTo undo')])
+  expect(await scene.count()).toBe(1500)
+})
+
+test('says how far it got when it is interrupted, and how to finish', async () => {
+  const scene = await newScene()
+  const past = await scene.deletedFolder(2000)
+  const others = process.listeners('SIGINT')
+  aroundTxn(1, (send) => {
+    for (const listener of process.listeners('SIGINT'))
+      if (!others.includes(listener)) listener('SIGINT')
+    return send()
+  })
+  const line = `revert /f/ --prefix --rev ${past}`
+  const { code, output } = await scene.run(`${line} --yes`)
+  const count = (await scene.count()).toLocaleString('en-US')
+  expect(output).toContain(`To finish: quorate ${line} --endpoints ${scene.endpoints}\n`)
+  expect(output).toContain(`stopped after reverting at least ${count} of 2,000 keys: interrupted`)
+  expect(code).toBe(1)
+})
+
+test('stops with one sentence when the past is compacted during the prompt', async () => {
+  const scene = await newScene()
+  const past = await scene.deletedFolder(3)
+  onPrompt(() => scene.client.ok('KV.Compact', { revision: past + 1 }).then(() => 'y\n'))
+  const { code, output } = await scene.run(`revert /f/ --prefix --rev ${past}`)
+  expect(output).toMatch(/stopped after reverting 0 of 3 keys: .* compacted; use --from .*\n$/)
+  expect(code).toBe(1)
+})
+
+test.each([
+  ['/f/', 2, 'with --rev or --at'],
+  ['/f/ --rev 0', 2, 'Revisions start at 1'],
+  ['/f/ --rev -1', 2, 'not a whole number'],
+  [' --rev 1', 2, 'the key is empty'],
+  ['/f/ --rev 99', 1, 'has not reached that revision'],
+])('refuses "revert %s"', async (words, code, message) => {
+  const result = await (await newScene()).run(`revert ${words}`)
+  expect(result).toEqual({ code, output: expect.stringContaining(message) })
+})
+
+test("needs the user's permission to read and to write", async () => {
+  const spies = [
+    vi.spyOn(PasswordThreads.prototype, 'hash').mockResolvedValue(`$2a$10$${'.'.repeat(53)}`),
+    vi.spyOn(PasswordThreads.prototype, 'matches').mockResolvedValue(true),
+  ]
+  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()))
+  const scene = await newScene()
+  const past = await scene.deletedFolder(3)
+  for (const name of ['root', 'none', 'read', 'readwrite']) {
+    await scene.run(`user add ${name}:pw`)
+    await scene.run(`role add ${name}`)
+    await scene.run(`user grant-role ${name} ${name}`)
+    if (name.startsWith('read'))
+      await scene.run(`role grant-permission ${name} ${name} /f/ --prefix`)
+  }
+  await scene.run('auth enable')
+  const as = async (name: string): Promise<string> =>
+    (await scene.run(`revert /f/ --prefix --rev ${past} --yes --user ${name}:pw`)).output
+  expect(await as('none')).toBe('Error: etcdserver: permission denied\n')
+  expect(await as('read')).toMatch(/reverting 0 of 3 keys: etcdserver: permission denied\n$/)
+  expect(await as('readwrite')).toMatch(/Reverted 3 keys.\n.* --user readwrite\n$/)
+})
+
+const etcd = findEtcd()
+describe.skipIf(isMissing(etcd))(suiteName('against etcd', etcd), () => {
+  test('reverts by revision, in batches that fit its limits', async () => {
+    const bed = new TestBed()
+    onTestFinished(() => bed.cleanUp())
+    const args = ['--max-txn-ops', '100', '--max-request-bytes', '20000']
+    const scene = new Scene([(await bed.startEtcd(programOf(etcd), { args })).clientUrl])
+    await showsAndReverts(scene)
+    const past = await scene.deletedFolder(400, 'x'.repeat(5000), 3)
+    expect((await scene.run(`revert /f/ --prefix --rev ${past} --yes`)).code).toBe(0)
+    expect(await scene.count()).toBe(403)
+  })
+})
