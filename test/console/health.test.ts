@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { MemberResponse } from '../../src/console/api-types.ts'
-import { healthOf } from '../../src/console/page/health.ts'
+import { healthOf } from '../../src/console/page/frame/health.ts'
 
 const quiet = { writes: 0, reads: 0, syncMs: 2, delayMs: 1 }
 

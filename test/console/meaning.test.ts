@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { meaningOf } from '../../src/console/page/meaning.ts'
+import { meaningOf } from '../../src/console/page/ui/meaning.ts'
 import { errorText, goErrorText } from '../../src/server/errors.ts'
 
 test.each([

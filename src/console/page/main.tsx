@@ -1,6 +1,6 @@
 /** The console's entry point in the browser. */
 
 import { render } from 'preact'
-import { Shell } from './shell.tsx'
+import { Shell } from './frame/shell.tsx'
 
 render(<Shell />, document.body)

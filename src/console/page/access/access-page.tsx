@@ -3,7 +3,7 @@
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useLoaded } from '../loaded.ts'
-import { Problem } from '../problem.tsx'
+import { Problem } from '../ui/problem.tsx'
 import { ask } from '../server.ts'
 import { IS_READ_ONLY } from '../shell-mode.ts'
 import { t } from '../texts.ts'

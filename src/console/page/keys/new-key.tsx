@@ -3,9 +3,9 @@
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { fromShown, fromText, shown, type Bytes } from '../bytes.ts'
-import { focused } from '../focused.ts'
+import { focused } from '../ui/focused.ts'
 import { saveKey } from '../key-value.ts'
-import { Problem } from '../problem.tsx'
+import { Problem } from '../ui/problem.tsx'
 import { linkTo } from '../route.ts'
 import { t } from '../texts.ts'
 

@@ -5,7 +5,7 @@ import type { JSX } from 'preact'
 import type { Bytes } from '../bytes.ts'
 import { exportedKey, importedKeys, type KeyPair } from '../exported-keys.ts'
 import { putKeys, readFolder, readModRevisions } from '../key-value.ts'
-import { Problem } from '../problem.tsx'
+import { Problem } from '../ui/problem.tsx'
 import { IS_READ_ONLY } from '../shell-mode.ts'
 import { t } from '../texts.ts'
 

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { Bytes } from '../bytes.ts'
-import { CopyButton } from '../copy-button.tsx'
+import { CopyButton } from '../ui/copy-button.tsx'
 import { t } from '../texts.ts'
 import { FORMATS, naturalFormat, viewsOf, type Format } from '../value-format.ts'
 

@@ -1,7 +1,7 @@
 /** Summarizes the cluster's health in one sentence: the worst known problem and its cause. */
 
-import type { MemberResponse, Second } from '../api-types.ts'
-import type { TextName } from './texts-en.ts'
+import type { MemberResponse, Second } from '../../api-types.ts'
+import type { TextName } from '../texts-en.ts'
 
 export interface Health {
   readonly level: 'good' | 'warn' | 'bad'

@@ -1,11 +1,11 @@
 /** Shows slow requests, and where each one spent its time. */
 
 import type { JSX } from 'preact'
-import type { SlowResponse, SlowCall } from '../api-types.ts'
-import { usePolled } from './polled.ts'
-import { Problem } from './problem.tsx'
-import { linkTo } from './route.ts'
-import { number, t } from './texts.ts'
+import type { SlowResponse, SlowCall } from '../../api-types.ts'
+import { usePolled } from '../polled.ts'
+import { Problem } from '../ui/problem.tsx'
+import { linkTo } from '../route.ts'
+import { number, t } from '../texts.ts'
 import { Traffic } from './traffic.tsx'
 
 const POLL_MS = 2000

@@ -1,13 +1,13 @@
 /** Shows a health summary, the members, and charts of the last five minutes. */
 
 import type { JSX } from 'preact'
-import type { MemberResponse, MemberState, Second } from '../api-types.ts'
-import { ConsoleLink } from './console-link.tsx'
-import { healthOf } from './health.ts'
-import { Chart } from './chart.tsx'
-import { usePolled } from './polled.ts'
-import { Problem } from './problem.tsx'
-import { keyCount as countText, sizeText, t } from './texts.ts'
+import type { MemberResponse, MemberState, Second } from '../../api-types.ts'
+import { ConsoleLink } from '../ui/console-link.tsx'
+import { healthOf } from '../frame/health.ts'
+import { Chart } from '../cluster/chart.tsx'
+import { usePolled } from '../polled.ts'
+import { Problem } from '../ui/problem.tsx'
+import { keyCount as countText, sizeText, t } from '../texts.ts'
 
 const POLL_MS = 1000
 const CHARTS = ['writes', 'reads', 'sync', 'delay'] as const

@@ -3,12 +3,12 @@
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
-import { fromShown, shown, toText } from './bytes.ts'
-import { followKeys } from './follow.ts'
-import type { KeyEvent } from './key-value.ts'
-import { Problem } from './problem.tsx'
-import { goTo, linkTo, route } from './route.ts'
-import { t } from './texts.ts'
+import { fromShown, shown, toText } from '../bytes.ts'
+import { followKeys } from '../follow.ts'
+import type { KeyEvent } from '../key-value.ts'
+import { Problem } from '../ui/problem.tsx'
+import { goTo, linkTo, route } from '../route.ts'
+import { t } from '../texts.ts'
 
 /** The number of changes kept, and of characters shown per value. */
 const KEPT = 500

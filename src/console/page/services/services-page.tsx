@@ -3,14 +3,14 @@
 import { useSignal, type ReadonlySignal, type Signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
-import type { ServicesResponse, ServicesRequest, ServiceState } from '../api-types.ts'
-import { fromBase64, fromText, shown, toBase64, type Bytes } from './bytes.ts'
-import { followKeys } from './follow.ts'
-import type { Polled } from './polled.ts'
-import { Problem } from './problem.tsx'
-import { goTo, linkTo, route } from './route.ts'
-import { ask } from './server.ts'
-import { t } from './texts.ts'
+import type { ServicesResponse, ServicesRequest, ServiceState } from '../../api-types.ts'
+import { fromBase64, fromText, shown, toBase64, type Bytes } from '../bytes.ts'
+import { followKeys } from '../follow.ts'
+import type { Polled } from '../polled.ts'
+import { Problem } from '../ui/problem.tsx'
+import { goTo, linkTo, route } from '../route.ts'
+import { ask } from '../server.ts'
+import { t } from '../texts.ts'
 
 type Datacenter = ServicesResponse['datacenters'][number]
 

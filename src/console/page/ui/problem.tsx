@@ -2,8 +2,8 @@
 
 import type { JSX } from 'preact'
 import { meaningOf } from './meaning.ts'
-import { ServerError } from './server.ts'
-import { t } from './texts.ts'
+import { ServerError } from '../server.ts'
+import { t } from '../texts.ts'
 
 export function Problem({ error }: { readonly error: unknown }): JSX.Element | null {
   if (error === undefined) return null

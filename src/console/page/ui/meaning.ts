@@ -1,6 +1,6 @@
 /** Maps the server's error texts, which are etcd's and never translated, to plain explanations. */
 
-import type { TextName } from './texts-en.ts'
+import type { TextName } from '../texts-en.ts'
 
 /** The first match wins. */
 const MEANINGS: readonly (readonly [text: RegExp, meaning: TextName])[] = [

@@ -2,10 +2,10 @@
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
-import { focused } from './focused.ts'
-import { Problem } from './problem.tsx'
-import { logIn } from './server.ts'
-import { t } from './texts.ts'
+import { focused } from '../ui/focused.ts'
+import { Problem } from '../ui/problem.tsx'
+import { logIn } from '../server.ts'
+import { t } from '../texts.ts'
 
 export function Login(): JSX.Element {
   const problem = useSignal<unknown>(undefined)

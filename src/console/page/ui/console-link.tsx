@@ -1,7 +1,7 @@
 /** Links to another member's console through its client URL. */
 
 import type { JSX } from 'preact'
-import { linkTo, type Page } from './route.ts'
+import { linkTo, type Page } from '../route.ts'
 
 interface ConsoleLinkProps {
   readonly url: string

@@ -1,11 +1,11 @@
 /** Shows the busiest folders and the largest values among recent changes. */
 
 import type { JSX } from 'preact'
-import type { TrafficResponse } from '../api-types.ts'
-import { fromBase64, shown } from './bytes.ts'
-import { usePolled } from './polled.ts'
-import { linkTo } from './route.ts'
-import { number, t } from './texts.ts'
+import type { TrafficResponse } from '../../api-types.ts'
+import { fromBase64, shown } from '../bytes.ts'
+import { usePolled } from '../polled.ts'
+import { linkTo } from '../route.ts'
+import { number, t } from '../texts.ts'
 
 const POLL_MS = 10_000
 

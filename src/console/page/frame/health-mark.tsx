@@ -3,11 +3,11 @@
  */
 
 import type { JSX } from 'preact'
-import type { MemberResponse } from '../api-types.ts'
+import type { MemberResponse } from '../../api-types.ts'
 import { healthOf, type Health } from './health.ts'
-import { usePolled } from './polled.ts'
-import { linkTo } from './route.ts'
-import { t } from './texts.ts'
+import { usePolled } from '../polled.ts'
+import { linkTo } from '../route.ts'
+import { t } from '../texts.ts'
 
 const POLL_MS = 5000
 const SILENT: Health = { level: 'bad', text: 'silent' }

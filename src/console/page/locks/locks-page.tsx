@@ -2,14 +2,14 @@
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
-import type { LeaseState, LockQueue, LocksResponse } from '../api-types.ts'
-import { fromBase64, shown } from './bytes.ts'
-import { usePolled } from './polled.ts'
-import { Problem } from './problem.tsx'
-import { linkTo } from './route.ts'
-import { ask } from './server.ts'
-import { IS_READ_ONLY } from './shell-mode.ts'
-import { keyCount as countText, t } from './texts.ts'
+import type { LeaseState, LockQueue, LocksResponse } from '../../api-types.ts'
+import { fromBase64, shown } from '../bytes.ts'
+import { usePolled } from '../polled.ts'
+import { Problem } from '../ui/problem.tsx'
+import { linkTo } from '../route.ts'
+import { ask } from '../server.ts'
+import { IS_READ_ONLY } from '../shell-mode.ts'
+import { keyCount as countText, t } from '../texts.ts'
 
 const POLL_MS = 2000
 

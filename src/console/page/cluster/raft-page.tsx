@@ -6,12 +6,12 @@ import type {
   MemberResponse,
   MemberState,
   SnapshotProgress,
-} from '../api-types.ts'
-import { ConsoleLink } from './console-link.tsx'
-import { nameOf } from './health.ts'
-import { usePolled } from './polled.ts'
-import { Problem } from './problem.tsx'
-import { number, sizeText, t } from './texts.ts'
+} from '../../api-types.ts'
+import { ConsoleLink } from '../ui/console-link.tsx'
+import { nameOf } from '../frame/health.ts'
+import { usePolled } from '../polled.ts'
+import { Problem } from '../ui/problem.tsx'
+import { number, sizeText, t } from '../texts.ts'
 
 const POLL_MS = 1000
 /** Shorter periods without a leader are not mentioned. */
