@@ -1,26 +1,41 @@
-/** Builds dist/server/console from src/console/page: one bundled script, and the static files. */
+/**
+ * Builds dist/server/console from src/console/page: main.js, a chunk for each `import()`, one
+ * style sheet, and the static files.
+ */
 
-import { copyFileSync, mkdirSync, readdirSync } from 'node:fs'
-import { extname, join } from 'node:path'
+import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { rolldown } from 'rolldown'
 import { ROOT } from './setup.mjs'
 
 const SOURCE = join(ROOT, 'src', 'console', 'page')
 const OUTPUT = join(ROOT, 'dist', 'server', 'console')
-const SERVED = ['.css', '.html', '.svg']
+const STATIC = ['index.html', 'icon.svg']
 
 /** Resolves to rolldown's output, from which the licences are collected. */
 export async function bundleConsole() {
+  rmSync(OUTPUT, { recursive: true, force: true })
   mkdirSync(OUTPUT, { recursive: true })
-  for (const name of readdirSync(SOURCE)) {
-    if (SERVED.includes(extname(name))) copyFileSync(join(SOURCE, name), join(OUTPUT, name))
-  }
+  for (const name of STATIC) copyFileSync(join(SOURCE, name), join(OUTPUT, name))
+  writeFileSync(join(OUTPUT, 'style.css'), styleSheet())
   const page = await rolldown({
     input: join(SOURCE, 'main.tsx'),
     platform: 'browser',
     tsconfig: join(SOURCE, 'tsconfig.json'),
+    // Lets chunks import shared code from main.js, so that the first page needs no other script.
+    preserveEntrySignatures: false,
   })
   const { output } = await page.write({ dir: OUTPUT, format: 'esm', minify: true })
   await page.close()
   return output
+}
+
+/** Joins all style sheets. The shared ones in styles/ come first, so that pages can override them. */
+function styleSheet() {
+  const names = readdirSync(SOURCE, { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.css'))
+    .toSorted()
+  const shared = names.filter((name) => name.startsWith('styles'))
+  const paths = [...new Set([...shared, ...names])].map((name) => join(SOURCE, name))
+  return paths.map((path) => readFileSync(path, 'utf8')).join('\n')
 }

@@ -106,8 +106,31 @@ export interface Change {
   readonly time: number | null
 }
 
+export interface MemberRequest {
+  /** The number of one-second samples to return; all 300 by default. */
+  readonly seconds?: number
+}
+
+/** The user who made the request. */
+export interface CallerState {
+  /** Empty while authentication is off. */
+  readonly user: string
+  readonly isAuthEnabled: boolean
+  /** True for everyone while authentication is off. */
+  readonly isAdministrator: boolean
+  /** The permissions of all the user's roles. */
+  readonly permissions: readonly {
+    readonly type: 'read' | 'write' | 'read-write'
+    readonly key: string
+    readonly rangeEnd: string
+  }[]
+}
+
 /** The serving member, and its view of the others. */
 export interface MemberResponse {
+  /** The member's clock, as Unix time in milliseconds. */
+  readonly time: number
+  readonly caller: CallerState
   /** Member ids are 16 hex digits. Empty if there is no leader. */
   readonly leader: string
   readonly memberId: string

@@ -34,7 +34,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the console of a cluster', chrom
     await member.kill()
     for (const [i, person] of people.entries()) {
       await person.goTo(pages[i] ?? '')
-      await person.sees('The server is not responding.')
+      await person.sees(`${member.name} has not responded since`)
     }
     await member.restart()
     for (const person of people) {

@@ -18,6 +18,8 @@ function answer(absent: string, fields: Partial<MemberResponse> = {}): MemberRes
   }))
   return {
     leader: 'a',
+    time: 0,
+    caller: { user: '', isAuthEnabled: false, isAdministrator: true, permissions: [] },
     memberId: 'a',
     term: 2,
     version: '3.6.0',

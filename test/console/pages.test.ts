@@ -33,7 +33,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
   })
 
   test('finds a key in the tree, edits it, and saves it after showing the diff', async () => {
-    const person = await browser.open(server.clientUrl)
+    const person = await browser.open(server.clientUrl, '#keys')
     await person.row('/shop/').focus()
     await person.page.keyboard.press('ArrowRight')
     await person.row('config').waitFor()
@@ -77,7 +77,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
   })
 
   test('creates, searches for and deletes keys', async () => {
-    const person = await browser.open(server.clientUrl)
+    const person = await browser.open(server.clientUrl, '#keys')
     await person.link('New key').click()
     await person.field('Name').fill('/shop/carts/19')
     await person.field('Value').fill('three lemons')
@@ -219,7 +219,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
   })
 
   test('shows markup in keys and values as text', async () => {
-    const person = await browser.open(server.clientUrl)
+    const person = await browser.open(server.clientUrl, '#keys')
     await person.row('<script>alert(1)').click()
     await person.sees('<img src=x onerror=alert(2)>')
     await person.close()

@@ -3,6 +3,7 @@
  * exception, or request to another host fails the test.
  */
 
+import axe, { type AxeResults } from 'axe-core'
 import { chromium, type Browser, type Locator, type Page } from 'playwright-core'
 import { expect } from 'vitest'
 import { PATIENCE_MS } from '../support/patience.ts'
@@ -91,6 +92,17 @@ export class TestPage {
   /** Waits until the text is visible. */
   async sees(text: string | RegExp): Promise<void> {
     await this.page.getByText(text).first().waitFor()
+  }
+
+  /** Fails the test if axe finds an accessibility violation in what the page shows now. */
+  async isAccessible(): Promise<void> {
+    // Scripts that the debugger evaluates are exempt from the content security policy.
+    await this.page.evaluate(`if (!window.axe) { ${axe.source} }`)
+    const { violations } = await this.page.evaluate<AxeResults>(
+      `axe.run({ preload: false, resultTypes: ['violations'] })`,
+    )
+    const found = violations.flatMap(({ id, nodes }) => nodes.map(({ html }) => `${id}: ${html}`))
+    expect(found).toEqual([])
   }
 
   /** Closes the window, and fails the test if the page had any faults. */

@@ -63,12 +63,11 @@ describe.skipIf(isMissing(chromium))(suiteName('logged in to the console', chrom
   })
   afterAll(() => browser.close())
 
-  test('shows errors translated and verbatim, and keeps the menu on one line', async () => {
+  test('shows errors translated and verbatim', async () => {
     const person = await browser.open(server.clientUrl, '#keys?key=/vault/1', {
       locale: 'zh',
       isRefused: true,
     })
-    await person.page.setViewportSize({ width: 1000, height: 600 })
     await person.field('用户').fill('ann')
     await person.field('密码').fill('wrong')
     await person.button('登录').click()
@@ -80,13 +79,12 @@ describe.skipIf(isMissing(chromium))(suiteName('logged in to the console', chrom
     await person.sees('etcdserver: permission denied')
     await person.button('English').click()
     await person.sees('Your roles do not allow this.')
-    expect((await person.page.getByRole('banner').boundingBox())?.height).toBeLessThan(50)
     await person.close()
   })
 
   test('a user sees only the permitted folder until root grants another', async () => {
     const open = async (name: string): Promise<TestPage> => {
-      const person = await browser.open(server.clientUrl, '', { isRefused: true })
+      const person = await browser.open(server.clientUrl, '#keys', { isRefused: true })
       await person.field('User').fill(name)
       await person.field('Password').fill(name)
       await person.button('Log in').click()

@@ -11,7 +11,7 @@ import { Problem } from './ui/problem.tsx'
 import { linkTo } from './route.ts'
 import { ask } from './server.ts'
 import { IS_READ_ONLY } from './shell-mode.ts'
-import { t } from './texts.ts'
+import { t } from './history/texts.ts'
 
 const FIRST = 50
 /** The most changes that the server returns. */

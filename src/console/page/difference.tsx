@@ -3,7 +3,7 @@
 import type { JSX } from 'preact'
 import { hexDump, NO_BYTES, type Bytes } from './bytes.ts'
 import { differenceOf } from './difference-lines.ts'
-import { t } from './texts.ts'
+import { t } from './history/texts.ts'
 import { editable } from './value-format.ts'
 
 /** A browser renders this many lines without a noticeable delay. */

@@ -3,7 +3,8 @@
 import type { FolderResponse, FolderRequest } from '../api-types.ts'
 import { toBase64 } from './bytes.ts'
 import { isOnPrefix, readRole, readRoles, ROOT_ROLE, type Permission } from './permissions.ts'
-import { ask, user } from './server.ts'
+import { ask } from './server.ts'
+import { user } from './session.ts'
 
 export function askFolder(request: FolderRequest): Promise<FolderResponse> {
   return ask<FolderResponse>('api/folder', request)

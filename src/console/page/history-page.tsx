@@ -5,8 +5,8 @@ import type { JSX } from 'preact'
 import { fromShown } from './bytes.ts'
 import { Changes } from './changes.tsx'
 import { goTo, linkTo, route } from './route.ts'
-import { user } from './server.ts'
-import { t } from './texts.ts'
+import { user } from './session.ts'
+import { t } from './history/texts.ts'
 
 export function HistoryPage(): JSX.Element {
   const { parameters } = route.value

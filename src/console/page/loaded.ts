@@ -2,7 +2,7 @@
 
 import type { Signal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
-import { ServerError } from './server.ts'
+import { isSilence } from './server.ts'
 
 const RETRY_MS = 1000
 
@@ -24,8 +24,7 @@ export function useLoaded(
       } catch (thrown) {
         if (isOver) return
         error.value = thrown
-        const isSilent = thrown instanceof ServerError && thrown.code === 0
-        if (isSilent) retry = setTimeout(() => void run(), RETRY_MS)
+        if (isSilence(thrown)) retry = setTimeout(() => void run(), RETRY_MS)
       }
     }
     void run()

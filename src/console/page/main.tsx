@@ -1,6 +1,14 @@
 /** The console's entry point in the browser. */
 
 import { render } from 'preact'
+import { followCluster } from './cluster-state.ts'
+import { applyPreferences } from './frame/preferences.ts'
+import { keepSession } from './frame/session-storage.ts'
 import { Shell } from './frame/shell.tsx'
+import { runShortcut } from './frame/shortcuts.ts'
 
+applyPreferences()
+keepSession()
+followCluster()
+addEventListener('keydown', runShortcut)
 render(<Shell />, document.body)

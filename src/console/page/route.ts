@@ -4,8 +4,8 @@ import { signal } from '@preact/signals'
 
 /** In menu order. */
 export const PAGES = [
-  ...(['keys', 'history', 'live', 'locks', 'services'] as const),
-  ...(['overview', 'raft', 'slow', 'access'] as const),
+  ...(['overview', 'keys', 'history', 'live', 'locks', 'services'] as const),
+  ...(['raft', 'slow', 'access'] as const),
 ] as const
 
 export type Page = (typeof PAGES)[number]
@@ -22,7 +22,7 @@ addEventListener('hashchange', () => (route.value = readRoute(location.hash)))
 
 function readRoute(hash: string): Route {
   const [name = '', query = ''] = hash.replace(/^#\/?/, '').split(/\?(.*)/s)
-  const page = PAGES.find((one) => one === name) ?? 'keys'
+  const page = PAGES.find((one) => one === name) ?? 'overview'
   return { page, parameters: new URLSearchParams(query) }
 }
 
@@ -35,4 +35,20 @@ export function linkTo(page: Page, parameters: Parameters = {}): string {
 
 export function goTo(page: Page, parameters: Parameters = {}): void {
   location.hash = linkTo(page, parameters)
+}
+
+/** Returns a parameter of the current address. */
+export function parameter(name: string): string | undefined {
+  return route.value.parameters.get(name) ?? undefined
+}
+
+/**
+ * Changes parameters of the current address without adding a history entry, as for a filter that
+ * changes with each keystroke. Undefined removes a parameter.
+ */
+export function setParameters(changes: Parameters): void {
+  const { page, parameters } = route.peek()
+  const link = linkTo(page, { ...Object.fromEntries(parameters), ...changes })
+  history.replaceState(null, '', link)
+  route.value = readRoute(link)
 }

@@ -3,18 +3,15 @@
  * paths are relative, so they work wherever a proxy mounts the page.
  */
 
-import { signal } from '@preact/signals'
+import { nextLogin, startSession, token, user } from './session.ts'
 
-/** The errors that mean the user must log in. */
+const LOGIN_PATH = 'v3/auth/authenticate'
 const UNAUTHENTICATED = 16
-const NO_USER = 'etcdserver: user name is empty'
-
-/** Kept only in memory, so it is gone when the tab closes. */
-const token = signal('')
-/** The logged-in user; empty if there is none. */
-export const user = signal('')
-/** Whether the server requires a login. */
-export const needsLogin = signal(false)
+/** Other errors that a new login resolves. */
+const STALE_LOGIN = /^etcdserver: (user name is empty|revision of auth store is old)$/
+const AUTH_IS_OFF = 'etcdserver: authentication is not enabled'
+/** A proxy responds with these if it cannot reach the member. */
+const GATEWAY_ERRORS = [502, 503, 504]
 
 export class ServerError extends Error {
   /** The gRPC code; 0 if the server did not respond. */
@@ -26,22 +23,30 @@ export class ServerError extends Error {
   }
 }
 
-export async function ask<Body>(path: string, payload: object, abort?: AbortSignal): Promise<Body> {
-  const response = await send(path, payload, abort)
+/** Whether the error means that the server did not respond. */
+export function isSilence(error: unknown): boolean {
+  return error instanceof ServerError && error.code === 0
+}
+
+/** If the session has expired, waits until the same user logs in again, and then retries. */
+export async function ask<Body>(
+  path: string,
+  payload: object,
+  abort?: AbortSignal,
+  timeoutMs?: number,
+): Promise<Body> {
+  const response = await send(path, payload, abort, timeoutMs)
   return (await response.json()) as Body
 }
 
 export async function logIn(name: string, password: string): Promise<void> {
-  const result = await ask<{ token?: string }>('v3/auth/authenticate', { name, password })
-  token.value = result.token ?? ''
-  user.value = name
-  needsLogin.value = false
-}
-
-export function logOut(): void {
-  token.value = ''
-  user.value = ''
-  needsLogin.value = true
+  try {
+    const result = await ask<{ token?: string }>(LOGIN_PATH, { name, password })
+    startSession({ user: name, token: result.token ?? '' })
+  } catch (error) {
+    if (!(error instanceof ServerError && error.message === AUTH_IS_OFF)) throw error
+    startSession(null)
+  }
 }
 
 /** Yields each message of a stream. Stops on `abort`, and throws if the stream breaks. */
@@ -63,35 +68,51 @@ export async function* stream<Message>(
   }
 }
 
-async function send(path: string, payload: object, abort?: AbortSignal): Promise<Response> {
-  const headers: Record<string, string> = { 'content-type': 'application/json' }
-  if (token.value !== '') headers['authorization'] = token.value
-  const body = JSON.stringify(payload)
-  const request = { method: 'POST', headers, body, ...(abort && { signal: abort }) }
-  let response: Response
+async function send(
+  path: string,
+  payload: object,
+  abort?: AbortSignal,
+  timeoutMs?: number,
+): Promise<Response> {
+  const sender = user.peek()
+  for (;;) {
+    const sent = path === LOGIN_PATH ? '' : token.peek()
+    const response = await post(path, payload, sent, abort, timeoutMs)
+    if (response.ok) return response
+    const error = await errorOf(response)
+    if (error.code !== UNAUTHENTICATED && !STALE_LOGIN.test(error.message)) throw error
+    if (path === LOGIN_PATH) throw error
+    await nextLogin(sent)
+    // One user's request must never run with another's permissions.
+    if (sender !== '' && sender !== user.peek()) throw error
+  }
+}
+
+async function post(
+  path: string,
+  payload: object,
+  authorization: string,
+  abort?: AbortSignal,
+  timeoutMs?: number,
+): Promise<Response> {
+  const headers = { 'content-type': 'application/json', ...(authorization && { authorization }) }
+  const timeout = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs)
+  const signal = AbortSignal.any([abort, timeout].filter((one) => one !== undefined))
   try {
-    response = await fetch(path, request)
+    return await fetch(path, { method: 'POST', headers, body: JSON.stringify(payload), signal })
   } catch (error) {
     if (abort?.aborted === true) throw error
     throw new ServerError('', 0)
   }
-  if (response.ok) return response
-  throw await errorOf(response)
 }
 
 async function errorOf(response: Response): Promise<ServerError> {
   const text = await response.text()
-  const error = new ServerError(text, response.status)
   try {
     const { message, code } = JSON.parse(text) as { message: string; code: number }
-    if (code === UNAUTHENTICATED || message === NO_USER) {
-      user.value = ''
-      token.value = ''
-      needsLogin.value = true
-    }
     return new ServerError(message, code)
   } catch {
-    return error
+    return new ServerError(text, GATEWAY_ERRORS.includes(response.status) ? 0 : response.status)
   }
 }
 

@@ -1,48 +1,86 @@
-/** Translation and number formatting. */
+/** Texts that several pages use. Each folder's texts.ts adds its own to them. */
 
-import { signal } from '@preact/signals'
-import { ENGLISH, type TextName, type Texts } from './texts-en.ts'
-import { CHINESE } from './texts-zh.ts'
+import { translator } from './language.ts'
 
-export type Language = 'en' | 'zh'
+export const COMMON = {
+  keys: ['Keys', '键'],
+  history: ['History', '历史'],
+  live: ['Live', '实时'],
+  locks: ['Locks and leases', '锁与租约'],
+  services: ['Services', '服务'],
+  overview: ['Overview', '概览'],
+  raft: ['Raft', 'Raft'],
+  slow: ['Slow requests', '慢请求'],
+  access: ['Access', '权限'],
+  nothingFound: ['No matches.', '没有找到。'],
+  stop: ['Stop', '停止'],
+  keyCount: ['{count} {count|key|keys}', '{count} 个键'],
+  name: ['Name', '名称'],
+  value: ['Value', '值'],
+  size: ['{bytes} {bytes|byte|bytes}', '{bytes} 字节'],
+  loading: ['Loading…', '加载中……'],
+  copy: ['Copy', '复制'],
+  copied: ['Copied', '已复制'],
+  delete: ['Delete', '删除'],
+  cancel: ['Cancel', '取消'],
+  save: ['Save', '保存'],
+  andMore: ['and {count} more', '另有 {count} 个'],
+  notReached: ['The server is not responding.', '服务器没有响应。'],
+  noLeaderError: [
+    'The cluster has no leader right now. Try again in a moment.',
+    '暂时没有领导者，请稍后重试。',
+  ],
+  timeoutError: [
+    'The request timed out. A change may still have been applied.',
+    '请求超时。改动可能仍已生效。',
+  ],
+  permissionError: ['Your roles do not allow this.', '您的角色没有此权限。'],
+  readOnlyError: ['This console is read-only.', '此控制台为只读。'],
+  passwordError: ['Incorrect user name or password.', '用户名或密码错误。'],
+  tokenError: ['Your session has expired.', '登录已失效。'],
+  compactedError: ['This revision has been compacted.', '此修订版本已被压缩清除。'],
+  spaceError: ['The database is full.', '数据库已满。'],
+  sizeError: ['The request is too large.', '内容过大，超出单次请求的上限。'],
+  tooManyError: ['Too many requests or operations at once.', '一次请求过多。'],
+  existsError: ['This name already exists.', '此名称已存在。'],
+  notFoundError: ['Not found. It may have been deleted.', '此项不存在，或已被删除。'],
+  notGrantedError: ['This has already been revoked.', '此项已被收回。'],
+  rootError: [
+    'The root user and its role are required while authentication is enabled.',
+    '必须保留 root 用户及其角色。',
+  ],
+  corruptError: ['Members disagree about the data.', '成员之间数据不一致。'],
+  stoppedError: ['The server is shutting down.', '服务器正在停止。'],
+  learnerError: [
+    'This member is a learner. Use another member.',
+    '此成员仍在同步，请使用其他成员。',
+  ],
+  members: ['Members', '成员'],
+  undo: ['Undo', '撤销'],
+  close: ['Close', '关闭'],
+  justNow: ['just now', '刚刚'],
+  ago: ['{duration} ago', '{duration}前'],
+  milliseconds: ['{count} ms', '{count} 毫秒'],
+  seconds: ['{count} s', '{count} 秒'],
+  minutes: ['{count} min', '{count} 分钟'],
+  hours: ['{count} h', '{count} 小时'],
+  days: ['{count} {count|day|days}', '{count} 天'],
+  noLeaderWarning: [
+    'The cluster has no leader, so nothing can be changed right now.',
+    '集群没有领导者，暂时无法做任何修改。',
+  ],
+  silentWarning: [
+    'This member is not responding, so nothing can be changed here.',
+    '此成员没有响应，无法在这里做任何修改。',
+  ],
+  scope: ['Your roles let you see only {places}.', '您的角色只允许查看 {places}。'],
+  emptyScope: ['Your roles do not let you read any keys.', '您的角色不允许读取任何键。'],
+} as const
 
-const TEXTS: Readonly<Record<Language, Texts>> = { en: ENGLISH, zh: CHINESE }
-const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const
-const PLACEHOLDER = /\{(\w+)(?:\|(\w+)\|(\w+))?\}/g
-const STORED = 'quorate.language'
+export type CommonText = keyof typeof COMMON
 
-export const language = signal<Language>(firstLanguage())
-
-export function changeLanguage(): void {
-  language.value = language.value === 'en' ? 'zh' : 'en'
-  localStorage.setItem(STORED, language.value)
-}
-
-/** Returns a text in the current language with its placeholders filled in and numbers formatted. */
-export function t(name: TextName, values: Readonly<Record<string, string | number>> = {}): string {
-  const text = TEXTS[language.value][name]
-  return text.replace(PLACEHOLDER, (mark, key: string, singular?: string, plural?: string) => {
-    const value = values[key]
-    if (singular !== undefined && plural !== undefined) return value === 1 ? singular : plural
-    return typeof value === 'number' ? number(value) : (value ?? mark)
-  })
-}
-
-export function number(value: number): string {
-  return value.toLocaleString(language.value)
-}
-
-export function sizeText(bytes: number): string {
-  const step = Math.min(UNITS.length - 1, Math.floor(Math.log2(Math.max(bytes, 1)) / 10))
-  const value = bytes / 2 ** (10 * step)
-  return `${number(value < 10 ? Math.round(value * 10) / 10 : Math.round(value))} ${UNITS[step]}`
-}
+export const t = translator(COMMON)
 
 export function keyCount(count: number): string {
   return t('keyCount', { count })
-}
-
-function firstLanguage(): Language {
-  const wanted = localStorage.getItem(STORED) ?? navigator.language
-  return wanted.startsWith('zh') ? 'zh' : 'en'
 }

@@ -20,7 +20,7 @@ import { folderPage } from './folder-page.ts'
 import { keyHistory } from './key-history.ts'
 import { searchKeys } from './key-search.ts'
 import { viewLocks } from './lock-view.ts'
-import { viewMember } from './member-view.ts'
+import { SECONDS_MAX, viewMember } from './member-view.ts'
 import { pairOfKey, pairOfPrefix, type KeyPair } from './prefix.ts'
 import { ConsoleRequest, invalidArgument } from './console-request.ts'
 import { ReadableKeys } from './readable-keys.ts'
@@ -74,7 +74,9 @@ export class ConsoleService {
         viewTraffic(store, yieldTurn),
       ),
       own('/quorate.Keys/locks', (_request, call) => this.#locks(call)),
-      own('/quorate.Member/member', () => viewMember(this.#ports)),
+      own('/quorate.Member/member', (request, call) =>
+        viewMember(this.#ports, call, request.limit('seconds', SECONDS_MAX, SECONDS_MAX)),
+      ),
       own('/quorate.Member/slow', () => viewSlow(this.#ports)),
     ]
   }

@@ -9,6 +9,7 @@ import { parseCommandLine } from '../../../src/config/config.ts'
 import { viewMember } from '../../../src/console/server/member-view.ts'
 import { openStorage } from '../../../src/main/surroundings.ts'
 import type { OpenedStorage } from '../../../src/server/bootstrap/bootstrap.ts'
+import { SERVER } from '../../../src/server/caller.ts'
 import type { Log } from '../../../src/server/monitoring/logger.ts'
 import { decodeCheckpoint, type Checkpoint } from '../../../src/server/apply/checkpoint.ts'
 import { restoreSnapshot } from '../../../src/server/etcd-files/etcd-restore.ts'
@@ -42,7 +43,7 @@ export async function checkHealth(batch: Batch, crashes: boolean): Promise<void>
 
 async function show({ client, server }: Running): Promise<void> {
   await client.ok('Maintenance.Status')
-  JSON.stringify(await viewMember(server.view))
+  JSON.stringify(await viewMember(server.view, SERVER))
   await succeeded('/metrics', client.get('/metrics'))
   await client.get('/health').ended
 }

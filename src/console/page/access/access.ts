@@ -1,7 +1,8 @@
 /** Loads the users, roles and permissions that the logged-in user may see. */
 
 import { readRole, readRoles, type Role } from '../permissions.ts'
-import { ask, ServerError, user } from '../server.ts'
+import { ask, ServerError } from '../server.ts'
+import { user } from '../session.ts'
 
 const PERMISSION_DENIED = 7
 

@@ -1,7 +1,7 @@
 /** A removable tag for one role or permission. */
 
 import type { JSX } from 'preact'
-import { t } from '../texts.ts'
+import { t } from './texts.ts'
 
 interface ChipProps {
   readonly text: string

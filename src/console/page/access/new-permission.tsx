@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { fromShown } from '../bytes.ts'
 import { permissionOf, type PermissionType } from '../permissions.ts'
-import { t } from '../texts.ts'
+import { t } from './texts.ts'
 import type { Change } from './access.ts'
 
 const PERMISSION_TYPES: readonly PermissionType[] = ['READ', 'WRITE', 'READWRITE']

@@ -4,8 +4,8 @@ import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { fromShown } from '../bytes.ts'
 import { allowingRole } from '../permissions.ts'
-import { user } from '../server.ts'
-import { t } from '../texts.ts'
+import { user } from '../session.ts'
+import { t } from './texts.ts'
 import type { Access } from './access.ts'
 
 export function PermissionCheck({ access }: { readonly access: Access }): JSX.Element {

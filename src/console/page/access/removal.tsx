@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
-import { t } from '../texts.ts'
+import { t } from './texts.ts'
 
 export function Removal({
   name,

@@ -3,7 +3,7 @@
 import type { JSX } from 'preact'
 import { shown, toBase64 } from '../bytes.ts'
 import { isOnPrefix, ROOT_ROLE, type Permission, type Role } from '../permissions.ts'
-import { t } from '../texts.ts'
+import { t } from './texts.ts'
 import type { Change } from './access.ts'
 import { Addition } from './addition.tsx'
 import { Chip } from './chip.tsx'

@@ -2,7 +2,7 @@
 
 import type { JSX } from 'preact'
 import { ROOT_ROLE } from '../permissions.ts'
-import { t } from '../texts.ts'
+import { t } from './texts.ts'
 import type { Access, Change } from './access.ts'
 import { Addition } from './addition.tsx'
 import { Chip } from './chip.tsx'

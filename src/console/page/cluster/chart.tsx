@@ -1,7 +1,7 @@
 /** A small chart of a time series, with its latest value. */
 
 import type { JSX } from 'preact'
-import { number } from '../texts.ts'
+import { number } from '../language.ts'
 
 /** The chart is this many seconds wide. */
 const WIDTH = 300

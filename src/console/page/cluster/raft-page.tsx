@@ -11,7 +11,8 @@ import { ConsoleLink } from '../ui/console-link.tsx'
 import { nameOf } from '../frame/health.ts'
 import { usePolled } from '../polled.ts'
 import { Problem } from '../ui/problem.tsx'
-import { number, sizeText, t } from '../texts.ts'
+import { number, sizeText } from '../language.ts'
+import { t } from './texts.ts'
 
 const POLL_MS = 1000
 /** Shorter periods without a leader are not mentioned. */

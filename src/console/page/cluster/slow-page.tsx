@@ -5,7 +5,8 @@ import type { SlowResponse, SlowCall } from '../../api-types.ts'
 import { usePolled } from '../polled.ts'
 import { Problem } from '../ui/problem.tsx'
 import { linkTo } from '../route.ts'
-import { number, t } from '../texts.ts'
+import { number } from '../language.ts'
+import { t } from './texts.ts'
 import { Traffic } from './traffic.tsx'
 
 const POLL_MS = 2000

@@ -5,7 +5,8 @@ import type { TrafficResponse } from '../../api-types.ts'
 import { fromBase64, shown } from '../bytes.ts'
 import { usePolled } from '../polled.ts'
 import { linkTo } from '../route.ts'
-import { number, t } from '../texts.ts'
+import { number } from '../language.ts'
+import { t } from './texts.ts'
 
 const POLL_MS = 10_000
 

@@ -1,11 +1,11 @@
 /** Summarizes the cluster's health in one sentence: the worst known problem and its cause. */
 
 import type { MemberResponse, Second } from '../../api-types.ts'
-import type { TextName } from '../texts-en.ts'
+import type { t } from './texts.ts'
 
 export interface Health {
   readonly level: 'good' | 'warn' | 'bad'
-  readonly text: TextName
+  readonly text: Parameters<typeof t>[0]
   readonly values?: Readonly<Record<string, string | number>>
 }
 

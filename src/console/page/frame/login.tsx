@@ -1,30 +1,58 @@
-/** The login form. The token is kept only in this tab's memory. */
+/** The login form: in place of the page at first, and above it when a session has expired. */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
+import { logIn } from '../server.ts'
+import { logOut, user } from '../session.ts'
+import { Dialog } from '../ui/dialog.tsx'
 import { focused } from '../ui/focused.ts'
 import { Problem } from '../ui/problem.tsx'
-import { logIn } from '../server.ts'
-import { t } from '../texts.ts'
+import { t } from './texts.ts'
 
 export function Login(): JSX.Element {
+  return (
+    <div class="login card">
+      <h1>{t('logIn')}</h1>
+      <p class="quiet">{t('loginAsked')}</p>
+      <Form />
+    </div>
+  )
+}
+
+/** The page stays mounted below, and its requests continue after the login. */
+export function LoginDialog(): JSX.Element {
+  return (
+    <Dialog label={t('logIn')} onClose={() => undefined}>
+      <h2>{t('logIn')}</h2>
+      <p class="quiet">{t('sessionExpired')}</p>
+      <Form />
+    </Dialog>
+  )
+}
+
+function Form(): JSX.Element {
   const problem = useSignal<unknown>(undefined)
-  const [name, password] = [useSignal(''), useSignal('')]
+  const isWaiting = useSignal(false)
+  const [name, password] = [useSignal(user.value), useSignal('')]
+  const isResuming = user.value !== ''
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     problem.value = undefined
-    logIn(name.value, password.value).catch((error: unknown) => (problem.value = error))
+    isWaiting.value = true
+    logIn(name.value, password.value)
+      .catch((error: unknown) => (problem.value = error))
+      .finally(() => (isWaiting.value = false))
   }
   return (
-    <form class="login card" onSubmit={submit}>
-      <h1>{t('logIn')}</h1>
-      <p>{t('loginAsked')}</p>
+    <form class="stack" onSubmit={submit}>
       <label>
         {t('userName')}
         <input
           autocomplete="username"
           required
-          ref={focused}
+          readOnly={isResuming}
+          value={name.value}
+          ref={isResuming ? null : focused}
           onInput={(event) => (name.value = event.currentTarget.value)}
         />
       </label>
@@ -33,11 +61,21 @@ export function Login(): JSX.Element {
         <input
           type="password"
           autocomplete="current-password"
+          autofocus={isResuming}
           onInput={(event) => (password.value = event.currentTarget.value)}
         />
       </label>
       <Problem error={problem.value} />
-      <button class="primary">{t('logIn')}</button>
+      <p class="actions end">
+        {isResuming && (
+          <button type="button" onClick={logOut}>
+            {t('logOut')}
+          </button>
+        )}
+        <button class="primary" aria-busy={isWaiting.value}>
+          {t('logIn')}
+        </button>
+      </p>
     </form>
   )
 }

@@ -10,7 +10,7 @@ import { Difference } from '../difference.tsx'
 import { focused } from '../ui/focused.ts'
 import { saveKey, type KeyValue } from '../key-value.ts'
 import { Problem } from '../ui/problem.tsx'
-import { t } from '../texts.ts'
+import { t } from './texts.ts'
 import { jsonWarning, editable, fromEditor } from '../value-format.ts'
 
 interface EditorProps {

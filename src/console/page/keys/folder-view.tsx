@@ -11,7 +11,8 @@ import { Problem } from '../ui/problem.tsx'
 import { linkTo } from '../route.ts'
 import { ask } from '../server.ts'
 import { IS_READ_ONLY } from '../shell-mode.ts'
-import { keyCount, t } from '../texts.ts'
+import { keyCount } from '../texts.ts'
+import { t } from './texts.ts'
 import { Transfer } from './transfer.tsx'
 
 /** The number of recent changes to show. */

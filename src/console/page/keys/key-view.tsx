@@ -11,7 +11,7 @@ import { deleteKey, readKey, type KeyValue } from '../key-value.ts'
 import { Problem } from '../ui/problem.tsx'
 import { linkTo } from '../route.ts'
 import { IS_READ_ONLY } from '../shell-mode.ts'
-import { t } from '../texts.ts'
+import { t } from './texts.ts'
 import { Editor } from './editor.tsx'
 import { ValueView } from './value-view.tsx'
 

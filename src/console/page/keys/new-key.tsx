@@ -7,7 +7,7 @@ import { focused } from '../ui/focused.ts'
 import { saveKey } from '../key-value.ts'
 import { Problem } from '../ui/problem.tsx'
 import { linkTo } from '../route.ts'
-import { t } from '../texts.ts'
+import { t } from './texts.ts'
 
 interface NewKeyProps {
   /** The prefix to prefill the name with. */

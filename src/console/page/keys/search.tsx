@@ -12,7 +12,7 @@ import { searchablePlaces } from '../folders.ts'
 import { Problem } from '../ui/problem.tsx'
 import { linkTo } from '../route.ts'
 import { ask } from '../server.ts'
-import { t } from '../texts.ts'
+import { t } from './texts.ts'
 
 /** The search pauses after this many matches. */
 const ENOUGH = 200

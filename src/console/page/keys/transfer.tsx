@@ -7,7 +7,7 @@ import { exportedKey, importedKeys, type KeyPair } from '../exported-keys.ts'
 import { putKeys, readFolder, readModRevisions } from '../key-value.ts'
 import { Problem } from '../ui/problem.tsx'
 import { IS_READ_ONLY } from '../shell-mode.ts'
-import { t } from '../texts.ts'
+import { t } from './texts.ts'
 
 /** Limits an export, because the browser builds the file in memory. */
 const EXPORTED_MAX = 100_000

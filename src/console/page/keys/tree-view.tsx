@@ -5,7 +5,8 @@ import { useRef } from 'preact/hooks'
 import { shown, type Bytes } from '../bytes.ts'
 import type { KeyTree, TreeRow } from '../key-tree.ts'
 import { goTo } from '../route.ts'
-import { number, t } from '../texts.ts'
+import { number } from '../language.ts'
+import { t } from './texts.ts'
 
 interface TreeViewProps {
   readonly tree: KeyTree

@@ -5,7 +5,7 @@ import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { Bytes } from '../bytes.ts'
 import { CopyButton } from '../ui/copy-button.tsx'
-import { t } from '../texts.ts'
+import { t } from './texts.ts'
 import { FORMATS, naturalFormat, viewsOf, type Format } from '../value-format.ts'
 
 /** The number of characters shown initially. Browsers are slow to render millions. */

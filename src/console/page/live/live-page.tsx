@@ -8,7 +8,7 @@ import { followKeys } from '../follow.ts'
 import type { KeyEvent } from '../key-value.ts'
 import { Problem } from '../ui/problem.tsx'
 import { goTo, linkTo, route } from '../route.ts'
-import { t } from '../texts.ts'
+import { t } from './texts.ts'
 
 /** The number of changes kept, and of characters shown per value. */
 const KEPT = 500

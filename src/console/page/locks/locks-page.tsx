@@ -9,7 +9,8 @@ import { Problem } from '../ui/problem.tsx'
 import { linkTo } from '../route.ts'
 import { ask } from '../server.ts'
 import { IS_READ_ONLY } from '../shell-mode.ts'
-import { keyCount as countText, t } from '../texts.ts'
+import { keyCount as countText } from '../texts.ts'
+import { t } from './texts.ts'
 
 const POLL_MS = 2000
 

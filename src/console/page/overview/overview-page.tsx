@@ -3,11 +3,12 @@
 import type { JSX } from 'preact'
 import type { MemberResponse, MemberState, Second } from '../../api-types.ts'
 import { ConsoleLink } from '../ui/console-link.tsx'
-import { healthOf } from '../frame/health.ts'
 import { Chart } from '../cluster/chart.tsx'
 import { usePolled } from '../polled.ts'
 import { Problem } from '../ui/problem.tsx'
-import { keyCount as countText, sizeText, t } from '../texts.ts'
+import { keyCount as countText } from '../texts.ts'
+import { sizeText } from '../language.ts'
+import { t } from './texts.ts'
 
 const POLL_MS = 1000
 const CHARTS = ['writes', 'reads', 'sync', 'delay'] as const
@@ -27,12 +28,9 @@ export function OverviewPage(): JSX.Element {
       </div>
     )
   }
-  const { level, text, values } = healthOf(response)
   return (
     <div class="page">
-      <div class={`health ${error === undefined ? level : 'bad'}`} role="status">
-        <h1>{error === undefined ? t(text, values) : t('silent')}</h1>
-      </div>
+      <h1>{t('overview')}</h1>
       <Members response={response} />
       <section>
         <h2>{t('database')}</h2>

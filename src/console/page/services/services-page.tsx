@@ -10,7 +10,7 @@ import type { Polled } from '../polled.ts'
 import { Problem } from '../ui/problem.tsx'
 import { goTo, linkTo, route } from '../route.ts'
 import { ask } from '../server.ts'
-import { t } from '../texts.ts'
+import { t } from './texts.ts'
 
 type Datacenter = ServicesResponse['datacenters'][number]
 

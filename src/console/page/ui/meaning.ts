@@ -1,9 +1,9 @@
 /** Maps the server's error texts, which are etcd's and never translated, to plain explanations. */
 
-import type { TextName } from '../texts-en.ts'
+import type { CommonText } from '../texts.ts'
 
 /** The first match wins. */
-const MEANINGS: readonly (readonly [text: RegExp, meaning: TextName])[] = [
+const MEANINGS: readonly (readonly [text: RegExp, meaning: CommonText])[] = [
   [/no leader|leader changed|not leader/, 'noLeaderError'],
   [/timed out|deadline exceeded/, 'timeoutError'],
   [/permission denied/, 'permissionError'],
@@ -24,6 +24,6 @@ const MEANINGS: readonly (readonly [text: RegExp, meaning: TextName])[] = [
 ]
 
 /** Returns undefined if there is no explanation for this text. */
-export function meaningOf(text: string): TextName | undefined {
+export function meaningOf(text: string): CommonText | undefined {
   return MEANINGS.find(([pattern]) => pattern.test(text))?.[1]
 }

@@ -1,0 +1,100 @@
+/** The menu: the pages, the user, and the switches for language and theme. */
+
+import type { JSX } from 'preact'
+import { useEffect, useRef } from 'preact/hooks'
+import { useCommands } from '../commands.ts'
+import { language } from '../language.ts'
+import { goTo, linkTo, PAGES, route, type Page } from '../route.ts'
+import { isLoggedOut, logOut, user } from '../session.ts'
+import { IS_READ_ONLY } from '../shell-mode.ts'
+import { isDark, switchLanguage, switchTheme } from './preferences.ts'
+import { t } from './texts.ts'
+
+/** Each page opens with `g` and then its letter. */
+const LETTERS: Readonly<Record<Page, string>> = {
+  overview: 'o',
+  keys: 'k',
+  history: 'h',
+  live: 'v',
+  locks: 'l',
+  services: 's',
+  raft: 'r',
+  slow: 'w',
+  access: 'a',
+}
+/** The first page of each group in the menu. */
+const GROUP_STARTS: ReadonlySet<Page> = new Set(['keys', 'locks', 'raft'])
+
+export function Menu(): JSX.Element {
+  const theme = t(isDark.value ? 'lightTheme' : 'darkTheme')
+  useCommands(() => [
+    ...PAGES.map((page) => ({
+      title: t(page),
+      shortcut: `g ${LETTERS[page]}`,
+      run: () => goTo(page),
+    })),
+    { title: theme, run: switchTheme },
+    { title: t('language'), hint: t('switchLanguage'), run: switchLanguage },
+    ...(user.value === '' ? [] : [{ title: t('logOut'), run: logOut }]),
+  ])
+  return (
+    <header class="menu">
+      <a class="brand" href={linkTo('overview')}>
+        <img src="icon.svg" alt="" width="22" height="22" />
+        Quorate
+      </a>
+      {!isLoggedOut.value && <Pages />}
+      <div class="settings">
+        {IS_READ_ONLY && <span class="badge">{t('readOnly')}</span>}
+        {user.value !== '' && (
+          <p class="user">
+            <span title={user.value}>{user.value}</span>
+            <button type="button" class="link" onClick={logOut}>
+              {t('logOut')}
+            </button>
+          </p>
+        )}
+        <button
+          type="button"
+          class="link"
+          lang={language.value === 'en' ? 'zh' : 'en'}
+          onClick={switchLanguage}
+        >
+          {t('language')}
+        </button>
+        <button
+          type="button"
+          class="link theme"
+          aria-label={theme}
+          title={theme}
+          onClick={switchTheme}
+        />
+      </div>
+    </header>
+  )
+}
+
+function Pages(): JSX.Element {
+  const { page } = route.value
+  const nav = useRef<HTMLElement>(null)
+  useEffect(() => {
+    // On a phone the menu scrolls sideways.
+    const link = nav.current?.querySelector<HTMLElement>('[aria-current]')
+    if (link) nav.current?.scrollTo({ left: link.offsetLeft - (innerWidth - link.offsetWidth) / 2 })
+  }, [page])
+  return (
+    <nav ref={nav} aria-label={t('pages')}>
+      {PAGES.map((name) => (
+        <a
+          key={name}
+          href={linkTo(name)}
+          class={GROUP_STARTS.has(name) ? 'group-start' : undefined}
+          aria-current={name === page ? 'page' : undefined}
+          data-shortcut={`g ${LETTERS[name]}`}
+        >
+          {t(name)}
+        </a>
+      ))}
+    </nav>
+  )
+}

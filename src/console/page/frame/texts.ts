@@ -1,0 +1,69 @@
+/** The texts of the frame around the pages. */
+
+import { translator } from '../language.ts'
+import { COMMON } from '../texts.ts'
+
+export const t = translator({
+  ...COMMON,
+  language: ['中文', 'English'],
+  readOnly: ['read-only', '只读'],
+  skip: ['Skip to content', '跳到正文'],
+  healthy: [
+    'Healthy: {leader} is the leader, and all {count} members are reachable.',
+    '一切正常：{leader} 是领导者，{count} 个成员全部在线。',
+  ],
+  healthyAlone: ['Healthy: this is a single-member cluster.', '一切正常：此成员单独提供服务。'],
+  noLeader: [
+    'No leader: writes are blocked. {reachable} of {count} members {reachable|is|are} reachable from here, and a quorum needs {needed}.',
+    '没有领导者，写入在等待。从这里能连到 {count} 个成员中的 {reachable} 个，需要 {needed} 个。',
+  ],
+  electing: [
+    'No leader: an election is in progress, and writes are waiting.',
+    '暂时没有领导者：正在选举，写入在等待。',
+  ],
+  corrupt: [
+    'Members disagree about the data (CORRUPT alarm). Requests are rejected until the alarm is cleared.',
+    '成员之间数据不一致（CORRUPT 警报）：清除之前不提供服务。',
+  ],
+  noSpace: [
+    'The database is full (NOSPACE alarm), so writes are rejected. Compact, defragment, then disarm the alarm.',
+    '数据库已满（NOSPACE 警报）：写入被拒绝。请压缩、整理碎片，然后解除警报。',
+  ],
+  unreachable: [
+    'Cannot reach {names} from this member. Writes still work.',
+    '从这里连不到 {names}。写入照常。',
+  ],
+  lastOne: [
+    'Cannot reach {names} from this member. Writes still work, but one more failure will stop them.',
+    '从这里连不到 {names}。写入照常，但再有一个成员失效就会停止。',
+  ],
+  slowDisk: [
+    'The disk is slowing down writes: a sync took {ms} ms in the last minute.',
+    '写入在等待磁盘：最近一分钟内有一次同步用了 {ms} 毫秒。',
+  ],
+  slowThread: [
+    'This member stalled for {ms} ms in the last minute. It is overloaded or short of CPU.',
+    '此成员最近一分钟内曾停顿 {ms} 毫秒：负载过高或 CPU 不足。',
+  ],
+  nearlyFull: ['The database has used {percent}% of its quota.', '数据库已用掉配额的 {percent}%。'],
+  silent: ['This member is not responding.', '此成员没有响应。'],
+  logIn: ['Log in', '登录'],
+  logOut: ['Log out', '退出'],
+  userName: ['User', '用户'],
+  password: ['Password', '密码'],
+  loginAsked: ['This server requires you to log in.', '此服务器需要登录。'],
+  pages: ['Pages', '页面'],
+  health: ['Cluster health', '集群状态'],
+  switchLanguage: ['Switch language', '切换语言'],
+  lightTheme: ['Switch to the light theme', '切换到浅色主题'],
+  darkTheme: ['Switch to the dark theme', '切换到深色主题'],
+  silentSince: [
+    '{name} has not responded since {time}. This is its last known state.',
+    '{name} 自 {time} 起没有响应。以下是最后已知的状态。',
+  ],
+  continueAt: ['Continue on', '改用'],
+  sessionExpired: [
+    'Your session has expired. Log in to continue where you were.',
+    '登录已失效。重新登录后可从原处继续。',
+  ],
+})

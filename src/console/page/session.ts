@@ -1,0 +1,45 @@
+/** The login. frame/session-storage.ts keeps it across reloads and shares it between tabs. */
+
+import { batch, computed, signal } from '@preact/signals'
+
+export interface Session {
+  readonly user: string
+  readonly token: string
+}
+
+export const session = signal<Session | null>(null)
+/** The logged-in user, also while their session has expired; empty if there is none. */
+export const user = computed(() => session.value?.user ?? '')
+export const token = computed(() => session.value?.token ?? '')
+/** Whether requests are waiting for a login. */
+export const needsLogin = signal(false)
+/** Whether a login is needed and there is no earlier session to resume. */
+export const isLoggedOut = computed(() => needsLogin.value && user.value === '')
+
+/** Lets waiting requests continue. Pass null once authentication is off. */
+export function startSession(started: Session | null): void {
+  batch(() => {
+    session.value = started
+    needsLogin.value = false
+  })
+}
+
+export function logOut(): void {
+  batch(() => {
+    session.value = null
+    needsLogin.value = true
+  })
+}
+
+/** Resolves once there is a token other than the one that the server rejected. */
+export function nextLogin(rejected: string): Promise<void> {
+  if (token.peek() !== rejected && !needsLogin.peek()) return Promise.resolve()
+  needsLogin.value = true
+  return new Promise((resolve) => {
+    const stop = needsLogin.subscribe((isNeeded) => {
+      if (isNeeded) return
+      stop()
+      resolve()
+    })
+  })
+}
