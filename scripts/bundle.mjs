@@ -30,6 +30,8 @@ const UNUSED = {
   // The thread that logs also writes the log.
   pino: /\/transport$/,
 }
+/** Modules that share a file, where the bundler would make dozens. */
+const CHUNKS = [{ name: 'aws-sdk', test: /\/node_modules\/@(aws|aws-sdk|smithy)\// }]
 
 const [output, page, isTyped] = await Promise.all([bundle(), bundleConsole(), compile()])
 writeLicenses([...output, ...page])
@@ -55,6 +57,7 @@ async function bundle() {
     resolve: { alias: { msgpackr: join(ROOT, 'node_modules', 'msgpackr', 'index.js') } },
     plugins: [
       { name: 'native-code', resolveId: nativeCode },
+      { name: 'aws-modules', resolveId: awsModules },
       { name: 'unused-code', resolveId: unusedCode, load: emptyModule },
     ],
   })
@@ -62,10 +65,13 @@ async function bundle() {
     dir: OUTPUT,
     format: 'cjs',
     sourcemap: true,
+    // Code that runs from the compile cache cannot call import().
+    dynamicImportInCjs: false,
     // Node keeps the source in memory.
     comments: { jsdoc: false, annotation: false },
     entryFileNames: '[name].js',
     chunkFileNames: 'server/[name].js',
+    codeSplitting: { groups: CHUNKS },
   })
   await program.close()
   for (const { type, fileName, code } of output) {
@@ -79,6 +85,13 @@ function nativeCode(source, importer) {
   return source === './binding' && /\/classic-level\/[^/]+$/.test(importer ?? '')
     ? { id: 'classic-level/binding.js', external: true }
     : null
+}
+
+/** Takes the AWS SDK's ES modules, from which the bundler can drop the unused operations. */
+async function awsModules(source, importer) {
+  if (!/^@(aws-sdk|smithy)\//.test(source)) return null
+  const { id } = await this.resolve(source, importer)
+  return this.resolve(id.replace('/dist-cjs/', '/dist-es/'), importer)
 }
 
 /** Replaces the modules in UNUSED with an empty one. */

@@ -4,7 +4,7 @@ import type { Command } from 'commander'
 import { BackupFolder } from './backup/backup-folder.ts'
 import { BackupJob } from './backup/backup-job.ts'
 import { BackupMetrics } from './backup/backup-metrics.ts'
-import { openBackupStore } from './backup/backup-store.ts'
+import { openBackupStore, type StoreOptions } from './backup/backup-store.ts'
 import {
   clientCommand,
   exitOnSignal,
@@ -13,8 +13,9 @@ import {
   runClientCommand,
 } from './client-command.ts'
 import { print } from './output.ts'
+import { S3_ENDPOINT } from './tables/shared.ts'
 
-interface Flags {
+interface Flags extends StoreOptions {
   readonly every?: number
   readonly keepHourly: number
   readonly keepDaily: number
@@ -28,7 +29,8 @@ export function backupCommand(): Command {
     'Saves a snapshot of the running cluster in a folder, verifies it, ' +
       'and prunes older backups. Restore one with "quorate restore".',
   )
-    .argument('<folder>')
+    .argument('<folder>', 'a folder, or s3://bucket/prefix')
+    .option(S3_ENDPOINT.syntax, S3_ENDPOINT.help)
     .option(
       '--every <duration>',
       'keep running and save a backup at this interval: 30m, 6h',
@@ -50,7 +52,7 @@ export function runBackup(words: readonly string[]): Promise<number> {
     const metrics = new BackupMetrics()
     const job = new BackupJob({
       client,
-      folder: new BackupFolder(await openBackupStore(path)),
+      folder: new BackupFolder(await openBackupStore(path, command.opts<Flags>())),
       retention: { hourly: keepHourly, daily: keepDaily, weekly: keepWeekly },
       metrics,
       report: (text) => print([text]),

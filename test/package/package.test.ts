@@ -18,7 +18,8 @@ describe('the package', () => {
     expect(
       files.filter((file) => /\.test\.|\.map$|\.inputs|\.packages|\.cache|tsbuildinfo/.test(file)),
     ).toEqual([])
-    expect(readFileSync(join(installed.folder, 'dist/licenses.txt'), 'utf8')).toContain('\npino ')
+    const licenses = readFileSync(join(installed.folder, 'dist/licenses.txt'), 'utf8')
+    for (const name of ['pino', '@aws-sdk/client-s3']) expect(licenses).toContain(`\n${name} `)
   })
 
   test('names exact versions, so that users get the LevelDB that our code reads by hand', () => {

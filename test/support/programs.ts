@@ -42,6 +42,11 @@ export function findTraefik(): Found {
   return find('traefik', 'QUORATE_TEST_TRAEFIK', ['version'], pattern)
 }
 
+/** SeaweedFS, the S3 server for the tests of backups. */
+export function findWeed(): Found {
+  return find('weed', 'QUORATE_TEST_WEED', ['version'], /^version \S+ (\d+)\.(\d+)()/)
+}
+
 /** Finds a program only through this variable, and accepts any version. */
 export function findNamed(variable: string): Found {
   const path = process.env[variable] ?? ''

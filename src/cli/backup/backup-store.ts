@@ -3,6 +3,7 @@
  * is never changed in place.
  */
 
+import { UsageError } from '../usage-error.ts'
 import { FolderStore } from './folder-store.ts'
 
 export interface StoredFile {
@@ -38,7 +39,26 @@ export interface BackupStore {
   removeAbandoned(isOwn: (name: string) => boolean): Promise<void>
 }
 
-/** Opens a folder. The first write creates it. */
-export function openBackupStore(location: string): Promise<BackupStore> {
-  return Promise.resolve(new FolderStore(location))
+export interface StoreOptions {
+  /** The URL of an S3-compatible server. It overrides the `AWS_*` variables. */
+  readonly s3Endpoint?: string | undefined
+}
+
+/** Opens a folder, which the first write creates, or `s3://bucket/prefix`. Sends no request. */
+export async function openBackupStore(
+  location: string,
+  { s3Endpoint }: StoreOptions = {},
+): Promise<BackupStore> {
+  const scheme = schemeOf(location)
+  if (scheme === undefined) return new FolderStore(location)
+  if (scheme !== 's3') {
+    throw new UsageError(`${scheme}:// is not supported; name a folder, or s3://bucket/prefix`)
+  }
+  const { S3Store } = await import('./s3-store.ts')
+  return S3Store.open(location, { endpoint: s3Endpoint })
+}
+
+/** Returns the scheme of a URL in lower case, or undefined for a path. */
+export function schemeOf(location: string): string | undefined {
+  return /^([a-z][a-z\d+]+):\/\//i.exec(location)?.[1]?.toLowerCase()
 }

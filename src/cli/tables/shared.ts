@@ -29,3 +29,9 @@ export const CONSISTENCY: FlagSpec = {
   choices: ['l', 's'],
   default: 'l',
 }
+
+/** For every command that takes a backup folder. */
+export const S3_ENDPOINT: FlagSpec = {
+  syntax: '--s3-endpoint <url>',
+  help: 'the server for s3://bucket/prefix (default: AWS_ENDPOINT_URL, or Amazon S3)',
+}
