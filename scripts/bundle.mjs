@@ -30,8 +30,20 @@ const UNUSED = {
   // The thread that logs also writes the log.
   pino: /\/transport$/,
 }
-/** Modules that share a file, where the bundler would make dozens. */
-const CHUNKS = [{ name: 'aws-sdk', test: /\/node_modules\/@(aws|aws-sdk|smithy)\// }]
+/**
+ * Modules that share a file, where the bundler would make dozens. Each file also takes the imports
+ * of its modules, unless an earlier one has them. The first four are all that `quorate get` needs.
+ */
+const CHUNKS = [
+  { name: 'flags', test: /\/src\/(cli\/commands|config\/help-layout|base\/reason)\.ts$/ },
+  {
+    name: 'codec',
+    test: /\/src\/(codec\/(etcdserverpb|json-types)|base\/key-range|rpc\/status)\.ts$/,
+  },
+  { name: 'client', test: /\/src\/client\/etcd-client\.ts$/ },
+  { name: 'cli', test: /\/src\/cli\/(dispatch|actions\/keys)\.ts$/ },
+  { name: 'aws-sdk', test: /\/node_modules\/@(aws|aws-sdk|smithy)\// },
+]
 
 const [output, page, isTyped] = await Promise.all([bundle(), bundleConsole(), compile()])
 writeLicenses([...output, ...page])

@@ -38,7 +38,8 @@ export async function fillCompileCache(folder, cwd, quick) {
       if (hasFailed) throw new Error(`the assembled server did not start:\n${log}`)
       await wait(50)
     }
-    call('put key value')
+    // The first command decides which functions are saved, and reads are the most common.
+    for (const line of ['get key', 'put key value']) call(line)
     if (quick) return
     for (const line of ['get key', 'del key', 'lease grant 60', 'status', 'health']) call(line)
     await wait(SECOND_SAVE_MS)

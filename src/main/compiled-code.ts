@@ -9,7 +9,9 @@
 
 import { createHash } from 'node:crypto'
 import {
+  accessSync,
   closeSync,
+  constants,
   existsSync,
   fstatSync,
   mkdirSync,
@@ -41,7 +43,7 @@ const ROOM_BYTES = 1024 * 1024
 interface LoadedScript {
   readonly name: string
   readonly script: Script
-  /** The size of the cached code. */
+  /** The size of the cached code; 0 if there is none. */
   bytes: number
   /** Whether the cached code includes the functions that serve clients. */
   readonly hasCalls: boolean
@@ -52,15 +54,22 @@ interface CachedCode {
   readonly hasCalls: boolean
 }
 
-/** Loads the module at `url` using the code cache, and fills the cache if it is empty. */
-export function loadCompiled(url: URL): void {
-  const path = fileURLToPath(url)
-  // Node applies source maps only to modules that it loaded itself.
-  if (!existsSync(path) || process.execArgv.includes('--enable-source-maps')) return
-  new Loader(join(dirname(path), '.cache')).load(path)
+export interface CodeCache {
+  /** Saves the files that have no entry yet. A command exits before the timers would do so. */
+  saveNew(): void
 }
 
-class Loader {
+/** Loads the module at `url` using the code cache, and fills the cache if it is empty. */
+export function loadCompiled(url: URL): CodeCache | undefined {
+  const path = fileURLToPath(url)
+  // Node applies source maps only to modules that it loaded itself.
+  if (!existsSync(path) || process.execArgv.includes('--enable-source-maps')) return undefined
+  const loader = new Loader(join(dirname(path), '.cache'))
+  loader.load(path)
+  return loader
+}
+
+class Loader implements CodeCache {
   readonly #folder: string
   /**
    * All files are read into one buffer, which is freed after startup. A buffer per file would leave
@@ -99,19 +108,36 @@ class Loader {
     const run = script.runInThisContext() as (...words: unknown[]) => void
     run.call(module.exports, module.exports, require, module, path, dirname(path))
     module.loaded = true
-    if (!isCached) setTimeout(() => this.#save(loaded), SAVE_AFTER_MS).unref()
+    if (!isCached) setTimeout(() => this.saveNew(), SAVE_AFTER_MS).unref()
     if (hasCalls || this.#savesAgain) return
     this.#savesAgain = true
     setTimeout(() => this.#saveAgain(), SAVE_AGAIN_AFTER_MS).unref()
   }
 
-  #save(loaded: LoadedScript): void {
-    const code = loaded.script.createCachedData()
-    loaded.bytes = code.length
-    this.#keep(loaded.name, { code, hasCalls: false })
+  saveNew(): void {
+    const scripts = this.#scripts.filter(({ bytes }) => bytes === 0)
+    if (scripts.length === 0 || !this.#canSave()) return
+    for (const loaded of scripts) {
+      const code = loaded.script.createCachedData()
+      loaded.bytes = code.length
+      this.#keep(loaded.name, { code, hasCalls: false })
+    }
+  }
+
+  /** Checked beforehand, because serializing the code would slow down every command. */
+  #canSave(): boolean {
+    if (cachedDataVersionTag() !== this.#versionTag) return false
+    try {
+      mkdirSync(this.#folder, { recursive: true })
+      accessSync(this.#folder, constants.W_OK)
+      return true
+    } catch {
+      return false
+    }
   }
 
   #saveAgain(): void {
+    if (!this.#canSave()) return
     const scripts = this.#scripts.filter(({ hasCalls }) => !hasCalls)
     const codes = scripts.map(({ script }) => script.createCachedData())
     const isFirst = scripts.length === this.#scripts.length
@@ -146,11 +172,9 @@ class Loader {
   }
 
   #keep(name: string, { code, hasCalls }: CachedCode): void {
-    if (cachedDataVersionTag() !== this.#versionTag) return
     const unfinished = join(this.#folder, `${name}.${process.pid}`)
     const flags = Buffer.alloc(HEADER_BYTES - DIGEST_BYTES, hasCalls ? 1 : 0)
     try {
-      mkdirSync(this.#folder, { recursive: true })
       writeFileSync(unfinished, Buffer.concat([digest(flags, code), flags, code]))
       renameSync(unfinished, join(this.#folder, name))
     } catch {

@@ -14,7 +14,10 @@ if (major > 20 || (major === 20 && minor >= 19)) {
 
 async function run(): Promise<void> {
   const { loadCompiled } = await import('./compiled-code.ts')
-  loadCompiled(new URL('./command.js', import.meta.url))
+  const cache = loadCompiled(new URL('./command.js', import.meta.url))
   const { main } = await import('./command.ts')
-  await main()
+  const exitCode = await main()
+  if (exitCode === undefined) return
+  cache?.saveNew()
+  process.exit(exitCode)
 }

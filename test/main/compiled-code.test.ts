@@ -50,6 +50,21 @@ test('a program behaves the same from source and from the code cache', () => {
   expect(start()).toBe(said)
 })
 
+test('a command saves its code once, without waiting for a timer', () => {
+  const url = pathToFileURL(join(folder, 'third.js'))
+  const files = (): number[] => kept().map((path) => statSync(path).ino)
+  loadCompiled(url)?.saveNew()
+  const saved = files()
+  expect(saved).toHaveLength(1)
+  loadCompiled(url)?.saveNew()
+  expect(files()).toEqual(saved)
+})
+
+test('a program runs where its cache cannot be written', () => {
+  writeFileSync(join(folder, '.cache'), '')
+  expect(start()).toBe(`first, second, ${LARGE.length}`)
+})
+
 test('a damaged cache entry is replaced', () => {
   const said = start()
   const damaged = kept().map((path) => {

@@ -1,0 +1,94 @@
+/**
+ * `quorate` without a command: reads the settings and runs a server. The exit code is
+ *
+ *   0  stopped by a signal, or removed from its cluster; also after --version and --help
+ *   1  could not start or had to stop: port in use, data directory, disk
+ *   2  invalid settings
+ */
+
+import { readFileSync } from 'node:fs'
+import { parseCommandLine, type Config } from '../config/config.ts'
+import { EXPOSED, exposedUrls } from '../config/exposure.ts'
+import type { Log } from '../server/monitoring/logger.ts'
+import { notifySystemd } from '../server/monitoring/readiness.ts'
+import { firstSteps } from './first-steps.ts'
+import { keepHeapHeadroom } from './heap-headroom.ts'
+import { Shutdown } from './shutdown.ts'
+
+export async function runServerCommand(words: readonly string[]): Promise<void> {
+  const parsed = parseCommandLine(words, process.env, (path) => readFileSync(path))
+  switch (parsed.type) {
+    case 'print':
+      process.stdout.write(parsed.text)
+      if (parsed.text.startsWith('Usage:')) {
+        process.stdout.write((await import('../cli/command-table.ts')).commandList())
+      }
+      return
+    case 'fail':
+      fail(parsed.message, parsed.exitCode)
+      return
+    case 'run': {
+      const log = await openServerLog(parsed.config)
+      if (log === undefined) return
+      for (const warning of parsed.warnings) log.logger('server').warn(warning)
+      await runServer(parsed.config, log)
+    }
+  }
+}
+
+function fail(message: string, exitCode: number): void {
+  process.stderr.write(`${message}\n`)
+  process.exitCode = exitCode
+}
+
+async function openServerLog(config: Config): Promise<Log | undefined> {
+  // The server's modules load on demand, so --help does not wait for them.
+  const { openLog } = await import('../server/monitoring/logger.ts')
+  const opened = openLog({
+    level: config.logLevel,
+    format: config.logFormat,
+    outputs: config.logOutputs,
+    auditOutputs: config.auth.auditOutputs,
+    rotation: config.logRotation,
+    isTerminal: (stream) => process[stream].isTTY,
+    noColor: (process.env['NO_COLOR'] ?? '') !== '',
+  })
+  if (opened.ok) return opened.log
+  fail(opened.message, 1)
+  return undefined
+}
+
+/** Resolves when the server is serving. Exits the process if it cannot start. */
+async function runServer(config: Config, log: Log): Promise<void> {
+  // Only this user may read the files that are created from here on, including LevelDB's.
+  process.umask(0o077)
+  const logger = log.logger('server')
+  const exit = (message: string, error?: unknown): never => {
+    logger.error(message, error instanceof Error ? { error } : {})
+    if (!logsErrorsToStderr(config)) process.stderr.write(`${message}\n`)
+    log.close()
+    process.exit(1)
+  }
+  // An unexpected error is a bug or a broken invariant. Carrying on could corrupt data.
+  process.on('uncaughtException', (error) => exit('server stopped: unexpected error', error))
+  process.on('unhandledRejection', (error) => exit('server stopped: unexpected error', error))
+  const shutdown = new Shutdown(log, [...config.logOutputs, ...config.auth.auditOutputs])
+  const { RunningServer } = await import('./running-server.ts')
+  const started = await RunningServer.start(config, log, {
+    onFatal: (error) => exit(error.message),
+    onRemoved: () => shutdown.begin(),
+  })
+  if (!started.ok) return exit(started.message)
+  shutdown.server = started.server
+  keepHeapHeadroom()
+  notifySystemd(process.env, logger)
+  const { config: bound, server } = started.server
+  const urls = exposedUrls(bound, server.isAuthEnabled)
+  if (urls.length > 0) logger.warn(EXPOSED, { urls })
+  if (process.stderr.isTTY && config.logFormat !== 'json') process.stderr.write(firstSteps(bound))
+}
+
+/** People look at stderr to learn why a server exited. */
+function logsErrorsToStderr({ logOutputs, logLevel }: Config): boolean {
+  return logOutputs.includes('stderr') && logLevel !== 'panic' && logLevel !== 'fatal'
+}
