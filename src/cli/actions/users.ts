@@ -4,6 +4,7 @@ import { reasonOf } from '../../base/reason.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { splitLogin } from '../client-options.ts'
 import type { Invocation } from '../command-spec.ts'
+import type { Method } from '../formats/report.ts'
 import { print } from '../output.ts'
 import { UsageError } from '../usage-error.ts'
 import { callAndPrint, EMPTY_REQUEST } from './request.ts'
@@ -117,24 +118,22 @@ export function list(invocation: Invocation): Promise<void> {
   )
 }
 
-export function grantRole(invocation: Invocation<[user: string, role: string]>): Promise<void> {
-  const [user, role] = invocation.args
-  const request = pb.encodeAuthUserGrantRoleRequest({ user, role })
-  return callAndPrint(
-    invocation,
-    auth.userGrantRole,
-    request,
-    `Role ${role} is granted to user ${user}`,
-  )
-}
+export const grantRole = roleChange(auth.userGrantRole, 'granted to', (user, role) =>
+  pb.encodeAuthUserGrantRoleRequest({ user, role }),
+)
 
-export function revokeRole(invocation: Invocation<[user: string, role: string]>): Promise<void> {
-  const [name, role] = invocation.args
-  const request = pb.encodeAuthUserRevokeRoleRequest({ name, role })
-  return callAndPrint(
-    invocation,
-    auth.userRevokeRole,
-    request,
-    `Role ${role} is revoked from user ${name}`,
-  )
+export const revokeRole = roleChange(auth.userRevokeRole, 'revoked from', (name, role) =>
+  pb.encodeAuthUserRevokeRoleRequest({ name, role }),
+)
+
+function roleChange(
+  method: Method,
+  outcome: string,
+  encode: (user: string, role: string) => Uint8Array,
+): (invocation: Invocation<[user: string, role: string]>) => Promise<void> {
+  return (invocation) => {
+    const [user, role] = invocation.args
+    const text = `Role ${role} is ${outcome} user ${user}`
+    return callAndPrint(invocation, method, encode(user, role), text)
+  }
 }
