@@ -9,7 +9,7 @@ export type Text = readonly [english: string, chinese: string]
 export type Values = Readonly<Record<string, string | number>>
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'] as const
-const PLACEHOLDER = /\{(\w+)(?:\|(\w+)\|(\w+))?\}/g
+const PLACEHOLDER = /\{(\w+)(?:\|([\w ]+)\|([\w ]+))?\}/g
 
 export const language = signal<Language>('en')
 

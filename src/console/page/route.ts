@@ -8,7 +8,11 @@ export const PAGES = [
   ...(['raft', 'slow', 'access'] as const),
 ] as const
 
-export type Page = (typeof PAGES)[number]
+/** Only links lead to these. */
+const UNLISTED_PAGES = ['past'] as const
+
+export type MenuPage = (typeof PAGES)[number]
+export type Page = MenuPage | (typeof UNLISTED_PAGES)[number]
 export type Parameters = Readonly<Record<string, string | undefined>>
 
 export interface Route {
@@ -22,7 +26,7 @@ addEventListener('hashchange', () => (route.value = readRoute(location.hash)))
 
 function readRoute(hash: string): Route {
   const [name = '', query = ''] = hash.replace(/^#\/?/, '').split(/\?(.*)/s)
-  const page = PAGES.find((one) => one === name) ?? 'overview'
+  const page = [...PAGES, ...UNLISTED_PAGES].find((one) => one === name) ?? 'overview'
   return { page, parameters: new URLSearchParams(query) }
 }
 

@@ -4,14 +4,14 @@ import type { JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { useCommands } from '../commands.ts'
 import { language } from '../language.ts'
-import { goTo, linkTo, PAGES, route, type Page } from '../route.ts'
+import { goTo, linkTo, PAGES, route, type MenuPage } from '../route.ts'
 import { isLoggedOut, logOut, user } from '../session.ts'
 import { IS_READ_ONLY } from '../shell-mode.ts'
 import { isDark, switchLanguage, switchTheme } from './preferences.ts'
 import { t } from './texts.ts'
 
 /** Each page opens with `g` and then its letter. */
-const LETTERS: Readonly<Record<Page, string>> = {
+const LETTERS: Readonly<Record<MenuPage, string>> = {
   overview: 'o',
   keys: 'k',
   history: 'h',
@@ -23,7 +23,7 @@ const LETTERS: Readonly<Record<Page, string>> = {
   access: 'a',
 }
 /** The first page of each group in the menu. */
-const GROUP_STARTS: ReadonlySet<Page> = new Set(['keys', 'locks', 'raft'])
+const GROUP_STARTS: ReadonlySet<MenuPage> = new Set(['keys', 'locks', 'raft'])
 
 export function Menu(): JSX.Element {
   const theme = t(isDark.value ? 'lightTheme' : 'darkTheme')

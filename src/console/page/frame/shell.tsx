@@ -18,6 +18,8 @@ import { isLoggedOut, needsLogin } from '../session.ts'
 import { Confirmation } from '../ui/confirmation.tsx'
 import { Loading } from '../ui/loading.tsx'
 import { Toasts } from '../ui/toast.tsx'
+import { PastPage } from '../undo/past-page.tsx'
+import { RevertDialog } from '../undo/revert-dialog.tsx'
 import { Login, LoginDialog } from './login.tsx'
 import { Menu } from './menu.tsx'
 import { StatusBar } from './status-bar.tsx'
@@ -33,6 +35,7 @@ const CONTENTS: Readonly<Record<Page, ComponentType>> = {
   raft: RaftPage,
   slow: SlowPage,
   access: AccessPage,
+  past: PastPage,
 }
 
 export function Shell(): JSX.Element {
@@ -57,6 +60,7 @@ export function Shell(): JSX.Element {
       {!isLoggedOut.value && (
         <>
           <Confirmation />
+          <RevertDialog />
           <Toasts />
           {needsLogin.value && <LoginDialog />}
         </>

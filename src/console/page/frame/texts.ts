@@ -5,6 +5,7 @@ import { COMMON } from '../texts.ts'
 
 export const t = translator({
   ...COMMON,
+  past: ['A folder as it was', '文件夹当时的状态'],
   language: ['中文', 'English'],
   readOnly: ['read-only', '只读'],
   skip: ['Skip to content', '跳到正文'],

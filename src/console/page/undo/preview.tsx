@@ -1,0 +1,153 @@
+/** Shows what a revert would do: one group for each kind of difference, with its first keys. */
+
+import { useSignal, type Signal } from '@preact/signals'
+import type { JSX } from 'preact'
+import { useEffect } from 'preact/hooks'
+import {
+  KINDS,
+  type Excerpt,
+  type Kind,
+  type PreviewResponse,
+  type Sample,
+} from '../../revert-types.ts'
+import { fromBase64, shown, type Bytes } from '../bytes.ts'
+import { Difference } from '../difference.tsx'
+import type { WireKeyValue } from '../key-value.ts'
+import { useLoaded } from '../loaded.ts'
+import { ask } from '../server.ts'
+import { Loading } from '../ui/loading.tsx'
+import { Problem } from '../ui/problem.tsx'
+import { excerptText } from './excerpt-text.ts'
+import { differentCount, previewSteps } from './steps.ts'
+import { t } from './texts.ts'
+import type { RevertTarget } from './undo-button.tsx'
+
+/** A group shows this many keys until the user asks for more. */
+const FIRST_KEYS = 6
+
+export interface LoadedPreview {
+  /** Incomplete while it has a `next`. */
+  readonly preview: Signal<PreviewResponse | undefined>
+  readonly error: Signal<unknown>
+}
+
+/** Loads the preview once; a component that needs another is mounted again. */
+export function usePreview(target: RevertTarget): LoadedPreview {
+  const preview = useSignal<PreviewResponse | undefined>(undefined)
+  const error = useSignal<unknown>(undefined)
+  const abort = useSignal(new AbortController()).value
+  useEffect(() => () => abort.abort(), [])
+  const load = async (): Promise<void> => {
+    for await (const sum of previewSteps(target, abort.signal)) preview.value = sum
+  }
+  useLoaded(load, error, [])
+  return { preview, error }
+}
+
+export function Preview({ preview: { value: preview }, error }: LoadedPreview): JSX.Element {
+  if (error.value !== undefined) return <Problem error={error.value} />
+  if (preview === undefined) return <Loading />
+  const count = differentCount(preview)
+  if (preview.next !== null) return <p class="loading">{t('comparing', { count })}</p>
+  return (
+    <>
+      {count === 0 && <p role="status">{t('nothingToDo')}</p>}
+      {KINDS.filter((kind) => preview.counts[kind] > 0).map((kind) => (
+        <Group
+          key={kind}
+          kind={kind}
+          count={preview.counts[kind]}
+          samples={preview.samples.filter((one) => one.kind === kind)}
+          isOpen={count === 1}
+        />
+      ))}
+      {preview.isPartial && <p class="scope">{t('partial')}</p>}
+    </>
+  )
+}
+
+interface GroupProps {
+  readonly kind: Kind
+  readonly count: number
+  readonly samples: readonly Sample[]
+  /** Expands the differences of the values. */
+  readonly isOpen: boolean
+}
+
+function Group({ kind, count, samples, isOpen }: GroupProps): JSX.Element {
+  const showsAll = useSignal(false)
+  const rows = showsAll.value ? samples : samples.slice(0, FIRST_KEYS)
+  const rest = t('andMore', { count: count - rows.length })
+  return (
+    <div class={`undo-group undo-${kind}`}>
+      <h3>{t(kind === 'delete' ? 'remove' : kind, { count })}</h3>
+      {kind === 'leased' && <p class="quiet">{t('leaseReason')}</p>}
+      <ul>
+        {rows.map((sample) => (
+          <Row key={sample.key} sample={sample} isOpen={isOpen && kind !== 'leased'} />
+        ))}
+      </ul>
+      {rows.length < samples.length ? (
+        <button type="button" class="link" onClick={() => (showsAll.value = true)}>
+          {rest}
+        </button>
+      ) : (
+        rows.length < count && <p class="quiet">{rest}</p>
+      )}
+    </div>
+  )
+}
+
+function Row({
+  sample,
+  isOpen,
+}: {
+  readonly sample: Sample
+  readonly isOpen: boolean
+}): JSX.Element {
+  const { key, kind, past, now } = sample
+  const wasOpened = useSignal(isOpen)
+  // A key that is left keeps its current value, so an arrow would mislead.
+  const values = kind === 'change' ? [now, past] : kind === 'conflict' ? [now] : [past ?? now]
+  return (
+    <li>
+      <details open={isOpen} onToggle={() => (wasOpened.value = true)}>
+        <summary>
+          <code>{shown(fromBase64(key))}</code>
+          <code class="quiet">
+            {values
+              .map((value) => (value === null ? t('absentNow') : excerptText(value, 48)))
+              .join(' → ')}
+          </code>
+        </summary>
+        {wasOpened.value && <Values sample={sample} />}
+      </details>
+    </li>
+  )
+}
+
+function Values({ sample }: { readonly sample: Sample }): JSX.Element {
+  const values = useSignal<readonly (Bytes | undefined)[] | undefined>(undefined)
+  const error = useSignal<unknown>(undefined)
+  const load = async (): Promise<void> => {
+    values.value = await Promise.all(
+      [sample.now, sample.past].map((one) => valueOf(sample.key, one)),
+    )
+  }
+  useLoaded(load, error, [])
+  if (error.value !== undefined) return <Problem error={error.value} />
+  return values.value ? (
+    <Difference before={values.value[0]} after={values.value[1]} />
+  ) : (
+    <Loading />
+  )
+}
+
+async function valueOf(key: string, excerpt: Excerpt | null): Promise<Bytes | undefined> {
+  if (excerpt === null) return undefined
+  const start = fromBase64(excerpt.value)
+  if (start.length === excerpt.size) return start
+  const request = { key, revision: excerpt.revision, serializable: true }
+  const { kvs } = await ask<{ readonly kvs?: readonly WireKeyValue[] }>('v3/kv/range', request)
+  return fromBase64(kvs?.[0]?.value)
+}

@@ -1,0 +1,83 @@
+/** The texts of Undo, and of the page that shows a folder's past. */
+
+import { translator } from '../language.ts'
+import { COMMON } from '../texts.ts'
+
+export const t = translator({
+  ...COMMON,
+  undoChange: ['Undo this change', '撤销此更改'],
+  backToValue: ['Back to this value', '回到此值'],
+  putFolderBack: ['Put this folder back as it was', '将此文件夹恢复到当时的状态'],
+  allKeys: ['All keys', '所有键'],
+  undoneRevision: ['the change at revision {revision}', '修订版本 {revision} 的更改'],
+  undoneRevisions: ['the changes of {count} transactions', '{count} 个事务的更改'],
+  asAtRevision: ['as at revision {revision}', '回到修订版本 {revision}'],
+  comparing: [
+    'Comparing… {count} {count|key differs|keys differ} so far.',
+    '正在比较……已发现 {count} 个键不同。',
+  ],
+  restore: ['{count} {count|key comes|keys come} back', '{count} 个键将被恢复'],
+  change: [
+    '{count} {count|key gets its|keys get their} earlier value',
+    '{count} 个键将改回原来的值',
+  ],
+  remove: ['{count} {count|key is|keys are} deleted', '{count} 个键将被删除'],
+  conflict: [
+    '{count} {count|key was|keys were} changed later, and {count|stays|stay} unchanged',
+    '{count} 个键后来又被修改过，保持不变',
+  ],
+  leased: [
+    '{count} {count|key belongs|keys belong} to a lease, and {count|is|are} left alone',
+    '{count} 个键属于租约，不作处理',
+  ],
+  leaseReason: [
+    'A lock or a service instance that came back without its owner would never go away.',
+    '锁或服务实例如果在没有持有者的情况下恢复，将永远不会消失。',
+  ],
+  denied: [
+    '{count} {count|key is|keys are} left because your roles may not write there',
+    '您的角色无权写入 {count} 个键，保持不变',
+  ],
+  tooLarge: [
+    '{count} {count|key is|keys are} too large to write safely',
+    '{count} 个键过大，无法安全写入',
+  ],
+  nothingToDo: ['Nothing to do: everything is already as it was.', '无需操作：一切已与当时相同。'],
+  partial: [
+    'This covers only the keys that your roles let you read.',
+    '这里只包含您的角色允许读取的键。',
+  ],
+  absentNow: ['deleted', '已删除'],
+  confirm: ['Revert {count} {count|key|keys}', '还原 {count} 个键'],
+  progress: ['Reverted {done} of {count} {count|key|keys}…', '已还原 {done} / {count} 个键……'],
+  stopped: [
+    'Stopped after {done} of {count} {count|key|keys}.',
+    '已停止，完成 {done} / {count} 个键。',
+  ],
+  maybeMore: [
+    'A response was lost, so more keys may have been reverted.',
+    '有响应丢失，实际还原的键可能更多。',
+  ],
+  done: ['Reverted {count} {count|key|keys}.', '已还原 {count} 个键。'],
+  resume: ['Continue', '继续'],
+  redo: ['Undo this revert', '撤销这次还原'],
+  pastOf: ['{name} as it was', '{name} 当时的状态'],
+  folder: ['Folder', '文件夹'],
+  moment: ['Time', '时间'],
+  show: ['Show', '显示'],
+  atRevision: ['At revision {revision}', '修订版本 {revision}'],
+  writtenAt: ['written {time}', '写入于 {time}'],
+  goingBack: ['Difference to now', '与现在的差异'],
+  ifPutBack: ['If you put it back:', '如果恢复：'],
+  keysThen: ['{count} {count|key|keys} at that time', '当时共有 {count} 个键'],
+  withLease: ['lease', '租约'],
+  more: ['Show more', '显示更多'],
+  openNow: ['Open it as it is now', '查看现在的状态'],
+  compacted: ['The history at that time has been compacted.', '该时间的历史已被压缩清除。'],
+  future: ['That time is in the future.', '该时间尚未到来。'],
+  unknown: [
+    'The revisions around that time have no certain time.',
+    '该时间前后的修订版本没有确切的时间记录。',
+  ],
+  nearest: ['Show {time}', '显示 {time}'],
+})

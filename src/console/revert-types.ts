@@ -1,0 +1,90 @@
+/** The console's API for undo and for past states. Keys and values are base64. */
+
+/** `api/preview` and `api/revert` cover a range in steps. Each returns where the next starts. */
+export interface RevertRequest {
+  readonly key: string
+  readonly isFolder: boolean
+  /** Undoes what these revisions did. Keys that changed again later are left. */
+  readonly revisions?: readonly number[]
+  /** Without `revisions`: goes back to this revision. */
+  readonly to?: number
+  /** With `to`: keys that changed after this revision are left. Defaults to the current one. */
+  readonly base?: number
+  /** The `next` of the previous step. */
+  readonly after?: string
+}
+
+/** The first three are written. `denied` means that the user may not write the key. */
+export const KINDS = ['restore', 'change', 'delete', 'conflict', 'leased', 'denied'] as const
+export type Kind = (typeof KINDS)[number]
+
+/** The most keys of one kind that a response names. */
+export const SAMPLES_MAX = 50
+
+export interface PreviewResponse {
+  /** The store's revision when the step began; the `base` for all later requests. */
+  readonly revision: number
+  readonly counts: Readonly<Record<Kind, number>>
+  readonly samples: readonly Sample[]
+  /** Whether the user's permissions hide a part of the folder. */
+  readonly isPartial: boolean
+  readonly next: string | null
+}
+
+export interface Sample {
+  readonly kind: Kind
+  readonly key: string
+  /** Null if the key did not exist. */
+  readonly past: Excerpt | null
+  readonly now: Excerpt | null
+}
+
+export interface Excerpt {
+  /** The start of the value. */
+  readonly value: string
+  readonly size: number
+  /** A revision at which the whole value can be read. */
+  readonly revision: number
+}
+
+export interface RevertResponse {
+  readonly reverted: number
+  /** The keys that somebody else changed first, and those too large for a guarded write. */
+  readonly conflict: LeftKeys
+  readonly tooLarge: LeftKeys
+  /** The revisions that this step wrote; null if a lost response may have hidden one. */
+  readonly revisions: readonly number[] | null
+  /** The reason why the step did not finish. `next` then repeats it. */
+  readonly error: string | null
+  readonly next: string | null
+}
+
+export interface LeftKeys {
+  readonly count: number
+  readonly keys: readonly string[]
+}
+
+/** Lists a folder at `revision`, or else at the time `at`, or else before its latest change. */
+export interface PastRequest {
+  readonly prefix: string
+  readonly revision?: number
+  /** Unix milliseconds. */
+  readonly at?: number
+  readonly after?: string
+}
+
+export type PastResponse =
+  | PastFolder
+  /** The time has no certain revision. `knownTime` is the nearest one that has, if any. */
+  | { readonly type: 'compacted' | 'future' | 'unknown'; readonly knownTime: number | null }
+
+export interface PastFolder {
+  readonly type: 'found'
+  readonly revision: number
+  /** When that revision was written, if known. */
+  readonly time: number | null
+  readonly count: number
+  readonly entries: readonly (Excerpt & { readonly key: string; readonly isLeased: boolean })[]
+  readonly isPartial: boolean
+  readonly next: string | null
+}
