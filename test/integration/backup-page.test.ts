@@ -4,105 +4,21 @@
  */
 
 import { copyFileSync, readdirSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { sectionOf } from '../docs/pages.ts'
-import { installQuorate } from '../docs/quorate-command.ts'
-import { Child } from '../support/child-process.ts'
+import { commandsIn, Shell } from '../docs/shell.ts'
 import { freePort } from '../support/free-port.ts'
-import { GrpcClient, type Message } from '../support/grpc-client.ts'
-import { PATIENCE_MS } from '../support/patience.ts'
+import type { GrpcClient, Message } from '../support/grpc-client.ts'
 import { findEtcd, findEtcdctl, isMissing, programOf, suiteName } from '../support/programs.ts'
-import { READY, TestBed } from '../support/test-bed.ts'
+import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
 
 const PAGE = 'docs/backup.md'
-/** Matches commands that start a server, which runs until it is stopped. */
-const SERVER = /^(quorate|etcd) --/
 const etcd = findEtcd()
 const etcdctl = findEtcdctl()
 
-/** Returns the commands of a code block, selected by its heading. */
 function commandsOf(title: string, block = 0): string[] {
-  const text = sectionOf(PAGE, title).split('```sh\n')[block + 1]?.split('```')[0] ?? ''
-  const lines = text
-    .replaceAll(/\s+#.*$/gm, '')
-    .replaceAll(/\\\n\s*/g, '')
-    .split('\n')
-  const commands = lines.filter((line) => line !== '')
-  if (commands.length === 0) throw new Error(`${PAGE} has no block ${block} below "${title}"`)
-  return commands
-}
-
-/** A shell in its own folder, which provides the page's programs and addresses. */
-class Shell {
-  readonly folder: string
-  readonly #bed: TestBed
-  readonly #network: string
-  readonly #ports: Readonly<Record<string, number>>
-  readonly #path: string
-
-  /** `ports` maps the page's ports to free ones. */
-  constructor(bed: TestBed, number: number, ports: Readonly<Record<string, number>>) {
-    this.#bed = bed
-    this.#ports = ports
-    this.folder = bed.temporaryDirectory()
-    this.#network = `127.${1 + ((process.pid >> 8) % 254)}.${(process.pid + number) & 255}`
-    const programs = installQuorate(bed.temporaryDirectory())
-    const others = [etcd, etcdctl].flatMap((found) =>
-      found.ok ? [dirname(found.program.path)] : [],
-    )
-    this.#path = [programs, ...others, process.env['PATH']].join(':')
-  }
-
-  /** `host` is the last part of the address. */
-  client(host = 1): GrpcClient {
-    return new GrpcClient(this.#here(`10.0.0.${host}:2379`))
-  }
-
-  /** Rewrites text from the page to use this test's addresses. */
-  #here(text: string): string {
-    return text
-      .replaceAll('127.0.0.1', `${this.#network}.1`)
-      .replaceAll('10.0.0.', `${this.#network}.`)
-      .replaceAll(/:(\d{4})\b/g, (_, port: string) => `:${this.#ports[port] ?? port}`)
-  }
-
-  start(command: string, host = 1): Child {
-    const clientUrl = this.#here(`http://10.0.0.${host}:2379`)
-    const child = new Child('bash', ['-c', `exec ${this.#here(command)}`], {
-      cwd: this.folder,
-      env: {
-        PATH: this.#path,
-        ETCD_LISTEN_CLIENT_URLS: clientUrl,
-        ETCD_ADVERTISE_CLIENT_URLS: clientUrl,
-        ETCD_LISTEN_PEER_URLS: this.#here(`http://10.0.0.${host}:2380`),
-        ETCDCTL_ENDPOINTS: this.#here('http://10.0.0.1:2379'),
-      },
-    })
-    return this.#bed.track(child)
-  }
-
-  async startServer(command: string, host = 1): Promise<Child> {
-    const child = this.start(command, host)
-    await child.waitForOutput(READY)
-    return child
-  }
-
-  /** Runs all commands of a block, and returns the server that it starts, if any. */
-  async run(commands: readonly string[]): Promise<Child | undefined> {
-    let server: Child | undefined
-    for (const command of commands) {
-      if (SERVER.test(command)) {
-        server = await this.startServer(command)
-        continue
-      }
-      const child = this.start(command)
-      const { code } = await child.waitForExit(PATIENCE_MS)
-      expect(code, child.output).toBe(0)
-    }
-    return server
-  }
+  return commandsIn(PAGE, title, block)
 }
 
 const bed = new TestBed()
