@@ -5,30 +5,20 @@ import type { Command } from 'commander'
 import { keyFromText } from '../base/key.ts'
 import {
   clientCommand,
-  clientOptions,
   exitOnSignal,
-  option,
-  parseEndpoints,
   parseWholeNumber,
   runClientCommand,
   UsageError,
-  type ClientFlags,
 } from './client-command.ts'
-import type { ClientOptions } from '../client/etcd-client.ts'
 import { ImportMetrics } from './import/import-metrics.ts'
 import { runImport } from './import/importer.ts'
 import { Lag } from './import/lag.ts'
 import type { Proof } from './import/options.ts'
 import { checkCopiesOfServices, orderedSections, type Section } from './import/sections.ts'
 import { grouped, keysText, print } from './output.ts'
+import { sourceOptions, withSourceFlags, type SourceFlags } from './source-flags.ts'
 
-interface Flags extends ClientFlags {
-  readonly from: readonly string[]
-  readonly fromCacert?: string
-  readonly fromCert?: string
-  readonly fromKey?: string
-  readonly fromUser?: string
-  readonly fromPassword?: string
+interface Flags extends SourceFlags {
   readonly prefix?: readonly string[]
   readonly destPrefix?: readonly string[]
   readonly overwrite?: boolean
@@ -73,43 +63,18 @@ export function importCommand(): Command {
     'Copies the keys of a running cluster to another one, then follows changes until stopped. ' +
     'After a restart it resumes where it left off. To migrate: let it catch up, stop the writers, and ' +
     'run it once more with --cut-over; then point the clients to the new cluster.'
-  return clientCommand('import', description)
+  const command = clientCommand('import', description)
     .option('--cut-over', 'finish the import once both sides are equal, and attach leases')
     .option('--prefix <text>', 'copy only keys with this prefix; may be repeated', append)
     .option('--dest-prefix <text>', 'prefix to use in the target; one for each --prefix', append)
     .option('--overwrite', 'allow changing and deleting keys that exist in the target')
     .option('--max-txn-ops <count>', "the target's --max-txn-ops", parseWholeNumber, 128)
     .option('--listen-metrics-url <url>', 'serve /metrics at this URL, including the lag')
-    .addOption(
-      option('--from <addresses>', 'servers of the source cluster; --endpoints names the target')
-        .argParser(parseEndpoints)
-        .makeOptionMandatory(),
-    )
-    .addOption(option('--from-cacert <file>', 'like --cacert, for the source'))
-    .addOption(option('--from-cert <file>', 'like --cert, for the source'))
-    .addOption(option('--from-key <file>', 'like --key, for the source'))
-    .addOption(option('--from-user <name:password>', 'like --user, for the source'))
-    .addOption(option('--from-password <text>', 'like --password, for the source'))
+  return withSourceFlags(command, 'target')
 }
 
 function append(text: string, before: readonly string[] = []): readonly string[] {
   return [...before, text]
-}
-
-function sourceOptions(flags: Flags): Promise<ClientOptions> {
-  const { from, fromCacert, fromCert, fromKey, fromUser, fromPassword, ...rest } = flags
-  const { insecureSkipTlsVerify, dialTimeout, commandTimeout } = rest
-  return clientOptions({
-    endpoints: from,
-    dialTimeout,
-    commandTimeout,
-    ...(fromCacert !== undefined && { cacert: fromCacert }),
-    ...(fromCert !== undefined && { cert: fromCert }),
-    ...(fromKey !== undefined && { key: fromKey }),
-    ...(fromUser !== undefined && { user: fromUser }),
-    ...(fromPassword !== undefined && { password: fromPassword }),
-    ...(insecureSkipTlsVerify !== undefined && { insecureSkipTlsVerify }),
-  })
 }
 
 function sectionsOf({ prefix = [], destPrefix = [] }: Flags): readonly Section[] {

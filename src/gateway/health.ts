@@ -39,6 +39,11 @@ export class Health {
     this.#readIndex = readIndex
   }
 
+  /** A standby is healthy while it serves reads. */
+  get isStandby(): boolean {
+    return this.#applier.standby.isFollowing
+  }
+
   /** Returns the reason that /health reports, or '' if healthy. */
   async reason({ exclude, serializable }: HealthQuery): Promise<string> {
     for (const { type } of this.#applier.alarms.list()) {

@@ -88,7 +88,11 @@ export class HttpApi {
     })
     const healthy = reason === ''
     this.#metrics.onHealth(healthy)
-    const body = JSON.stringify({ health: String(healthy), reason })
+    const body = JSON.stringify({
+      health: String(healthy),
+      reason,
+      ...(this.#health.isStandby && { standby: true }),
+    })
     if (healthy) return { status: 200, body, contentType: TEXT }
     this.#logger.warn('/health error', { output: body, 'status-code': 503 })
     return { status: 503, body: `${body}\n`, contentType: TEXT }

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { BackupMetrics } from '../../src/cli/backup/backup-metrics.ts'
 import { ImportMetrics } from '../../src/cli/import/import-metrics.ts'
 import { Lag } from '../../src/cli/import/lag.ts'
+import { standbyMetrics } from '../../src/cli/standby/standby-metrics.ts'
 import { Datacenters } from '../../src/discovery/datacenters.ts'
 import { DnsCounts } from '../../src/discovery/dns/dns-counts.ts'
 import { ProcessMetrics } from '../../src/server/monitoring/process-metrics.ts'
@@ -25,6 +26,7 @@ const registries = [
   registry,
   new BackupMetrics().registry,
   new ImportMetrics(new Lag(() => 0)).registry,
+  standbyMetrics({ lag: new Lag(() => 0), margin: 0, comparedAtMs: 0, failures: 0 }, () => 0),
 ]
 const metrics = await Promise.all(registries.map((one) => one.getMetricsAsJSON()))
 const names = metrics.flat().flatMap(({ name }) => (isOwn(name) ? [name] : []))

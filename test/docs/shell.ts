@@ -17,7 +17,7 @@ const SERVER = /^(quorate|etcd) --/
 export function commandsIn(page: string, title: string, block = 0): string[] {
   const text = sectionOf(page, title).split('```sh\n')[block + 1]?.split('```')[0] ?? ''
   const lines = text
-    .replaceAll(/(^| +)#.*$/gm, '')
+    .replaceAll(/\s+#.*$/gm, '')
     .replaceAll(/\\\n\s*/g, '')
     .split('\n')
   const commands = lines.filter((line) => line !== '')

@@ -6,7 +6,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 export class TcpRelay {
   readonly #server = createServer({ noDelay: true }, (socket) => this.#relay(socket))
   readonly #sockets = new Set<Socket>()
-  readonly #targetPort: number
+  #targetPort: number
   #connections = 0
   #isFrozen = false
 
@@ -28,6 +28,12 @@ export class TcpRelay {
   /** The number of connections accepted so far. */
   get connections(): number {
     return this.#connections
+  }
+
+  /** Closes all connections, and sends new ones to another target, as a load balancer does. */
+  redirect(target: string): void {
+    this.#targetPort = Number(new URL(target).port)
+    for (const socket of this.#sockets) socket.destroy()
   }
 
   /** Keeps connections open and accepts new ones, but passes nothing on. */

@@ -5,6 +5,7 @@ import { keyFromText } from '../../base/key.ts'
 import { askEach, askOne, endpointsOf, withEndpoint } from '../../client/endpoints.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
+import { errorText } from '../../server/errors.ts'
 import { shortId } from '../../server/short-id.ts'
 import { withHint } from '../client-command.ts'
 import type { Invocation } from '../command-spec.ts'
@@ -115,6 +116,7 @@ export async function health({ options, flags }: EndpointInvocation): Promise<nu
   const checks = (await endpointsOf(options, flags.cluster === true)).map(async (endpoint) => {
     const startMs = performance.now()
     const result = await askOne(endpoint, () => withEndpoint(options, endpoint, checkHealth))
+    if (result.ok && result.answer === 'standby') warn(`${endpoint} is a read-only standby`)
     const took = durationText(performance.now() - startMs)
     return { endpoint, health: result.ok, took, error: result.ok ? '' : result.reason }
   })
@@ -138,7 +140,7 @@ export async function health({ options, flags }: EndpointInvocation): Promise<nu
 }
 
 /** Throws unless the server answers a linearizable read and the cluster has no alarm. */
-async function checkHealth(client: EtcdClient): Promise<void> {
+async function checkHealth(client: EtcdClient): Promise<'standby' | undefined> {
   const request = pb.encodeRangeRequest({ key: keyFromText('health') })
   await client.call(pb.KVService.range.path, request).catch((error: unknown) => {
     // A refusal comes from a working server too.
@@ -146,6 +148,8 @@ async function checkHealth(client: EtcdClient): Promise<void> {
   })
   const names = (await activeAlarms(client)).map((one) => `${alarmName(one)} `)
   if (names.length > 0) throw new Error(`Active Alarm(s): ${names.join('')}`)
+  const response = await client.call(STATUS.method.path, EMPTY_REQUEST).catch(() => EMPTY_REQUEST)
+  return STATUS.decode(response).errors.includes(errorText('standby')) ? 'standby' : undefined
 }
 
 /** Defragments one server at a time, because etcd serves nothing in the meantime. */

@@ -14,20 +14,25 @@ interface ProbeFlags {
   readonly serializable?: boolean
 }
 
+interface Healthy {
+  readonly tookMs: number
+  readonly isStandby: boolean
+}
+
 export async function probe({ flags, options }: Invocation<[], ProbeFlags>): Promise<number> {
   const { cluster = false, serializable, writeOut } = flags
   const path = serializable ? '/health?serializable=true' : '/health'
-  const results = await askEach(options, cluster, (endpoint) => tookMs(endpoint, path, options))
+  const results = await askEach(options, cluster, (endpoint) => check(endpoint, path, options))
   print(writeOut === 'json' ? [JSON.stringify(results.map(jsonOf))] : results.map(sentenceOf))
   return results.every(({ ok }) => ok) ? 0 : 1
 }
 
 /** Throws if the server is unhealthy or does not respond. */
-async function tookMs(endpoint: string, path: string, options: ClientOptions): Promise<number> {
+async function check(endpoint: string, path: string, options: ClientOptions): Promise<Healthy> {
   const startMs = performance.now()
   const { status, body } = await readPage(endpoint, path, options).catch(explainHangUp)
   if (status !== 200) throw new Error(reasonIn(body) ?? `HTTP status ${status}`)
-  return performance.now() - startMs
+  return { tookMs: performance.now() - startMs, isStandby: body.includes('"standby":true') }
 }
 
 /** A TLS port and a peer port both close the connection on a plain HTTP request. */
@@ -49,16 +54,18 @@ function reasonIn(body: string): string | undefined {
   }
 }
 
-function sentenceOf(asked: Asked<number>): string {
+function sentenceOf(asked: Asked<Healthy>): string {
   const { endpoint } = asked
   if (!asked.ok) return `${endpoint} is unhealthy: ${asked.reason}`
-  return `${endpoint} is healthy: took ${durationText(asked.answer)}`
+  const { tookMs, isStandby } = asked.answer
+  return `${endpoint} is healthy${isStandby ? ', as a read-only standby' : ''}: took ${durationText(tookMs)}`
 }
 
-function jsonOf(asked: Asked<number>): object {
+function jsonOf(asked: Asked<Healthy>): object {
   const { endpoint } = asked
   if (!asked.ok) return { endpoint, health: false, error: asked.reason }
-  return { endpoint, health: true, took: durationText(asked.answer) }
+  const { tookMs, isStandby } = asked.answer
+  return { endpoint, health: true, took: durationText(tookMs), ...(isStandby && { standby: true }) }
 }
 
 function durationText(ms: number): string {

@@ -16,6 +16,7 @@ import type { ClientOptions } from '../../client/etcd-client.ts'
 import { readPage } from '../../client/page.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { STATUS } from '../../rpc/status.ts'
+import { errorText } from '../../server/errors.ts'
 import { activeAlarms, alarmName } from '../actions/maintenance.ts'
 import { EMPTY_REQUEST } from '../actions/request.ts'
 import { readCertificates, usesTls } from './certificates.ts'
@@ -138,7 +139,13 @@ async function readStatus(endpoint: string, options: ClientOptions): Promise<Sta
     fileBytes: status.dbSize,
     usedBytes: status.dbSizeInUse,
     quotaBytes: status.dbSizeQuota,
+    standby: standbyIn(status.errors),
   }
+}
+
+function standbyIn(errors: readonly string[]): StatusFacts['standby'] {
+  if (errors.includes(errorText('standby'))) return 'following'
+  return errors.includes(errorText('leases-held')) ? 'holding-leases' : undefined
 }
 
 async function readMetrics(endpoint: string, options: ClientOptions) {

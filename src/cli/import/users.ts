@@ -47,7 +47,10 @@ const BAD_HASH = /no password user|invalid auth management/
 /** Returns undefined if the source has neither users nor roles. */
 export async function readUsers(source: Cluster): Promise<AuthState | undefined> {
   const names = await listNames(source)
-  if (names.users.size + names.roles.size === 0) return undefined
+  return names.users.size + names.roles.size === 0 ? undefined : downloadUsers(source)
+}
+
+export async function downloadUsers(source: Cluster): Promise<AuthState> {
   const folder = await mkdtemp(join(tmpdir(), 'quorate-import-'))
   try {
     const file = join(folder, 'snapshot.db')

@@ -95,6 +95,18 @@ export const DATA_COMMANDS: CommandTable = {
     loadStandalone: async () => (await import('../import-command.ts')).runImportCommand,
     loadDeclaration: async () => (await import('../import-command.ts')).importCommand(),
   },
+  standby: {
+    summary: 'Keep a standby cluster at the revisions of another cluster',
+    isExtension: true,
+    loadStandalone: async () => (await import('../standby-commands.ts')).runStandby,
+    loadDeclaration: async () => (await import('../standby-commands.ts')).standbyCommand(),
+  },
+  promote: {
+    summary: 'Make a standby take over from its source',
+    isExtension: true,
+    loadStandalone: async () => (await import('../standby-commands.ts')).runPromote,
+    loadDeclaration: async () => (await import('../standby-commands.ts')).promoteCommand(),
+  },
   'make-mirror': {
     summary: 'Copy keys to another cluster, and then every change',
     details: 'Prints the number of copied changes every 30 seconds.',

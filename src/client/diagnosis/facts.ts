@@ -47,6 +47,8 @@ export interface StatusFacts {
   readonly usedBytes: number
   /** 0 if the server does not report it, and negative without a quota. */
   readonly quotaBytes: number
+  /** Undefined in an ordinary cluster. */
+  readonly standby?: 'following' | 'holding-leases' | undefined
 }
 
 /** A field is undefined if the server lacks its metric. */

@@ -143,3 +143,17 @@ function groupedBy(
     return `${value} on ${listed(servers.map((server) => serverName(facts, server)))}`
   })
 }
+
+export function standby({ servers }: ClusterFacts): Verdict[] {
+  const states = servers.map(({ status }) => (status.ok ? status.value.standby : undefined))
+  if (states.includes('holding-leases')) {
+    return [
+      warning(
+        'The cluster was promoted, and the leases from its source do not expire yet.',
+        'Stop all members of the source, and run "quorate promote --release-leases".',
+      ),
+    ]
+  }
+  const reason = 'this cluster is a read-only standby, and only "quorate standby" knows its lag'
+  return states.includes('following') ? [{ reason }] : []
+}

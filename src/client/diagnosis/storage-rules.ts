@@ -1,5 +1,6 @@
 /** The rules about disks, space and alarms. */
 
+import { FENCE_START } from '../fence.ts'
 import { SLOW_SYNC_MS, type ClusterFacts } from './facts.ts'
 import {
   critical,
@@ -72,6 +73,7 @@ export function compaction({ servers }: ClusterFacts): Verdict[] {
     const reason = failed?.ok === false ? failed.reason : 'the metrics have no compacted revision'
     return [{ reason: isUp ? reason : 'no response' }]
   }
+  if (newest.standby === 'following') return [{ reason: 'a standby compacts when its source does' }]
   const { revision, compacted } = newest
   const advice =
     'History grows until it fills the quota. Unless a client compacts it, as Kubernetes does, ' +
@@ -97,14 +99,25 @@ const ALARM_ADVICE: Readonly<Record<string, string>> = {
     '"quorate alarm disarm".',
 }
 
+const FENCED = critical(
+  'The cluster accepts no writes, because "quorate promote" has fenced it.',
+  'If its standby was promoted, stop this cluster, and do not disarm the alarm. Otherwise run "quorate promote" again.',
+)
+
 export function alarms(facts: ClusterFacts): Verdict[] {
   if (!facts.alarms.ok) return [{ reason: facts.alarms.reason }]
-  const active = facts.alarms.value
-  return [...new Set(active.map(({ name }) => name))].map((alarm) => {
+  const members = facts.members.ok ? facts.members.value : undefined
+  const active = facts.alarms.value.filter(({ name, memberId }) => {
+    const isMadeUp = members?.every(({ id }) => id !== memberId) === true
+    return !(name === 'CORRUPT' && isMadeUp && memberId.startsWith(FENCE_START))
+  })
+  const fenced = active.length < facts.alarms.value.length ? [FENCED] : []
+  const others = [...new Set(active.map(({ name }) => name))].map((alarm) => {
     const names = active
       .filter(({ name }) => name === alarm)
       .map(({ memberId }) => memberName(facts, memberId) ?? `member ${memberId}`)
     const advice = ALARM_ADVICE[alarm] ?? "Read the member's log."
     return critical(`The ${alarm} alarm is active for ${listed(names)}.`, advice)
   })
+  return [...fenced, ...others]
 }

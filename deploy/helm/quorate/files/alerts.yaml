@@ -65,3 +65,17 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors'
+
+      - alert: QuorateStandbyBehind
+        expr: quorate_standby_lag_seconds > 60 or quorate_standby_lag_revisions > quorate_standby_compaction_margin_revisions + 1000
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "the standby of {{ $labels.instance }} is behind, and the source's compaction may overtake it"
+
+      - alert: QuorateStandbyStopped
+        expr: up == 0 and on (job, instance) max_over_time(quorate_standby_lag_seconds[1d])
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: '"quorate standby" at {{ $labels.instance }} is not running'
