@@ -32,13 +32,15 @@ const UNUSED = {
 }
 /**
  * Modules that share a file, where the bundler would make dozens. Each file also takes the imports
- * of its modules, unless an earlier one has them. The first four are all that `quorate get` needs.
+ * of its modules, unless an earlier one has them. The first five are all that `quorate get` needs.
  */
 const CHUNKS = [
-  { name: 'flags', test: /\/src\/(cli\/commands|config\/help-layout|base\/reason)\.ts$/ },
+  // Worker threads need only these.
+  { name: 'base', test: /\/src\/base\/(assert|key-range|reason)\.ts$/ },
+  { name: 'flags', test: /\/src\/(cli\/commands|config\/help-layout)\.ts$/ },
   {
     name: 'codec',
-    test: /\/src\/(codec\/(etcdserverpb|json-types)|base\/key-range|rpc\/status)\.ts$/,
+    test: /\/src\/(codec\/(etcdserverpb|json-types)|rpc\/status)\.ts$/,
   },
   { name: 'client', test: /\/src\/client\/etcd-client\.ts$/ },
   { name: 'cli', test: /\/src\/cli\/(dispatch|actions\/keys)\.ts$/ },
