@@ -125,7 +125,8 @@ async function runCall(
   const isOffline = /^snapshot (status|restore)/.test(run)
   const client =
     etcdctl === undefined ? QUORATE : [isOffline ? join(dirname(etcdctl), 'etcdutl') : etcdctl]
-  const child = spawn('bash', ['-c', `exec "$@" ${run}`, 'bash', ...client], {
+  // Without --norc, bash reads the developer's .bashrc, because its input is a socket.
+  const child = spawn('bash', ['--norc', '-c', `exec "$@" ${run}`, 'bash', ...client], {
     env: cleanEnvironment(env),
     stdio: ['pipe', 'pipe', 'ignore'],
     timeout: PATIENCE_MS,
