@@ -53,12 +53,10 @@ function explain(error: NodeJS.ErrnoException, server: string): string {
   const { name, code = '' } = error
   const [message = ''] = error.message.split('\n')
   const status = statusOf(error)
-  if (name === 'CredentialsProviderError') {
-    return message.includes('from any providers')
-      ? 'found no credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE'
-      : `the credentials did not load: ${message}`
-  }
-  if (error instanceof S3ServiceException && !name.startsWith('Unknown')) {
+  // The SDK invents a name and a message for a response that has no error document.
+  const hasErrorCode = !name.startsWith('Unknown') && message !== 'UnknownError'
+  if (name === 'CredentialsProviderError') return explainCredentials(message)
+  if (error instanceof S3ServiceException && hasErrorCode) {
     return REFUSALS[name] ?? `${server} responded with ${name}: ${message}`
   }
   if (/CERT|SELF_SIGNED|UNABLE_TO_VERIFY/.test(code)) {
@@ -71,7 +69,7 @@ function explain(error: NodeJS.ErrnoException, server: string): string {
   }
   if (name === 'TimeoutError') return `${server} did not respond in time`
   // The token service has error codes of its own.
-  if ('$fault' in error && !name.startsWith('Unknown')) {
+  if ('$fault' in error && hasErrorCode) {
     return `the credentials did not load: ${name}: ${message}`
   }
   if (status !== undefined && status >= 500) return `${server} responded with HTTP status ${status}`
@@ -79,4 +77,12 @@ function explain(error: NodeJS.ErrnoException, server: string): string {
     return `${server} does not respond like an S3 server; ${CHECK_ENDPOINT}`
   }
   return message
+}
+
+function explainCredentials(message: string): string {
+  if (!message.includes('from any providers')) return `the credentials did not load: ${message}`
+  const profile = process.env['AWS_PROFILE']
+  return profile
+    ? `found no credentials in the profile "${profile}"; check AWS_PROFILE`
+    : 'found no credentials; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or AWS_PROFILE'
 }

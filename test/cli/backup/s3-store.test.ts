@@ -181,6 +181,8 @@ describe('an S3 store', () => {
     await expect(write()).rejects.toThrow(
       /^cannot write s3:\/\/bucket\/p\/f: found no credentials;/,
     )
+    vi.stubEnv('AWS_PROFILE', 'typo')
+    await expect(write()).rejects.toThrow('found no credentials in the profile "typo"')
     expect(requests).toEqual([])
   })
 
@@ -202,6 +204,7 @@ describe('an S3 store', () => {
   test.each([
     [200, ''],
     [200, '<html><body>Welcome</body></html>'],
+    [404, ''],
     [404, '404 page not found'],
   ])('does not mistake a web server for S3: %i %s', async (status, page) => {
     await serve((response) => response.writeHead(status).end(page))
