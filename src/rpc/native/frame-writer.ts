@@ -39,6 +39,7 @@ export class FrameWriter {
   #fullSlabs: Buffer[] = []
   #chunkBytes = 0
   #responseFrames = 0
+  #responseBytes = 0
   #isDirty = false
   #isSocketFull = false
   #isClosed = false
@@ -73,6 +74,11 @@ export class FrameWriter {
     return this.#responseFrames
   }
 
+  /** The payload of all DATA frames written so far. */
+  get responseBytes(): number {
+    return this.#responseBytes
+  }
+
   headers(streamId: number, block: Buffer, isLast: boolean): void {
     this.#responseFrames++
     const flags = isLast ? FLAG.END_HEADERS | FLAG.END_STREAM : FLAG.END_HEADERS
@@ -93,6 +99,7 @@ export class FrameWriter {
   ): void {
     this.#responseFrames++
     const payload = end - start
+    this.#responseBytes += payload
     const prefix = Math.max(0, Math.min(prefixBytes, end) - start)
     const isWhole = bytes instanceof Uint8Array
     const isLarge = !isWhole || payload - prefix >= LARGE_BYTES

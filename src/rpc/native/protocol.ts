@@ -86,3 +86,11 @@ export class ConnectionError extends Error {
     this.limit = limit
   }
 }
+
+export function protocolError(text: string): ConnectionError {
+  return new ConnectionError(ERROR.PROTOCOL_ERROR, text)
+}
+
+export function sizeError(name: string): ConnectionError {
+  return new ConnectionError(ERROR.FRAME_SIZE_ERROR, `${name} has the wrong size`)
+}

@@ -4,7 +4,7 @@
  *
  *     FrameReader ─ onFrame ─┬─ HEADERS, CONTINUATION ─ HeaderBlocks ─ Stream + Call
  *                            ├─ DATA, RST_STREAM, WINDOW_UPDATE ─ Stream ─ Call
- *                            └─ SETTINGS, PING, GOAWAY, PRIORITY
+ *                            └─ SETTINGS, PING, GOAWAY ─ ControlFrames
  *
  * Connection errors are thrown as a ConnectionError; stream errors reset the stream (RFC 9113
  * §5.4).
@@ -15,6 +15,7 @@ import type { EngineOptions } from '../engine.ts'
 import type { HttpHandler } from '../http-exchange.ts'
 import { Call, type CallHost } from './call.ts'
 import type { Decompressor } from './compression.ts'
+import { ControlFrames, type ControlHost } from './control-frames.ts'
 import type { DeadlineWheel } from './deadline-wheel.ts'
 import type { EngineParts } from './engine-parts.ts'
 import { FloodGuard, type FloodKind } from './flood-guard.ts'
@@ -22,21 +23,20 @@ import type { FrameListener } from './frame-reader.ts'
 import type { FrameWriter } from './frame-writer.ts'
 import { HeaderBlocks } from './header-blocks.ts'
 import { HttpCall } from './http-call.ts'
-import { PingPolicy } from './ping-policy.ts'
 import {
   ConnectionError,
   DEFAULT_WINDOW_BYTES,
   ERROR,
   FLAG,
   FRAME,
-  MAX_WINDOW_BYTES,
+  protocolError,
   SETTING,
+  sizeError,
   type ErrorCode,
 } from './protocol.ts'
 import type { RequestHead } from './request-head.ts'
 import { ResponseHeaders } from './response-headers.ts'
 import { SendFlow } from './send-flow.ts'
-import { readSettings, type SettingsListener } from './settings.ts'
 import { StreamTable } from './stream-table.ts'
 import { Stream, type StreamHost } from './stream.ts'
 
@@ -63,26 +63,23 @@ export interface SessionHost {
   onPong(bytes: Buffer, start: number): void
 }
 
-export class Session implements FrameListener, StreamHost, CallHost, SettingsListener {
+export class Session implements FrameListener, StreamHost, CallHost, ControlHost {
   readonly #host: SessionHost
   readonly #parts: EngineParts
   readonly #writer: FrameWriter
   readonly #blocks: HeaderBlocks
   readonly #streams = new StreamTable()
   readonly #guard: FloodGuard
-  readonly #pings: PingPolicy
+  readonly #control: ControlFrames
   readonly flow: SendFlow
   readonly responseHeaders = new ResponseHeaders()
   readonly receiveWindowBytes = STREAM_WINDOW_BYTES
-  #hasSettings = false
   /** The stream whose header block is incomplete, or 0. */
   #blockStreamId = 0
   #blockEndsStream = false
   /** DATA bytes received since the last connection-level WINDOW_UPDATE. */
   #uncreditedBytes = 0
-  #requestFrames = 0
-  /** Request and response frames up to the last ping. */
-  #framesAtPing = 0
+  requestFrames = 0
   #heldBytes = 0
   #orphanCount = 0
   #responseBudget: ResponseBudget | undefined
@@ -93,7 +90,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     this.#writer = writer
     this.#blocks = new HeaderBlocks(parts.staticFields, parts.huffman, parts.limits)
     this.#guard = new FloodGuard(() => parts.nowMs())
-    this.#pings = new PingPolicy(parts.limits.keepaliveMinTimeMs)
+    this.#control = new ControlFrames(this, parts, writer, this.#streams)
     this.flow = new SendFlow(writer, parts.sendTurns)
   }
 
@@ -133,7 +130,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
 
   /** Whether the client's first SETTINGS frame has arrived, which completes the handshake. */
   get hasSettings(): boolean {
-    return this.#hasSettings
+    return this.#control.hasSettings
   }
 
   get streamCount(): number {
@@ -156,6 +153,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
   }
 
   cancelAll(): void {
+    this.#control.close()
     for (const stream of this.#streams.all()) stream.onReset()
   }
 
@@ -169,7 +167,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     start: number,
     end: number,
   ): void {
-    if (this.#blockStreamId !== 0 || !this.#hasSettings) this.#checkOrder(type, flags, streamId)
+    if (this.#blockStreamId !== 0 || !this.hasSettings) this.#checkOrder(type, flags, streamId)
     switch (type) {
       case FRAME.DATA:
         return this.#onData(flags, streamId, bytes, start, end)
@@ -182,13 +180,11 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
       case FRAME.RST_STREAM:
         return this.#onResetStream(streamId, end - start)
       case FRAME.SETTINGS:
-        return this.#onSettings(flags, streamId, bytes, start, end)
+        return this.#control.onSettings(flags, streamId, bytes, start, end)
       case FRAME.PING:
-        return this.#onPing(flags, streamId, bytes, start, end)
+        return this.#control.onPing(flags, streamId, bytes, start, end)
       case FRAME.GOAWAY:
-        if (streamId !== 0) throw protocolError('GOAWAY on a stream')
-        if (end - start < 8) throw sizeError('GOAWAY')
-        return
+        return this.#control.onGoAway(streamId, end - start)
       case FRAME.PRIORITY:
         return this.#onPriority(streamId, end - start)
       case FRAME.PUSH_PROMISE:
@@ -200,7 +196,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
 
   /** SETTINGS must come first, and no other frame may interrupt a header block. */
   #checkOrder(type: number, flags: number, streamId: number): void {
-    if (!this.#hasSettings) {
+    if (!this.hasSettings) {
       const isSettings = type === FRAME.SETTINGS && (flags & FLAG.ACK) === 0
       if (!isSettings) throw protocolError('the first frame is not SETTINGS')
     } else if (type !== FRAME.CONTINUATION || streamId !== this.#blockStreamId) {
@@ -220,7 +216,7 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     }
     const stream = this.#streams.get(streamId)
     if (stream === undefined) return this.#onLateData(streamId, flowBytes)
-    if (to > from) this.#requestFrames++
+    if (to > from) this.requestFrames++
     stream.onData(bytes, from, to, flowBytes, (flags & FLAG.END_STREAM) !== 0)
   }
 
@@ -286,12 +282,12 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     if (this.#host.isLeaving) return
     const contentLength = head.contentBytes
     if (head.isMalformed || !head.isRequest || contentLength === undefined) {
-      this.#check('stream-error')
+      this.checkFlood('stream-error')
       return this.#refuseStream(streamId, ERROR.PROTOCOL_ERROR)
     }
     const { maxConcurrentStreams } = this.#parts.limits
     if (streams.size >= maxConcurrentStreams) {
-      this.#check('reset')
+      this.checkFlood('reset')
       return this.#refuseStream(streamId, ERROR.REFUSED_STREAM)
     }
     if (this.#orphanCount >= maxConcurrentStreams) {
@@ -350,42 +346,8 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
       return
     }
     const isRapid = !stream.hasAnswered && this.#parts.nowMs() - stream.openedMs < RAPID_RESET_MS
-    if (isRapid) this.#check('reset')
+    if (isRapid) this.checkFlood('reset')
     stream.onReset()
-  }
-
-  #onSettings(flags: number, streamId: number, bytes: Buffer, start: number, end: number): void {
-    if (streamId !== 0) throw protocolError('SETTINGS on a stream')
-    if ((flags & FLAG.ACK) !== 0) {
-      if (end > start) throw sizeError('SETTINGS')
-      return
-    }
-    this.#check('settings')
-    readSettings(bytes, start, end, this)
-    this.#hasSettings = true
-    this.#writer.settingsAck()
-  }
-
-  #onPing(flags: number, streamId: number, bytes: Buffer, start: number, end: number): void {
-    if (streamId !== 0) throw protocolError('PING on a stream')
-    if (end - start !== 8) throw sizeError('PING')
-    if ((flags & FLAG.ACK) !== 0) {
-      this.#host.onPong(bytes, start)
-      return
-    }
-    this.#checkPing()
-    this.#writer.ping(bytes, start, true)
-  }
-
-  /** Clients estimate bandwidth with a ping after each response, so a ping after data is free. */
-  #checkPing(): void {
-    const frames = this.#requestFrames + this.#writer.responseFrames
-    if (frames === this.#framesAtPing) this.#check('ping')
-    else this.#pings.reset()
-    this.#framesAtPing = frames
-    // Over TLS etcd serves gRPC through Go's HTTP server, which has no minimum time between pings.
-    if (this.#host.isSecure || this.#pings.allows(this.#parts.nowMs())) return
-    throw new ConnectionError(ERROR.ENHANCE_YOUR_CALM, 'too_many_pings', 'keepalive-min-time')
   }
 
   #onPriority(streamId: number, length: number): void {
@@ -411,30 +373,6 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     this.#streams.noteReset(streamId)
   }
 
-  // SettingsListener
-
-  onHeaderTableBytes(bytes: number): void {
-    this.responseHeaders.setTableBytes(bytes)
-  }
-
-  /** Applies to open streams too (RFC 9113 §6.9.2). */
-  onInitialWindow(bytes: number): void {
-    const gained = bytes - this.flow.initialWindow
-    this.flow.initialWindow = bytes
-    if (gained === 0) return
-    for (const stream of this.#streams.all()) {
-      stream.sendWindow += gained
-      if (stream.sendWindow > MAX_WINDOW_BYTES) {
-        throw new ConnectionError(ERROR.FLOW_CONTROL_ERROR, 'a stream window is too large')
-      }
-    }
-    this.flow.onRoom()
-  }
-
-  onMaxFrameBytes(bytes: number): void {
-    this.flow.setMaxFrameBytes(bytes)
-  }
-
   // StreamHost
 
   onStreamClosed(stream: Stream, isReset: boolean): void {
@@ -444,12 +382,12 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
   }
 
   onStreamError(stream: Stream, code: ErrorCode): void {
-    this.#check('stream-error')
+    this.checkFlood('stream-error')
     stream.reset(code)
   }
 
   onNoise(): void {
-    this.#check('noise')
+    this.checkFlood('noise')
   }
 
   // CallHost
@@ -463,7 +401,13 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
     this.#orphanCount += change
   }
 
-  #check(kind: FloodKind): void {
+  // ControlHost
+
+  onPong(bytes: Buffer, start: number): void {
+    this.#host.onPong(bytes, start)
+  }
+
+  checkFlood(kind: FloodKind): void {
     if (this.#guard.allows(kind, this.#writer.responseFrames)) return
     throw new ConnectionError(
       ERROR.ENHANCE_YOUR_CALM,
@@ -476,12 +420,4 @@ export class Session implements FrameListener, StreamHost, CallHost, SettingsLis
 function paddingOf(bytes: Buffer, start: number, end: number): number {
   if (start === end) throw sizeError('a padded frame')
   return bytes.readUInt8(start)
-}
-
-function protocolError(text: string): ConnectionError {
-  return new ConnectionError(ERROR.PROTOCOL_ERROR, text)
-}
-
-function sizeError(name: string): ConnectionError {
-  return new ConnectionError(ERROR.FRAME_SIZE_ERROR, `${name} has the wrong size`)
 }

@@ -1,7 +1,7 @@
 /** A connection's lifecycle, with a fake clock and a fake socket. */
 
 import { Duplex } from 'node:stream'
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { defineUnary, ENGINE_DEFAULTS } from '../../../src/rpc/engine.ts'
 import { AdmissionRules } from '../../../src/rpc/native/admission-rules.ts'
 import { Decompressor } from '../../../src/rpc/native/compression.ts'
@@ -54,9 +54,11 @@ function connect(nowMs = (): number => 0): {
   connection: Connection
   isGone: () => boolean
   deadlines: DeadlineWheel
+  fireTimer: () => void
 } {
   const socket = new FakeSocket({ allowHalfOpen: true })
-  const deadlines = new DeadlineWheel({ nowMs, schedule: () => undefined })
+  let onTimer = (): void => undefined
+  const deadlines = new DeadlineWheel({ nowMs, schedule: (_ms, listener) => (onTimer = listener) })
   let isGone = false
   const connection = new Connection(
     socket,
@@ -77,7 +79,7 @@ function connect(nowMs = (): number => 0): {
       isGone = true
     },
   )
-  return { socket, connection, isGone: () => isGone, deadlines }
+  return { socket, connection, isGone: () => isGone, deadlines, fireTimer: () => onTimer() }
 }
 
 const goAways = (socket: FakeSocket): Buffer[] =>
@@ -243,4 +245,68 @@ test('over TLS a client may ping every second, but may not flood', () => {
   expect(goAways(socket)).toEqual([])
   socket.receive(...Array.from({ length: 2500 }, () => PING))
   expect(goAways(socket)[0]?.readUInt32BE(4)).toBe(ERROR.ENHANCE_YOUR_CALM)
+})
+
+describe('ping acknowledgements', () => {
+  function pinging() {
+    const clock = { nowMs: 0 }
+    const { socket, connection, deadlines, fireTimer } = connect(() => clock.nowMs)
+    let id = -1
+    const call = (text: string): void => {
+      id += 2
+      socket.receive(headers(id, UNARY), data(id, message(text), FLAG.END_STREAM))
+    }
+    const ping = (mark: number): void => {
+      socket.receive(frame(FRAME.PING, 0, 0, Buffer.alloc(8, mark)))
+    }
+    const acked = (): unknown[] => {
+      connection.flush()
+      return socket.frames().flatMap(({ type, payload }) => (type === FRAME.PING ? payload[7] : []))
+    }
+    socket.receive(PREFACE, settings())
+    ping(1)
+    return { clock, socket, deadlines, fireTimer, call, ping, acked }
+  }
+
+  test('delays one if the client pings after every small response', () => {
+    const { clock, fireTimer, call, ping, acked } = pinging()
+    call('a')
+    ping(2)
+    expect(acked()).toEqual([1])
+    clock.nowMs += 40
+    fireTimer()
+    expect(acked()).toEqual([1, 2])
+  })
+
+  test('sends a delayed one with the next, in order', () => {
+    const { deadlines, call, ping, acked } = pinging()
+    for (const mark of [2, 3]) {
+      call('a')
+      ping(mark)
+    }
+    expect(acked()).toEqual([1, 2, 3])
+    expect(deadlines.count).toBe(0)
+  })
+
+  test('delays none after a pause, after much data, or after no data', () => {
+    const { clock, call, ping, acked } = pinging()
+    clock.nowMs += 10
+    call('a')
+    ping(2)
+    expect(acked()).toEqual([1, 2])
+    for (let i = 0; i < 20; i++) call('a'.repeat(900))
+    ping(3)
+    expect(acked()).toEqual([1, 2, 3])
+    ping(4)
+    expect(acked()).toEqual([1, 2, 3, 4])
+  })
+
+  test('leaves no timer behind when the connection closes', () => {
+    const { socket, deadlines, call, ping } = pinging()
+    call('a')
+    ping(2)
+    expect(deadlines.count).toBe(1)
+    socket.emit('close')
+    expect(deadlines.count).toBe(0)
+  })
 })
