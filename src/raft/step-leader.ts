@@ -16,6 +16,7 @@ import {
   type Message,
   type MsgAppResp,
   type MsgHeartbeatResp,
+  type MsgReadIndex,
 } from './types.ts'
 import { onVoteRequest } from './votes.ts'
 
@@ -190,6 +191,17 @@ function maybeStepDown(raft: Raft): void {
 }
 
 /**
+ * Handles a follower's read. It needs no round if the two members are a majority: the follower
+ * drops a response from an earlier term, so accepting it confirms this leader as a heartbeat would.
+ */
+function onReadIndex(raft: Raft, { from, context }: MsgReadIndex): void {
+  if (from === NO_MEMBER || from === raft.id) return
+  if (raft.committedInTerm && raft.tracker.isMajority(raft.id, from)) {
+    answerRead(raft, from, raft.log.committed, context)
+  } else raft.readOnly.add({ from, context })
+}
+
+/**
  * Starts a round for the reads that wait, unless nothing of this term is committed yet: until
  * then the commit index may be behind what the last leader acknowledged.
  */
@@ -233,10 +245,7 @@ export const leaderHandlers: HandlerTable = {
   MsgHeartbeat: onOtherLeader,
   MsgAppResp: onAppendResp,
   MsgHeartbeatResp: onHeartbeatResp,
-  MsgReadIndex(raft, message) {
-    if (message.from === NO_MEMBER || message.from === raft.id) return
-    raft.readOnly.add({ from: message.from, context: message.context })
-  },
+  MsgReadIndex: onReadIndex,
   MsgReadIndexResp: ignore,
   MsgTimeoutNow: onOtherLeader,
   MsgSnap: onOtherLeader,

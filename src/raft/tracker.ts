@@ -46,6 +46,12 @@ export class Tracker {
     return voters.length === 1 && voters[0] === id
   }
 
+  /** Whether these two members alone are a majority of the voters. */
+  isMajority(one: MemberId, other: MemberId): boolean {
+    const { voters } = this.#confState
+    return 2 * voters.filter((id) => id === one || id === other).length > voters.length
+  }
+
   progress(id: MemberId): Progress | undefined {
     return this.#progress.get(id)
   }

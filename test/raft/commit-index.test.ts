@@ -72,11 +72,6 @@ describe('the commit index', () => {
     const { raw } = leader()
     raw.ready(true)
     raw.step({ type: 'MsgReadIndex', from: '3', to: '1', term: 0, context: 'r' })
-    const [heartbeat] = raw.ready(true).messages
-    if (heartbeat?.type !== 'MsgHeartbeat') throw new Error('no heartbeat')
-    const { round } = heartbeat
-    const answer = { type: 'MsgHeartbeatResp', from: '2', to: '1', term: 2 } as const
-    raw.step({ ...answer, round, commit: 0, installing: false })
     const ready = raw.ready(true)
     expect(ready.messages[0]).toMatchObject({ type: 'MsgReadIndexResp', to: '3', index: LAST })
     expect(told(ready)).toEqual(['3'])

@@ -270,6 +270,52 @@ describe('reads', () => {
     expect(network.reads).toEqual([])
   })
 
+  test.each([
+    [3, 1],
+    [4, 0],
+    [5, 0],
+  ])('with %i voters, a leader and one follower alone serve %i of its reads', (voters, served) => {
+    const network = Network.of(voters)
+    network.elect('1')
+    network.loses = ({ from, to }) => !['1', '2'].includes(from) || !['1', '2'].includes(to)
+    network.member('2').raw.readIndex('a')
+    network.run()
+    expect(network.reads).toHaveLength(served)
+  })
+
+  test("a follower that has voted in a later term drops its old leader's read index", () => {
+    const network = threeWithLeader()
+    const [leader, follower] = [network.member('1').raw, network.member('2').raw]
+    follower.readIndex('a')
+    for (const message of follower.ready().messages) leader.step(message)
+    const responses = leader.ready().messages
+    expect(responses).toMatchObject([{ type: 'MsgReadIndexResp', term: 2 }])
+    const vote = { type: 'MsgVote', from: '3', to: '2', term: 3, index: 4, logTerm: 2 } as const
+    follower.step({ ...vote, transfer: true })
+    for (const message of responses) follower.step(message)
+    expect(follower.ready().readStates).toEqual([])
+  })
+
+  test("a new leader holds a follower's read until it has committed in its term", () => {
+    const network = Network.of(3)
+    network.loses = ({ type }) => type === 'MsgAppResp'
+    network.member('1').raw.campaign()
+    network.run()
+    expect(network.member('2').raw.readIndex('a')).toEqual({ ok: true })
+    network.run()
+    expect(network.reads).toEqual([])
+  })
+
+  test("a learner's read does not confirm the leader", () => {
+    const network = threeWithLeader()
+    const { raw } = network.member('1')
+    raw.applyConfChange({ type: 'add-learner', id: '4' })
+    raw.step({ type: 'MsgReadIndex', from: '4', to: '1', term: 0, context: 'a' })
+    const types = raw.ready().messages.map(({ type }) => type)
+    expect(types).toContain('MsgHeartbeat')
+    expect(types).not.toContain('MsgReadIndexResp')
+  })
+
   test('answers of a minority of five confirm nothing', () => {
     const network = Network.of(5)
     network.elect('1')
