@@ -166,6 +166,12 @@ export class Consensus {
       get isBlocked() {
         return !reads.isOpen || (raftNode.isLeader && raftNode.isStalled)
       },
+      get isSelfConfirmed() {
+        const { isSoleVoter, term, committedIndex } = raftNode
+        return (
+          isSoleVoter && applier.appliedTerm === term && applier.appliedIndex === committedIndex
+        )
+      },
       onFirstRead: () => raftNode.schedule(),
       readIndex: (context) => raftNode.readIndex(context),
       get appliedIndex() {

@@ -16,6 +16,8 @@ export interface ReadIndexSource {
   readonly appliedIndex: number
   /** Whether reads must wait, because the disk stalls or a snapshot is being installed. */
   readonly isBlocked: boolean
+  /** Whether this member is the only voter, leads, and has applied everything that is committed. */
+  readonly isSelfConfirmed: boolean
 }
 
 /** An unanswered round is retried with a new ID after this long. */
@@ -57,6 +59,11 @@ export class ReadIndex {
   /** Whether no read is pending. */
   get isIdle(): boolean {
     return this.#rounds.size === 0 && this.#gathering === undefined
+  }
+
+  /** Whether a local read is linearizable right now, without a round. */
+  get isCurrent(): boolean {
+    return this.#source.isSelfConfirmed && !this.#source.isBlocked && !this.#stopped
   }
 
   /** The number of retries of unanswered rounds. */

@@ -10,6 +10,7 @@ class Source implements ReadIndexSource {
   gatherings = 0
   appliedIndex = 10
   isBlocked = false
+  isSelfConfirmed = false
 
   onFirstRead(): void {
     this.gatherings++
@@ -218,4 +219,16 @@ describe('a new leader', () => {
     reads.onApplied()
     expect(await waiting).toBe('ready')
   })
+})
+
+test('a single voter needs no round, unless it is blocked or has stopped', () => {
+  const { source, reads } = setUp()
+  expect(reads.isCurrent).toBe(false)
+  source.isSelfConfirmed = true
+  expect(reads.isCurrent).toBe(true)
+  source.isBlocked = true
+  expect(reads.isCurrent).toBe(false)
+  source.isBlocked = false
+  reads.stop()
+  expect(reads.isCurrent).toBe(false)
 })

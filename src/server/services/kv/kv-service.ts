@@ -139,9 +139,10 @@ export class KvService {
   startRange(request: RangeRequest, caller: Caller): EncodableRange | Soon<EncodableRange> {
     const error = checkRangeRequest(request)
     if (error !== undefined) throw etcdError(error)
-    if (request.serializable) return this.#readRange(request, caller, 0)
+    const { readIndex } = this.#parts
+    if (request.serializable || readIndex.isCurrent) return this.#readRange(request, caller, 0)
     const pending = new PendingRead((waitedMs) => this.#readRange(request, caller, waitedMs))
-    this.#parts.readIndex.join(pending)
+    readIndex.join(pending)
     return pending
   }
 
