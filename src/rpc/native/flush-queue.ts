@@ -6,6 +6,8 @@
  *                  together and no client is woken between two reads
  */
 
+import { atCallbackEnd } from '../callback-end.ts'
+
 export interface Flushable {
   flush(): void
 }
@@ -14,15 +16,11 @@ export class FlushQueue {
   #waiting: Flushable[] = []
   #afterReading: Flushable[] = []
   readonly #onCallbackEnd = (): void => this.#flush()
-  /**
-   * nextTick alone would run before this callback's promises. From a microtask it runs after them.
-   */
-  readonly #onMicrotask = (): void => process.nextTick(this.#onCallbackEnd)
   readonly #onRead = (): void => this.#flushAfterReading()
 
   add(flushable: Flushable): void {
     this.#waiting.push(flushable)
-    if (this.#waiting.length === 1) queueMicrotask(this.#onMicrotask)
+    if (this.#waiting.length === 1) atCallbackEnd(this.#onCallbackEnd)
   }
 
   afterReading(flushable: Flushable): void {

@@ -2,6 +2,7 @@
 
 import type { Clock, Random } from '../../../base/ports.ts'
 import type { WatchHub } from '../../../mvcc/watch-hub.ts'
+import { atCallbackEnd } from '../../../rpc/callback-end.ts'
 import type { RequestStream, ResponseStream } from '../../../rpc/engine.ts'
 import { etcdError } from '../../errors.ts'
 import type { ResponseHeaders } from '../../consensus/response-header.ts'
@@ -103,27 +104,34 @@ export class WatchService {
     this.#progressTimers.delete(call)
   }
 
-  /** Flushes later in this turn, so that each watch gets the turn's commits in one message. */
+  /**
+   * Flushes one batch of calls at the end of this callback, together with the responses to the
+   * writes. The rest follows later in the turn, so that many streams do not delay those responses.
+   */
   #plan(call: WatchCall): void {
     this.#dirty.add(call)
     if (this.#isFlushPlanned) return
     this.#isFlushPlanned = true
+    atCallbackEnd(() => this.#flushFor(0))
     setImmediate(() => this.#flush())
   }
 
   #flush(): void {
-    this.#isFlushPlanned = false
+    this.#flushFor(FLUSH_SLICE_MS)
+    this.#isFlushPlanned = this.#dirty.size > 0
+    if (this.#isFlushPlanned) setImmediate(() => this.#flush())
+  }
+
+  /** Flushes at least one batch. */
+  #flushFor(sliceMs: number): void {
     const { clock } = this.#options
-    const endMs = clock.nowMs() + FLUSH_SLICE_MS
+    const endMs = clock.nowMs() + sliceMs
     let flushed = 0
     for (const call of this.#dirty) {
       this.#dirty.delete(call)
       call.flush()
       if (++flushed % FLUSH_BATCH === 0 && clock.nowMs() >= endMs) break
     }
-    if (this.#dirty.size === 0 || this.#isFlushPlanned) return
-    this.#isFlushPlanned = true
-    setImmediate(() => this.#flush())
   }
 
   #startProgress(call: WatchCall): void {

@@ -14,6 +14,7 @@ import {
   type WatchResponse,
 } from '../../../../src/codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../../../../src/codec/mvccpb.ts'
+import { atCallbackEnd } from '../../../../src/rpc/callback-end.ts'
 import type { CallContext, RequestStream, ResponseStream } from '../../../../src/rpc/engine.ts'
 import { STATUS, type StatusError } from '../../../../src/rpc/status.ts'
 import { ResponseHeaders } from '../../../../src/server/consensus/response-header.ts'
@@ -212,6 +213,19 @@ test('streams with the same watch share the same encoded bytes', async () => {
   setting.put('1')
   await turns(2)
   expect(clients[1]!.messages.at(-1)).toBe(clients[0]!.messages.at(-1))
+})
+
+test('the first streams get an event at the end of the callback, and the others a turn later', async () => {
+  const setting = new Setting()
+  const clients = Array.from({ length: 40 }, () => new Client(setting.service))
+  for (const client of clients) client.create()
+  await turns(2)
+  const served = (): number => clients.filter(({ received }) => received.length === 2).length
+  setting.put('1')
+  await new Promise<void>(atCallbackEnd)
+  expect(served()).toBe(16)
+  await turns(2)
+  expect(served()).toBe(40)
 })
 
 describe('fragments', () => {
