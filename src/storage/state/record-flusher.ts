@@ -11,10 +11,15 @@ import { WriteBuffer, type PendingWrite } from './write-buffer.ts'
 
 /**
  * A batch is written once this many bytes are buffered. Encoding it takes about 0.3 ms on the main
- * thread; handing batches to a worker would cost more than it saves. Larger batches gain little and
- * block the thread longer.
+ * thread; handing batches to a worker would cost more than it saves.
  */
 const FLUSH_BYTES = 128 * 1024
+/**
+ * A backlog goes out in larger batches, of about 1 ms. Each batch takes two turns, and one turn can
+ * apply more than FLUSH_BYTES.
+ */
+const BATCH_BYTES_MAX = 1024 * 1024
+const BATCH_WRITES_MAX = 1024
 /** A batch is also written once the oldest write has waited this long. */
 const FLUSH_DELAY_MS = 10
 
@@ -131,7 +136,7 @@ export class RecordFlusher {
     this.#cancelSchedule()
     if (this.#writing !== undefined) return this.#writing
     if (this.#ports.failStop.failed) return this.#ports.failStop.never()
-    const writes = this.#buffer.take(FLUSH_BYTES)
+    const writes = this.#buffer.take(BATCH_BYTES_MAX, BATCH_WRITES_MAX)
     const batch = this.#database.batch()
     for (const { key, value } of writes) {
       if (value === undefined) {

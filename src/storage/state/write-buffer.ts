@@ -89,11 +89,15 @@ export class WriteBuffer {
     this.#queuedBytes += costOf(write)
   }
 
-  /** Takes the oldest writes, about `maxBytes` and at least one. Pass them to done() afterwards. */
-  take(maxBytes: number): readonly PendingWrite[] {
+  /**
+   * Takes the oldest writes: about `maxBytes`, at most `maxCount`, and at least one. Pass them to
+   * done() afterwards.
+   */
+  take(maxBytes: number, maxCount = Infinity): readonly PendingWrite[] {
     let bytes = 0
     let end = this.#taken
-    while (end < this.#queue.length && bytes < maxBytes) {
+    const last = Math.min(this.#queue.length, this.#taken + maxCount)
+    while (end < last && bytes < maxBytes) {
       const write = this.#queue[end]
       if (write !== undefined) bytes += costOf(write)
       end++

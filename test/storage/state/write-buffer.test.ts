@@ -57,3 +57,10 @@ test('finds exactly the pending writes, however many have been flushed', () => {
   })
   expect(wrong).toEqual([])
 })
+
+test('takes no more writes than the count allows, however small they are', () => {
+  const buffer = new WriteBuffer()
+  for (const name of 'abcde') buffer.add(name as Key, undefined)
+  const take = (): string[] => buffer.take(1e6, 2).map(({ key }) => key)
+  expect([take(), take(), take()]).toEqual([['a', 'b'], ['c', 'd'], ['e']])
+})
