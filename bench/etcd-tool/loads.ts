@@ -51,8 +51,11 @@ function slowPut(clients: number, aim: number): Load {
   return { ...fast, name: `${fast.name}, ${SYNC_MS} ms syncs`, perSecondMax }
 }
 
-/** Runs first on every fresh server, so that V8 has compiled most of the write path. */
-export const WARM_UP = put(256, 100, 1)
+/**
+ * Runs first on every fresh server, so that V8 has compiled the write path. Many clients warm up
+ * the code that runs for each put, and few clients the code that runs for each sync.
+ */
+export const WARM_UP: readonly Load[] = [put(256, 100, 1), put(256, 4, 1)]
 
 export const SMALL_VALUES: readonly Load[] = [
   put(256, 1, 1.3),

@@ -29,6 +29,9 @@ export interface Sample {
 const WRITTEN_BYTES_MAX = 1e9
 /** The first run of a load only estimates its rate. */
 const PROBE_CALLS = 64
+const WARM_RUN_SECONDS_MAX = 1
+/** A fresh server and a single client warm up this many times as long as other rows. */
+const LONG_WARM_UP = 3
 
 export class Measurement {
   readonly samples: Sample[] = []
@@ -50,7 +53,8 @@ export class Measurement {
 
   /** A failure is not reported here: the rows that follow show it. */
   async warmUp(): Promise<void> {
-    await this.#warmRate(WARM_UP, 3 * this.#options.warmUpSeconds).catch(() => undefined)
+    const seconds = LONG_WARM_UP * this.#options.warmUpSeconds
+    for (const load of WARM_UP) await this.#warmRate(load, seconds).catch(() => undefined)
   }
 
   async rates(loads: readonly Load[]): Promise<void> {
@@ -92,7 +96,8 @@ export class Measurement {
 
   async #rate(load: Load): Promise<Figure> {
     const { seconds, warmUpSeconds } = this.#options
-    const calls = callsFor(load, await this.#warmRate(load, warmUpSeconds), seconds)
+    const warmSeconds = warmUpSeconds * (load.clients === 1 ? LONG_WARM_UP : 1)
+    const calls = callsFor(load, await this.#warmRate(load, warmSeconds), seconds)
     const { perSecond, cpuMicros } = await this.#timed(wordsOf(load, calls), calls)
     if (perSecond > (load.perSecondMax ?? Infinity)) {
       throw new Error(`${Math.round(perSecond)} puts/s are too many for a slow disk`)
@@ -100,11 +105,18 @@ export class Measurement {
     return { value: perSecond, cpuMicros }
   }
 
-  /** Warms the server up and returns its rate, because the tool takes a count, not a duration. */
+  /**
+   * Warms the server up for `seconds` and returns its rate. The tool takes a count, not a duration,
+   * and a cold server's rate is a poor estimate, so this takes several runs.
+   */
   async #warmRate(load: Load, seconds: number): Promise<number> {
-    const probe = await this.run(wordsOf(load, Math.max(PROBE_CALLS, 5 * load.clients)))
-    const warm = await this.run(wordsOf(load, callsFor(load, probe.perSecond, seconds)))
-    return warm.perSecond
+    const endMs = performance.now() + seconds * 1000
+    let summary = await this.run(wordsOf(load, Math.max(PROBE_CALLS, 5 * load.clients)))
+    do {
+      const calls = callsFor(load, summary.perSecond, Math.min(seconds / 2, WARM_RUN_SECONDS_MAX))
+      summary = await this.run(wordsOf(load, calls))
+    } while (performance.now() < endMs)
+    return summary.perSecond
   }
 
   async #timed(words: readonly string[], calls: number): Promise<Summary & { cpuMicros: number }> {
