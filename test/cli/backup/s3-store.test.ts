@@ -1,14 +1,7 @@
 /** The S3 store against scripted servers on loopback: its settings, and faults on the way. */
 
 import { once } from 'node:events'
-import {
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  utimesSync,
-  writeFileSync,
-} from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
@@ -27,6 +20,7 @@ import { serverCommand } from '../../support/programs.ts'
 import { freePort } from '../../support/free-port.ts'
 import { s3Environment, stubS3Environment } from '../../support/seaweedfs.ts'
 import { temporaryDirectory } from '../../support/storage.ts'
+import { until } from '../../support/until.ts'
 
 type Script = (response: ServerResponse, request: IncomingMessage, count: number) => unknown
 
@@ -234,17 +228,21 @@ describe('an S3 store', () => {
   })
 
   test('resumes a download of the same version, and removes the local copy', async () => {
-    const { requests } = await serve((response, { headers }) => {
+    const folder = await temporaryDirectory()
+    vi.stubEnv('TMPDIR', folder)
+    const copy = (): string => join(folder, readdirSync(folder).join(), 'backup')
+    const { requests } = await serve(async (response, { headers }) => {
       const start = Number(/\d+/.exec(headers.range ?? '0'))
       if (start > 0) response.setHeader('content-range', `bytes ${start}-9/10`).statusCode = 206
       response.setHeader('etag', '"v1"').setHeader('content-length', 10 - start)
       if (start > 0) return response.end(TEXT.subarray(start))
-      // The client's timer for silence ends this response.
-      return response.write(TEXT.subarray(0, 4))
+      response.write(TEXT.subarray(0, 4))
+      await until('the first bytes are saved', () => readFileSync(copy()).length === 4)
+      return response.destroy()
     })
-    const store = await S3Store.open(LOCATION, { silenceMs: 500 })
-    const [path, content] = await store.withFile('f', async (at) => [at, readFileSync(at, 'utf8')])
-    expect([content, existsSync(path ?? '')]).toEqual([String(TEXT), false])
+    const store = await openBackupStore(LOCATION)
+    expect(await store.withFile('f', async (path) => readFileSync(path))).toEqual(TEXT)
+    expect(readdirSync(folder)).toEqual([])
     expect(requests.at(-1)?.headers).toMatchObject({ range: 'bytes=4-', 'if-match': '"v1"' })
   })
 
