@@ -25,6 +25,8 @@ const OUTPUT = join(ROOT, 'dist')
 /** The id of an empty module. */
 const EMPTY_MODULE = '\0nothing'
 const UNUSED = {
+  // No subcommand is a program of its own.
+  commander: /^node:child_process$/,
   // The server neither pushes metrics, which would load node:https, nor links them to traces.
   'prom-client': /\/pushgateway$|^@opentelemetry\/api$/,
   // The thread that logs also writes the log.

@@ -35,28 +35,30 @@ const SAVE_AGAIN_AFTER_MS = 20_000
  */
 const LEAST_GROWTH = 1.05
 const DIGEST_BYTES = 20
-/** The digest and the `hasCalls` flag, padded because V8 copies unaligned code. */
+/** The digest and the uses, padded because V8 copies unaligned code. */
 const HEADER_BYTES = 24
 /** Large enough for any file of the program. */
 const ROOM_BYTES = 1024 * 1024
 
+/** The uses whose functions an entry includes, as bits. A later save keeps earlier functions. */
+const USES = { start: 1, calls: 2, command: 4 } as const
+
 interface LoadedScript {
   readonly name: string
   readonly script: Script
-  /** The size of the cached code; 0 if there is none. */
+  /** The size of the cached code. */
   bytes: number
-  /** Whether the cached code includes the functions that serve clients. */
-  readonly hasCalls: boolean
+  uses: number
 }
 
 interface CachedCode {
   readonly code: Buffer
-  readonly hasCalls: boolean
+  readonly uses: number
 }
 
 export interface CodeCache {
-  /** Saves the files that have no entry yet. A command exits before the timers would do so. */
-  saveNew(): void
+  /** Adds the functions that a command has called, unless an earlier command did. */
+  saveAfterCommand(): void
 }
 
 /** Loads the module at `url` using the code cache, and fills the cache if it is empty. */
@@ -97,9 +99,8 @@ class Loader implements CodeCache {
       filename: path,
       ...(kept === undefined ? {} : { cachedData: kept.code }),
     })
-    const isCached = kept !== undefined && script.cachedDataRejected !== true
-    const hasCalls = isCached && kept.hasCalls
-    const loaded = { name, script, bytes: isCached ? kept.code.length : 0, hasCalls }
+    const usable = script.cachedDataRejected === true ? undefined : kept
+    const loaded = { name, script, bytes: usable?.code.length ?? 0, uses: usable?.uses ?? 0 }
     this.#scripts.push(loaded)
     const require = this.#requireFrom(path)
     const module = new Module(path)
@@ -108,20 +109,26 @@ class Loader implements CodeCache {
     const run = script.runInThisContext() as (...words: unknown[]) => void
     run.call(module.exports, module.exports, require, module, path, dirname(path))
     module.loaded = true
-    if (!isCached) setTimeout(() => this.saveNew(), SAVE_AFTER_MS).unref()
-    if (hasCalls || this.#savesAgain) return
+    if (!(loaded.uses & USES.start)) setTimeout(() => this.#save(USES.start), SAVE_AFTER_MS).unref()
+    if (loaded.uses & USES.calls || this.#savesAgain) return
     this.#savesAgain = true
     setTimeout(() => this.#saveAgain(), SAVE_AGAIN_AFTER_MS).unref()
   }
 
-  saveNew(): void {
-    const scripts = this.#scripts.filter(({ bytes }) => bytes === 0)
-    if (scripts.length === 0 || !this.#canSave()) return
-    for (const loaded of scripts) {
-      const code = loaded.script.createCachedData()
-      loaded.bytes = code.length
-      this.#keep(loaded.name, { code, hasCalls: false })
+  saveAfterCommand(): void {
+    this.#save(USES.command)
+  }
+
+  #save(use: number): void {
+    for (const loaded of this.#lacking(use)) {
+      this.#keep(loaded, loaded.script.createCachedData(), use)
     }
+  }
+
+  /** Returns the scripts to save after `use`. */
+  #lacking(use: number): readonly LoadedScript[] {
+    const scripts = this.#scripts.filter(({ uses }) => !(uses & use))
+    return scripts.length > 0 && this.#canSave() ? scripts : []
   }
 
   /** Checked beforehand, because serializing the code would slow down every command. */
@@ -137,14 +144,13 @@ class Loader implements CodeCache {
   }
 
   #saveAgain(): void {
-    if (!this.#canSave()) return
-    const scripts = this.#scripts.filter(({ hasCalls }) => !hasCalls)
+    const scripts = this.#lacking(USES.calls)
     const codes = scripts.map(({ script }) => script.createCachedData())
     const isFirst = scripts.length === this.#scripts.length
     if (isFirst && sizeOf(codes, 'length') < LEAST_GROWTH * sizeOf(scripts, 'bytes')) return
-    scripts.forEach(({ name }, i) => {
+    scripts.forEach((loaded, i) => {
       const code = codes[i]
-      if (code !== undefined) this.#keep(name, { code, hasCalls: true })
+      if (code !== undefined) this.#keep(loaded, code, USES.calls)
     })
   }
 
@@ -165,15 +171,18 @@ class Loader implements CodeCache {
       const bytes = this.#read(join(this.#folder, name))
       const isWhole = digest(bytes.subarray(DIGEST_BYTES)).equals(bytes.subarray(0, DIGEST_BYTES))
       if (!isWhole) return undefined
-      return { code: bytes.subarray(HEADER_BYTES), hasCalls: bytes[DIGEST_BYTES] === 1 }
+      return { code: bytes.subarray(HEADER_BYTES), uses: bytes.readUInt8(DIGEST_BYTES) }
     } catch {
       return undefined
     }
   }
 
-  #keep(name: string, { code, hasCalls }: CachedCode): void {
+  #keep(loaded: LoadedScript, code: Buffer, use: number): void {
+    loaded.bytes = code.length
+    loaded.uses |= use
+    const { name, uses } = loaded
     const unfinished = join(this.#folder, `${name}.${process.pid}`)
-    const flags = Buffer.alloc(HEADER_BYTES - DIGEST_BYTES, hasCalls ? 1 : 0)
+    const flags = Buffer.alloc(HEADER_BYTES - DIGEST_BYTES, uses)
     try {
       writeFileSync(unfinished, Buffer.concat([digest(flags, code), flags, code]))
       renameSync(unfinished, join(this.#folder, name))

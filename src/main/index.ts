@@ -18,6 +18,6 @@ async function run(): Promise<void> {
   const { main } = await import('./command.ts')
   const exitCode = await main()
   if (exitCode === undefined) return
-  cache?.saveNew()
+  cache?.saveAfterCommand()
   process.exit(exitCode)
 }

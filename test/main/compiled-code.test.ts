@@ -50,14 +50,18 @@ test('a program behaves the same from source and from the code cache', () => {
   expect(start()).toBe(said)
 })
 
-test('a command saves its code once, without waiting for a timer', () => {
-  const url = pathToFileURL(join(folder, 'third.js'))
+test("the first command adds to a server's entry, without waiting for a timer", () => {
   const files = (): number[] => kept().map((path) => statSync(path).ino)
-  loadCompiled(url)?.saveNew()
-  const saved = files()
-  expect(saved).toHaveLength(1)
-  loadCompiled(url)?.saveNew()
-  expect(files()).toEqual(saved)
+  const runCommand = (): void => {
+    loadCompiled(pathToFileURL(join(folder, 'third.js')))?.saveAfterCommand()
+  }
+  start()
+  const ofServer = files()
+  runCommand()
+  const ofCommand = files()
+  expect(ofCommand).not.toEqual(ofServer)
+  runCommand()
+  expect(files()).toEqual(ofCommand)
 })
 
 test('a program runs where its cache cannot be written', () => {
