@@ -67,6 +67,19 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its file descriptors'
 
+      - alert: QuorateBackupHole
+        expr: quorate_backup_holes > 0
+        labels: { severity: warning }
+        annotations:
+          summary: 'the continuous backup at {{ $labels.instance }} has a period that cannot be restored'
+
+      - alert: QuorateBackupBehind
+        expr: quorate_backup_lag_seconds > 60 or (up == 0 and on (job, instance) max_over_time(quorate_backup_lag_seconds[1d]))
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'the continuous backup at {{ $labels.instance }} is behind or not running'
+
       - alert: QuorateStandbyBehind
         expr: quorate_standby_lag_seconds > 60 or quorate_standby_lag_revisions > quorate_standby_compaction_margin_revisions + 1000
         for: 2m

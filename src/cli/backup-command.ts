@@ -1,27 +1,38 @@
-/** `quorate backup FOLDER`: saves a verified snapshot in a folder, once or on a schedule. */
+/** `quorate backup FOLDER`: saves verified snapshots in a folder, and optionally every revision. */
 
-import type { Command } from 'commander'
+import { setTimeout as elapse } from 'node:timers/promises'
+import { Option, type Command } from 'commander'
+import { withInterruption } from './actions/interruption.ts'
 import { BackupFolder } from './backup/backup-folder.ts'
 import { BackupJob } from './backup/backup-job.ts'
 import { BackupMetrics } from './backup/backup-metrics.ts'
-import { openBackupStore, type StoreOptions } from './backup/backup-store.ts'
+import { openBackupStore, type BackupStore, type StoreOptions } from './backup/backup-store.ts'
+import type { ContinuousParts } from './backup/continuous/continuous-backup.ts'
 import {
   clientCommand,
   exitOnSignal,
   parseDuration,
   parseWholeNumber,
   runClientCommand,
+  UsageError,
 } from './client-command.ts'
 import { print } from './output.ts'
 import { S3_ENDPOINT } from './tables/shared.ts'
 
 interface Flags extends StoreOptions {
+  readonly continuous?: boolean
+  readonly list?: boolean
+  readonly keepRevisions?: number
   readonly every?: number
   readonly keepHourly: number
   readonly keepDaily: number
   readonly keepWeekly: number
   readonly listenMetricsUrl?: string
 }
+
+const HOUR_MS = 3_600_000
+/** A stop waits this long for the last revisions to be written. */
+const STOP_MS = 10_000
 
 export function backupCommand(): Command {
   return clientCommand(
@@ -30,15 +41,27 @@ export function backupCommand(): Command {
       'and prunes older backups. Restore one with "quorate restore".',
   )
     .argument('<folder>', 'a folder, or s3://bucket/prefix')
-    .option(S3_ENDPOINT.syntax, S3_ENDPOINT.help)
+    .option('--continuous', 'keep running and save every revision, to restore to any second')
+    .addOption(
+      new Option('--list', 'show the times that can be restored').conflicts([
+        'continuous',
+        'every',
+      ]),
+    )
     .option(
       '--every <duration>',
-      'keep running and save a backup at this interval: 30m, 6h',
+      'keep running and save a snapshot at this interval: 30m, 6h (with --continuous: 1h)',
       parseDuration,
     )
     .option('--keep-hourly <count>', 'number of hourly backups to keep', parseWholeNumber, 24)
     .option('--keep-daily <count>', 'number of daily backups to keep', parseWholeNumber, 7)
     .option('--keep-weekly <count>', 'number of weekly backups to keep', parseWholeNumber, 4)
+    .option(
+      '--keep-revisions <duration>',
+      'with --continuous, how far back every second can be restored (default: 24h)',
+      parseDuration,
+    )
+    .option(S3_ENDPOINT.syntax, S3_ENDPOINT.help)
     .option(
       '--listen-metrics-url <url>',
       'serve /metrics at this URL, including the last backup time',
@@ -48,24 +71,50 @@ export function backupCommand(): Command {
 export function runBackup(words: readonly string[]): Promise<number> {
   const command = backupCommand()
   return runClientCommand(command, words, async (client, [path = '']) => {
-    const { every, keepHourly, keepDaily, keepWeekly, listenMetricsUrl } = command.opts<Flags>()
+    const flags = command.opts<Flags>()
+    const { continuous = false, every, keepRevisions, listenMetricsUrl } = flags
+    if (keepRevisions !== undefined && !continuous) {
+      throw new UsageError('--keep-revisions needs --continuous')
+    }
+    const store = await openBackupStore(path, flags)
+    if (flags.list === true) return list(store)
+    const retention = {
+      hourly: flags.keepHourly,
+      daily: flags.keepDaily,
+      weekly: flags.keepWeekly,
+      revisionsMs: keepRevisions ?? 24 * HOUR_MS,
+    }
     const metrics = new BackupMetrics()
-    const job = new BackupJob({
-      client,
-      folder: new BackupFolder(await openBackupStore(path, command.opts<Flags>())),
-      retention: { hourly: keepHourly, daily: keepDaily, weekly: keepWeekly },
-      metrics,
-      report: (text) => print([text]),
-    })
+    const parts = { client, retention, metrics, report: (text: string) => print([text]) }
+    if (listenMetricsUrl !== undefined && (continuous || every !== undefined)) {
+      const { serveMetrics } = await import('./metrics-page.ts')
+      await serveMetrics(listenMetricsUrl, metrics.registry)
+    }
+    if (continuous) return record({ ...parts, store, everyMs: every ?? HOUR_MS })
+    const job = new BackupJob({ ...parts, folder: new BackupFolder(store) })
     if (every === undefined) {
       await job.run()
       return 0
     }
-    if (listenMetricsUrl !== undefined) {
-      const { serveMetrics } = await import('./metrics-page.ts')
-      await serveMetrics(listenMetricsUrl, metrics.registry)
-    }
     exitOnSignal()
     return job.repeat(every)
+  })
+}
+
+async function list(store: BackupStore): Promise<number> {
+  const { listLines } = await import('./backup/backup-list.ts')
+  print(await listLines(store))
+  return 0
+}
+
+async function record(parts: ContinuousParts): Promise<number> {
+  const { ContinuousBackup } = await import('./backup/continuous/continuous-backup.ts')
+  const stop = new AbortController()
+  return withInterruption(async (interrupted) => {
+    const running = new ContinuousBackup(parts).run(stop.signal)
+    await Promise.race([running, interrupted])
+    stop.abort()
+    await Promise.race([running, elapse(STOP_MS, undefined, { ref: false })])
+    return 0
   })
 }

@@ -68,9 +68,17 @@ export function parseLeaseId(text: string): bigint {
 
 /** Returns 16 hex digits, the form that the codecs use. */
 export function parseMemberId(text: string): string {
+  return parseHexId(text, 'It is not a member ID in hexadecimal; see "quorate member list".')
+}
+
+export function parseClusterId(text: string): string {
+  return parseHexId(text, 'It is not a cluster ID in hexadecimal.')
+}
+
+function parseHexId(text: string, problem: string): string {
   const [, digits] = /^0*([0-9a-f]{1,16})$/i.exec(text) ?? []
   if (digits !== undefined) return digits.toLowerCase().padStart(16, '0')
-  throw new InvalidArgumentError('It is not a member ID in hexadecimal; see "quorate member list".')
+  throw new InvalidArgumentError(problem)
 }
 
 export function parseNonEmpty(text: string): string {

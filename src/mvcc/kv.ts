@@ -155,6 +155,11 @@ export function isRevisionMark(bytes: EncodedKeyValue): boolean {
   return bytes.length === 0
 }
 
+/** Whether the record has only a key, as the one stored for a delete does. */
+export function isTombstoneRecord(bytes: EncodedKeyValue): boolean {
+  return new FieldReader(bytes).skipTo(VERSION_TAG) === undefined
+}
+
 /** Decodes only the key. */
 export function keyOf(bytes: EncodedKeyValue): Key {
   const reader = new FieldReader(bytes)

@@ -83,8 +83,8 @@ describe('help', () => {
     expect(await run('--name', 'put')).toMatchObject({ code: undefined, stderr: '' })
   })
 
-  test('restore rejects a folder', async () => {
-    expect(await run('restore', tmpdir())).toMatchObject({
+  test('snapshot restore rejects a folder', async () => {
+    expect(await run('snapshot', 'restore', tmpdir())).toMatchObject({
       code: 1,
       stderr: `cannot restore ${tmpdir()}: it is a folder; name a file in it\n`,
     })
@@ -339,7 +339,9 @@ describe('forms of flags', () => {
 
   test('restore accepts the same forms', async () => {
     const words = ['--skip-hash-check=true', '--bump-revision=1_000', '--mark-compacted=T']
-    expect((await run(...words, 'restore', tmpdir())).stderr).toContain('it is a folder')
+    expect((await run(...words, 'snapshot', 'restore', tmpdir())).stderr).toContain(
+      'it is a folder',
+    )
   })
 
   test.each([

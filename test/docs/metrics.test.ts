@@ -22,9 +22,11 @@ new PeerMetrics('8e9e05c52164694d').register(registry)
 new Datacenters(view.applier.store, view.wallMs).register(registry)
 view.metrics.process = new ProcessMetrics(registry)
 new DnsCounts().register(registry)
+const backup = new BackupMetrics()
+backup.follow(() => ({ safeUntilMs: 0, revision: 0 }))
 const registries = [
   registry,
-  new BackupMetrics().registry,
+  backup.registry,
   new ImportMetrics(new Lag(() => 0)).registry,
   standbyMetrics({ lag: new Lag(() => 0), margin: 0, comparedAtMs: 0, failures: 0 }, () => 0),
 ]

@@ -96,6 +96,35 @@ describe('the commands of docs/backup.md', () => {
     expect((await often.stop()).code).toBe(0)
     expect(readdirSync(join(shell.folder, 'backups'))).toHaveLength(1)
   })
+
+  it('save every revision across a kill -9, and restore to a time before a deletion', async () => {
+    const server = await shell.startServer('quorate --data-dir old.etcd')
+    const client = shell.client()
+    const [command = ''] = commandsOf('Save every revision')
+    const first = shell.start(command)
+    await first.waitForOutput(/saved /)
+    await fill(client)
+    const contents = await contentsOf(client)
+    await first.kill9()
+    const second = shell.start(command)
+    const stored = (revision: number): Promise<true> =>
+      until(`revision ${revision} in the folder`, () => {
+        const ending = new RegExp(`-r${revision}-\\w+\\.revisions$`)
+        return readdirSync(join(shell.folder, 'backups')).some((name) => ending.test(name))
+      })
+    await second.waitForOutput(/continuing /)
+    await stored(22)
+    const timeMs = Date.now()
+    await until('a later time', () => Date.now() > timeMs)
+    await client.ok('KV.DeleteRange', { key: Buffer.from('a'), range_end: Buffer.from('q') })
+    await stored(23)
+    expect((await second.stop()).code).toBe(0)
+    await server.stop()
+    const time = new Date(timeMs).toISOString()
+    await shell.run(commandsOf('Restore to any second').map((line) => line.replace('9:41', time)))
+    expect(await contentsOf(client)).toEqual(contents)
+    client.close()
+  })
 })
 
 describe.skipIf(isMissing(etcd, etcdctl))(suiteName('moving', etcd, etcdctl), () => {

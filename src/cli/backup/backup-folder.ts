@@ -30,7 +30,7 @@ export class BackupFolder {
   async list(cluster?: SourceCluster): Promise<readonly Backup[]> {
     const backups: Backup[] = []
     for (const { name } of await this.#store.list('quorate-')) {
-      const parts = partsOf(name)
+      const parts = parsePlainName(name)
       if (parts === undefined) continue
       if (cluster === undefined || (await this.#belongsTo(cluster, name, parts))) {
         backups.push({ name, timeMs: parts.timeMs })
@@ -48,7 +48,7 @@ export class BackupFolder {
     const name = nameOf(id, timeMs)
     return this.#store.withScratch(name, async (scratchPath) => {
       await this.#store.removeAbandoned((other) => {
-        const parts = partsOf(other)
+        const parts = parsePlainName(other)
         return parts !== undefined && (parts.clusterId ?? id) === id
       })
       const saved = await save(scratchPath)
@@ -95,7 +95,7 @@ interface NameParts {
   readonly timeMs: number
 }
 
-function partsOf(name: string): NameParts | undefined {
+export function parsePlainName(name: string): NameParts | undefined {
   const match = NAME.exec(name)
   if (match === null) return undefined
   const [year = 0, month = 0, ...rest] = match.slice(2).map(Number)

@@ -8,6 +8,12 @@ interface MadeBackup {
   readonly bytes: number
 }
 
+interface LogProgress {
+  /** The backup has everything durably up to this time. */
+  readonly safeUntilMs: number
+  readonly revision: number
+}
+
 export class BackupMetrics {
   readonly registry = new Registry()
   readonly #registers = { registers: [this.registry] }
@@ -31,6 +37,37 @@ export class BackupMetrics {
     help: 'The number of failed backups.',
     ...this.#registers,
   })
+  readonly #holes = new Gauge({
+    name: 'quorate_backup_holes',
+    help: 'The number of periods that a continuous backup cannot restore.',
+    ...this.#registers,
+  })
+
+  /** Adds the metrics that only a continuous backup has. */
+  follow(progress: () => LogProgress): void {
+    const gauge = (name: string, help: string, read: () => number): void => {
+      const metric: Gauge = new Gauge({
+        name,
+        help,
+        ...this.#registers,
+        collect: () => metric.set(read()),
+      })
+    }
+    gauge(
+      'quorate_backup_lag_seconds',
+      'The time since the continuous backup last had everything that the source had.',
+      () => Math.max(0, Date.now() - progress().safeUntilMs) / 1000,
+    )
+    gauge(
+      'quorate_backup_continuous_revision',
+      'The last revision that the continuous backup has stored.',
+      () => progress().revision,
+    )
+  }
+
+  setHoles(count: number): void {
+    this.#holes.set(count)
+  }
 
   /** Records a backup made before this process started. */
   foundBackup(timeMs: number): void {

@@ -4,6 +4,7 @@ import { access, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/
 import { join } from 'node:path'
 import { reasonOf } from '../../base/reason.ts'
 import { isNotFound } from '../../storage/failure.ts'
+import { checkFreeSpace } from '../../storage/free-space.ts'
 import { syncPath } from '../../storage/fsync.ts'
 import { makeFolder } from '../../storage/make-folder.ts'
 import type { BackupStore, FileUser, StoredFile } from './backup-store.ts'
@@ -40,6 +41,7 @@ export class FolderStore implements BackupStore {
 
   write(name: string, bytes: Uint8Array): Promise<void> {
     return this.withScratch(name, async (path) => {
+      await checkFreeSpace(this.location, bytes.length)
       await writeFile(path, bytes, { mode: 0o600, flush: true })
       await this.store(name, path)
     })

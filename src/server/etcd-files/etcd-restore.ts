@@ -24,7 +24,7 @@ import {
   withStandby,
 } from '../apply/checkpoint.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
-import { EtcdStateError, readEtcdState, type EtcdState } from './etcd-state.ts'
+import { EtcdStateError, readEtcdState, type AddHistory, type EtcdState } from './etcd-state.ts'
 import { HistoryCheck } from './history-check.ts'
 import { SnapshotFile, type OnRead } from './snapshot-file.ts'
 
@@ -62,22 +62,48 @@ const FIRST_TERM = 1
 const USE_ANOTHER = '; use another snapshot'
 
 export async function restoreSnapshot(options: RestoreOptions, logger: Logger): Promise<Restored> {
-  const { file, dataDirectory, walDirectory, identity, skipHashCheck, bumpRevision } = options
+  const { file, identity, skipHashCheck } = options
   let source: SnapshotFile | undefined
   try {
     source = new SnapshotFile(file, options.onRead)
     const problem = skipHashCheck ? undefined : source.findHashProblem()
     if (problem !== undefined) return refused(file, problem + USE_ANOTHER)
     const database = new DatabaseReader(source)
+    const read: ReadHistory = (add) => readEtcdState(database, add)
+    return await restoreHistory(read, { ...options, identityOf: () => identity }, logger)
+  } catch (error) {
+    return refused(file, phraseOf(error))
+  } finally {
+    source?.close()
+  }
+}
+
+/** Passes all records to `add`, and returns the rest of the state. `history` has seen them. */
+export type ReadHistory = (add: AddHistory, history: HistoryCheck) => Promise<EtcdState>
+
+export interface HistoryOptions extends Omit<RestoreOptions, 'identity' | 'skipHashCheck'> {
+  /** Gets the state before the bump. */
+  readonly identityOf: (state: EtcdState) => RestoredIdentity
+}
+
+/** Like `restoreSnapshot`, for any source of records. `file` names it in messages. */
+export async function restoreHistory(
+  read: ReadHistory,
+  options: HistoryOptions,
+  logger: Logger,
+): Promise<Restored> {
+  const { file, dataDirectory, walDirectory, bumpRevision } = options
+  try {
     const history = new HistoryCheck()
     const place = { logger, logDisk: walDirectory }
     let result: Restored | undefined
     const failure = await buildDataDirectory(dataDirectory, place, async (add) => {
-      const found = await readEtcdState(database, (records, compactedRevision) => {
+      const found = await read((records, compactedRevision) => {
         const compacted = bumpRevision > 0 ? Infinity : compactedRevision
         for (const record of records) history.add(record, compacted)
         return add(records)
-      })
+      }, history)
+      const identity = options.identityOf(found)
       const keys = history.liveCount
       const state = bumpRevision === 0 ? found : await bump(found, bumpRevision, add)
       result = { ok: true, revision: state.revision, keys, leases: state.leases.length }
@@ -87,8 +113,6 @@ export async function restoreSnapshot(options: RestoreOptions, logger: Logger): 
     return failure ?? result ?? refused(file, 'nothing was restored')
   } catch (error) {
     return refused(file, phraseOf(error))
-  } finally {
-    source?.close()
   }
 }
 

@@ -36,14 +36,13 @@ const FIRST_REVISION = 1
 const SEPARATOR = 0x5f
 const TOMBSTONE_MARK = 0x74
 
-/**
- * `add` receives all key records in revision order, with the compacted revision. It resolves when
- * it can take more.
- */
-export async function readEtcdState(
-  database: DatabaseReader,
-  add: (records: readonly BackendRecord[], compactedRevision: number) => Promise<void>,
-): Promise<EtcdState> {
+/** Receives key records in revision order. Resolves when it can take more. */
+export type AddHistory = (
+  records: readonly BackendRecord[],
+  compactedRevision: number,
+) => Promise<void>
+
+export async function readEtcdState(database: DatabaseReader, add: AddHistory): Promise<EtcdState> {
   if (!database.bucketNames.includes(KEY_BUCKET)) {
     throw new EtcdStateError('it is not an etcd database: it has no bucket "key"')
   }

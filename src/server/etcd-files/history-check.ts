@@ -18,12 +18,19 @@ export class HistoryCheck {
   /** The newest version and the create revision of each key, by its number. */
   readonly #versions: number[] = []
   readonly #createRevisions: number[] = []
+  /** The lease of each key that has one, by its number. */
+  readonly #leases: (bigint | undefined)[] = []
   readonly #fields = new StoredFields()
   #last = { main: -1, sub: 0 }
 
   /** The number of keys that are not deleted. */
   get liveCount(): number {
     return this.#versions.reduce((count, version) => (version > DELETED ? count + 1 : count), 0)
+  }
+
+  /** The leases of the keys that are not deleted. */
+  get leasesInUse(): ReadonlySet<bigint> {
+    return new Set(this.#leases.filter((lease) => lease !== undefined))
   }
 
   /** Takes the records in key order. Throws an AssertionError if one is missing. */
@@ -34,7 +41,7 @@ export class HistoryCheck {
     this.#last = revision
     if (isRevisionMark(value)) return
     this.#fields.read(value)
-    const { version, createRevision } = this.#fields
+    const { version, createRevision, lease } = this.#fields
     const number = this.#keys.numberOf(this.#fields.key)
     const previous = this.#versions[number] ?? UNKNOWN
     if (previous !== UNKNOWN && main > compactedRevision) {
@@ -47,5 +54,6 @@ export class HistoryCheck {
     if (!tombstone) this.#versions[number] = version
     else this.#versions[number] = main < compactedRevision ? UNKNOWN : DELETED
     this.#createRevisions[number] = createRevision
+    this.#leases[number] = lease === 0n ? undefined : lease
   }
 }

@@ -6,6 +6,8 @@ import { SnapshotFile, type OnRead } from './snapshot-file.ts'
 
 export interface CheckedSnapshot {
   readonly revision: number
+  /** -1 if there was no compaction. */
+  readonly compactedRevision: number
   readonly bytes: number
 }
 
@@ -15,8 +17,10 @@ export async function checkSnapshot(path: string, onRead?: OnRead): Promise<Chec
   try {
     const problem = file.findHashProblem()
     if (problem !== undefined) throw new Error(problem)
-    const { revision } = await readEtcdState(new DatabaseReader(file), () => Promise.resolve())
-    return { revision, bytes: file.size }
+    const { revision, compactedRevision } = await readEtcdState(new DatabaseReader(file), () =>
+      Promise.resolve(),
+    )
+    return { revision, compactedRevision, bytes: file.size }
   } finally {
     file.close()
   }

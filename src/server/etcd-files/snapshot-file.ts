@@ -8,6 +8,7 @@
 import { createHash } from 'node:crypto'
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import type { ByteSource } from '../../bbolt/database-reader.ts'
+import { nextTurn } from '../turn.ts'
 
 const HASH_BYTES = 32
 /** Pages fill whole sectors, so the remainder shows whether there is a hash. */
@@ -48,6 +49,25 @@ export class SnapshotFile implements ByteSource {
 
   /** Returns the problem with the hash, in etcd's words, or undefined if it matches. */
   findHashProblem(): string | undefined {
+    for (const steps = this.#checkHash(); ;) {
+      const { done, value } = steps.next()
+      if (done === true) return value
+    }
+  }
+
+  /** Like `findHashProblem`, but yields to other work after each megabyte. */
+  async hasRightHash(): Promise<boolean> {
+    for (const steps = this.#checkHash(); ; await nextTurn()) {
+      const { done, value } = steps.next()
+      if (done === true) return value === undefined
+    }
+  }
+
+  close(): void {
+    closeSync(this.#file)
+  }
+
+  *#checkHash(): Generator<undefined, string | undefined> {
     if (this.size % SECTOR_BYTES !== HASH_BYTES) {
       return (
         'snapshot missing hash but --skip-hash-check=false: it is cut short, or it is a plain copy ' +
@@ -60,16 +80,13 @@ export class SnapshotFile implements ByteSource {
     for (let at = 0; at < end; at += WINDOW_BYTES) {
       hash.update(this.#fill(piece.subarray(0, Math.min(WINDOW_BYTES, end - at)), at))
       this.#onRead?.('hash', WINDOW_BYTES, end)
+      yield
     }
     const actual = hash.digest('hex')
     const expected = Buffer.from(this.#load(end, HASH_BYTES)).toString('hex')
     return actual === expected
       ? undefined
       : `it is damaged: expected sha256 ${expected}, got ${actual}`
-  }
-
-  close(): void {
-    closeSync(this.#file)
   }
 
   /** Allocates a new buffer, so that earlier results stay valid. */

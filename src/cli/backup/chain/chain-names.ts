@@ -1,0 +1,81 @@
+/**
+ * The names of a continuous backup's files. They say enough to plan a restore from one listing. A
+ * plain backup, of any release, never prunes them, because its pattern does not match them.
+ *
+ *     quorate-CLUSTER-CHAIN-POSITION.db                a snapshot
+ *     quorate-CLUSTER-CHAIN-FROM-TO-WRITER.revisions   everything received between two positions
+ *     quorate-CLUSTER-CHAIN-FROM-TO-WRITER.silence     a time without contact to the source
+ *     quorate-CLUSTER-CHAIN-POSITION.rejected          the chain failed a check after this position
+ */
+
+import { randomBytes } from 'node:crypto'
+import type { Position } from './position.ts'
+
+export interface ChainId {
+  readonly clusterId: string
+  readonly chainId: string
+}
+
+export interface PointFile extends ChainId {
+  readonly kind: 'db' | 'rejected'
+  readonly name: string
+  readonly at: Position
+}
+
+export interface LogFile extends ChainId {
+  readonly kind: 'revisions' | 'silence'
+  readonly name: string
+  readonly from: Position
+  readonly to: Position
+  /** Identifies the process that wrote it, since two may record one chain. */
+  readonly writer: string
+}
+
+const CHAIN = '^quorate-([0-9a-f]{16})-([0-9a-f]{8})'
+const POSITION = String.raw`(\d{8}T\d{9}Z-r\d{1,16})`
+const POINT_NAME = new RegExp(String.raw`${CHAIN}-${POSITION}\.(db|rejected)$`)
+const LOG_NAME = new RegExp(
+  String.raw`${CHAIN}-${POSITION}-${POSITION}-([0-9a-f]{8})\.(revisions|silence)$`,
+)
+
+/** Returns an id for a chain or a writer. */
+export function randomId(): string {
+  return randomBytes(4).toString('hex')
+}
+
+export function pointFile(chain: ChainId, kind: PointFile['kind'], at: Position): PointFile {
+  const { clusterId, chainId } = chain
+  return { clusterId, chainId, kind, at, name: `${nameStart(chain, at)}.${kind}` }
+}
+
+export function logFile(fields: Omit<LogFile, 'name'>): LogFile {
+  const { clusterId, chainId, kind, from, to, writer } = fields
+  const name = `${nameStart(fields, from)}-${positionText(to)}-${writer}.${kind}`
+  return { clusterId, chainId, kind, from, to, writer, name }
+}
+
+/** Returns the start of the names of the files that begin at a position. */
+export function nameStart({ clusterId, chainId }: ChainId, position: Position): string {
+  return `quorate-${clusterId}-${chainId}-${positionText(position)}`
+}
+
+/** Returns undefined for any other name. */
+export function parseChainName(name: string): PointFile | LogFile | undefined {
+  const log = LOG_NAME.exec(name)
+  const [, clusterId = '', chainId = '', ...rest] = log ?? POINT_NAME.exec(name) ?? []
+  const [first = '', second = '', writer = '', kind] = rest
+  const [from, to] = [positionOf(first), positionOf(log === null ? first : second)]
+  if (Number.isNaN(from.timeMs + to.timeMs)) return undefined
+  if (log === null) return { clusterId, chainId, name, at: from, kind: second as PointFile['kind'] }
+  return { clusterId, chainId, name, from, to, writer, kind: kind as LogFile['kind'] }
+}
+
+function positionText({ revision, timeMs }: Position): string {
+  return `${new Date(timeMs).toISOString().replaceAll(/[-:.]/g, '')}-r${revision}`
+}
+
+function positionOf(text: string): Position {
+  const [time = '', revision] = text.split('-r')
+  const iso = time.replace(/^(.{4})(..)(..)T(..)(..)(..)/, '$1-$2-$3T$4:$5:$6.')
+  return { revision: Number(revision), timeMs: Date.parse(iso) }
+}

@@ -1,0 +1,101 @@
+/** The commands that create a data directory: etcdutl's `snapshot restore`, and `restore`. */
+
+import type { CommandSpec, FlagSpec, ValueSpec } from '../command-spec.ts'
+import { parseTimeFlag, TIME_FORMS } from '../time-argument.ts'
+import { parseClusterId, parseRevision, parseWholeNumber } from '../value-parsers.ts'
+import { S3_ENDPOINT } from './shared.ts'
+
+const actions = () => import('../actions/restore.ts')
+
+export const SNAPSHOT_FILE: ValueSpec = {
+  syntax: '<file>',
+  help: 'the snapshot file',
+  kind: 'file',
+}
+export const CLUSTER_ID: FlagSpec = {
+  syntax: '--cluster-id <id>',
+  help: 'the cluster, if the folder has backups of several',
+  parse: parseClusterId,
+}
+const PEER_URL = 'http://localhost:2380'
+
+const MEMBER_FLAGS: readonly FlagSpec[] = [
+  {
+    syntax: '--data-dir <folder>',
+    help: 'the new data directory (default: <name>.etcd)',
+    kind: 'folder',
+  },
+  { syntax: '--wal-dir <folder>', help: 'a separate folder for the Raft log', kind: 'folder' },
+  { syntax: '--name <name>', help: 'name of this member', default: 'default' },
+  { syntax: '--initial-cluster <members>', help: 'all members', default: `default=${PEER_URL}` },
+  {
+    syntax: '--initial-cluster-token <text>',
+    help: 'distinguishes this cluster from others',
+    default: 'etcd-cluster',
+  },
+  {
+    syntax: '--initial-advertise-peer-urls <urls>',
+    help: "this member's peer URLs",
+    default: PEER_URL,
+  },
+]
+
+const FILE_FLAGS: readonly FlagSpec[] = [
+  {
+    syntax: '--mark-compacted',
+    help: 'compact at the raised revision, so that watchers read again; a file requires it with --bump-revision',
+  },
+  {
+    syntax: '--skip-hash-check',
+    help: 'accept a file without a hash, such as a copy of member/snap/db',
+  },
+  {
+    syntax: '--initial-memory-map-size <bytes>',
+    help: 'no effect; accepted as in etcdutl',
+    parse: parseWholeNumber,
+  },
+]
+
+const BUMP: FlagSpec = {
+  syntax: '--bump-revision <count>',
+  help: 'raise the revision by this much',
+  parse: parseWholeNumber,
+}
+
+export const SNAPSHOT_RESTORE: CommandSpec = {
+  summary: "Create a member's data directory from a snapshot",
+  details:
+    'The snapshot may come from Quorate or from etcd. Run this once for each member of the new ' +
+    'cluster, with the same file and the same --initial-cluster.',
+  args: [SNAPSHOT_FILE],
+  flags: [...MEMBER_FLAGS, { ...BUMP, default: 0 }, ...FILE_FLAGS],
+  isOffline: true,
+  load: async () => (await actions()).snapshotRestore,
+}
+
+export const RESTORE: CommandSpec = {
+  summary: "Create a member's data directory from a backup",
+  details:
+    'The backup may come from Quorate or from etcd. A folder is restored to its newest revision, ' +
+    'unless you choose an earlier point. Run this once for each member of the new cluster, with ' +
+    'the same backup, point and --initial-cluster.',
+  args: [
+    { syntax: '<backup>', help: 'a snapshot file, a folder, or s3://bucket/prefix', kind: 'file' },
+  ],
+  flags: [
+    { syntax: '--rev <revision>', help: 'restore a folder to this revision', parse: parseRevision },
+    {
+      syntax: '--at <time>',
+      help: `restore a folder to this time: ${TIME_FORMS}`,
+      parse: parseTimeFlag,
+    },
+    CLUSTER_ID,
+    S3_ENDPOINT,
+    ...MEMBER_FLAGS,
+    { ...BUMP, help: `${BUMP.help} (default: 1000000000 for a folder, 0 for a file)` },
+    ...FILE_FLAGS,
+  ],
+  isOffline: true,
+  isExtension: true,
+  load: async () => (await actions()).restore,
+}
