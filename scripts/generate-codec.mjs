@@ -21,6 +21,7 @@ const MODULES = new Map([
   ['rpc.proto', 'etcdserverpb'],
   ['v3lock.proto', 'v3lockpb'],
   ['v3election.proto', 'v3electionpb'],
+  ['history.proto', 'historypb'],
   ['health.proto', 'health'],
   ['standby.proto', 'standbypb'],
   ['quorate.proto', 'quoratepb'],

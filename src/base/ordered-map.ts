@@ -44,7 +44,7 @@ import {
   unpacked,
 } from './tree-nodes.ts'
 import { childAt, sweepNode, sweepNodeKeys } from './tree-sweeps.ts'
-import { countNode, keysOfNode, walkNewest, walkNode } from './tree-walks.ts'
+import { countNode, keysOfNode, walkChanged, walkNewest, walkNode } from './tree-walks.ts'
 
 /** A node with fewer keys than this tries to merge with a neighbour. */
 const NODE_KEYS_MIN = 16
@@ -218,6 +218,16 @@ export class OrderedMap<V> {
     stamp = -Infinity,
   ): void {
     walkNode(this.#root, start, end, visit, stamp, this.#measure)
+  }
+
+  /** Like `ascend`, but visits only the values whose stamp is above `after`, live or not. */
+  ascendChanged(
+    start: Key,
+    end: Key | undefined,
+    after: number,
+    visit: (key: Key, value: V) => boolean,
+  ): void {
+    walkChanged(this.#root, start, end, after, visit, this.#measure)
   }
 
   /** Returns the keys of all live values in order, four times as fast as visiting each. */

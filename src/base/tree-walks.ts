@@ -76,6 +76,32 @@ export function walkNode<V>(
   return true
 }
 
+export function walkChanged<V>(
+  node: Node<V>,
+  start: Key | undefined,
+  end: Key | undefined,
+  after: number,
+  visit: (key: Key, value: V) => boolean,
+  measure: Measure<V>,
+): boolean {
+  if (!(node instanceof Branch)) {
+    const last = end === undefined ? node.keys.length : node.lowerBound(end)
+    for (let i = start === undefined ? 0 : node.lowerBound(start); i < last; i++) {
+      const value = node.values[i]!
+      if (measure.stamp(value) > after && !visit(node.at(i), value)) return false
+    }
+    return true
+  }
+  const first = start === undefined ? 0 : childSlot(node.keys, start)
+  const last = end === undefined ? node.children.length - 1 : childSlot(node.keys, end)
+  for (let i = first; i <= last; i++) {
+    if (node.newest[i]! <= after) continue
+    const [from, to] = [i === first ? start : undefined, i === last ? end : undefined]
+    if (!walkChanged(childAt(node, i, measure), from, to, after, visit, measure)) return false
+  }
+  return true
+}
+
 export function walkNewest<V>(
   node: Node<V>,
   start: Key | undefined,

@@ -11,7 +11,9 @@ const REPEATABLE: ReadonlySet<string> = new Set(
     Cluster: ['MemberList'],
     Maintenance: ['Alarm', 'Status', 'Hash', 'HashKV', 'MoveLeader'],
     Auth: ['UserGet', 'UserList', 'RoleGet', 'RoleList'],
-  }).flatMap(([service, methods]) => methods.map((name) => `/etcdserverpb.${service}/${name}`)),
+  })
+    .flatMap(([service, methods]) => methods.map((name) => `/etcdserverpb.${service}/${name}`))
+    .concat('/historypb.History/RevisionAt', '/historypb.History/Changes'),
 )
 
 const STALE_LOGIN: ReadonlySet<string> = new Set([

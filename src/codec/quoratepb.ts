@@ -115,6 +115,7 @@ export interface InternalRequest {
   readonly authRevision: number
   readonly isInternal: boolean
   readonly knownCompares: readonly KnownCompare[]
+  readonly timeMs: number
   readonly request:
     | { readonly case: 'put'; readonly value: PutRequest }
     | { readonly case: 'deleteRange'; readonly value: DeleteRangeRequest }
@@ -149,6 +150,7 @@ export interface InternalRequestInput {
   authRevision?: number | undefined
   isInternal?: boolean | undefined
   knownCompares?: readonly KnownCompareInput[] | undefined
+  timeMs?: number | undefined
   request?:
     | { readonly case: 'put'; readonly value: PutRequestInput }
     | { readonly case: 'deleteRange'; readonly value: DeleteRangeRequestInput }
@@ -186,6 +188,7 @@ export function readInternalRequest(reader: Reader): InternalRequest {
   let authRevision = 0
   let isInternal = false
   const knownCompares: KnownCompare[] = []
+  let timeMs = 0
   let request: InternalRequest['request']
   while (reader.pos < reader.end) {
     const tag = reader.tag()
@@ -211,6 +214,9 @@ export function readInternalRequest(reader: Reader): InternalRequest {
         reader.leave(outer)
         break
       }
+      case 0x38:
+        timeMs = reader.uint64()
+        break
       case 0x52: {
         const outer = reader.enter()
         request = { case: 'put', value: readPutRequest(reader) }
@@ -356,12 +362,20 @@ export function readInternalRequest(reader: Reader): InternalRequest {
         reader.skip(tag)
     }
   }
-  return { requestId, proposer, username, authRevision, isInternal, knownCompares, request }
+  return { requestId, proposer, username, authRevision, isInternal, knownCompares, timeMs, request }
 }
 
 export function sizeOfInternalRequest(message: InternalRequestInput): number {
-  const { requestId, proposer, username, authRevision, isInternal, knownCompares, request } =
-    message
+  const {
+    requestId,
+    proposer,
+    username,
+    authRevision,
+    isInternal,
+    knownCompares,
+    timeMs,
+    request,
+  } = message
   let size = 0
   if (requestId !== undefined && requestId !== 0) {
     size += 1 + sizeOfInt(requestId)
@@ -380,6 +394,9 @@ export function sizeOfInternalRequest(message: InternalRequestInput): number {
   }
   if (knownCompares !== undefined) {
     for (const value of knownCompares) size += 1 + sizeOfDelimited(sizeOfKnownCompare(value))
+  }
+  if (timeMs !== undefined && timeMs !== 0) {
+    size += 1 + sizeOfInt(timeMs)
   }
   switch (request?.case) {
     case 'put':
@@ -460,8 +477,16 @@ export function writeInternalRequest(
   end: number,
   message: InternalRequestInput,
 ): number {
-  const { requestId, proposer, username, authRevision, isInternal, knownCompares, request } =
-    message
+  const {
+    requestId,
+    proposer,
+    username,
+    authRevision,
+    isInternal,
+    knownCompares,
+    timeMs,
+    request,
+  } = message
   let pos = end
   switch (request?.case) {
     case 'put':
@@ -642,6 +667,10 @@ export function writeInternalRequest(
         buffer[--pos] = 0x82
       }
       break
+  }
+  if (timeMs !== undefined && timeMs !== 0) {
+    pos = writeInt(buffer, pos, timeMs)
+    buffer[--pos] = 0x38
   }
   if (knownCompares !== undefined) {
     for (let i = knownCompares.length - 1; i >= 0; i--) {
@@ -1783,39 +1812,52 @@ export function encodePeerResponse(message: PeerResponseInput): Uint8Array {
 
 export interface Capabilities {
   readonly auth: boolean
+  readonly timeMs: number
 }
 
 export interface CapabilitiesInput {
   auth?: boolean | undefined
+  timeMs?: number | undefined
 }
 
 export function readCapabilities(reader: Reader): Capabilities {
   let auth = false
+  let timeMs = 0
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
       case 0x08:
         auth = reader.bool()
         break
+      case 0x10:
+        timeMs = reader.uint64()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { auth }
+  return { auth, timeMs }
 }
 
 export function sizeOfCapabilities(message: CapabilitiesInput): number {
-  const { auth } = message
+  const { auth, timeMs } = message
   let size = 0
   if (auth === true) {
     size += 1 + 1
+  }
+  if (timeMs !== undefined && timeMs !== 0) {
+    size += 1 + sizeOfInt(timeMs)
   }
   return size
 }
 
 export function writeCapabilities(buffer: Buffer, end: number, message: CapabilitiesInput): number {
-  const { auth } = message
+  const { auth, timeMs } = message
   let pos = end
+  if (timeMs !== undefined && timeMs !== 0) {
+    pos = writeInt(buffer, pos, timeMs)
+    buffer[--pos] = 0x10
+  }
   if (auth === true) {
     buffer[--pos] = 1
     buffer[--pos] = 0x08

@@ -224,16 +224,28 @@ export interface KeyEntry {
 
 /** Returns the last `max` entries, in ascending order. */
 export function entriesOf(index: KeyIndex, max = Infinity): KeyEntry[] {
-  if (typeof index === 'number') return [{ main: index, sub: 0, version: 1, created: index }]
+  const count = countUpTo(index, Infinity)
+  const first = Math.max(0, count - max)
+  return Array.from({ length: count - first }, (_, at) => entryAt(index, first + at))
+}
+
+/** Returns the number of entries with main <= revision. */
+export function countUpTo(index: KeyIndex, revision: number): number {
+  if (typeof index === 'number') return index <= revision ? 1 : 0
   const older = olderOf(index) ?? []
-  const entries = []
-  const count = entryCount(older)
-  for (let at = Math.max(0, count + 1 - max); at < count; at++) {
+  return index.main <= revision ? entryCount(older) + 1 : lastAtOrBelow(older, revision) + 1
+}
+
+/** Returns the entry at a position, counted from the oldest. */
+export function entryAt(index: KeyIndex, at: number): KeyEntry {
+  if (typeof index === 'number') return { main: index, sub: 0, version: 1, created: index }
+  const older = olderOf(index) ?? []
+  if (at < entryCount(older)) {
     const [main, sub, version] = [mainOf(older, at), subOf(older, at), versionOf(older, at)]
-    entries.push({ main, sub, version, created: createdOf(older, at) })
+    return { main, sub, version, created: createdOf(older, at) }
   }
   const { main, sub, version, created } = index
-  return [...entries, { main, sub, version, created }]
+  return { main, sub, version, created }
 }
 
 function entryCount(older: readonly number[]): number {

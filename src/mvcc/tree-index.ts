@@ -175,6 +175,16 @@ export class TreeIndex {
     this.#keys.visitNewest(start, rangeEnd(range), floor, visit, seesDeleted)
   }
 
+  /** Visits the keys that changed after a revision, in key order, until `visit` returns false. */
+  ascendChanged(
+    start: Key,
+    end: Key | undefined,
+    after: number,
+    visit: (key: Key, index: KeyIndex) => boolean,
+  ): void {
+    if (end === undefined || start < end) this.#keys.ascendChanged(start, end, after, visit)
+  }
+
   /** Every key with its entries, in key order. For checks and tests. */
   dump(): { key: Key; entries: KeyEntry[] }[] {
     const keys: { key: Key; entries: KeyEntry[] }[] = []

@@ -4,6 +4,7 @@ import type { Clock } from '../base/ports.ts'
 import type { Commit } from '../mvcc/store.ts'
 import type { StateStore } from '../storage/ports.ts'
 import type { Applier } from './apply/applier.ts'
+import type { ClusterTime } from './cluster/cluster-time.ts'
 import type { Peers } from './cluster/peers.ts'
 import type { RaftNode } from './consensus/raft-node.ts'
 import type { ReadIndex } from './consensus/read-index.ts'
@@ -18,7 +19,15 @@ import type { LeaseLoop } from './upkeep/lease-loop.ts'
 /** The replicated state, without the methods that apply entries. */
 export type AppliedState = Pick<
   Applier,
-  'store' | 'leases' | 'alarms' | 'membership' | 'auth' | 'standby' | 'appliedIndex' | 'isLearner'
+  | 'store'
+  | 'leases'
+  | 'alarms'
+  | 'membership'
+  | 'auth'
+  | 'standby'
+  | 'stamps'
+  | 'appliedIndex'
+  | 'isLearner'
 >
 
 export interface MemberView {
@@ -37,6 +46,8 @@ export interface MemberView {
   readonly clock: Clock
   /** Milliseconds since 1970. */
   readonly wallMs: () => number
+  /** The clock that revisions are stamped with. */
+  readonly time: Pick<ClusterTime, 'nowMs'>
   /** Infinity without a quota. */
   readonly quotaBackendBytes: number
   /** Registers a listener for every new revision. It runs while the entry is applied. */

@@ -16,6 +16,7 @@ import { Applier } from './apply/applier.ts'
 import type { Bootstrapped, OpenedStorage } from './bootstrap/bootstrap.ts'
 import { Startup } from './bootstrap/startup.ts'
 import { SERVER } from './caller.ts'
+import { ClusterTime } from './cluster/cluster-time.ts'
 import { OwnPromotion } from './cluster/own-promotion.ts'
 import { Peers } from './cluster/peers.ts'
 import { Reconfiguration } from './cluster/reconfiguration.ts'
@@ -55,6 +56,7 @@ interface Core extends Pick<Consensus, 'raftNode' | 'proposer' | 'readIndex' | '
   readonly applier: Applier
   readonly state: StateStore
   readonly watchHub: WatchHub
+  readonly time: ClusterTime
   readonly consensus: Consensus
   readonly metrics: Metrics
   readonly operations: OperationCounter
@@ -96,7 +98,6 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
   const operations = new OperationCounter()
   const figures = new RecentFigures({
     clock,
-    wallMs,
     revision: () => store.currentRevision,
     reads: () => operations.range,
   })
@@ -107,6 +108,7 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
     watchHub.onCommit(commit)
   }
   const applier = new Applier(store, leases, checkpoint, publish, options.manyKeys)
+  const time = new ClusterTime({ clock, wallMs, logger })
   const consensus = new Consensus(
     {
       raw: member.raw,
@@ -119,6 +121,7 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
         figures.noteSync(seconds)
       },
       callCount: () => operations.calls,
+      timeMs: () => time.nowMs(),
     },
     { ...options, clusterId, memberId, requestTimeoutMs: requestTimeoutOf(options) },
   )
@@ -136,6 +139,7 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
     applier,
     state,
     watchHub,
+    time,
     consensus,
     raftNode,
     proposer,

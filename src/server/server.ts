@@ -76,7 +76,7 @@ export class Server {
     this.#pulse.start()
     this.#startPeers()
     await startup.replay()
-    figures.forgetTimes()
+    figures.skipWrites()
     stateGuard.start()
     upkeep.compactor.schedule()
     await startup.publish()
@@ -202,7 +202,7 @@ export class Server {
   }
 
   #onInstalled(): void {
-    this.#parts.figures.forgetTimes()
+    this.#parts.figures.skipWrites()
     this.peers.onInstalled()
     this.#parts.upkeep.onInstalled()
     this.#parts.consensus.proposer.onInstalled()
@@ -218,6 +218,7 @@ export class Server {
         remaining: (lease) => leaseLoop.remainingForMember(lease),
         promote: (memberId) => services.cluster.promote(memberId, SERVER),
         compareState: (point) => stateGuard.compare(point),
+        wallMs: this.#options.wallMs,
         readmit: (request) => readmission.readmit(request),
       },
       () => startup.onForeign(),

@@ -99,7 +99,19 @@ export interface StagedState {
   abort(): Promise<void>
 }
 
+/** Numbered files for the times and users of revisions. Installing another state removes them. */
+export interface StampFiles {
+  /** Returns the numbers in ascending order. */
+  list(): Promise<number[]>
+  /** Returns undefined for a damaged file. */
+  read(number: number): Promise<Uint8Array | undefined>
+  /** Resolves when the file is durable. If it rejects, the previous file is kept. */
+  write(number: number, bytes: Uint8Array): Promise<void>
+  remove(number: number): Promise<void>
+}
+
 export interface StateStore extends Backend {
+  readonly stamps: StampFiles
   /**
    * Returns a view of all records at the moment `capture` is called, so a checkpoint taken in
    * `capture` matches them exactly. The view holds disk space until it is closed. Rejects with a

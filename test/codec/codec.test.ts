@@ -11,6 +11,7 @@ import * as etcdserverpb from '../../src/codec/etcdserverpb.ts'
 import * as health from '../../src/codec/health.ts'
 import * as mvccpb from '../../src/codec/mvccpb.ts'
 import * as etcdpb from '../../src/codec/etcdpb.ts'
+import * as historypb from '../../src/codec/historypb.ts'
 import * as quoratepb from '../../src/codec/quoratepb.ts'
 import * as standbypb from '../../src/codec/standbypb.ts'
 import * as v3electionpb from '../../src/codec/v3electionpb.ts'
@@ -30,6 +31,7 @@ const MODULES: Record<string, object> = {
   mvccpb,
   authpb,
   etcdserverpb,
+  historypb,
   v3lockpb,
   v3electionpb,
   'grpc.health.v1': health,

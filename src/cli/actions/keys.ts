@@ -16,6 +16,8 @@ export type PutFlags = Pick<pb.PutRequestInput, 'lease' | 'prevKv' | 'ignoreValu
 export interface GetFlags extends RangeFlags {
   readonly limit?: number
   readonly rev?: number
+  /** Unix milliseconds. */
+  readonly at?: number
   readonly order?: 'ASCEND' | 'DESCEND'
   readonly sortBy?: 'CREATE' | 'KEY' | 'MODIFY' | 'VALUE' | 'VERSION'
   readonly consistency: string
@@ -65,7 +67,16 @@ export async function get(invocation: Invocation<RangeArgs, GetFlags>): Promise<
   if (flags.printValueOnly && flags.writeOut !== 'simple') {
     throw new UsageError('--print-value-only works only with --write-out=simple')
   }
-  const request = pb.encodeRangeRequest(getRequest(args, flags))
+  const { at, ...others } = flags
+  const range = getRequest(args, others)
+  if (at !== undefined && flags.rev !== undefined) {
+    throw new UsageError('--at and --rev cannot be used together')
+  }
+  const revision =
+    at === undefined
+      ? range.revision
+      : await (await import('../../client/history.ts')).revisionAt(client, at)
+  const request = pb.encodeRangeRequest({ ...range, revision })
   const response = flags.stream
     ? await readStream(invocation, request)
     : await client.call(pb.KVService.range.path, request)
@@ -93,6 +104,7 @@ async function readStream(
 
 export function getRequest(args: RangeArgs, flags: GetFlags): pb.RangeRequestInput {
   const { limit, keysOnly, countOnly, order, sortBy = 'KEY' } = flags
+  if (flags.at !== undefined) throw new UsageError('--at cannot be used in a transaction')
   if (keysOnly && countOnly) {
     throw new UsageError('--keys-only and --count-only cannot be used together')
   }

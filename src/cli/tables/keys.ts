@@ -1,7 +1,14 @@
 /** The commands for keys and their history. */
 
 import type { CommandSpec } from '../command-spec.ts'
-import { parseDecimal, parseInt64, parseLeaseId, parseRevision } from '../value-parsers.ts'
+import { parseTimeFlag, TIME_FORMS } from '../time-argument.ts'
+import {
+  parseDecimal,
+  parseInt64,
+  parseLeaseId,
+  parseRevision,
+  parseWholeNumber,
+} from '../value-parsers.ts'
 import { CONSISTENCY, KEY, RANGE_END, RANGE_FLAGS, WITH_FIELDS } from './shared.ts'
 
 const keys = () => import('../actions/keys.ts')
@@ -45,6 +52,7 @@ export const KEY_COMMANDS = {
       ...RANGE_FLAGS,
       { syntax: '--limit <count>', help: 'print at most this many keys', parse: parseInt64 },
       { syntax: '--rev <revision>', help: 'read at this revision', parse: parseInt64 },
+      { syntax: '--at <time>', help: `read at this time: ${TIME_FORMS}`, parse: parseTimeFlag },
       { syntax: '--order <order>', help: 'sort order', choices: ['ASCEND', 'DESCEND'] },
       {
         syntax: '--sort-by <field>',
@@ -112,6 +120,25 @@ A request is a put, get or del, with the flags of that command.`,
     formats: WITH_FIELDS,
     flagBeatsVariable: true,
     load: async () => (await import('../actions/watch.ts')).watch,
+  },
+  history: {
+    summary: 'List the changes of a key or a range of keys, with their times and users',
+    details:
+      'The newest change comes first, and times are local. ' +
+      'With -w json, each line is one change with its whole values.',
+    args: [KEY, RANGE_END],
+    flags: [
+      ...RANGE_FLAGS,
+      { syntax: '--since <time>', help: `skip changes before ${TIME_FORMS}`, parse: parseTimeFlag },
+      {
+        syntax: '--limit <count>',
+        help: 'print at most this many changes',
+        parse: parseWholeNumber,
+      },
+    ],
+    formats: ['simple', 'json'],
+    isExtension: true,
+    load: async () => (await import('../actions/history.ts')).history,
   },
   revert: {
     summary: 'Make keys what they were at an earlier revision or time',

@@ -49,15 +49,15 @@ export class ConsoleService {
 
   /** The page calls each method by the last segment of its path. */
   methods(): ServiceMethod[] {
-    const { applier, clock, figures, access, datacenters } = this.#ports
-    const { store, leases } = applier
+    const { applier, clock, access, datacenters } = this.#ports
+    const { store, leases, stamps } = applier
     return [
       this.#list('/quorate.Keys/folder', folderPage),
       this.#list('/quorate.Keys/search', (keys, request, yieldTurn) =>
         searchKeys(keys, request, clock, yieldTurn),
       ),
       this.#read('/quorate.Keys/history', ofKeyOrFolder, (request, yieldTurn) =>
-        keyHistory(store, figures, request, yieldTurn),
+        keyHistory(store, stamps, request, yieldTurn),
       ),
       this.#read('/quorate.Keys/services', belowPrefix, (request, yieldTurn, { identity }) => {
         const prefix = request.key('prefix')
@@ -67,7 +67,7 @@ export class ConsoleService {
         }
         const copies = datacenters.list.filter(({ name }) => mayRead(keyIn(name, homeKey(prefix))))
         const showsChecks = mayRead(checkKeyOf(prefix))
-        const ports = { store, times: figures, leases, datacenters: copies, showsChecks }
+        const ports = { store, times: stamps, leases, datacenters: copies, showsChecks }
         return viewServices(ports, request, yieldTurn)
       }),
       this.#read('/quorate.Keys/traffic', everything, (_request, yieldTurn) =>
@@ -94,22 +94,29 @@ export class ConsoleService {
 
   /** Defines a read below `prefix` that leaves out the keys that the caller may not read. */
   #list(path: ConsolePath, list: List): ServiceMethod {
-    const { applier, figures, reads, access } = this.#ports
+    const { applier, reads, access } = this.#ports
     return own(path, (request, call) =>
       reads.run(call, (yieldTurn) => {
         const allowed = access.readableKeys(call)
-        const keys = new ReadableKeys(applier.store, figures, allowed, request.key('prefix'))
+        const keys = new ReadableKeys(applier.store, applier.stamps, allowed, request.key('prefix'))
         return list(keys, request, yieldTurn)
       }),
     )
   }
 
   #locks(call: ClientCall): Promise<object> {
-    const { applier, access, figures: times, leaseLoop, raftNode, reads } = this.#ports
+    const { applier, access, leaseLoop, raftNode, reads } = this.#ports
     const hasLeader = (): boolean => raftNode.leader !== NO_MEMBER
     const mayRead = ({ id: lease }: Lease): boolean =>
       access.problemWith({ case: 'leaseKeys', value: { lease } }, call.identity) === undefined
-    const ports = { store: applier.store, times, leaseLoop, hasLeader, reads, mayRead }
+    const ports = {
+      store: applier.store,
+      times: applier.stamps,
+      leaseLoop,
+      hasLeader,
+      reads,
+      mayRead,
+    }
     return viewLocks(ports, call)
   }
 }

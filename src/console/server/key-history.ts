@@ -15,9 +15,10 @@ const RESPONSE_BYTES = 4 * 1024 * 1024
 const SLICE_BYTES = 256 * 1024
 const SLICE_CHANGES = 100
 
-/** Maps a revision to the time when it was applied, if known. */
+/** Maps a revision to its time, if known, and to its user or ''. */
 export interface RevisionTimes {
   timeOf(revision: number): number | undefined
+  userOf(revision: number): string
 }
 
 export async function keyHistory(

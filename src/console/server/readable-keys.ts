@@ -74,7 +74,7 @@ export class ReadableKeys {
       revision: modRevision.main,
       isLeased: leaseOf(record) !== 0n,
       time: this.#times.timeOf(modRevision.main) ?? null,
-      user: '',
+      user: this.#times.userOf(modRevision.main),
     }
   }
 }

@@ -20,6 +20,7 @@ import { MANY_KEYS } from './many-keys.ts'
 import { confChangeOf, membershipChange, requestOf } from './log-entry.ts'
 import { Membership, type Member, type MembershipChange } from './membership.ts'
 import { Standby } from './standby.ts'
+import { RevisionStamps } from './revision-stamps.ts'
 import { StateHash, type StatePoint } from './state-hash.ts'
 import type { Outcome } from '../errors.ts'
 
@@ -46,6 +47,7 @@ export class Applier {
   readonly alarms: Alarms
   readonly auth: AuthStore
   readonly standby: Standby
+  readonly stamps = new RevisionStamps()
   /**
    * The rolling hash of everything applied, with recent values kept for comparison. It lags while a
    * sweep is being written.
@@ -72,6 +74,7 @@ export class Applier {
     this.alarms = new Alarms(checkpoint.alarms)
     this.auth = new AuthStore(checkpoint.auth)
     this.standby = new Standby(checkpoint.standby)
+    this.stamps.adopt(checkpoint.stamps ?? [], checkpoint.revision)
     this.#memberId = checkpoint.memberId
     this.#appliedIndex = checkpoint.appliedIndex
     this.#appliedTerm = checkpoint.appliedTerm
@@ -129,7 +132,9 @@ export class Applier {
     }
     const proposed = requestOf(entry)
     const { proposer, requestId, request } = proposed
+    const before = this.store.currentRevision
     const outcome = applyRequest(this.#state, proposed, entry)
+    this.stamps.onEntry(proposed, before, this.store.currentRevision)
     const operation = request?.case ?? ''
     this.#end(entry, operation, outcome)
     return { operation, proposer, requestId, outcome }
@@ -177,6 +182,7 @@ export class Applier {
     this.alarms.adopt(checkpoint.alarms)
     this.auth.adopt(checkpoint.auth)
     this.standby.state = checkpoint.standby
+    this.stamps.adopt(checkpoint.stamps ?? [], checkpoint.revision)
   }
 
   /** Whether sweeps have unfinished work. */

@@ -13,6 +13,7 @@ import type { ConfState, MemberId } from '../../raft/types.ts'
 import type { Alarm } from './alarms.ts'
 import type { Member, MembershipState } from './membership.ts'
 import type { StandbyState } from './standby.ts'
+import { isStampBlock, type StampBlock } from './stamp-block.ts'
 
 export interface Checkpoint {
   readonly format: typeof CHECKPOINT_FORMAT | typeof AUTH_FORMAT | typeof STANDBY_FORMAT
@@ -38,6 +39,8 @@ export interface Checkpoint {
   readonly joinedPeers?: readonly Peer[]
   /** Absent in an ordinary cluster. */
   readonly standby?: StandbyState
+  /** The times of the revisions. Only a snapshot carries them; a member saves its own in files. */
+  readonly stamps?: readonly StampBlock[]
 }
 
 export const CHECKPOINT_FORMAT = 1
@@ -144,6 +147,7 @@ function isCheckpoint(value: Fields<Checkpoint>): boolean {
     isListOf<LeaseState>(value.leases, isLease) &&
     isAuthState(value.auth) &&
     isFlag(value.installed) &&
+    (value.stamps === undefined || isListOf(value.stamps, isStampBlock)) &&
     (value.joinedPeers === undefined ||
       isListOf<Peer>(value.joinedPeers, ({ id, urls }) => isId(id) && isTexts(urls)))
   )

@@ -33,6 +33,7 @@ import { membershipAtEnd } from './log-membership.ts'
 import { RecountingBackend } from '../snapshot/recounting-backend.ts'
 import { findImage } from '../snapshot/index-image.ts'
 import { restoreState } from '../snapshot/restore-state.ts'
+import { withSavedStamps } from '../snapshot/saved-stamps.ts'
 import { withDamageAdvice } from '../../base/damage.ts'
 
 export interface BootstrapOptions {
@@ -103,7 +104,8 @@ export async function bootstrap(
 ): Promise<BootstrapResult> {
   const loaded = await loadOrCreate(storage, options)
   if (!loaded.ok) return loaded
-  const { checkpoint, log } = loaded
+  const { log } = loaded
+  const checkpoint = await withSavedStamps(loaded.checkpoint, storage.state.stamps, options.logger)
   const startMs = options.clock.nowMs()
   const backend = new RecountingBackend(storage.state)
   const image = await findImage(storage.state, checkpoint, options.logger)

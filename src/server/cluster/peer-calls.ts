@@ -36,6 +36,7 @@ export interface PeerHandlers {
   readonly remaining: (lease: bigint) => Promise<RemainderOutcome>
   readonly promote: (memberId: MemberId) => Promise<PromoteOutcome>
   readonly compareState: (asked: StatePoint) => Promise<HashVerdict>
+  readonly wallMs: () => number
   /** Called by a process that has lost its data and is no longer a member. */
   readonly readmit: (request: ReadmissionQuestion) => Promise<NewcomerAnswer>
 }
@@ -94,6 +95,13 @@ export class PeerCalls {
     return answer?.ok === true && answer.response?.case === 'capabilities'
       ? answer.response.value.auth
       : false
+  }
+
+  /** Returns the member's wall clock, or undefined if it is unreachable or does not report it. */
+  async wallTime(member: MemberId): Promise<number | undefined> {
+    const answer = await this.#ask(member, { case: 'capabilities', value: {} })
+    if (answer?.ok !== true || answer.response?.case !== 'capabilities') return undefined
+    return answer.response.value.timeMs || undefined
   }
 
   async #ask(
@@ -160,7 +168,10 @@ export async function handlePeerCall(
       return answered({ case: 'stateHash', value: { ...asked, hash } })
     }
     case 'capabilities':
-      return answered({ case: 'capabilities', value: { auth: true } })
+      return answered({
+        case: 'capabilities',
+        value: { timeMs: Math.floor(answers.wallMs()), auth: true },
+      })
     case undefined:
       throw new Error('a member sent a request that this version does not know')
   }

@@ -17,6 +17,7 @@ import type { SnapshotMetadata } from '../../raft/types.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
 import type { Member } from '../apply/membership.ts'
+import type { ClusterTime } from './cluster-time.ts'
 import { handlePeerCall, PeerCalls, type PeerHandlers } from './peer-calls.ts'
 import type { RaftNode } from '../consensus/raft-node.ts'
 import type { Measure } from '../monitoring/measure.ts'
@@ -38,6 +39,7 @@ export interface PeersPorts {
   readonly hub: WatchHub
   readonly reads: SlicedReads
   readonly clock: Clock
+  readonly time: ClusterTime
   readonly logger: Logger
   /** Measures the time to read a snapshot for another member. */
   readonly measureSnapshot: Measure
@@ -157,6 +159,12 @@ export class Peers implements TransportEvents {
   tick(): void {
     this.#sender.tick()
     this.#endFarewells()
+    const { applier, memberId, time } = this.#ports
+    time.tick({
+      ids: applier.membership.members.flatMap(({ id }) => (id === memberId ? [] : [id])),
+      isConnected: (id) => this.activeSinceMs(id) !== undefined,
+      read: (id) => this.calls.wallTime(id),
+    })
   }
 
   /** Called after the log is replayed. From then on, the log alone defines the membership. */

@@ -31,6 +31,8 @@ export interface ConsensusPorts {
   readonly onSynced: (seconds: number, bytes: number) => void
   /** Returns the number of client calls so far. */
   readonly callCount: () => number
+  /** Returns the time with which to stamp a proposal. */
+  readonly timeMs: () => number
 }
 
 export interface ConsensusOptions {
@@ -76,6 +78,7 @@ export class Consensus {
     this.proposer = new Proposer(this.#proposalSink(), {
       memberId,
       clock,
+      timeMs: ports.timeMs,
       timeoutMs: requestTimeoutMs,
       maxRequestBytes: options.maxRequestBytes,
       firstRequestId: firstRequestId(options.random),

@@ -14,6 +14,7 @@ import type { Clock, Random } from '../../base/ports.ts'
 import type { ProposeResult } from '../../raft/proposals.ts'
 import type { EntryType, MemberId } from '../../raft/types.ts'
 import {
+  decodeInternalRequest,
   encodeConfChange,
   encodeInternalRequest,
   type ConfChangeInput,
@@ -21,6 +22,7 @@ import {
   type InternalRequestInput,
   type KnownCompare,
 } from '../../codec/quoratepb.ts'
+import { sizeOfInt } from '../../codec/wire.ts'
 import type { Applied } from '../apply/applier.ts'
 import type { ErrorName, Outcome } from '../errors.ts'
 import type { Identity } from '../../auth/identity.ts'
@@ -35,9 +37,12 @@ const UNWRITTEN_BYTES_MAX = 64 * 1024 * 1024
 const HELD_BYTES_MAX = 64 * 1024 * 1024
 /**
  * Our envelope is larger than etcd's by the proposer's ID. The size limit is etcd's, so these bytes
- * do not count, and neither do precomputed compares.
+ * do not count, and neither do the time and precomputed compares.
  */
 const ENVELOPE_SURPLUS_BYTES = 11
+
+/** A held proposal gets a new time this often, so that it is not dated before it could apply. */
+const RESTAMP_MS = 250
 
 const TWO_32 = 2 ** 32
 /** Leaves room for 2^52 proposals of one process below 2^53. */
@@ -66,6 +71,8 @@ export interface ProposalSink {
 export interface ProposerOptions {
   readonly memberId: MemberId
   readonly clock: Clock
+  /** Returns the time for an entry, in whole Unix milliseconds. */
+  readonly timeMs: () => number
   readonly timeoutMs: number
   readonly maxRequestBytes: number
   /** Must not collide with the IDs of earlier runs, whose entries may still be applied. */
@@ -119,8 +126,10 @@ class Proposal {
   readonly lane: Lane
   readonly caller: Caller
   readonly type: EntryType
-  readonly data: Uint8Array
+  data: Uint8Array
   readonly requestedMs: number
+  /** When `data` got its time. */
+  stampedMs: number
   /** The time at which Raft accepted it. */
   acceptedMs: number
   readonly listener: OutcomeListener
@@ -140,6 +149,7 @@ class Proposal {
     this.type = type
     this.data = data
     this.requestedMs = requestedMs
+    this.stampedMs = requestedMs
     this.acceptedMs = requestedMs
     this.listener = listener
   }
@@ -204,15 +214,17 @@ export class Proposer {
     const requestId = this.#nextRequestId++
     const { memberId: proposer } = this.#options
     const credentials = credentialsOf(identity)
+    const timeMs = this.#options.timeMs()
     const data = encodeInternalRequest({
       proposer,
+      timeMs,
       requestId,
       request,
       knownCompares,
       ...credentials,
     })
     const knownBytes = knownCompares ? encodeInternalRequest({ knownCompares }).length : 0
-    const bytes = data.length - knownBytes - ENVELOPE_SURPLUS_BYTES
+    const bytes = data.length - knownBytes - (1 + sizeOfInt(timeMs)) - ENVELOPE_SURPLUS_BYTES
     // A source's revision is a little larger than the request that wrote it. gRPC's limit applies.
     if (lane === 'client' && bytes > this.#options.maxRequestBytes && request.case !== 'standby') {
       return listener.onOutcome(TOO_LARGE)
@@ -308,8 +320,16 @@ export class Proposer {
       }
       this.#release(proposal)
       proposal.acceptedMs = this.#options.clock.nowMs()
+      if (proposal.acceptedMs - proposal.stampedMs >= RESTAMP_MS) this.#restamp(proposal)
       this.#offer(proposal)
     }
+  }
+
+  #restamp(proposal: Proposal): void {
+    if (proposal.type !== 'EntryNormal') return
+    const timeMs = this.#options.timeMs()
+    proposal.data = encodeInternalRequest({ ...decodeInternalRequest(proposal.data), timeMs })
+    proposal.stampedMs = proposal.acceptedMs
   }
 
   /** The leader rejected these messages, so their proposals are in no log. */

@@ -14,6 +14,7 @@ import { measureSeconds } from '../monitoring/measure.ts'
 import type { OperationCounts } from '../monitoring/metric-sources.ts'
 import type { Metrics } from '../monitoring/metrics.ts'
 import type { SlowRequests } from '../monitoring/slow-requests.ts'
+import type { ClusterTime } from '../cluster/cluster-time.ts'
 import type { Peers } from '../cluster/peers.ts'
 import type { Proposer } from '../consensus/proposer.ts'
 import type { RaftNode } from '../consensus/raft-node.ts'
@@ -28,6 +29,7 @@ import { Authentication } from './auth/authentication.ts'
 import { KeyAccess } from './auth/key-access.ts'
 import { ClusterService } from './cluster-service.ts'
 import { healthMethods } from './health-service.ts'
+import { HistoryService } from './history/history-service.ts'
 import { KvService, type OnRange } from './kv/kv-service.ts'
 import { LeaseService } from './lease/lease-service.ts'
 import { MaintenanceService } from './maintenance-service.ts'
@@ -45,6 +47,7 @@ export interface ServiceParts {
   readonly raftNode: RaftNode
   readonly leadership: Leadership
   readonly peers: Peers
+  readonly time: ClusterTime
   readonly proposer: Proposer
   readonly readIndex: ReadIndex
   readonly reads: SlicedReads
@@ -75,6 +78,7 @@ export class ClientServices {
   readonly #recipes: Recipes
   readonly #maintenance: MaintenanceService
   readonly #standby: StandbyService
+  readonly #history: HistoryService
 
   constructor(parts: ServiceParts, options: ServerOptions, requestTimeoutMs: number) {
     const { auth, leases } = parts.applier
@@ -91,6 +95,7 @@ export class ClientServices {
     this.cluster = newCluster(parts, options, requestTimeoutMs)
     this.#maintenance = newMaintenance(parts, options)
     this.#standby = new StandbyService(parts)
+    this.#history = new HistoryService({ ...parts, access })
   }
 
   methods(): ServiceMethod[] {
@@ -103,6 +108,7 @@ export class ClientServices {
       ...this.#recipes.methods(),
       ...this.authentication.methods(),
       ...this.#standby.methods(),
+      ...this.#history.methods(),
       ...healthMethods(),
     ]
   }

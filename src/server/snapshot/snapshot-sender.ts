@@ -178,7 +178,7 @@ export class SnapshotSender {
     checkpoint: Checkpoint,
     records: RecordView,
   ): OutgoingSnapshot {
-    const { state, memberId, logger } = this.#ports
+    const { applier, state, memberId, logger } = this.#ports
     const { appliedIndex, appliedTerm, confState } = checkpoint
     const snapshot = { index: appliedIndex, term: appliedTerm, confState }
     const bytes = state.bytesInUse
@@ -189,7 +189,7 @@ export class SnapshotSender {
     })
     return {
       message: { type: 'MsgSnap', from: memberId, to, term, snapshot },
-      checkpoint: encodeCheckpoint(checkpoint),
+      checkpoint: encodeCheckpoint({ ...checkpoint, stamps: applier.stamps.blocks() }),
       bytes,
       records: this.#counted(to, recordsUpTo(checkpoint.revision, records), bytes),
     }

@@ -11,6 +11,7 @@ import type { Applier } from '../apply/applier.ts'
 import { encodeCheckpoint } from '../apply/checkpoint.ts'
 import { Job } from '../job.ts'
 import { unmeasured, type Measure } from '../monitoring/measure.ts'
+import { StampSaver } from '../snapshot/saved-stamps.ts'
 import { Sweeper } from './sweeper.ts'
 
 /** The approximate limit on entries kept before a checkpoint, plus one checkpoint interval. */
@@ -42,6 +43,7 @@ export class Snapshotter {
   readonly #logger: Logger
   readonly #sweeper: Sweeper
   readonly #measure: Measure
+  readonly #stampSaver: StampSaver
   #durableIndex: number
   /** The size of all entries applied by this process. */
   #appliedBytes = 0
@@ -71,6 +73,7 @@ export class Snapshotter {
     this.#options = options
     this.#logger = logger
     this.#measure = measure
+    this.#stampSaver = new StampSaver(applier.stamps, state.stamps, logger)
     this.#durableIndex = applier.appliedIndex
   }
 
@@ -132,6 +135,9 @@ export class Snapshotter {
     const pending = this.#applier.beginCheckpoint()
     if (!pending.isReady()) await this.#sweeper.until(pending.isReady)
     const checkpoint = pending.finish()
+    const { stamps } = this.#applier
+    stamps.compact(checkpoint.compactedRevision)
+    if (stamps.lastRevision > 0) await this.#stampSaver.save()
     await this.#measure(() => this.#state.saveCheckpoint(encodeCheckpoint(checkpoint)))
     this.#durableIndex = mark.index
     this.#durableBytes = mark.bytes

@@ -41,7 +41,9 @@ export class MemoryTree<Database extends MemoryDatabase> {
         return bytes
       },
       names: async (directory) => {
-        const inner = [...databases.keys()].filter((path) => dirname(path) === directory)
+        const inner = [...databases.keys(), ...files.keys()].filter(
+          (path) => dirname(path) === directory,
+        )
         const names = inner.map((path) => basename(path))
         const own = databases.get(directory)
         if (own !== undefined) names.push(`${String(own.logNumber).padStart(6, '0')}.log`)
@@ -54,7 +56,8 @@ export class MemoryTree<Database extends MemoryDatabase> {
           moveEntries(files, from, to)
         }),
       remove: async (path) => {
-        if (this.below(path).length > 0) await write('remove', path, () => this.remove(path))
+        const exists = files.has(path) || this.below(path).length > 0
+        if (exists) await write('remove', path, () => this.remove(path))
       },
       read: async (path) => files.get(path),
       openOverwritable: async (path) => ({

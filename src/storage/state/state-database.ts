@@ -4,6 +4,7 @@
  *     state/               02 <key>   a record (record-codec.ts)
  *     state/checkpoint/    01, 02     the checkpoint, in two copies
  *     state/index                     the saved index, a file (checked-blocks.ts)
+ *     state/stamps-<n>                the times of revisions (stamp-files.ts)
  *
  * There are two databases because records are written in key order, so their tables never overlap
  * and need no merging. A table that also held a checkpoint copy would overlap all of them, and

@@ -20,10 +20,11 @@ import { fromPieces, toPieces } from './checked-blocks.ts'
 import { encodeCheckpoint } from './checkpoint-record.ts'
 import { FailStop } from '../fail-stop.ts'
 import { REAL_FILES } from '../files.ts'
-import type { Exported, StagedState, StateStore, StoreOptions } from '../ports.ts'
+import type { Exported, StagedState, StampFiles, StateStore, StoreOptions } from '../ports.ts'
 import { decodeRecord, RecordCodec, storedBound } from '../record-codec.ts'
 import { RecordFlusher } from './record-flusher.ts'
 import { LevelStagedState } from './staged-state.ts'
+import { stampFilesIn } from './stamp-files.ts'
 import { COPIES, INDEX_FILE, openStateDatabase, RECORDS, stateBytes } from './state-database.ts'
 import type { OpenedStateDatabase, StateDatabase } from './state-database.ts'
 import { StateDirectory } from './state-directory.ts'
@@ -80,6 +81,7 @@ async function openRecovered(
 }
 
 export class LevelStateStore implements StateStore {
+  readonly stamps: StampFiles
   readonly #directory: StateDirectory
   readonly #options: StoreOptions
   readonly #failStop: FailStop
@@ -104,6 +106,7 @@ export class LevelStateStore implements StateStore {
     { database, saved }: Extract<OpenedStateDatabase, { ok: true }>,
     options: StoreOptions,
   ) {
+    this.stamps = stampFilesIn(directory)
     this.#directory = directory
     this.#options = options
     this.#failStop = new FailStop(options.onFatal)

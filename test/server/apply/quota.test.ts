@@ -73,6 +73,7 @@ describe('the guard', () => {
       super(sink, {
         memberId: 'aa',
         clock,
+        timeMs: () => 1,
         timeoutMs: 1,
         maxRequestBytes: 1,
         firstRequestId: 1,

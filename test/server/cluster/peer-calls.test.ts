@@ -21,6 +21,7 @@ const NOBODY: PeerHandlers = {
   promote: UNUSED,
   compareState: UNUSED,
   readmit: UNUSED,
+  wallMs: () => 0,
 }
 
 /** Returns the peer calls of a member whose peer responds like this. */

@@ -56,6 +56,7 @@ function setUp(): SetUp {
   const proposer = new Proposer(sink, {
     memberId: MEMBER,
     clock,
+    timeMs: () => 1_800_000_000_000 + clock.nowMs(),
     timeoutMs: TIMEOUT_MS,
     maxRequestBytes: MAX_BYTES,
     firstRequestId: 500,

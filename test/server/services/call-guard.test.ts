@@ -153,6 +153,7 @@ describe('a member in quarantine', () => {
     ['/etcdserverpb.Watch/Watch', true],
     ['/etcdserverpb.Lease/LeaseTimeToLive', true],
     ['/v3lockpb.Lock/Lock', true],
+    ['/historypb.History/Changes', true],
     ['/v3electionpb.Election/Observe', true],
     ['/etcdserverpb.Maintenance/Status', false],
     ['/etcdserverpb.Maintenance/Alarm', false],

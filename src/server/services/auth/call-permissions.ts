@@ -13,6 +13,7 @@ import type {
 } from '../../../codec/etcdserverpb.ts'
 import type { HealthService } from '../../../codec/health.ts'
 import type { StandbyService } from '../../../codec/standbypb.ts'
+import type { HistoryService } from '../../../codec/historypb.ts'
 import type { ElectionService } from '../../../codec/v3electionpb.ts'
 import type { LockService } from '../../../codec/v3lockpb.ts'
 
@@ -46,6 +47,7 @@ export type CallPath =
   | PathsOf<typeof ClusterService>
   | PathsOf<typeof ElectionService>
   | PathsOf<typeof HealthService>
+  | PathsOf<typeof HistoryService>
   | PathsOf<typeof KVService>
   | PathsOf<typeof LeaseService>
   | PathsOf<typeof LockService>
@@ -111,6 +113,8 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/v3electionpb.Election/Leader': 'keys',
   '/v3electionpb.Election/Observe': 'keys',
   '/v3electionpb.Election/Resign': 'keys',
+  '/historypb.History/RevisionAt': 'user',
+  '/historypb.History/Changes': 'keys',
   '/quorate.Keys/folder': 'keys',
   '/quorate.Keys/history': 'keys',
   '/quorate.Keys/locks': 'user',

@@ -119,6 +119,10 @@ const ROWS: readonly Row[] = [
   ['standbypb.Standby/Prepare', {}, ROOT],
   ['standbypb.Standby/Promote', {}, ROOT],
   ['standbypb.Standby/ReleaseLeases', {}, ROOT],
+  ['historypb.History/RevisionAt', {}, ANY_USER],
+  ['historypb.History/Changes', one, READ_ONE],
+  ['historypb.History/Changes', all, READ_ALL],
+  ['historypb.History/Changes', beyond, ROOT],
   ['grpc.health.v1.Health/Check', {}, ANYBODY],
   ['grpc.health.v1.Health/Watch', {}, ANYBODY],
   // If allowed, this invalidates all tokens, so it comes last.

@@ -1,0 +1,151 @@
+/** `history`: lists when keys changed, and by whom. */
+
+import { isUtf8 } from 'node:buffer'
+import { once } from 'node:events'
+import { keyToBytes } from '../../base/key.ts'
+import { changePages, localTime, problemWith, revisionsAround } from '../../client/history.ts'
+import * as pb from '../../codec/historypb.ts'
+import type { Invocation } from '../command-spec.ts'
+import { leaseText, quote } from '../formats/go-text.ts'
+import { jsonText } from '../formats/json.ts'
+import { print, sizeText, warn } from '../output.ts'
+import { textOfKey } from '../raw-text.ts'
+import { rangeOf, type RangeArgs, type RangeFlags } from './request.ts'
+
+interface HistoryFlags extends RangeFlags {
+  readonly since?: number
+  readonly limit?: number
+}
+
+type HistoryInvocation = Invocation<RangeArgs, HistoryFlags>
+
+/** A line shows this many characters of a value. */
+const SHOWN_LENGTH = 32
+/** The server sends this much of each value, so that a change further in can still be shown. */
+const PREVIEW_BYTES = 1024
+/** The characters that are shown before the first difference between two values. */
+const CONTEXT_LENGTH = 12
+/** A longer cell does not widen its column. */
+const COLUMN_MAX = 48
+const HEADINGS = ['TIME', 'REVISION', 'USER', 'KEY', 'CHANGE']
+const PLAIN = /^[^\s"\\\p{C}]+$/u
+
+const { REQUEST, LEASE_EXPIRY } = pb.Change_Origin
+const { FOUND, COMPACTED, FUTURE } = pb.RevisionAtResponse_Result
+
+export async function history(invocation: HistoryInvocation): Promise<void> {
+  const { args, flags, client } = invocation
+  const isJson = flags.writeOut === 'json'
+  const range = rangeOf(args, flags)
+  const afterRevision = await startOf(invocation)
+  const maxValueBytes = isJson ? 0 : PREVIEW_BYTES
+  const widths = HEADINGS.map(() => 0)
+  let [count, compacted] = [0, 0]
+  const query = { ...range, afterRevision, limit: flags.limit, maxValueBytes }
+  for await (const { changes, more, compactRevision } of changePages(client, query)) {
+    const headings = count === 0 && changes.length > 0 ? [HEADINGS] : []
+    print(isJson ? changes.map(jsonOf) : aligned([...headings, ...changes.map(cellsOf)], widths))
+    count += changes.length
+    compacted = more ? 0 : compactRevision
+    if (process.stdout.writableNeedDrain) await once(process.stdout, 'drain')
+  }
+  if (count === 0 && !isJson) warn('no changes found')
+  if (flags.since === undefined && compacted > 1) {
+    warn(`the history before revision ${compacted} is compacted`)
+  }
+}
+
+/** Returns the last revision that is certainly older than `--since`, and warns if it is a guess. */
+async function startOf({ flags: { since }, client }: HistoryInvocation): Promise<number> {
+  if (since === undefined) return 0
+  const found = await revisionsAround(client, since - 1)
+  const { result, earliestRevision, latestRevision } = found
+  if (result === FUTURE) throw new Error(problemWith(found, since))
+  if (result === COMPACTED) warn(problemWith(found, since))
+  else if (result !== FOUND) {
+    warn(`changes up to revision ${latestRevision} may be older than ${localTime(since)}`)
+  }
+  return earliestRevision
+}
+
+function cellsOf(change: pb.Change): string[] {
+  const { key, revision, origin, timeMs, user } = change
+  const isExact = origin === REQUEST || origin === LEASE_EXPIRY
+  const time = timeMs === 0 ? 'unknown' : `${isExact ? '' : 'before '}${localTime(timeMs)}`
+  const author = !isExact ? 'unknown' : user === '' ? '-' : word(user)
+  return [time, String(revision), author, word(textOfKey(key)), changeText(change)]
+}
+
+function changeText({ value, previous, version, origin }: pb.Change): string {
+  if (value === undefined) {
+    const verb = origin === LEASE_EXPIRY ? 'lease expired' : 'deleted'
+    return previous === undefined ? verb : `${verb}, was ${valueText(previous)}`
+  }
+  if (previous === undefined) return `${version === 1 ? 'created' : 'set to'} ${valueText(value)}`
+  const [old, now] = [textOf(previous) ?? '', textOf(value) ?? '']
+  let same = 0
+  while (same < old.length && old[same] === now[same]) same++
+  const isHidden = same >= SHOWN_LENGTH - CONTEXT_LENGTH && old !== now
+  const start =
+    isHidden && Math.max(old.length, now.length) > SHOWN_LENGTH ? same - CONTEXT_LENGTH : 0
+  return `${valueText(previous, start)} → ${valueText(value, start)}`
+}
+
+/** Shows the part of a value from the character `start` on, and its size if that is not all. */
+function valueText(value: pb.Value, start = 0): string {
+  const text = textOf(value)
+  if (text === undefined) return `(binary, ${sizeText(value.totalBytes)})`
+  if (start === 0 && text.length <= SHOWN_LENGTH) return word(text)
+  const end = start + SHOWN_LENGTH
+  // Drop the halves of characters that the cut has split.
+  const part = text.slice(start, end).replaceAll(/\p{Cs}/gu, '')
+  const shown = `${start > 0 ? '…' : ''}${part}${end < text.length ? '…' : ''}`
+  return `${word(shown)} (${sizeText(value.totalBytes)})`
+}
+
+/** Returns undefined for a binary value. */
+function textOf({ data, totalBytes }: pb.Value): string | undefined {
+  // The server may have cut the value inside a character.
+  const cuts = data.length < totalBytes ? [0, 1, 2, 3] : [0]
+  const whole = cuts.map((cut) => data.subarray(0, data.length - cut)).find((part) => isUtf8(part))
+  return whole === undefined || whole.includes(0) ? undefined : Buffer.from(whole).toString()
+}
+
+/** Quotes text that is empty, or has spaces or characters that a terminal would act on. */
+function word(text: string): string {
+  if (PLAIN.test(text)) return text
+  // Single quotes keep JSON readable.
+  const quoted = quote(text)
+  return text.includes('"') && !text.includes("'")
+    ? `'${quoted.slice(1, -1).replaceAll('\\"', '"')}'`
+    : quoted
+}
+
+/** Pads the cells to `widths`, which grow as needed and carry over to the next page. */
+function aligned(rows: readonly (readonly string[])[], widths: number[]): string[] {
+  for (const row of rows) {
+    for (const [column, { length }] of row.entries()) {
+      if (length <= COLUMN_MAX) widths[column] = Math.max(widths[column] ?? 0, length)
+    }
+  }
+  const line = (row: readonly string[]): string =>
+    row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ')
+  return rows.map((row) => line(row).trimEnd())
+}
+
+function jsonOf(change: pb.Change): string {
+  const { key, revision, version, value, previous, origin, timeMs, user } = change
+  const time = timeMs === 0 ? undefined : (new Date(timeMs).toJSON() ?? undefined)
+  const lease = (value ?? previous)?.lease ?? 0n
+  return jsonText({
+    revision,
+    [origin === REQUEST || origin === LEASE_EXPIRY ? 'time' : 'time_before']: time,
+    user: user === '' ? undefined : user,
+    type: value !== undefined ? 'PUT' : origin === LEASE_EXPIRY ? 'EXPIRE' : 'DELETE',
+    key: keyToBytes(key),
+    version,
+    value: value?.data,
+    prev_value: previous?.data,
+    lease: lease === 0n ? undefined : leaseText(lease),
+  })
+}

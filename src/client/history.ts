@@ -1,0 +1,84 @@
+/** Reads when keys changed, and by whom, through Quorate's History service. */
+
+import * as pb from '../codec/historypb.ts'
+import { STATUS } from '../rpc/status.ts'
+import { CallError } from './client-call.ts'
+import type { EtcdClient } from './etcd-client.ts'
+
+type Client = Pick<EtcdClient, 'call'>
+
+const { FOUND, COMPACTED, AMBIGUOUS, FUTURE } = pb.RevisionAtResponse_Result
+
+/** Returns the revision that was the newest at a time. Throws unless that is certain. */
+export async function revisionAt(client: Client, timeMs: number): Promise<number> {
+  const found = await revisionsAround(client, timeMs)
+  if (found.result === FOUND) return found.latestRevision
+  throw new Error(problemWith(found, timeMs))
+}
+
+/** Like `revisionAt`, but returns the bounds of an uncertain revision instead of throwing. */
+export async function revisionsAround(
+  client: Client,
+  timeMs: number,
+): Promise<pb.RevisionAtResponse> {
+  const request = pb.encodeRevisionAtRequest({ timeMs: Math.floor(timeMs) })
+  return pb.decodeRevisionAtResponse(await call(client, pb.HistoryService.revisionAt, request))
+}
+
+/** Yields pages of changes, newest first. `limit` applies to all pages together. */
+export async function* changePages(
+  client: Client,
+  query: Omit<pb.ChangesRequestInput, 'beforeRevision' | 'beforeSubRevision'>,
+): AsyncGenerator<pb.ChangesResponse, void> {
+  for (let next: pb.ChangesRequestInput = query; ;) {
+    const request = pb.encodeChangesRequest(next)
+    const page = pb.decodeChangesResponse(await call(client, pb.HistoryService.changes, request))
+    yield page
+    const last = page.changes.at(-1)
+    if (!page.more || last === undefined || next.limit === page.changes.length) return
+    const limit = next.limit && next.limit - page.changes.length
+    next = { ...query, limit, beforeRevision: last.revision, beforeSubRevision: last.subRevision }
+  }
+}
+
+/** Explains a result other than FOUND in one sentence. */
+export function problemWith(found: pb.RevisionAtResponse, timeMs: number): string {
+  const { result, earliestRevision, latestRevision, knownTimeMs } = found
+  const time = localTime(timeMs)
+  if (result === FUTURE)
+    return `${time} is in the future; the cluster's time is ${localTime(knownTimeMs)}`
+  // Round up, so that the printed time works as an argument.
+  const known = localTime(Math.ceil(knownTimeMs / 1000) * 1000)
+  if (result === COMPACTED) {
+    return `the history at ${time} is compacted${knownTimeMs === 0 ? '' : `; it starts at ${known}`}`
+  }
+  const choice =
+    earliestRevision === latestRevision
+      ? `--rev ${latestRevision}`
+      : `--rev with one of ${earliestRevision} to ${latestRevision}`
+  if (result === AMBIGUOUS) return `a clock was set back around ${time}; use ${choice}`
+  const later = knownTimeMs === 0 ? '' : `, or a time from ${known} on`
+  return `the revisions around ${time} have no recorded time; use ${choice}${later}`
+}
+
+/** Formats a time in the local zone, such as `2025-03-01 09:41:30`. */
+export function localTime(timeMs: number): string {
+  const shifted = new Date(timeMs - new Date(timeMs).getTimezoneOffset() * 60_000)
+  return shifted.toJSON()?.slice(0, 19).replace('T', ' ') ?? `${timeMs} ms`
+}
+
+async function call(
+  client: Client,
+  { path }: { readonly path: string },
+  request: Uint8Array,
+): Promise<Uint8Array> {
+  try {
+    return await client.call(path, request)
+  } catch (error) {
+    if (!(error instanceof CallError) || error.code !== STATUS.UNIMPLEMENTED) throw error
+    const message =
+      'this server records no times of changes, because it is etcd or Quorate 0.2.0 or older; ' +
+      'use --rev with get or watch instead'
+    throw new Error(message, { cause: error })
+  }
+}

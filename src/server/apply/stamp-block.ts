@@ -1,0 +1,91 @@
+/** Revision stamps in blocks: the form in which they are kept, saved and sent to other members. */
+
+import { pack, unpack } from 'msgpackr'
+import { isBytes, isCount } from '../../base/field.ts'
+
+/** The author of a revision that deleted the keys of an expired lease. */
+export const EXPIRY = 0
+/** The author of revisions whose entries had no time. Their time is only an upper bound. */
+export const UNSTAMPED = 1
+
+/** A string is a user's name, which is empty while authentication is off. */
+export type Author = string | typeof EXPIRY | typeof UNSTAMPED
+
+/** Consecutive revisions with the same time and author. */
+export interface Run {
+  readonly first: number
+  last: number
+  /** Unix milliseconds. */
+  readonly timeMs: number
+  readonly author: Author
+}
+
+/** Consecutive runs. The numbers summarize `bytes`, so that a search can skip the block. */
+export type StampBlock = readonly [
+  first: number,
+  last: number,
+  earliestMs: number,
+  latestMs: number,
+  bytes: Uint8Array,
+]
+
+/** `runs` must not be empty. Each costs three to seven bytes. */
+export function blockOf(runs: readonly Run[]): StampBlock {
+  const authors = new Map<Author, number>()
+  const numbers: number[] = []
+  const times = runs.map(({ timeMs }) => timeMs)
+  const earliestMs = Math.min(...times)
+  let previousMs = earliestMs
+  for (const { first, last, timeMs, author } of runs) {
+    const position = authors.get(author) ?? authors.size
+    authors.set(author, position)
+    numbers.push(last - first, timeMs - previousMs, position)
+    previousMs = timeMs
+  }
+  // Copy the bytes, which are a view of the packer's large buffer.
+  const bytes = new Uint8Array(pack([[...authors.keys()], numbers]))
+  return [runs[0]?.first ?? 0, runs.at(-1)?.last ?? 0, earliestMs, Math.max(...times), bytes]
+}
+
+/** Returns no runs if the bytes are invalid. The times of those revisions are then unknown. */
+export function runsOf([start, end, earliestMs, , bytes]: StampBlock): Run[] {
+  const [authors, numbers] = listIn(bytes)
+  if (!Array.isArray(authors) || !authors.every(isAuthor)) return []
+  if (!Array.isArray(numbers) || !numbers.every(Number.isSafeInteger)) return []
+  const runs: Run[] = []
+  let [first, timeMs] = [start, earliestMs]
+  for (let at = 0; at < numbers.length; at += 3) {
+    const [more = -1, afterMs = 0, position = -1] = numbers.slice(at, at + 3) as number[]
+    const author = authors[position]
+    if (author === undefined || more < 0) return []
+    timeMs += afterMs
+    runs.push({ first, last: first + more, timeMs, author })
+    first += more + 1
+  }
+  return first === end + 1 ? runs : []
+}
+
+export function encodeBlocks(blocks: readonly StampBlock[]): Uint8Array {
+  return pack(blocks)
+}
+
+export function decodeBlocks(bytes: Uint8Array): StampBlock[] {
+  return listIn(bytes).filter(isStampBlock)
+}
+
+export function isStampBlock(value: unknown): value is StampBlock {
+  return Array.isArray(value) && isBytes(value[4]) && value.slice(0, 4).every(isCount)
+}
+
+function isAuthor(value: unknown): value is Author {
+  return typeof value === 'string' || value === EXPIRY || value === UNSTAMPED
+}
+
+function listIn(bytes: Uint8Array): unknown[] {
+  try {
+    const value: unknown = unpack(bytes)
+    return Array.isArray(value) ? value : []
+  } catch {
+    return []
+  }
+}

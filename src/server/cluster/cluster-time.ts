@@ -1,0 +1,90 @@
+/**
+ * The time with which this member stamps its proposals: its own wall clock, unless a majority of
+ * the members contradict it. One wrong clock among three therefore stamps no wrong time.
+ */
+
+import type { Clock, Logger } from '../../base/ports.ts'
+import type { MemberId } from '../../raft/types.ts'
+import { inBackground } from '../job.ts'
+
+const POLL_MS = 10_000
+/** A slower response says too little about the other clock. */
+const ROUND_TRIP_MAX_MS = 1000
+/** Smaller differences may be errors of measurement. */
+const SKEW_MIN_MS = 500
+const SKEW_WARNING_MS = 2000
+
+export interface ClusterTimePorts {
+  readonly clock: Clock
+  readonly wallMs: () => number
+  readonly logger: Logger
+}
+
+export interface OtherClocks {
+  readonly ids: readonly MemberId[]
+  readonly isConnected: (id: MemberId) => boolean
+  readonly read: (id: MemberId) => Promise<number | undefined>
+}
+
+interface Reading {
+  readonly askedMs: number
+  /** The member's wall time minus our monotonic time, which stays valid if our clock is set. */
+  readonly offsetMs: number | undefined
+}
+
+export class ClusterTime {
+  readonly #ports: ClusterTimePorts
+  readonly #readings = new Map<MemberId, Reading>()
+  /** Added to the wall clock. */
+  #correctionMs = 0
+
+  constructor(ports: ClusterTimePorts) {
+    this.#ports = ports
+  }
+
+  /** Whole Unix milliseconds. */
+  nowMs(): number {
+    return Math.floor(this.#ports.wallMs() + this.#correctionMs)
+  }
+
+  /** Runs on every heartbeat. */
+  tick(others: OtherClocks): void {
+    const nowMs = this.#ports.clock.nowMs()
+    for (const id of this.#readings.keys()) if (!others.ids.includes(id)) this.#readings.delete(id)
+    for (const id of others.ids) {
+      const { askedMs = -Infinity, offsetMs } = this.#readings.get(id) ?? {}
+      if (nowMs - askedMs < POLL_MS || !others.isConnected(id)) continue
+      this.#readings.set(id, { askedMs: nowMs, offsetMs })
+      inBackground('reading the clock of a member', this.#read(id, others, nowMs))
+    }
+    this.#correct(others.ids.length)
+  }
+
+  async #read(id: MemberId, others: OtherClocks, askedMs: number): Promise<void> {
+    const wallMs = await others.read(id)
+    const tookMs = this.#ports.clock.nowMs() - askedMs
+    if (wallMs === undefined || tookMs > ROUND_TRIP_MAX_MS) return
+    this.#readings.set(id, { askedMs, offsetMs: wallMs - askedMs - tookMs / 2 })
+    this.#correct(others.ids.length)
+  }
+
+  /** Moves the time just far enough that no majority is ahead of it or behind it. */
+  #correct(otherCount: number): void {
+    const { clock, wallMs, logger } = this.#ports
+    const ownMs = wallMs() - clock.nowMs()
+    const leads = [...this.#readings.values()]
+      .flatMap(({ offsetMs }) => (offsetMs === undefined ? [] : [offsetMs - ownMs]))
+      .toSorted((a, b) => a - b)
+    const majority = Math.floor((otherCount + 1) / 2) + 1
+    const leadMs = Math.max(0, leads.at(-majority) ?? 0) + Math.min(0, leads[majority - 1] ?? 0)
+    const correctionMs = Math.abs(leadMs) < SKEW_MIN_MS ? 0 : leadMs
+    if (
+      Math.abs(correctionMs) > SKEW_WARNING_MS &&
+      Math.abs(this.#correctionMs) <= SKEW_WARNING_MS
+    ) {
+      const fields = { 'ahead-ms': Math.round(-correctionMs) }
+      logger.warn("this member's clock differs from the majority's; check its time service", fields)
+    }
+    this.#correctionMs = correctionMs
+  }
+}

@@ -1,0 +1,144 @@
+/** The History service: when keys changed, and by whom. Its reads are linearizable. */
+
+import { keyRange } from '../../../base/key-range.ts'
+import * as pb from '../../../codec/historypb.ts'
+import { leaseOf, valueOf } from '../../../mvcc/kv.ts'
+import { pastChanges } from '../../../mvcc/past-changes.ts'
+import type { Revision } from '../../../mvcc/revision.ts'
+import type { PastChange } from '../../../mvcc/store.ts'
+import type { Applier } from '../../apply/applier.ts'
+import { EXPIRY, UNSTAMPED, type Run } from '../../apply/stamp-block.ts'
+import type { ClientCall } from '../../caller.ts'
+import type { ClusterTime } from '../../cluster/cluster-time.ts'
+import type { ReadIndex } from '../../consensus/read-index.ts'
+import type { ResponseHeaders } from '../../consensus/response-header.ts'
+import type { SlicedReads, Yield } from '../../consensus/sliced-reads.ts'
+import { etcdError } from '../../errors.ts'
+import type { KeyAccess } from '../auth/key-access.ts'
+import { read, unary, type ServiceMethod } from '../rpc.ts'
+import { findRevision } from './revision-search.ts'
+
+const PAGE_CHANGES = 5000
+/** A page ends with the change that exceeds this many bytes of keys and values. */
+const PAGE_BYTES = 1024 * 1024
+/** A page also ends once this many bytes have been read, however few of them it holds. */
+const READ_BYTES_MAX = 64 * 1024 * 1024
+const SLICE_BYTES = 256 * 1024
+const SLICE_CHANGES = 100
+
+export interface HistoryPorts {
+  readonly applier: Pick<Applier, 'store' | 'stamps'>
+  readonly time: Pick<ClusterTime, 'nowMs'>
+  readonly readIndex: Pick<ReadIndex, 'wait'>
+  readonly reads: SlicedReads
+  readonly headers: ResponseHeaders
+  readonly access: KeyAccess
+}
+
+export class HistoryService {
+  readonly #ports: HistoryPorts
+
+  constructor(ports: HistoryPorts) {
+    this.#ports = ports
+  }
+
+  methods(): ServiceMethod[] {
+    return [
+      unary(pb.HistoryService.revisionAt, (request) => this.#revisionAt(request)),
+      read(pb.HistoryService.changes, (request, call) => this.#changes(request, call)),
+    ]
+  }
+
+  async #revisionAt({ timeMs }: pb.RevisionAtRequest): Promise<pb.RevisionAtResponseInput> {
+    const { applier, time, headers } = this.#ports
+    const { stamps, store } = applier
+    await this.#catchUp()
+    const found = findRevision(stamps, store, timeMs, time.nowMs())
+    return { header: headers.at(store.currentRevision), ...found }
+  }
+
+  async #changes(request: pb.ChangesRequest, call: ClientCall): Promise<pb.ChangesResponseInput> {
+    const { applier, reads, access } = this.#ports
+    if (request.key === '') throw etcdError('empty-key')
+    await this.#catchUp()
+    return reads.run(call, async (yieldTurn) => {
+      access.check({ case: 'range', value: request }, call)
+      const pin = applier.store.pin(applier.store.compactedRevision)
+      try {
+        return await this.#page(request, pin.revision, yieldTurn)
+      } finally {
+        pin.release()
+      }
+    })
+  }
+
+  async #catchUp(): Promise<void> {
+    const outcome = await this.#ports.readIndex.wait()
+    if (outcome !== 'ready') throw etcdError(outcome)
+  }
+
+  async #page(
+    request: pb.ChangesRequest,
+    compacted: number,
+    yieldTurn: Yield,
+  ): Promise<pb.ChangesResponseInput> {
+    const { store } = this.#ports.applier
+    const { key, rangeEnd, afterRevision: after, beforeRevision, beforeSubRevision } = request
+    const revision = store.currentRevision
+    const limit = request.limit > 0 ? Math.min(request.limit, PAGE_CHANGES) : PAGE_CHANGES
+    const before =
+      beforeRevision > 0 && beforeRevision <= revision
+        ? { main: beforeRevision, sub: beforeSubRevision }
+        : { main: revision, sub: Infinity }
+    const query = { range: keyRange(key, rangeEnd), after, before, max: limit + 1, compacted }
+    const found = await pastChanges(store.index, query, yieldTurn)
+    const valueBytes = request.maxValueBytes > 0 ? request.maxValueBytes : Infinity
+    const changes = await this.#describeAll(found.slice(0, limit), valueBytes, yieldTurn)
+    return {
+      header: this.#ports.headers.at(revision),
+      changes,
+      more: found.length > changes.length,
+      compactRevision: Math.max(0, compacted),
+    }
+  }
+
+  async #describeAll(
+    found: readonly PastChange[],
+    valueBytes: number,
+    yieldTurn: Yield,
+  ): Promise<pb.ChangeInput[]> {
+    const changes: pb.ChangeInput[] = []
+    let [pageBytes, readBytes, yieldedBytes] = [0, 0, 0]
+    const valueAt = (revision: Revision): pb.Value => {
+      const record = this.#ports.applier.store.recordOnce(revision)
+      const whole = valueOf(record)
+      // Copy a part, which would otherwise keep the whole record in memory.
+      const data = whole.length > valueBytes ? new Uint8Array(whole.subarray(0, valueBytes)) : whole
+      readBytes += record.length
+      pageBytes += data.length
+      return { data, totalBytes: whole.length, lease: leaseOf(record) }
+    }
+    for (const change of found) {
+      if (pageBytes > PAGE_BYTES || readBytes > READ_BYTES_MAX) break
+      const { key, main, sub, version, previous } = change
+      pageBytes += key.length
+      changes.push({
+        ...{ key, revision: main, subRevision: sub, version },
+        value: version === 0 ? undefined : valueAt(change),
+        previous: previous && valueAt(previous),
+        ...originOf(this.#ports.applier.stamps.get(main)),
+      })
+      if (readBytes - yieldedBytes < SLICE_BYTES && changes.length % SLICE_CHANGES !== 0) continue
+      yieldedBytes = readBytes
+      await yieldTurn()
+    }
+    return changes
+  }
+}
+
+function originOf(run: Run | undefined): Pick<pb.ChangeInput, 'origin' | 'timeMs' | 'user'> {
+  const { author = UNSTAMPED, timeMs } = run ?? {}
+  if (author === UNSTAMPED) return { origin: pb.Change_Origin.UNKNOWN, timeMs }
+  if (author === EXPIRY) return { origin: pb.Change_Origin.LEASE_EXPIRY, timeMs }
+  return { origin: pb.Change_Origin.REQUEST, timeMs, user: author }
+}

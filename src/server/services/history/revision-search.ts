@@ -1,0 +1,67 @@
+/**
+ * Finds the revision that was the newest at a time. It looks from both sides, and names a revision
+ * only if the two meet:
+ *
+ *     revision    7      8      9      10
+ *     time        9:40   9:41   9:43   9:44       at 9:42:  8 is the last before, 9 the first after
+ *
+ * They leave a gap where times are unknown, and they cross where a clock was set back.
+ */
+
+import { RevisionAtResponse_Result as Result } from '../../../codec/historypb.ts'
+import type { Store } from '../../../mvcc/store.ts'
+import { CLOCK_TOLERANCE_MS, type RevisionStamps } from '../../apply/revision-stamps.ts'
+import { runsOf, UNSTAMPED, type Run, type StampBlock } from '../../apply/stamp-block.ts'
+
+export interface FoundRevision {
+  readonly result: Result
+  readonly earliestRevision: number
+  readonly latestRevision: number
+  readonly knownTimeMs: number
+}
+
+export function findRevision(
+  stamps: RevisionStamps,
+  store: Pick<Store, 'currentRevision' | 'compactedRevision'>,
+  timeMs: number,
+  nowMs: number,
+): FoundRevision {
+  const { currentRevision: current, compactedRevision: compacted } = store
+  const horizonMs = nowMs + CLOCK_TOLERANCE_MS
+  if (timeMs > horizonMs) return found(Result.FUTURE, current, current, nowMs)
+  const blocks = stamps.blocks().filter(([, last]) => last >= compacted)
+  const isKept = ({ last }: Run): boolean => last >= compacted
+  // A stamp in the future is certainly wrong, so it counts as unknown.
+  const isLater = (run: Run): boolean => run.timeMs > timeMs && run.timeMs <= horizonMs
+  const later = blocks.filter(([, , fromMs, untilMs]) => untilMs > timeMs && fromMs <= horizonMs)
+  const after = firstRun(later, (run) => isKept(run) && isLater(run) && run.author !== UNSTAMPED)
+  const earlier = blocks.filter(([, , fromMs]) => fromMs <= timeMs)
+  const before = lastRun(earlier, (run) => isKept(run) && run.timeMs <= timeMs)
+  const earliest = before?.last ?? 1
+  const latest = after === undefined ? current : after.first - 1
+  if (earliest > latest) return found(Result.AMBIGUOUS, Math.max(latest, compacted), earliest)
+  if (earliest === latest && latest >= compacted) return found(Result.FOUND, latest, latest)
+  const known = firstRun(later, (run) => run.last >= Math.max(compacted, latest) && isLater(run))
+  if (latest < compacted) return found(Result.COMPACTED, latest, latest, known?.timeMs)
+  return found(Result.UNKNOWN, Math.max(earliest, compacted), latest, known?.timeMs)
+}
+
+function found(result: Result, earliest: number, latest: number, knownTimeMs = 0): FoundRevision {
+  return { result, earliestRevision: earliest, latestRevision: latest, knownTimeMs }
+}
+
+function firstRun(blocks: readonly StampBlock[], fits: (run: Run) => boolean): Run | undefined {
+  for (const block of blocks) {
+    const run = runsOf(block).find(fits)
+    if (run !== undefined) return run
+  }
+  return undefined
+}
+
+function lastRun(blocks: readonly StampBlock[], fits: (run: Run) => boolean): Run | undefined {
+  for (const block of blocks.toReversed()) {
+    const run = runsOf(block).findLast(fits)
+    if (run !== undefined) return run
+  }
+  return undefined
+}
