@@ -2,7 +2,7 @@
 
 import { reasonOf } from '../../base/reason.ts'
 import { Lag } from '../import/lag.ts'
-import { grouped } from '../output.ts'
+import { counted } from '../output.ts'
 import { isRefusal, isTemporary, type StandbyPorts } from './ports.ts'
 import { BrokenStandby, Replicator } from './replicator.ts'
 
@@ -44,6 +44,7 @@ export class Follower {
   async run(): Promise<'promoted' | 'stopped'> {
     const replicator = this.#replicator
     const { signal } = this.#ended
+    // A cluster that is no standby at the start may be the wrong one.
     let hasStarted = false
     try {
       await this.#repeat(async () => {
@@ -123,8 +124,8 @@ export class Follower {
       this.#reportedAtMs = askedMs
       const { revisions, seconds } = this.lag
       report(
-        `at revision ${this.#replicator.revision}; lag: ${grouped(revisions)} revisions, ` +
-          `${seconds.toFixed(1)} s; margin to the source's compaction: ${grouped(this.margin)} revisions`,
+        `at revision ${this.#replicator.revision}; lag: ${seconds.toFixed(1)} s, ${counted(revisions, 'revision')}; ` +
+          `margin to the source's compaction: ${counted(this.margin, 'revision')}`,
       )
     }
     return SAMPLE_MS

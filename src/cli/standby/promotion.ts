@@ -104,6 +104,10 @@ class Attempt {
     await replicator.checkSource()
     await replicator.copyUsers(false)
     await replicator.copyRevisions(await this.#sourceRevision(), this.#signal)
+    await replicator.copyCompaction().catch((error: unknown) => {
+      // A killed attempt has left its fence. The comparison finds the compaction too.
+      if (!isRefusal(error, 'corrupt')) throw error
+    })
   }
 
   /** Throws if the source has an alarm that this standby did not raise. */
@@ -132,7 +136,7 @@ class Attempt {
     const revision = await this.#sourceRevision(true)
     await replicator.copyRevisions(revision, this.#signal)
     const leases = await replicator.copyLeases(true)
-    const { verdict } = await replicator.compare(this.#signal)
+    const { verdict } = await replicator.compareNow()
     if (verdict !== 'equal') {
       const what = verdict === 'different' ? 'hashes' : 'compactions'
       throw new Difference(`the ${what} of source and standby differ at revision ${revision}`)

@@ -6,6 +6,7 @@
 import { UNKNOWN_LEASE_TTL } from '../../client/lease-queries.ts'
 import { FeedBreak, type WholeRevision } from '../../client/revision-feed.ts'
 import type { AppendRequestInput, LeaseTtl, StandbyStatus } from '../../codec/standbypb.ts'
+import type { HistoryHash } from '../../mvcc/recent-hashes.ts'
 import { MANY_KEYS } from '../../server/apply/many-keys.ts'
 import { condensedChanges, keyChangeOf } from './key-changes.ts'
 import { isRefusal, type AuthMark, type StandbyPorts } from './ports.ts'
@@ -39,6 +40,8 @@ export class Replicator {
   readonly #limits: typeof REQUEST_LIMITS
   /** The standby's revision, as far as it is known. */
   #revision = 0
+  /** The last revision that the source has sent to this process. */
+  #fedRevision = 0
   /** Leases that the standby probably has. */
   #leases = new Set<bigint>()
   /** Appends run one at a time, because each names the revision that the last one left. */
@@ -72,9 +75,23 @@ export class Replicator {
 
   /** Copies revisions until the standby has reached `last`, or `signal` aborts. */
   async copyRevisions(last: number, signal: AbortSignal): Promise<void> {
+    for (;;) {
+      try {
+        return await this.#follow(last, signal)
+      } catch (error) {
+        if (!(error instanceof FeedBreak)) throw error
+        // Another follower may have taken the standby past the compaction.
+        const hasMoved =
+          error.kind === 'compacted' && (await this.#status()).revision > this.#fedRevision
+        if (!hasMoved) throw new BrokenStandby(error.message)
+      }
+    }
+  }
+
+  async #follow(last: number, signal: AbortSignal): Promise<void> {
     const { source, standby } = this.#ports
     const { revision, source: clusterId } = await this.#status(true)
-    this.#revision = revision
+    this.#revision = this.#fedRevision = revision
     if (revision >= last) return
     const from = { revision, clusterId, records: await standby.recordsAt(revision) }
     const failed = new AbortController()
@@ -90,6 +107,7 @@ export class Replicator {
     }
     try {
       for await (const batch of source.follow(from, AbortSignal.any([signal, failed.signal]))) {
+        this.#fedRevision = batch.revision
         for (const whole of batch.revisions) {
           queue.push(whole)
           queuedBytes += bytesOf(whole)
@@ -99,8 +117,6 @@ export class Replicator {
         if (batch.revision >= last) break
         if (queuedBytes > READ_AHEAD_BYTES) await writing
       }
-    } catch (error) {
-      throw error instanceof FeedBreak ? new BrokenStandby(error.message) : error
     } finally {
       await writing
     }
@@ -164,11 +180,16 @@ export class Replicator {
     }
     await this.#compact(status, compactRevision)
     // At the compacted revision, a server may repeat a hash from before the compaction.
-    const ours = await standby.hash(revision === compactRevision ? 0 : revision)
-    if (ours.hashRevision !== revision || ours.compactRevision !== compactRevision) {
-      return { verdict: 'unknown' }
-    }
-    return { verdict: ours.hash === theirs.hash ? 'equal' : 'different', revision }
+    return comparisonOf(theirs, await standby.hash(revision === compactRevision ? 0 : revision))
+  }
+
+  /** Like `compare`, in half the time, for a fenced source that the standby has caught up with. */
+  async compareNow(): Promise<Comparison> {
+    const { source, standby } = this.#ports
+    const status = await this.#status()
+    const [theirs, ours] = await Promise.all([source.hash(), standby.hash(0)])
+    await this.#compact(status, theirs.compactRevision)
+    return comparisonOf(theirs, ours)
   }
 
   async #status(withLeases = false): Promise<StandbyStatus> {
@@ -245,6 +266,14 @@ export class Replicator {
     this.#lastAppend = done.catch(() => undefined)
     return done
   }
+}
+
+function comparisonOf(theirs: HistoryHash, ours: HistoryHash): Comparison {
+  const { hashRevision: revision, compactRevision } = theirs
+  if (ours.hashRevision !== revision || ours.compactRevision !== compactRevision) {
+    return { verdict: 'unknown' }
+  }
+  return { verdict: ours.hash === theirs.hash ? 'equal' : 'different', revision }
 }
 
 /** Returns 0 if even the revision at `start` is too large. */

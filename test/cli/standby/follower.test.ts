@@ -80,7 +80,7 @@ test('copies leases without keys and compactions, and reports its lag and margin
   const page = await standbyMetrics(follower, ports.nowMs).metrics()
   expect(page).toContain('quorate_standby_compaction_margin_revisions 2\n')
   expect(page).toContain('quorate_standby_lag_revisions 0\n')
-  expect(ports.reports.join()).toMatch(/at revision \d; lag: \d revisions, .* margin to the source/)
+  expect(ports.reports.join()).toMatch(/at revision \d; lag: .* margin to the source/)
 })
 
 test("follows when the source turns authentication on, with the source's login", async () => {
@@ -110,6 +110,23 @@ test('says what to do when a compaction has overtaken the standby', async () => 
   await put(from, 'b')
   await from.ok('KV.Compact', { revision: 3 })
   expect(await follow(ports).ended).toMatch(/compacted .* remove their data directories.* --create/)
+})
+
+test('is not overtaken by a compaction that another follower has passed', async () => {
+  const { from, to, ports } = await pair()
+  const recordsAt = async (revision: number) => {
+    if (revision > 2) return undefined
+    await put(from, 'b')
+    await new Replicator(ports).copyRevisions(3, NEVER)
+    await from.ok('KV.Compact', { revision: 3 })
+    await put(from, 'c')
+    return undefined
+  }
+  await new Replicator({ ...ports, standby: { ...ports.standby, recordsAt } }).copyRevisions(
+    4,
+    NEVER,
+  )
+  expect(await hashOf(to)).toMatchObject({ revision: '4' })
 })
 
 test('copies nothing from another cluster, or from a source that has gone back', async () => {

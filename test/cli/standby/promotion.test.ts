@@ -66,11 +66,12 @@ function hanging(): { call: () => Promise<never>; reached: Promise<void> } {
 }
 
 describe('a promotion', () => {
-  test('takes the writes and leases that arrive just before the fence', async () => {
+  test('takes the writes, leases and compactions that arrive just before the fence', async () => {
     const { from, to, ports, run, writable } = await pair()
     const setFence: Source['setFence'] = async (...args) => {
       await put(from, 'late')
       await from.ok('Lease.LeaseGrant', { ID: 2, TTL: 77 })
+      await from.ok('KV.Compact', { revision: 2 })
       await ports.source.setFence(...args)
       await from.ok('Auth.RoleAdd', { name: 'behind-the-fence' })
     }

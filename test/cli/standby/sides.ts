@@ -10,6 +10,7 @@ import type { StandbyPorts } from '../../../src/cli/standby/ports.ts'
 import { withClient } from '../../../src/client/endpoints.ts'
 import type { ClientOptions } from '../../../src/client/etcd-client.ts'
 import { startServer, type Server, type ServerOptions } from '../../../src/embed.ts'
+import { deferred } from '../../support/deferred.ts'
 import { freePort } from '../../support/free-port.ts'
 import { GrpcClient, type Message } from '../../support/grpc-client.ts'
 import { PATIENCE_MS } from '../../support/patience.ts'
@@ -74,7 +75,7 @@ export function portsOf(
   user?: ClientOptions['user'],
 ): TestPorts {
   const reports: string[] = []
-  const { promise, resolve } = deferredEnd()
+  const { promise, resolve } = deferred<void>()
   let real!: StandbyPorts
   const closed = withPorts(optionsOf(source, user), optionsOf(standby), (ports) => {
     real = ports
@@ -86,12 +87,6 @@ export function portsOf(
   })
   const sleep: StandbyPorts['sleep'] = (ms, signal) => real.sleep(ms / 10, signal)
   return { ...real, sleep, reports, report: (text) => void reports.push(text) }
-}
-
-function deferredEnd(): { promise: Promise<void>; resolve: () => void } {
-  let resolve = (): void => undefined
-  const promise = new Promise<void>((done) => (resolve = done))
-  return { promise, resolve }
 }
 
 export function put(client: GrpcClient, key: string, lease = 0): Promise<Message> {
