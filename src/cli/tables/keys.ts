@@ -6,10 +6,11 @@ import {
   parseDecimal,
   parseInt64,
   parseLeaseId,
+  parseNonEmpty,
   parseRevision,
   parseWholeNumber,
 } from '../value-parsers.ts'
-import { CONSISTENCY, KEY, RANGE_END, RANGE_FLAGS, WITH_FIELDS } from './shared.ts'
+import { CONSISTENCY, KEY, RANGE_END, RANGE_FLAGS, S3_ENDPOINT, WITH_FIELDS } from './shared.ts'
 
 const keys = () => import('../actions/keys.ts')
 
@@ -149,6 +150,14 @@ A request is a put, get or del, with the flags of that command.`,
     flags: [
       { syntax: '--prefix', help: 'all keys that start with the key' },
       { syntax: '--rev <revision>', help: 'go back to this revision', parse: parseRevision },
+      { syntax: '--at <time>', help: `go back to this time: ${TIME_FORMS}`, parse: parseTimeFlag },
+      {
+        syntax: '--from <backup>',
+        help: 'read the past from a backup folder, s3://bucket/prefix or a snapshot file',
+        kind: 'file',
+        parse: parseNonEmpty,
+      },
+      S3_ENDPOINT,
       { syntax: '--dry-run', help: 'only show the difference' },
       { syntax: '-y, --yes', help: 'do not ask; required without a terminal' },
     ],

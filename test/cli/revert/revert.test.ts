@@ -1,6 +1,7 @@
 /** Runs `quorate revert` against servers in this process, and against etcd. */
 
 import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Input } from '../../../src/cli/input.ts'
@@ -11,9 +12,12 @@ import { RemoteKeys } from '../../../src/client/revert/remote-keys.ts'
 import { startCluster, startServer, type Server, type ServerOptions } from '../../../src/embed.ts'
 import { STATUS } from '../../../src/rpc/status.ts'
 import { PasswordThreads } from '../../../src/server/services/auth/password-threads.ts'
+import { sectionOf } from '../../docs/pages.ts'
 import { GrpcClient, type Message } from '../../support/grpc-client.ts'
 import { findEtcd, isMissing, programOf, suiteName } from '../../support/programs.ts'
+import { temporaryDirectory } from '../../support/storage.ts'
 import { TestBed } from '../../support/test-bed.ts'
+import { Recording, Source } from '../backup/recording.ts'
 import { runInProcess } from '../in-process.ts'
 
 /** A cluster with a client for setting the scene. */
@@ -269,6 +273,7 @@ test('stops with one sentence when the past is compacted during the prompt', asy
 
 test.each([
   ['/f/', 2, 'with --rev or --at'],
+  ['/f/ --rev 1 --at 1m', 2, 'cannot be used together'],
   ['/f/ --rev 0', 2, 'Revisions start at 1'],
   ['/f/ --rev -1', 2, 'not a whole number'],
   [' --rev 1', 2, 'the key is empty'],
@@ -299,6 +304,53 @@ test("needs the user's permission to read and to write", async () => {
   expect(await as('none')).toBe('Error: etcdserver: permission denied\n')
   expect(await as('read')).toMatch(/reverting 0 of 3 keys: etcdserver: permission denied\n$/)
   expect(await as('readwrite')).toMatch(/Reverted 3 keys.\n.* --user readwrite\n$/)
+})
+
+test('the recipe in docs/undo.md brings back a folder that was deleted at 9:41', async () => {
+  const setClock = (time: string): unknown => vi.setSystemTime(new Date(`2025-03-01T${time}`))
+  onTestFinished(() => void vi.useRealTimers())
+  setClock('09:20:00')
+  const scene = await newScene({})
+  await scene.put('/config/level', 'warn')
+  const backups = await temporaryDirectory()
+  const recording = await Recording.start(new Source([scene.endpoints]), backups)
+  setClock('09:30:00')
+  await recording.stored(await scene.put('/config/size', '5'))
+  setClock('09:41:20')
+  await scene.run('del /config/ --prefix')
+  await recording.stored(4)
+  setClock('09:50:00')
+  onPrompt(async () => 'y\n')
+  const recipe = sectionOf('docs/undo.md', 'Somebody deleted /config at 9:41')
+  const [history = '', revert = '', fromBackup = ''] = recipe.match(/(?<=^quorate ).*/gm) ?? []
+  expect((await scene.run(history)).output).toMatch(/09:41:20 .* \/config\/level +deleted/)
+  expect((await scene.run(revert)).code).toBe(0)
+  const values = async (): Promise<string> =>
+    (await scene.run('get /config/ --prefix --print-value-only')).output
+  expect(await values()).toBe('warn\n5\n')
+
+  const revision = await scene.put('/config/level', 'lost')
+  await scene.run('del /config/size')
+  await recording.stored(revision + 1)
+  await scene.run(`compaction ${revision}`)
+  expect((await scene.run(revert)).output).toContain('compacted')
+  expect((await scene.run(fromBackup.replace('backups', backups))).code).toBe(0)
+  expect(await values()).toBe('warn\n5\n')
+})
+
+test("reverts to one snapshot file, of another cluster's revisions", async () => {
+  const scene = await newScene()
+  const revision = await scene.deletedFolder(1200)
+  const file = join(await temporaryDirectory(), 'saved.db')
+  await scene.run(`snapshot save ${file}`)
+  const other = await newScene({})
+  await other.put('/f/extra', '1')
+  const line = `revert /f/ --prefix --from ${file}`
+  expect((await other.run(`${line} --dry-run`)).output).toContain('\n1 key to delete.\n')
+  expect((await other.run(`${line} --rev ${revision} --yes`)).output).toContain('Reverted 1,201')
+  expect(await other.count()).toBe(1200)
+  const missing = await other.run(`${line}.none --yes`)
+  expect([missing.code, await other.count()]).toEqual([1, 1200])
 })
 
 const etcd = findEtcd()
