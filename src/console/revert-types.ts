@@ -14,8 +14,11 @@ export interface RevertRequest {
   readonly after?: string
 }
 
-/** The first three are written. `denied` means that the user may not write the key. */
-export const KINDS = ['restore', 'change', 'delete', 'conflict', 'leased', 'denied'] as const
+/**
+ * In the order of a preview, the most harmful first. The first three are written. `denied` means
+ * that the user may not write the key.
+ */
+export const KINDS = ['delete', 'change', 'restore', 'conflict', 'leased', 'denied'] as const
 export type Kind = (typeof KINDS)[number]
 
 /** The most keys of one kind that a response names. */

@@ -59,7 +59,7 @@ function newHttp(
   const parts = {
     api: new HttpApi(server.view, log.logger('server')),
     gateway: config.enableGrpcGateway ? gateway : undefined,
-    console: newConsole(server, config, gateway, datacenters, log),
+    console: newConsole(server, methods, config, gateway, datacenters, log),
     services: new ServiceLists(methods, { logger, wallMs, datacenter: config.datacenter }),
   }
   const names = loopbackNames(config)
@@ -69,6 +69,7 @@ function newHttp(
 
 function newConsole(
   server: Server,
+  api: readonly Method[],
   { console: mode }: Config,
   gateway: JsonGateway,
   datacenters: Datacenters,
@@ -77,7 +78,7 @@ function newConsole(
   if (mode === 'off') return undefined
   const logger = log.logger('console')
   const files = new ConsoleFiles(mode, logger)
-  const methods = new ConsoleService({ ...server.view, datacenters })
+  const methods = new ConsoleService({ ...server.view, datacenters, api })
     .methods()
     .map((method) => server.intercept(method))
   return new Console({ files, gateway, methods, isReadOnly: mode === 'read-only', logger })

@@ -32,12 +32,25 @@ export class ConsoleRequest {
 
   /** Returns a positive integer, capped at `max`. */
   limit(name: string, whenAbsent: number, max: number): number {
-    const value = this.#fields[name] ?? whenAbsent
-    if (typeof value !== 'number' || !Number.isSafeInteger(value) || value < 1) {
-      throw invalidArgument(`${name} must be a positive integer`)
-    }
-    return Math.min(value, max)
+    return Math.min(this.integer(name) ?? whenAbsent, max)
   }
+
+  /** Returns a positive integer, or undefined if the field is absent. */
+  integer(name: string): number | undefined {
+    const value = this.#fields[name] ?? undefined
+    if (value === undefined || isPositiveInteger(value)) return value
+    throw invalidArgument(`${name} must be a positive integer`)
+  }
+
+  integers(name: string): readonly number[] {
+    const value = this.#fields[name] ?? []
+    if (Array.isArray(value) && value.every(isPositiveInteger)) return value
+    throw invalidArgument(`${name} must be a list of positive integers`)
+  }
+}
+
+function isPositiveInteger(value: unknown): value is number {
+  return typeof value === 'number' && Number.isSafeInteger(value) && value > 0
 }
 
 export function invalidArgument(message: string): StatusError {

@@ -2,7 +2,7 @@
  * The console's own API. Its methods run behind the same interceptors as etcd's, but only the
  * console can call them (see console.ts); gRPC clients cannot.
  *
- * They all report this member's local state, so they work without a leader.
+ * All but `revert` only report this member's local state, so they work without a leader.
  */
 
 import { EMPTY_KEY, type Key } from '../../base/key.ts'
@@ -24,6 +24,8 @@ import { SECONDS_MAX, viewMember } from './member-view.ts'
 import { pairOfKey, pairOfPrefix, type KeyPair } from './prefix.ts'
 import { ConsoleRequest, invalidArgument } from './console-request.ts'
 import { ReadableKeys } from './readable-keys.ts'
+import { pastFolder } from './revert/past-folder.ts'
+import { previewStep, revertStep, type RevertPorts } from './revert/revert-steps.ts'
 import { viewServices } from './service-view.ts'
 import { viewSlow } from './slow-view.ts'
 import { viewTraffic } from './traffic-view.ts'
@@ -33,7 +35,7 @@ const CODEC: Codec<ConsoleRequest, object> = {
   encode: (answer) => Buffer.from(JSON.stringify(answer)),
 }
 
-export interface ConsolePorts extends MemberView {
+export interface ConsolePorts extends MemberView, Pick<RevertPorts, 'api'> {
   readonly datacenters: Datacenters
 }
 
@@ -73,6 +75,9 @@ export class ConsoleService {
       this.#read('/quorate.Keys/traffic', everything, (_request, yieldTurn) =>
         viewTraffic(store, yieldTurn),
       ),
+      own('/quorate.Keys/past', (request, call) => pastFolder(this.#ports, request, call)),
+      own('/quorate.Keys/preview', (request, call) => previewStep(this.#ports, request, call)),
+      own('/quorate.Keys/revert', (request, call) => revertStep(this.#ports, request, call)),
       own('/quorate.Keys/locks', (_request, call) => this.#locks(call)),
       own('/quorate.Member/member', (request, call) =>
         viewMember(this.#ports, call, request.limit('seconds', SECONDS_MAX, SECONDS_MAX)),

@@ -37,6 +37,9 @@ const READING: ReadonlySet<string> = new Set([
   ...['auth/user/get', 'auth/user/list', 'auth/role/get', 'auth/role/list'],
 ])
 
+/** The calls of the console's own API that write. */
+const WRITING: ReadonlySet<string> = new Set(['revert'])
+
 export interface ConsoleParts {
   readonly files: ConsoleFiles
   readonly gateway: JsonGateway
@@ -78,8 +81,10 @@ export class Console {
   }
 
   #callOwn(path: string, request: HttpRequest, body: HttpBody, response: HttpResponse): void {
-    const method = this.#methods.get(path.slice(OWN_API.length))
+    const name = path.slice(OWN_API.length)
+    const method = this.#methods.get(name)
     if (!isOwnPage(request)) sendReply(response, FOREIGN)
+    else if (this.#parts.isReadOnly && WRITING.has(name)) sendReply(response, READ_ONLY)
     else if (method?.kind !== 'unary') sendReply(response, NOT_FOUND)
     else if (request.method !== 'POST') sendReply(response, NOT_ALLOWED)
     else new ConsoleCall(method, request, response, this.#parts.logger).run(body)

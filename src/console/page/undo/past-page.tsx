@@ -145,7 +145,6 @@ function ToNow({
       <p class="quiet">
         {t('atRevision', { revision: String(revision) })}
         {time !== null && ` · ${t('writtenAt', { time: dateText(time) })}`}
-        {hasWork && ` · ${t('ifPutBack')}`}
       </p>
       <Preview {...loaded} />
     </section>

@@ -35,6 +35,9 @@ export type ConsolePath =
   | '/quorate.Keys/folder'
   | '/quorate.Keys/history'
   | '/quorate.Keys/locks'
+  | '/quorate.Keys/past'
+  | '/quorate.Keys/preview'
+  | '/quorate.Keys/revert'
   | '/quorate.Keys/search'
   | '/quorate.Keys/services'
   | '/quorate.Keys/traffic'
@@ -118,6 +121,9 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/quorate.Keys/folder': 'keys',
   '/quorate.Keys/history': 'keys',
   '/quorate.Keys/locks': 'user',
+  '/quorate.Keys/past': 'keys',
+  '/quorate.Keys/preview': 'keys',
+  '/quorate.Keys/revert': 'keys',
   '/quorate.Keys/search': 'keys',
   '/quorate.Keys/services': 'keys',
   '/quorate.Keys/traffic': 'administrator',

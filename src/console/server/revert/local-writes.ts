@@ -1,0 +1,53 @@
+/**
+ * The write port of a revert inside the server. It calls etcd's API as the console's user, so the
+ * same permissions, limits and audit log apply as to any client.
+ */
+
+import { setTimeout as elapse } from 'node:timers/promises'
+import { assert } from '../../../base/assert.ts'
+import { awaitable } from '../../../base/pending.ts'
+import { retryPauseMs } from '../../../client/retry-policy.ts'
+import type { WritePort } from '../../../client/revert/guarded-writer.ts'
+import * as pb from '../../../codec/etcdserverpb.ts'
+import type { CallContext, Method } from '../../../rpc/engine.ts'
+import { STATUS, StatusError } from '../../../rpc/status.ts'
+
+/** Each attempt waits for a leader by itself. The page offers to continue after the last one. */
+const ATTEMPTS = 3
+
+export class LocalWrites implements WritePort {
+  readonly #api: readonly Method[]
+  readonly #context: CallContext
+  /** Whether a transaction may have taken effect without a response. */
+  isInDoubt = false
+
+  constructor(api: readonly Method[], context: CallContext) {
+    this.#api = api
+    this.#context = context
+  }
+
+  async range(request: pb.RangeRequestInput): Promise<pb.RangeResponse> {
+    const { path } = pb.KVService.range
+    return pb.decodeRangeResponse(await this.#call(path, pb.encodeRangeRequest(request)))
+  }
+
+  async txn(request: pb.TxnRequestInput): Promise<pb.TxnResponse> {
+    const { path } = pb.KVService.txn
+    return pb.decodeTxnResponse(await this.#call(path, pb.encodeTxnRequest(request)))
+  }
+
+  async shouldRetry(error: unknown, failures: number): Promise<boolean> {
+    if (!(error instanceof StatusError) || error.code !== STATUS.UNAVAILABLE) return false
+    this.isInDoubt = true
+    if (failures >= ATTEMPTS || this.#context.cancelled) return false
+    await elapse(retryPauseMs(failures, 1))
+    return true
+  }
+
+  async #call(path: string, request: Uint8Array): Promise<Uint8Array> {
+    const method = this.#api.find((one) => one.path === path)
+    assert(method?.kind === 'unary', 'the API has this method', { path })
+    const { codec } = method
+    return codec.encode(await awaitable(method.handle(codec.decode(request), this.#context)))
+  }
+}

@@ -1,0 +1,115 @@
+/**
+ * Previews and runs a revert in steps of up to 2,000 keys. The page drives the steps, so the server
+ * keeps no state, and checks the user's permissions again for each.
+ */
+
+import { prefixRange, type KeyRange } from '../../../base/key-range.ts'
+import { EMPTY_KEY, type Key } from '../../../base/key.ts'
+import { isWritten, type Difference } from '../../../client/revert/differences.ts'
+import { revert, type Outcome } from '../../../client/revert/revert.ts'
+import type { Method } from '../../../rpc/engine.ts'
+import { StatusError } from '../../../rpc/status.ts'
+import type { ClientCall } from '../../../server/caller.ts'
+import { etcdError } from '../../../server/errors.ts'
+import type { MemberView } from '../../../server/member-view.ts'
+import {
+  SAMPLES_MAX,
+  type Kind,
+  type PreviewResponse,
+  type RevertResponse,
+  type Sample,
+} from '../../revert-types.ts'
+import type { ConsoleRequest } from '../console-request.ts'
+import { base64 } from '../prefix.ts'
+import { excerptOf } from './excerpt.ts'
+import { LocalWrites } from './local-writes.ts'
+import { readStep, targetOf, type Step } from './stored-differences.ts'
+
+export interface RevertPorts extends Pick<MemberView, 'applier' | 'reads' | 'access'> {
+  /** etcd's API, behind its interceptors. */
+  readonly api: readonly Method[]
+}
+
+export async function previewStep(
+  ports: RevertPorts,
+  request: ConsoleRequest,
+  call: ClientCall,
+): Promise<PreviewResponse> {
+  const { differences, next, revision, isPartial } = await readable(ports, request, call)
+  const { compactedRevision } = ports.applier.store
+  const counts = { restore: 0, change: 0, delete: 0, conflict: 0, leased: 0, denied: 0 }
+  const samples: Sample[] = []
+  for (const difference of differences) {
+    const kind: Kind = isDenied(ports, difference, call) ? 'denied' : difference.kind
+    if (++counts[kind] > SAMPLES_MAX) continue
+    const [past = null, now = null] = [difference.past, difference.now].map(
+      (record) => record && excerptOf(record, compactedRevision),
+    )
+    samples.push({ kind, key: base64(difference.key), past, now })
+  }
+  return { revision, counts, samples, isPartial, next: next === undefined ? null : base64(next) }
+}
+
+/** A failed write is a part of the response, because other writes of the step may have succeeded. */
+export async function revertStep(
+  ports: RevertPorts,
+  request: ConsoleRequest,
+  call: ClientCall,
+): Promise<RevertResponse> {
+  const step = await readable(ports, request, call)
+  const allowed = step.differences.filter((difference) => !isDenied(ports, difference, call))
+  const writes = new LocalWrites(ports.api, call)
+  const keys: Record<Outcome, Key[]> = { reverted: [], conflict: [], 'too-large': [], leased: [] }
+  const revisions: number[] = []
+  let { next } = step
+  let error: string | null = null
+  try {
+    await revert([allowed], writes, {
+      onOutcome: (key, outcome) => keys[outcome].push(key),
+      onRevision: (revision) => revisions.push(revision),
+    })
+  } catch (thrown) {
+    if (!(thrown instanceof StatusError)) throw thrown
+    error = thrown.message
+    next = request.key('after')
+  }
+  // A repeated step finds the same keys again, and must not count them twice.
+  const left = (found: readonly Key[]): RevertResponse['conflict'] =>
+    error === null
+      ? { count: found.length, keys: found.slice(0, SAMPLES_MAX).map(base64) }
+      : { count: 0, keys: [] }
+  return {
+    reverted: keys.reverted.length,
+    conflict: left(keys.conflict),
+    tooLarge: left(keys['too-large']),
+    revisions: writes.isInDoubt ? null : revisions,
+    error,
+    next: next === undefined ? null : base64(next),
+  }
+}
+
+/** Reads a step of the keys that the caller may read. Throws if there are none in the range. */
+function readable(
+  { applier: { store }, reads, access }: RevertPorts,
+  request: ConsoleRequest,
+  call: ClientCall,
+): Promise<Step & { readonly revision: number; readonly isPartial: boolean }> {
+  return reads.run(call, async (yieldTurn) => {
+    const key = request.key('key')
+    const range: KeyRange = request.flag('isFolder') ? prefixRange(key) : { type: 'point', key }
+    const allowed = access.readableKeys(call)
+    const intervals = allowed.within(range)
+    if (intervals.length === 0) throw etcdError('permission-denied')
+    const revision = store.currentRevision
+    const target = targetOf(request, revision)
+    const step = await readStep(store, target, intervals, request.key('after'), yieldTurn)
+    return { ...step, revision, isPartial: !allowed.holds(range) }
+  })
+}
+
+/** Keeps one forbidden key from failing its whole transaction. The applier has the last word. */
+function isDenied({ access }: RevertPorts, difference: Difference, call: ClientCall): boolean {
+  if (!isWritten(difference)) return false
+  const value = { key: difference.key, rangeEnd: EMPTY_KEY, prevKv: false }
+  return access.problemWith({ case: 'deleteRange', value }, call.identity) !== undefined
+}

@@ -1,0 +1,124 @@
+/**
+ * Finds one step's differences in this member's store. The key index tells which keys changed, so
+ * the others cost nothing, however large the folder is.
+ */
+
+import type { Key } from '../../../base/key.ts'
+import { differenceOf, type Difference } from '../../../client/revert/differences.ts'
+import {
+  countUpTo,
+  entryAt,
+  newestMain,
+  versionAt,
+  type KeyIndex,
+} from '../../../mvcc/key-index.ts'
+import { decodeKeyValue, type KeyValue } from '../../../mvcc/kv.ts'
+import type { Store } from '../../../mvcc/store.ts'
+import type { Yield } from '../../../server/consensus/sliced-reads.ts'
+import { etcdError } from '../../../server/errors.ts'
+import { invalidArgument, type ConsoleRequest } from '../console-request.ts'
+
+const STEP_KEYS = 2000
+const STEP_BYTES = 4 * 1024 * 1024
+const SLICE_KEYS = 100
+const SLICE_BYTES = 256 * 1024
+
+/** Keys from `start` up to `end`, which is undefined for no upper bound. */
+export interface Interval {
+  readonly start: Key
+  readonly end: Key | undefined
+}
+
+export interface Target {
+  /** The oldest and the newest revision that the request names. */
+  readonly oldest: number
+  readonly newest: number
+  /** Returns the revisions of a key's past and base, or undefined if the key is not concerned. */
+  revisionsOf(index: KeyIndex): readonly [past: number, base: number] | undefined
+}
+
+export interface Step {
+  readonly differences: readonly Difference[]
+  readonly next: Key | undefined
+}
+
+export function targetOf(request: ConsoleRequest, currentRevision: number): Target {
+  const revisions = request.integers('revisions').toSorted((a, b) => a - b)
+  const to = request.integer('to')
+  const [first, last] = [revisions[0], revisions.at(-1)]
+  if (to === undefined && first !== undefined && last !== undefined) {
+    const [oldest, undone] = [first - 1, new Set(revisions)]
+    return { oldest, newest: last, revisionsOf: (index) => undoneRun(index, undone, oldest, last) }
+  }
+  if (to === undefined || first !== undefined) throw invalidArgument('name either revisions or to')
+  const base = request.integer('base') ?? currentRevision
+  return { oldest: to, newest: Math.max(to, base), revisionsOf: () => [to, base] }
+}
+
+/** Finds the key's latest consecutive changes that are undone. Another's earlier change stays. */
+function undoneRun(
+  index: KeyIndex,
+  undone: ReadonlySet<number>,
+  oldest: number,
+  newest: number,
+): [past: number, base: number] | undefined {
+  const floor = countUpTo(index, oldest)
+  const isUndone = (at: number): boolean => undone.has(entryAt(index, at).main)
+  let last = countUpTo(index, newest) - 1
+  while (last >= floor && !isUndone(last)) last--
+  if (last < floor) return undefined
+  let first = last
+  while (first > floor && isUndone(first - 1)) first--
+  return [entryAt(index, first).main - 1, entryAt(index, last).main]
+}
+
+/** Compares the keys of `intervals` from `from` on, until the step is full. */
+export async function readStep(
+  store: Store,
+  target: Target,
+  intervals: readonly Interval[],
+  from: Key,
+  yieldTurn: Yield,
+): Promise<Step> {
+  const differences: Difference[] = []
+  let [keys, bytes] = [0, 0]
+  const read = (key: Key, index: KeyIndex, revision: number): KeyValue | undefined => {
+    const version = versionAt(index, key, revision)
+    const record = version && store.recordOnce(version.modRevision)
+    bytes += record?.length ?? 0
+    return record && decodeKeyValue(record)
+  }
+  const compare = (key: Key, index: KeyIndex): void => {
+    keys++
+    const revisions = target.revisionsOf(index)
+    if (revisions === undefined) return
+    const [past, now] = [read(key, index, revisions[0]), read(key, index, Infinity)]
+    const difference = differenceOf(key, past, now, newestMain(index) > revisions[1])
+    if (difference !== undefined) differences.push(difference)
+  }
+  for (const { start, end } of intervals) {
+    for (let next: Key | undefined = from > start ? from : start; next !== undefined;) {
+      if (keys >= STEP_KEYS || bytes >= STEP_BYTES) return { differences, next }
+      checkReadable(store, target.oldest, target.newest)
+      const [first, lastKey, lastByte]: [Key, number, number] = [
+        next,
+        keys + SLICE_KEYS,
+        bytes + SLICE_BYTES,
+      ]
+      next = undefined
+      store.index.ascendChanged(first, end, target.oldest, (key, index) => {
+        if (keys < lastKey && bytes < lastByte) compare(key, index)
+        else next = key
+        return next === undefined
+      })
+      await yieldTurn()
+    }
+  }
+  return { differences, next: undefined }
+}
+
+/** Call this in the same turn as the read, because a compaction may run in any other. */
+export function checkReadable(store: Store, oldest: number, newest = oldest): void {
+  if (oldest < store.compactedRevision) throw etcdError('compacted')
+  if (newest > store.currentRevision) throw etcdError('future')
+}

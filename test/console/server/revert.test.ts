@@ -1,0 +1,231 @@
+/** The console's API for undo and for past states, on in-memory servers. */
+
+import fc from 'fast-check'
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import type {
+  PastFolder,
+  PreviewResponse,
+  RevertResponse,
+} from '../../../src/console/revert-types.ts'
+import { LocalWrites } from '../../../src/console/server/revert/local-writes.ts'
+import { startServer, type Server } from '../../../src/embed.ts'
+import { etcdError } from '../../../src/server/errors.ts'
+import { PasswordThreads } from '../../../src/server/services/auth/password-threads.ts'
+import type { Message } from '../../support/grpc-client.ts'
+import { TEST_FACTOR } from '../../support/test-factor.ts'
+import { base64, JsonClient } from '../json-client.ts'
+
+const FOLDER = { key: base64('/f/'), isFolder: true }
+const RANGE = { key: base64('/f/'), range_end: base64('/f0') }
+
+let server: Server
+let url: string
+let client: JsonClient
+
+beforeAll(async () => {
+  server = await startServer()
+  ;[url = ''] = server.endpoints
+})
+beforeEach(async () => {
+  await server.clear()
+  client = new JsonClient(url)
+})
+afterAll(() => server.stop())
+
+const textOf = (bytes = ''): string => Buffer.from(bytes, 'base64').toString()
+
+/** Writes keys below /f/ in one transaction, deleting those without a value. */
+async function write(values: Readonly<Record<string, string | null>>, lease = 0): Promise<number> {
+  const success = Object.entries(values).map(([name, value]) => {
+    const key = base64(`/f/${name}`)
+    return value === null
+      ? { request_delete_range: { key } }
+      : { request_put: { key, value: base64(value), lease } }
+  })
+  const { header } = await client.call('v3/kv/txn', { success })
+  return Number(header.revision)
+}
+
+async function deleteFolder(): Promise<number> {
+  const { header } = await client.call('v3/kv/deleterange', RANGE)
+  return Number(header.revision)
+}
+
+async function contents(revision = 0): Promise<Record<string, string>> {
+  const { kvs = [] } = await client.call('v3/kv/range', { ...RANGE, revision })
+  return Object.fromEntries(
+    kvs.map(({ key, value }: Message) => [textOf(key).slice(3), textOf(value)]),
+  )
+}
+
+async function steps<Step extends { next: string | null }>(
+  name: string,
+  request: object,
+): Promise<Step[]> {
+  const all: Step[] = []
+  for (let after: string | null = ''; after !== null; after = all.at(-1)?.next ?? null) {
+    all.push((await client.call(`ui/api/${name}`, { ...FOLDER, ...request, after })) as Step)
+  }
+  return all
+}
+
+const revert = (request: object): Promise<RevertResponse[]> => steps('revert', request)
+
+/** Returns the previewed keys as "kind name". */
+async function preview(request: object): Promise<string[]> {
+  const samples = (await steps<PreviewResponse>('preview', request)).flatMap((one) => one.samples)
+  return samples.map(({ kind, key }) => `${kind} ${textOf(key).slice(3)}`)
+}
+
+async function fill(count: number): Promise<void> {
+  await client.putAll(Array.from({ length: count }, (_, i) => [`/f/${1e5 + i}`, 'v'] as const))
+}
+
+test('undoing a deletion leaves leased keys and all later changes in the folder', async () => {
+  await client.call('v3/lease/grant', { ID: 7, TTL: 100 })
+  await write({ lock: 'held' }, 7)
+  await write({ a: '1', b: '1', c: '1' })
+  const revisions = [await deleteFolder()]
+  await write({ b: 'theirs', c: 'theirs', new: 'theirs' })
+  await write({ c: null })
+  expect(await preview({ revisions })).toEqual([
+    'restore a',
+    'conflict b',
+    'conflict c',
+    'leased lock',
+  ])
+  expect(await revert({ revisions })).toMatchObject([{ reverted: 1, conflict: { count: 2 } }])
+  expect(await contents()).toEqual({ a: '1', b: 'theirs', new: 'theirs' })
+})
+
+test("undoing any set of revisions takes back each key's latest run of them, and nothing else", async () => {
+  const values = fc.dictionary(fc.constantFrom('a', 'b', 'c'), fc.constantFrom(null, '1', '2', '3'))
+  const histories = fc.array(fc.tuple(values, fc.boolean()), { minLength: 1, maxLength: 6 })
+  const law = fc.asyncProperty(histories, async (history) => {
+    await deleteFolder()
+    const now: Record<string, string> = {}
+    /** The result of undoing the revisions so far. */
+    const expected: Record<string, string | undefined> = {}
+    const revisions: number[] = []
+    for (const [changes, isUndone] of history) {
+      const real = Object.entries(changes).filter(([key, value]) => value !== null || key in now)
+      if (real.length === 0) continue
+      const revision = await write(Object.fromEntries(real))
+      if (isUndone) revisions.push(revision)
+      for (const [key, value] of real) {
+        if (value === null) delete now[key]
+        else now[key] = value
+        if (!isUndone) expected[key] = now[key]
+      }
+    }
+    if (revisions.length > 0) await revert({ revisions })
+    expect(await contents()).toEqual(expected)
+  })
+  await fc.assert(law, { numRuns: 30 * TEST_FACTOR })
+})
+
+test('a large undo takes several steps, and its revisions undo it again', async () => {
+  await fill(4500)
+  const revisions = [await deleteFolder()]
+  const previews = await steps<PreviewResponse>('preview', { revisions })
+  expect(previews.map(({ counts }) => counts.restore)).toEqual([2000, 2000, 500])
+  const done = await revert({ revisions })
+  expect(done.map(({ reverted }) => reverted)).toEqual([2000, 2000, 500])
+  expect(Object.keys(await contents())).toHaveLength(4500)
+  await revert({ revisions: done.flatMap((step) => step.revisions) })
+  expect(await contents()).toEqual({})
+})
+
+test('going back leaves the keys that changed after the preview', async () => {
+  const to = await write({ a: '1', b: '1', c: '1' })
+  const base = await write({ a: '2', b: '2', c: null, d: '2' })
+  expect(await preview({ to })).toEqual(['change a', 'change b', 'restore c', 'delete d'])
+  await write({ b: 'late' })
+  await revert({ to, base, key: base64('/f/a'), isFolder: false })
+  expect(await contents()).toEqual({ a: '1', b: 'late', d: '2' })
+  expect(await revert({ to, base })).toMatchObject([{ conflict: { keys: [base64('/f/b')] } }])
+  expect(await contents()).toEqual({ a: '1', b: 'late', c: '1' })
+})
+
+test('a step that fails reports its writes, and can be repeated', async () => {
+  await fill(200)
+  const request = { ...FOLDER, revisions: [await deleteFolder()] }
+  const { txn } = LocalWrites.prototype
+  const spy = vi.spyOn(LocalWrites.prototype, 'txn').mockImplementationOnce(txn)
+  spy.mockRejectedValueOnce(etcdError('no-space'))
+  onTestFinished(() => spy.mockRestore())
+  expect(await client.call('ui/api/revert', request)).toMatchObject({
+    reverted: 127,
+    error: expect.stringContaining('space exceeded'),
+    next: '',
+  })
+  spy.mockRejectedValueOnce(etcdError('leader-changed'))
+  expect(await revert(request)).toMatchObject([{ reverted: 73, error: null, revisions: null }])
+})
+
+test('a user sees only readable keys, and reverts only writable ones', async () => {
+  const spies = [
+    vi.spyOn(PasswordThreads.prototype, 'hash').mockResolvedValue(`$2a$10$${'.'.repeat(53)}`),
+    vi.spyOn(PasswordThreads.prototype, 'matches').mockResolvedValue(true),
+  ]
+  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()))
+  await write({ a: '1', b: '1', secret: '1' })
+  const revisions = [await deleteFolder()]
+  await client.enableAuth('/f/a', '/f/c')
+  await expect(revert({ revisions })).rejects.toThrow('user name is empty')
+  await client.logIn('root', 'root')
+  const perm = { permType: 'READWRITE', key: base64('/f/a') }
+  await client.call('v3/auth/role/grant', { name: 'reader', perm })
+  await client.logIn('ann', 'ann')
+  expect(await preview({ revisions })).toEqual(['restore a', 'denied b'])
+  const past = await client.call('ui/api/past', { prefix: FOLDER.key })
+  expect(past).toMatchObject({ count: 2, isPartial: true, entries: [{}, {}] })
+  await expect(preview({ revisions, key: base64('/f/s') })).rejects.toThrow('permission denied')
+  await revert({ revisions })
+  await client.logIn('root', 'root')
+  expect(await contents()).toEqual({ a: '1' })
+})
+
+test('a revert is refused from another site, and in a read-only console', async () => {
+  await write({ a: '1' })
+  const body = JSON.stringify({ ...FOLDER, to: 1 })
+  const headers = { origin: 'http://evil.example' }
+  expect((await fetch(`${url}/ui/api/revert`, { method: 'POST', headers, body })).status).toBe(403)
+  expect(await contents()).toEqual({ a: '1' })
+  await using readOnly = await startServer({ console: 'read-only' })
+  client = new JsonClient(readOnly.endpoints[0] ?? '')
+  await write({ a: '1' })
+  await expect(revert({ to: 1 })).rejects.toThrow('read-only')
+  expect(await preview({ to: 1 })).toEqual(['delete a'])
+})
+
+test.each([
+  [{}, 'name either revisions or to'],
+  [{ to: 3, revisions: [3] }, 'name either revisions or to'],
+  [{ revisions: ['3'] }, 'revisions must be a list of positive integers'],
+  [{ to: 0 }, 'to must be a positive integer'],
+  [{ to: 2 }, 'has been compacted'],
+  [{ revisions: [3] }, 'has been compacted'],
+  [{ revisions: [4] }, 'future revision'],
+])('a revert of %j is refused', async (request, message) => {
+  await write({ a: '1' })
+  await client.call('v3/kv/compaction', { revision: await write({ a: '2' }) })
+  await expect(revert(request)).rejects.toThrow(message)
+})
+
+test('a past folder is listed in pages, by default before its latest change', async () => {
+  await fill(150)
+  const revision = (await deleteFolder()) - 1
+  await client.put('/other', 'later')
+  const pages = await steps<PastFolder>('past', { prefix: FOLDER.key })
+  expect(pages.map((page) => [page.revision, page.count, page.entries.length])).toEqual([
+    [revision, 150, 100],
+    [revision, 150, 50],
+  ])
+  const at = (time: number): Promise<Message> =>
+    client.call('ui/api/past', { prefix: FOLDER.key, at: time })
+  expect(await at(1000)).toMatchObject({ type: 'found', revision: 1, count: 0 })
+  expect(await at(Date.now() + 1e8)).toMatchObject({ type: 'future' })
+  await client.call('v3/kv/compaction', { revision: revision + 1 })
+  expect(await at(1000)).toMatchObject({ type: 'compacted' })
+})
