@@ -16,6 +16,7 @@ export interface PastFlags {
   /** Unix milliseconds. */
   readonly at?: number
   readonly from?: string
+  readonly clusterId?: string
   readonly s3Endpoint?: string
 }
 
@@ -56,6 +57,7 @@ async function pastInBackup(
     readBackupKeys(location, keyRange(key, rangeEnd), {
       revision: flags.rev,
       timeMs: flags.at,
+      clusterId: flags.clusterId,
       s3Endpoint: flags.s3Endpoint,
       onRead: progress.reading('reading'),
       warn: (text) => warn(visible(text)),

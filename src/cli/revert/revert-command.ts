@@ -170,6 +170,7 @@ function commandLine(invocation: RevertInvocation, revision: number, from?: stri
     ...(flags.prefix ? ['--prefix'] : []),
     ...['--rev', String(revision)],
     ...(from === undefined ? [] : ['--from', from]),
+    ...(from && flags.clusterId ? ['--cluster-id', flags.clusterId] : []),
     ...(from && flags.s3Endpoint ? ['--s3-endpoint', flags.s3Endpoint] : []),
     ...(isGiven('endpoints') || isGiven('discoverySrv')
       ? ['--endpoints', options.endpoints.join()]

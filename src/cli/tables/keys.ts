@@ -10,6 +10,7 @@ import {
   parseRevision,
   parseWholeNumber,
 } from '../value-parsers.ts'
+import { CLUSTER_ID } from './restore.ts'
 import { CONSISTENCY, KEY, RANGE_END, RANGE_FLAGS, S3_ENDPOINT, WITH_FIELDS } from './shared.ts'
 
 const keys = () => import('../actions/keys.ts')
@@ -157,6 +158,7 @@ A request is a put, get or del, with the flags of that command.`,
         kind: 'file',
         parse: parseNonEmpty,
       },
+      CLUSTER_ID,
       S3_ENDPOINT,
       { syntax: '--dry-run', help: 'only show the difference' },
       { syntax: '-y, --yes', help: 'do not ask; required without a terminal' },
