@@ -24,3 +24,12 @@ test('a diff of two long, unrelated texts falls back to replacing every line', (
     Array.from({ length: 20_000 }, (_, i) => `${mark}${i}`).join('\n')
   expect(differenceOf(long('a'), long('b'))).toHaveLength(40_000)
 })
+
+test('a diff shows a long line only around its change', () => {
+  const line = (middle: string, length: number): string =>
+    'a'.repeat(length) + middle + 'z'.repeat(length)
+  expect(differenceOf(line('old', 5000), line('new', 5000))).toEqual([
+    { type: 'removed', text: `…${line('old', 200)}…` },
+    { type: 'added', text: `…${line('new', 200)}…` },
+  ])
+})

@@ -4,12 +4,10 @@ import { fromText, toBase64 } from '../../src/console/page/bytes.ts'
 import { KeyTree } from '../../src/console/page/key-tree.ts'
 
 let keys: string[]
-let asked: FolderRequest[]
 let tree: KeyTree
 
 /** A naive implementation of the server's folder listing. */
 async function answer(question: FolderRequest): Promise<FolderResponse> {
-  asked.push(question)
   const textOf = (bytes = ''): string => Buffer.from(bytes, 'base64').toString()
   const [prefix, after] = [textOf(question.prefix), textOf(question.after)]
   const below = keys.filter((key) => key.startsWith(prefix)).toSorted()
@@ -35,7 +33,7 @@ async function answer(question: FolderRequest): Promise<FolderResponse> {
 }
 
 function rows(): string[] {
-  return tree.rows.value.map((row) => {
+  return (tree.rows.value ?? []).map((row) => {
     const name = row.type === 'folder' || row.type === 'key' ? row.key : row.type
     const mark = row.type === 'folder' ? (row.isOpen ? '- ' : '+ ') : ''
     return '  '.repeat(row.depth) + mark + name
@@ -43,7 +41,6 @@ function rows(): string[] {
 }
 
 beforeEach(() => {
-  asked = []
   tree = new KeyTree(answer)
   keys = ['/a/b/1', '/a/b/2', '/a/c', 'd']
 })
@@ -59,19 +56,19 @@ test('the tree opens the path to a key, and any folder that is an only child', a
   expect(rows()).toEqual(['- /a/', '  - /a/b/', '    - /a/b/c/', '      /a/b/c/1'])
 })
 
-test('a change reloads only the folders that contain the key', async () => {
+test('a refresh shows new keys, and does not reopen a folder that was closed meanwhile', async () => {
   await tree.reveal(fromText('/a/b/1'))
   keys = ['/a/b/1', '/a/c', '/a/d', 'd']
-  asked = []
-  await tree.refresh(fromText('/a/d'))
-  expect(asked.map(({ prefix }) => prefix)).toEqual(['', toBase64(fromText('/a/'))])
-  expect(rows()).toContain('  /a/d')
+  const refreshed = tree.refresh()
+  tree.close(fromText('/a/b/'))
+  await refreshed
+  expect(rows()).toEqual(['- /a/', '  + /a/b/', '  /a/c', '  /a/d', 'd'])
 })
 
 test('a folder disappears when it becomes empty', async () => {
   await tree.reveal(fromText('/a/b/1'))
   keys = ['d']
-  await tree.refresh(fromText('/a/b/1'))
+  await tree.refresh()
   expect(rows()).toEqual(['d'])
 })
 
@@ -87,6 +84,8 @@ test('the tree keeps at most 1,000 entries of a folder', async () => {
     'k2199',
     'more',
   ])
+  await tree.refresh()
+  expect(rows().slice(0, 2)).toEqual(['start', 'k1200'])
   await tree.restart(fromText(''))
   expect(rows()[0]).toBe('k0000')
 })

@@ -1,6 +1,5 @@
 /** The console's pages in a browser, against a real server. */
 
-import { readFileSync } from 'node:fs'
 import type { Locator } from 'playwright-core'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { findChromium, isMissing, suiteName } from '../support/programs.ts'
@@ -20,77 +19,10 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
   beforeAll(async () => {
     ;[server, browser] = await Promise.all([bed.startQuorate(), TestBrowser.launch()])
     client = new JsonClient(server.clientUrl)
-    await client.putAll([
-      ['/shop/config', '{"currency":"EUR","limits":{"items":50,"id":12345678901234567890}}'],
-      ['/shop/carts/17', 'two apples'],
-      ['/shop/carts/18', 'a pear'],
-      ['<script>alert(1)', '<img src=x onerror=alert(2)>'],
-    ])
   })
   afterAll(async () => {
     await browser.close()
     await bed.cleanUp()
-  })
-
-  test('finds a key in the tree, edits it, and saves it after showing the diff', async () => {
-    const person = await browser.open(server.clientUrl, '#keys')
-    await person.row('/shop/').focus()
-    await person.page.keyboard.press('ArrowRight')
-    await person.row('config').waitFor()
-    for (const key of ['ArrowDown', 'ArrowDown', 'Enter']) await person.page.keyboard.press(key)
-    await person.button('Edit').click()
-    const text = await person.field('Value').inputValue()
-    expect(text).toContain('"id": 12345678901234567890')
-    await person.field('Value').fill(text.replace('EUR', 'CNY'))
-    await person.button('Review changes').click()
-    await person.sees('"currency": "CNY"')
-    await person.button('Save').click()
-    await person.sees(/Saved at revision/)
-    expect(await client.get('/shop/config')).toBe(
-      '{"currency":"CNY","limits":{"items":50,"id":12345678901234567890}}',
-    )
-    await person.close()
-  })
-
-  test("shows the other user's change when two users edit one key", async () => {
-    await client.put('/shop/offer', 'apples')
-    const [first, second] = await Promise.all([
-      browser.open(server.clientUrl, '#keys?key=/shop/offer'),
-      browser.open(server.clientUrl, '#keys?key=/shop/offer'),
-    ])
-    await second.button('Edit').click()
-    await second.field('Value').fill('cherries')
-    // This review becomes outdated when the first user saves.
-    await second.button('Review changes').click()
-    await first.button('Edit').click()
-    await first.field('Value').fill('pears')
-    await first.button('Review changes').click()
-    await first.button('Save').click()
-    await second.sees(/Someone else changed this key/)
-    expect(await client.get('/shop/offer')).toBe('pears')
-    await second.button('Review changes').click()
-    await second.button('Overwrite').click()
-    await first.sees('cherries')
-    expect(await client.get('/shop/offer')).toBe('cherries')
-    await first.close()
-    await second.close()
-  })
-
-  test('creates, searches for and deletes keys', async () => {
-    const person = await browser.open(server.clientUrl, '#keys')
-    await person.link('New key').click()
-    await person.field('Name').fill('/shop/carts/19')
-    await person.field('Value').fill('three lemons')
-    await person.button('Create').click()
-    await person.sees('three lemons')
-    await person.field('Also search values').check()
-    await person.field('Search key names').fill('LEMON')
-    await person.link('/shop/carts/19').click()
-    await person.button('Delete').click()
-    await person.page.getByRole('alertdialog').getByRole('button', { name: 'Delete' }).click()
-    await person.sees('This key does not exist.')
-    expect(await client.get('/shop/carts/19')).toBeUndefined()
-    await person.close()
   })
 
   test('restores deleted keys from the history', async () => {
@@ -175,53 +107,6 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
     await person.page.keyboard.press('Enter')
     await person.sees('No services found.')
     expect(await row.count()).toBe(0)
-    await person.close()
-  })
-
-  test('opens and searches a folder with 10,000 keys', async () => {
-    const count = 10_000
-    await client.putAll(Array.from({ length: count }, (_, i) => [`/many/${1e6 + i}`, ''] as const))
-    const person = await browser.open(server.clientUrl, '#keys?folder=/many/')
-    await person.sees('10,000 keys')
-    const rows = person.page.getByRole('treeitem', { name: /^10/ })
-    await rows.first().waitFor()
-    expect(await rows.count()).toBe(200)
-    await person.row('more').click()
-    await person.row('1000399').waitFor()
-    await person.field('Search key names').fill('1009999')
-    await person.link('/many/1009999').waitFor()
-    await person.close()
-  })
-
-  test('exports a folder to a file and imports it again', async () => {
-    await client.putAll([
-      ['/moved/1', '=cmd()'],
-      ['/moved/é', '{"a":1}'],
-    ])
-    const person = await browser.open(server.clientUrl, '#keys?folder=/moved/')
-    const download = person.page.waitForEvent('download')
-    await person.button('Export').click()
-    const path = await (await download).path()
-    const file = readFileSync(path, 'utf8')
-    expect(JSON.parse(file)).toEqual([
-      { key: '/moved/1', value: '=cmd()' },
-      { key: '/moved/é', value: '{"a":1}' },
-    ])
-    await client.call('v3/kv/deleterange', { key: base64('/moved/1') })
-    const buffer = Buffer.from(file.replace('=cmd()', 'changed'))
-    const input = person.page.locator('input[type=file]')
-    await input.setInputFiles({ name: 'keys.json', mimeType: 'application/json', buffer })
-    await person.sees('Import 2 keys? This overwrites 1 existing key.')
-    await person.page.getByRole('alertdialog').getByRole('button', { name: 'Import' }).click()
-    await person.sees('Wrote 2 keys.')
-    expect(await client.get('/moved/1')).toBe('changed')
-    await person.close()
-  })
-
-  test('shows markup in keys and values as text', async () => {
-    const person = await browser.open(server.clientUrl, '#keys')
-    await person.row('<script>alert(1)').click()
-    await person.sees('<img src=x onerror=alert(2)>')
     await person.close()
   })
 

@@ -35,7 +35,8 @@ export function toText(bytes: Bytes): string | undefined {
   // ASCII needs no decoding.
   if (/^[\0-\x7f]*$/.test(bytes)) return bytes
   try {
-    const units = Uint8Array.from(bytes, (unit) => unit.charCodeAt(0))
+    const units = new Uint8Array(bytes.length)
+    for (let at = 0; at < bytes.length; at++) units[at] = bytes.charCodeAt(at)
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(units)
   } catch {
     return undefined

@@ -20,7 +20,7 @@ export function Difference({ before, after }: DifferenceProps): JSX.Element {
     return <p class="quiet">{t(before?.length || after?.length ? 'sameValue' : 'emptyValue')}</p>
   }
   return (
-    <pre class="difference">
+    <pre class="difference" tabIndex={0}>
       {lines.slice(0, SHOWN_MAX).map((line, i) =>
         line.type === 'folded' ? (
           <span key={i} class="folded">

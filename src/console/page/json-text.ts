@@ -1,18 +1,21 @@
 /**
- * Reformats JSON as text, indented or compact. Numbers are never parsed, because that would round
- * 64-bit ids.
+ * Reformats JSON as text. Numbers are never parsed, because that would round 64-bit ids.
  */
 
-const STRING = /"(?:[^"\\]|\\.)*"/y
-const LITERAL = /[^\s,:[\]{}"]+/y
+import { originsOf } from './edits.ts'
 
-/** Returns undefined unless the text is a JSON object or array. */
-export function indentedJson(text: string): string | undefined {
-  return isStructure(text) ? written(text, '  ') : undefined
-}
+const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[,:[\]{}]|[^\s,:[\]{}"]+/g
+/** Deeper JSON is left as it is, because its indentation grows with the square of the depth. */
+const DEPTH_MAX = 64
+const BREAKS = Array.from({ length: DEPTH_MAX + 1 }, (_, depth) => `\n${'  '.repeat(depth)}`)
 
-export function compactJson(text: string): string | undefined {
-  return isStructure(text) ? written(text, '') : undefined
+/** The view, the editor and the diff indent the same values, at about 0.1 s per megabyte. */
+const RECENT_MAX = 3
+let recent: { readonly text: string; readonly indented: string | undefined }[] = []
+
+/** Whether the text is a JSON object or array. */
+export function isJson(text: string): boolean {
+  return /^\s*[[{]/.test(text) && problemWithJson(text) === undefined
 }
 
 /** Returns the parse error, or undefined for valid JSON. */
@@ -25,41 +28,67 @@ export function problemWithJson(text: string): string | undefined {
   }
 }
 
-function isStructure(text: string): boolean {
-  return /^\s*[[{]/.test(text) && problemWithJson(text) === undefined
+/** Returns undefined unless the text is a JSON object or array. */
+export function indentedJson(text: string): string | undefined {
+  const known = recent.find((one) => one.text === text) ?? { text, indented: indent(text) }
+  recent = [known, ...recent.filter((one) => one !== known)].slice(0, RECENT_MAX)
+  return known.indented
 }
 
-/** `text` must be valid JSON. */
-function written(text: string, step: string): string {
-  const out: string[] = []
-  const newline = (depth: number): string => (step === '' ? '' : `\n${step.repeat(depth)}`)
-  let depth = 0
-  let at = 0
-  while (at < text.length) {
-    const unit = text[at] ?? ''
-    if (unit === '{' || unit === '[') {
-      const closing = /\s*[}\]]/y
-      closing.lastIndex = at + 1
-      const empty = closing.exec(text)
-      if (empty === null) out.push(unit, newline(++depth))
-      else out.push(unit, empty[0].trim())
-      at = empty === null ? at + 1 : closing.lastIndex
-    } else if (unit === '}' || unit === ']') {
-      out.push(newline(--depth), unit)
-      at++
-    } else if (unit === ',') {
-      out.push(unit, newline(depth))
-      at++
-    } else if (unit === ':') {
-      out.push(step === '' ? ':' : ': ')
-      at++
-    } else if (/\s/.test(unit)) at++
-    else {
-      const token = unit === '"' ? STRING : LITERAL
-      token.lastIndex = at
-      out.push(token.exec(text)?.[0] ?? '')
-      at = token.lastIndex
-    }
+/**
+ * Writes `text` with the white space of `model`, an earlier version of it. Unchanged tokens keep
+ * their spacing, and new ones are spaced like similar ones. Both texts must be valid JSON.
+ */
+export function spacedLike(text: string, model: string): string {
+  const [old, now] = [tokensOf(model), tokensOf(text)]
+  // The gap at index i comes before token i.
+  const gaps = model.split(TOKEN)
+  let usual: ReadonlyMap<string, string | undefined> | undefined
+  const origins = originsOf(old, now)
+  const gapBefore = (i: number): string | undefined => {
+    const origin = origins[i] ?? -1
+    if (old[origin] === now[i] && old[origin - 1] === now[i - 1]) return gaps[origin]
+    const place = placeOf(now, i)
+    if (origin !== -1 && placeOf(old, origin) === place) return gaps[origin]
+    usual ??= new Map(old.map((_, at) => [placeOf(old, at), gaps[at]]))
+    return usual.get(place) ?? (place === 'after ,' ? usual.get('after :') : '')
   }
-  return out.join('')
+  return now.map((token, i) => (gapBefore(i) ?? '') + token).join('') + (gaps.at(-1) ?? '')
+}
+
+function indent(text: string): string | undefined {
+  if (!isJson(text)) return undefined
+  const parts: string[] = []
+  let depth = 0
+  let previous = ''
+  for (const token of tokensOf(text)) {
+    if (opens(previous) && ++depth > DEPTH_MAX) return undefined
+    if (closes(token)) depth--
+    if (previous === ':') parts.push(' ')
+    else if (previous === ',' || opens(previous) !== closes(token)) parts.push(BREAKS[depth] ?? '')
+    parts.push(token)
+    previous = token
+  }
+  return parts.join('')
+}
+
+function tokensOf(text: string): string[] {
+  return text.match(TOKEN) ?? []
+}
+
+/** Names the kind of gap before a token, such as "after ,". */
+function placeOf(tokens: readonly string[], i: number): string {
+  const [previous, token = ''] = [tokens[i - 1], tokens[i]]
+  if (previous === undefined) return 'start'
+  if (opens(previous) && closes(token)) return 'empty'
+  const isAfter = opens(previous) || previous === ',' || previous === ':'
+  return isAfter ? `after ${previous}` : `before ${token}`
+}
+
+function opens(token: string): boolean {
+  return token === '{' || token === '['
+}
+
+function closes(token: string): boolean {
+  return token === '}' || token === ']'
 }

@@ -38,8 +38,8 @@ interface Entry {
 interface Folder {
   readonly entries: readonly Entry[]
   readonly next: string | null
-  /** The window no longer includes the folder's first entries. */
-  readonly isCut: boolean
+  /** The window's first key, once it no longer includes the folder's first entries. */
+  readonly start: Bytes | undefined
 }
 
 export type AskFolder = (request: FolderRequest) => Promise<FolderResponse>
@@ -47,27 +47,23 @@ export type AskFolder = (request: FolderRequest) => Promise<FolderResponse>
 export class KeyTree {
   readonly #ask: AskFolder
   readonly #folders = new Map<Bytes, Folder>()
-  readonly #rows = signal<readonly TreeRow[]>([])
-  readonly #count = signal<number | undefined>(undefined)
+  readonly #rows = signal<readonly TreeRow[] | undefined>(undefined)
 
   constructor(ask: AskFolder) {
     this.#ask = ask
   }
 
-  /** In display order. */
-  get rows(): ReadonlySignal<readonly TreeRow[]> {
+  /** In display order; undefined until loaded. */
+  get rows(): ReadonlySignal<readonly TreeRow[] | undefined> {
     return this.#rows
-  }
-
-  /** The number of keys in the store; undefined until loaded. */
-  get count(): ReadonlySignal<number | undefined> {
-    return this.#count
   }
 
   /** Opens a folder. If its only entry is a folder, opens that too. */
   async open(folder: Bytes): Promise<void> {
     if (this.#folders.has(folder)) return
-    const { entries } = await this.#load(folder)
+    const loaded = await this.#read(folder)
+    this.#folders.set(folder, loaded)
+    const { entries } = loaded
     const [only] = entries
     if (entries.length === 1 && only?.count !== undefined) await this.open(only.key)
     this.#show()
@@ -87,26 +83,27 @@ export class KeyTree {
     this.#folders.set(folder, {
       entries: entries.slice(-WINDOW),
       next: response.next,
-      isCut: known.isCut || entries.length > WINDOW,
+      start: entries.length > WINDOW ? entries.at(-WINDOW)?.key : known.start,
     })
     this.#show()
   }
 
   /** Moves the window back to the start of the folder. */
   async restart(folder: Bytes): Promise<void> {
-    await this.#load(folder)
+    this.#folders.set(folder, await this.#read(folder))
     this.#show()
   }
 
-  /** Reloads the open folders that contain `key`, after it has changed. */
-  async refresh(key: Bytes): Promise<void> {
-    const above = [...this.#folders.keys()].filter((folder) => key.startsWith(folder))
-    const responses = await Promise.all(
-      above.map((folder) => this.#load(folder, this.#folders.get(folder)?.entries.length)),
-    )
-    above.forEach((folder, i) => {
-      if (responses[i]?.entries.length === 0 && folder !== '') this.#folders.delete(folder)
-    })
+  /** Reloads the window of each open folder, and closes those that are gone. */
+  async refresh(): Promise<void> {
+    if (this.#folders.size === 0) return
+    for (const [folder, known] of [...this.#folders]) {
+      const loaded = await this.#read(folder, known)
+      // The user may have closed the folder or moved its window in the meantime.
+      if (this.#folders.get(folder) !== known) continue
+      if (loaded.entries.length === 0 && folder !== '') this.#folders.delete(folder)
+      else this.#folders.set(folder, loaded)
+    }
     this.#show()
   }
 
@@ -114,7 +111,7 @@ export class KeyTree {
   async reveal(key: Bytes): Promise<void> {
     await this.open(NO_BYTES)
     for (;;) {
-      const next = this.#rows.value.find(
+      const next = this.#rows.value?.find(
         (row) => row.type === 'folder' && !row.isOpen && key.startsWith(row.key),
       )
       if (next?.type !== 'folder') return
@@ -122,13 +119,12 @@ export class KeyTree {
     }
   }
 
-  async #load(folder: Bytes, entryCount = 0): Promise<Folder> {
-    const limit = Math.max(STEP, entryCount)
-    const response = await this.#ask({ ...requestFor(folder), limit })
-    const loaded = { entries: entriesOf(response), next: response.next, isCut: false }
-    this.#folders.set(folder, loaded)
-    if (folder === '') this.#count.value = response.count
-    return loaded
+  /** Reads the folder's first entries, or the window of `known`. */
+  async #read(folder: Bytes, known?: Folder): Promise<Folder> {
+    const limit = Math.max(STEP, known?.entries.length ?? 0)
+    const after = toBase64(known?.start ?? NO_BYTES)
+    const response = await this.#ask({ ...requestFor(folder), after, limit })
+    return { entries: entriesOf(response), next: response.next, start: known?.start }
   }
 
   #show(): void {
@@ -138,7 +134,7 @@ export class KeyTree {
   #rowsOf(parent: Bytes, depth: number): TreeRow[] {
     const folder = this.#folders.get(parent)
     if (folder === undefined) return []
-    const rows: TreeRow[] = folder.isCut ? [{ type: 'start', parent, depth }] : []
+    const rows: TreeRow[] = folder.start !== undefined ? [{ type: 'start', parent, depth }] : []
     for (const { key, count } of folder.entries) {
       if (count === undefined) rows.push({ type: 'key', key, parent, depth })
       else {

@@ -60,6 +60,11 @@ interface RangeResponse {
   readonly more?: boolean
 }
 
+interface DeleteResponse {
+  readonly header: { readonly revision: string }
+  readonly deleted?: string
+}
+
 interface TxnResponse {
   readonly header: { readonly revision: string }
   readonly succeeded?: boolean
@@ -105,6 +110,14 @@ export function deleteKey(key: Bytes, modRevision: number): Promise<SaveResult> 
   return changeKey(key, modRevision, { request_delete_range: { key: toBase64(key) } })
 }
 
+export async function deleteFolder(
+  folder: Bytes,
+): Promise<{ readonly deleted: number; readonly revision: number }> {
+  const range = { key: toBase64(folder), range_end: toBase64(endOfPrefix(folder)) }
+  const response = await ask<DeleteResponse>('v3/kv/deleterange', range)
+  return { deleted: Number(response.deleted ?? 0), revision: Number(response.header.revision) }
+}
+
 async function changeKey(key: Bytes, modRevision: number, change: object): Promise<SaveResult> {
   const own = { key: toBase64(key) }
   const response = await ask<TxnResponse>('v3/kv/txn', {
@@ -120,13 +133,14 @@ async function changeKey(key: Bytes, modRevision: number, change: object): Promi
 }
 
 /**
- * Puts keys in one transaction, so their number must fit --max-txn-ops. Returns false if any mod
- * revision differs from `modRevisions` (0 for a new key). The keys keep their leases.
+ * Puts keys in one transaction, so their number must fit --max-txn-ops. Returns the new revision,
+ * or undefined if any mod revision differs from `modRevisions` (0 for a new key). The keys keep
+ * their leases.
  */
 export async function putKeys(
   pairs: readonly { readonly key: Bytes; readonly value: Bytes }[],
   modRevisions: readonly number[],
-): Promise<boolean> {
+): Promise<number | undefined> {
   const response = await ask<TxnResponse>('v3/kv/txn', {
     compare: pairs.map(({ key }, i) => ({
       key: toBase64(key),
@@ -141,7 +155,7 @@ export async function putKeys(
       },
     })),
   })
-  return response.succeeded === true
+  return response.succeeded === true ? Number(response.header.revision) : undefined
 }
 
 /** Returns 0 for a key that does not exist. */

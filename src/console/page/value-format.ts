@@ -1,79 +1,49 @@
-/** The formats for viewing and editing a value. */
+/** Converts a value to the editor's text and back, keeping every byte that was not edited. */
 
-import { dump, load } from 'js-yaml'
-import { fromText, hexDump, toText, type Bytes } from './bytes.ts'
-import { compactJson, indentedJson, problemWithJson } from './json-text.ts'
+import { fromText, toText, type Bytes } from './bytes.ts'
+import { merged, originsOf } from './edits.ts'
+import { indentedJson, isJson, spacedLike } from './json-text.ts'
 
-export const FORMATS = ['json', 'yaml', 'text', 'hex'] as const
-export type Format = (typeof FORMATS)[number]
-
-/** The value in each format that applies to it. */
-export type Views = Readonly<Partial<Record<Format, string>>>
-
-/** Numbers that JavaScript would round. */
-const LONG_NUMBER = /[\d.]{16}/
-
-export function viewsOf(value: Bytes): Views {
-  const hex = hexDump(value)
-  const text = toText(value)
-  if (text === undefined) return { hex }
-  const json = indentedJson(text)
-  const yaml =
-    json === undefined ? yamlOf(text) : LONG_NUMBER.test(text) ? undefined : fromJson(text)
-  return {
-    ...(json !== undefined && { json }),
-    ...(yaml !== undefined && { yaml }),
-    text,
-    hex,
-  }
-}
-
-/** Returns the format to show first. */
-export function naturalFormat(views: Views): Format {
-  return views.json !== undefined ? 'json' : views.text !== undefined ? 'text' : 'hex'
-}
-
-/** Returns the text for the editor. JSON is indented, which makes it easier to edit. */
+/** Returns a value's text for reading, with one-line JSON indented; undefined if it is binary. */
 export function editable(value: Bytes): string | undefined {
   const text = toText(value)
-  return text === undefined ? undefined : (indentedJson(text) ?? text)
+  return text !== undefined && isOneLine(text) ? (indentedJson(text) ?? text) : text
 }
 
-/**
- * Converts the editor's text back to a value. One-line JSON stays on one line, and CRLF line
- * endings, which a text area normalizes, are restored.
- */
+/** Like `editable`, but every line ends with LF. */
+export function toEditor(value: Bytes): string | undefined {
+  return editable(value)?.replaceAll('\r\n', '\n')
+}
+
+/** Reverses `toEditor` for a text that was edited from the value `before`. */
 export function fromEditor(text: string, before: Bytes): Bytes {
-  if (withPlainBreaks(text) === withPlainBreaks(editable(before) ?? '')) return before
+  if (text === toEditor(before)) return before
   const old = toText(before) ?? ''
-  const wasInOneLine = compactJson(old) !== undefined && !old.trim().includes('\n')
-  const compact = wasInOneLine ? compactJson(text) : undefined
-  if (compact !== undefined) return fromText(compact)
-  const isFromWindows = /\r\n/.test(old) && !/(^|[^\r])\n/.test(old)
-  return fromText(isFromWindows ? withPlainBreaks(text).replaceAll('\n', '\r\n') : text)
+  const wasIndented = isOneLine(old) && text.includes('\n') && isJson(old) && isJson(text)
+  return fromText(wasIndented ? spacedLike(text, old) : withEndingsOf(old, text))
 }
 
-function withPlainBreaks(text: string): string {
-  return text.replaceAll(/\r\n?/g, '\n')
+/** Returns a value with both sides' changes to `base`, unless they changed the same line. */
+export function mergedValue(base: Bytes, mine: Bytes, theirs: Bytes): Bytes | undefined {
+  const [old, own, other] = [base, mine, theirs].map((value) => toEditor(value)?.split('\n'))
+  const lines = old && own && other && merged(old, own, other)
+  return lines && fromEditor(lines.join('\n'), theirs)
 }
 
-/** Returns the parse error if the old value was JSON and the new text is not. */
-export function jsonWarning(text: string, before: Bytes): string | undefined {
-  const old = toText(before)
-  if (old === undefined || indentedJson(old) === undefined) return undefined
-  return problemWithJson(text)
+function isOneLine(text: string): boolean {
+  return !text.trim().includes('\n')
 }
 
-function fromJson(text: string): string {
-  return dump(JSON.parse(text), { lineWidth: -1 })
-}
-
-/** Returns the text if it is a YAML mapping or list. */
-function yamlOf(text: string): string | undefined {
-  if (!/^[^\n]*:(\s|$)|^\s*- /m.test(text)) return undefined
-  try {
-    return typeof load(text) === 'object' ? text : undefined
-  } catch {
-    return undefined
-  }
+/** Gives each line the ending that it has in `old`, and a new line the ending of the one above. */
+function withEndingsOf(old: string, text: string): string {
+  if (!old.includes('\r\n')) return text
+  const endings = old.match(/\r?\n/g) ?? []
+  const lines = text.split('\n')
+  let [ending] = endings
+  return originsOf(old.split(/\r?\n/), lines)
+    .map((origin, i) => {
+      ending = endings[origin] ?? ending
+      return `${lines[i]}${i < lines.length - 1 ? ending : ''}`
+    })
+    .join('')
 }

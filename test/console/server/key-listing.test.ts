@@ -90,7 +90,7 @@ test('a search finds each readable key once', async () => {
 test('details contain a short value whole, and the start of a long one', async () => {
   const { entries, revision } = await list(root, '/v/', { withDetails: true })
   expect(entries.map(({ details }) => details)).toMatchObject([
-    { excerpt: base64('short'), size: 5, isLeased: true, revision: revision - 1 },
+    { excerpt: base64('short'), size: 5, isLeased: true, user: 'root', revision: revision - 1 },
     { excerpt: base64('x'.repeat(512)), offset: 0, size: LONG.length, isLeased: false, revision },
   ])
   expect(entries[0]?.details?.time).toBeGreaterThan(0)

@@ -1,109 +1,221 @@
 /**
  * Edits a value in three steps: edit, review the diff, save. Saving succeeds only if nobody else
- * has changed the key; otherwise their change is shown next to the user's.
+ * has changed the value since the review; otherwise their change is shown next to the user's.
  */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
-import { useRef } from 'preact/hooks'
+import { useEffect, useMemo } from 'preact/hooks'
+import { NO_BYTES, shown, type Bytes } from '../bytes.ts'
+import { useCommands } from '../commands.ts'
 import { Difference } from '../difference.tsx'
-import { focused } from '../ui/focused.ts'
 import { saveKey, type KeyValue } from '../key-value.ts'
+import { mayWrite } from '../own-permissions.ts'
+import { setParameters } from '../route.ts'
+import { focused } from '../ui/focused.ts'
 import { Problem } from '../ui/problem.tsx'
+import { WriteWarning } from '../ui/write-warning.tsx'
+import { fromEditor, mergedValue, toEditor } from '../value-format.ts'
+import { selected } from './address.ts'
+import { CodeField, formKeys } from './code-field.tsx'
+import type { EditDraft } from './draft-store.ts'
+import { drafts, dropSaved, updateDraft } from './drafts.tsx'
+import { syntaxOf, syntaxProblem, type SyntaxProblem, type Yaml } from './syntax.ts'
 import { t } from './texts.ts'
-import { jsonWarning, editable, fromEditor } from '../value-format.ts'
+import { announce, useWrite } from './writes.ts'
+import { useYaml } from './yaml-loader.ts'
+
+const TYPING_MS = 300
 
 interface EditorProps {
-  /** The latest version, which may change while the editor is open. */
-  readonly current: KeyValue
-  readonly onSaved: (revision: number) => void
+  readonly name: Bytes
+  /** The latest version, which may change at any time; null if deleted, undefined if unknown. */
+  readonly current: KeyValue | null | undefined
   /** Called with the current version if someone else saved first. */
-  readonly onOutdated: (current: KeyValue) => void
-  readonly onCancel: () => void
+  readonly onOutdated: (current: KeyValue | null) => void
 }
 
-export function Editor({ current, onSaved, onOutdated, onCancel }: EditorProps): JSX.Element {
-  const base = useRef(current)
-  const text = useSignal(editable(current.value))
-  /** The revision that the diff was reviewed against. A later change forces a new review. */
-  const reviewedRevision = useSignal(0)
-  const error = useSignal<unknown>(undefined)
-  if (text.value === undefined) {
-    return (
-      <p class="notice">
-        {t('noText')}{' '}
-        <button type="button" onClick={onCancel}>
-          {t('cancel')}
-        </button>
-      </p>
-    )
-  }
-  const before = base.current.value
-  const after = fromEditor(text.value, before)
-  const isOutdated = current.modRevision !== base.current.modRevision
-  const isReviewed = reviewedRevision.value === current.modRevision
-  const doubt = jsonWarning(text.value, before)
+interface Review {
+  /** The value that saving replaces; undefined for a deleted key. */
+  readonly theirs: Bytes | undefined
+  readonly mine: Bytes
+  /** Both users' changes, if someone else changed other lines. */
+  readonly both: Bytes | undefined
+}
 
-  const save = async (): Promise<void> => {
-    const result = await saveKey(current.key, after, current.modRevision)
-    if (result.type === 'saved') onSaved(result.revision)
-    else if (result.current !== undefined) onOutdated(result.current)
-    else error.value = t('deletedMeanwhile')
+export function Editor({ name, current, onOutdated }: EditorProps): JSX.Element {
+  const { base, original, first } = useMemo(() => startOf(name, current), [])
+  const text = useSignal(first)
+  const review = useSignal<Review | undefined>(undefined)
+  const wantsBoth = useSignal(true)
+  const write = useWrite()
+  const yaml = useYaml(syntaxOf(original) === 'yaml')
+  const doubt = useSyntaxProblem(text.value, base.value, yaml, review.value !== undefined)
+
+  // The user's own save can arrive through the watch before its response does.
+  const isOutdated = current !== undefined && current?.value !== base.value && !write.isBusy
+  const isReviewCurrent = review.value?.theirs === current?.value || write.isBusy
+  const reviewed = isReviewCurrent ? review.value : undefined
+  const both = wantsBoth.value ? reviewed?.both : undefined
+  const after = both ?? reviewed?.mine
+  const overwrites = reviewed !== undefined && reviewed.theirs !== base.value && both === undefined
+  const maySave = after !== current?.value && mayWrite(name) && !write.isBlocked
+
+  const close = (): void => setParameters({ edit: undefined })
+  const discard = (): void => {
+    close()
+    drafts.remove('edit', name)
   }
-  const submit = (event: Event): void => {
-    event.preventDefault()
-    if (!isReviewed) reviewedRevision.value = current.modRevision
-    else save().catch((thrown: unknown) => (error.value = thrown))
+  const stepBack = (): void => (reviewed ? (review.value = undefined) : close())
+  const save = async (value: Bytes): Promise<void> => {
+    const draft = drafts.find('edit', name)
+    const result = await saveKey(name, value, current?.modRevision ?? 0)
+    if (result.type === 'saved') {
+      dropSaved(draft)
+      announce(t('saved', { key: shown(name) }), name, [result.revision])
+      if (selected('key') === name) close()
+      return
+    }
+    onOutdated(result.current ?? null)
+    if (result.current?.value === current?.value) throw new Error(t('rewritten'))
   }
-  const onKey = (event: KeyboardEvent): void => {
-    if (event.key === 'Escape') onCancel()
-    else if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) submit(event)
+  const submit = (): void => {
+    if (after !== undefined) return maySave ? write.run(() => save(after)) : undefined
+    if (current !== undefined) review.value = reviewOf(text.value, base.value, current?.value, yaml)
   }
+  const onChange = (typed: string): void => {
+    text.value = typed
+    review.value = undefined
+    updateDraft({ type: 'edit', key: name, text: typed, base }, typed !== original)
+  }
+  useCommands(() => [{ title: t('goBack'), shortcut: 'Escape', run: stepBack }])
+  const saveLabel =
+    both !== undefined ? 'saveBoth' : !overwrites ? 'save' : current ? 'overwrite' : 'createAgain'
   return (
-    <form class="editor" onSubmit={submit} onKeyDown={onKey}>
-      {isOutdated && (
-        <div class="card warning" role="alert">
-          <p>{t('changedMeanwhile', { revision: String(current.modRevision) })}</p>
-          <Difference before={before} after={current.value} />
-          <button type="button" onClick={onCancel}>
-            {t('takeTheirs')}
-          </button>
+    // Overwriting takes a deliberate click, and not the second of two quick Ctrl+Enters.
+    <div class="stack" onKeyDown={formKeys(overwrites ? undefined : submit, stepBack)}>
+      {isOutdated && <Conflict base={base} current={current} />}
+      <CodeField
+        text={first}
+        label={t('value')}
+        onChange={onChange}
+        isHidden={reviewed !== undefined}
+        hasAutofocus
+      />
+      {reviewed && (
+        <div class="stack review" tabIndex={-1} ref={focused}>
+          {isOutdated && <p>{t(both !== undefined ? 'bothChanges' : 'yourChange')}</p>}
+          {reviewed.both !== undefined && (
+            <label class="check">
+              <input
+                type="checkbox"
+                checked={wantsBoth.value}
+                onChange={(event) => (wantsBoth.value = event.currentTarget.checked)}
+              />
+              {t('keepTheirs')}
+            </label>
+          )}
+          <StableDifference before={reviewed.theirs} after={after} />
         </div>
       )}
-      {isReviewed ? (
-        <>
-          {isOutdated && <p>{t('yourChange')}</p>}
-          <Difference before={current.value} after={after} />
-        </>
-      ) : (
-        <textarea
-          aria-label={t('value')}
-          spellcheck={false}
-          ref={focused}
-          value={text.value}
-          rows={Math.min(30, Math.max(8, text.value.split('\n').length + 1))}
-          onInput={(event) => (text.value = event.currentTarget.value)}
-        />
+      {doubt && (
+        <p class="doubt">{t('broken', { syntax: t(doubt.syntax), problem: doubt.problem })}</p>
       )}
-      {doubt !== undefined && <p class="doubt">{t('noLongerJson', { problem: doubt })}</p>}
-      <Problem error={error.value} />
+      {mayWrite(name) ? <WriteWarning /> : <p class="caution">{t('mayNotWrite')}</p>}
+      <Problem error={write.error} />
       <p class="actions">
-        {isReviewed ? (
-          <>
-            <button class="primary" ref={focused} disabled={after === current.value}>
-              {isOutdated ? t('overwrite') : t('save')}
-            </button>
-            <button type="button" onClick={() => (reviewedRevision.value = 0)}>
-              {t('back')}
-            </button>
-          </>
-        ) : (
-          <button class="primary">{t('review')}</button>
-        )}
-        <button type="button" onClick={onCancel}>
-          {t('cancel')}
+        <button
+          type="button"
+          class={overwrites ? 'danger' : 'primary'}
+          disabled={reviewed ? !maySave : current === undefined}
+          // The second half of a double click must not save what the first has just shown.
+          onClick={(event) => event.detail < 2 && submit()}
+        >
+          {t(write.isBusy ? 'saving' : reviewed ? saveLabel : 'review')}
         </button>
+        <button type="button" onClick={stepBack}>
+          {t(reviewed ? 'back' : 'close')}
+        </button>
+        {text.value !== original && (
+          <button type="button" class="link danger" onClick={discard}>
+            {t('discardMine')}
+          </button>
+        )}
+        {!overwrites && (
+          <span class="hints">
+            <kbd>Ctrl+Enter</kbd> {t(reviewed ? 'hintSave' : 'hintReview')} <kbd>Esc</kbd>{' '}
+            {t('hintBack')}
+          </span>
+        )}
       </p>
-    </form>
+    </div>
   )
+}
+
+/** A draft continues from its own base, however much has changed since. */
+function startOf(
+  name: Bytes,
+  current: EditorProps['current'],
+): { base: EditDraft['base']; original: string; first: string } {
+  const draft = drafts.find('edit', name)
+  const { value = NO_BYTES, modRevision: revision = 0, lease = '' } = current ?? {}
+  const base = draft?.base ?? { value, revision, isLeased: lease !== '' }
+  const original = toEditor(base.value) ?? ''
+  return { base, original, first: draft?.text ?? original }
+}
+
+function reviewOf(
+  text: string,
+  base: Bytes,
+  theirs: Bytes | undefined,
+  yaml?: Yaml | null,
+): Review {
+  const mine = fromEditor(text, base)
+  const merged =
+    theirs === undefined || theirs === base ? undefined : mergedValue(base, mine, theirs)
+  const isSound =
+    merged !== undefined && syntaxProblem(toEditor(merged) ?? '', mine, yaml) === undefined
+  return { theirs, mine, both: isSound ? merged : undefined }
+}
+
+/** Checks once typing pauses, because a large value takes a while to parse, or now if it is due. */
+function useSyntaxProblem(
+  text: string,
+  base: Bytes,
+  yaml: Yaml | null | undefined,
+  isDue: boolean,
+): SyntaxProblem | undefined {
+  const paused = useSignal<string | undefined>(undefined)
+  useEffect(() => {
+    const timer = setTimeout(() => (paused.value = text), TYPING_MS)
+    return () => clearTimeout(timer)
+  }, [text])
+  const checked = isDue ? text : paused.value
+  return useMemo(
+    () => (checked === undefined ? undefined : syntaxProblem(checked, base, yaml)),
+    [checked, yaml],
+  )
+}
+
+function Conflict(props: {
+  readonly base: EditDraft['base']
+  readonly current: KeyValue | null
+}): JSX.Element {
+  const { base, current } = props
+  const revisions = { revision: String(current?.modRevision), base: String(base.revision) }
+  return (
+    <div class="card warning">
+      <p role="alert">
+        {current
+          ? t('changedMeanwhile', revisions)
+          : t(base.isLeased ? 'leaseEnded' : 'deletedMeanwhile')}
+      </p>
+      {current && <StableDifference before={base.value} after={current.value} />}
+    </div>
+  )
+}
+
+/** Compares again only when a value changes, and not on every keystroke. */
+function StableDifference({ before, after }: Parameters<typeof Difference>[0]): JSX.Element {
+  return useMemo(() => <Difference before={before} after={after} />, [before, after])
 }

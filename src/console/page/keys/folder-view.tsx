@@ -1,145 +1,146 @@
-/** Shows a folder: all keys with a common prefix. */
+/** Shows a folder as a table, one page at a time, and keeps it current. */
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import type { FolderResponse } from '../../api-types.ts'
-import { endOfPrefix, shown, toBase64, type Bytes } from '../bytes.ts'
-import { Changes } from '../changes.tsx'
-import { focused } from '../ui/focused.ts'
-import { useLoaded } from '../loaded.ts'
-import { Problem } from '../ui/problem.tsx'
+import { fromBase64, NO_BYTES, shown, toBase64, type Bytes } from '../bytes.ts'
+import { useCommands } from '../commands.ts'
+import { mayWriteAnyKey, mayWritePrefix } from '../own-permissions.ts'
 import { linkTo } from '../route.ts'
-import { ask } from '../server.ts'
-import { IS_READ_ONLY } from '../shell-mode.ts'
 import { keyCount } from '../texts.ts'
+import { Loading } from '../ui/loading.tsx'
+import { Problem } from '../ui/problem.tsx'
+import { ScopeNote } from '../ui/scope-note.tsx'
+import { linkToPast } from '../undo/undo-button.tsx'
+import { folderLink, follow, newKeyLink, parentOf } from './address.ts'
+import { FolderDeletion } from './folder-deletion.tsx'
+import { KeyTable } from './key-table.tsx'
+import { askFolder, rowsOf, storeRevision, useRefreshed } from './listing.ts'
 import { t } from './texts.ts'
-import { Transfer } from './transfer.tsx'
+import { Title } from './title.tsx'
+import { Export, Import } from './transfer.tsx'
 
-/** The number of recent changes to show. */
-const CHANGES = 10
+const PAGE_ROWS = 100
 
 interface FolderViewProps {
   readonly folder: Bytes
-  readonly onChanged: (folder: Bytes) => void
+  /** The first key of a later page. */
+  readonly from: Bytes | undefined
 }
 
-export function FolderView({ folder, onChanged }: FolderViewProps): JSX.Element {
-  const count = useSignal<number | undefined>(undefined)
-  const isDeleting = useSignal(false)
-  const notice = useSignal('')
-  const error = useSignal<unknown>(undefined)
-  const load = async (): Promise<void> => {
-    const request = { prefix: toBase64(folder), limit: 1 }
-    count.value = (await ask<FolderResponse>('api/folder', request)).count
-  }
-  const onError = (thrown: unknown): void => void (error.value = thrown)
-  useLoaded(load, error, [])
+/** The page of each folder that was open last. */
+const lastPages = new Map<Bytes, string>()
+/** Maps a page to the one before it, which the server cannot find. */
+const previousPages = new Map<string, string>()
 
-  const remove = async (): Promise<void> => {
-    const range = { key: toBase64(folder), range_end: toBase64(endOfPrefix(folder)) }
-    const response = await ask<{ deleted?: string }>('v3/kv/deleterange', range)
-    notice.value = t('deletedKeys', { count: Number(response.deleted ?? 0) })
-    isDeleting.value = false
-    onChanged(folder)
-    await load()
+/** Returns the address of the table that lists a key or folder. */
+export function linkAbove(name: Bytes): string {
+  const folder = parentOf(name)
+  return lastPages.get(folder) ?? folderLink(folder)
+}
+
+export function FolderView({ folder, from }: FolderViewProps): JSX.Element {
+  const listing = useSignal<FolderResponse | undefined>(undefined)
+  const load = async (): Promise<void> => {
+    lastPages.set(folder, folderLink(folder, from))
+    const place = { prefix: toBase64(folder), after: toBase64(from ?? NO_BYTES) }
+    listing.value = await askFolder({ ...place, limit: PAGE_ROWS, withDetails: true })
   }
-  const name = shown(folder)
+  const error = useRefreshed(load, storeRevision.value).value
+  const mayAdd = folder === '' ? mayWriteAnyKey() : mayWritePrefix(folder)
+  useCommands(() => [
+    ...(mayAdd
+      ? [{ title: t('newKey'), shortcut: 'n', run: () => follow(newKeyLink(folder)) }]
+      : []),
+    ...(folder
+      ? [{ title: t('goBack'), shortcut: 'Escape', run: () => follow(linkAbove(folder)) }]
+      : []),
+  ])
+  const page = listing.value
   return (
     <article>
-      <header class="title">
-        <h1>{name}</h1>
-      </header>
-      <Problem error={error.value} />
-      {notice.value !== '' && (
-        <p class="notice" role="status">
-          {notice.value}
+      <Title name={folder} />
+      {page && <Toolbar folder={folder} page={page} mayAdd={mayAdd} />}
+      {page?.isPartial && <ScopeNote />}
+      <Problem error={error} />
+      {page === undefined ? (
+        error === undefined && <Loading />
+      ) : page.count === 0 ? (
+        <p class="empty">
+          {t(page.isPartial ? 'noReadableKeys' : folder ? 'emptyFolder' : 'noKeys')}
         </p>
+      ) : (
+        <>
+          <KeyTable rows={rowsOf(page)} folder={folder} />
+          <div class="foot">
+            <p class="hints">
+              <kbd>↑</kbd> <kbd>↓</kbd> {t('hintMove')} <kbd>Enter</kbd> {t('hintOpen')}
+              {mayAdd && (
+                <>
+                  {' '}
+                  <kbd>e</kbd> {t('hintEdit')}
+                </>
+              )}{' '}
+              <kbd>/</kbd> {t('hintSearch')}
+            </p>
+            <Pager folder={folder} from={from} next={page.next} />
+          </div>
+        </>
       )}
-      <p class="facts">
-        <span>{count.value === undefined ? t('loading') : keyCount(count.value)}</span>
-      </p>
-      <p class="actions">
-        {!IS_READ_ONLY && (
-          <a class="button" href={linkTo('keys', { new: name })}>
-            {t('newHere')}
-          </a>
-        )}
-        <a class="button" href={linkTo('history', { folder: name })}>
-          {t('history')}
-        </a>
-        <a class="button" href={linkTo('live', { folder: name })}>
-          {t('live')}
-        </a>
-        {!IS_READ_ONLY && (
-          <button
-            type="button"
-            class="danger"
-            disabled={count.value === 0}
-            onClick={() => (isDeleting.value = true)}
-          >
-            {t('deleteFolder')}
-          </button>
-        )}
-      </p>
-      <Transfer
-        folder={folder}
-        count={count.value ?? 0}
-        onImported={(told) => {
-          notice.value = told
-          onChanged(folder)
-          load().catch(onError)
-        }}
-      />
-      {isDeleting.value && (
-        <Confirmation
-          name={name}
-          count={count.value ?? 0}
-          onConfirmed={() => void remove().catch(onError)}
-          onCancel={() => (isDeleting.value = false)}
-        />
-      )}
-      <Changes key={notice.value} name={folder} isFolder first={CHANGES} />
     </article>
   )
 }
 
-interface ConfirmationProps {
-  readonly name: string
-  readonly count: number
-  readonly onConfirmed: () => void
-  readonly onCancel: () => void
+interface ToolbarProps {
+  readonly folder: Bytes
+  readonly page: FolderResponse
+  readonly mayAdd: boolean
 }
 
-/** Makes the user type the folder's name, so that one click cannot delete many keys. */
-function Confirmation({ name, count, onConfirmed, onCancel }: ConfirmationProps): JSX.Element {
-  const typed = useSignal('')
+/** Actions on the whole folder are offered only to a user who can see all of it. */
+function Toolbar({ folder, page: { count, isPartial }, mayAdd }: ToolbarProps): JSX.Element {
+  const name = shown(folder)
+  const isWhole = count > 0 && !isPartial
   return (
-    <form
-      class="card ask"
-      onSubmit={(event) => {
-        event.preventDefault()
-        if (typed.value === name) onConfirmed()
-      }}
-    >
-      <label>
-        {t('confirmDeleteFolder', { count })}
-        <input
-          ref={focused}
-          autocomplete="off"
-          spellcheck={false}
-          placeholder={name}
-          value={typed.value}
-          onInput={(event) => (typed.value = event.currentTarget.value)}
-        />
-      </label>
-      <p class="actions">
-        <button class="danger primary" disabled={typed.value !== name}>
-          {t('delete')}
-        </button>
-        <button type="button" onClick={onCancel}>
-          {t('cancel')}
-        </button>
+    <div class="toolbar">
+      <p class="facts">
+        <span>{isPartial ? t('readableCount', { count }) : keyCount(count)}</span>
+        <a href={linkTo('history', { folder: name })}>{t('history')}</a>
+        {!isPartial && <a href={linkToPast(folder, {})}>{t('asItWas')}</a>}
+        {!isPartial && <a href={linkTo('live', { folder: name })}>{t('live')}</a>}
       </p>
-    </form>
+      {mayAdd && (
+        <a class="button" href={newKeyLink(folder)}>
+          {t('newKey')}
+        </a>
+      )}
+      {mayAdd && <Import folder={folder} />}
+      {isWhole && <Export folder={folder} count={count} />}
+      {isWhole && folder !== '' && mayAdd && <FolderDeletion folder={folder} count={count} />}
+    </div>
+  )
+}
+
+function Pager({
+  folder,
+  from,
+  next,
+}: FolderViewProps & Pick<FolderResponse, 'next'>): JSX.Element {
+  const here = folderLink(folder, from)
+  const later = next === null ? undefined : folderLink(folder, fromBase64(next))
+  const earlier = previousPages.get(here)
+  return (
+    <p class="actions">
+      {from !== undefined && (
+        <a class="button" href={earlier ?? folderLink(folder)}>
+          {t(earlier ? 'previousPage' : 'firstPage')}
+        </a>
+      )}
+      {later && (
+        <a class="button" href={later} onClick={() => previousPages.set(later, here)}>
+          {t('nextPage')}
+        </a>
+      )}
+    </p>
   )
 }

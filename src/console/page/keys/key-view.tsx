@@ -2,82 +2,89 @@
 
 import { useSignal, type Signal } from '@preact/signals'
 import type { JSX } from 'preact'
-import { useEffect } from 'preact/hooks'
-import { shown, type Bytes } from '../bytes.ts'
-import { CopyButton } from '../ui/copy-button.tsx'
-import { focused } from '../ui/focused.ts'
+import { useEffect, useMemo } from 'preact/hooks'
+import type { KeyDetails } from '../../api-types.ts'
+import { shown, toText, type Bytes } from '../bytes.ts'
+import { useCommands } from '../commands.ts'
 import { followKeys } from '../follow.ts'
-import { deleteKey, readKey, type KeyValue } from '../key-value.ts'
+import { readKey, type KeyValue } from '../key-value.ts'
+import { mayWrite } from '../own-permissions.ts'
+import { linkTo, parameter, setParameters } from '../route.ts'
+import { Loading } from '../ui/loading.tsx'
 import { Problem } from '../ui/problem.tsx'
-import { linkTo } from '../route.ts'
-import { IS_READ_ONLY } from '../shell-mode.ts'
-import { t } from './texts.ts'
+import { Ago } from '../ui/time.tsx'
+import { currentSearch, follow, newKeyLink } from './address.ts'
+import { drafts, StorageWarning } from './drafts.tsx'
 import { Editor } from './editor.tsx'
+import { linkAbove } from './folder-view.tsx'
+import { readDetails, storeRevision, useRefreshed } from './listing.ts'
+import { t } from './texts.ts'
+import { Title } from './title.tsx'
 import { ValueView } from './value-view.tsx'
-
-interface KeyViewProps {
-  readonly name: Bytes
-  /** Called when the user has changed the key. */
-  readonly onChanged: (key: Bytes) => void
-}
-
-type Mode = 'look' | 'edit' | 'delete'
+import { confirmDeletion } from './writes.ts'
 
 /** `undefined` while loading, `null` if the key does not exist. */
 type Known = KeyValue | null | undefined
 
-export function KeyView({ name, onChanged }: KeyViewProps): JSX.Element {
+const openEditor = (): void => setParameters({ edit: '1' })
+
+export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
   const known = useSignal<Known>(undefined)
   const error = useSignal<unknown>(undefined)
-  const notice = useSignal('')
-  const mode = useSignal<Mode>('look')
   useFollowed(name, known, error)
-
-  const tell = (text: string): void => {
-    notice.value = text
-    mode.value = 'look'
-    onChanged(name)
-  }
   const kv = known.value
+  const draft = drafts.find('edit', name)
+  const isText = useMemo(() => kv && toText(kv.value) !== undefined, [kv]) === true
+  // A draft stays within reach, even if its key is gone or can no longer be read or written.
+  const mayEdit = draft ? kv !== undefined || error.value !== undefined : isText && mayWrite(name)
+  const isEditing = mayEdit && parameter('edit') !== undefined
+  const remove = (): void => confirmDeletion(name, () => known.peek()?.modRevision ?? -1)
+  const leave = (): void =>
+    follow(parameter('q') ? linkTo('keys', currentSearch()) : linkAbove(name))
+  useCommands(() =>
+    isEditing
+      ? []
+      : [
+          ...(mayEdit
+            ? [{ title: t('edit'), hint: shown(name), shortcut: 'e', run: openEditor }]
+            : []),
+          ...(kv && mayWrite(name)
+            ? [{ title: t('delete'), hint: shown(name), shortcut: 'Delete', run: remove }]
+            : []),
+          { title: t('goBack'), shortcut: 'Escape', run: leave },
+        ],
+  )
   return (
     <article>
-      <header class="title">
-        <h1>{shown(name)}</h1>
-        <CopyButton text={shown(name)} />
-      </header>
-      <Problem error={error.value} />
-      {notice.value !== '' && (
-        <p class="notice" role="status">
-          {notice.value}
-        </p>
-      )}
-      {kv === undefined && error.value === undefined && <p class="quiet">{t('loading')}</p>}
-      {kv === null && <Missing name={name} />}
+      <Title name={name} />
       {kv && (
-        <>
+        <div class="toolbar">
           <Facts kv={kv} />
-          {mode.value === 'edit' ? (
-            <Editor
-              current={kv}
-              onSaved={(revision) => tell(t('saved', { revision: String(revision) }))}
-              onOutdated={(current) => (known.value = current)}
-              onCancel={() => (mode.value = 'look')}
-            />
-          ) : (
-            <>
-              <Actions name={name} mode={mode} />
-              {mode.value === 'delete' && (
-                <Deletion
-                  kv={kv}
-                  onDeleted={(revision) => tell(t('deleted', { revision: String(revision) }))}
-                  onCancel={() => (mode.value = 'look')}
-                />
-              )}
-              <ValueView value={kv.value} />
-            </>
+          {!isEditing && mayEdit && (
+            <button type="button" class="primary" aria-keyshortcuts="e" onClick={openEditor}>
+              {t('edit')}
+            </button>
           )}
+          {!isEditing && mayWrite(name) && (
+            <button type="button" class="danger" onClick={remove}>
+              {t('delete')}
+            </button>
+          )}
+        </div>
+      )}
+      <Problem error={error.value} />
+      {isEditing ? (
+        <Editor name={name} current={kv} onOutdated={(current) => (known.value = current)} />
+      ) : (
+        <>
+          {draft && <DraftNotice name={name} />}
+          {kv === undefined && error.value === undefined && <Loading />}
+          {kv === null && <Missing name={name} />}
+          {kv && <ValueView value={kv.value} />}
+          {kv && !isText && mayWrite(name) && <p class="quiet">{t('noText')}</p>}
         </>
       )}
+      <StorageWarning draft={draft} />
     </article>
   )
 }
@@ -103,6 +110,20 @@ function useFollowed(name: Bytes, known: Signal<Known>, error: Signal<unknown>):
   )
 }
 
+function DraftNotice({ name }: { readonly name: Bytes }): JSX.Element {
+  return (
+    <p class="caution actions">
+      {t('hasDraft')}
+      <button type="button" onClick={openEditor}>
+        {t('continueEditing')}
+      </button>
+      <button type="button" onClick={() => drafts.remove('edit', name)}>
+        {t('discard')}
+      </button>
+    </p>
+  )
+}
+
 function Missing({ name }: { readonly name: Bytes }): JSX.Element {
   return (
     <div class="empty">
@@ -111,8 +132,8 @@ function Missing({ name }: { readonly name: Bytes }): JSX.Element {
         <a class="button" href={linkTo('history', { key: shown(name) })}>
           {t('lastValues')}
         </a>
-        {!IS_READ_ONLY && (
-          <a class="button" href={linkTo('keys', { new: shown(name) })}>
+        {mayWrite(name) && (
+          <a class="button" href={newKeyLink(name)}>
             {t('createIt')}
           </a>
         )}
@@ -122,76 +143,25 @@ function Missing({ name }: { readonly name: Bytes }): JSX.Element {
 }
 
 function Facts({ kv }: { readonly kv: KeyValue }): JSX.Element {
+  const details = useSignal<KeyDetails | undefined>(undefined)
+  const load = async (): Promise<void> => void (details.value = await readDetails(kv.key))
+  // The minimum changes only when the key does, and at most once per poll.
+  useRefreshed(load, Math.min(kv.modRevision, storeRevision.value))
+  const { time = null, user = '' } = details.value ?? {}
   return (
     <p class="facts">
-      <span>{t('revision', { revision: String(kv.modRevision) })}</span>
-      <span>{t('version', { version: kv.version })}</span>
-      <span>{t('created', { revision: String(kv.createRevision) })}</span>
+      {time !== null && (
+        <span>
+          {t(user === '' ? 'changedAgo' : 'changedAgoBy', { user })} <Ago time={time} />
+        </span>
+      )}
       <span>{t('size', { bytes: kv.value.length })}</span>
+      <span title={t('created', { revision: String(kv.createRevision) })}>
+        {t('revision', { revision: String(kv.modRevision) })}
+      </span>
+      <span>{t('version', { version: kv.version })}</span>
       {kv.lease !== '' && <span>{t('leased', { lease: BigInt(kv.lease).toString(16) })}</span>}
+      <a href={linkTo('history', { key: shown(kv.key) })}>{t('history')}</a>
     </p>
-  )
-}
-
-function Actions({
-  name,
-  mode,
-}: {
-  readonly name: Bytes
-  readonly mode: Signal<Mode>
-}): JSX.Element {
-  return (
-    <p class="actions">
-      {!IS_READ_ONLY && (
-        <button type="button" class="primary" onClick={() => (mode.value = 'edit')}>
-          {t('edit')}
-        </button>
-      )}
-      <a class="button" href={linkTo('history', { key: shown(name) })}>
-        {t('history')}
-      </a>
-      {!IS_READ_ONLY && (
-        <button type="button" class="danger" onClick={() => (mode.value = 'delete')}>
-          {t('delete')}
-        </button>
-      )}
-    </p>
-  )
-}
-
-interface DeletionProps {
-  readonly kv: KeyValue
-  readonly onDeleted: (revision: number) => void
-  readonly onCancel: () => void
-}
-
-/** Deletes the key only if it is still the version on screen. */
-function Deletion({ kv, onDeleted, onCancel }: DeletionProps): JSX.Element {
-  const error = useSignal<unknown>(undefined)
-  const remove = async (): Promise<void> => {
-    const result = await deleteKey(kv.key, kv.modRevision)
-    if (result.type === 'saved') onDeleted(result.revision)
-    else error.value = t('changedMeanwhile', { revision: String(result.current?.modRevision ?? 0) })
-  }
-  return (
-    <div class="card ask" role="alertdialog" aria-label={t('confirmDelete')}>
-      <p>{t('confirmDelete')}</p>
-      <Problem error={error.value} />
-      <p class="actions">
-        <button
-          type="button"
-          class="danger primary"
-          ref={focused}
-          onClick={() => {
-            remove().catch((thrown: unknown) => (error.value = thrown))
-          }}
-        >
-          {t('delete')}
-        </button>
-        <button type="button" onClick={onCancel}>
-          {t('cancel')}
-        </button>
-      </p>
-    </div>
   )
 }

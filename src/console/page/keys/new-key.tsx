@@ -3,71 +3,93 @@
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { fromShown, fromText, shown, type Bytes } from '../bytes.ts'
-import { focused } from '../ui/focused.ts'
+import { useCommands } from '../commands.ts'
 import { saveKey } from '../key-value.ts'
+import { mayWrite } from '../own-permissions.ts'
+import { focused } from '../ui/focused.ts'
 import { Problem } from '../ui/problem.tsx'
-import { linkTo } from '../route.ts'
+import { WriteWarning } from '../ui/write-warning.tsx'
+import { folderLink, follow, keyLink, parentOf, selected } from './address.ts'
+import { CodeField, formKeys } from './code-field.tsx'
+import { drafts, dropSaved, StorageWarning, updateDraft } from './drafts.tsx'
 import { t } from './texts.ts'
+import { announce, useWrite } from './writes.ts'
 
-interface NewKeyProps {
-  /** The prefix to prefill the name with. */
-  readonly start: Bytes
-  readonly onCreated: (key: Bytes) => void
-}
+/** `start` is the prefix to prefill the name with. */
+export function NewKey({ start }: { readonly start: Bytes }): JSX.Element {
+  const draft = drafts.find('new', start)
+  const typed = useSignal({ name: draft?.name ?? shown(start), text: draft?.text ?? '' })
+  const taken = useSignal<Bytes | undefined>(undefined)
+  const write = useWrite()
+  const key = fromShown(typed.value.name)
+  const isForbidden = key !== '' && !mayWrite(key)
+  const mayCreate = key !== '' && !isForbidden && !write.isBlocked
 
-export function NewKey({ start, onCreated }: NewKeyProps): JSX.Element {
-  const name = useSignal(shown(start))
-  const value = useSignal('')
-  const taken = useSignal<string | undefined>(undefined)
-  const error = useSignal<unknown>(undefined)
+  const change = (part: Partial<typeof typed.value>): void => {
+    const { name, text } = (typed.value = { ...typed.value, ...part })
+    updateDraft({ type: 'new', key: start, name, text }, name !== shown(start) || text !== '')
+  }
   const create = async (): Promise<void> => {
-    const key = fromShown(name.value)
-    const result = await saveKey(key, fromText(value.value), 0)
-    if (result.type === 'saved') onCreated(key)
-    else taken.value = name.value
+    const result = await saveKey(key, fromText(typed.value.text), 0)
+    if (result.type === 'changed') return void (taken.value = key)
+    dropSaved(draft)
+    announce(t('createdKey', { key: shown(key) }), key, [result.revision])
+    if (selected('new') === start) follow(keyLink(key))
   }
-  const submit = (event: Event): void => {
-    event.preventDefault()
-    error.value = undefined
-    create().catch((thrown: unknown) => (error.value = thrown))
+  const submit = (): void => (mayCreate ? write.run(create) : undefined)
+  const leave = (): void => follow(folderLink(start.endsWith('/') ? start : parentOf(start)))
+  const discard = (): void => {
+    drafts.remove('new', start)
+    leave()
   }
+  useCommands(() => [{ title: t('goBack'), shortcut: 'Escape', run: leave }])
   return (
-    <form class="editor" onSubmit={submit}>
+    <article onKeyDown={formKeys(submit, leave)}>
       <h1>{t('newKey')}</h1>
       <label>
         {t('name')}
         <input
           name="name"
-          required
           ref={focused}
           spellcheck={false}
           autocomplete="off"
-          value={name.value}
-          onInput={(event) => (name.value = event.currentTarget.value)}
+          autocapitalize="off"
+          value={typed.value.name}
+          onInput={(event) => change({ name: event.currentTarget.value })}
         />
       </label>
-      <label>
+      <div class="labelled">
         {t('value')}
-        <textarea
-          name="value"
-          rows={10}
-          spellcheck={false}
-          value={value.value}
-          onInput={(event) => (value.value = event.currentTarget.value)}
+        <CodeField
+          text={typed.value.text}
+          label={t('value')}
+          onChange={(text) => change({ text })}
         />
-      </label>
-      {taken.value !== undefined && (
+      </div>
+      {taken.value === key && (
         <p class="problem" role="alert">
-          {t('existsAlready')} <a href={linkTo('keys', { key: taken.value })}>{t('openIt')}</a>
+          {t('existsAlready')} <a href={keyLink(key)}>{t('openIt')}</a>
         </p>
       )}
-      <Problem error={error.value} />
+      {isForbidden ? <p class="caution">{t('mayNotWrite')}</p> : <WriteWarning />}
+      <StorageWarning draft={draft} />
+      <Problem error={write.error} />
       <p class="actions">
-        <button class="primary">{t('create')}</button>
-        <a class="button" href={linkTo('keys')}>
-          {t('cancel')}
-        </a>
+        <button type="button" class="primary" disabled={!mayCreate} onClick={submit}>
+          {t(write.isBusy ? 'saving' : 'create')}
+        </button>
+        <button type="button" onClick={leave}>
+          {t('close')}
+        </button>
+        {draft && (
+          <button type="button" class="link danger" onClick={discard}>
+            {t('discard')}
+          </button>
+        )}
+        <span class="hints">
+          <kbd>Ctrl+Enter</kbd> {t('hintSave')} <kbd>Esc</kbd> {t('hintBack')}
+        </span>
       </p>
-    </form>
+    </article>
   )
 }

@@ -1,128 +1,145 @@
 /** Exports a folder to a file, and imports such files. */
 
-import { useSignal } from '@preact/signals'
+import { signal, useSignal, type ReadonlySignal } from '@preact/signals'
 import type { JSX } from 'preact'
-import type { Bytes } from '../bytes.ts'
-import { exportedKey, importedKeys, type KeyPair } from '../exported-keys.ts'
+import { useRef } from 'preact/hooks'
+import { shown, type Bytes } from '../bytes.ts'
+import { batchesOf, exportedKey, exportName, ImportError, importedKeys } from '../exported-keys.ts'
 import { putKeys, readFolder, readModRevisions } from '../key-value.ts'
+import { mayWrite } from '../own-permissions.ts'
+import { confirmChange } from '../ui/confirmation.tsx'
 import { Problem } from '../ui/problem.tsx'
-import { IS_READ_ONLY } from '../shell-mode.ts'
 import { t } from './texts.ts'
+import { announce } from './writes.ts'
 
 /** Limits an export, because the browser builds the file in memory. */
 const EXPORTED_MAX = 100_000
-/** The default of --max-txn-ops. */
-const TXN_MAX = 128
 
-interface Plan {
-  readonly pairs: readonly KeyPair[]
-  /** Each key's mod revision when the file was chosen; 0 for a new key. */
-  readonly modRevisions: readonly number[]
-}
-
-interface TransferProps {
+export function Export({
+  folder,
+  count,
+}: {
   readonly folder: Bytes
   readonly count: number
-  readonly onImported: (notice: string) => void
-}
-
-export function Transfer({ folder, count, onImported }: TransferProps): JSX.Element {
-  const plan = useSignal<Plan | undefined>(undefined)
-  const error = useSignal<unknown>(undefined)
-  const onError = (thrown: unknown): void => void (error.value = thrown)
-
-  const choose = async (file: File): Promise<void> => {
-    error.value = undefined
-    const pairs = importedKeys(await file.text())
-    const modRevisions: number[] = []
-    for (const part of partsOf(pairs)) {
-      modRevisions.push(...(await readModRevisions(part.map(({ key }) => key))))
-    }
-    plan.value = { pairs, modRevisions }
-  }
-  const run = async ({ pairs, modRevisions }: Plan): Promise<void> => {
-    let done = 0
-    for (const part of partsOf(pairs)) {
-      const isDone = await putKeys(part, modRevisions.slice(done, done + part.length))
-      if (!isDone) throw new Error(t('importStopped', { count: done }))
-      done += part.length
-    }
-    plan.value = undefined
-    onImported(t('imported', { count: done }))
+}): JSX.Element {
+  const { isBusy, error, start } = useTask()
+  const save = async (): Promise<void> => {
+    if (count > EXPORTED_MAX) throw new Error(t('exportTooLarge', { count: EXPORTED_MAX }))
+    const entries: string[] = []
+    for await (const keys of readFolder(folder)) entries.push(...keys.map(exportedKey))
+    const file = new Blob([`[\n${entries.join(',\n')}\n]\n`], { type: 'application/json' })
+    const link = document.createElement('a')
+    link.href = URL.createObjectURL(file)
+    link.download = exportName(folder, new Date())
+    link.click()
+    URL.revokeObjectURL(link.href)
   }
   return (
     <>
-      <p class="actions">
-        <button
-          type="button"
-          disabled={count > EXPORTED_MAX}
-          onClick={() => void saveFolder(folder).catch(onError)}
-        >
-          {t('export')}
-        </button>
-        {!IS_READ_ONLY && (
-          <label class="button">
-            {t('import')}…
-            <input
-              class="hidden"
-              type="file"
-              accept=".json"
-              onChange={(event) => {
-                const [file] = event.currentTarget.files ?? []
-                event.currentTarget.value = ''
-                if (file !== undefined) choose(file).catch(onError)
-              }}
-            />
-          </label>
-        )}
-      </p>
-      <Problem error={error.value} />
-      {plan.value && (
-        <Confirmation
-          plan={plan.value}
-          onConfirmed={(confirmed) => void run(confirmed).catch(onError)}
-          onCancel={() => (plan.value = undefined)}
-        />
-      )}
+      <button type="button" aria-busy={isBusy} onClick={() => start(save)}>
+        {t(isBusy ? 'loading' : 'export')}
+      </button>
+      <Problem error={error} />
     </>
   )
 }
 
-interface ConfirmationProps {
-  readonly plan: Plan
-  readonly onConfirmed: (plan: Plan) => void
-  readonly onCancel: () => void
-}
-
-function Confirmation({ plan, onConfirmed, onCancel }: ConfirmationProps): JSX.Element {
-  const known = plan.modRevisions.filter((revision) => revision !== 0).length
+export function Import({ folder }: { readonly folder: Bytes }): JSX.Element {
+  const { isBusy, error, start } = useTask()
+  const field = useRef<HTMLInputElement>(null)
   return (
-    <div class="card ask" role="alertdialog" aria-label={t('import')}>
-      <p>{t('confirmImport', { count: plan.pairs.length, known })}</p>
-      <p class="actions">
-        <button type="button" class="primary" onClick={() => onConfirmed(plan)}>
-          {t('import')}
-        </button>
-        <button type="button" onClick={onCancel}>
-          {t('cancel')}
-        </button>
-      </p>
-    </div>
+    <>
+      <button type="button" aria-busy={isBusy} onClick={() => field.current?.click()}>
+        {t(isBusy ? 'loading' : 'import')}
+      </button>
+      <input
+        ref={field}
+        hidden
+        type="file"
+        accept=".json"
+        onChange={({ currentTarget }) => {
+          const [file] = currentTarget.files ?? []
+          currentTarget.value = ''
+          if (file !== undefined) start(() => confirmImport(file, folder))
+        }}
+      />
+      <Problem error={error instanceof ImportError ? t(error.problem, error.values) : error} />
+    </>
   )
 }
 
-async function saveFolder(folder: Bytes): Promise<void> {
-  const entries: string[] = []
-  for await (const keys of readFolder(folder)) entries.push(...keys.map(exportedKey))
-  const file = new Blob([`[\n${entries.join(',\n')}\n]\n`], { type: 'application/json' })
-  const link = document.createElement('a')
-  link.href = URL.createObjectURL(file)
-  link.download = 'keys.json'
-  link.click()
-  URL.revokeObjectURL(link.href)
+function useTask(): {
+  isBusy: boolean
+  error: unknown
+  start: (task: () => Promise<void>) => void
+} {
+  const state = useSignal<{ isBusy: boolean; error: unknown }>({ isBusy: false, error: undefined })
+  const start = (task: () => Promise<void>): void => {
+    if (state.value.isBusy) return
+    state.value = { isBusy: true, error: undefined }
+    const end = (error: unknown): void => void (state.value = { isBusy: false, error })
+    task().then(end, end)
+  }
+  return { ...state.value, start }
 }
 
-function partsOf(pairs: readonly KeyPair[]): KeyPair[][] {
-  const count = Math.ceil(pairs.length / TXN_MAX)
-  return Array.from({ length: count }, (_, i) => pairs.slice(i * TXN_MAX, (i + 1) * TXN_MAX))
+/** Each batch is written only if its keys are still as they were when the file was chosen. */
+async function confirmImport(file: File, folder: Bytes): Promise<void> {
+  const pairs = importedKeys(new Uint8Array(await file.arrayBuffer()))
+  const forbidden = pairs.find(({ key }) => !mayWrite(key))
+  if (forbidden) throw new Error(t('importForbidden', { key: shown(forbidden.key) }))
+  const batches = batchesOf(pairs)
+  const modRevisions: number[][] = []
+  for (const batch of batches)
+    modRevisions.push(await readModRevisions(batch.map(({ key }) => key)))
+  const known = modRevisions.flat().filter((revision) => revision !== 0).length
+  const outside = pairs.filter(({ key }) => !key.startsWith(folder)).length
+
+  const revisions: number[] = []
+  const written = signal(0)
+  // A second try continues after the batches that were written.
+  const run = async (): Promise<void> => {
+    const before = written.value
+    try {
+      for (const batch of batches.slice(revisions.length)) {
+        const revision = await putKeys(batch, modRevisions[revisions.length] ?? [])
+        if (revision === undefined) throw new Error(t('importStopped', { count: written.value }))
+        revisions.push(revision)
+        written.value += batch.length
+      }
+    } finally {
+      const text = t('imported', { count: written.value })
+      if (written.value > before)
+        announce(text, commonPrefix(pairs.map(({ key }) => key)), [...revisions], true)
+    }
+  }
+  const body = (
+    <div class="stack">
+      <p>{t(known > 0 ? 'importOverwrites' : 'importAllNew', { known })}</p>
+      {outside > 0 && (
+        <p class="caution">{t('importOutside', { count: outside, folder: shown(folder) })}</p>
+      )}
+      <Progress written={written} total={pairs.length} />
+    </div>
+  )
+  const title = t('confirmImport', { count: pairs.length, file: file.name })
+  confirmChange({ title, body, action: t('import'), run })
+}
+
+function Progress(props: {
+  readonly written: ReadonlySignal<number>
+  readonly total: number
+}): JSX.Element | null {
+  const count = props.written.value
+  return count === 0 ? null : (
+    <progress aria-label={t('imported', { count })} value={count} max={props.total} />
+  )
+}
+
+function commonPrefix(keys: readonly Bytes[]): Bytes {
+  return keys.reduce((prefix, key) => {
+    let length = 0
+    while (length < prefix.length && prefix[length] === key[length]) length++
+    return prefix.slice(0, length) as Bytes
+  })
 }

@@ -2,20 +2,20 @@
 
 import type { JSX } from 'preact'
 import { useRef } from 'preact/hooks'
-import { shown, type Bytes } from '../bytes.ts'
+import type { Bytes } from '../bytes.ts'
 import type { KeyTree, TreeRow } from '../key-tree.ts'
-import { goTo } from '../route.ts'
 import { number } from '../language.ts'
+import { folderLink, follow, keyLink, nameWithin } from './address.ts'
 import { t } from './texts.ts'
 
 interface TreeViewProps {
   readonly tree: KeyTree
+  readonly rows: readonly TreeRow[]
   readonly selected: Bytes | undefined
 }
 
-export function TreeView({ tree, selected }: TreeViewProps): JSX.Element {
+export function TreeView({ tree, rows, selected }: TreeViewProps): JSX.Element {
   const list = useRef<HTMLUListElement>(null)
-  const rows = tree.rows.value
   const hasSelected = rows.some((row) => 'key' in row && row.key === selected)
 
   const toggle = ({ key, isOpen }: Extract<TreeRow, { type: 'folder' }>): void => {
@@ -26,8 +26,8 @@ export function TreeView({ tree, selected }: TreeViewProps): JSX.Element {
     // Selecting a folder opens it; a second click closes it.
     if (row.type === 'folder') {
       if (row.key === selected) toggle(row)
-      else goTo('keys', { folder: shown(row.key) })
-    } else if (row.type === 'key') goTo('keys', { key: shown(row.key) })
+      else follow(folderLink(row.key))
+    } else if (row.type === 'key') follow(keyLink(row.key))
     else if (row.type === 'more') void tree.more(row.parent)
     else void tree.restart(row.parent)
   }
@@ -50,7 +50,7 @@ export function TreeView({ tree, selected }: TreeViewProps): JSX.Element {
         const isSelected = 'key' in row && row.key === selected
         return (
           <li
-            key={'key' in row ? row.key : `${row.type} ${row.parent}`}
+            key={`${row.type} ${'key' in row ? row.key : row.parent}`}
             role="treeitem"
             class={row.type}
             aria-level={row.depth + 1}
@@ -74,7 +74,7 @@ function RowText({ row }: { readonly row: TreeRow }): JSX.Element {
   }
   return (
     <>
-      <span class="name">{shown(row.key.slice(row.parent.length) as Bytes)}</span>
+      <span class="name">{nameWithin(row.parent, row.key)}</span>
       {row.type === 'folder' && <span class="count">{number(row.count)}</span>}
     </>
   )

@@ -3,27 +3,36 @@
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
-import type { Bytes } from '../bytes.ts'
+import { hexDump, toText, type Bytes } from '../bytes.ts'
+import { indentedJson } from '../json-text.ts'
 import { CopyButton } from '../ui/copy-button.tsx'
+import { CodeField } from './code-field.tsx'
+import type { Yaml } from './syntax.ts'
 import { t } from './texts.ts'
-import { FORMATS, naturalFormat, viewsOf, type Format } from '../value-format.ts'
+import { useYaml } from './yaml-loader.ts'
 
-/** The number of characters shown initially. Browsers are slow to render millions. */
-const SHOWN_MAX = 100_000
+/** The characters shown at first. The rest needs CodeMirror, which renders only what is visible. */
+const SHOWN_MAX = 10_000
+/** Numbers that JavaScript would round. */
+const LONG_NUMBER = /[\d.]{16}/
+
+type Format = 'json' | 'yaml' | 'text' | 'hex'
+type View = (yaml: Yaml | null | undefined) => string
 
 export function ValueView({ value }: { readonly value: Bytes }): JSX.Element {
   const views = useMemo(() => viewsOf(value), [value])
   const chosen = useSignal<Format | undefined>(undefined)
+  const yaml = useYaml(chosen.value === 'yaml')
   const isWhole = useSignal(false)
-  const wanted = chosen.value
-  const format = wanted !== undefined && views[wanted] !== undefined ? wanted : naturalFormat(views)
-  const text = views[format] ?? ''
-  const isCut = text.length > SHOWN_MAX && !isWhole.value
-  const visible = isCut ? text.slice(0, SHOWN_MAX) : text
+  const formats = [...views.keys()]
+  const format = formats.find((one) => one === chosen.value) ?? formats[0] ?? 'hex'
+  const text = useMemo(() => views.get(format)?.(yaml) ?? '', [views, format, yaml])
+  const isLong = text.length > SHOWN_MAX
+  const start = text.slice(0, SHOWN_MAX)
   return (
-    <section class="value" aria-label={t('value')}>
-      <div class="tabs">
-        {FORMATS.filter((one) => views[one] !== undefined).map((one) => (
+    <div class="value">
+      <div class="formats">
+        {formats.map((one) => (
           <button
             key={one}
             type="button"
@@ -35,14 +44,43 @@ export function ValueView({ value }: { readonly value: Bytes }): JSX.Element {
         ))}
         <CopyButton text={text} />
       </div>
-      <pre class={format}>{format === 'json' ? <Colored text={visible} /> : visible}</pre>
-      {isCut && (
+      {isLong && isWhole.value ? (
+        <CodeField key={text} text={text.replaceAll('\r\n', '\n')} label={t('value')} />
+      ) : (
+        <pre class={format} tabIndex={0}>
+          {format === 'json' ? (
+            <Colored text={start} />
+          ) : (
+            start || <span class="quiet">{t('empty')}</span>
+          )}
+          {isLong && '…'}
+        </pre>
+      )}
+      {isLong && !isWhole.value && (
         <button type="button" onClick={() => (isWhole.value = true)}>
           {t('showAll')}
         </button>
       )}
-    </section>
+    </div>
   )
+}
+
+/** Returns the formats that apply, the most natural first. Each is computed when it is shown. */
+function viewsOf(value: Bytes): ReadonlyMap<Format, View> {
+  const views = new Map<Format, View>()
+  const text = toText(value)
+  if (text !== undefined) {
+    const json = indentedJson(text)
+    if (json !== undefined) views.set('json', () => json)
+    if (json !== undefined && !LONG_NUMBER.test(text)) {
+      views.set(
+        'yaml',
+        (yaml) => yaml?.yamlOfJson(text) ?? t(yaml === null ? 'notReached' : 'loading'),
+      )
+    }
+    views.set('text', () => text)
+  }
+  return views.set('hex', () => hexDump(value))
 }
 
 /** Highlights JSON field names and strings. */

@@ -1,0 +1,111 @@
+/**
+ * Edits a short one-line value in its table cell. It shares its draft with the full editor, which
+ * takes over if someone else changes the key.
+ */
+
+import { useSignal } from '@preact/signals'
+import type { JSX } from 'preact'
+import { useRef } from 'preact/hooks'
+import type { KeyDetails } from '../../api-types.ts'
+import { fromText, NO_BYTES, shown, toText, type Bytes } from '../bytes.ts'
+import { saveKey } from '../key-value.ts'
+import { focused } from '../ui/focused.ts'
+import { Problem } from '../ui/problem.tsx'
+import { WriteWarning } from '../ui/write-warning.tsx'
+import { editorLink } from './address.ts'
+import { drafts, dropSaved, StorageWarning, updateDraft } from './drafts.tsx'
+import { excerptOf } from './excerpt.ts'
+import { syntaxProblem } from './syntax.ts'
+import { t } from './texts.ts'
+import { announce, lastChange, useWrite } from './writes.ts'
+
+interface CellEditorProps {
+  readonly name: Bytes
+  /** The latest version, which may change while the field is open. */
+  readonly details: KeyDetails
+  readonly onClose: (hasFocus: boolean) => void
+}
+
+/** Whether the value and its draft can be edited in a one-line field without losing a byte. */
+export function fitsInCell(name: Bytes, details: KeyDetails): boolean {
+  const draft = drafts.find('edit', name)
+  return excerptOf(details).line !== undefined && !/[\r\n]/.test(draft?.text ?? '')
+}
+
+export function CellEditor({ name, details, onClose }: CellEditorProps): JSX.Element {
+  const { line, text: theirs } = excerptOf(details)
+  const { revision, isLeased } = details
+  const draft = drafts.find('edit', name)
+  const base = useRef(draft?.base ?? { value: line ?? NO_BYTES, revision, isLeased }).current
+  const original = toText(base.value) ?? ''
+  const text = draft?.text ?? original
+  const write = useWrite()
+  const isOutdated = line !== base.value && !write.isBusy
+  const doubt = syntaxProblem(text, base.value)
+  /** Enter saves broken JSON only the second time, because a fast typist misses the warning. */
+  const isWarned = useSignal(false)
+
+  const save = async (): Promise<void> => {
+    const result = await saveKey(name, fromText(text), revision)
+    if (result.type === 'changed') {
+      lastChange.value = { name }
+      if (result.current?.value === base.value) throw new Error(t('rewritten'))
+      return
+    }
+    dropSaved(draft)
+    announce(t('saved', { key: shown(name) }), name, [result.revision])
+    onClose(true)
+  }
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    if (draft === undefined) onClose(true)
+    else if (doubt && !isWarned.value) isWarned.value = true
+    else if (!isOutdated) write.run(save)
+  }
+  const onKey = (event: KeyboardEvent): void => {
+    if (event.key !== 'Escape' || event.isComposing) return
+    event.preventDefault()
+    onClose(true)
+  }
+  const discard = (): void => {
+    drafts.remove('edit', name)
+    onClose(true)
+  }
+  return (
+    <form class="cell-editor" onSubmit={submit} onKeyDown={onKey}>
+      <div class="actions">
+        <input
+          ref={focused}
+          aria-label={t('valueOf', { key: shown(name) })}
+          autocomplete="off"
+          autocapitalize="off"
+          spellcheck={false}
+          readOnly={write.isBusy}
+          value={text}
+          onInput={({ currentTarget: { value } }) => {
+            isWarned.value = false
+            updateDraft({ type: 'edit', key: name, text: value, base }, value !== original)
+          }}
+        />
+        <button class="primary" disabled={write.isBlocked || isOutdated}>
+          {t(write.isBusy ? 'saving' : doubt && isWarned.value ? 'saveAnyway' : 'save')}
+        </button>
+        <button type="button" onClick={discard}>
+          {t(draft ? 'discard' : 'cancel')}
+        </button>
+      </div>
+      {isOutdated && (
+        <p class="caution" role="alert">
+          {t('changedTo')} <code>{theirs.slice(0, 80)}</code>{' '}
+          <a href={editorLink(name)}>{t('compare')}</a>
+        </p>
+      )}
+      {doubt && (
+        <p class="doubt">{t('broken', { syntax: t(doubt.syntax), problem: doubt.problem })}</p>
+      )}
+      <WriteWarning />
+      <StorageWarning draft={draft} />
+      <Problem error={write.error} />
+    </form>
+  )
+}

@@ -1,0 +1,75 @@
+/** Deletes a folder. The user must type its name, so that one click cannot delete many keys. */
+
+import { useSignal } from '@preact/signals'
+import type { JSX } from 'preact'
+import { shown, type Bytes } from '../bytes.ts'
+import { deleteFolder } from '../key-value.ts'
+import { Dialog } from '../ui/dialog.tsx'
+import { Problem } from '../ui/problem.tsx'
+import { WriteWarning } from '../ui/write-warning.tsx'
+import { t } from './texts.ts'
+import { announce, useWrite } from './writes.ts'
+
+interface FolderDeletionProps {
+  readonly folder: Bytes
+  readonly count: number
+}
+
+export function FolderDeletion(props: FolderDeletionProps): JSX.Element {
+  const isAsking = useSignal(false)
+  return (
+    <>
+      <button type="button" class="danger" onClick={() => (isAsking.value = true)}>
+        {t('deleteFolder')}
+      </button>
+      {isAsking.value && <Question {...props} onClose={() => (isAsking.value = false)} />}
+    </>
+  )
+}
+
+function Question(props: FolderDeletionProps & { readonly onClose: () => void }): JSX.Element {
+  const { folder, count, onClose } = props
+  const name = shown(folder)
+  const typed = useSignal('')
+  const write = useWrite()
+  const remove = async (): Promise<void> => {
+    const { deleted, revision } = await deleteFolder(folder)
+    onClose()
+    // A deletion of nothing has no revision of its own: Undo would take back someone else's.
+    if (deleted > 0) announce(t('deletedKeys', { count: deleted }), folder, [revision], true)
+  }
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    if (typed.value === name) write.run(remove)
+  }
+  const title = t('confirmDeleteFolder', { count, folder: name })
+  return (
+    <Dialog label={title} onClose={onClose}>
+      <h2>{title}</h2>
+      <form class="stack" onSubmit={submit}>
+        <label>
+          {t('typeName')}
+          <input
+            name="name"
+            autocomplete="off"
+            autocapitalize="off"
+            spellcheck={false}
+            placeholder={name}
+            value={typed.value}
+            onInput={(event) => (typed.value = event.currentTarget.value)}
+          />
+        </label>
+        <WriteWarning />
+        <Problem error={write.error} />
+        <p class="actions end">
+          <button type="button" onClick={onClose}>
+            {t('cancel')}
+          </button>
+          <button class="danger primary" disabled={typed.value !== name || write.isBlocked}>
+            {t('delete')}
+          </button>
+        </p>
+      </form>
+    </Dialog>
+  )
+}

@@ -1,0 +1,303 @@
+/** The Keys page in a browser, against a real server. */
+
+import { readFileSync } from 'node:fs'
+import type { Locator } from 'playwright-core'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import type { Server } from '../../src/embed.ts'
+import { findChromium, isMissing, suiteName } from '../support/programs.ts'
+import { builtEmbed } from './built-embed.ts'
+import { base64, JsonClient } from './json-client.ts'
+import { TestBrowser, type TestPage } from './test-page.ts'
+
+const chromium = findChromium()
+
+describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () => {
+  let server: Server
+  let url: string
+  let client: JsonClient
+  let browser: TestBrowser
+  let person: TestPage
+
+  beforeAll(async () => {
+    const started = builtEmbed().startServer()
+    ;[server, browser] = await Promise.all([started, TestBrowser.launch()])
+    ;[url = ''] = server.endpoints
+    client = new JsonClient(url)
+    person = await browser.open(url, '#keys', { isRefused: true })
+  })
+  afterAll(async () => {
+    await person.close()
+    await browser.close()
+    await server.stop()
+  })
+
+  const press = async (...keys: string[]): Promise<void> => {
+    for (const key of keys) await person.page.keyboard.press(key)
+  }
+  const type = (text: string): Promise<void> => person.page.keyboard.insertText(text)
+  const editor = (): Locator => person.page.getByRole('textbox', { name: 'Value', exact: true })
+  const replaceText = async (text: string): Promise<void> => {
+    await editor().press('Control+a')
+    await type(text)
+  }
+  const inDialog = (name: string): Locator =>
+    person.page.getByRole('dialog').getByRole('button', { name, exact: true })
+  const focusOn = (target: Locator): Promise<void> =>
+    target.and(person.page.locator(':focus')).waitFor()
+
+  /** Replaces the shared window until the test ends. */
+  async function inOwnWindow(serverUrl: string, hash: string): Promise<AsyncDisposable> {
+    const shared = person
+    const own = (person = await browser.open(serverUrl, hash, { isRefused: true }))
+    return {
+      [Symbol.asyncDispose]: () => {
+        person = shared
+        return own.close()
+      },
+    }
+  }
+
+  test('edits JSON by keyboard, and keeps the draft through Escape and a reload', async () => {
+    const config = '{"currency": "EUR","id":12345678901234567890}'
+    await client.putAll([
+      ['/shop/carts/17', 'apples'],
+      ['/shop/config', config],
+    ])
+    await person.goTo('#keys?folder=/shop/')
+    await person.row('carts/').focus()
+    await press('ArrowDown', 'Enter')
+    await person.button('Edit').waitFor()
+    await press('e')
+    await focusOn(editor())
+    await press('ArrowDown', 'End', 'ArrowLeft', 'ArrowLeft')
+    await type('O"')
+    await person.sees(/no longer valid JSON.*line 2/)
+    await press('Backspace', 'Control+Enter')
+    await person.button('Save').waitFor()
+    await press('Escape')
+    await focusOn(editor())
+    await press('Escape')
+    await person.sees('You have an unsaved draft of this key.')
+
+    await person.page.reload()
+    await person.button('Continue editing').click()
+    await person.sees('"EURO"')
+    await person.isAccessible()
+    await person.button('Review changes').click()
+    await person.button('Save').click()
+    await person.sees('Saved /shop/config.')
+    expect(await client.get('/shop/config')).toBe(config.replace('EUR', 'EURO'))
+    expect(await person.page.getByText('You have an unsaved draft').count()).toBe(0)
+  })
+
+  test('saves both changes if they do not overlap, and otherwise overwrites only on a click', async () => {
+    await client.put('/offer', 'a: 1\r\nb: 1\r\n')
+    await person.goTo('#keys?key=/offer&edit=1')
+    await replaceText('a: 2\nb: 1\n')
+    await person.button('Review changes').click()
+    await client.put('/offer', 'a: 1\r\nb: 3\r\n')
+    await person.sees(/Someone else changed this key/)
+    await person.button('Review changes').click()
+    await person.button('Save both').click()
+    await person.sees('Saved /offer.')
+    expect(await client.get('/offer')).toBe('a: 2\r\nb: 3\r\n')
+
+    await person.button('Edit').click()
+    await replaceText('mine')
+    // The draft remembers its base while the editor is closed.
+    await person.goTo('#locks')
+    await client.put('/offer', 'theirs')
+    await person.page.goBack()
+    await focusOn(editor())
+    await press('Control+Enter', 'Control+Enter')
+    await person.button('Overwrite').waitFor()
+    expect(await client.get('/offer')).toBe('theirs')
+    await person.button('Overwrite').click()
+    await expect.poll(() => client.get('/offer')).toBe('mine')
+  })
+
+  test('edits a value in place and keeps its lease, unless someone else has changed it', async () => {
+    const { ID: lease } = await client.call('v3/lease/grant', { TTL: 600 })
+    await client.put('/flags/level', 'info', { lease })
+    await client.putAll([
+      ['/flags/binary', '\0\x01'],
+      ['/flags/lines', 'one\ntwo'],
+      ['/flags/<b>', '<img src=x>'],
+    ])
+    await person.goTo('#keys?folder=/flags/')
+    await person.link('<b>').waitFor()
+    await person.sees('<img src=x>')
+    await person.sees('binary, 2 B')
+    expect(await person.button(/binary/).count()).toBe(0)
+    await person.button('info').click()
+    await person.field('Value of /flags/level').fill('warn')
+    await person.isAccessible()
+    await press('Enter')
+    await person.button('warn').waitFor()
+    const { kvs } = await client.call('v3/kv/range', { key: base64('/flags/level') })
+    expect(kvs).toMatchObject([{ value: base64('warn'), lease }])
+
+    await press('e')
+    await person.field('Value of /flags/level').fill('mine')
+    // The other change arrives between the key press and the save.
+    const race = { times: 1 }
+    await person.page.route(
+      '**/kv/txn',
+      (route) => client.put('/flags/level', 'theirs').then(() => route.continue()),
+      race,
+    )
+    await press('Enter')
+    await person.sees('Not saved. Someone else changed this key to theirs')
+    expect(await client.get('/flags/level')).toBe('theirs')
+    await person.link('Compare').click()
+    await editor().getByText('mine').waitFor()
+
+    await person.goTo('#keys?folder=/flags/')
+    await person.button('one ↵ two').click()
+    await editor().getByText('two').waitFor()
+  })
+
+  test('creates, finds and deletes a key by keyboard', async () => {
+    await client.put('/fruit/1', 'one lemon')
+    await person.goTo('#keys')
+    await person.link('New key').click()
+    await person.field('Name').fill('/fruit/2')
+    await replaceText('two lemons')
+    await press('Escape')
+    await person.link('/fruit/2 (new)').click()
+    await person.button('Create').click()
+    await person.button('Edit').waitFor()
+    await person.page.getByRole('treeitem', { name: '2', exact: true }).waitFor()
+    await person.field('Also search values').check()
+    await press('/')
+    await type('LEMON')
+    await person.button('two lemons').waitFor()
+    expect(person.page.url()).toMatch(/#keys\?values=1&q=LEMON$/)
+    await press('ArrowDown', 'ArrowDown', 'Enter')
+    await person.page.locator('[aria-current]', { hasText: '/fruit/2' }).waitFor()
+    await press('Delete')
+    await inDialog('Delete').click()
+    await person.sees('This key does not exist.')
+    await person.sees('1 found')
+    expect(await client.get('/fruit/2')).toBeUndefined()
+  })
+
+  test('pages through a large folder, deletes it after asking for its name, and undoes that', async () => {
+    await client.putAll(Array.from({ length: 2000 }, (_, i) => [`/many/${1e6 + i}`, ''] as const))
+    await person.goTo('#keys?folder=/many/')
+    await person.sees('2,000 keys')
+    expect(await person.page.locator('tbody tr').count()).toBe(100)
+    await person.page.locator('a:text-is("Next")').click()
+    await person.page.locator('a:text-is("1000199")').waitFor()
+    await person.page.locator('button:text-is("Delete all")').click()
+    await person.page.locator('dialog input').fill('/many')
+    await press('Enter')
+    expect(await client.get('/many/1000000')).toBe('')
+    await type('/')
+    await press('Enter')
+    await person.sees('Deleted 2,000 keys.')
+    await person.sees('This folder has no keys.')
+    await person.page.locator('.toast', { hasText: '2,000' }).getByText('Undo').click()
+    await person.page.locator('dialog button', { hasText: '2,000' }).click()
+    await person.page.locator('a:text-is("1000199")').waitFor()
+    await expect.poll(() => client.get('/many/1001999')).toBe('')
+    await person.page.locator('dialog button:text-is("Close")').click()
+  })
+
+  test('exports a folder, imports it again, and explains a malformed file', async () => {
+    await client.putAll([
+      ['/moved/1', '=cmd()'],
+      ['/moved/é', '{"a":1}'],
+    ])
+    await person.goTo('#keys?folder=/moved/')
+    await person.link('é').waitFor()
+    const started = person.page.waitForEvent('download')
+    await person.button('Export').click()
+    const download = await started
+    expect(download.suggestedFilename()).toMatch(/^moved-[\d-]{15}\.json$/)
+    const file = readFileSync(await download.path(), 'utf8')
+    expect(JSON.parse(file)).toEqual([
+      { key: '/moved/1', value: '=cmd()' },
+      { key: '/moved/é', value: '{"a":1}' },
+    ])
+    const choose = (text: string): Promise<void> =>
+      person.page.locator('input[type=file]').setInputFiles({
+        name: 'keys.json',
+        mimeType: 'application/json',
+        buffer: Buffer.from(text),
+      })
+    await choose('[{"key":"/port","value":80}]')
+    await person.sees('Entry 1 (/port) needs a "value" that is a string.')
+    await choose(file.replace('/moved/1', '/elsewhere'))
+    await person.sees('This overwrites 1 existing key.')
+    await person.sees('1 key in the file is outside /moved/.')
+    await inDialog('Import').click()
+    await person.sees('Wrote 2 keys.')
+    expect(await client.get('/elsewhere')).toBe('=cmd()')
+  })
+
+  test('warns before saving without a leader, and before losing a draft to a full storage', async () => {
+    await client.put('/warned/key', 'old')
+    await using _ = await inOwnWindow(url, '#keys?folder=/warned/')
+    await person.page.evaluate(
+      `for (let size = 1 << 23; size >= 1; size >>= 1) try { sessionStorage[size] = 'x'.repeat(size) } catch {}`,
+    )
+    await person.button('old').click()
+    await type('er')
+    await person.sees('The browser has no room to store this draft.')
+    const leave = `dispatchEvent(new Event('beforeunload', { cancelable: true }))`
+    expect(await person.page.evaluate(leave)).toBe(false)
+
+    const state = { ...(await client.call('ui/api/member', {})), leader: '' }
+    await person.page.route('**/api/member', (route) => route.fulfill({ json: state }))
+    await person.sees('The cluster has no leader, so nothing can be changed right now.')
+    expect(await person.button('Save').isDisabled()).toBe(true)
+    await person.button('Discard').click()
+    expect(await person.page.evaluate(leave)).toBe(true)
+  })
+
+  test('offers a user only what their roles allow, and keeps their draft for their next login', async () => {
+    await using secured = await builtEmbed().startServer({ bcryptCost: 4 })
+    const [securedUrl = ''] = secured.endpoints
+    const root = new JsonClient(securedUrl)
+    await root.putAll([
+      ['/c/fixed', 'theirs'],
+      ['/c/own/key', 'hers'],
+      ['/vault', 'gold'],
+    ])
+    await root.enableAuth('/c/', '/c0')
+    await root.logIn('root', 'root')
+    const perm = { permType: 'READWRITE', key: base64('/c/own/'), range_end: base64('/c/own0') }
+    await root.call('v3/auth/role/grant', { name: 'reader', perm })
+    await using _ = await inOwnWindow(securedUrl, '#keys')
+    const logIn = async (name: string): Promise<void> => {
+      await person.field('User').fill(name)
+      await person.field('Password').fill(name)
+      await press('Enter')
+      await person.button('Log out').waitFor()
+    }
+    await logIn('ann')
+    await person.sees('2 keys that you may read')
+    await person.goTo('#keys?folder=/c/')
+    await person.sees('theirs')
+    expect(await person.button(/theirs|Import|Delete/).count()).toBe(0)
+    await person.link('fixed').click()
+    await person.sees('6 bytes')
+    expect(await person.button(/^(Edit|Delete)$/).count()).toBe(0)
+
+    await person.goTo('#keys?folder=/c/own/')
+    await person.button('hers').click()
+    await type(' alone')
+    await person.button('Log out').click()
+    await logIn('root')
+    await person.button('hers').waitFor()
+    expect(await person.page.getByText('Unsaved drafts').count()).toBe(0)
+    await person.button('Log out').click()
+    await person.goTo('#keys')
+    await logIn('ann')
+    await person.sees('Your roles let you see only /c/.')
+    await person.goTo('#keys?folder=/c/own/')
+    await person.button('hers').click()
+    expect(await person.field('Value of /c/own/key').inputValue()).toBe('hers alone')
+  })
+})
