@@ -178,8 +178,8 @@ describe('a proposal', () => {
 describe('admission', () => {
   test('rejects a request above the size limit, and accepts one at the limit', async () => {
     const { sink, proposer } = setUp()
-    // The proposer's id is not in etcd's envelope, and so does not count.
-    const limit = MAX_BYTES + 11
+    // The proposer's id and the time are not in etcd's envelope, and so do not count.
+    const limit = MAX_BYTES + 11 + 7
     void put(proposer)
     const overhead = (sink.proposed[0]?.length ?? 0) - 1
     // Two lengths inside the entry take a byte more each when the value is this long.
