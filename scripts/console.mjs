@@ -10,6 +10,7 @@ import { ROOT } from './setup.mjs'
 
 const SOURCE = join(ROOT, 'src', 'console', 'page')
 const OUTPUT = join(ROOT, 'dist', 'server', 'console')
+const LIBRARY_STYLES = [join(ROOT, 'node_modules', 'uplot', 'dist', 'uPlot.min.css')]
 const STATIC = ['index.html', 'icon.svg']
 
 /** Resolves to rolldown's output, from which the licences are collected. */
@@ -37,5 +38,5 @@ function styleSheet() {
     .toSorted()
   const shared = names.filter((name) => name.startsWith('styles'))
   const paths = [...new Set([...shared, ...names])].map((name) => join(SOURCE, name))
-  return paths.map((path) => readFileSync(path, 'utf8')).join('\n')
+  return [...LIBRARY_STYLES, ...paths].map((path) => readFileSync(path, 'utf8')).join('\n')
 }

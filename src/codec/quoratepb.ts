@@ -1528,6 +1528,7 @@ export interface PeerRequest {
     | { readonly case: 'promotion'; readonly value: MemberPromotion }
     | { readonly case: 'stateHash'; readonly value: StateHash }
     | { readonly case: 'capabilities'; readonly value: Capabilities }
+    | { readonly case: 'report'; readonly value: ReportRequest }
     | undefined
 }
 
@@ -1538,6 +1539,7 @@ export interface PeerRequestInput {
     | { readonly case: 'promotion'; readonly value: MemberPromotionInput }
     | { readonly case: 'stateHash'; readonly value: StateHashInput }
     | { readonly case: 'capabilities'; readonly value: CapabilitiesInput }
+    | { readonly case: 'report'; readonly value: ReportRequestInput }
     | undefined
 }
 
@@ -1576,6 +1578,12 @@ export function readPeerRequest(reader: Reader): PeerRequest {
         reader.leave(outer)
         break
       }
+      case 0x32: {
+        const outer = reader.enter()
+        request = { case: 'report', value: readReportRequest(reader) }
+        reader.leave(outer)
+        break
+      }
       default:
         reader.skip(tag)
     }
@@ -1601,6 +1609,9 @@ export function sizeOfPeerRequest(message: PeerRequestInput): number {
       break
     case 'capabilities':
       size += 1 + sizeOfDelimited(sizeOfCapabilities(request.value))
+      break
+    case 'report':
+      size += 1 + sizeOfDelimited(sizeOfReportRequest(request.value))
       break
   }
   return size
@@ -1645,6 +1656,13 @@ export function writePeerRequest(buffer: Buffer, end: number, message: PeerReque
         buffer[--pos] = 0x2a
       }
       break
+    case 'report':
+      {
+        const start = writeReportRequest(buffer, pos, request.value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x32
+      }
+      break
   }
   return pos
 }
@@ -1667,6 +1685,7 @@ export interface PeerResponse {
     | { readonly case: 'promotion'; readonly value: MemberPromotion }
     | { readonly case: 'stateHash'; readonly value: StateHash }
     | { readonly case: 'capabilities'; readonly value: Capabilities }
+    | { readonly case: 'report'; readonly value: MemberReport }
     | undefined
 }
 
@@ -1678,6 +1697,7 @@ export interface PeerResponseInput {
     | { readonly case: 'promotion'; readonly value: MemberPromotionInput }
     | { readonly case: 'stateHash'; readonly value: StateHashInput }
     | { readonly case: 'capabilities'; readonly value: CapabilitiesInput }
+    | { readonly case: 'report'; readonly value: MemberReportInput }
     | undefined
 }
 
@@ -1720,6 +1740,12 @@ export function readPeerResponse(reader: Reader): PeerResponse {
         reader.leave(outer)
         break
       }
+      case 0x3a: {
+        const outer = reader.enter()
+        response = { case: 'report', value: readMemberReport(reader) }
+        reader.leave(outer)
+        break
+      }
       default:
         reader.skip(tag)
     }
@@ -1748,6 +1774,9 @@ export function sizeOfPeerResponse(message: PeerResponseInput): number {
       break
     case 'capabilities':
       size += 1 + sizeOfDelimited(sizeOfCapabilities(response.value))
+      break
+    case 'report':
+      size += 1 + sizeOfDelimited(sizeOfMemberReport(response.value))
       break
   }
   return size
@@ -1790,6 +1819,13 @@ export function writePeerResponse(buffer: Buffer, end: number, message: PeerResp
         const start = writeCapabilities(buffer, pos, response.value)
         pos = writeLength(buffer, start, pos - start)
         buffer[--pos] = 0x32
+      }
+      break
+    case 'report':
+      {
+        const start = writeMemberReport(buffer, pos, response.value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x3a
       }
       break
   }
@@ -2163,4 +2199,667 @@ export function encodeStateHash(message: StateHashInput): Uint8Array {
   const size = sizeOfStateHash(message)
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeStateHash(buffer, size, message))
+}
+
+export interface ReportRequest {
+  readonly leases: readonly GrantedLease[]
+}
+
+export interface ReportRequestInput {
+  leases?: readonly GrantedLeaseInput[] | undefined
+}
+
+export function readReportRequest(reader: Reader): ReportRequest {
+  const leases: GrantedLease[] = []
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a: {
+        const outer = reader.enter()
+        leases.push(readGrantedLease(reader))
+        reader.leave(outer)
+        break
+      }
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { leases }
+}
+
+export function sizeOfReportRequest(message: ReportRequestInput): number {
+  const { leases } = message
+  let size = 0
+  if (leases !== undefined) {
+    for (const value of leases) size += 1 + sizeOfDelimited(sizeOfGrantedLease(value))
+  }
+  return size
+}
+
+export function writeReportRequest(
+  buffer: Buffer,
+  end: number,
+  message: ReportRequestInput,
+): number {
+  const { leases } = message
+  let pos = end
+  if (leases !== undefined) {
+    for (let i = leases.length - 1; i >= 0; i--) {
+      const value = leases[i]!
+      {
+        const start = writeGrantedLease(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x0a
+      }
+    }
+  }
+  return pos
+}
+
+export function decodeReportRequest(bytes: Uint8Array): ReportRequest {
+  return readReportRequest(new Reader(bytes, LOG_NESTING_MAX))
+}
+
+export function encodeReportRequest(message: ReportRequestInput): Uint8Array {
+  const size = sizeOfReportRequest(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeReportRequest(buffer, size, message))
+}
+
+export interface GrantedLease {
+  readonly lease: bigint
+  readonly grantIndex: number
+}
+
+export interface GrantedLeaseInput {
+  lease?: bigint | undefined
+  grantIndex?: number | undefined
+}
+
+export function readGrantedLease(reader: Reader): GrantedLease {
+  let lease = 0n
+  let grantIndex = 0
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        lease = reader.bigint()
+        break
+      case 0x10:
+        grantIndex = reader.uint64()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { lease, grantIndex }
+}
+
+export function sizeOfGrantedLease(message: GrantedLeaseInput): number {
+  const { lease, grantIndex } = message
+  let size = 0
+  if (lease !== undefined && lease !== 0n) {
+    size += 1 + sizeOfBigint(lease)
+  }
+  if (grantIndex !== undefined && grantIndex !== 0) {
+    size += 1 + sizeOfInt(grantIndex)
+  }
+  return size
+}
+
+export function writeGrantedLease(buffer: Buffer, end: number, message: GrantedLeaseInput): number {
+  const { lease, grantIndex } = message
+  let pos = end
+  if (grantIndex !== undefined && grantIndex !== 0) {
+    pos = writeInt(buffer, pos, grantIndex)
+    buffer[--pos] = 0x10
+  }
+  if (lease !== undefined && lease !== 0n) {
+    pos = writeBigint(buffer, pos, lease)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeGrantedLease(bytes: Uint8Array): GrantedLease {
+  return readGrantedLease(new Reader(bytes, LOG_NESTING_MAX))
+}
+
+export function encodeGrantedLease(message: GrantedLeaseInput): Uint8Array {
+  const size = sizeOfGrantedLease(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeGrantedLease(buffer, size, message))
+}
+
+export interface MemberReport {
+  readonly release: string
+  readonly hasLeader: boolean
+  readonly commitIndex: number
+  readonly appliedIndex: number
+  readonly revision: number
+  readonly compactedRevision: number
+  readonly usedBytes: number
+  readonly quotaBytes: number
+  readonly syncs: number
+  readonly slowSyncs: number
+  readonly progress: readonly ProgressReport[]
+  readonly holders: readonly HolderReport[]
+}
+
+export interface MemberReportInput {
+  release?: string | undefined
+  hasLeader?: boolean | undefined
+  commitIndex?: number | undefined
+  appliedIndex?: number | undefined
+  revision?: number | undefined
+  compactedRevision?: number | undefined
+  usedBytes?: number | undefined
+  quotaBytes?: number | undefined
+  syncs?: number | undefined
+  slowSyncs?: number | undefined
+  progress?: readonly ProgressReportInput[] | undefined
+  holders?: readonly HolderReportInput[] | undefined
+}
+
+export function readMemberReport(reader: Reader): MemberReport {
+  let release = ''
+  let hasLeader = false
+  let commitIndex = 0
+  let appliedIndex = 0
+  let revision = 0
+  let compactedRevision = 0
+  let usedBytes = 0
+  let quotaBytes = 0
+  let syncs = 0
+  let slowSyncs = 0
+  const progress: ProgressReport[] = []
+  const holders: HolderReport[] = []
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        release = reader.string()
+        break
+      case 0x10:
+        hasLeader = reader.bool()
+        break
+      case 0x18:
+        commitIndex = reader.uint64()
+        break
+      case 0x20:
+        appliedIndex = reader.uint64()
+        break
+      case 0x28:
+        revision = reader.int64()
+        break
+      case 0x30:
+        compactedRevision = reader.int64()
+        break
+      case 0x38:
+        usedBytes = reader.int64()
+        break
+      case 0x40:
+        quotaBytes = reader.int64()
+        break
+      case 0x48:
+        syncs = reader.uint64()
+        break
+      case 0x50:
+        slowSyncs = reader.uint64()
+        break
+      case 0x5a: {
+        const outer = reader.enter()
+        progress.push(readProgressReport(reader))
+        reader.leave(outer)
+        break
+      }
+      case 0x62: {
+        const outer = reader.enter()
+        holders.push(readHolderReport(reader))
+        reader.leave(outer)
+        break
+      }
+      default:
+        reader.skip(tag)
+    }
+  }
+  return {
+    release,
+    hasLeader,
+    commitIndex,
+    appliedIndex,
+    revision,
+    compactedRevision,
+    usedBytes,
+    quotaBytes,
+    syncs,
+    slowSyncs,
+    progress,
+    holders,
+  }
+}
+
+export function sizeOfMemberReport(message: MemberReportInput): number {
+  const {
+    release,
+    hasLeader,
+    commitIndex,
+    appliedIndex,
+    revision,
+    compactedRevision,
+    usedBytes,
+    quotaBytes,
+    syncs,
+    slowSyncs,
+    progress,
+    holders,
+  } = message
+  let size = 0
+  if (release !== undefined && release.length !== 0) {
+    size += 1 + sizeOfString(release)
+  }
+  if (hasLeader === true) {
+    size += 1 + 1
+  }
+  if (commitIndex !== undefined && commitIndex !== 0) {
+    size += 1 + sizeOfInt(commitIndex)
+  }
+  if (appliedIndex !== undefined && appliedIndex !== 0) {
+    size += 1 + sizeOfInt(appliedIndex)
+  }
+  if (revision !== undefined && revision !== 0) {
+    size += 1 + sizeOfInt(revision)
+  }
+  if (compactedRevision !== undefined && compactedRevision !== 0) {
+    size += 1 + sizeOfInt(compactedRevision)
+  }
+  if (usedBytes !== undefined && usedBytes !== 0) {
+    size += 1 + sizeOfInt(usedBytes)
+  }
+  if (quotaBytes !== undefined && quotaBytes !== 0) {
+    size += 1 + sizeOfInt(quotaBytes)
+  }
+  if (syncs !== undefined && syncs !== 0) {
+    size += 1 + sizeOfInt(syncs)
+  }
+  if (slowSyncs !== undefined && slowSyncs !== 0) {
+    size += 1 + sizeOfInt(slowSyncs)
+  }
+  if (progress !== undefined) {
+    for (const value of progress) size += 1 + sizeOfDelimited(sizeOfProgressReport(value))
+  }
+  if (holders !== undefined) {
+    for (const value of holders) size += 1 + sizeOfDelimited(sizeOfHolderReport(value))
+  }
+  return size
+}
+
+export function writeMemberReport(buffer: Buffer, end: number, message: MemberReportInput): number {
+  const {
+    release,
+    hasLeader,
+    commitIndex,
+    appliedIndex,
+    revision,
+    compactedRevision,
+    usedBytes,
+    quotaBytes,
+    syncs,
+    slowSyncs,
+    progress,
+    holders,
+  } = message
+  let pos = end
+  if (holders !== undefined) {
+    for (let i = holders.length - 1; i >= 0; i--) {
+      const value = holders[i]!
+      {
+        const start = writeHolderReport(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x62
+      }
+    }
+  }
+  if (progress !== undefined) {
+    for (let i = progress.length - 1; i >= 0; i--) {
+      const value = progress[i]!
+      {
+        const start = writeProgressReport(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x5a
+      }
+    }
+  }
+  if (slowSyncs !== undefined && slowSyncs !== 0) {
+    pos = writeInt(buffer, pos, slowSyncs)
+    buffer[--pos] = 0x50
+  }
+  if (syncs !== undefined && syncs !== 0) {
+    pos = writeInt(buffer, pos, syncs)
+    buffer[--pos] = 0x48
+  }
+  if (quotaBytes !== undefined && quotaBytes !== 0) {
+    pos = writeInt(buffer, pos, quotaBytes)
+    buffer[--pos] = 0x40
+  }
+  if (usedBytes !== undefined && usedBytes !== 0) {
+    pos = writeInt(buffer, pos, usedBytes)
+    buffer[--pos] = 0x38
+  }
+  if (compactedRevision !== undefined && compactedRevision !== 0) {
+    pos = writeInt(buffer, pos, compactedRevision)
+    buffer[--pos] = 0x30
+  }
+  if (revision !== undefined && revision !== 0) {
+    pos = writeInt(buffer, pos, revision)
+    buffer[--pos] = 0x28
+  }
+  if (appliedIndex !== undefined && appliedIndex !== 0) {
+    pos = writeInt(buffer, pos, appliedIndex)
+    buffer[--pos] = 0x20
+  }
+  if (commitIndex !== undefined && commitIndex !== 0) {
+    pos = writeInt(buffer, pos, commitIndex)
+    buffer[--pos] = 0x18
+  }
+  if (hasLeader === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x10
+  }
+  if (release !== undefined && release.length !== 0) {
+    pos = writeString(buffer, pos, release)
+    buffer[--pos] = 0x0a
+  }
+  return pos
+}
+
+export function decodeMemberReport(bytes: Uint8Array): MemberReport {
+  return readMemberReport(new Reader(bytes, LOG_NESTING_MAX))
+}
+
+export function encodeMemberReport(message: MemberReportInput): Uint8Array {
+  const size = sizeOfMemberReport(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeMemberReport(buffer, size, message))
+}
+
+export interface ProgressReport {
+  readonly memberId: string
+  readonly match: number
+  readonly next: number
+  readonly state: string
+  readonly paused: boolean
+  readonly inflight: number
+  readonly inflightBytes: number
+  readonly snapshotSentBytes: number
+  readonly snapshotTotalBytes: number
+}
+
+export interface ProgressReportInput {
+  memberId?: string | undefined
+  match?: number | undefined
+  next?: number | undefined
+  state?: string | undefined
+  paused?: boolean | undefined
+  inflight?: number | undefined
+  inflightBytes?: number | undefined
+  snapshotSentBytes?: number | undefined
+  snapshotTotalBytes?: number | undefined
+}
+
+export function readProgressReport(reader: Reader): ProgressReport {
+  let memberId = ''
+  let match = 0
+  let next = 0
+  let state = ''
+  let paused = false
+  let inflight = 0
+  let inflightBytes = 0
+  let snapshotSentBytes = 0
+  let snapshotTotalBytes = 0
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        memberId = reader.hexId()
+        break
+      case 0x10:
+        match = reader.uint64()
+        break
+      case 0x18:
+        next = reader.uint64()
+        break
+      case 0x22:
+        state = reader.string()
+        break
+      case 0x28:
+        paused = reader.bool()
+        break
+      case 0x30:
+        inflight = reader.uint64()
+        break
+      case 0x38:
+        inflightBytes = reader.uint64()
+        break
+      case 0x40:
+        snapshotSentBytes = reader.uint64()
+        break
+      case 0x48:
+        snapshotTotalBytes = reader.uint64()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return {
+    memberId,
+    match,
+    next,
+    state,
+    paused,
+    inflight,
+    inflightBytes,
+    snapshotSentBytes,
+    snapshotTotalBytes,
+  }
+}
+
+export function sizeOfProgressReport(message: ProgressReportInput): number {
+  const {
+    memberId,
+    match,
+    next,
+    state,
+    paused,
+    inflight,
+    inflightBytes,
+    snapshotSentBytes,
+    snapshotTotalBytes,
+  } = message
+  let size = 0
+  if (memberId !== undefined && !isNoId(memberId)) {
+    size += 1 + sizeOfHexId(memberId)
+  }
+  if (match !== undefined && match !== 0) {
+    size += 1 + sizeOfInt(match)
+  }
+  if (next !== undefined && next !== 0) {
+    size += 1 + sizeOfInt(next)
+  }
+  if (state !== undefined && state.length !== 0) {
+    size += 1 + sizeOfString(state)
+  }
+  if (paused === true) {
+    size += 1 + 1
+  }
+  if (inflight !== undefined && inflight !== 0) {
+    size += 1 + sizeOfInt(inflight)
+  }
+  if (inflightBytes !== undefined && inflightBytes !== 0) {
+    size += 1 + sizeOfInt(inflightBytes)
+  }
+  if (snapshotSentBytes !== undefined && snapshotSentBytes !== 0) {
+    size += 1 + sizeOfInt(snapshotSentBytes)
+  }
+  if (snapshotTotalBytes !== undefined && snapshotTotalBytes !== 0) {
+    size += 1 + sizeOfInt(snapshotTotalBytes)
+  }
+  return size
+}
+
+export function writeProgressReport(
+  buffer: Buffer,
+  end: number,
+  message: ProgressReportInput,
+): number {
+  const {
+    memberId,
+    match,
+    next,
+    state,
+    paused,
+    inflight,
+    inflightBytes,
+    snapshotSentBytes,
+    snapshotTotalBytes,
+  } = message
+  let pos = end
+  if (snapshotTotalBytes !== undefined && snapshotTotalBytes !== 0) {
+    pos = writeInt(buffer, pos, snapshotTotalBytes)
+    buffer[--pos] = 0x48
+  }
+  if (snapshotSentBytes !== undefined && snapshotSentBytes !== 0) {
+    pos = writeInt(buffer, pos, snapshotSentBytes)
+    buffer[--pos] = 0x40
+  }
+  if (inflightBytes !== undefined && inflightBytes !== 0) {
+    pos = writeInt(buffer, pos, inflightBytes)
+    buffer[--pos] = 0x38
+  }
+  if (inflight !== undefined && inflight !== 0) {
+    pos = writeInt(buffer, pos, inflight)
+    buffer[--pos] = 0x30
+  }
+  if (paused === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x28
+  }
+  if (state !== undefined && state.length !== 0) {
+    pos = writeString(buffer, pos, state)
+    buffer[--pos] = 0x22
+  }
+  if (next !== undefined && next !== 0) {
+    pos = writeInt(buffer, pos, next)
+    buffer[--pos] = 0x18
+  }
+  if (match !== undefined && match !== 0) {
+    pos = writeInt(buffer, pos, match)
+    buffer[--pos] = 0x10
+  }
+  if (memberId !== undefined && !isNoId(memberId)) {
+    pos = writeHexId(buffer, pos, memberId)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeProgressReport(bytes: Uint8Array): ProgressReport {
+  return readProgressReport(new Reader(bytes, LOG_NESTING_MAX))
+}
+
+export function encodeProgressReport(message: ProgressReportInput): Uint8Array {
+  const size = sizeOfProgressReport(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeProgressReport(buffer, size, message))
+}
+
+export interface HolderReport {
+  readonly lease: bigint
+  readonly user: string
+  readonly address: string
+  readonly ageMs: number
+}
+
+export interface HolderReportInput {
+  lease?: bigint | undefined
+  user?: string | undefined
+  address?: string | undefined
+  ageMs?: number | undefined
+}
+
+export function readHolderReport(reader: Reader): HolderReport {
+  let lease = 0n
+  let user = ''
+  let address = ''
+  let ageMs = 0
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        lease = reader.bigint()
+        break
+      case 0x12:
+        user = reader.string()
+        break
+      case 0x1a:
+        address = reader.string()
+        break
+      case 0x20:
+        ageMs = reader.uint64()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { lease, user, address, ageMs }
+}
+
+export function sizeOfHolderReport(message: HolderReportInput): number {
+  const { lease, user, address, ageMs } = message
+  let size = 0
+  if (lease !== undefined && lease !== 0n) {
+    size += 1 + sizeOfBigint(lease)
+  }
+  if (user !== undefined && user.length !== 0) {
+    size += 1 + sizeOfString(user)
+  }
+  if (address !== undefined && address.length !== 0) {
+    size += 1 + sizeOfString(address)
+  }
+  if (ageMs !== undefined && ageMs !== 0) {
+    size += 1 + sizeOfInt(ageMs)
+  }
+  return size
+}
+
+export function writeHolderReport(buffer: Buffer, end: number, message: HolderReportInput): number {
+  const { lease, user, address, ageMs } = message
+  let pos = end
+  if (ageMs !== undefined && ageMs !== 0) {
+    pos = writeInt(buffer, pos, ageMs)
+    buffer[--pos] = 0x20
+  }
+  if (address !== undefined && address.length !== 0) {
+    pos = writeString(buffer, pos, address)
+    buffer[--pos] = 0x1a
+  }
+  if (user !== undefined && user.length !== 0) {
+    pos = writeString(buffer, pos, user)
+    buffer[--pos] = 0x12
+  }
+  if (lease !== undefined && lease !== 0n) {
+    pos = writeBigint(buffer, pos, lease)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeHolderReport(bytes: Uint8Array): HolderReport {
+  return readHolderReport(new Reader(bytes, LOG_NESTING_MAX))
+}
+
+export function encodeHolderReport(message: HolderReportInput): Uint8Array {
+  const size = sizeOfHolderReport(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeHolderReport(buffer, size, message))
 }

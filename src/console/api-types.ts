@@ -144,6 +144,10 @@ export interface MemberResponse {
   readonly quotaBytes: number
   /** The active alarms by their etcd names, without duplicates. */
   readonly alarms: readonly string[]
+  /** The cluster follows another one, and rejects writes. */
+  readonly isStandby: boolean
+  /** `quorate promote` has raised the CORRUPT alarm to stop this cluster's writes. */
+  readonly isFenced: boolean
   readonly members: readonly MemberState[]
   readonly raft: RaftState
   /** One sample per second for the last five minutes, oldest first. */
@@ -160,9 +164,12 @@ export interface MemberState {
   readonly isReachable: boolean
   /** The latest round-trip time from the serving member; null if not measured. */
   readonly roundTripMs: number | null
-  /** Reported only by the leader. */
+  /** When it became unreachable, at the latest; null while it is reachable. */
+  readonly absentTime: number | null
+  /** The committed entries that it lacks. Null, like `progress`, unless the leader reported. */
+  readonly lag: number | null
   readonly progress: FollowerProgress | null
-  /** Set while the serving member is sending this member a snapshot. */
+  /** Set while the leader is sending this member a snapshot. */
   readonly snapshot: SnapshotProgress | null
 }
 
@@ -202,15 +209,48 @@ export interface Election {
 }
 
 export interface Second {
+  /** About 1,000; more after a stall. */
+  readonly lengthMs: number
   readonly writes: number
   readonly reads: number
   readonly syncMs: number
   readonly delayMs: number
 }
 
-/** Leases, and the queues of leased keys behind locks and elections. */
+/** The results of the checks of `quorate doctor`. Their sentences are English. */
+export interface DiagnosisResponse {
+  /** Critical findings come first. */
+  readonly findings: readonly Finding[]
+  readonly unchecked: readonly {
+    readonly check: Finding['check']
+    readonly subject?: string
+    readonly reason: string
+  }[]
+}
+
+export interface Finding {
+  readonly check:
+    | ('reachability' | 'identity' | 'leader' | 'voters' | 'lag' | 'versions' | 'standby')
+    | ('alarms' | 'quota' | 'compaction' | 'disk' | 'certificates' | 'access')
+  readonly severity: 'warning' | 'critical'
+  readonly problem: string
+  readonly advice: string
+}
+
+export interface LocksRequest {
+  /** Lists only the queues whose names contain this. */
+  readonly text?: string
+  /** The maximum number of queues. */
+  readonly limit?: number
+  /** Leaves `leases` empty. */
+  readonly withoutLeases?: boolean
+}
+
+/** Leases, and the queues of keys behind locks and elections, as far as the user may read them. */
 export interface LocksResponse {
+  /** Longest first. */
   readonly queues: readonly LockQueue[]
+  readonly queueCount: number
   /** The leases that expire first, as far as this member knows. */
   readonly leases: readonly LeaseState[]
   readonly leaseCount: number
@@ -218,16 +258,27 @@ export interface LocksResponse {
 
 export interface LockQueue {
   readonly name: string
-  /** The first entry holds the lock. */
+  /** When the holder got the lock; null if that is not known. */
+  readonly heldTime: number | null
+  /** The holder got it at some time before `heldTime`. */
+  readonly isHeldLonger: boolean
+  /** The first one holds the lock. */
   readonly places: readonly LockPlace[]
+  readonly placeCount: number
 }
 
 export interface LockPlace {
   readonly key: string
-  /** In hex, as etcdctl prints it. */
+  /** The start of the value, which is the candidate's name in an election. */
+  readonly value: string
+  /** In hex, as etcdctl prints it; empty if the key has no lease. */
   readonly lease: string
+  /** Null without a lease, or if the user may not read all its keys. */
+  readonly leaseState: LeaseState | null
   readonly createRevision: number
+  /** When the key was created, and by which user; null and empty if that is not known. */
   readonly time: number | null
+  readonly user: string
 }
 
 export interface LeaseState {
@@ -238,6 +289,15 @@ export interface LeaseState {
   readonly leftSeconds: number | null
   readonly keys: readonly string[]
   readonly keyCount: number
+  /** The client that last granted or renewed it, and the name of the member that it used. */
+  readonly holder: {
+    readonly user: string
+    readonly address: string
+    readonly member: string
+  } | null
+  /** When it was last granted or renewed; null if that is not known. */
+  readonly renewedTime: number | null
+  readonly mayRevoke: boolean
 }
 
 /** Lists the service records that DNS serves, below a prefix such as `/skydns/local/`. */

@@ -70,15 +70,16 @@ function newHttp(
 function newConsole(
   server: Server,
   api: readonly Method[],
-  { console: mode }: Config,
+  config: Config,
   gateway: JsonGateway,
   datacenters: Datacenters,
   log: Log,
 ): Console | undefined {
+  const { console: mode } = config
   if (mode === 'off') return undefined
   const logger = log.logger('console')
   const files = new ConsoleFiles(mode, logger)
-  const methods = new ConsoleService({ ...server.view, datacenters, api })
+  const methods = new ConsoleService({ ...server.view, datacenters, api, listening: config })
     .methods()
     .map((method) => server.intercept(method))
   return new Console({ files, gateway, methods, isReadOnly: mode === 'read-only', logger })

@@ -5,6 +5,7 @@ import type { Commit } from '../mvcc/store.ts'
 import type { StateStore } from '../storage/ports.ts'
 import type { Applier } from './apply/applier.ts'
 import type { ClusterTime } from './cluster/cluster-time.ts'
+import type { MemberReports } from './cluster/member-reports.ts'
 import type { Peers } from './cluster/peers.ts'
 import type { RaftNode } from './consensus/raft-node.ts'
 import type { ReadIndex } from './consensus/read-index.ts'
@@ -36,7 +37,8 @@ export interface MemberView {
   readonly raftNode: Pick<RaftNode, 'status' | 'leader'>
   readonly readIndex: Pick<ReadIndex, 'wait'>
   readonly reads: SlicedReads
-  readonly peers: Pick<Peers, 'activeSinceMs' | 'roundTripMs' | 'snapshotProgress'>
+  readonly peers: Pick<Peers, 'activeSinceMs' | 'roundTripMs'>
+  readonly reports: Pick<MemberReports, 'of' | 'isOlder' | 'absentMs'>
   readonly leaseLoop: LeaseLoop
   readonly access: KeyAccess
   readonly metrics: Metrics

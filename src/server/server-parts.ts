@@ -17,6 +17,7 @@ import type { Bootstrapped, OpenedStorage } from './bootstrap/bootstrap.ts'
 import { Startup } from './bootstrap/startup.ts'
 import { SERVER } from './caller.ts'
 import { ClusterTime } from './cluster/cluster-time.ts'
+import { MemberReports } from './cluster/member-reports.ts'
 import { OwnPromotion } from './cluster/own-promotion.ts'
 import { Peers } from './cluster/peers.ts'
 import { Reconfiguration } from './cluster/reconfiguration.ts'
@@ -71,6 +72,7 @@ interface Background extends Core {
   readonly removal: Removal
   readonly peers: Peers
   readonly leaseLoop: LeaseLoop
+  readonly reports: MemberReports
   readonly stateGuard: StateGuard
   readonly committed: CommittedEntries
   readonly startup: Startup
@@ -228,6 +230,7 @@ function buildBackground(core: Core, { member, options }: PartsInput): Backgroun
   })
   logHolders.push(peers)
   const leaseLoop = buildLeaseLoop(core, peers, options)
+  const reports = new MemberReports({ ...options, ...core, peers, holders: leaseLoop.holders })
   const stateGuard = new StateGuard({ ...ports, peers })
   const committed = new CommittedEntries({
     ...ports,
@@ -236,7 +239,7 @@ function buildBackground(core: Core, { member, options }: PartsInput): Backgroun
   })
   const startup = new Startup({ ...ports, peers }, { ...options, replayTo: member.lastIndex })
   const autoCompactor = buildAutoCompactor(core, options)
-  const cluster = { removal, peers, stateGuard, startup }
+  const cluster = { reports, removal, peers, stateGuard, startup }
   return { ...core, ...cluster, upkeep, leaseLoop, committed, autoCompactor }
 }
 

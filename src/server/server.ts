@@ -142,6 +142,7 @@ export class Server {
   #listenToRaft(): void {
     const { consensus, committed, leaseLoop, stateGuard, upkeep, startup } = this.#parts
     const { raftNode, readIndex, proposer, leadership } = consensus
+    proposer.observeTimeouts((write) => this.#parts.slowRequests.onTimedOut(write))
     raftNode.listen({
       onBeforeReady: () => readIndex.flush(),
       onMessages: (messages) => this.peers.send(messages),
@@ -179,6 +180,7 @@ export class Server {
     parts.upkeep.tick()
     parts.autoCompactor?.tick((ageClock ?? clock).nowMs())
     parts.peers.tick()
+    parts.reports.tick()
     parts.startup.tick()
     parts.removal.tick()
     if (this.#isCaughtUp) parts.promotion?.tick()
@@ -219,6 +221,7 @@ export class Server {
         promote: (memberId) => services.cluster.promote(memberId, SERVER),
         compareState: (point) => stateGuard.compare(point),
         wallMs: this.#options.wallMs,
+        report: (request) => this.#parts.reports.own(request),
         readmit: (request) => readmission.readmit(request),
       },
       () => startup.onForeign(),

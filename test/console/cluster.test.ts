@@ -35,6 +35,8 @@ describe.skipIf(isMissing(chromium))(suiteName('the console of a cluster', chrom
     for (const [i, person] of people.entries()) {
       await person.goTo(pages[i] ?? '')
       await person.sees(`${member.name} has not responded since`)
+      const link = person.page.getByRole('alert').getByRole('link', { name: leader.name })
+      expect(await link.getAttribute('href')).toContain(`${leader.endpoints[0]}/ui/#`)
     }
     await member.restart()
     for (const person of people) {
@@ -60,6 +62,8 @@ describe.skipIf(isMissing(chromium))(suiteName('the console of a cluster', chrom
     await live.sees('the fall')
     await second?.kill()
     await overview.sees('No leader: writes are blocked. 1 of 3 members is reachable from here')
+    await overview.link('Access').click()
+    await overview.sees('The cluster has no leader, so nothing can be changed right now.')
     await live.close()
     await overview.close()
   })

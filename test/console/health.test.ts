@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { MemberResponse } from '../../src/console/api-types.ts'
 import { healthOf } from '../../src/console/page/frame/health.ts'
 
-const quiet = { writes: 0, reads: 0, syncMs: 2, delayMs: 1 }
+const quiet = { lengthMs: 1000, writes: 0, reads: 0, syncMs: 2, delayMs: 1 }
 
 /** Members a, b and c as seen from the leader a. Those in `absent` are unreachable. */
 function answer(absent: string, fields: Partial<MemberResponse> = {}): MemberResponse {
@@ -13,6 +13,8 @@ function answer(absent: string, fields: Partial<MemberResponse> = {}): MemberRes
     isLearner: false,
     isReachable: !absent.includes(id),
     roundTripMs: null,
+    absentTime: null,
+    lag: null,
     progress: null,
     snapshot: null,
   }))
@@ -29,6 +31,8 @@ function answer(absent: string, fields: Partial<MemberResponse> = {}): MemberRes
     usedBytes: 500,
     quotaBytes: 1000,
     alarms: [],
+    isStandby: false,
+    isFenced: false,
     members,
     raft: { role: 'leader', commit: 9, applied: 9, firstIndex: 1, lastIndex: 9, elections: [] },
     seconds: [quiet],
@@ -47,16 +51,18 @@ test.each([
   ['b', { leader: '' }, { level: 'bad', text: 'electing' }],
   ['b', { alarms: ['NOSPACE'] }, { level: 'bad', text: 'noSpace' }],
   ['', { alarms: ['NOSPACE', 'CORRUPT'], leader: '' }, { level: 'bad', text: 'corrupt' }],
+  ['', { alarms: ['CORRUPT'], isFenced: true }, { level: 'bad', text: 'fenced' }],
+  ['', { isStandby: true }, { level: 'good', text: 'standby' }],
   ['', { usedBytes: 850 }, { level: 'warn', text: 'nearlyFull', values: { percent: 85 } }],
   [
     '',
     { seconds: [{ ...quiet, syncMs: 1500 }, quiet], usedBytes: 999 },
-    { level: 'warn', text: 'slowDisk', values: { ms: 1500 } },
+    { level: 'warn', text: 'slowDisk', values: { duration: '1.5 s' } },
   ],
   [
     '',
     { seconds: [{ ...quiet, delayMs: 700 }] },
-    { level: 'warn', text: 'slowThread', values: { ms: 700 } },
+    { level: 'warn', text: 'slowThread', values: { duration: '700 ms' } },
   ],
 ])('reports the worst problem with "%s" unreachable and %o', (absent, fields, expected) => {
   expect(healthOf(answer(absent, fields))).toEqual(expected)
@@ -71,4 +77,13 @@ test('a single member is healthy when it is the leader', () => {
   const { members } = answer('')
   const alone = answer('', { members: members.slice(0, 1) })
   expect(healthOf(alone)).toEqual({ level: 'good', text: 'healthyAlone' })
+})
+
+test('a member that is over 1,000 entries behind is named', () => {
+  const behind = (lag: number): MemberResponse => {
+    const { members } = answer('')
+    return answer('', { members: members.map((one) => (one.id === 'c' ? { ...one, lag } : one)) })
+  }
+  expect(healthOf(behind(1000)).level).toBe('good')
+  expect(healthOf(behind(1001))).toMatchObject({ text: 'lagging', values: { names: 'member c' } })
 })

@@ -29,7 +29,7 @@ describe.skipIf(isMissing(chromium))(suiteName('members in the console', chromiu
 
   test('the overview shows the round-trip time to each peer', async () => {
     const person = await browser.open(leaderUrl, '#overview')
-    const measured = person.page.getByRole('cell', { name: /^[\d.]+ ms$/ })
+    const measured = person.page.getByText(/^[\d.]+ m?s round trip$/)
     await measured.nth(1).waitFor()
     expect(await measured.count()).toBe(2)
     await person.close()

@@ -63,18 +63,19 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
     await person.close()
   })
 
-  test("shows a lock's holder, and the next one after its lease is revoked", async () => {
+  test("shows a lock's holder, and the next one after its release", async () => {
     const leases = [1001, 1002]
     for (const ID of leases) {
       await client.call('v3/lease/grant', { ID, TTL: 600 })
-      await client.put(`/lock/${ID.toString(16)}`, '', { lease: ID })
+      await client.put(`/lock/${ID.toString(16)}`, ID === 1001 ? 'first' : 'second', { lease: ID })
     }
     const person = await browser.open(server.clientUrl, '#locks')
     const holder = person.page.locator('li', { hasText: 'holder' })
-    await holder.getByText('lease 3e9').waitFor()
-    await person.page.getByRole('row', { name: '3e9' }).getByText('Revoke').click()
-    await person.page.getByRole('row', { name: '3e9' }).getByText('Revoke', { exact: true }).click()
-    await holder.getByText('lease 3ea').waitFor()
+    await holder.getByText(/^127\.0\.0\.1:\d+$/).waitFor()
+    await person.button('Release').click()
+    await person.sees('second is next in line.')
+    await person.page.getByRole('dialog').getByRole('button', { name: 'Release' }).click()
+    await holder.getByText('second').waitFor()
     await person.close()
   })
 

@@ -35,7 +35,9 @@ const SCENES: readonly Scene[] = [
   { name: 'overview', hash: '#overview', text: /^Healthy/, isDark: true },
   { name: 'raft', hash: '#raft', text: 'Replicate' },
   // A busy machine may have slow requests.
-  { name: 'slow', hash: '#slow', text: /^No slow requests|^[\d,]+ ms$/ },
+  { name: 'slow', hash: '#slow', text: /^No slow requests|^Mostly spent$/ },
+  { name: 'metrics', hash: '#metrics', text: 'Largest values' },
+  { name: 'access', hash: '#access', text: 'Logins are off' },
   { name: 'live', hash: '#live', text: 'Waiting for changes' },
 ]
 
@@ -67,6 +69,7 @@ describe.skipIf(isMissing(chromium))(suiteName('console screenshots', chromium),
     await person.page.emulateMedia({ colorScheme: isDark ? 'dark' : 'light' })
     await person.goTo(hash)
     await person.sees(text)
+    if (!/^#(keys|history|overview)/.test(hash)) await person.isAccessible()
     const picture = await person.page.screenshot()
     expect(picture.length).toBeLessThan(100_000)
     if (isWriting && WRITTEN.includes(name)) writeFileSync(`${FOLDER}/console-${name}.png`, picture)

@@ -100,13 +100,17 @@ describe.skipIf(isMissing(chromium))(suiteName('logged in to the console', chrom
     await ann.field('Search key names').fill('')
 
     await root.link('Access').click()
-    await root.page.getByLabel(/^User/).selectOption('ann')
-    await root.page.getByLabel('Key', { exact: true }).first().fill('/vault/1')
-    await root.sees('Not allowed.')
+    await root.field('Who may read or write this key?').fill('/vault/1')
+    await root.sees('no role but root allows it')
     const reader = root.page.getByRole('row', { name: /^reader/ })
-    await reader.getByLabel('Key', { exact: true }).fill('/vault/')
     await reader.getByRole('button', { name: 'Grant permission' }).click()
-    await root.sees('Allowed by the role reader.')
+    await reader.getByLabel('Key', { exact: true }).fill('/vault/')
+    await root.page.keyboard.press('Enter')
+    await root.sees('through the role reader')
+
+    await ann.link('Locks and leases').click()
+    await ann.sees('No locks among the keys that you can see.')
+    await ann.sees(/^Your roles let you see only \/shop\/, .*\/vault\/\.$/)
 
     await ann.goTo('#keys?key=/vault/1')
     await ann.sees('gold')

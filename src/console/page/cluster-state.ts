@@ -3,10 +3,12 @@
 import { batch, computed, effect, signal } from '@preact/signals'
 import type { MemberRequest, MemberResponse } from '../api-types.ts'
 import { ask, isSilence } from './server.ts'
-import { isLoggedOut } from './session.ts'
+import { isLoggedOut, needsLogin } from './session.ts'
 import { t } from './texts.ts'
 
 const POLL_MS = 1000
+/** A hidden tab still polls now and then, because an unused token expires. */
+const HIDDEN_POLL_MS = 60_000
 /** A member that hangs, or whose machine is gone, never closes the connection. */
 const TIMEOUT_MS = 6000
 /** The health summary looks at the last minute. */
@@ -16,7 +18,12 @@ const REQUEST: MemberRequest = { seconds: 60 }
 export const member = signal<MemberResponse | undefined>(undefined)
 /** When the member stopped responding; undefined while it responds. */
 export const silentSince = signal<number | undefined>(undefined)
-/** The member's clock in Unix milliseconds, updated every second. The browser's may be wrong. */
+/** The error of the latest poll, if it failed. */
+export const pollError = signal<unknown>(undefined)
+/**
+ * The member's clock in Unix milliseconds; the browser's may be wrong. It stops while the member is
+ * silent, so that the ages in its last known state do not grow.
+ */
 export const now = signal(Date.now())
 
 export const hasLeader = computed(() => member.value?.leader !== '')
@@ -24,36 +31,47 @@ export const hasLeader = computed(() => member.value?.leader !== '')
 /** A sentence that says why no write can succeed right now, if that is so. */
 export const writeBlocker = computed(() => {
   if (silentSince.value !== undefined) return t('silentWarning')
-  return hasLeader.value ? undefined : t('noLeaderWarning')
+  if (!hasLeader.value) return t('noLeaderWarning')
+  return member.value?.isStandby === true ? t('standbyWarning') : undefined
 })
 
 let clockOffsetMs = 0
 
+/** Like `now`, to the millisecond. */
+export function serverTime(): number {
+  return Date.now() + clockOffsetMs
+}
+
 /** Polls for as long as the tab is open. */
 export function followCluster(): void {
-  setInterval(() => (now.value = Date.now() + clockOffsetMs), POLL_MS)
   effect(() => {
     if (isLoggedOut.value) member.value = undefined
   })
   const poll = async (): Promise<void> => {
-    if (!document.hidden || member.value === undefined) await refreshCluster()
+    const isDue = serverTime() - (member.value?.time ?? 0) > HIDDEN_POLL_MS
+    if (!document.hidden || isDue) await refreshCluster()
     setTimeout(() => void poll(), POLL_MS)
   }
   void poll()
+  document.addEventListener('visibilitychange', () => {
+    if (!document.hidden && !needsLogin.value) void refreshCluster()
+  })
 }
 
 /** Polls once, for example after a change to the user's permissions. */
 export async function refreshCluster(): Promise<void> {
-  const askedAt = Date.now() + clockOffsetMs
+  const askedAt = serverTime()
   try {
     const response = await ask<MemberResponse>('api/member', REQUEST, undefined, TIMEOUT_MS)
     clockOffsetMs = response.time - Date.now()
     batch(() => {
       member.value = response
       silentSince.value = undefined
+      pollError.value = undefined
       now.value = response.time
     })
   } catch (error) {
+    pollError.value = error
     if (isSilence(error)) silentSince.value ??= askedAt
   }
 }

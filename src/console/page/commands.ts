@@ -3,6 +3,7 @@
 import { useEffect, useRef } from 'preact/hooks'
 
 export interface Command {
+  /** Empty for a shortcut that the palette does not list. */
   readonly title: string
   /** Quiet text beside the title. The palette searches it too. */
   readonly hint?: string
@@ -27,7 +28,7 @@ export function useCommands(list: () => readonly Command[]): void {
   }, [])
 }
 
-/** Returns the commands of the most recently mounted components first. */
+/** Returns the commands of the most recently mounted components first: the page's, then the menu's. */
 export function currentCommands(): Command[] {
   return [...sources].toReversed().flatMap((source) => source())
 }

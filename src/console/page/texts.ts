@@ -75,6 +75,11 @@ export const COMMON = {
   ],
   scope: ['Your roles let you see only {places}.', '您的角色只允许查看 {places}。'],
   emptyScope: ['Your roles do not let you read any keys.', '您的角色不允许读取任何键。'],
+  metrics: ['Metrics', '指标'],
+  standbyWarning: [
+    'This cluster is a standby. It accepts changes only after it is promoted.',
+    '此集群是备用集群，提升之后才接受修改。',
+  ],
 } as const
 
 export type CommonText = keyof typeof COMMON

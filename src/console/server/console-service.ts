@@ -2,12 +2,11 @@
  * The console's own API. Its methods run behind the same interceptors as etcd's, but only the
  * console can call them (see console.ts); gRPC clients cannot.
  *
- * All but `revert` only report this member's local state, so they work without a leader.
+ * All but `revert` read this member's local state, and add what other members report in time, so
+ * they work without a leader.
  */
 
 import { EMPTY_KEY, type Key } from '../../base/key.ts'
-import { NO_MEMBER } from '../../raft/types.ts'
-import type { Lease } from '../../lease/lease-table.ts'
 import type { Codec } from '../../rpc/engine.ts'
 import type { ClientCall } from '../../server/caller.ts'
 import type { Yield } from '../../server/consensus/sliced-reads.ts'
@@ -16,6 +15,7 @@ import { checkKeyOf, homeKey, keyIn } from '../../discovery/service-keys.ts'
 import type { ConsolePath } from '../../server/services/auth/call-permissions.ts'
 import type { MemberView } from '../../server/member-view.ts'
 import { unary, type ServiceMethod } from '../../server/services/rpc.ts'
+import { viewDiagnosis, type Listening } from './diagnosis-view.ts'
 import { folderPage } from './folder-page.ts'
 import { keyHistory } from './key-history.ts'
 import { searchKeys } from './key-search.ts'
@@ -37,6 +37,7 @@ const CODEC: Codec<ConsoleRequest, object> = {
 
 export interface ConsolePorts extends MemberView, Pick<RevertPorts, 'api'> {
   readonly datacenters: Datacenters
+  readonly listening: Listening
 }
 
 type Read = (request: ConsoleRequest, yieldTurn: Yield, call: ClientCall) => Promise<object>
@@ -78,7 +79,8 @@ export class ConsoleService {
       own('/quorate.Keys/past', (request, call) => pastFolder(this.#ports, request, call)),
       own('/quorate.Keys/preview', (request, call) => previewStep(this.#ports, request, call)),
       own('/quorate.Keys/revert', (request, call) => revertStep(this.#ports, request, call)),
-      own('/quorate.Keys/locks', (_request, call) => this.#locks(call)),
+      own('/quorate.Keys/locks', (request, call) => viewLocks(this.#ports, request, call)),
+      own('/quorate.Member/diagnosis', () => viewDiagnosis(this.#ports, this.#ports.listening)),
       own('/quorate.Member/member', (request, call) =>
         viewMember(this.#ports, call, request.limit('seconds', SECONDS_MAX, SECONDS_MAX)),
       ),
@@ -107,22 +109,6 @@ export class ConsoleService {
         return list(keys, request, yieldTurn)
       }),
     )
-  }
-
-  #locks(call: ClientCall): Promise<object> {
-    const { applier, access, leaseLoop, raftNode, reads } = this.#ports
-    const hasLeader = (): boolean => raftNode.leader !== NO_MEMBER
-    const mayRead = ({ id: lease }: Lease): boolean =>
-      access.problemWith({ case: 'leaseKeys', value: { lease } }, call.identity) === undefined
-    const ports = {
-      store: applier.store,
-      times: applier.stamps,
-      leaseLoop,
-      hasLeader,
-      reads,
-      mayRead,
-    }
-    return viewLocks(ports, call)
   }
 }
 

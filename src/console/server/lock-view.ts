@@ -1,99 +1,119 @@
-/**
- * Lists leases, locks and elections. A lock or an election is a queue of keys named after their
- * leases, such as `name/694d81417acd4756`. The oldest key is the holder.
- */
+/** Lists locks and elections with their holders and waiters, and the leases. */
 
-import type { LeaseState, LockPlace, LocksResponse } from '../api-types.ts'
+import type { LockPlace, LockQueue, LocksResponse } from '../api-types.ts'
 import type { Key } from '../../base/key.ts'
 import type { Lease } from '../../lease/lease-table.ts'
-import type { Store } from '../../mvcc/store.ts'
+import { leaseOf, valueOf } from '../../mvcc/kv.ts'
+import type { KeyVersion } from '../../mvcc/store.ts'
 import type { Caller } from '../../server/caller.ts'
-import type { Yield, SlicedReads } from '../../server/consensus/sliced-reads.ts'
-import { delay } from '../../server/turn.ts'
-import type { LeaseLoop } from '../../server/upkeep/lease-loop.ts'
-import type { RevisionTimes } from './key-history.ts'
+import type { Yield } from '../../server/consensus/sliced-reads.ts'
+import type { MemberView } from '../../server/member-view.ts'
+import type { ConsoleRequest } from './console-request.ts'
+import { describeLeases, maySeeLease } from './lease-view.ts'
+import { findQueues, placesOf, turnOf } from './lock-queues.ts'
 import { base64 } from './prefix.ts'
 
-/** Response limits: leases, keys per lease, queues, and entries per queue. */
+/** Response limits: leases, queues, places per queue, leases of places, and bytes per value. */
 const LEASES_MAX = 100
-const KEYS_MAX = 10
 const QUEUES_MAX = 200
 const PLACES_MAX = 100
-/** Keys per slice. */
-const SLICE_KEYS = 1000
-/** How long to wait for the leader to report the remaining TTLs. */
-const LEADER_TIMEOUT_MS = 1000
+const DESCRIBED_MAX = 400
+const VALUE_BYTES = 200
 
-export interface LockViewPorts {
-  readonly store: Store
-  readonly times: RevisionTimes
-  readonly leaseLoop: Pick<LeaseLoop, 'list' | 'lookUp'>
-  readonly hasLeader: () => boolean
-  readonly reads: SlicedReads
-  /** Whether the caller may read all keys of the lease. Other leases are omitted. */
-  readonly mayRead: (lease: Lease) => boolean
-}
+type FoundPlace = Omit<LockPlace, 'leaseState'> & { readonly visibleLease: Lease | undefined }
+type FoundQueue = Omit<LockQueue, 'places'> & { readonly places: readonly FoundPlace[] }
 
-export async function viewLocks(ports: LockViewPorts, caller: Caller): Promise<LocksResponse> {
-  const leases = ports.leaseLoop.list().filter(ports.mayRead)
-  const queues = await ports.reads.run(caller, (yieldTurn) => queuesOf(ports, leases, yieldTurn))
-  const shown = leases.slice(0, LEASES_MAX)
-  const tooLate = delay(LEADER_TIMEOUT_MS)
-  const left = await Promise.all(shown.map((lease) => leftSeconds(ports, lease, tooLate)))
+export async function viewLocks(
+  view: MemberView,
+  request: ConsoleRequest,
+  caller: Caller,
+): Promise<LocksResponse> {
+  const all = view.leaseLoop.list()
+  const { queues, queueCount } = await view.reads.run(caller, (yieldTurn) =>
+    readQueues(view, all, request, caller, yieldTurn),
+  )
+  const visible = all.filter((lease) => maySeeLease(view, lease, caller))
+  const listed = request.flag('withoutLeases') ? [] : visible.slice(0, LEASES_MAX)
+  const holdersFirst = [
+    ...queues.flatMap(({ places }) => places.slice(0, 1)),
+    ...queues.flatMap(({ places }) => places.slice(1)),
+  ].flatMap(({ visibleLease }) => visibleLease ?? [])
+  const described = new Set([...listed, ...holdersFirst.slice(0, DESCRIBED_MAX)])
+  const states = await describeLeases(view, [...described], caller)
   return {
-    queues: [...queues].slice(0, QUEUES_MAX).map(([name, places]) => ({
-      name: base64(name),
-      places: places.toSorted((a, b) => a.createRevision - b.createRevision).slice(0, PLACES_MAX),
+    queues: queues.map((queue) => ({
+      ...queue,
+      places: queue.places.map(({ visibleLease, ...place }) => ({
+        ...place,
+        leaseState: (visibleLease && states.get(visibleLease)) ?? null,
+      })),
     })),
-    leases: shown.map((lease, i) => stateOf(lease, left[i] ?? null)),
-    leaseCount: leases.length,
+    queueCount,
+    leases: listed.flatMap((lease) => states.get(lease) ?? []),
+    leaseCount: visible.length,
   }
 }
 
-async function queuesOf(
-  { store, times }: LockViewPorts,
+/** Returns the longest queues whose names contain the request's `text`. */
+async function readQueues(
+  view: MemberView,
   leases: readonly Lease[],
+  request: ConsoleRequest,
+  caller: Caller,
   yieldTurn: Yield,
-): Promise<ReadonlyMap<Key, LockPlace[]>> {
-  const queues = new Map<Key, LockPlace[]>()
-  let looked = 0
-  for (const { id, keys } of leases) {
-    const lease = id.toString(16)
-    for (const key of keys.inOrder()) {
-      if (++looked % SLICE_KEYS === 0) await yieldTurn()
-      if (!key.endsWith(`/${lease}`)) continue
-      const version = store.versionAt(key, store.currentRevision)
-      if (version === undefined) continue
-      const { createRevision } = version
-      const name = key.slice(0, -lease.length - 1) as Key
-      const time = times.timeOf(createRevision) ?? null
-      const place = { key: base64(key), lease, createRevision, time }
-      const places = queues.get(name)
-      if (places === undefined) queues.set(name, [place])
-      else places.push(place)
-    }
+): Promise<{ readonly queues: readonly FoundQueue[]; readonly queueCount: number }> {
+  const text = request.key('text')
+  const found = await findQueues(leases, view.access.readableKeys(caller), yieldTurn)
+  const matching = [...found].filter(([name]) => name.includes(text))
+  const longest = matching
+    .toSorted(([a, aKeys], [b, bKeys]) => bKeys.length - aKeys.length || (a < b ? -1 : 1))
+    .slice(0, request.limit('limit', QUEUES_MAX, QUEUES_MAX))
+  const queues: FoundQueue[] = []
+  for (const [name, keys] of longest) {
+    await yieldTurn()
+    const queue = queueOf(view, name, keys, caller)
+    if (queue !== undefined) queues.push(queue)
   }
-  return queues
-}
-
-/** Asks the leader, the only member that knows the remaining TTL. */
-async function leftSeconds(
-  { leaseLoop, hasLeader }: LockViewPorts,
-  { id }: Lease,
-  tooLate: Promise<void>,
-): Promise<number | null> {
-  if (!hasLeader()) return null
-  const outcome = await Promise.race([leaseLoop.lookUp(id), tooLate])
-  if (outcome === undefined || !outcome.ok || outcome.lease === undefined) return null
-  return Math.ceil(outcome.remainingMs / 1000)
-}
-
-function stateOf({ id, ttl, keys }: Lease, left: number | null): LeaseState {
+  // Keys without a lease have made some queues longer.
   return {
-    id: id.toString(16),
-    ttlSeconds: ttl,
-    leftSeconds: left,
-    keys: keys.inOrder().slice(0, KEYS_MAX).map(base64),
-    keyCount: keys.size,
+    queues: queues.toSorted((a, b) => b.placeCount - a.placeCount),
+    queueCount: matching.length - longest.length + queues.length,
+  }
+}
+
+function queueOf(
+  view: MemberView,
+  name: Key,
+  leased: readonly Key[],
+  caller: Caller,
+): FoundQueue | undefined {
+  const { store, stamps } = view.applier
+  const places = placesOf(store, name, leased)
+  const [holder] = places
+  if (holder === undefined) return undefined
+  const turn = turnOf(store, name, holder)
+  return {
+    name: base64(name),
+    heldTime: stamps.get(turn.revision)?.timeMs ?? null,
+    // An entry from version 0.2.0 has no time of its own, only a later one's.
+    isHeldLonger: !turn.isExact || stamps.timeOf(turn.revision) === undefined,
+    places: places.slice(0, PLACES_MAX).map((place) => placeOf(view, place, caller)),
+    placeCount: places.length,
+  }
+}
+
+function placeOf(view: MemberView, version: KeyVersion, caller: Caller): FoundPlace {
+  const { store, stamps, leases } = view.applier
+  const { key, createRevision, modRevision } = version
+  const record = store.recordOnce(modRevision)
+  const lease = leases.get(leaseOf(record))
+  return {
+    key: base64(key),
+    value: Buffer.from(valueOf(record).subarray(0, VALUE_BYTES)).toString('base64'),
+    lease: lease?.id.toString(16) ?? '',
+    createRevision,
+    time: stamps.timeOf(createRevision) ?? null,
+    user: stamps.userOf(createRevision),
+    visibleLease: lease && maySeeLease(view, lease, caller) ? lease : undefined,
   }
 }

@@ -1,11 +1,12 @@
 /** Reports this member's state, and its view of the others. */
 
-import type { CallerState, FollowerProgress, MemberResponse } from '../api-types.ts'
+import type { CallerState, MemberResponse, MemberState } from '../api-types.ts'
 import type { AuthStore } from '../../auth/auth-store.ts'
 import type { Identity } from '../../auth/identity.ts'
+import { FENCE_START } from '../../client/fence.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
+import type { MemberReport } from '../../codec/quoratepb.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
-import type { RaftStatus } from '../../raft/status.ts'
 import type { Member } from '../../server/apply/membership.ts'
 import type { MemberView } from '../../server/member-view.ts'
 import { ETCD_VERSION } from '../../config/version.ts'
@@ -19,13 +20,14 @@ export async function viewMember(
   { identity }: Caller,
   seconds = SECONDS_MAX,
 ): Promise<MemberResponse> {
-  const { applier, peers, state, figures, quotaBackendBytes } = ports
+  const { applier, peers, state, figures, reports, quotaBackendBytes } = ports
   const { store, membership, alarms } = applier
-  const diskBytes = await state.diskBytes()
+  const [diskBytes, led] = await Promise.all([state.diskBytes(), reports.of(ports.raftNode.leader)])
   const status = ports.raftNode.status()
   const { id: memberId, term } = status
+  const time = ports.time.nowMs()
   return {
-    time: ports.wallMs(),
+    time,
     caller: callerOf(applier.auth, identity),
     leader: status.leader === NO_MEMBER ? '' : status.leader,
     memberId,
@@ -39,6 +41,13 @@ export async function viewMember(
     alarms: Object.entries(AlarmType).flatMap(([name, type]) =>
       type !== AlarmType.NONE && alarms.isActive(type) ? [name] : [],
     ),
+    isStandby: applier.standby.isFollowing,
+    isFenced: alarms
+      .list(AlarmType.CORRUPT)
+      .some(
+        ({ memberId: id }) =>
+          id.startsWith(FENCE_START) && !membership.members.some((one) => one.id === id),
+      ),
     members: membership.members.toSorted(byName).map(({ id, name, clientUrls, isLearner }) => ({
       id,
       name,
@@ -46,8 +55,8 @@ export async function viewMember(
       isLearner,
       isReachable: id === memberId || peers.activeSinceMs(id) !== undefined,
       roundTripMs: peers.roundTripMs(id) ?? null,
-      progress: progressOf(status, id),
-      snapshot: peers.snapshotProgress(id) ?? null,
+      absentTime: absentTimeOf(ports, id, time),
+      ...replicationOf(led, id),
     })),
     raft: {
       role: status.role,
@@ -74,9 +83,32 @@ function byName(a: Member, b: Member): number {
   return a.name < b.name ? -1 : 1
 }
 
-function progressOf(status: RaftStatus, id: MemberId): FollowerProgress | null {
-  const progress = status.progress.get(id)
-  if (progress === undefined) return null
-  const { match, next, state, paused, inflight, inflightBytes } = progress
-  return { match, next, state, isPaused: paused, inFlight: inflight, inFlightBytes: inflightBytes }
+function absentTimeOf({ reports, peers }: MemberView, id: MemberId, time: number): number | null {
+  const absentMs = peers.activeSinceMs(id) === undefined ? reports.absentMs(id) : undefined
+  return absentMs === undefined ? null : Math.round(time - absentMs)
+}
+
+/** Picks one member's progress from the leader's report. */
+function replicationOf(
+  report: MemberReport | undefined,
+  id: MemberId,
+): Pick<MemberState, 'lag' | 'progress' | 'snapshot'> {
+  const found = report?.progress.find(({ memberId }) => memberId === id)
+  if (report === undefined || found === undefined)
+    return { lag: null, progress: null, snapshot: null }
+  const { match, next, state, paused, inflight, inflightBytes } = found
+  const { snapshotSentBytes: sentBytes, snapshotTotalBytes: totalBytes } = found
+  return {
+    // A new leader does not know a member's position until that member responds.
+    lag: match === 0 ? null : Math.max(report.commitIndex - match, 0),
+    progress: {
+      match,
+      next,
+      state,
+      isPaused: paused,
+      inFlight: inflight,
+      inFlightBytes: inflightBytes,
+    },
+    snapshot: sentBytes + totalBytes === 0 ? null : { sentBytes, totalBytes },
+  }
 }

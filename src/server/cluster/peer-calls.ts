@@ -13,9 +13,11 @@ import {
   decodePeerResponse,
   encodePeerRequest,
   encodePeerResponse,
+  type MemberReport,
   type PeerRequestInput,
   type PeerResponse,
   type PeerResponseInput,
+  type ReportRequest,
 } from '../../codec/quoratepb.ts'
 import type { HashVerdict } from './corruption-check.ts'
 import { type ErrorName, isErrorName, type Outcome } from '../errors.ts'
@@ -37,11 +39,15 @@ export interface PeerHandlers {
   readonly promote: (memberId: MemberId) => Promise<PromoteOutcome>
   readonly compareState: (asked: StatePoint) => Promise<HashVerdict>
   readonly wallMs: () => number
+  readonly report: (request: ReportRequest) => MemberReport
   /** Called by a process that has lost its data and is no longer a member. */
   readonly readmit: (request: ReadmissionQuestion) => Promise<NewcomerAnswer>
 }
 
 export type PromoteOutcome = Outcome<{ readonly members: readonly Member[] }>
+
+/** A person is waiting for the console's page, and can do without a slow member's report. */
+const REPORT_TIMEOUT_MS = 1000
 
 export class PeerCalls {
   readonly #transport: Transport
@@ -104,11 +110,29 @@ export class PeerCalls {
     return answer.response.value.timeMs || undefined
   }
 
+  async report(member: MemberId, value: ReportRequest): Promise<MemberReport | undefined> {
+    const answer = await this.#ask(member, { case: 'report', value }, REPORT_TIMEOUT_MS)
+    return answer?.ok === true && answer.response?.case === 'report'
+      ? answer.response.value
+      : undefined
+  }
+
+  /** Whether the member responds, but is version 0.2.0. Later versions also send their clock. */
+  async isWithoutReports(member: MemberId): Promise<boolean> {
+    const answer = await this.#ask(member, { case: 'capabilities', value: {} }, REPORT_TIMEOUT_MS)
+    return (
+      answer?.ok === true &&
+      answer.response?.case === 'capabilities' &&
+      answer.response.value.timeMs === 0
+    )
+  }
+
   async #ask(
     to: MemberId,
     request: NonNullable<PeerRequestInput['request']>,
+    timeoutMs = this.#timeoutMs,
   ): Promise<Answer | undefined> {
-    const result = await this.#transport.call(to, encodePeerRequest({ request }), this.#timeoutMs)
+    const result = await this.#transport.call(to, encodePeerRequest({ request }), timeoutMs)
     if (!result.ok) {
       return result.error === 'unreachable' ? { ok: false, error: 'not-leader' } : undefined
     }
@@ -172,6 +196,8 @@ export async function handlePeerCall(
         case: 'capabilities',
         value: { timeMs: Math.floor(answers.wallMs()), auth: true },
       })
+    case 'report':
+      return answered({ case: 'report', value: answers.report(request.value) })
     case undefined:
       throw new Error('a member sent a request that this version does not know')
   }

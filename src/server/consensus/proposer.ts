@@ -27,6 +27,7 @@ import type { Applied } from '../apply/applier.ts'
 import type { ErrorName, Outcome } from '../errors.ts'
 import type { Identity } from '../../auth/identity.ts'
 import type { Caller } from '../caller.ts'
+import type { TimedOutWrite } from '../stages.ts'
 import type { ReadOutcome, ReadWaiter } from './read-index.ts'
 
 /** New proposals are rejected while more committed entries than this wait to be applied. */
@@ -168,6 +169,7 @@ export class Proposer {
   #nextRequestId: number
   #stopped = false
   #failedCount = 0
+  #onTimedOut: ((write: TimedOutWrite) => void) | undefined
 
   constructor(sink: ProposalSink, options: ProposerOptions) {
     this.#sink = sink
@@ -182,6 +184,11 @@ export class Proposer {
   /** Proposals that ended without an applied outcome. */
   get failedCount(): number {
     return this.#failedCount
+  }
+
+  /** Sets the only observer of clients' proposals that time out. */
+  observeTimeouts(observer: (write: TimedOutWrite) => void): void {
+    this.#onTimedOut = observer
   }
 
   /** Like `submit`, but returns a promise. Never rejects. */
@@ -379,10 +386,14 @@ export class Proposer {
       .values()
       .filter(({ requestedMs }) => requestedMs <= startedBeforeMs)
     for (const proposal of inOrder(overdue)) {
-      const error = timeoutError(proposal.requestedMs)
+      const { requestId, requestedMs, lane, type, data } = proposal
+      const cause = timeoutError(requestedMs)
+      const isHeld = this.#held.has(requestId)
       // No leader accepted it. In that case etcd reports only that the deadline passed.
-      const isHeld = error === 'timeout' && this.#held.has(proposal.requestId)
-      this.#fail(proposal, isHeld ? 'deadline-exceeded' : error)
+      const error = cause === 'timeout' && isHeld ? 'deadline-exceeded' : cause
+      this.#fail(proposal, error)
+      const tookMs = clock.nowMs() - requestedMs
+      if (lane === 'client') this.#onTimedOut?.({ type, data, tookMs, error, isHeld })
     }
     this.#forgetAnswered()
   }

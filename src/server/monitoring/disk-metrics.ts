@@ -96,6 +96,11 @@ export class DiskMetrics {
   }
 
   /** Records a Raft log write. Writing and syncing are one step here. */
+  /** Counts the log's syncs, and those that took longer than `seconds`, a bucket's bound. */
+  walSyncs(seconds: number): { readonly count: number; readonly above: number } {
+    return { count: this.#walFsync.count(), above: this.#walFsync.count(seconds) }
+  }
+
   onWalSynced(seconds: number, bytes: number): void {
     this.#walFsync.observe(seconds)
     this.#walWrite.observe(seconds)

@@ -29,6 +29,14 @@ export class Histogram {
     this.#sum += value
   }
 
+  /** Counts the values in the buckets above `bound`; all values if it is omitted. */
+  count(bound = -Infinity): number {
+    return this.#counts.reduce(
+      (sum, n, i) => ((this.#bounds[i] ?? Infinity) > bound ? sum + n : sum),
+      0,
+    )
+  }
+
   register(registry: Registry): void {
     registerSamples(registry, 'histogram', this.#name, this.#help, () => this.samples({}))
   }

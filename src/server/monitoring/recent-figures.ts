@@ -11,6 +11,8 @@ const SECOND_MS = 1000
 const EARLY_MS = 5
 
 export interface SecondFigures {
+  /** The sample's real length. It ends at a heartbeat, and a stall can stretch it. */
+  readonly lengthMs: number
   /** The number of new revisions, that is, write transactions. */
   readonly writes: number
   /** The number of ranges that this member served. */
@@ -71,6 +73,7 @@ export class RecentFigures {
     const perSecond = SECOND_MS / (nowMs - this.#sinceMs)
     const isFirst = this.#revision === 0
     this.#seconds.push({
+      lengthMs: Math.round(nowMs - this.#sinceMs),
       writes: isFirst ? 0 : Math.round((revisions - this.#revision) * perSecond),
       reads: Math.round((ranges - this.#reads) * perSecond),
       syncMs: this.#syncMs,

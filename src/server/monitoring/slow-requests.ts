@@ -9,8 +9,8 @@ import type { Key } from '../../base/key.ts'
 import type { Clock, LogFields, Logger } from '../../base/ports.ts'
 import type { Entry } from '../../raft/types.ts'
 import type { RangeRequest, TxnRequest } from '../../codec/etcdserverpb.ts'
-import { requestOf } from '../apply/log-entry.ts'
-import type { Stages } from '../stages.ts'
+import { decodeInternalRequest } from '../../codec/quoratepb.ts'
+import type { Stages, TimedOutWrite } from '../stages.ts'
 
 export interface SlowLimits {
   /** The limit for the work on the store alone. */
@@ -31,6 +31,7 @@ export interface SlowRequest {
 const INTERVAL_MS = 1000
 /** The number of requests to keep. */
 const LAST_MAX = 200
+const TIMEOUTS_PER_TICK = 10
 const MESSAGE = 'apply request took too long'
 /** Keys are truncated to this many bytes. */
 const KEY_LENGTH_MAX = 200
@@ -40,6 +41,7 @@ export class SlowRequests {
   readonly #clock: Clock
   readonly #warnings: CountedWarnings
   readonly #last: SlowRequest[] = []
+  #timeoutsInTick = 0
 
   constructor(limits: SlowLimits, clock: Clock, logger: Logger) {
     this.#limits = limits
@@ -60,6 +62,13 @@ export class SlowRequests {
     this.#warn(tookMs, { ...writeFields(entry), bytes: entry.data.length }, stages)
   }
 
+  /** Keeps a write that timed out, without logging it. A flood of them costs little. */
+  onTimedOut({ tookMs, error, isHeld, ...entry }: TimedOutWrite): void {
+    if (++this.#timeoutsInTick > TIMEOUTS_PER_TICK) return
+    const about = { ...writeFields(entry), bytes: entry.data.length, error }
+    this.#keep(tookMs, about, { [isHeld ? 'no-leader-ms' : 'majority-ms']: tookMs })
+  }
+
   /** `count` is the number of keys in the range. */
   onRange({ key, rangeEnd }: RangeRequest, count: number, tookMs: number, stages: Stages): void {
     this.#warn(tookMs, { request: 'range', ...rangeFields(key, rangeEnd), keys: count }, stages)
@@ -68,11 +77,16 @@ export class SlowRequests {
   /** Call periodically. */
   tick(): void {
     this.#warnings.tick()
+    this.#timeoutsInTick = 0
+  }
+
+  #keep(tookMs: number, about: LogFields, stages: Stages): void {
+    this.#last.push({ atMs: this.#clock.nowMs(), tookMs, about, stages })
+    if (this.#last.length > LAST_MAX) this.#last.shift()
   }
 
   #warn(tookMs: number, about: LogFields, stages: Stages): void {
-    this.#last.push({ atMs: this.#clock.nowMs(), tookMs, about, stages })
-    if (this.#last.length > LAST_MAX) this.#last.shift()
+    this.#keep(tookMs, about, stages)
     const times: Record<string, number> = {}
     for (const [name, ms] of Object.entries({ 'took-ms': tookMs, ...stages })) {
       times[name] = Math.round(ms * 10) / 10
@@ -81,9 +95,9 @@ export class SlowRequests {
   }
 }
 
-function writeFields(entry: Entry): LogFields {
-  if (entry.type === 'EntryConfChange') return { request: 'member change' }
-  const { request } = requestOf(entry)
+function writeFields({ type, data }: Pick<Entry, 'type' | 'data'>): LogFields {
+  if (type === 'EntryConfChange') return { request: 'member change' }
+  const { request } = decodeInternalRequest(data)
   switch (request?.case) {
     case 'put':
       return { request: 'put', ...rangeFields(request.value.key) }

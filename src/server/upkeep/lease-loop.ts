@@ -10,6 +10,7 @@
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
+import { LeaseHolders } from '../../lease/lease-holders.ts'
 import type { Lease, LeaseTable } from '../../lease/lease-table.ts'
 import { Lessor, type Renewal } from '../../lease/lessor.ts'
 import type { MemberId } from '../../raft/types.ts'
@@ -65,6 +66,7 @@ const ASK_RETRY_MS = 100
 const CHECKPOINTS_PER_ENTRY = 1000
 
 export class LeaseLoop {
+  readonly holders: LeaseHolders
   readonly #table: LeaseTable
   readonly #lessor: Lessor
   readonly #ports: LeaseLoopPorts
@@ -81,6 +83,7 @@ export class LeaseLoop {
   #expiredCount = 0
 
   constructor(table: LeaseTable, ports: LeaseLoopPorts, options: LeaseLoopOptions) {
+    this.holders = new LeaseHolders(ports.ageClock)
     this.#table = table
     this.#ports = ports
     this.#options = options
@@ -256,6 +259,7 @@ export class LeaseLoop {
   #onRevoked(lease: Lease): void {
     this.#revokedCount++
     this.#lessor.onRevoked(lease)
+    this.holders.onRevoked(lease)
     this.#waits.wake(lease)
   }
 

@@ -40,7 +40,13 @@ test('each second records writes, reads, the slowest sync and the longest delay'
   clock.advance(700)
   figures.tick(TICK_MS)
   pass(10)
-  expect(figures.seconds[1]).toEqual({ writes: 30, reads: 50, syncMs: 2, delayMs: 0 })
+  expect(figures.seconds[1]).toEqual({
+    lengthMs: 1000,
+    writes: 30,
+    reads: 50,
+    syncMs: 2,
+    delayMs: 0,
+  })
   expect(figures.seconds[2]).toMatchObject({ writes: 0, syncMs: 250, delayMs: 600 })
 })
 

@@ -3,13 +3,18 @@
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useLoaded } from '../loaded.ts'
-import { Problem } from '../ui/problem.tsx'
+import { isAdministrator, isAuthEnabled } from '../own-permissions.ts'
 import { ask } from '../server.ts'
 import { IS_READ_ONLY } from '../shell-mode.ts'
-import { t } from './texts.ts'
-import { readAccess, type Access, type Change } from './access.ts'
+import { confirmChange } from '../ui/confirmation.tsx'
+import { Page } from '../ui/page.tsx'
+import { PollStatus } from '../ui/poll-status.tsx'
+import { WriteWarning } from '../ui/write-warning.tsx'
+import { readAccess, type Access, type Changes } from './access.ts'
+import { LoginsOff } from './logins-off.tsx'
 import { PermissionCheck } from './permission-check.tsx'
 import { Roles } from './roles.tsx'
+import { t } from './texts.ts'
 import { Users } from './users.tsx'
 
 export function AccessPage(): JSX.Element {
@@ -18,31 +23,46 @@ export function AccessPage(): JSX.Element {
   const load = async (): Promise<void> => {
     access.value = await readAccess()
   }
-  const onError = (thrown: unknown): void => void (error.value = thrown)
-  useLoaded(load, error, [])
-  const change: Change = (path, request) => {
+  useLoaded(load, error, [isAdministrator.value])
+  const call = async (path: string, request: object): Promise<void> => {
     error.value = undefined
-    ask(`v3/auth/${path}`, request).then(load).catch(onError)
+    await ask(`v3/auth/${path}`, request)
+    await load()
   }
+  const allowed: Changes = {
+    add: (path, request) =>
+      call(path, request).then(
+        () => true,
+        (thrown: unknown) => {
+          error.value = thrown
+          return false
+        },
+      ),
+    remove: (question, path, request) =>
+      confirmChange({ ...question, run: () => call(path, request) }),
+  }
+  const changes = isAdministrator.value && !IS_READ_ONLY ? allowed : undefined
   const known = access.value
-  const mayChange = known?.isAdministrator === true && !IS_READ_ONLY
   return (
-    <div class="page">
-      <p class="quiet">{t('accessHelp')}</p>
-      <Problem error={error.value} />
+    <Page title={t('access')}>
+      {changes && <WriteWarning />}
+      <PollStatus of={{ response: known, error: error.value }} />
       {known && (
         <>
-          <PermissionCheck access={known} />
+          {!isAuthEnabled.value && <LoginsOff access={known} />}
+          {!isAdministrator.value && <p class="scope">{t('ownOnly')}</p>}
+          {known.users.length > 0 && <PermissionCheck access={known} />}
           <section>
-            <h2>{t(known.isAdministrator ? 'users' : 'ownPermissions')}</h2>
-            <Users access={known} change={mayChange ? change : undefined} />
+            <h2>{t('users')}</h2>
+            <Users access={known} changes={changes} />
           </section>
           <section>
             <h2>{t('roles')}</h2>
-            <Roles roles={known.roles} change={mayChange ? change : undefined} />
+            <Roles access={known} changes={changes} />
           </section>
+          <p class="quiet">{t('accessHelp')}</p>
         </>
       )}
-    </div>
+    </Page>
   )
 }

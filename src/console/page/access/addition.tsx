@@ -3,23 +3,27 @@
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { t } from './texts.ts'
-import type { Change } from './access.ts'
+import type { Changes } from './access.ts'
 
 interface AdditionProps {
   readonly title: string
   readonly path: string
   readonly hasPassword?: boolean
-  readonly change: Change
+  readonly changes: Changes
 }
 
-export function Addition({ title, path, hasPassword = false, change }: AdditionProps): JSX.Element {
+export function Addition({
+  title,
+  path,
+  hasPassword = false,
+  changes,
+}: AdditionProps): JSX.Element {
   const name = useSignal('')
   const password = useSignal('')
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
-    change(path, { name: name.value, ...(hasPassword && { password: password.value }) })
-    name.value = ''
-    password.value = ''
+    const request = { name: name.value, ...(hasPassword && { password: password.value }) }
+    void changes.add(path, request).then((isAdded) => isAdded && (name.value = password.value = ''))
   }
   return (
     <form class="inline" onSubmit={submit}>

@@ -5,25 +5,37 @@ import type { JSX } from 'preact'
 import { fromShown } from '../bytes.ts'
 import { permissionOf, type PermissionType } from '../permissions.ts'
 import { t } from './texts.ts'
-import type { Change } from './access.ts'
+import { focused } from '../ui/focused.ts'
+import type { Changes } from './access.ts'
 
 const PERMISSION_TYPES: readonly PermissionType[] = ['READ', 'WRITE', 'READWRITE']
 
 export function NewPermission({
   role,
-  change,
+  changes,
 }: {
   readonly role: string
-  readonly change: Change
+  readonly changes: Changes
 }): JSX.Element {
   const type = useSignal<PermissionType>('READ')
+  const isOpen = useSignal(false)
   const key = useSignal('')
   const isPrefix = useSignal(true)
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     const perm = permissionOf(type.value, fromShown(key.value), isPrefix.value)
-    change('role/grant', { name: role, perm })
-    key.value = ''
+    void changes.add('role/grant', { name: role, perm }).then((isAdded) => {
+      if (!isAdded) return
+      key.value = ''
+      isOpen.value = false
+    })
+  }
+  if (!isOpen.value) {
+    return (
+      <button type="button" class="link" onClick={() => (isOpen.value = true)}>
+        {t('grantPermission')}…
+      </button>
+    )
   }
   return (
     <form class="inline" onSubmit={submit}>
@@ -40,7 +52,8 @@ export function NewPermission({
       </select>
       <input
         aria-label={t('mayOn')}
-        placeholder="/"
+        placeholder={t('everyKey')}
+        ref={focused}
         spellcheck={false}
         autocomplete="off"
         value={key.value}
@@ -55,6 +68,9 @@ export function NewPermission({
         {t('prefix')}
       </label>
       <button>{t('grantPermission')}</button>
+      <button type="button" onClick={() => (isOpen.value = false)}>
+        {t('cancel')}
+      </button>
     </form>
   )
 }

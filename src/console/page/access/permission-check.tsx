@@ -1,59 +1,87 @@
-/** A form that responses "Can ann write the key /a/b?" */
+/** Shows for a key which users may read and write it, and through which role. */
 
-import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
-import { fromShown } from '../bytes.ts'
-import { allowingRole } from '../permissions.ts'
-import { user } from '../session.ts'
+import { fromShown, type Bytes } from '../bytes.ts'
+import { isAdministrator } from '../own-permissions.ts'
+import { allowingRole, ROOT_ROLE } from '../permissions.ts'
+import { parameter, setParameters } from '../route.ts'
+import { rolesOf, type Access, type User } from './access.ts'
 import { t } from './texts.ts'
-import type { Access } from './access.ts'
+
+const TYPES = ['READ', 'WRITE'] as const
 
 export function PermissionCheck({ access }: { readonly access: Access }): JSX.Element {
-  const { users, roles } = access
-  const name = useSignal(user.value)
-  const type = useSignal<'READ' | 'WRITE'>('READ')
-  const key = useSignal('')
-  const own = users.find((one) => one.name === name.value)?.roles ?? []
-  const known = own.map(
-    (role) => roles.find((one) => one.name === role) ?? { name: role, permissions: [] },
-  )
-  const role = allowingRole(known, type.value, fromShown(key.value))
+  const key = parameter('key') ?? ''
   return (
-    <div class="card">
-      <div class="choice">
-        <label>
-          {t('mayAsk')}
-          <select value={name.value} onChange={(event) => (name.value = event.currentTarget.value)}>
-            {users.map((one) => (
-              <option key={one.name}>{one.name}</option>
+    <section>
+      <h2>
+        <label for="checked-key">{t('whoMay')}</label>
+      </h2>
+      <input
+        id="checked-key"
+        class="code"
+        value={key}
+        placeholder="/config/app/log-level"
+        spellcheck={false}
+        autocomplete="off"
+        onInput={(event) => setParameters({ key: event.currentTarget.value || undefined })}
+      />
+      {key !== '' && (
+        <table class="cards access">
+          <thead>
+            <tr>
+              <th>{t('user')}</th>
+              {TYPES.map((type) => (
+                <th key={type}>{t(`may${type}`)}</th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {access.users.map((user) => (
+              <tr key={user.name}>
+                <th scope="row">{user.name}</th>
+                {TYPES.map((type) => (
+                  <td key={type} class="wide" data-label={t(`may${type}`)}>
+                    <Verdict access={access} user={user} type={type} name={fromShown(key)} />
+                  </td>
+                ))}
+              </tr>
             ))}
-          </select>
-        </label>
-        <label>
-          {t('permissions')}
-          <select
-            value={type.value}
-            onChange={(event) => (type.value = event.currentTarget.value as 'READ' | 'WRITE')}
-          >
-            <option value="READ">{t('READ')}</option>
-            <option value="WRITE">{t('WRITE')}</option>
-          </select>
-        </label>
-        <label>
-          {t('mayOn')}
-          <input
-            value={key.value}
-            spellcheck={false}
-            autocomplete="off"
-            onInput={(event) => (key.value = event.currentTarget.value)}
-          />
-        </label>
-      </div>
-      {key.value !== '' && (
-        <strong class={role === undefined ? 'kind deletedAt' : 'kind createdAt'} role="status">
-          {role === undefined ? t('mayNo') : t('mayYes', { role })}
-        </strong>
+          </tbody>
+        </table>
       )}
-    </div>
+    </section>
+  )
+}
+
+interface VerdictProps {
+  readonly access: Access
+  readonly user: User
+  readonly type: (typeof TYPES)[number]
+  readonly name: Bytes
+}
+
+function Verdict({ access, user, type, name }: VerdictProps): JSX.Element {
+  const role = allowingRole(rolesOf(access, user), type, name)
+  if (role !== undefined) {
+    return (
+      <>
+        <span class="badge good">{t('yes')}</span>{' '}
+        <span class="quiet">{t('byRole', { role })}</span>
+      </>
+    )
+  }
+  // The root role would allow anything, so it is no useful suggestion.
+  const others = access.roles
+    .filter((one) => one.name !== ROOT_ROLE && allowingRole([one], type, name) !== undefined)
+    .map((one) => one.name)
+  return (
+    <>
+      <span class="badge bad">{t('no')}</span>{' '}
+      <span class="quiet">
+        {others.length > 0 && t('wouldAllow', { roles: others.join(', '), count: others.length })}
+        {others.length === 0 && isAdministrator.value && t('noRoleAllows')}
+      </span>
+    </>
   )
 }

@@ -4,68 +4,84 @@ import type { JSX } from 'preact'
 import { shown, toBase64 } from '../bytes.ts'
 import { isOnPrefix, ROOT_ROLE, type Permission, type Role } from '../permissions.ts'
 import { t } from './texts.ts'
-import type { Change } from './access.ts'
+import type { Access, Changes } from './access.ts'
 import { Addition } from './addition.tsx'
 import { Chip } from './chip.tsx'
 import { NewPermission } from './new-permission.tsx'
-import { Removal } from './removal.tsx'
 
 interface RolesProps {
-  readonly roles: readonly Role[]
-  readonly change: Change | undefined
+  readonly access: Access
+  /** Undefined if the user may not make changes. */
+  readonly changes: Changes | undefined
 }
 
-export function Roles({ roles, change }: RolesProps): JSX.Element {
+export function Roles({ access, changes }: RolesProps): JSX.Element {
   return (
     <>
-      <table>
+      <table class="cards access">
         <tbody>
-          {roles.map(({ name, permissions }) => (
-            <tr key={name}>
-              <th scope="row">{name}</th>
-              <td>
-                <div class="chips">
-                  {name === ROOT_ROLE ? (
-                    <span>{t('everything')}</span>
-                  ) : (
-                    permissions.length === 0 && <span class="quiet">{t('noPermissions')}</span>
-                  )}
-                  {permissions.map((permission) => (
-                    <Chip
-                      key={`${permission.key} ${permission.rangeEnd}`}
-                      text={`${t(permission.type)}: ${reachOf(permission)}`}
-                      onRevoke={
-                        change &&
-                        (() =>
-                          change('role/revoke', {
-                            role: name,
-                            key: toBase64(permission.key),
-                            range_end: toBase64(permission.rangeEnd),
-                          }))
-                      }
-                    />
-                  ))}
-                </div>
-                {change && name !== ROOT_ROLE && <NewPermission role={name} change={change} />}
-              </td>
-              <td class="number">
-                {change && (
-                  <Removal name={name} onRemove={() => change('role/delete', { role: name })} />
-                )}
-              </td>
-            </tr>
+          {access.roles.map((role) => (
+            <Row key={role.name} role={role} access={access} changes={changes} />
           ))}
         </tbody>
       </table>
-      {change && <Addition title={t('addRole')} path="role/add" change={change} />}
+      {changes && <Addition title={t('addRole')} path="role/add" changes={changes} />}
     </>
   )
+}
+
+function Row({ role, access, changes }: RolesProps & { readonly role: Role }): JSX.Element {
+  const { name } = role
+  // The server lists one permission for root, which cannot be revoked.
+  const permissions = name === ROOT_ROLE ? [] : role.permissions
+  const names = access.users.filter(({ roles }) => roles.includes(name)).map((user) => user.name)
+  const body = names.length === 0 ? t('unaffected') : t('affected', { names: names.join(', ') })
+  const revoke = (permission: Permission): void => {
+    const title = t('confirmTakePermission', { permission: textOf(permission), role: name })
+    const range = { key: toBase64(permission.key), range_end: toBase64(permission.rangeEnd) }
+    changes?.remove({ title, body, action: t('take') }, 'role/revoke', { role: name, ...range })
+  }
+  const remove = (): void => {
+    const title = t('confirmRemoveRole', { name })
+    changes?.remove({ title, body, action: t('remove') }, 'role/delete', { role: name })
+  }
+  return (
+    <tr>
+      <th scope="row">{name}</th>
+      <td class="wide">
+        <div class="chips">
+          {permissions.length === 0 && (
+            <span class="quiet">{t(name === ROOT_ROLE ? 'everything' : 'noPermissions')}</span>
+          )}
+          {permissions.map((permission) => (
+            <Chip
+              key={`${permission.key} ${permission.rangeEnd}`}
+              text={textOf(permission)}
+              onRevoke={changes && (() => revoke(permission))}
+            />
+          ))}
+          {changes && name !== ROOT_ROLE && <NewPermission role={name} changes={changes} />}
+        </div>
+      </td>
+      <td class="number">
+        {changes && (
+          <button type="button" class="link danger" onClick={remove}>
+            {t('remove')}
+          </button>
+        )}
+      </td>
+    </tr>
+  )
+}
+
+function textOf(permission: Permission): string {
+  return `${t(permission.type)}: ${reachOf(permission)}`
 }
 
 function reachOf(permission: Permission): string {
   const [key, end] = [shown(permission.key), shown(permission.rangeEnd)]
   if (permission.rangeEnd === '') return key
   if (permission.rangeEnd === '\0')
-    return permission.key === '\0' ? t('everyKey') : t('from', { key })
+    return permission.key <= '\0' ? t('everyKey') : t('from', { key })
   return isOnPrefix(permission) ? `${key}…` : t('until', { key, end })
 }

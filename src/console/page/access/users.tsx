@@ -1,62 +1,108 @@
 /** Users and their roles. */
 
+import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { ROOT_ROLE } from '../permissions.ts'
 import { t } from './texts.ts'
-import type { Access, Change } from './access.ts'
+import type { Access, Changes, User } from './access.ts'
 import { Addition } from './addition.tsx'
 import { Chip } from './chip.tsx'
-import { Removal } from './removal.tsx'
 
 interface UsersProps {
   readonly access: Access
   /** Undefined if the user may not make changes. */
-  readonly change: Change | undefined
+  readonly changes: Changes | undefined
 }
 
-export function Users({ access: { users, roles }, change }: UsersProps): JSX.Element {
-  const names = [...new Set([ROOT_ROLE, ...roles.map(({ name }) => name)])]
+export function Users({ access, changes }: UsersProps): JSX.Element {
   return (
     <>
-      <table>
+      <table class="cards access">
         <tbody>
-          {users.map(({ name, roles: own }) => (
-            <tr key={name}>
-              <th scope="row">{name}</th>
-              <td class="chips">
-                {own.length === 0 && <span class="quiet">{t('noRoles')}</span>}
-                {own.map((role) => (
-                  <Chip
-                    key={role}
-                    text={role}
-                    onRevoke={change && (() => change('user/revoke', { name, role }))}
-                  />
-                ))}
-                {change && (
-                  <select
-                    aria-label={t('grantRole')}
-                    value=""
-                    onChange={(event) =>
-                      change('user/grant', { user: name, role: event.currentTarget.value })
-                    }
-                  >
-                    <option value="">{t('grantRole')}…</option>
-                    {names
-                      .filter((role) => !own.includes(role))
-                      .map((role) => (
-                        <option key={role}>{role}</option>
-                      ))}
-                  </select>
-                )}
-              </td>
-              <td class="number">
-                {change && <Removal name={name} onRemove={() => change('user/delete', { name })} />}
-              </td>
-            </tr>
+          {access.users.map((user) => (
+            <Row key={user.name} user={user} access={access} changes={changes} />
           ))}
         </tbody>
       </table>
-      {change && <Addition title={t('addUser')} path="user/add" hasPassword change={change} />}
+      {changes && <Addition title={t('addUser')} path="user/add" hasPassword changes={changes} />}
+    </>
+  )
+}
+
+function Row({ user, access, changes }: UsersProps & { readonly user: User }): JSX.Element {
+  const { name, roles } = user
+  const others = [...new Set([ROOT_ROLE, ...access.roles.map((role) => role.name)])].filter(
+    (role) => !roles.includes(role),
+  )
+  const revoke = (role: string): void => {
+    const question = { title: t('confirmTakeRole', { role, name }), action: t('take') }
+    changes?.remove({ ...question, body: t('affected', { names: name }) }, 'user/revoke', {
+      name,
+      role,
+    })
+  }
+  const remove = (): void => {
+    const question = { title: t('confirmRemoveUser', { name }), action: t('remove') }
+    changes?.remove({ ...question, body: t('removeUserHelp', { name }) }, 'user/delete', { name })
+  }
+  return (
+    <tr>
+      <th scope="row">{name}</th>
+      <td class="wide">
+        <div class="chips">
+          {roles.length === 0 && <span class="quiet">{t('noRoles')}</span>}
+          {roles.map((role) => (
+            <Chip key={role} text={role} onRevoke={changes && (() => revoke(role))} />
+          ))}
+          {changes && others.length > 0 && (
+            <RoleGrant
+              roles={others}
+              grant={(role) => changes.add('user/grant', { user: name, role })}
+            />
+          )}
+        </div>
+      </td>
+      <td class="number">
+        {changes && (
+          <button type="button" class="link danger" onClick={remove}>
+            {t('remove')}
+          </button>
+        )}
+      </td>
+    </tr>
+  )
+}
+
+interface RoleGrantProps {
+  readonly roles: readonly string[]
+  readonly grant: (role: string) => Promise<boolean>
+}
+
+/** Choosing a role does not grant it yet, because an arrow key is enough to choose one. */
+function RoleGrant({ roles, grant }: RoleGrantProps): JSX.Element {
+  const chosen = useSignal('')
+  return (
+    <>
+      <select
+        aria-label={t('grantRole')}
+        value={chosen.value}
+        onChange={(event) => (chosen.value = event.currentTarget.value)}
+      >
+        <option value="">{t('grantRole')}…</option>
+        {roles.map((role) => (
+          <option key={role} value={role}>
+            {role}
+          </option>
+        ))}
+      </select>
+      {chosen.value !== '' && (
+        <button
+          type="button"
+          onClick={() => void grant(chosen.value).then(() => (chosen.value = ''))}
+        >
+          {t('grantRole')}
+        </button>
+      )}
     </>
   )
 }

@@ -1,52 +1,58 @@
-/** A small chart of a time series, with its latest value. */
+/** A chart of one value per second. The caption shows the value under the pointer, or the latest. */
 
+import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
-import { number } from '../language.ts'
-
-/** The chart is this many seconds wide. */
-const WIDTH = 300
-const HEIGHT = 60
+import { useEffect, useRef } from 'preact/hooks'
+import { isDark } from '../frame/preferences.ts'
+import { language } from '../language.ts'
+import { useLoaded } from '../loaded.ts'
+import { Problem } from '../ui/problem.tsx'
+import { Clock } from '../ui/time.tsx'
+import type * as Plots from './plot.ts'
 
 interface ChartProps {
   readonly title: string
-  /** Oldest first; the newest is at the right edge. */
+  readonly help: string
+  readonly format: (value: number) => string
+  /** Oldest first. */
   readonly values: readonly number[]
+  /** The time of each value, in Unix milliseconds. */
+  readonly times: readonly number[]
 }
 
-export function Chart({ title, values }: ChartProps): JSX.Element {
-  const shown = values.slice(-WIDTH)
-  const top = scaleOf(Math.max(...shown, 0))
-  const start = WIDTH - shown.length
-  const points = shown.map((value, i) => `${start + i},${HEIGHT - (value / top) * HEIGHT}`)
-  const last = shown.at(-1)
+export function Chart({ title, help, format, values, times }: ChartProps): JSX.Element {
+  const box = useRef<HTMLDivElement>(null)
+  const library = useSignal<typeof Plots | undefined>(undefined)
+  const error = useSignal<unknown>(undefined)
+  const plot = useSignal<Plots.Plot | undefined>(undefined)
+  const pointed = useSignal<number | undefined>(undefined)
+
+  useLoaded(async () => void (library.value = await import('./plot.ts')), error, [])
+  useEffect(() => {
+    if (box.current === null) return undefined
+    const created = library.value?.createPlot(box.current, format, (at) => (pointed.value = at))
+    plot.value = created
+    return () => created?.destroy()
+  }, [library.value, isDark.value, language.value])
+  useEffect(() => plot.value?.show(times, values), [plot.value, times])
+
+  const value = values.at(pointed.value ?? -1)
   return (
-    <figure class="card">
+    <figure class="card chart">
       <figcaption>
-        <span class="quiet">{title}</span>
-        <strong>{last === undefined ? '–' : number(rounded(last))}</strong>
+        <div class="heading">
+          <h3>{title}</h3>
+          <span>
+            {pointed.value !== undefined && (
+              <Clock time={times[pointed.value] ?? null} withSeconds />
+            )}
+            <strong>{value === undefined ? '–' : format(value)}</strong>
+          </span>
+        </div>
+        <p class="quiet">{help}</p>
       </figcaption>
-      <svg viewBox={`0 -2 ${WIDTH} ${HEIGHT + 3}`} preserveAspectRatio="none" role="img">
-        <title>{title}</title>
-        <line class="rule" x1="0" x2={WIDTH} y1="0" y2="0" />
-        <line class="rule" x1="0" x2={WIDTH} y1={HEIGHT} y2={HEIGHT} />
-        {points.length > 1 && (
-          <>
-            <polygon points={`${start},${HEIGHT} ${points.join(' ')} ${WIDTH - 1},${HEIGHT}`} />
-            <polyline points={points.join(' ')} />
-          </>
-        )}
-      </svg>
-      <span class="scale quiet">{number(top)}</span>
+      <Problem error={error.value} />
+      <div ref={box} class="plot" role="img" aria-label={title} />
     </figure>
   )
-}
-
-/** Rounds up to 1, 2 or 5 times a power of ten. */
-function scaleOf(largest: number): number {
-  const power = 10 ** Math.floor(Math.log10(Math.max(largest, 1)))
-  return ([1, 2, 5, 10].find((step) => step * power >= largest) ?? 10) * power
-}
-
-function rounded(value: number): number {
-  return value < 10 ? Math.round(value * 10) / 10 : Math.round(value)
 }

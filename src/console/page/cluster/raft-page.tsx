@@ -1,4 +1,4 @@
-/** Shows this member's Raft log and, on the leader, each follower's progress. */
+/** Shows this member's Raft log, each follower's progress, and the recent elections. */
 
 import type { JSX } from 'preact'
 import type {
@@ -9,25 +9,28 @@ import type {
 } from '../../api-types.ts'
 import { ConsoleLink } from '../ui/console-link.tsx'
 import { nameOf } from '../frame/health.ts'
-import { usePolled } from '../polled.ts'
-import { Problem } from '../ui/problem.tsx'
+import { member } from '../cluster-state.ts'
+import { durationText } from '../time-text.ts'
+import { Page } from '../ui/page.tsx'
+import { Clock } from '../ui/time.tsx'
 import { number, sizeText } from '../language.ts'
 import { t } from './texts.ts'
 
-const POLL_MS = 1000
 /** Shorter periods without a leader are not mentioned. */
 const GAP_MS = 10
 
-export function RaftPage(): JSX.Element {
-  const { response, error } = usePolled<MemberResponse>('api/member', POLL_MS).value
+export function RaftPage(): JSX.Element | null {
+  const response = member.value
+  if (response === undefined) return null
   return (
-    <div class="page">
-      <Problem error={error} />
-      {response && <Log response={response} />}
-      {response && <Followers response={response} />}
-      <p class="quiet">{t('raftHelp')}</p>
-      {response && <Elections response={response} />}
-    </div>
+    <Page title={t('raft')}>
+      <section>
+        <Log response={response} />
+        <p class="quiet">{t('raftHelp')}</p>
+      </section>
+      <Followers response={response} />
+      <Elections response={response} />
+    </Page>
   )
 }
 
@@ -54,35 +57,36 @@ function Log({ response }: { readonly response: MemberResponse }): JSX.Element {
 }
 
 function Followers({ response }: { readonly response: MemberResponse }): JSX.Element | null {
-  const followers = response.members.filter(({ id }) => id !== response.memberId)
-  if (followers.length === 0) return null
-  if (response.leader !== response.memberId) {
-    if (response.leader === '') return null
-    const [url = ''] = response.members.find(({ id }) => id === response.leader)?.clientUrls ?? []
+  const leader = response.members.find(({ id }) => id === response.leader)
+  const followers = response.members.filter((one) => one !== leader)
+  if (leader === undefined || followers.length === 0) return null
+  if (followers.every(({ progress }) => progress === null)) {
     return (
       <p>
-        {t('onlyLeader')}{' '}
-        <ConsoleLink url={url} page="raft" text={nameOf(response, response.leader)} />
+        {t('onlyLeader')} <ConsoleLink member={leader} />
       </p>
     )
   }
   return (
-    <table>
-      <thead>
-        <tr>
-          <th>{t('member')}</th>
-          <th class="number">{t('match')}</th>
-          <th class="number">{t('next')}</th>
-          <th class="number">{t('inFlight')}</th>
-          <th>{t('state')}</th>
-        </tr>
-      </thead>
-      <tbody>
-        {followers.map((member) => (
-          <Follower key={member.id} member={member} name={nameOf(response, member.id)} />
-        ))}
-      </tbody>
-    </table>
+    <section>
+      <h2>{t('followers', { name: nameOf(response, leader.id) })}</h2>
+      <table class="cards">
+        <thead>
+          <tr>
+            <th>{t('member')}</th>
+            <th class="number">{t('match')}</th>
+            <th class="number">{t('next')}</th>
+            <th class="number">{t('inFlight')}</th>
+            <th>{t('state')}</th>
+          </tr>
+        </thead>
+        <tbody>
+          {followers.map((one) => (
+            <Follower key={one.id} member={one} name={nameOf(response, one.id)} />
+          ))}
+        </tbody>
+      </table>
+    </section>
   )
 }
 
@@ -95,10 +99,18 @@ function Follower({
 }): JSX.Element {
   return (
     <tr class={isReachable ? undefined : 'absent'}>
-      <td>{name}</td>
-      <td class="number">{progress && number(progress.match)}</td>
-      <td class="number">{progress && number(progress.next)}</td>
-      <td class="number">{progress && inFlightText(progress)}</td>
+      <th scope="row" class="wide">
+        {name}
+      </th>
+      <td class="number" data-label={t('match')}>
+        {progress && number(progress.match)}
+      </td>
+      <td class="number" data-label={t('next')}>
+        {progress && number(progress.next)}
+      </td>
+      <td class="number" data-label={t('inFlight')}>
+        {progress && inFlightText(progress)}
+      </td>
       <td>
         {isReachable ? progress?.state.replace('State', '') : t('notReachable')}
         {snapshot === null
@@ -130,15 +142,17 @@ function Elections({ response }: { readonly response: MemberResponse }): JSX.Ele
   return (
     <section>
       <h2>{t('elections')}</h2>
-      <table>
+      <table class="cards">
         <tbody>
           {response.raft.elections.map(({ time, term, leader, reason, withoutMs }) => (
             <tr key={term}>
-              <td class="quiet">{new Date(time).toLocaleString()}</td>
+              <td class="quiet">
+                <Clock time={time} withSeconds />
+              </td>
               <td>{t('leads', { name: nameOf(response, leader), term: String(term) })}</td>
-              <td>
+              <td class="quiet wide">
                 {t(`${reason}Reason`)}
-                {withoutMs >= GAP_MS && ` ${t('without', { ms: Math.round(withoutMs) })}`}
+                {withoutMs >= GAP_MS && ` ${t('without', { duration: durationText(withoutMs) })}`}
               </td>
             </tr>
           ))}

@@ -1,13 +1,15 @@
-/** Shows slow requests, and where each one spent its time. */
+/** Shows slow and failed requests, and where each one spent its time. */
 
 import type { JSX } from 'preact'
 import type { SlowResponse, SlowCall } from '../../api-types.ts'
+import { isAdministrator } from '../own-permissions.ts'
 import { usePolled } from '../polled.ts'
-import { Problem } from '../ui/problem.tsx'
 import { linkTo } from '../route.ts'
-import { number } from '../language.ts'
+import { durationText } from '../time-text.ts'
+import { Page } from '../ui/page.tsx'
+import { PollStatus } from '../ui/poll-status.tsx'
+import { Clock } from '../ui/time.tsx'
 import { t } from './texts.ts'
-import { Traffic } from './traffic.tsx'
 
 const POLL_MS = 2000
 /** In the order that a request passes them, keyed by their names in the log. */
@@ -21,62 +23,95 @@ const STAGES = {
   'apply-ms': 'workStage',
   'read-ms': 'workStage',
 } as const
-type StageText = (typeof STAGES)[keyof typeof STAGES]
 
 export function SlowPage(): JSX.Element {
-  const { response, error } = usePolled<SlowResponse>('api/slow', POLL_MS).value
   return (
-    <div class="page">
-      <Problem error={error} />
+    <Page title={t('slow')}>
+      {isAdministrator.value ? <Calls /> : <p class="scope">{t('slowHidden')}</p>}
+    </Page>
+  )
+}
+
+function Calls(): JSX.Element {
+  const polled = usePolled<SlowResponse>('api/slow', POLL_MS).value
+  const calls = polled.response?.calls
+  return (
+    <>
       <p class="quiet">{t('slowHelp')}</p>
-      <p class="legend">
-        {[...new Set<StageText>(Object.values(STAGES))].map((text) => (
-          <span key={text} class={text}>
-            {t(text)}
-          </span>
-        ))}
-      </p>
-      {response?.calls.length === 0 && <p class="notice">{t('nothingSlow')}</p>}
-      {response && response.calls.length > 0 && (
-        <table>
+      <PollStatus of={polled} />
+      {calls?.length === 0 && <p class="empty quiet">{t('nothingSlow')}</p>}
+      {calls !== undefined && calls.length > 0 && (
+        <table class="cards slow">
+          <thead>
+            <tr>
+              <th>{t('time')}</th>
+              <th class="number">{t('took')}</th>
+              <th>{t('spent')}</th>
+              <th>{t('request')}</th>
+            </tr>
+          </thead>
           <tbody>
-            {response.calls.map((call, i) => (
+            {calls.map((call, i) => (
               <Call key={`${call.time} ${i}`} call={call} />
             ))}
           </tbody>
         </table>
       )}
-      <Traffic />
-    </div>
+    </>
   )
 }
 
 function Call({ call: { about, time, tookMs, stages } }: { readonly call: SlowCall }): JSX.Element {
-  const { request, key, ...rest } = about
+  const { request, key, error, ...rest } = about
   const more = Object.entries(rest).map(([name, value]) => `${name} ${String(value)}`)
   return (
     <tr>
-      <td class="quiet">{new Date(time).toLocaleTimeString()}</td>
-      <td class="code">
-        {String(request)} {typeof key === 'string' && <a href={linkTo('keys', { key })}>{key}</a>}{' '}
-        <span class="quiet">{more.join(', ')}</span>
+      <td class="quiet">
+        <Clock time={time} withSeconds />
       </td>
-      <td class="number">{number(Math.round(tookMs))} ms</td>
-      <td>
+      <td class="number">{durationText(tookMs)}</td>
+      <td class="wide">
         <Stages stages={stages} />
+      </td>
+      <td class="wide">
+        {typeof error === 'string' && (
+          <span class="badge bad" title={error}>
+            {t('timedOut')}
+          </span>
+        )}{' '}
+        <span class="code">{String(request)}</span>{' '}
+        {typeof key === 'string' && (
+          <a class="code" href={linkTo('keys', { key })}>
+            {key}
+          </a>
+        )}{' '}
+        <span class="quiet">{more.join(', ')}</span>
       </td>
     </tr>
   )
 }
 
+/** A bar of all stages, and the name of the longest. */
 function Stages({ stages }: Pick<SlowCall, 'stages'>): JSX.Element {
+  const parts = Object.entries(STAGES).map(([name, text]) => ({
+    name,
+    text,
+    ms: stages[name] ?? 0,
+  }))
+  const longest = parts.reduce((a, b) => (b.ms > a.ms ? b : a))
   return (
-    <span class="stages">
-      {Object.entries(STAGES).map(([name, text]) => {
-        const ms = stages[name] ?? 0
-        const title = `${t(text)}: ${number(Math.round(ms))} ms`
-        return <span key={name} class={text} style={{ flexGrow: ms * 1000 }} title={title} />
-      })}
+    <span class="spent">
+      <span class="stages">
+        {parts.map(({ name, text, ms }) => (
+          <span
+            key={name}
+            class={text}
+            style={{ flexGrow: ms * 1000 }}
+            title={`${t(text)}: ${durationText(ms)}`}
+          />
+        ))}
+      </span>
+      {longest.ms > 0 && t(longest.text)}
     </span>
   )
 }

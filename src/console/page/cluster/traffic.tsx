@@ -5,7 +5,7 @@ import type { TrafficResponse } from '../../api-types.ts'
 import { fromBase64, shown } from '../bytes.ts'
 import { usePolled } from '../polled.ts'
 import { linkTo } from '../route.ts'
-import { number } from '../language.ts'
+import { number, sizeText } from '../language.ts'
 import { t } from './texts.ts'
 
 const POLL_MS = 10_000
@@ -54,7 +54,7 @@ export function Traffic(): JSX.Element | null {
                   <td class="code">
                     <a href={linkTo('keys', { key: name })}>{name}</a>
                   </td>
-                  <td class="number">{number(bytes)}</td>
+                  <td class="number">{sizeText(bytes)}</td>
                 </tr>
               )
             })}

@@ -1,6 +1,7 @@
 /** Summarizes the cluster's health in one sentence: the worst known problem and its cause. */
 
 import type { MemberResponse, Second } from '../../api-types.ts'
+import { durationText } from '../time-text.ts'
 import type { t } from './texts.ts'
 
 export interface Health {
@@ -13,6 +14,8 @@ export interface Health {
 const SLOW_SYNC_MS = 1000
 /** Half the election timeout. */
 const STALL_MS = 500
+/** As for `quorate doctor`. */
+export const LAGGING_ENTRIES = 1000
 const NEARLY_FULL = 0.8
 const MINUTE = 60
 
@@ -20,6 +23,7 @@ export function healthOf(response: MemberResponse): Health {
   return (
     refusalOf(response) ??
     absenceOf(response) ??
+    lagOf(response) ??
     slownessOf(response.seconds.slice(-MINUTE)) ??
     fullnessOf(response) ??
     healthySummary(response)
@@ -32,7 +36,8 @@ export function nameOf({ members }: MemberResponse, id: string): string {
 }
 
 /** Returns the reason why writes are refused, if they are. */
-function refusalOf({ leader, alarms, members }: MemberResponse): Health | undefined {
+function refusalOf({ leader, alarms, members, isFenced }: MemberResponse): Health | undefined {
+  if (isFenced) return { level: 'bad', text: 'fenced' }
   if (alarms.includes('CORRUPT')) return { level: 'bad', text: 'corrupt' }
   if (leader === '') {
     const voters = members.filter(({ isLearner }) => !isLearner)
@@ -54,14 +59,21 @@ function absenceOf(response: MemberResponse): Health | undefined {
   return { level: 'warn', text: isLast ? 'lastOne' : 'unreachable', values: { names } }
 }
 
+function lagOf(response: MemberResponse): Health | undefined {
+  const lagging = response.members.filter(({ lag }) => (lag ?? 0) > LAGGING_ENTRIES)
+  if (lagging.length === 0) return undefined
+  const names = lagging.map(({ id }) => nameOf(response, id)).join(', ')
+  return { level: 'warn', text: 'lagging', values: { names, count: lagging.length } }
+}
+
 function slownessOf(seconds: readonly Second[]): Health | undefined {
   const syncMs = Math.max(0, ...seconds.map((second) => second.syncMs))
   if (syncMs >= SLOW_SYNC_MS) {
-    return { level: 'warn', text: 'slowDisk', values: { ms: Math.round(syncMs) } }
+    return { level: 'warn', text: 'slowDisk', values: { duration: durationText(syncMs) } }
   }
   const delayMs = Math.max(0, ...seconds.map((second) => second.delayMs))
   if (delayMs < STALL_MS) return undefined
-  return { level: 'warn', text: 'slowThread', values: { ms: Math.round(delayMs) } }
+  return { level: 'warn', text: 'slowThread', values: { duration: durationText(delayMs) } }
 }
 
 function fullnessOf({ usedBytes, quotaBytes }: MemberResponse): Health | undefined {
@@ -72,6 +84,7 @@ function fullnessOf({ usedBytes, quotaBytes }: MemberResponse): Health | undefin
 
 function healthySummary(response: MemberResponse): Health {
   const count = response.members.length
+  if (response.isStandby) return { level: 'good', text: 'standby' }
   if (count === 1) return { level: 'good', text: 'healthyAlone' }
   const leader = nameOf(response, response.leader)
   return { level: 'good', text: 'healthy', values: { leader, count } }

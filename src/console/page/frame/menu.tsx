@@ -1,10 +1,9 @@
 /** The menu: the pages, the user, and the switches for language and theme. */
 
 import type { JSX } from 'preact'
-import { useEffect, useRef } from 'preact/hooks'
-import { useCommands } from '../commands.ts'
+import { useCommands, type Command } from '../commands.ts'
 import { language } from '../language.ts'
-import { goTo, linkTo, PAGES, route, type MenuPage } from '../route.ts'
+import { goTo, linkTo, PAGES, parameter, route, type MenuPage } from '../route.ts'
 import { isLoggedOut, logOut, user } from '../session.ts'
 import { IS_READ_ONLY } from '../shell-mode.ts'
 import { isDark, switchLanguage, switchTheme } from './preferences.ts'
@@ -18,12 +17,13 @@ const LETTERS: Readonly<Record<MenuPage, string>> = {
   live: 'v',
   locks: 'l',
   services: 's',
+  metrics: 'm',
   raft: 'r',
   slow: 'w',
   access: 'a',
 }
 /** The first page of each group in the menu. */
-const GROUP_STARTS: ReadonlySet<MenuPage> = new Set(['keys', 'locks', 'raft'])
+const GROUP_STARTS: ReadonlySet<MenuPage> = new Set(['keys', 'locks', 'metrics'])
 
 export function Menu(): JSX.Element {
   const theme = t(isDark.value ? 'lightTheme' : 'darkTheme')
@@ -33,6 +33,7 @@ export function Menu(): JSX.Element {
       shortcut: `g ${LETTERS[page]}`,
       run: () => goTo(page),
     })),
+    ...keyCommands(),
     { title: theme, run: switchTheme },
     { title: t('language'), hint: t('switchLanguage'), run: switchLanguage },
     ...(user.value === '' ? [] : [{ title: t('logOut'), run: logOut }]),
@@ -74,16 +75,24 @@ export function Menu(): JSX.Element {
   )
 }
 
+/** Offers the other pages' views of the key or the folder that is open. */
+function keyCommands(): Command[] {
+  const [key, folder] = [parameter('key'), parameter('folder')]
+  const name = key ?? folder
+  if (name === undefined) return []
+  const views = [
+    ['live', t('watchLive', { name }), { folder: name }],
+    ['access', t('whoMayAccess', { name }), { key: name }],
+  ] as const
+  return views
+    .filter(([page]) => page !== route.value.page)
+    .map(([page, title, parameters]) => ({ title, run: () => goTo(page, parameters) }))
+}
+
 function Pages(): JSX.Element {
   const { page } = route.value
-  const nav = useRef<HTMLElement>(null)
-  useEffect(() => {
-    // On a phone the menu scrolls sideways.
-    const link = nav.current?.querySelector<HTMLElement>('[aria-current]')
-    if (link) nav.current?.scrollTo({ left: link.offsetLeft - (innerWidth - link.offsetWidth) / 2 })
-  }, [page])
   return (
-    <nav ref={nav} aria-label={t('pages')}>
+    <nav aria-label={t('pages')}>
       {PAGES.map((name) => (
         <a
           key={name}

@@ -2,9 +2,10 @@
 
 import { useComputed, useSignalEffect } from '@preact/signals'
 import type { ComponentType, JSX } from 'preact'
-import { useRef } from 'preact/hooks'
+import { useEffect, useRef } from 'preact/hooks'
 import { AccessPage } from '../access/access-page.tsx'
-import { member, silentSince } from '../cluster-state.ts'
+import { member, pollError, silentSince } from '../cluster-state.ts'
+import { MetricsPage } from '../cluster/metrics-page.tsx'
 import { RaftPage } from '../cluster/raft-page.tsx'
 import { SlowPage } from '../cluster/slow-page.tsx'
 import { HistoryPage } from '../history-page.tsx'
@@ -16,12 +17,14 @@ import { route, type Page } from '../route.ts'
 import { ServicesPage } from '../services/services-page.tsx'
 import { isLoggedOut, needsLogin } from '../session.ts'
 import { Confirmation } from '../ui/confirmation.tsx'
-import { Loading } from '../ui/loading.tsx'
+import { Page as Layout } from '../ui/page.tsx'
+import { PollStatus } from '../ui/poll-status.tsx'
 import { Toasts } from '../ui/toast.tsx'
 import { PastPage } from '../undo/past-page.tsx'
 import { RevertDialog } from '../undo/revert-dialog.tsx'
 import { Login, LoginDialog } from './login.tsx'
 import { Menu } from './menu.tsx'
+import { Palette } from './palette.tsx'
 import { StatusBar } from './status-bar.tsx'
 import { t } from './texts.ts'
 
@@ -32,6 +35,7 @@ const CONTENTS: Readonly<Record<Page, ComponentType>> = {
   live: LivePage,
   locks: LocksPage,
   services: ServicesPage,
+  metrics: MetricsPage,
   raft: RaftPage,
   slow: SlowPage,
   access: AccessPage,
@@ -43,6 +47,8 @@ export function Shell(): JSX.Element {
     document.title = `${t(route.value.page)} · Quorate`
   })
   const main = useRef<HTMLElement>(null)
+  const page = useComputed(() => route.value.page).value
+  useEffect(() => main.current?.scrollTo(0, 0), [page])
   return (
     <>
       <button type="button" class="skip" onClick={() => main.current?.focus()}>
@@ -52,6 +58,7 @@ export function Shell(): JSX.Element {
       {!isLoggedOut.value && (
         <aside class="bar" aria-label={t('health')}>
           <StatusBar />
+          <Palette />
         </aside>
       )}
       <main ref={main} tabIndex={-1} class={silentSince.value === undefined ? undefined : 'stale'}>
@@ -73,5 +80,10 @@ export function Shell(): JSX.Element {
 function Content(): JSX.Element {
   const caller = useComputed(() => member.value?.caller.user).value
   const Current = CONTENTS[route.value.page]
-  return caller === undefined ? <Loading /> : <Current key={caller} />
+  if (caller !== undefined) return <Current key={caller} />
+  return (
+    <Layout title={t(route.value.page)}>
+      <PollStatus of={{ response: undefined, error: pollError.value }} />
+    </Layout>
+  )
 }

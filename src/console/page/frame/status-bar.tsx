@@ -1,9 +1,10 @@
-/** The bar above every page, with the cluster's health in one sentence. */
+/** The cluster's health in one sentence, above every page. */
 
 import type { JSX } from 'preact'
 import { member, now, silentSince } from '../cluster-state.ts'
-import { linkTo, route } from '../route.ts'
+import { linkTo } from '../route.ts'
 import { clockText } from '../time-text.ts'
+import { ConsoleLink, consoleOf } from '../ui/console-link.tsx'
 import { healthOf, nameOf } from './health.ts'
 import { t } from './texts.ts'
 
@@ -18,29 +19,19 @@ export function StatusBar(): JSX.Element {
   )
 }
 
-/** Links to the current view on each of the other members. */
 function Silence({ since }: { readonly since: number }): JSX.Element {
   const known = member.value
-  const others = (known?.members ?? []).flatMap(({ id, name, clientUrls }) => {
-    const url = clientUrls.find((one) => /^https?:/.test(one))
-    return id === known?.memberId || url === undefined ? [] : [{ name, url }]
-  })
+  const others = known?.members.filter((one) => one.id !== known.memberId && consoleOf(one)) ?? []
   const time = clockText(since, now.peek())
   return (
     <p class="status bad" role="alert">
       <span>
         {known ? t('silentSince', { name: nameOf(known, known.memberId), time }) : t('silent')}
         {others.length > 0 && ` ${t('continueAt')}`}
-        {others.map(({ name, url }) => (
-          <a key={url} class="button" href={`${url}/ui/${currentLink()}`}>
-            {name}
-          </a>
+        {others.map((other) => (
+          <ConsoleLink key={other.id} member={other} />
         ))}
       </span>
     </p>
   )
-}
-
-function currentLink(): string {
-  return linkTo(route.value.page, Object.fromEntries(route.value.parameters))
 }

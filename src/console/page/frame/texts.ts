@@ -39,12 +39,12 @@ export const t = translator({
     '从这里连不到 {names}。写入照常，但再有一个成员失效就会停止。',
   ],
   slowDisk: [
-    'The disk is slowing down writes: a sync took {ms} ms in the last minute.',
-    '写入在等待磁盘：最近一分钟内有一次同步用了 {ms} 毫秒。',
+    'The disk is slowing down writes: a sync took {duration} in the last minute.',
+    '写入在等待磁盘：最近一分钟内有一次同步用了 {duration}。',
   ],
   slowThread: [
-    'This member stalled for {ms} ms in the last minute. It is overloaded or short of CPU.',
-    '此成员最近一分钟内曾停顿 {ms} 毫秒：负载过高或 CPU 不足。',
+    'This member stalled for {duration} in the last minute. It is overloaded or short of CPU.',
+    '此成员最近一分钟内曾停顿 {duration}：负载过高或 CPU 不足。',
   ],
   nearlyFull: ['The database has used {percent}% of its quota.', '数据库已用掉配额的 {percent}%。'],
   silent: ['This member is not responding.', '此成员没有响应。'],
@@ -66,5 +66,25 @@ export const t = translator({
   sessionExpired: [
     'Your session has expired. Log in to continue where you were.',
     '登录已失效。重新登录后可从原处继续。',
+  ],
+  lagging: [
+    '{names} {count|is|are} far behind the leader. Writes still work.',
+    '{names} 明显落后于领导者。写入照常。',
+  ],
+  standby: [
+    'Standby: this cluster follows another, and rejects writes.',
+    '备用集群：正在跟随另一个集群，不接受写入。',
+  ],
+  find: ['Search', '搜索'],
+  findHelp: ['Find a key, a page, a member or an action', '查找键、页面、成员或操作'],
+  searchAll: ['Search names and values for “{text}”', '在键名和值中搜索“{text}”'],
+  folder: ['Folder', '文件夹'],
+  openMember: ['Open this page on the member', '在该成员上打开此页面'],
+  openLeader: ['Open this page on the leader', '在领导者上打开此页面'],
+  watchLive: ['Watch {name} live', '实时监视 {name}'],
+  whoMayAccess: ['Who may read or write {name}?', '谁可以读写 {name}？'],
+  fenced: [
+    'Fenced: “quorate promote” has stopped this cluster’s writes, so that its standby can take over.',
+    '已隔离：“quorate promote” 已停止此集群的写入，以便备用集群接管。',
   ],
 })

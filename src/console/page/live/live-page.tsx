@@ -7,7 +7,14 @@ import { fromShown, shown, toText } from '../bytes.ts'
 import { followKeys } from '../follow.ts'
 import type { KeyEvent } from '../key-value.ts'
 import { Problem } from '../ui/problem.tsx'
-import { goTo, linkTo, route } from '../route.ts'
+import { useCommands } from '../commands.ts'
+import { now as clock, serverTime } from '../cluster-state.ts'
+import { mayReadPrefix, readablePrefixes } from '../own-permissions.ts'
+import { goTo, linkTo, parameter, setParameters } from '../route.ts'
+import { isSilence } from '../server.ts'
+import { Page } from '../ui/page.tsx'
+import { ScopeNote } from '../ui/scope-note.tsx'
+import { Clock } from '../ui/time.tsx'
 import { t } from './texts.ts'
 
 /** The number of changes kept, and of characters shown per value. */
@@ -21,36 +28,55 @@ interface Line {
   readonly isDeletion: boolean
   readonly revision: number
   readonly text: string
-  readonly time: Date
+  readonly time: number
+}
+
+interface Arrival {
+  readonly time: number
+  readonly count: number
 }
 
 export function LivePage(): JSX.Element {
-  const prefix = route.value.parameters.get('folder') ?? ''
-  const filter = useSignal('')
+  const prefixes = readablePrefixes.value.map(shown)
+  const prefix = parameter('folder') ?? prefixes[0] ?? ''
+  const filter = parameter('filter') ?? ''
   return (
-    <div class="page">
+    <Page title={t('live')}>
       <div class="choice">
         <label>
           {t('livePrefix')}
           <input
+            key={prefix}
             defaultValue={prefix}
+            list="readable-prefixes"
             spellcheck={false}
             autocomplete="off"
-            placeholder="/"
-            onChange={(event) => goTo('live', { folder: event.currentTarget.value })}
+            placeholder={t('everyKey')}
+            onChange={({ currentTarget }) => {
+              goTo('live', { folder: currentTarget.value, filter: filter || undefined })
+            }}
           />
+          <datalist id="readable-prefixes">
+            {prefixes.map((one) => one !== '' && <option key={one} value={one} />)}
+          </datalist>
         </label>
         <label>
           {t('filter')}
           <input
             type="search"
-            value={filter.value}
-            onInput={(event) => (filter.value = event.currentTarget.value)}
+            value={filter}
+            placeholder={t('filterHelp')}
+            onInput={(event) => setParameters({ filter: event.currentTarget.value || undefined })}
           />
         </label>
       </div>
-      <Changes key={prefix} prefix={prefix} filter={filter.value} />
-    </div>
+      <ScopeNote />
+      {mayReadPrefix(fromShown(prefix)) ? (
+        <Changes key={prefix} prefix={prefix} filter={filter} />
+      ) : (
+        <p class="empty quiet">{t('notWatchable')}</p>
+      )}
+    </Page>
   )
 }
 
@@ -68,7 +94,10 @@ function Changes({
   const isPaused = useSignal(false)
   const error = useSignal<unknown>(undefined)
   const next = useRef({ id: 0, revision: 0 })
-  const nowMs = useSignal(Date.now())
+  const wanted = useRef('')
+  wanted.current = filter.toLowerCase()
+  /** The arrival times of the latest changes, whether they match the filter or not. */
+  const arrivals = useRef<readonly Arrival[]>([])
 
   useEffect(
     () =>
@@ -77,7 +106,14 @@ function Changes({
         onUpdate: ({ revision, events }) => {
           error.value = undefined
           next.current.revision = revision + 1
-          const come = events.map((event) => lineOf(event, next.current.id++)).reverse()
+          const time = serverTime()
+          const recent = arrivals.current.filter((one) => one.time >= time - RATE_MS)
+          arrivals.current = [...recent, { time, count: events.length }]
+          // Filter on arrival too, or a busy key would push the wanted changes out of the list.
+          const come = events
+            .map((event) => lineOf(event, next.current.id++, time))
+            .filter((line) => matches(line, wanted.current))
+            .reverse()
           const list = isPaused.value ? held : lines
           if (isPaused.value) heldCount.value += come.length
           list.value = [...come, ...list.value].slice(0, KEPT)
@@ -90,10 +126,6 @@ function Changes({
       }),
     [],
   )
-  useEffect(() => {
-    const timer = setInterval(() => (nowMs.value = Date.now()), 1000)
-    return () => clearInterval(timer)
-  }, [])
 
   const pause = (): void => {
     isPaused.value = !isPaused.value
@@ -101,50 +133,52 @@ function Changes({
     held.value = []
     heldCount.value = 0
   }
-  const wanted = filter.toLowerCase()
-  const seen = lines.value.filter(({ name, text }) =>
-    `${name}\n${text}`.toLowerCase().includes(wanted),
-  )
+  useCommands(() => [{ title: t(isPaused.value ? 'resume' : 'pause'), shortcut: 'p', run: pause }])
+  const seen = lines.value.filter((line) => matches(line, wanted.current))
   return (
-    <>
+    <section>
       <p class="actions">
-        <button type="button" onClick={pause} aria-pressed={isPaused.value}>
+        <button type="button" onClick={pause}>
           {isPaused.value ? t('resume') : t('pause')}
         </button>
-        <span class="quiet" role="status">
+        <span class="quiet">
           {isPaused.value
             ? t('unseen', { count: heldCount.value })
-            : t('rate', { rate: rateOf(lines.value, nowMs.value) })}
+            : t('rate', { rate: rateOf(arrivals.current, clock.value) })}
         </span>
       </p>
-      <Problem error={error.value} />
+      <Problem error={isSilence(error.value) ? undefined : error.value} />
       {seen.length === 0 && error.value === undefined && <p class="empty quiet">{t('waiting')}</p>}
       <ol class="lines">
         {seen.map(({ id, name, isDeletion, revision, text, time }) => (
           <li key={id}>
-            <time class="quiet">{time.toLocaleTimeString()}</time>
-            <span class={`kind ${isDeletion ? 'deletedAt' : 'changedAt'}`}>
-              {t(isDeletion ? 'deletedAt' : 'changedAt')}
-            </span>
+            <Clock time={time} withSeconds />
             <a href={linkTo('history', { key: name })} title={String(revision)}>
               {name}
             </a>
-            <span class="text">{text}</span>
+            {isDeletion ? (
+              <span class="absent">{t('deleted')}</span>
+            ) : (
+              <span class="text">{text}</span>
+            )}
           </li>
         ))}
       </ol>
-    </>
+    </section>
   )
 }
 
-function lineOf({ now, isDeletion }: KeyEvent, id: number): Line {
+function lineOf({ now, isDeletion }: KeyEvent, id: number, time: number): Line {
   const text = toText(now.value)?.slice(0, PREVIEW) ?? t('size', { bytes: now.value.length })
   const { modRevision: revision } = now
-  return { id, name: shown(now.key), isDeletion, revision, text, time: new Date() }
+  return { id, name: shown(now.key), isDeletion, revision, text, time }
 }
 
-function rateOf(lines: readonly Line[], nowMs: number): number {
-  const since = nowMs - RATE_MS
-  const count = lines.filter(({ time }) => time.getTime() >= since).length
-  return Math.round((count * 1000) / RATE_MS)
+function matches({ name, text }: Line, wanted: string): boolean {
+  return `${name}\n${text}`.toLowerCase().includes(wanted)
+}
+
+function rateOf(arrivals: readonly Arrival[], nowMs: number): number {
+  const recent = arrivals.filter(({ time }) => time >= nowMs - RATE_MS)
+  return Math.round((recent.reduce((sum, { count }) => sum + count, 0) * 1000) / RATE_MS)
 }

@@ -5,9 +5,6 @@ import { COMMON } from '../texts.ts'
 
 export const t = translator({
   ...COMMON,
-  folder: ['Folder', '文件夹'],
-  deletedAt: ['deleted', '已删除'],
-  changedAt: ['changed', '已修改'],
   livePrefix: ['Prefix to watch', '监视前缀'],
   pause: ['Pause', '暂停'],
   resume: ['Resume', '继续'],
@@ -15,4 +12,11 @@ export const t = translator({
   waiting: ['Waiting for changes…', '等待变更……'],
   rate: ['{rate} {rate|change|changes}/s', '每秒 {rate} 次变更'],
   unseen: ['{count} new {count|change|changes} while paused', '暂停后又有 {count} 次变更'],
+  deleted: ['deleted', '已删除'],
+  everyKey: ['every key', '所有键'],
+  filterHelp: ['text in the key or the value', '键或值中的文字'],
+  notWatchable: [
+    'Your roles do not let you read everything below this prefix.',
+    '您的角色不允许读取此前缀下的全部内容。',
+  ],
 })

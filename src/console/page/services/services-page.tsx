@@ -7,7 +7,11 @@ import type { ServicesResponse, ServicesRequest, ServiceState } from '../../api-
 import { fromBase64, fromText, shown, toBase64, type Bytes } from '../bytes.ts'
 import { followKeys } from '../follow.ts'
 import type { Polled } from '../polled.ts'
-import { Problem } from '../ui/problem.tsx'
+import { mayReadPrefix } from '../own-permissions.ts'
+import { dateText, elapsedText } from '../time-text.ts'
+import { Page } from '../ui/page.tsx'
+import { PollStatus } from '../ui/poll-status.tsx'
+import { Ago } from '../ui/time.tsx'
 import { goTo, linkTo, route } from '../route.ts'
 import { ask } from '../server.ts'
 import { t } from './texts.ts'
@@ -21,9 +25,10 @@ const REFRESH_MS = 10_000
 export function ServicesPage(): JSX.Element {
   const { parameters } = route.value
   const [domain, datacenter] = [parameters.get('domain') ?? '', parameters.get('dc') ?? '']
+  const folder = folderOf(domain, datacenter)
   const datacenters = useSignal<ServicesResponse['datacenters']>([])
   return (
-    <div class="page">
+    <Page title={t('services')}>
       <div class="choice">
         <label>
           {t('domain')}
@@ -53,14 +58,18 @@ export function ServicesPage(): JSX.Element {
         )}
       </div>
       <Copy of={datacenters.value.find(({ name }) => name === datacenter)} />
-      <Services
-        key={`${datacenter} ${domain}`}
-        folder={folderOf(domain, datacenter)}
-        isCopy={datacenter !== ''}
-        datacenters={datacenters}
-      />
+      {mayReadPrefix(folder) ? (
+        <Services
+          key={folder}
+          folder={folder}
+          isCopy={datacenter !== ''}
+          datacenters={datacenters}
+        />
+      ) : (
+        <p class="scope">{t('servicesHidden', { folder: shown(folder) })}</p>
+      )}
       <p class="quiet">{t('servicesHelp')}</p>
-    </div>
+    </Page>
   )
 }
 
@@ -72,7 +81,7 @@ function Copy({ of: copy }: { readonly of: Datacenter | undefined }): JSX.Elemen
   const isBehind = lagSeconds > BEHIND_SECONDS
   return (
     <p class={isBehind ? 'problem' : 'quiet'}>
-      {t(isBehind ? 'copyBehind' : 'copyInStep', { count: lagSeconds })}
+      {t(isBehind ? 'copyBehind' : 'copyInStep', { duration: elapsedText(lagSeconds * 1000) })}
     </p>
   )
 }
@@ -84,13 +93,14 @@ interface ServicesProps {
 }
 
 function Services({ folder, isCopy, datacenters }: ServicesProps): JSX.Element {
-  const { response, error } = useServices(folder).value
+  const polled = useServices(folder).value
+  const { response } = polled
   useEffect(() => {
     if (response !== undefined) datacenters.value = response.datacenters
   }, [response])
   return (
     <>
-      <Problem error={error} />
+      <PollStatus of={polled} />
       {response !== undefined && response.failing.length > 0 && (
         <section>
           <h2>{t('failingServices')}</h2>
@@ -127,7 +137,7 @@ function Instances({ instances, since }: InstancesProps): JSX.Element | null {
   const hasState = isCopy ? instances.some(({ check }) => check) : since !== 'removedAt'
   return (
     <section>
-      <table class="services">
+      <table class="cards services">
         <thead>
           <tr>
             <th>{t('service')}</th>
@@ -147,8 +157,12 @@ function Instances({ instances, since }: InstancesProps): JSX.Element | null {
                 </a>
               </td>
               <td class="code">{addressOf(instance)}</td>
-              <td>{instance.time === null ? '–' : new Date(instance.time).toLocaleString()}</td>
-              {hasState && <td>{(!isCopy || instance.check) && <State instance={instance} />}</td>}
+              <td data-label={t(since)}>
+                <Ago time={instance.time} />
+              </td>
+              {hasState && (
+                <td class="wide">{(!isCopy || instance.check) && <State instance={instance} />}</td>
+              )}
             </tr>
           ))}
         </tbody>
@@ -163,8 +177,8 @@ function State({ instance }: { readonly instance: ServiceState }): JSX.Element {
   if (check !== undefined) {
     const isPassing = check.status === 'passing'
     return (
-      <span title={new Date(check.since).toLocaleString()}>
-        <span class={`kind ${isPassing ? 'createdAt' : 'deletedAt'}`}>
+      <span title={dateText(Date.parse(check.since))}>
+        <span class={`badge ${isPassing ? 'good' : 'bad'}`}>
           {t(isPassing ? 'passes' : 'fails')}
         </span>{' '}
         <span class="quiet">{check.output}</span>
@@ -174,8 +188,8 @@ function State({ instance }: { readonly instance: ServiceState }): JSX.Element {
   if (leaseSeconds === null) return <span class="quiet">{t('noLease')}</span>
   return (
     <>
-      <span class="kind createdAt">{t('alive')}</span>{' '}
-      <span class="quiet">{t('leaseOf', { count: leaseSeconds })}</span>
+      <span class="badge good">{t('alive')}</span>{' '}
+      <span class="quiet">{t('leaseOf', { duration: elapsedText(leaseSeconds * 1000) })}</span>
     </>
   )
 }

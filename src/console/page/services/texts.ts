@@ -5,8 +5,6 @@ import { COMMON } from '../texts.ts'
 
 export const t = translator({
   ...COMMON,
-  deletedAt: ['deleted', '已删除'],
-  createdAt: ['created', '已创建'],
   address: ['Address', '地址'],
   state: ['State', '状态'],
   domain: ['Domain', '此域名之下'],
@@ -18,20 +16,20 @@ export const t = translator({
     'The initial copy of this data centre’s services is still in progress.',
     '该数据中心服务的首次复制尚未完成。',
   ],
-  copyInStep: ['This copy was up to date {count} s ago.', '这是副本，{count} 秒前与来源一致。'],
+  copyInStep: ['This copy was up to date {duration} ago.', '这是副本，{duration}前与来源一致。'],
   copyBehind: [
-    'This copy is {count} s behind. The import is falling behind or has stopped.',
-    '副本落后 {count} 秒：来自该数据中心的导入跟不上，或已停止。',
+    'This copy is {duration} behind. The import is falling behind or has stopped.',
+    '副本落后 {duration}：来自该数据中心的导入跟不上，或已停止。',
   ],
-  listedSince: ['Registered at', '上线时间'],
-  copiedSince: ['Copied at', '复制时间'],
-  failingSince: ['Failing since', '失败开始时间'],
+  listedSince: ['Registered', '上线时间'],
+  copiedSince: ['Copied', '复制时间'],
+  failingSince: ['Started failing', '失败开始时间'],
   failingServices: ['Failing checks (not in DNS)', '检查未通过，因此无法被发现'],
   passes: ['passing', '通过'],
   fails: ['failing', '未通过'],
-  removedAt: ['Removed at', '下线时间'],
+  removedAt: ['Removed', '下线时间'],
   alive: ['alive', '在线'],
-  leaseOf: ['{count} s lease', '租约 {count} 秒'],
+  leaseOf: ['{duration} lease', '租约 {duration}'],
   noLease: ['no lease', '保留到被删除为止'],
   noServices: [
     'No services found. Register one with “quorate service run”.',
@@ -45,5 +43,9 @@ export const t = translator({
   servicesHelp: [
     'An instance with a health check is in DNS while the check passes. It is removed when its program exits or, if its machine fails, when its lease expires.',
     '带健康检查的实例只在检查通过时列出。程序结束时即被移除；所在机器宕机时，随租约到期移除。',
+  ],
+  servicesHidden: [
+    'These services are stored below {folder}, which your roles do not let you read.',
+    '这些服务保存在 {folder} 下，您的角色不允许读取。',
   ],
 })

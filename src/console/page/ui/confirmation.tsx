@@ -43,7 +43,7 @@ function Form({ question }: { readonly question: Question }): JSX.Element {
   return (
     <Dialog label={question.title} onClose={close}>
       <h2>{question.title}</h2>
-      {question.body !== undefined && <div>{question.body}</div>}
+      {question.body !== undefined && <div class="stack">{question.body}</div>}
       <WriteWarning />
       <Problem error={error.value} />
       <p class="actions end">

@@ -41,6 +41,7 @@ export type ConsolePath =
   | '/quorate.Keys/search'
   | '/quorate.Keys/services'
   | '/quorate.Keys/traffic'
+  | '/quorate.Member/diagnosis'
   | '/quorate.Member/member'
   | '/quorate.Member/slow'
 
@@ -127,6 +128,7 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/quorate.Keys/search': 'keys',
   '/quorate.Keys/services': 'keys',
   '/quorate.Keys/traffic': 'administrator',
+  '/quorate.Member/diagnosis': 'user',
   '/quorate.Member/member': 'user',
   // Slow requests reveal key names.
   '/quorate.Member/slow': 'administrator',

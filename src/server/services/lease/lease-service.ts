@@ -22,7 +22,7 @@ import type { Proposer } from '../../consensus/proposer.ts'
 import type { ResponseHeaders } from '../../consensus/response-header.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
 import type { SpaceGuard } from '../space-guard.ts'
-import type { Caller } from '../../caller.ts'
+import type { Caller, ClientCall } from '../../caller.ts'
 import { bidi, type ServiceMethod, unary } from '../rpc.ts'
 
 /** Seconds, as in etcd. */
@@ -71,7 +71,7 @@ export class LeaseService {
   }
 
   /** Fixes the id and TTL before the proposal, so that every member grants the same lease. */
-  async grant(request: LeaseGrantRequest, caller: Caller): Promise<LeaseGrantResponseInput> {
+  async grant(request: LeaseGrantRequest, caller: ClientCall): Promise<LeaseGrantResponseInput> {
     const { proposer, loop, spaceGuard, headers } = this.#parts
     if (!spaceGuard.hasRoom(request)) return spaceGuard.refuse()
     const id = request.id === 0n ? this.#freeId() : request.id
@@ -81,6 +81,7 @@ export class LeaseService {
       caller,
     )
     if (!outcome.ok) throw etcdError(outcome.error)
+    this.#noteHolder(id, caller)
     return { ...outcome.response, header: headers.at(outcome.revision) }
   }
 
@@ -89,7 +90,7 @@ export class LeaseService {
    * the server neither renews nor revokes it. The caller does, and finds the id in the returned
    * key.
    */
-  async session(lease: bigint, caller: Caller): Promise<bigint> {
+  async session(lease: bigint, caller: ClientCall): Promise<bigint> {
     if (lease !== 0n) return lease
     const { id } = await this.grant({ id: 0n, ttl: SESSION_TTL }, caller)
     return id ?? 0n
@@ -107,14 +108,17 @@ export class LeaseService {
    * A missing lease is not an error; it gets a TTL of 0. The header is built first, so that a
    * client never sees a lease alive at a revision where it was already gone.
    */
-  async keepAlive(id: bigint, caller: Caller): Promise<LeaseKeepAliveResponseInput> {
+  async keepAlive(id: bigint, caller: ClientCall): Promise<LeaseKeepAliveResponseInput> {
     const { store, standby, loop, headers, access } = this.#parts
     access.check({ case: 'leaseRevoke', value: { lease: id } }, caller)
     // The source would not learn of the renewal, and would give the client's lock away.
     if (standby.isFollowing) throw etcdError('standby')
     const header = headers.at(store.currentRevision)
     const renewed = await loop.renew(id)
-    if (renewed.ok) return { header, id, ttl: renewed.ttl }
+    if (renewed.ok) {
+      this.#noteHolder(id, caller)
+      return { header, id, ttl: renewed.ttl }
+    }
     if (renewed.error !== 'lease-not-found') throw etcdError(renewed.error)
     return { header, id, ttl: 0 }
   }
@@ -141,6 +145,13 @@ export class LeaseService {
     const leases = loop.list().map(({ id }) => ({ id }))
     for (const { id } of leases) access.check({ case: 'leaseKeys', value: { lease: id } }, caller)
     return { header: headers.at(store.currentRevision), leases }
+  }
+
+  #noteHolder(id: bigint, { identity, peerAddress }: ClientCall): void {
+    const { leases, loop } = this.#parts
+    const lease = leases.get(id)
+    const user = identity.type === 'client' ? identity.user : ''
+    if (lease !== undefined) loop.holders.note(lease, user, peerAddress)
   }
 
   #freeId(): bigint {

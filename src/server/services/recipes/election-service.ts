@@ -88,7 +88,7 @@ export class ElectionService {
   /** As in etcd, any candidate may change its value, but observers see only the leader's. */
   async proclaim(
     { leader, value }: ProclaimRequest,
-    caller: Caller,
+    caller: ClientCall,
   ): Promise<ProclaimResponseInput> {
     if (leader === undefined) throw leaderMissing()
     const { key, rev } = leader
@@ -149,7 +149,7 @@ export class ElectionService {
     entry: Entry,
     leader: LeaderKey,
     value: Uint8Array,
-    caller: Caller,
+    caller: ClientCall,
   ): Promise<void> {
     try {
       await this.proclaim({ leader, value }, caller)

@@ -1,0 +1,20 @@
+/** The number of keys, and how much of the quota they use. */
+
+import type { JSX } from 'preact'
+import { member } from '../cluster-state.ts'
+import { sizeText } from '../language.ts'
+import { keyCount } from '../texts.ts'
+import { t } from './texts.ts'
+
+export function Database(): JSX.Element | null {
+  if (member.value === undefined) return null
+  const { usedBytes, quotaBytes, revision } = member.value
+  const [used, quota] = [sizeText(usedBytes), sizeText(quotaBytes)]
+  return (
+    <p class="database quiet">
+      <span>{keyCount(member.value.keyCount)}</span>
+      <span>{t('revision', { revision: String(revision) })}</span>
+      <span>{quotaBytes > 0 ? t('ofQuota', { used, quota }) : used}</span>
+    </p>
+  )
+}

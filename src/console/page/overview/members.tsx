@@ -1,0 +1,62 @@
+/** The members, with their roles and how far each is behind the leader. */
+
+import type { JSX } from 'preact'
+import type { MemberResponse, MemberState } from '../../api-types.ts'
+import { member, now } from '../cluster-state.ts'
+import { LAGGING_ENTRIES } from '../frame/health.ts'
+import { clockText, durationText } from '../time-text.ts'
+import { ConsoleLink } from '../ui/console-link.tsx'
+import { Time } from '../ui/time.tsx'
+import { t } from './texts.ts'
+
+export function Members(): JSX.Element | null {
+  const response = member.value
+  if (response === undefined) return null
+  return (
+    <ul class="members">
+      {response.members.map((one) => (
+        <Member key={one.id} state={one} response={response} />
+      ))}
+    </ul>
+  )
+}
+
+interface MemberProps {
+  readonly state: MemberState
+  readonly response: MemberResponse
+}
+
+function Member({ state, response: { memberId, leader } }: MemberProps): JSX.Element {
+  const { id, name, clientUrls, isLearner, isReachable, absentTime, roundTripMs, lag } = state
+  const isLagging = (lag ?? 0) > LAGGING_ENTRIES
+  const address = clientUrls[0]?.replace(/^https?:\/\//, '') ?? ''
+  const role = id === leader ? 'leader' : isLearner ? 'learner' : 'follower'
+  return (
+    <li class={`card member ${isReachable ? (isLagging ? 'warn' : 'good') : 'bad'}`}>
+      <div class="heading">
+        <h3>{name || id}</h3>
+        {!isReachable && <span class="badge bad">{t('notReachable')}</span>}
+        {isReachable && (leader !== '' || isLearner) && (
+          <span class={role === 'leader' ? 'badge' : 'badge plain'}>{t(role)}</span>
+        )}
+      </div>
+      <div class="facts-line">
+        {absentTime !== null && (
+          <Time time={absentTime} text={t('since', { time: clockText(absentTime, now.peek()) })} />
+        )}
+        {lag !== null && (
+          <span class={isLagging ? 'doubt' : undefined}>
+            {lag === 0 ? t('upToDate') : t('behind', { count: lag })}
+          </span>
+        )}
+        {isReachable && roundTripMs !== null && (
+          <span class="quiet">{t('roundTrip', { duration: durationText(roundTripMs) })}</span>
+        )}
+        {id === memberId && <span class="quiet">{t('thisMember')}</span>}
+      </div>
+      <div class="code" title={clientUrls.join('\n')}>
+        {address === '' ? t('notStarted') : <ConsoleLink member={state} text={address} />}
+      </div>
+    </li>
+  )
+}

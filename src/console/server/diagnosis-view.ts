@@ -1,0 +1,143 @@
+/** Runs the checks of `quorate doctor` on the members' reports. */
+
+import { X509Certificate } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import type { DiagnosisResponse } from '../api-types.ts'
+import { diagnose } from '../../client/diagnosis/diagnose.ts'
+import {
+  TIMED_OUT,
+  type CertificateFacts,
+  type PortCertificates,
+  type Seen,
+  type ServerFacts,
+} from '../../client/diagnosis/facts.ts'
+import { AlarmType } from '../../codec/etcdserverpb.ts'
+import type { MemberReport } from '../../codec/quoratepb.ts'
+import type { Config } from '../../config/config.ts'
+import { exposedUrls } from '../../config/exposure.ts'
+import { isSecure, type ServerUrl } from '../../config/server-url.ts'
+import { ETCD_VERSION } from '../../config/version.ts'
+import type { Member } from '../../server/apply/membership.ts'
+import type { AppliedState, MemberView } from '../../server/member-view.ts'
+import { pemBlocks } from '../../tls/pem.ts'
+import type { TlsSettings } from '../../tls/tls-settings.ts'
+
+export type Listening = Pick<
+  Config,
+  'listenClientUrls' | 'clientTls' | 'listenPeerUrls' | 'peerTls'
+>
+
+const OWN_ONLY = 'only its own console and "quorate doctor" can check this'
+const OLDER = 'its version does not report to other members'
+
+export async function viewDiagnosis(
+  view: MemberView,
+  listening: Listening,
+): Promise<DiagnosisResponse> {
+  const { applier, raftNode, reports, wallMs } = view
+  const members = applier.membership.members.toSorted((a, b) => (a.name < b.name ? -1 : 1))
+  const { leader, commit, id: ownId } = raftNode.status()
+  const committedIndex = (await reports.of(leader))?.commitIndex ?? commit
+  const started = members.filter(({ clientUrls }) => clientUrls.length > 0)
+  const othersWithTls = started
+    .filter(({ id }) => id !== ownId)
+    .flatMap(({ clientUrls, peerUrls }) => [...clientUrls, ...peerUrls])
+    .filter((url) => url.startsWith('https:'))
+  const { findings, unchecked } = diagnose({
+    nowMs: wallMs(),
+    members: seen(members),
+    alarms: seen(
+      Object.entries(AlarmType).flatMap(([name, type]) =>
+        type === AlarmType.NONE
+          ? []
+          : applier.alarms.list(type).map(({ memberId }) => ({ memberId, name })),
+      ),
+    ),
+    servers: await Promise.all(started.map((member) => serverFacts(view, member, listening))),
+    committedIndex,
+    certificates: [
+      ...(await ownCertificates(listening.listenClientUrls, listening.clientTls)),
+      ...(await ownCertificates(listening.listenPeerUrls, listening.peerTls)),
+      ...othersWithTls.map((url) => ({ url, certificates: unseen(OWN_ONLY) })),
+    ],
+  })
+  return { findings, unchecked }
+}
+
+async function serverFacts(
+  { applier, raftNode, reports, peers }: MemberView,
+  { id, clientUrls }: Member,
+  listening: Listening,
+): Promise<ServerFacts> {
+  const { enabled } = applier.auth
+  const isOwn = id === raftNode.status().id
+  const [exposed] = isOwn ? exposedUrls({ ...listening, listenPeerUrls: [] }, enabled) : []
+  const common = {
+    endpoint: exposed ?? clientUrls[0] ?? id,
+    memberId: id,
+    admitsAnyone: isOwn || enabled ? seen(exposed !== undefined) : unseen(OWN_ONLY),
+  }
+  const report = await reports.of(id)
+  if (report !== undefined)
+    return { ...common, responds: true, ...reportedFacts(report, applier.standby) }
+  if (await reports.isOlder(id)) {
+    const unknown = { hasLeader: undefined, quotaBytes: undefined, compactedRevision: undefined }
+    const metrics = seen({ ...unknown, isQuorate: true, syncs: undefined })
+    return { ...common, responds: true, status: unseen(OLDER), metrics }
+  }
+  const silence = unseen(peers.activeSinceMs(id) === undefined ? 'no connection' : TIMED_OUT)
+  return { ...common, responds: false, status: silence, metrics: silence }
+}
+
+function reportedFacts(
+  report: MemberReport,
+  { state, isFollowing }: AppliedState['standby'],
+): Pick<ServerFacts, 'status' | 'metrics'> {
+  const syncs = { count: report.syncs, slow: report.slowSyncs }
+  // Members talk only to their own cluster, and Quorate's quota counts only the bytes in use.
+  const given = { clusterId: '', version: ETCD_VERSION, fileBytes: report.usedBytes }
+  return {
+    status: seen({
+      ...report,
+      ...given,
+      standby: state && (isFollowing ? 'following' : 'holding-leases'),
+    }),
+    metrics: seen({ ...report, isQuorate: true, syncs }),
+  }
+}
+
+async function ownCertificates(
+  urls: readonly ServerUrl[],
+  tls: TlsSettings | undefined,
+): Promise<PortCertificates[]> {
+  const url = urls.find(isSecure)?.href
+  if (url === undefined || tls === undefined) return []
+  try {
+    const chain = await certificatesIn(tls.certFile)
+    return [{ url, certificates: seen(chain) }]
+  } catch {
+    return [{ url, certificates: unseen('the certificate file cannot be read') }]
+  }
+}
+
+async function certificatesIn(path: string): Promise<CertificateFacts[]> {
+  const blocks = pemBlocks(await readFile(path)).filter(({ label }) => label === 'CERTIFICATE')
+  return blocks.map(({ der }, at) => {
+    const { subject, fingerprint256, validFrom, validTo } = new X509Certificate(der)
+    return {
+      role: at === 0 ? 'server' : 'CA',
+      name: /^CN=(.*)$/m.exec(subject)?.[1] ?? '',
+      fingerprint: fingerprint256,
+      validFromMs: Date.parse(validFrom),
+      validToMs: Date.parse(validTo),
+    }
+  })
+}
+
+function seen<Value>(value: Value): Seen<Value> {
+  return { ok: true, value }
+}
+
+function unseen(reason: string): Seen<never> {
+  return { ok: false, reason }
+}

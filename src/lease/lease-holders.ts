@@ -1,0 +1,54 @@
+/**
+ * The client that last granted or renewed each lease through this member. It is kept in memory and
+ * not replicated, so a full picture takes every member's (`server/cluster/member-reports.ts`).
+ */
+
+import type { Clock } from '../base/ports.ts'
+import type { Lease } from './lease-table.ts'
+
+export interface LeaseHolder {
+  /** Empty while authentication is off. */
+  readonly user: string
+  readonly address: string
+  /** The time since the grant or the renewal. */
+  readonly ageMs: number
+}
+
+interface Sighting {
+  user: string
+  address: string
+  atMs: number
+}
+
+export class LeaseHolders {
+  readonly #clock: Clock
+  readonly #sightings = new Map<Lease, Sighting>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** Runs for every keep-alive, and allocates only for a lease's first one. */
+  note(lease: Lease, user: string, address: string): void {
+    const atMs = this.#clock.nowMs()
+    const sighting = this.#sightings.get(lease)
+    if (sighting === undefined) {
+      this.#sightings.set(lease, { user, address, atMs })
+      return
+    }
+    sighting.user = user
+    sighting.address = address
+    sighting.atMs = atMs
+  }
+
+  get(lease: Lease): LeaseHolder | undefined {
+    const sighting = this.#sightings.get(lease)
+    if (sighting === undefined) return undefined
+    const { user, address, atMs } = sighting
+    return { user, address, ageMs: this.#clock.nowMs() - atMs }
+  }
+
+  onRevoked(lease: Lease): void {
+    this.#sightings.delete(lease)
+  }
+}

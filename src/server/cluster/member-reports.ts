@@ -1,0 +1,102 @@
+/**
+ * Reports of what only one member knows: its disk, its followers' progress, and the clients that
+ * renew leases through it. The console gathers them, so that every member shows the whole cluster.
+ */
+
+import type { Clock } from '../../base/ports.ts'
+import { SLOW_SYNC_MS } from '../../client/diagnosis/facts.ts'
+import type { HolderReport, MemberReport, ReportRequest } from '../../codec/quoratepb.ts'
+import { packageVersion } from '../../config/version.ts'
+import type { LeaseHolders } from '../../lease/lease-holders.ts'
+import type { Lease } from '../../lease/lease-table.ts'
+import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
+import type { StateStore } from '../../storage/ports.ts'
+import type { Applier } from '../apply/applier.ts'
+import type { RaftNode } from '../consensus/raft-node.ts'
+import type { Metrics } from '../monitoring/metrics.ts'
+import type { Peers } from './peers.ts'
+
+export interface MemberReportsPorts {
+  readonly applier: Applier
+  readonly raftNode: RaftNode
+  readonly state: Pick<StateStore, 'bytesInUse'>
+  readonly peers: Peers
+  readonly metrics: Metrics
+  readonly holders: LeaseHolders
+  readonly clock: Clock
+  /** Infinity without a quota. */
+  readonly quotaBackendBytes: number
+}
+
+export class MemberReports {
+  readonly #ports: MemberReportsPorts
+  /** When each unreachable member was first found unreachable, on the monotonic clock. */
+  #absentSinceMs: ReadonlyMap<MemberId, number> = new Map()
+  #release: string | undefined
+
+  constructor(ports: MemberReportsPorts) {
+    this.#ports = ports
+  }
+
+  /** Returns undefined if the member does not respond quickly, or is version 0.2.0 or older. */
+  async of(id: MemberId, leases: readonly Lease[] = []): Promise<MemberReport | undefined> {
+    const { raftNode, peers } = this.#ports
+    const request = { leases: leases.map(({ id: lease, grantIndex }) => ({ lease, grantIndex })) }
+    if (id === raftNode.memberId) return this.own(request)
+    return peers.activeSinceMs(id) === undefined ? undefined : peers.calls.report(id, request)
+  }
+
+  /** Whether the member runs a version that has no reports. */
+  isOlder(id: MemberId): Promise<boolean> {
+    return this.#ports.peers.calls.isWithoutReports(id)
+  }
+
+  own({ leases }: ReportRequest): MemberReport {
+    const { applier, raftNode, state, peers, metrics, quotaBackendBytes } = this.#ports
+    const { leader, commit, progress } = raftNode.status()
+    const syncs = metrics.disk.walSyncs(SLOW_SYNC_MS / 1000)
+    return {
+      release: (this.#release ??= packageVersion()),
+      hasLeader: leader !== NO_MEMBER,
+      commitIndex: commit,
+      appliedIndex: applier.appliedIndex,
+      revision: applier.store.currentRevision,
+      compactedRevision: applier.store.compactedRevision,
+      usedBytes: state.bytesInUse,
+      quotaBytes: Number.isFinite(quotaBackendBytes) ? quotaBackendBytes : -1,
+      syncs: syncs.count,
+      slowSyncs: syncs.above,
+      progress: [...progress].map(([memberId, follower]) => ({
+        memberId,
+        ...follower,
+        snapshotSentBytes: peers.snapshotProgress(memberId)?.sentBytes ?? 0,
+        snapshotTotalBytes: peers.snapshotProgress(memberId)?.totalBytes ?? 0,
+      })),
+      holders: leases.flatMap(({ lease, grantIndex }) => this.#holderOf(lease, grantIndex)),
+    }
+  }
+
+  /** Returns for how long the member has been unreachable from this one, if it is. */
+  absentMs(id: MemberId): number | undefined {
+    const sinceMs = this.#absentSinceMs.get(id)
+    return sinceMs === undefined ? undefined : this.#ports.clock.nowMs() - sinceMs
+  }
+
+  tick(): void {
+    const { applier, raftNode, peers, clock } = this.#ports
+    const absent = applier.membership.members.filter(
+      ({ id }) => id !== raftNode.memberId && peers.activeSinceMs(id) === undefined,
+    )
+    if (absent.length === 0 && this.#absentSinceMs.size === 0) return
+    this.#absentSinceMs = new Map(
+      absent.map(({ id }) => [id, this.#absentSinceMs.get(id) ?? clock.nowMs()]),
+    )
+  }
+
+  #holderOf(id: bigint, grantIndex: number): HolderReport[] {
+    const { applier, holders } = this.#ports
+    const lease = applier.leases.get(id)
+    const holder = lease?.grantIndex === grantIndex ? holders.get(lease) : undefined
+    return holder ? [{ ...holder, lease: id, ageMs: Math.round(holder.ageMs) }] : []
+  }
+}
