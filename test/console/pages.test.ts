@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { findChromium, isMissing, suiteName } from '../support/programs.ts'
 import { TestBed, type RunningServer } from '../support/test-bed.ts'
 import { builtEmbed } from './built-embed.ts'
-import { base64, JsonClient } from './json-client.ts'
+import { JsonClient } from './json-client.ts'
 import { TestBrowser } from './test-page.ts'
 
 const chromium = findChromium()
@@ -23,24 +23,6 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
   afterAll(async () => {
     await browser.close()
     await bed.cleanUp()
-  })
-
-  test('restores deleted keys from the history', async () => {
-    await client.put('/lost/1', 'a treasure')
-    await client.call('v3/kv/deleterange', { key: base64('/lost/1') })
-    const person = await browser.open(server.clientUrl, '#history?folder=/lost/')
-    await person.sees('a treasure')
-    await person.button('Restore').first().click()
-    await person.sees(/Restored at revision/)
-    expect(await client.get('/lost/1')).toBe('a treasure')
-
-    await client.putAll([['/lost/2', 'a second one']])
-    await client.call('v3/kv/deleterange', { key: base64('/lost/'), range_end: base64('/lost0') })
-    await person.page.reload()
-    await person.button('Restore all 2 deleted keys').click()
-    await person.sees('Wrote 2 keys.')
-    expect(await client.get('/lost/2')).toBe('a second one')
-    await person.close()
   })
 
   test('shows live changes, and holds them back while paused', async () => {

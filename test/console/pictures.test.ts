@@ -69,7 +69,7 @@ describe.skipIf(isMissing(chromium))(suiteName('console screenshots', chromium),
     await person.page.emulateMedia({ colorScheme: isDark ? 'dark' : 'light' })
     await person.goTo(hash)
     await person.sees(text)
-    if (!/^#(keys|history|overview)/.test(hash)) await person.isAccessible()
+    if (!/^#(keys|overview)/.test(hash)) await person.isAccessible()
     const picture = await person.page.screenshot()
     expect(picture.length).toBeLessThan(100_000)
     if (isWriting && WRITTEN.includes(name)) writeFileSync(`${FOLDER}/console-${name}.png`, picture)

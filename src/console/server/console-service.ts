@@ -16,6 +16,7 @@ import type { ConsolePath } from '../../server/services/auth/call-permissions.ts
 import type { MemberView } from '../../server/member-view.ts'
 import { unary, type ServiceMethod } from '../../server/services/rpc.ts'
 import { viewDiagnosis, type Listening } from './diagnosis-view.ts'
+import { summarizeChanges } from './changes/change-summary.ts'
 import { folderPage } from './folder-page.ts'
 import { keyHistory } from './key-history.ts'
 import { searchKeys } from './key-search.ts'
@@ -59,6 +60,7 @@ export class ConsoleService {
       this.#list('/quorate.Keys/search', (keys, request, yieldTurn) =>
         searchKeys(keys, request, clock, yieldTurn),
       ),
+      own('/quorate.Keys/changes', (request, call) => summarizeChanges(this.#ports, request, call)),
       this.#read('/quorate.Keys/history', ofKeyOrFolder, (request, yieldTurn) =>
         keyHistory(store, stamps, request, yieldTurn),
       ),

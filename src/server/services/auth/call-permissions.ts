@@ -32,6 +32,7 @@ type PathsOf<Service extends Readonly<Record<string, { readonly path: string }>>
 
 /** The calls that the console adds to the API. */
 export type ConsolePath =
+  | '/quorate.Keys/changes'
   | '/quorate.Keys/folder'
   | '/quorate.Keys/history'
   | '/quorate.Keys/locks'
@@ -119,6 +120,7 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/v3electionpb.Election/Resign': 'keys',
   '/historypb.History/RevisionAt': 'user',
   '/historypb.History/Changes': 'keys',
+  '/quorate.Keys/changes': 'keys',
   '/quorate.Keys/folder': 'keys',
   '/quorate.Keys/history': 'keys',
   '/quorate.Keys/locks': 'user',

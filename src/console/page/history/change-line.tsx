@@ -1,0 +1,93 @@
+/** One line for a key's latest change, or for many keys that were deleted at once. */
+
+import type { ComponentChildren, JSX } from 'preact'
+import type { Deletion, KeyChange, Origin } from '../../changes-types.ts'
+import type { Excerpt } from '../../revert-types.ts'
+import { fromBase64, NO_BYTES, shown, type Bytes } from '../bytes.ts'
+import { linkTo } from '../route.ts'
+import { Clock } from '../ui/time.tsx'
+import { excerptText } from '../undo/excerpt-text.ts'
+import { linkToPast, UndoButton } from '../undo/undo-button.tsx'
+import { t } from './texts.ts'
+
+const SHOWN_BYTES = 80
+
+interface KeyLineProps {
+  readonly change: KeyChange
+  /** The start of the key that the heading above already shows. */
+  readonly folder?: Bytes
+}
+
+export function KeyLine({ change, folder = NO_BYTES }: KeyLineProps): JSX.Element {
+  const { count, isLeased, revision } = change
+  const key = fromBase64(change.key)
+  const name = shown((key.slice(folder.length) || key) as Bytes)
+  return (
+    <Line
+      name={<a href={linkTo('history', { key: shown(key) })}>{name}</a>}
+      origin={change}
+      note={count > 1 ? t('times', { count }) : ''}
+      action={!isLeased && <UndoButton name={key} revisions={[revision]} />}
+    >
+      <Values change={change} />
+    </Line>
+  )
+}
+
+export function DeletionLine({ deletion }: { readonly deletion: Deletion }): JSX.Element {
+  const { keyCount: count, revision, isExpiry } = deletion
+  const folder = fromBase64(deletion.prefix)
+  return (
+    <Line
+      name={<a href={linkToPast(folder, { rev: revision - 1 })}>{folderName(folder)}</a>}
+      origin={deletion}
+      note=""
+      action={!isExpiry && <UndoButton name={folder} isFolder revisions={[revision]} />}
+    >
+      <span class="kind deletedAt">{t(isExpiry ? 'keysExpired' : 'keysDeleted', { count })}</span>
+    </Line>
+  )
+}
+
+export function folderName(folder: Bytes): string {
+  return folder === '' ? t('topLevel') : shown(folder)
+}
+
+interface LineProps {
+  readonly name: ComponentChildren
+  readonly origin: Origin
+  readonly note: string
+  readonly action: ComponentChildren
+  readonly children: ComponentChildren
+}
+
+function Line({ name, origin, note, action, children }: LineProps): JSX.Element {
+  return (
+    <li class="change-line">
+      <span class="change-name code">{name}</span>
+      <span class="change-values">{children}</span>
+      <span class="change-origin quiet">
+        <Clock time={origin.time} withSeconds />
+        <span class="change-user">{origin.user}</span>
+        <span class="change-count">{note}</span>
+      </span>
+      <span class="change-action">{action}</span>
+    </li>
+  )
+}
+
+function Values({ change }: { readonly change: KeyChange }): JSX.Element {
+  const { before, after, version, isExpiry, skipsStart } = change
+  const text = (excerpt: Excerpt): string =>
+    `${skipsStart ? '…' : ''}${excerptText(excerpt, SHOWN_BYTES)}`
+  const kind = version === 0 ? 'deletedAt' : version === 1 ? 'createdAt' : 'changedAt'
+  const isUpdate = before !== null && after !== null
+  return (
+    <>
+      {!isUpdate && <span class={`kind ${kind}`}>{t(isExpiry ? 'expired' : kind)}</span>}
+      {before !== null && <del class="code">{text(before)}</del>}
+      {isUpdate && <span class="quiet">→</span>}
+      {after !== null && <ins class="code">{text(after)}</ins>}
+    </>
+  )
+}

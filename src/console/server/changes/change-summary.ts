@@ -1,0 +1,182 @@
+/** Summarizes what changed below a prefix in a period: one line for each key, grouped by folder. */
+
+import { keyRange, prefixRange, type KeyRange } from '../../../base/key-range.ts'
+import { ZERO_KEY, type Key } from '../../../base/key.ts'
+import { RevisionAtResponse_Result as Result } from '../../../codec/historypb.ts'
+import { leaseOf, valueOf } from '../../../mvcc/kv.ts'
+import { EXPIRY } from '../../../server/apply/stamp-block.ts'
+import type { ClientCall } from '../../../server/caller.ts'
+import type { Yield } from '../../../server/consensus/sliced-reads.ts'
+import { etcdError } from '../../../server/errors.ts'
+import type { MemberView } from '../../../server/member-view.ts'
+import { findRevision } from '../../../server/services/history/revision-search.ts'
+import { CHANGES_LIMIT_MAX } from '../../changes-types.ts'
+import type * as Api from '../../changes-types.ts'
+import type { Excerpt } from '../../revert-types.ts'
+import type { ConsoleRequest } from '../console-request.ts'
+import { base64 } from '../prefix.ts'
+import { changedKeys, type DeletedKeys, type KeyQuery } from './changed-keys.ts'
+import { KeyGroup, type ChangedKey } from './folder-groups.ts'
+
+const LIMIT = 50
+/** Keys count as busy by their changes in this period. */
+const BUSY_MS = 600_000
+const EXCERPT_BYTES = 96
+/** The bytes that an excerpt shows before the first difference. */
+const CONTEXT_BYTES = 12
+const SLICE_BYTES = 256 * 1024
+/** Describing a key costs about as much as reading this many bytes of values. */
+const KEY_BYTES = 8 * 1024
+
+type Ports = Pick<MemberView, 'applier' | 'access' | 'reads' | 'time'>
+
+type Start = Pick<Api.ChangesResponse, 'start' | 'startTime'> & { readonly after: number }
+
+export function summarizeChanges(
+  ports: Ports,
+  request: ConsoleRequest,
+  call: ClientCall,
+): Promise<Api.ChangesResponse> {
+  const { applier, access, reads, time } = ports
+  const { store, stamps } = applier
+  return reads.run(call, async (yieldTurn) => {
+    const prefix = request.key('prefix')
+    const readable = access.readableKeys(call).within(prefixRange(prefix))
+    if (prefix !== '' && readable.length === 0) throw etcdError('permission-denied')
+    const ranges = readable.map(({ start, end }) => keyRange(start, end ?? ZERO_KEY))
+    const limit = request.limit('limit', LIMIT, CHANGES_LIMIT_MAX)
+    const nowMs = time.nowMs()
+    const withinMs = request.integer('withinMs')
+    const { after, ...start } = startOf(
+      ports,
+      withinMs ? nowMs - withinMs : request.integer('since'),
+    )
+    const busyAfter = findRevision(stamps, store, nowMs - BUSY_MS, nowMs).latestRevision
+    const pin = store.pin(store.compactedRevision)
+    try {
+      const query = { prefix, ranges, after, busyAfter, limit, compacted: pin.revision }
+      return { ...start, ...(await new Summary(applier, yieldTurn).of(query)) }
+    } finally {
+      pin.release()
+    }
+  })
+}
+
+function startOf({ applier: { store, stamps }, time }: Ports, sinceMs: number | undefined): Start {
+  const oldest = Math.max(store.compactedRevision, 0)
+  const startTime = stamps.timeOf(oldest) ?? null
+  const whole = { after: oldest, start: oldest > 1 ? 'compacted' : 'exact', startTime } as const
+  if (sinceMs === undefined) return whole
+  const { result, earliestRevision: after } = findRevision(stamps, store, sinceMs - 1, time.nowMs())
+  if (result === Result.COMPACTED) return whole
+  const start = result === Result.FOUND ? 'exact' : result === Result.FUTURE ? 'future' : 'unknown'
+  return { after, start, startTime: null }
+}
+
+/** Reads the values and the stamps of the keys that a response names. */
+class Summary {
+  readonly #state: Ports['applier']
+  readonly #yieldTurn: Yield
+  #sliceBytes = 0
+
+  constructor(state: Ports['applier'], yieldTurn: Yield) {
+    this.#state = state
+    this.#yieldTurn = yieldTurn
+  }
+
+  async of(query: KeyQuery): Promise<Omit<Api.ChangesResponse, keyof Start>> {
+    const found = await changedKeys(this.#state.store.index, query, this.#yieldTurn)
+    const all = [...found.folders, ...found.deletions].toSorted((a, b) => b.revision - a.revision)
+    const groups: (Api.FolderChanges | Api.Deletion)[] = []
+    for (const group of all.slice(0, query.limit)) {
+      groups.push(
+        group instanceof KeyGroup
+          ? { type: 'folder', prefix: base64(group.prefix), ...(await this.#keysOf(group)) }
+          : this.#deletion(group),
+      )
+    }
+    return {
+      keyCount: found.keyCount,
+      groups,
+      hasMoreGroups: all.length > groups.length,
+      busy: await this.#keysOf(found.busy),
+      latestTime: found.keyCount === 0 ? this.#latestTime(query.ranges) : null,
+    }
+  }
+
+  #latestTime(ranges: readonly KeyRange[]): number | null {
+    const { store, stamps } = this.#state
+    const revision = ranges
+      .map((range) => store.newestChanges(range, 1)[0]?.main ?? 0)
+      .reduce((a, b) => Math.max(a, b), 0)
+    return stamps.timeOf(revision) ?? null
+  }
+
+  #deletion({ first, last, keyCount, revision }: DeletedKeys): Api.Deletion {
+    const shared = first.slice(0, sharedLength(first, last))
+    const folder = shared.slice(0, shared.lastIndexOf('/') + 1) as Key
+    return { type: 'deletion', prefix: base64(folder), keyCount, ...this.#origin(revision) }
+  }
+
+  async #keysOf({ keyCount, changeCount, newest }: KeyGroup): Promise<Api.KeyChanges> {
+    const keys: Api.KeyChange[] = []
+    for (const changed of newest) {
+      keys.push(this.#keyChange(changed))
+      if (this.#sliceBytes < SLICE_BYTES) continue
+      this.#sliceBytes = 0
+      await this.#yieldTurn()
+    }
+    return { keyCount, changeCount, keys }
+  }
+
+  #keyChange(changed: ChangedKey): Api.KeyChange {
+    const { store } = this.#state
+    const { key, main, version, count, previous } = changed
+    const record = version === 0 ? undefined : store.recordOnce(changed)
+    const earlier = previous && store.recordOnce(previous)
+    const [before, after] = [earlier && valueOf(earlier), record && valueOf(record)]
+    const offset = before && after ? excerptStart(before, after) : 0
+    const newest = record ?? earlier
+    this.#sliceBytes += KEY_BYTES + (before?.length ?? 0) + (after?.length ?? 0)
+    return {
+      ...{ key: base64(key), count, version, ...this.#origin(main) },
+      before: before ? excerptOf(before.subarray(offset), main - 1) : null,
+      after: after ? excerptOf(after.subarray(offset), main) : null,
+      skipsStart: offset > 0,
+      isLeased: newest !== undefined && leaseOf(newest) !== 0n,
+    }
+  }
+
+  #origin(revision: number): Api.Origin {
+    const { stamps } = this.#state
+    const isExpiry = stamps.get(revision)?.author === EXPIRY
+    const time = stamps.timeOf(revision) ?? null
+    return { revision, time, user: stamps.userOf(revision), isExpiry }
+  }
+}
+
+/** Starts shortly before the first difference, at a whole character. */
+function excerptStart(before: Uint8Array, after: Uint8Array): number {
+  const shared = sharedLength(before, after)
+  const isSame = shared === before.length && shared === after.length
+  if (isSame || shared < 2 * CONTEXT_BYTES) return 0
+  const start = shared - CONTEXT_BYTES
+  return (
+    start +
+    Math.max(
+      0,
+      after.subarray(start, start + 4).findIndex((byte) => byte >> 6 !== 2),
+    )
+  )
+}
+
+function sharedLength<Unit>(a: ArrayLike<Unit>, b: ArrayLike<Unit>): number {
+  let length = 0
+  while (length < a.length && a[length] === b[length]) length++
+  return length
+}
+
+function excerptOf(value: Uint8Array, revision: number): Excerpt {
+  const start = Buffer.from(value.subarray(0, EXCERPT_BYTES))
+  return { value: start.toString('base64'), size: value.length, revision }
+}
