@@ -72,7 +72,14 @@ export async function saveBackup(
   { server }: Options,
   folder: string,
 ): Promise<void> {
-  await run([process.execPath, server, 'backup', folder, '--endpoints', `http://${host}:${port}`])
+  await runTool([
+    process.execPath,
+    server,
+    'backup',
+    folder,
+    '--endpoints',
+    `http://${host}:${port}`,
+  ])
 }
 
 function saveAll(connection: GrpcConnection): Promise<{ elapsedMs: number; bytes: number }> {
@@ -90,8 +97,8 @@ export async function measureRestore(target: Target, folder: string): Promise<Re
   const into = ['--data-dir', restored]
   const { elapsedMs, peakBytes } =
     target.kind === 'quorate'
-      ? await run([process.execPath, target.entry, 'restore', file, ...into])
-      : await run([...restorerOf(target), 'snapshot', 'restore', file, ...into])
+      ? await runTool([process.execPath, target.entry, 'restore', file, ...into])
+      : await runTool([...restorerOf(target), 'snapshot', 'restore', file, ...into])
   rmSync(restored, { recursive: true })
   return { fileBytes: statSync(file).size, restoreMs: elapsedMs, restoreRssBytes: peakBytes }
 }
@@ -107,7 +114,8 @@ function restorerOf({ entry: etcd }: Target): string[] {
   return [found]
 }
 
-async function run([program = '', ...args]: readonly string[]): Promise<{
+/** Runs a program to its end, and measures it. */
+export async function runTool([program = '', ...args]: readonly string[]): Promise<{
   elapsedMs: number
   peakBytes: number
 }> {

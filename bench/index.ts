@@ -5,6 +5,7 @@ import { authTable, benchAuth } from './auth.ts'
 import { backupTable, benchBackup } from './backup.ts'
 import { withTls } from './certificate.ts'
 import { comparisonTable } from './comparison.ts'
+import { benchContinuous, continuousTable } from './continuous-backup.ts'
 import { benchDns, dnsTable } from './dns.ts'
 import { benchEmbedded, embeddedTable } from './embedded.ts'
 import { benchEtcdTool } from './etcd-tool/rows.ts'
@@ -76,6 +77,10 @@ const benchmarks: Readonly<
     const samples = await benchBackup(targets, options)
     return { samples, text: backupTable(targets, samples) }
   },
+  async continuous(targets, options) {
+    const result = await benchContinuous(targets, options)
+    return { samples: [result], text: continuousTable(options, result) }
+  },
   async lease(targets, options) {
     const samples = await benchLease(targets, options)
     return { samples, text: comparisonTable(targets, leaseCases(options), samples) }
@@ -146,6 +151,10 @@ const defaults: Readonly<Record<string, readonly string[]>> = {
   auth: ['--only', 'quorate', '--clients', '256'],
   size: ['--keys', '1000000', '--rounds', '1'],
   backup: ['--keys', '1000000', '--rounds', '1'],
+  continuous: [
+    ...['--only', 'quorate', '--keys', '1000000', '--clients', '256,32'],
+    ...['--seconds', '1.5', '--warm-up', '0.5', '--rounds', '5'],
+  ],
   dns: ['--only', 'quorate', '--clients', '20,200'],
   kubernetes: ['--seconds', '120'],
   idle: ['--seconds', '60', '--rounds', '1'],

@@ -59,7 +59,7 @@ npm run bench -- report FILE       draw the report from the output of "all --jso
 npm run bench -- etcd-tool         the rows that etcd's own benchmark tool drives
 npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fanout |
                  watch-memory | size | backup | soak | h2load | kubernetes | json | dns | services |
-                 embedded | idle | fail-over [options]
+                 continuous | embedded | idle | fail-over [options]
 
   --clients 1,32,256     numbers of clients to measure (watch-…: of watchers)
   --rounds 3             runs per server, alternating (fail-over: 50 fail-overs each)
@@ -68,7 +68,7 @@ npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fa
   --seconds 5            length of one measurement (soak: 1500)
   --warm-up 3            unmeasured seconds before it (four times as long for a single client)
   --value-bytes 256      size of a value
-  --keys 100000          key space (responsive: 200000; lease: 10000; size, backup: 1000000)
+  --keys 100000          key space (responsive: 200000; lease: 10000; size, backup, continuous: 1000000)
   --connections N        connections for all clients (default: one each, at most 32)
   --workers N            threads of the load generator (default: 1 below 16 clients, else 2)
   --only quorate|etcd    measure only one side

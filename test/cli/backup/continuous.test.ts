@@ -182,6 +182,16 @@ describe('a continuous backup starts a new chain and shows the hole', () => {
     expect(await (await restore(folder)).contents()).toEqual(['a='])
   })
 
+  test('when its snapshot has disappeared, without waiting for the next one', async () => {
+    const [source, folder] = [await startSource(), await temporaryDirectory()]
+    const recording = await Recording.start(source, folder, { upkeepMs: 20 })
+    await recording.stored(await source.put('a'))
+    for (const name of filesIn(folder, '.db')) rmSync(join(folder, name))
+    await recording.says(/it has no earlier snapshot$/)
+    await recording.stop()
+    expect(await (await restore(folder)).contents()).toEqual(['a='])
+  })
+
   test('when a file of the chain has disappeared', async () => {
     const { source, folder, recording } = await newBackup()
     await recording.stored(await source.put('a'))
@@ -189,6 +199,7 @@ describe('a continuous backup starts a new chain and shows the hole', () => {
     for (const name of filesIn(folder, '.revisions')) {
       if (name.includes('Z-r1-')) rmSync(join(folder, name))
     }
+    await causeSnapshot(source)
     await recording.says(/hole after revision 1, .*\.revisions is missing/)
     expect(await (await restore(folder)).contents()).toEqual(['a=', 'b='])
   })

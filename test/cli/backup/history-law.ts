@@ -56,7 +56,7 @@ export async function checkHistoryLaw(
   const steps = fc.array(step, { minLength: 30, maxLength: 60 })
   const law = fc.asyncProperty(steps, fc.nat(), async (history, choice) => {
     const folder = await temporaryDirectory()
-    const recording = await Recording.start(source, folder, { everyMs: 100 })
+    const recording = await Recording.start(source, folder, { everyMs: 100, upkeepMs: 50 })
     const hashes = new Map<number, Message>()
     const observe = async (): Promise<number> => {
       const { header, hash, compact_revision } = await client.ok('Maintenance.HashKV', {})

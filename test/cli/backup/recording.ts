@@ -86,6 +86,7 @@ export class Recording {
       metrics: this.#metrics,
       report: (text) => void this.messages.push(text),
       pollMs: 20,
+      upkeepMs: HOUR_MS,
       ...parts,
     })
     this.#running = backup.run(this.#stop.signal)

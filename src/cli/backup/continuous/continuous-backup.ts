@@ -38,10 +38,12 @@ export interface ContinuousParts {
   readonly report: (text: string) => void
   /** The pause between two polls of leases and users. Defaults to a second. */
   readonly pollMs?: number
+  /** The pause between two rounds of merging and pruning. Defaults to a minute. */
+  readonly upkeepMs?: number
 }
 
-/** Upkeep runs once in this many polls, and a failed snapshot waits no longer. */
-const UPKEEP_POLLS = 60
+/** The pause after a failed snapshot doubles, up to this many polls. */
+const RETRY_POLLS = 60
 /** etcd reads the whole backlog for every 1,000 revisions, and holds up its writers meanwhile. */
 const FAR_BEHIND_REVISIONS = 100_000
 /** A snapshot waits this long for the log to reach its revision. */
@@ -102,7 +104,7 @@ export class ContinuousBackup {
         failures++
         if (!signal.aborted) this.#troubles.set('snapshot', error)
       }
-      await pause(this.#pollMs * Math.min(2 ** Math.max(0, failures - 1), UPKEEP_POLLS), signal)
+      await pause(this.#pollMs * Math.min(2 ** Math.max(0, failures - 1), RETRY_POLLS), signal)
     }
   }
 
@@ -229,7 +231,7 @@ export class ContinuousBackup {
 
   async #upkeepLoop(signal: AbortSignal): Promise<void> {
     for (;;) {
-      await pause(this.#pollMs * UPKEEP_POLLS, signal)
+      await pause(this.#parts.upkeepMs ?? 60_000, signal)
       if (signal.aborted) return
       const chain = this.#recorder?.chain
       if (chain === undefined) continue

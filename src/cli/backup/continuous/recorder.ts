@@ -149,10 +149,11 @@ export class Recorder {
 
   async #poll(signal: AbortSignal): Promise<void> {
     const { pollMs, troubles } = this.#parts
-    while (!signal.aborted && this.breakReason === undefined) {
+    for (;;) {
       await pause(pollMs * (1 + this.#leases.count / MANY_LEASES), signal)
+      if (signal.aborted || this.breakReason !== undefined) return
       // An entry counts as contact, so none may be logged while the watch is down.
-      if (signal.aborted || this.log.isFull || troubles.has('follow')) continue
+      if (this.log.isFull || troubles.has('follow')) continue
       const error: unknown = await this.#leases.poll().catch((failure: unknown) => failure)
       if (!signal.aborted && !troubles.has('follow')) troubles.set('leases', error)
     }

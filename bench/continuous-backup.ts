@@ -1,0 +1,190 @@
+/**
+ * continuous: measures the server's CPU time per put with and without a continuous backup, and how
+ * long a snapshot and as many later revisions take to be served again.
+ */
+
+import { spawn } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { once } from 'node:events'
+import { appendFileSync, closeSync, mkdtempSync, openSync, rmSync } from 'node:fs'
+import path from 'node:path'
+import { assert } from '../src/base/assert.ts'
+import { keyFromText } from '../src/base/key.ts'
+import { DatabaseWriter } from '../src/bbolt/database-writer.ts'
+import { pointFile, randomId } from '../src/cli/backup/chain/chain-names.ts'
+import { LogWriter } from '../src/cli/backup/continuous/log-writer.ts'
+import { FolderStore } from '../src/cli/backup/folder-store.ts'
+import { encodeFields } from '../src/mvcc/kv.ts'
+import { encodeRevisionParts, REVISION_BYTES } from '../src/mvcc/revision.ts'
+import { runTool } from './backup.ts'
+import { measure, report, type Sample } from './comparison.ts'
+import type { Options } from './options.ts'
+import { putCases } from './put.ts'
+import { environment, type ServerProcess, type Target } from './server-process.ts'
+import { count, fixed, median, table } from './table.ts'
+import { withServer } from './turns.ts'
+
+export interface ContinuousResult {
+  readonly puts: readonly Sample[]
+  readonly restoreMs: number
+  readonly restoreRssBytes: number
+  /** From the end of the restore until the server is ready. */
+  readonly startMs: number
+}
+
+const ALONE = 'alone'
+const BACKED_UP = 'with backup'
+const PUT_KEYS = 100_000
+
+export async function benchContinuous(
+  [target]: readonly Target[],
+  options: Options,
+): Promise<ContinuousResult> {
+  assert(target?.kind === 'quorate', 'the continuous benchmark measures Quorate')
+  const parent = mkdtempSync(path.join(options.dataDir, 'quorate-bench-'))
+  try {
+    const puts = await withServer(target, options, (alone) =>
+      withServer(target, options, (source) =>
+        whileBackedUp(source, path.join(parent, 'live'), options, () =>
+          measurePuts(target, { [ALONE]: alone, [BACKED_UP]: source }, options),
+        ),
+      ),
+    )
+    const folder = path.join(parent, 'generated')
+    await generateBackup(folder, options)
+    const restored = await withServer(target, options, (server) => restore(server, folder, options))
+    return { puts, ...restored }
+  } finally {
+    rmSync(parent, { recursive: true, force: true })
+  }
+}
+
+async function whileBackedUp<Result>(
+  { host, port }: ServerProcess,
+  folder: string,
+  { server }: Options,
+  work: () => Promise<Result>,
+): Promise<Result> {
+  const args = [server, 'backup', folder, '--continuous', '--endpoints', `${host}:${port}`]
+  const child = spawn(process.execPath, args, {
+    stdio: ['ignore', 'pipe', 'inherit'],
+    env: environment,
+  })
+  const exited = once(child, 'exit')
+  const kill = (): void => void child.kill('SIGKILL')
+  process.once('exit', kill)
+  try {
+    await Promise.race([once(child.stdout, 'data'), exited])
+    child.stdout.pipe(process.stderr)
+    const result = await work()
+    assert(child.exitCode === null, 'the backup runs until it is stopped')
+    return result
+  } finally {
+    process.off('exit', kill)
+    kill()
+    await exited
+  }
+}
+
+/** Alternates between two running servers. */
+async function measurePuts(
+  target: Target,
+  servers: Readonly<Record<string, ServerProcess>>,
+  options: Options,
+): Promise<Sample[]> {
+  const samples: Sample[] = []
+  for (const it of putCases({ ...options, keys: PUT_KEYS })) {
+    for (let round = 1; round <= options.rounds; round++) {
+      for (const [label, server] of Object.entries(servers)) {
+        const sample = await measure(server, { ...target, label }, it, round, options)
+        report(sample)
+        samples.push(sample)
+      }
+    }
+  }
+  return samples
+}
+
+/** Writes a snapshot in which each key is put once, and a log that puts each key again. */
+async function generateBackup(folder: string, { keys, valueBytes }: Options): Promise<void> {
+  const store = new FolderStore(folder)
+  const chain = { clusterId: '0000000000000001', chainId: randomId() }
+  const at = { revision: 1 + keys, timeMs: Date.now() }
+  const value = Buffer.alloc(valueBytes, 'v')
+  const keyOf = (n: number) => keyFromText(`bench/key/${String(n).padStart(10, '0')}`)
+  const recordOf = (n: number, revision: number, version: number): Uint8Array =>
+    encodeFields(keyOf(n), 2 + n, revision, version, value, 0n)
+  const { name } = pointFile(chain, 'db', at)
+  await store.withScratch(name, (file) => {
+    writeSnapshot(file, keys, (n) => recordOf(n, 2 + n, 1))
+    return store.store(name, file)
+  })
+  const onWrite = (error: unknown): void => assert(error === undefined, 'the log is written')
+  const { signal } = new AbortController()
+  const log = new LogWriter({ store, chain, writer: randomId(), signal, onWrite }, at, '')
+  for (let n = 0; n < keys; n++) {
+    const revision = at.revision + 1 + n
+    const change = { key: keyOf(n), isDeletion: false, lease: 0n, record: recordOf(n, revision, 2) }
+    await log.addRevisions([{ revision, changes: [change] }])
+  }
+  await log.flush()
+}
+
+function writeSnapshot(file: string, records: number, recordOf: (n: number) => Uint8Array): void {
+  const descriptor = openSync(file, 'w')
+  const hash = createHash('sha256')
+  const bytes = records * (REVISION_BYTES + recordOf(records - 1).length)
+  const bucket = { name: Buffer.from('key'), records, bytes, longestKey: REVISION_BYTES }
+  const writer = new DatabaseWriter([bucket], (chunk) => {
+    hash.update(chunk)
+    appendFileSync(descriptor, chunk)
+  })
+  writer.begin()
+  for (let n = 0; n < records; n++) writer.add(encodeRevisionParts(2 + n, 0, false), recordOf(n))
+  writer.finish()
+  appendFileSync(descriptor, hash.digest())
+  closeSync(descriptor)
+}
+
+async function restore(
+  server: ServerProcess,
+  folder: string,
+  options: Options,
+): Promise<Omit<ContinuousResult, 'puts'>> {
+  await server.end('SIGTERM')
+  rmSync(server.dataDir, { recursive: true })
+  const words = ['restore', folder, '--data-dir', server.dataDir]
+  const { elapsedMs, peakBytes } = await runTool([process.execPath, options.server, ...words])
+  const restoredMs = performance.now()
+  await server.restart()
+  return {
+    restoreMs: elapsedMs,
+    restoreRssBytes: peakBytes,
+    startMs: performance.now() - restoredMs,
+  }
+}
+
+export function continuousTable({ clients, keys }: Options, result: ContinuousResult): string {
+  const rows = clients.map((number) => {
+    const [alone = [], backedUp = []] = [ALONE, BACKED_UP].map((label) =>
+      result.puts.filter((it) => it.clients === number && it.target === label),
+    )
+    const cpu = (samples: readonly Sample[]): number =>
+      1000 * median(samples.map((it) => it.serverCpuSecondsPerThousand))
+    const rates = [alone, backedUp].map((samples) =>
+      count(median(samples.map((it) => it.perSecond))),
+    )
+    const costs = [
+      fixed(cpu(alone), 1),
+      fixed(cpu(backedUp), 1),
+      fixed(cpu(backedUp) / cpu(alone), 2),
+    ]
+    return [`put, ${number} clients`, ...costs, ...rates]
+  })
+  const headings = ['', 'CPU µs', BACKED_UP, 'ratio', 'puts/s', BACKED_UP]
+  const { restoreMs, restoreRssBytes, startMs } = result
+  return (
+    `${table(headings, rows, { names: 1 })}\n\n${count(keys)} keys and as many revisions: restored in ` +
+    `${count(restoreMs)} ms with ${count(restoreRssBytes / 2 ** 20)} MiB, started in ${count(startMs)} ms`
+  )
+}
