@@ -9,15 +9,17 @@ import { once } from 'node:events'
 import { appendFileSync, closeSync, mkdtempSync, openSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import { assert } from '../src/base/assert.ts'
-import { keyFromText } from '../src/base/key.ts'
+import { keyFromText, ZERO_KEY } from '../src/base/key.ts'
 import { DatabaseWriter } from '../src/bbolt/database-writer.ts'
 import { pointFile, randomId } from '../src/cli/backup/chain/chain-names.ts'
 import { LogWriter } from '../src/cli/backup/continuous/log-writer.ts'
 import { FolderStore } from '../src/cli/backup/folder-store.ts'
+import { decodeRangeResponse, encodeRangeRequest, KVService } from '../src/codec/etcdserverpb.ts'
 import { encodeFields } from '../src/mvcc/kv.ts'
 import { encodeRevisionParts, REVISION_BYTES } from '../src/mvcc/revision.ts'
 import { runTool } from './backup.ts'
-import { measure, report, type Sample } from './comparison.ts'
+import { connectTo, measure, report, type Sample } from './comparison.ts'
+import { callOnce } from './load-generator/call.ts'
 import type { Options } from './options.ts'
 import { putCases } from './put.ts'
 import { environment, type ServerProcess, type Target } from './server-process.ts'
@@ -152,16 +154,19 @@ async function restore(
   options: Options,
 ): Promise<Omit<ContinuousResult, 'puts'>> {
   await server.end('SIGTERM')
-  rmSync(server.dataDir, { recursive: true })
-  const words = ['restore', folder, '--data-dir', server.dataDir]
+  const dataDirectory = path.join(server.dataDir, 'data')
+  rmSync(dataDirectory, { recursive: true })
+  const words = ['restore', folder, '--data-dir', dataDirectory]
   const { elapsedMs, peakBytes } = await runTool([process.execPath, options.server, ...words])
   const restoredMs = performance.now()
   await server.restart()
-  return {
-    restoreMs: elapsedMs,
-    restoreRssBytes: peakBytes,
-    startMs: performance.now() - restoredMs,
-  }
+  const startMs = performance.now() - restoredMs
+  const connection = await connectTo(server)
+  const request = encodeRangeRequest({ key: ZERO_KEY, rangeEnd: ZERO_KEY, countOnly: true })
+  const { message } = await callOnce(connection, KVService.range.path, request)
+  connection.close()
+  assert(decodeRangeResponse(message).count === options.keys, 'the server has the restored keys')
+  return { restoreMs: elapsedMs, restoreRssBytes: peakBytes, startMs }
 }
 
 export function continuousTable({ clients, keys }: Options, result: ContinuousResult): string {

@@ -53,7 +53,7 @@ function spanRows(span: Span): Row[] {
   const rows: Row[] = []
   let start = span.from
   for (const { from, to } of silencesOf(span)) {
-    const restorable = 'by revision: no contact'
+    const restorable = 'only by revision'
     rows.push(stretch(start, from), {
       fromMs: from.timeMs,
       toMs: to.timeMs,

@@ -47,8 +47,9 @@ async function mergeAll(store: BackupStore, nowMs: number): Promise<string[]> {
 
 async function revisionsIn(reader: LogReader): Promise<number[]> {
   const revisions: number[] = []
-  for await (const entry of reader.entries())
-    if (entry.type === 'revisions') revisions.push(entry.first)
+  for await (const entries of reader.entries()) {
+    for (const entry of entries) if (entry.type === 'revisions') revisions.push(entry.first)
+  }
   return revisions
 }
 

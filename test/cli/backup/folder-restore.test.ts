@@ -111,7 +111,7 @@ describe('restore FOLDER', () => {
         ?.map((row) => row.trim()),
     ).toEqual([
       '09:00:00Z  09:03:00Z 1 to 4 every second',
-      '09:03:00Z  09:13:00Z by revision: no contact',
+      '09:03:00Z  09:13:00Z only by revision',
       '09:13:00Z  09:13:00Z 4 to 5 every second',
       '09:13:01Z  09:30:00Z 6 to 8 nothing: a hole',
       '09:30:00Z  09:30:00Z 9 one snapshot',

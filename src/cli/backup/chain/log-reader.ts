@@ -44,8 +44,8 @@ export class LogReader {
     this.#reached = base
   }
 
-  /** Yields each revision after the base once, and all other entries. Throws a ChainDamage. */
-  async *entries(): AsyncGenerator<LogEntry, void> {
+  /** Yields the entries file by file, with each revision after the base once. Throws a ChainDamage. */
+  async *entries(): AsyncGenerator<readonly LogEntry[], void> {
     const end = this.#chain.log.reduce((last, { to }) => furthest(last, to), this.#base)
     for (let isListingFresh = false; ; isListingFresh = true) {
       const before = this.#reached
@@ -59,7 +59,7 @@ export class LogReader {
     }
   }
 
-  async *#readListed(): AsyncGenerator<LogEntry, void> {
+  async *#readListed(): AsyncGenerator<readonly LogEntry[], void> {
     const files = this.#chain.log.filter((file) => this.#isNew(file))
     const repeatedAfter = files.map(({ from }) => from.revision).concat(Infinity)
     for (let i = files.length - 1; i >= 0; i--) {
@@ -70,7 +70,13 @@ export class LogReader {
       if (this.#isNew(file) && !isBeyond(file.from, this.#reached)) {
         this.#fetchAhead(files.slice(index, index + AHEAD_FILES), fetches)
         const entries = this.#entriesOf(file, await fetches.get(file))
-        if (entries !== undefined) yield* this.#accept(file, entries, repeatedAfter[index + 1] ?? 0)
+        const accepted: LogEntry[] = []
+        try {
+          if (entries) this.#accept(file, entries, repeatedAfter[index + 1] ?? 0, accepted)
+        } finally {
+          // The reader's target may lie before the damage.
+          yield accepted
+        }
       }
       fetches.delete(file)
     }
@@ -107,19 +113,25 @@ export class LogReader {
     }
   }
 
-  *#accept(file: LogFile, entries: readonly LogEntry[], repeatedAfter: number): Iterable<LogEntry> {
+  #accept(
+    file: LogFile,
+    entries: readonly LogEntry[],
+    repeatedAfter: number,
+    accepted: LogEntry[],
+  ): void {
     const rejection = rejectionAfter(this.#chain, this.#base)
     for (const entry of entries) {
       if (entry.type !== 'revisions') {
-        yield entry
+        accepted.push(entry)
         continue
       }
       const fresh = this.#withoutRepeats(file, entry, repeatedAfter)
       const trusted = (rejection?.at.revision ?? Infinity) - this.#reached.revision
       const revisions = fresh.length > trusted ? fresh.slice(0, trusted) : fresh
       const first = this.#reached.revision + 1
-      this.#reached = { ...this.#reached, revision: first + revisions.length - 1 }
-      if (revisions.length > 0) yield { ...entry, first, revisions }
+      this.#reached = { revision: first + revisions.length - 1, timeMs: this.#reached.timeMs }
+      if (revisions === entry.revisions) accepted.push(entry)
+      else if (revisions.length > 0) accepted.push({ ...entry, first, revisions })
       if (rejection !== undefined && revisions !== fresh) {
         const mark = this.#store.locationOf(rejection.name)
         throw new ChainDamage(`the later revisions failed a check, as ${mark} says`, rejection.at)

@@ -14,7 +14,7 @@ import { isNotFound } from '../../../storage/failure.ts'
 import type { BackupStore } from '../backup-store.ts'
 import type { Chain } from './catalog.ts'
 import { Ledger } from './ledger.ts'
-import type { LogEntry, RevisionsEntry } from './log-format.ts'
+import type { LogEntry } from './log-format.ts'
 import { ChainDamage, LogReader } from './log-reader.ts'
 
 export interface Target {
@@ -24,7 +24,7 @@ export interface Target {
 
 /** Without a revision or a time, it is the end of the chain. */
 export interface Point extends Target {
-  /** The snapshots to start from, best first. A later one stands in for a damaged one. */
+  /** The snapshots to start from, best first. The next one stands in for a damaged one. */
   readonly bases: readonly Base[]
   /** Undefined to read the snapshot alone. */
   readonly chain?: Chain | undefined
@@ -57,22 +57,20 @@ export async function readPoint(
   const ledger = new Ledger(state, timeMs)
   const base = { revision: state.revision, timeMs }
   const log = point.chain && new LogReader(store, point.chain, base).entries()
-  const replay = new Replay(state, point, sink)
-  let rest: LogEntry | undefined
+  const replay = new Replay(state, point, ledger, sink)
+  let rest: readonly LogEntry[] = []
   try {
-    while (log !== undefined && rest === undefined) {
-      const { value: entry } = await log.next()
-      if (entry === undefined) break
-      if (entry.time > (point.timeMs ?? Infinity)) rest = entry
-      else if (entry.type !== 'revisions') ledger.apply(entry)
-      else if (!(await replay.add(entry))) rest = entry
+    while (log !== undefined && rest.length === 0) {
+      const { value: entries } = await log.next()
+      if (entries === undefined) break
+      rest = await replay.add(entries)
     }
   } catch (error) {
     if (!isAfterTarget(error, point)) throw error
   }
   await replay.flush()
   const inUse = sink.leasesInUse?.() ?? new Set<bigint>()
-  if (log !== undefined && rest !== undefined) await findTtls(ledger, inUse, rest, log, timeMs)
+  if (log !== undefined) await findTtls(ledger, inUse, rest, log, timeMs)
   const { revision } = replay
   return { ...state, revision, alarms: [], auth: ledger.auth, leases: ledger.leases(inUse) }
 }
@@ -129,56 +127,67 @@ function isAfterTarget(error: unknown, { revision, timeMs }: Target): boolean {
   return reached.revision >= (revision ?? Infinity) || reached.timeMs >= (timeMs ?? Infinity)
 }
 
-/** Reads on from `next`, the first entry after the target, until every lease has its TTL. */
+/** Reads on from `rest`, the first entries after the target, until every lease has its TTL. */
 async function findTtls(
   ledger: Ledger,
   ids: ReadonlySet<bigint>,
-  next: LogEntry,
-  log: AsyncGenerator<LogEntry, void>,
+  rest: readonly LogEntry[],
+  log: AsyncGenerator<readonly LogEntry[], void>,
   baseTimeMs: number,
 ): Promise<void> {
-  const untilMs = Math.max(next.time, baseTimeMs) + TTL_DELAY_MS
-  let unknown = [...ids].filter((id) => !ledger.knowsTtl(id))
+  const untilMs = Math.max(rest[0]?.time ?? 0, baseTimeMs) + TTL_DELAY_MS
   try {
-    let entry: LogEntry | void = next
-    while (unknown.length > 0 && entry !== undefined && entry.time <= untilMs) {
-      if (entry.type === 'leases') {
-        ledger.learnTtls(entry)
-        unknown = unknown.filter((id) => !ledger.knowsTtl(id))
+    let entries: readonly LogEntry[] | void = rest
+    while (entries !== undefined) {
+      for (const entry of entries) {
+        if (entry.time > untilMs) return
+        if (entry.type === 'leases') ledger.learnTtls(entry)
       }
-      entry = (await log.next()).value
+      if ([...ids].every((id) => ledger.knowsTtl(id))) return
+      entries = (await log.next()).value
     }
   } catch (error) {
     if (!(error instanceof ChainDamage)) throw error
   }
 }
 
-/** Turns the log's revisions into the store's records. */
+/** Applies the log up to a target: revisions become the store's records, and the rest goes to the ledger. */
 class Replay {
   revision: number
-  readonly #last: number
   readonly #compactedRevision: number
+  readonly #target: Target
+  readonly #ledger: Ledger
   readonly #sink: PointSink
   #batch: BackendRecord[] = []
 
-  constructor({ revision, compactedRevision }: EtcdState, target: Target, sink: PointSink) {
-    this.revision = revision
-    this.#compactedRevision = compactedRevision
-    this.#last = target.revision ?? Infinity
+  constructor(base: EtcdState, target: Target, ledger: Ledger, sink: PointSink) {
+    this.revision = base.revision
+    this.#compactedRevision = base.compactedRevision
+    this.#target = target
+    this.#ledger = ledger
     this.#sink = sink
   }
 
-  /** Returns false if the entry goes beyond the target. */
-  async add({ revisions }: RevisionsEntry): Promise<boolean> {
-    for (const records of revisions) {
-      if (this.revision === this.#last) return false
-      this.revision++
-      for (const [sub, value] of records.entries()) {
-        const key = encodeRevisionParts(this.revision, sub, isTombstoneRecord(value))
-        if (this.#batch.push({ key, value }) >= BATCH_RECORDS) await this.flush()
+  /** Returns the entries that go beyond the target. */
+  async add(entries: readonly LogEntry[]): Promise<readonly LogEntry[]> {
+    const { revision: last, timeMs = Infinity } = this.#target
+    for (const [index, entry] of entries.entries()) {
+      if (entry.time > timeMs) return entries.slice(index)
+      if (entry.type !== 'revisions') {
+        this.#ledger.apply(entry)
+        continue
+      }
+      for (const records of entry.revisions) {
+        if (this.revision === last) return entries.slice(index)
+        this.revision++
+        let sub = 0
+        for (const value of records) {
+          const key = encodeRevisionParts(this.revision, sub++, isTombstoneRecord(value))
+          if (this.#batch.push({ key, value }) >= BATCH_RECORDS) await this.flush()
+        }
       }
     }
-    return true
+    return []
   }
 
   flush(): Promise<void> {
