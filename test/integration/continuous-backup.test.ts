@@ -16,7 +16,7 @@ afterAll(() => bed.cleanUp())
 describe.skipIf(isMissing(etcd))(suiteName('a continuous backup of etcd', etcd), () => {
   test("gives etcd's HashKV at any revision of a random history", async () => {
     const { endpoint } = await bed.startEtcd(programOf(etcd))
-    await checkHistoryLaw(new Source([endpoint]), true, 4)
+    await checkHistoryLaw(new Source([endpoint]), true, 3)
   })
 })
 

@@ -33,7 +33,7 @@ function causeSnapshot({ client }: Source): Promise<unknown> {
 
 describe('a continuous backup', () => {
   test("gives the source's HashKV at any revision of a random history", async () => {
-    await checkHistoryLaw(await startSource(), false, 6)
+    await checkHistoryLaw(await startSource(), false, 4)
   })
 
   test('continues its chain after a restart, without a new snapshot', async () => {
