@@ -1,0 +1,83 @@
+/** Undo and a folder's past, in a browser. */
+
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import type { Server } from '../../src/embed.ts'
+import { deferred } from '../support/deferred.ts'
+import { findChromium, isMissing, suiteName } from '../support/programs.ts'
+import { builtEmbed } from './built-embed.ts'
+import { base64, JsonClient } from './json-client.ts'
+import { TestBrowser } from './test-page.ts'
+
+const chromium = findChromium()
+
+describe.skipIf(isMissing(chromium))(suiteName('undo in the console', chromium), () => {
+  let server: Server
+  let url: string
+  let client: JsonClient
+  let browser: TestBrowser
+
+  beforeAll(async () => {
+    ;[server, browser] = await Promise.all([builtEmbed().startServer(), TestBrowser.launch()])
+    ;[url = ''] = server.endpoints
+    client = new JsonClient(url)
+  })
+  afterAll(() => Promise.all([browser.close(), server.stop()]))
+
+  test('puts a folder back in steps that can be stopped, and undoes that again', async () => {
+    const folder = { key: base64('/big/'), range_end: base64('/big0') }
+    const count = async (): Promise<number> => {
+      const { count: keys = 0 } = await client.call('v3/kv/range', { ...folder, count_only: true })
+      return Number(keys)
+    }
+    await client.call('v3/lease/grant', { ID: 7, TTL: 1000 })
+    await client.put('/big/lock', 'held', { lease: 7 })
+    await client.putAll(
+      Array.from({ length: 2500 }, (_, i) => [`/big/${1e4 + i}`, '<b>v'] as const),
+    )
+    await client.call('v3/kv/deleterange', folder)
+    const person = await browser.open(url, '#past?folder=/big/')
+    await person.sees('2,500 keys will come back')
+    await person.sees('1 key belongs to a lease')
+    await person.sees('2,501 keys at that time')
+    expect(person.page.url()).toMatch(/&rev=\d+$/)
+
+    const firstStep = deferred<void>()
+    await person.page.route('**/api/revert', (route) =>
+      firstStep.promise.then(() => route.continue()),
+    )
+    await person.button('Put this folder back as it was').click()
+    await person.button('Revert 2,500 keys').click()
+    await person.sees('Reverted 0 of 2,500 keys')
+    await person.button('Stop').click()
+    firstStep.resolve()
+    await person.sees('Stopped after 2,000 of 2,500 keys.')
+    await client.put('/big/12499', 'theirs')
+    await person.button('Continue').click()
+    await person.sees('Reverted 2,499 keys.')
+    await person.page.getByRole('dialog').getByText('1 key was changed later').waitFor()
+    expect([await count(), await client.get('/big/lock')]).toEqual([2500, undefined])
+
+    await person.button('Undo this revert').click()
+    await person.button('Revert 2,499 keys').click()
+    await person.sees('Reverted 2,499 keys.')
+    expect([await count(), await client.get('/big/12499')]).toEqual([1, 'theirs'])
+    await person.close()
+  })
+
+  test("undoes a key's change by keyboard, and goes back to an older value", async () => {
+    for (const value of ['error', 'info', 'debug']) await client.put('/level', value)
+    const person = await browser.open(url, '#history?key=/level')
+    const { keyboard } = person.page
+    await person.button('Undo this change').first().press('Enter')
+    await person.page.getByRole('dialog').getByText('debug → info').waitFor()
+    await person.isAccessible()
+    for (const key of ['Tab', 'Enter']) await keyboard.press(key)
+    await person.sees('Reverted 1 key.')
+    expect(await client.get('/level')).toBe('info')
+    await keyboard.press('Enter')
+    await person.button('Back to this value').last().click()
+    await person.button('Revert 1 key').click()
+    await expect.poll(() => client.get('/level')).toBe('error')
+    await person.close()
+  })
+})
