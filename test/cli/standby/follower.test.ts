@@ -112,7 +112,7 @@ test('says what to do when a compaction has overtaken the standby', async () => 
   expect(await follow(ports).ended).toMatch(/compacted .* remove their data directories.* --create/)
 })
 
-test('is not overtaken by a compaction that another follower has passed', async () => {
+test('a follower is not overtaken by a compaction that another follower has passed', async () => {
   const { from, to, ports } = await pair()
   const recordsAt = async (revision: number) => {
     if (revision > 2) return undefined
