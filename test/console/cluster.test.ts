@@ -40,7 +40,7 @@ describe.skipIf(isMissing(chromium))(suiteName('the console of a cluster', chrom
     }
     await member.restart()
     for (const person of people) {
-      await person.sees('/before')
+      await person.sees('the fall')
       await person.close()
     }
   })

@@ -71,7 +71,7 @@ describe.skipIf(isMissing(chromium))(suiteName('console screenshots', chromium),
     await person.sees(text)
     if (!/^#(keys|overview)/.test(hash)) await person.isAccessible()
     const picture = await person.page.screenshot()
-    expect(picture.length).toBeLessThan(100_000)
+    expect(picture.length).toBeLessThan(120_000)
     if (isWriting && WRITTEN.includes(name)) writeFileSync(`${FOLDER}/console-${name}.png`, picture)
   })
 

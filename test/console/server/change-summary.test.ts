@@ -65,8 +65,8 @@ test('lists the subfolders of a large folder when it is the prefix, up to the li
 })
 
 test('counts only the changes in the period', async () => {
-  const [{ keys: [level] = [] } = {}] = (await summary(root, '/c/level')).groups as KeyChanges[]
-  const since = level?.time ?? 0
+  const { groups } = await summary(root, '/c/level')
+  const since = (groups[0] as KeyChanges).keys[0]?.time ?? 0
   expect(outline(await summary(root, '/c/', { since }))).toContain('folder /c/ 1')
   const later = await summary(root, '/c/level', { since: since + 1 })
   expect(later).toMatchObject({ keyCount: 0, latestTime: since })
