@@ -101,7 +101,12 @@ export class WatchCall {
       const output = this.stream.take()
       if (output === undefined) return
       if (output.type === 'revoked') this.#revoked.delete(output.watchId)
-      else if (this.#isRevoked(output)) continue
+      else if (this.#isRevoked(output)) {
+        // The other watches get their progress after the cancellations.
+        if (output.type === 'progress' && output.watchId === undefined)
+          this.stream.requestProgress()
+        continue
+      }
       if (output.type === 'events') this.#parts.onSentEvents(output.events.length)
       let hasRoom = true
       for (const message of this.#parts.responses.encode(output)) {
@@ -130,8 +135,11 @@ export class WatchCall {
     for (const id of revoked) this.#revoked.add(id)
   }
 
+  /** Includes progress, which would tell the client to resume after the dropped events. */
   #isRevoked(output: WatchOutput): boolean {
-    return output.type === 'events' && this.#revoked.has(output.watchId)
+    if (this.#revoked.size === 0) return false
+    if (output.type !== 'events' && output.type !== 'progress') return false
+    return output.watchId === undefined || this.#revoked.has(output.watchId)
   }
 
   #block(): void {
