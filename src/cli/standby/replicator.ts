@@ -8,8 +8,9 @@ import { FeedBreak, type WholeRevision } from '../../client/revision-feed.ts'
 import type { AppendRequestInput, LeaseTtl, StandbyStatus } from '../../codec/standbypb.ts'
 import type { HistoryHash } from '../../mvcc/recent-hashes.ts'
 import { MANY_KEYS } from '../../server/apply/many-keys.ts'
+import { errorText } from '../../server/errors.ts'
 import { condensedChanges, keyChangeOf } from './key-changes.ts'
-import { isRefusal, type AuthMark, type StandbyPorts } from './ports.ts'
+import { CallFailure, isRefusal, type AuthMark, type StandbyPorts } from './ports.ts'
 
 /** One request takes a few milliseconds to apply, and fits under any --max-request-bytes. */
 const REQUEST_LIMITS = { changes: MANY_KEYS, bytes: 256 * 1024 }
@@ -194,6 +195,8 @@ export class Replicator {
 
   async #status(withLeases = false): Promise<StandbyStatus> {
     const status = await this.#ports.standby.status(withLeases)
+    // Its revisions are its own now, so they say nothing about the source.
+    if (status.isPromoted) throw new CallFailure('standby', errorText('not-standby'), false)
     this.#revision = Math.max(this.#revision, status.revision)
     if (withLeases) this.#leases = new Set(status.leases.map(({ id }) => id))
     return status

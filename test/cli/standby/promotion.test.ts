@@ -143,6 +143,18 @@ describe('a promotion', () => {
     await expect(first).rejects.toThrow()
   })
 
+  test('succeeds if another run has promoted the standby, which has taken writes since', async () => {
+    const { ports, to, run, writable } = await pair()
+    const prepare = async () => {
+      const status = await ports.standby.prepare()
+      await run()
+      await put(to, 'new')
+      return status
+    }
+    expect(await run({ standby: { prepare } })).toEqual({})
+    expect(await writable()).toEqual(['standby'])
+  })
+
   test('refuses a source that another standby has fenced, and leaves that fence', async () => {
     const { ports, run, writable } = await pair()
     await ports.source.setFence('0000000000000009', true)
