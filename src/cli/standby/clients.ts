@@ -92,9 +92,15 @@ function withFailures<Calls extends object>(
   const wrapped = entries.map(([name, call]) => [
     name,
     (...args: unknown[]) =>
-      call(...args).catch((error: unknown) => {
-        throw failureOf(side, options, error)
-      }),
+      call(...args)
+        .catch((error: unknown) => {
+          // A certificate does not identify a call that arrived before authentication was enabled.
+          if (isStaleLogin(error) && options.user === undefined) return call(...args)
+          throw error
+        })
+        .catch((error: unknown) => {
+          throw failureOf(side, options, error)
+        }),
   ])
   return Object.fromEntries(wrapped) as Calls
 }
