@@ -93,7 +93,19 @@ const RARE_WITH_LOST_DISKS = [
   'lost disk restored',
 ] as const
 
-export type Rare = (typeof RARE)[number] | (typeof RARE_WITH_LOST_DISKS)[number]
+/** Events of the profiles `standby` and `undo`, which low seeds never choose. */
+const RARE_IN_SCENARIOS = [
+  'standby with the hash of its source',
+  'write refused by a standby',
+  'promotion that failed',
+  'standby promoted behind a fence',
+  'standby promoted by force',
+  'key reverted',
+  'key left by a revert',
+  'feed with the hash of its cluster',
+] as const
+
+export type Rare = (typeof RARE | typeof RARE_WITH_LOST_DISKS | typeof RARE_IN_SCENARIOS)[number]
 
 export class Census {
   readonly counts = new Map<string, number>()

@@ -20,6 +20,34 @@ export interface Profile {
   readonly messageBytes?: readonly (number | undefined)[]
 }
 
+/** The faults beside a scenario, which runs the product's commands; see scenarios/. */
+const WITH_SCENARIO = {
+  share: 0,
+  members: [1, 3, 3, 3, 5],
+  perMinute: {
+    crash: 10,
+    'crash-all': 2,
+    'power-cut-at': 6,
+    kill: 2,
+    stop: 2,
+    pause: 4,
+    isolate: 8,
+    partition: 4,
+    'slow-network': 2,
+    'disk-stall': 3,
+    'wall-clock': 2,
+    transfer: 4,
+    'add-learner': 1.5,
+    'add-voter': 1,
+    remove: 1,
+    wipe: 1.5,
+  },
+  snapshotCounts: [3, 10, 100],
+  losses: [0, 0.02],
+  latenciesMs: [0.5, 5, 20],
+  diskMs: [0.1, 5],
+} as const
+
 /** Each profile has its own focus, but does not rule out other faults. */
 export const PROFILES = {
   mixed: {
@@ -305,6 +333,8 @@ export const PROFILES = {
     diskMs: [0.1, 5, 40],
     preVote: 0.5,
   },
+  standby: WITH_SCENARIO,
+  undo: WITH_SCENARIO,
 } as const satisfies Readonly<Record<string, Profile>>
 
 export type ProfileName = keyof typeof PROFILES

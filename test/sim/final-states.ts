@@ -28,6 +28,7 @@ export class FinalStates {
     for (const member of members) {
       finals.push(await this.#stateOf(member))
       await this.#checkStatus(member)
+      member.compareStamps()
     }
     return finals
   }

@@ -1,5 +1,5 @@
 /**
- * The fixed subset of `npm run sim`: the first seed of each profile, three minutes long.
+ * The fixed subset of `npm run sim`: the first seed of each profile, usually three minutes long.
  * QUORATE_TEST_FACTOR sets the number of seeds, which then run for five minutes.
  */
 
@@ -16,12 +16,16 @@ const FULL_RUN = 6
 const DURATION_MS = TEST_FACTOR > 1 ? 300_000 : 180_000
 
 /** `reached` lists events that must occur, which shows that the schedules are not idle. */
-export function testProfile(profile: ProfileName, reached: readonly Rare[]): void {
+export function testProfile(
+  profile: ProfileName,
+  reached: readonly Rare[],
+  durationMs = DURATION_MS,
+): void {
   const census = new Census()
 
   test(`a cluster keeps its guarantees under the faults of profile ${profile}`, async () => {
     for (let seed = 1; seed <= PER_PROFILE; seed++) {
-      const result = await runPlan(planOf(seed, { profile, durationMs: DURATION_MS }))
+      const result = await runPlan(planOf(seed, { profile, durationMs }))
       census.add(result.census)
       expect(failure(result)).toBe('')
     }

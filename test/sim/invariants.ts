@@ -23,8 +23,10 @@ import { StateHash, type StatePoint } from '../../src/server/apply/state-hash.ts
 import type { Census } from './census.ts'
 import type { KvEvent, MemberLog, RevisionChanges } from './check/history.ts'
 import { Moments } from './moments.ts'
+import { SOURCE } from './origin.ts'
 import { DurabilityRules, ReadBounds } from './durability-rules.ts'
 import { RaftRules } from './raft-rules.ts'
+import { StampRules } from './stamp-rules.ts'
 import type { DurableLog } from './durable-log.ts'
 import type { Owner, World } from './world.ts'
 import { RareLogEvents } from './rare-events.ts'
@@ -58,6 +60,7 @@ export class Invariants {
   readonly #isSnapshotUnderWay: () => boolean
   readonly promises: DurabilityRules
   readonly rules: RaftRules
+  readonly stamps: StampRules
   readonly moments = new Moments()
   #committedIndex = 0
   /** The highest commit index that any member knew in each term. */
@@ -74,6 +77,7 @@ export class Invariants {
     this.#census = census
     this.#report = report
     this.promises = new DurabilityRules(report)
+    this.stamps = new StampRules(report)
     this.rules = new RaftRules(report, this.promises)
   }
 
@@ -278,7 +282,8 @@ export class Invariants {
   }
 
   onState(owner: Owner, { index, term, hash }: StatePoint): void {
-    if (index === 0) return
+    // A standby shares the revisions of its source, but not its log.
+    if (index === 0 || owner.number === SOURCE.number) return
     const known = this.#states.get(index)
     if (known === undefined) this.#states.set(index, { term, hash, by: owner.name })
     else if (known.hash !== hash || known.term !== term) {

@@ -7,6 +7,8 @@ import type { RawNode } from '../../src/raft/raw-node.ts'
 import type { MemberId } from '../../src/raft/types.ts'
 import type { RaftStatus } from '../../src/raft/status.ts'
 import type { OpenedStorage } from '../../src/server/bootstrap/bootstrap.ts'
+import { encodeCheckpoint, type Checkpoint } from '../../src/server/apply/checkpoint.ts'
+import type { AppliedState } from '../../src/server/member-view.ts'
 import type { Origin } from '../../src/server/bootstrap/origin.ts'
 import type { Member as ClusterMember } from '../../src/server/apply/membership.ts'
 import { DEFAULT_AUTH_SETTINGS } from '../../src/config/auth-settings.ts'
@@ -77,6 +79,8 @@ export class SimMember {
   readonly #logDisk: SimDisk
   readonly #stateDisk: SimDisk
   readonly #origin: Origin
+  /** Its state before the first start, if it was restored from a snapshot. */
+  readonly #restored: Checkpoint | undefined
   #lives = 0
   #owner: Owner | undefined
   #test: TestServer | undefined
@@ -92,7 +96,13 @@ export class SimMember {
   /** The offset of its wall clock. */
   #wallOffMs: number | undefined = 0
 
-  constructor(env: Environment, number: number, id: MemberId, origin: Origin) {
+  constructor(
+    env: Environment,
+    number: number,
+    id: MemberId,
+    origin: Origin,
+    restored?: Checkpoint,
+  ) {
     const { world, plan } = env
     this.#env = env
     this.number = number
@@ -100,6 +110,7 @@ export class SimMember {
     this.name = `m${number}`
     this.peerUrl = peerUrlOf(number)
     this.#origin = origin
+    this.#restored = restored
     this.files = new SimFiles(plan.seed, this.name)
     this.#logDisk = new SimDisk(world, plan.seed, `log ${number}`, plan.logMs)
     this.#stateDisk = new SimDisk(world, plan.seed, `state ${number}`, plan.stateMs)
@@ -111,6 +122,10 @@ export class SimMember {
 
   get status(): RaftStatus | undefined {
     return this.#raw?.status()
+  }
+
+  get applier(): AppliedState | undefined {
+    return this.#test?.server.view.applier
   }
 
   get isRunning(): boolean {
@@ -387,7 +402,10 @@ export class SimMember {
       indexSavedFrom: plan.seed % 3 === 0 ? Infinity : 10,
       leaseCheckpointIntervalMs: plan.limits.leaseCheckpointMs,
       mayRest: plan.seed % 4 > 0,
-      auth: { ...DEFAULT_AUTH_SETTINGS, usesCertificateNames: plan.hasUsers },
+      auth: {
+        ...DEFAULT_AUTH_SETTINGS,
+        usesCertificateNames: plan.hasUsers || plan.profile === 'standby',
+      },
       rejoinAfterLoss: plan.faults.some(({ kind }) => kind === 'lose-disks'),
       clock: owner,
       random,
@@ -418,9 +436,16 @@ export class SimMember {
     )
     const onFatal = (error: Error): void => this.#onFatal(owner, error)
     const opened = await openStores({ log: LOG, state: STATE }, { onFatal, logger, files })
-    if (opened.ok) return opened.storage
+    if (opened.ok) return this.#withRestored(opened.storage)
     this.#notOpened(opened)
     return undefined
+  }
+
+  async #withRestored(storage: OpenedStorage): Promise<OpenedStorage> {
+    if (this.#restored === undefined || storage.recoveredCheckpoint !== undefined) return storage
+    const recoveredCheckpoint = encodeCheckpoint(this.#restored)
+    await storage.state.saveCheckpoint(recoveredCheckpoint)
+    return { ...storage, recoveredCheckpoint }
   }
 
   #notBooted(message: string): void {
@@ -527,6 +552,13 @@ export class SimMember {
     }
   }
 
+  /** A failed write or a damaged file may lose times, so such schedules are exempt. */
+  compareStamps(): void {
+    const { plan, invariants } = this.#env
+    if (plan.faults.some(({ kind }) => kind === 'disk-error' || kind === 'damage')) return
+    if (this.applier !== undefined) invariants.stamps.compare(this.name, this.applier)
+  }
+
   #notifyEnd(): void {
     const listeners = [...this.#endListeners]
     this.#endListeners.clear()
@@ -534,6 +566,7 @@ export class SimMember {
   }
 
   #end(state: 'down' | 'gone'): void {
+    this.compareStamps()
     this.state = this.#isAbandoned ? 'gone' : state
     this.#isPaused = false
     this.#isReceiving = false

@@ -3,7 +3,15 @@
 import type { MemberId } from '../../src/raft/types.ts'
 import type { FoundingMember, Origin } from '../../src/server/bootstrap/origin.ts'
 import type { Member as ClusterMember } from '../../src/server/apply/membership.ts'
+import {
+  initialCheckpoint,
+  withStandby,
+  type Checkpoint,
+} from '../../src/server/apply/checkpoint.ts'
 import { CLUSTER_ID } from '../server/support/member.ts'
+
+/** The only member of a standby's source. */
+export const SOURCE = { number: 99, id: memberId(99), clusterId: '00000000000000c2' } as const
 
 export function peerUrlOf(number: number): string {
   return `http://p:${number}`
@@ -36,6 +44,30 @@ function memberId(number: number): MemberId {
 
 export function foundedOrigin(id: MemberId, members: readonly FoundingMember[]): Origin {
   return { ok: true, type: 'founded', clusterId: CLUSTER_ID, memberId: id, members }
+}
+
+export function sourceOrigin(): Origin {
+  const { number, id, clusterId } = SOURCE
+  const members = [{ id, name: `m${number}`, peerUrls: [peerUrlOf(number)] }]
+  return { ok: true, type: 'founded', clusterId, memberId: id, members }
+}
+
+export function asMembers(all: readonly FoundingMember[]): ClusterMember[] {
+  return all.map((member) => ({ ...member, clientUrls: [], isLearner: false }))
+}
+
+/** Returns the checkpoint that `quorate standby --create` writes for a source that is still empty. */
+export function standbyCheckpoint(id: MemberId, all: readonly FoundingMember[]): Checkpoint {
+  const initial = initialCheckpoint(CLUSTER_ID, id)
+  const restored = {
+    ...initial,
+    appliedIndex: all.length,
+    appliedTerm: 1,
+    confState: { voters: all.map((member) => member.id), learners: [] },
+    membership: { ...initial.membership, members: asMembers(all) },
+    installed: true,
+  }
+  return withStandby(restored, { source: SOURCE.clusterId, attempt: 0, promotedIndex: 0 })
 }
 
 export function joinedOrigin(id: MemberId, members: readonly ClusterMember[]): Origin {

@@ -128,6 +128,12 @@ const DURATIONS_MS = [20_000, 60_000, 300_000, 300_000, 420_000, 600_000]
 const SEARCHED = 8
 /** The share of schedules that have users and permissions. */
 const AUTH_SHARE = 0.04
+/** Only later seeds choose a scenario, so that earlier ones keep their schedules. */
+const SCENARIOS_AFTER_SEED = 100_000
+const SCENARIO_SHARE = 0.1
+/** The commands poll, so idle time is not free. */
+const SCENARIO_DURATIONS_MS = [20_000, 20_000, 60_000]
+const SCENARIOS: readonly ProfileName[] = ['standby', 'undo']
 /** Most schedules use the production limit. */
 const MESSAGE_BYTES = [undefined, undefined, undefined, 1] as const
 const INFLIGHT_MESSAGES = [undefined, undefined, 1, 8] as const
@@ -149,15 +155,17 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   ) as Record<ProfileName, number>
   const usual = draws.weighted(shares)
   const drawn = new SeededRandom(seed, 'rights').chance(AUTH_SHARE) ? 'rights' : usual
-  const profileName = options.profile ?? drawn
+  const profileName = options.profile ?? scenarioOf(seed) ?? drawn
+  const hasScenario = SCENARIOS.includes(profileName)
   const profile: Profile = PROFILES[profileName]
-  const durationMs = options.durationMs ?? draws.pick(DURATIONS_MS)
+  const durationMs =
+    options.durationMs ?? draws.pick(hasScenario ? SCENARIO_DURATIONS_MS : DURATIONS_MS)
   const busy = busyTimes(seed, durationMs)
   const members = draws.pick(profile.members)
   const snapshotCount = draws.pick(profile.snapshotCounts)
   const keys = draws.pick([2, 5, 10])
-  const hasUsers = profileName === 'rights'
-  const quotaBytes = hasUsers ? 0 : quotaOf(seed, keys)
+  const hasUsers = profileName === 'rights' || (profileName === 'undo' && seed % 2 === 0)
+  const quotaBytes = hasUsers || hasScenario ? 0 : quotaOf(seed, keys)
   const faults = faultsOf(seed, profile, members, durationMs, busy)
   return {
     seed,
@@ -176,7 +184,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     limits: limitsOf(seed),
     quotaBytes,
     keys,
-    clients: clientsOf(seed, draws.between(2, 6), quotaBytes),
+    clients: clientsOf(seed, draws.between(2, 6), quotaBytes, !hasScenario),
     watchers: watchersOf(seed, draws.between(1, 4), keys),
     faults,
     lost: lostOf(seed, members, faults),
@@ -190,6 +198,12 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
       },
     }),
   }
+}
+
+function scenarioOf(seed: number): ProfileName | undefined {
+  const draws = new SeededRandom(seed, 'scenario')
+  const isChosen = seed > SCENARIOS_AFTER_SEED && draws.chance(SCENARIO_SHARE)
+  return isChosen ? draws.pick(SCENARIOS) : undefined
 }
 
 function limitsOf(seed: number): LimitsPlan {
@@ -253,7 +267,13 @@ function quotaOf(seed: number, keys: number): number {
   return (keys + OTHER_KEYS) * KEY_BYTES + draws.pick([500, 900, 2000])
 }
 
-function clientsOf(seed: number, count: number, quotaBytes: number): ClientPlan[] {
+/** A scenario compacts by itself, because its copy must not be overtaken. */
+function clientsOf(
+  seed: number,
+  count: number,
+  quotaBytes: number,
+  mayCompact: boolean,
+): ClientPlan[] {
   return Array.from({ length: count }, (_, i) => {
     const draws = new SeededRandom(seed, `client plan ${i}`)
     // Swarm testing: not every client uses every action.
@@ -261,6 +281,7 @@ function clientsOf(seed: number, count: number, quotaBytes: number): ClientPlan[
       ACTIONS.map((name) => [name, draws.chance(0.75) ? WEIGHTS[name] : 0]),
     ) as Record<Action, number>
     weights.put = Math.max(weights.put, 1)
+    if (!mayCompact) weights.compact = weights['delete-and-compact'] = 0
     if (quotaBytes > 0) weights['make-room'] = MAKE_ROOM
     return {
       number: i + 1,

@@ -18,12 +18,20 @@ import { Invariants, observeStateHashes } from './invariants.ts'
 import { GAIN_MS, isForEndurance, outliveLeaders } from './lease-endurance.ts'
 import { SimMember, type Environment } from './member.ts'
 import { SimNetwork } from './network.ts'
-import { foundedOrigin, founders, foundersBy } from './origin.ts'
+import {
+  asMembers,
+  foundedOrigin,
+  founders,
+  foundersBy,
+  joinedOrigin,
+  standbyCheckpoint,
+} from './origin.ts'
 import type { Plan } from './plan.ts'
 import { Recovery } from './recovery.ts'
 import { Permissions } from './permissions.ts'
 import { checkSpaceRecovery } from './space-recovery.ts'
 import { observeInside } from './rare-events.ts'
+import type { Scenario, ScenarioClass } from './scenarios/scenario.ts'
 import { Timeline } from './timeline.ts'
 import { installGlobals } from './virtual-globals.ts'
 import { SimWatcher } from './watcher.ts'
@@ -61,8 +69,27 @@ export interface RunResult {
 }
 
 export async function runPlan(plan: Plan): Promise<RunResult> {
-  const run = new Run(plan)
+  const run = new Run(plan, await scenarioOf(plan))
   return run.toEnd()
+}
+
+/** Loads the commands only for the profiles that need them. */
+async function scenarioOf({ profile }: Plan): Promise<ScenarioClass | undefined> {
+  if (profile === 'standby') return (await import('./scenarios/standby.ts')).StandbyScenario
+  return profile === 'undo' ? (await import('./scenarios/undo.ts')).UndoScenario : undefined
+}
+
+/** A standby's first member is restored, and the others join it, unless it may be lost for good. */
+function firstMembers(env: Environment): SimMember[] {
+  const { members, messageBytes, profile, lost } = env.plan
+  const all = founders(members)
+  return all.map(({ id }, i) => {
+    if (profile !== 'standby') {
+      return new SimMember(env, i + 1, id, foundedOrigin(id, foundersBy(id, all, messageBytes)))
+    }
+    const restored = i === 0 || lost !== undefined ? standbyCheckpoint(id, all) : undefined
+    return new SimMember(env, i + 1, id, joinedOrigin(id, asMembers(all)), restored)
+  })
 }
 
 class Run {
@@ -76,13 +103,14 @@ class Run {
   readonly #faults: Faults
   readonly #watchers: SimWatcher[]
   readonly #recorder: Recorder
+  readonly #scenario: Scenario | undefined
   readonly #problems: Problem[] = []
   #clients: SimClient[] = []
   #finals: FinalState[] = []
   #healthyFrom: number | undefined
   #abort: () => void = () => undefined
 
-  constructor(plan: Plan) {
+  constructor(plan: Plan, Scenario: ScenarioClass | undefined) {
     this.#plan = plan
     const world = new World(plan.seed)
     this.#world = world
@@ -101,14 +129,10 @@ class Run {
       report,
     }
     this.#recorder = new Recorder(this.#env)
-    const all = founders(plan.members)
     this.#context = {
       env: this.#env,
       recorder: this.#recorder,
-      members: all.map(({ id }, i) => {
-        const origin = foundedOrigin(id, foundersBy(id, all, plan.messageBytes))
-        return new SimMember(this.#env, i + 1, id, origin)
-      }),
+      members: firstMembers(this.#env),
       isOver: false,
       isHealthy: false,
       highestRevision: 1,
@@ -119,6 +143,7 @@ class Run {
     }
     this.#faults = new Faults(this.#context)
     this.#watchers = this.#newWatchers()
+    this.#scenario = Scenario && new Scenario(this.#context, () => this.#history())
   }
 
   async toEnd(): Promise<RunResult> {
@@ -175,7 +200,9 @@ class Run {
     const world = this.#world
     for (const member of members) member.start()
     this.#faults.plan(this.#plan.faults)
-    const clients = this.#plan.clients.map((plan) => new SimClient(this.#context, plan))
+    this.#scenario?.start()
+    const context = this.#scenario?.clientContext ?? this.#context
+    const clients = this.#plan.clients.map((plan) => new SimClient(context, plan))
     this.#clients = clients
     const busy = [...clients, ...this.#watchers].map((one) => one.run())
     if (this.#plan.hasUsers) void new Permissions(this.#context).run()
@@ -185,6 +212,7 @@ class Run {
     const recovery = new Recovery(this.#context, this.#faults, this.#watchers)
     if (!(await recovery.settle())) return
     this.#timeline.add('world', 'the cluster has recovered')
+    if (this.#scenario !== undefined) await this.#scenario.finish()
     this.#healthyFrom = world.nowMs
     this.#context.isHealthy = true
     await world.sleep(HEALTHY_MS)
@@ -200,6 +228,7 @@ class Run {
     await world.sleep(IN_FLIGHT_MS)
     this.#context.isOver = true
     this.#finals = await new FinalStates(this.#env).collect(recovery.activeMembers())
+    this.#scenario?.check(this.#finals)
   }
 
   async #endLeases(): Promise<void> {
@@ -234,8 +263,9 @@ class Run {
 
   #judge(): RunResult {
     const history = this.#history()
-    const isWhole = this.#problems.length === 0 && this.#finals.length > 0
-    const violations = [...this.#check(history, isWhole)]
+    const judged = this.#scenario?.checkablePart(history) ?? history
+    const isWhole = this.#problems.length === 0 && judged.finals.length > 0
+    const violations = [...this.#check(judged, isWhole)]
     for (const { kind, sentence } of violations) this.#problems.push({ kind, sentence })
     this.#countEffects(history)
     const { operations, watches, finals } = history
@@ -248,7 +278,7 @@ class Run {
       problems: this.#problems,
       census: this.#census.counts,
       timeline: this.#timeline.last(40),
-      story: violations.length === 0 ? '' : reportOf(history, violations),
+      story: violations.length === 0 ? '' : reportOf(judged, violations),
       history,
       rounds: this.#clients.map(({ number, done }) => ({ client: number, rounds: done })),
     }

@@ -86,6 +86,15 @@ describe('a schedule', () => {
     expect(planOf(6)).not.toEqual({ ...planOf(5), seed: 6 })
   })
 
+  test('runs a standby or reverts only if its seed is above 100,000', () => {
+    const profilesFrom = (from: number): string[] =>
+      Array.from({ length: 100 }, (_, i) => planOf(from + i, { durationMs: 1000 }).profile)
+    for (const profile of ['standby', 'undo']) {
+      expect(profilesFrom(99_901)).not.toContain(profile)
+      expect(profilesFrom(100_001)).toContain(profile)
+    }
+  })
+
   test('stays busy for less than a minute, even if it lasts many minutes', () => {
     for (let seed = 1; seed < 100; seed++) {
       const { busy } = planOf(seed, { durationMs: 600_000 })

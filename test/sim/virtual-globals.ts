@@ -3,6 +3,8 @@
  * The product looks up the globals on each call, so it needs no changes.
  */
 
+import { syncBuiltinESMExports } from 'node:module'
+import timers from 'node:timers/promises'
 import type { Owner, Step, World } from './world.ts'
 
 class VirtualTimer {
@@ -48,6 +50,28 @@ class VirtualTimer {
 
 type Callback = (...args: unknown[]) => void
 
+/** Replaces `setTimeout` of `node:timers/promises`, which the commands use. */
+function elapse(
+  ms = 1,
+  _value?: unknown,
+  { signal }: { signal?: AbortSignal } = {},
+): Promise<void> {
+  return new Promise((resolve, reject) => {
+    signal?.throwIfAborted()
+    const abort = (): void => reject(signal?.reason as Error)
+    signal?.addEventListener('abort', abort)
+    setTimeout(() => {
+      signal?.removeEventListener('abort', abort)
+      resolve()
+    }, ms)
+  })
+}
+
+function setElapse(replacement: unknown): void {
+  Object.assign(timers, { setTimeout: replacement })
+  syncBuiltinESMExports()
+}
+
 /** Returns a function that restores the globals. */
 export function installGlobals(world: World): () => void {
   const names = [
@@ -77,6 +101,8 @@ export function installGlobals(world: World): () => void {
     if (isStep(step)) step.isForgotten = true
     else real.clearImmediate(step as NodeJS.Immediate)
   }
+  const { setTimeout: realElapse } = timers
+  setElapse(elapse)
   const onError = (error: unknown): void => world.onError(world.current, error)
   const listeners = (['unhandledRejection', 'uncaughtException'] as const).map((event) => {
     const others = process.listeners(event as 'uncaughtException')
@@ -86,6 +112,7 @@ export function installGlobals(world: World): () => void {
   })
   return () => {
     names.forEach((name, i) => (target[name] = before[i]))
+    setElapse(realElapse)
     for (const { event, others } of listeners) {
       process.removeListener(event, onError)
       for (const other of others) process.on(event as 'uncaughtException', other)

@@ -308,6 +308,7 @@ export function failureOf(message: string): Failure | undefined {
   if (message === 'election: no leader') return 'no-leader'
   if (message === 'election: not leader') return 'not-leader'
   if (message.includes('rpc not supported for learner')) return 'refused'
+  if (message.includes('read-only standby')) return 'refused'
   if (message.includes('too many requests')) return 'refused'
   if (/permission denied|user name not found/.test(message)) return 'refused'
   return undefined

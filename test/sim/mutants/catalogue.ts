@@ -9,6 +9,7 @@ import { ELECTION_MUTANTS } from './election-mutants.ts'
 import { RAFT_MUTANTS } from './raft-mutants.ts'
 import { READ_MUTANTS } from './read-mutants.ts'
 import { PERMISSION_MUTANTS } from './permission-mutants.ts'
+import { SCENARIO_MUTANTS } from './scenario-mutants.ts'
 import { STORAGE_MUTANTS } from './storage-mutants.ts'
 import { WATCH_MUTANTS } from './watch-mutants.ts'
 
@@ -23,4 +24,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...ELECTION_MUTANTS,
   ...MEMBER_MUTANTS,
   ...PERMISSION_MUTANTS,
+  ...SCENARIO_MUTANTS,
 ]

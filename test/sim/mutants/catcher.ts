@@ -9,6 +9,8 @@ const GROUPS: readonly (readonly [RegExp, string])[] = [
   [/^lease-/, 'lease'],
   [/^lock-/, 'lock'],
   [/^election-/, 'election'],
+  [/^standby-/, 'standby'],
+  [/^(revert|feed)-/, 'undo'],
   [/^space-/, 'space'],
   [/^serializable-/, 'local reads'],
   [/^not-live$/, 'liveness'],
