@@ -98,6 +98,7 @@ function Changes({
   wanted.current = filter.toLowerCase()
   /** The arrival times of the latest changes, whether they match the filter or not. */
   const arrivals = useRef<readonly Arrival[]>([])
+  const startTime = useRef(serverTime())
 
   useEffect(
     () =>
@@ -144,7 +145,7 @@ function Changes({
         <span class="quiet">
           {isPaused.value
             ? t('unseen', { count: heldCount.value })
-            : t('rate', { rate: rateOf(arrivals.current, clock.value) })}
+            : t('rate', { rate: rateOf(arrivals.current, startTime.current, clock.value) })}
         </span>
       </p>
       <Problem error={isSilence(error.value) ? undefined : error.value} />
@@ -178,7 +179,10 @@ function matches({ name, text }: Line, wanted: string): boolean {
   return `${name}\n${text}`.toLowerCase().includes(wanted)
 }
 
-function rateOf(arrivals: readonly Arrival[], nowMs: number): number {
+function rateOf(arrivals: readonly Arrival[], startMs: number, tickMs: number): number {
+  const nowMs = Math.max(tickMs, arrivals.at(-1)?.time ?? 0)
   const recent = arrivals.filter(({ time }) => time >= nowMs - RATE_MS)
-  return Math.round((recent.reduce((sum, { count }) => sum + count, 0) * 1000) / RATE_MS)
+  // A page that has just opened has watched for less than the whole period.
+  const periodMs = Math.min(RATE_MS, Math.max(1000, nowMs - startMs))
+  return Math.round((recent.reduce((sum, { count }) => sum + count, 0) * 1000) / periodMs)
 }
