@@ -15,7 +15,7 @@ const FIRST_LEASE = 1_000_000
 const TTL_S = 9
 const TIMEOUT_MS = 1500
 
-export interface OldOffice {
+export interface CutOffTransfer {
   readonly context: ClientContext
   readonly changes: Changes
   readonly atMs: number
@@ -24,8 +24,8 @@ export interface OldOffice {
   readonly wait: (ms: number) => Promise<void>
 }
 
-export async function transferWhileCutOff(office: OldOffice): Promise<void> {
-  const { context, changes, atMs, forMs, cutOff, wait } = office
+export async function transferWhileCutOff(transfer: CutOffTransfer): Promise<void> {
+  const { context, changes, atMs, forMs, cutOff, wait } = transfer
   const { env, recorder, members } = context
   const draws = new SeededRandom(env.plan.seed, `office ${atMs}`)
   const lease = BigInt(FIRST_LEASE + atMs)
