@@ -7,6 +7,7 @@ import { Alarms } from '../../src/server/apply/alarms.ts'
 import type { MemberView } from '../../src/server/member-view.ts'
 import { HttpApi } from '../../src/gateway/http-api.ts'
 import { Membership } from '../../src/server/apply/membership.ts'
+import { Standby } from '../../src/server/apply/standby.ts'
 import { Metrics } from '../../src/server/monitoring/metrics.ts'
 import type { ReadOutcome } from '../../src/server/consensus/read-index.ts'
 import { recordingLogger } from '../server/support/doubles.ts'
@@ -21,6 +22,7 @@ interface Answer {
 class FakeMember {
   readonly alarms = new Alarms()
   readonly membership = new Membership('c1')
+  readonly standby = new Standby(undefined)
   readonly metrics = new Metrics()
   readonly logger = recordingLogger()
   leader = 'a1'
@@ -31,7 +33,7 @@ class FakeMember {
   readonly #api: HttpApi
 
   constructor() {
-    const applier = { alarms: this.alarms, membership: this.membership }
+    const applier = { alarms: this.alarms, membership: this.membership, standby: this.standby }
     Object.defineProperty(applier, 'isLearner', { get: () => this.isLearner })
     const raftNode = { status: () => this.raft }
     Object.defineProperty(raftNode, 'leader', { get: () => this.leader })
@@ -106,6 +108,12 @@ test("/debug/vars reports Raft's status under etcd's names", async () => {
 })
 
 describe('/health', () => {
+  test('a standby is healthy, and says that it is one', async () => {
+    fake.standby.state = { source: '00000000000000c2', attempt: 0, promotedIndex: 0 }
+    const body = '{"health":"true","reason":"","standby":true}'
+    expect(await fake.brief('/health')).toEqual([200, body])
+  })
+
   test('a member is healthy with a leader, a successful read and no alarm', async () => {
     expect(await fake.brief('/health')).toEqual(HEALTHY)
     expect(fake.reads).toBe(1)
