@@ -23,7 +23,7 @@ export interface Call {
   readonly requests: readonly Fields[]
 }
 
-/** The methods of etcd's API and of a standby, by path. */
+/** The methods of etcd's API and of our own, by path. */
 export const RPCS: ReadonlyMap<string, protobuf.Method> = rpcsOf(loadProto())
 
 /** Every batch starts with these leases and keys. */
@@ -149,7 +149,7 @@ function mostly<Item>(usual: fc.Arbitrary<Item>, rare: fc.Arbitrary<Item>): fc.A
 }
 
 function rpcsOf(root: protobuf.Root): Map<string, protobuf.Method> {
-  const services = ['etcdserverpb', 'v3lockpb', 'v3electionpb', 'standbypb']
+  const services = ['etcdserverpb', 'v3lockpb', 'v3electionpb', 'standbypb', 'historypb']
     .flatMap((name) => (root.lookup(name) as protobuf.Namespace).nestedArray)
     .filter((nested) => nested instanceof protobuf.Service)
   return new Map(
