@@ -6,6 +6,7 @@ import { useEffect, useRef } from 'preact/hooks'
 import { isDark } from '../frame/preferences.ts'
 import { language } from '../language.ts'
 import { useLoaded } from '../loaded.ts'
+import { Loading } from '../ui/loading.tsx'
 import { Problem } from '../ui/problem.tsx'
 import { Clock } from '../ui/time.tsx'
 import type * as Plots from './plot.ts'
@@ -52,6 +53,7 @@ export function Chart({ title, help, format, values, times }: ChartProps): JSX.E
         <p class="quiet">{help}</p>
       </figcaption>
       <Problem error={error.value} />
+      {library.value === undefined && error.value === undefined && <Loading />}
       <div ref={box} class="plot" role="img" aria-label={title} />
     </figure>
   )

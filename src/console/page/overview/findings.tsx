@@ -19,13 +19,14 @@ export function Findings(): JSX.Element {
   const health = useComputed(() => member.value && healthOf(member.value).text)
   useEffect(() => health.subscribe(pollNow), [])
   const { findings = [], unchecked = [] } = polled.response ?? {}
+  const isWell = useComputed(() => member.value && healthOf(member.value).level === 'good').value
   return (
     <>
       <PollStatus of={polled} />
       {findings.map((finding) => (
         <Row key={finding.problem} finding={finding} />
       ))}
-      {polled.response && (
+      {polled.response && (isWell === true || findings.length > 0) && (
         <details class="unchecked quiet">
           <summary>
             {t(findings.length === 0 ? 'noFindings' : 'findings', { count: findings.length })}
