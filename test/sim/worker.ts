@@ -1,4 +1,4 @@
-/** A worker process that runs the schedules it is sent, one at a time. */
+/** The job of a worker process: one schedule, by its seed. */
 
 import { planOf, type PlanOptions } from './plan.ts'
 import { runPlan, type RunResult } from './run.ts'
@@ -11,11 +11,7 @@ export interface Job {
 /** `cpuMs` is this process's CPU time, which does not depend on the machine's load. */
 export type JobResult = Omit<RunResult, 'history'> & { readonly cpuMs: number }
 
-if (process.send !== undefined) {
-  process.on('message', (job: Job) => {
-    void runJob(job).then((result) => process.send?.(result))
-  })
-}
+export const WORKER = new URL(import.meta.url)
 
 export async function runJob({ seed, options }: Job): Promise<JobResult> {
   const start = process.cpuUsage()

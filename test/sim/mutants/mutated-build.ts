@@ -1,4 +1,4 @@
-/** A mutated build of the simulator. It is made of hard links to the real build, next to it. */
+/** A mutated copy of the running build. It is made of hard links to that build, next to it. */
 
 import { spawnSync } from 'node:child_process'
 import { linkSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -7,13 +7,13 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { patchesOf, type Mutant } from './mutant.ts'
 import { applyPatch, type Patch } from './patch.ts'
 
-/** `dist-bench/sim`, which contains the compiled form of this file. */
+/** The folder in `dist-bench` that contains the compiled form of this file. */
 const build = fileURLToPath(new URL('../../../', import.meta.url))
 const root = path.resolve(build, '../..')
 
 export interface MutatedBuild {
-  /** The module that runs schedules. */
-  readonly worker: URL
+  /** Returns the copy of a module of the running build. */
+  readonly locate: (module: URL) => URL
   readonly remove: () => void
 }
 
@@ -28,7 +28,9 @@ export function mutatedBuild(mutant: Mutant): MutatedBuild {
     remove()
     throw error
   }
-  return { worker: pathToFileURL(path.join(folder, 'test/sim/worker.js')), remove }
+  const locate = (module: URL): URL =>
+    pathToFileURL(path.join(folder, path.relative(build, fileURLToPath(module))))
+  return { locate, remove }
 }
 
 function link(from: string, to: string): void {

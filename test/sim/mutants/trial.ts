@@ -3,16 +3,13 @@
  * mutant does not count.
  */
 
-import { fork, type ChildProcess } from 'node:child_process'
 import type { PlanOptions } from '../plan.ts'
 import type { Problem } from '../run.ts'
-import type { Job, JobResult } from '../worker.ts'
+import { Runner } from '../runner.ts'
+import { runJob, WORKER, type Job, type JobResult } from '../worker.ts'
 import { catcherOf } from './catcher.ts'
 import type { Mutant } from './mutant.ts'
-import { mutatedBuild } from './mutated-build.ts'
 
-/** A schedule that takes this long is considered hung. */
-const PATIENCE_MS = 180_000
 const DURATION_MS = 15_000
 
 export type Outcome =
@@ -34,8 +31,7 @@ export interface TrialOptions {
 }
 
 export async function tryMutant(mutant: Mutant, options: TrialOptions): Promise<Outcome> {
-  const { worker, remove } = mutatedBuild(mutant)
-  let mutated = start(worker)
+  const mutated = new Runner(WORKER, runJob, { mutant })
   const plan: PlanOptions = {
     durationMs: DURATION_MS,
     ...(mutant.profile !== undefined && { profile: mutant.profile }),
@@ -52,9 +48,8 @@ export async function tryMutant(mutant: Mutant, options: TrialOptions): Promise<
         throw new Error(`${mutant.name} fails to start: ${problem.sentence}`)
       }
       if (await failsAnyway(job, problem)) {
-        // The worker may still be running the schedule, and a process can hold only one world.
-        mutated.kill('SIGKILL')
-        mutated = start(worker)
+        // The aborted schedule may have left work behind.
+        mutated.restart()
         continue
       }
       const by = catcherOf(problem)
@@ -63,8 +58,7 @@ export async function tryMutant(mutant: Mutant, options: TrialOptions): Promise<
     }
     return { type: 'survived', schedules: seeds.length }
   } finally {
-    mutated.kill('SIGKILL')
-    remove()
+    mutated.close()
   }
 }
 
@@ -73,16 +67,11 @@ function seedsOf({ from, knownSeed, schedulesMax }: TrialOptions): number[] {
   return knownSeed === undefined ? seeds : [...new Set([knownSeed, ...seeds])]
 }
 
-function start(worker: URL): ChildProcess {
-  const stdio = ['ignore', 'ignore', 'ignore', 'ipc'] as const
-  return fork(worker, { serialization: 'advanced', stdio: [...stdio] })
-}
-
 /** Returns whether the schedule fails in the same way without the mutant. */
 async function failsAnyway(job: Job, { kind }: Problem): Promise<boolean> {
-  const plain = start(new URL('../worker.js', import.meta.url))
+  const plain = new Runner(WORKER, runJob)
   const { problems } = await runIn(plain, job)
-  plain.kill('SIGKILL')
+  plain.close()
   return problems.some((problem) => problem.kind === kind)
 }
 
@@ -91,23 +80,11 @@ interface Verdict {
   readonly profile: string
 }
 
-function runIn(child: ChildProcess, job: Job): Promise<Verdict> {
-  return new Promise((resolve) => {
-    const end = (verdict: Verdict): void => {
-      clearTimeout(timer)
-      child.off('message', onMessage)
-      child.off('exit', onExit)
-      resolve(verdict)
-    }
-    const fail = (kind: string, sentence: string): void =>
-      end({ problems: [{ kind, sentence }], profile: job.options.profile ?? 'any' })
-    const onMessage = ({ problems, plan }: JobResult): void =>
-      end({ problems, profile: plan.profile })
-    const onExit = (code: number | null): void =>
-      fail('process-ended', `the simulator exited with code ${code}`)
-    const timer = setTimeout(() => fail('hangs', 'the schedule did not finish'), PATIENCE_MS)
-    child.on('message', onMessage)
-    child.on('exit', onExit)
-    child.send(job)
-  })
+async function runIn(runner: Runner<Job, JobResult>, job: Job): Promise<Verdict> {
+  const ending = await runner.run(job)
+  if (ending.type === 'done') {
+    return { problems: ending.output.problems, profile: ending.output.plan.profile }
+  }
+  const problem = { kind: ending.type, sentence: ending.sentence }
+  return { problems: [problem], profile: job.options.profile ?? 'any' }
 }
