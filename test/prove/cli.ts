@@ -4,8 +4,9 @@ import { mkdirSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { Command, InvalidArgumentError } from 'commander'
 import { holds, tally, type Options, type Part, type Proof, type Verdict } from './proof.ts'
+import { ROBUSTNESS } from './robustness/robustness.ts'
 
-const PROOFS: readonly Proof[] = []
+const PROOFS: readonly Proof[] = [ROBUSTNESS]
 
 const REPORTS = 'dist-bench/proofs'
 const EXIT_FAILED = 1

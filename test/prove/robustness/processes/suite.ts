@@ -1,0 +1,52 @@
+/** Builds etcd's robustness suite, with our Go files added to the downloaded copy. */
+
+import { createHash } from 'node:crypto'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { cached, go } from '../../downloads.ts'
+import { copyEtcdTests, ETCD_RELEASE } from '../../etcd-sources.ts'
+
+const OURS = 'test/prove/robustness/processes/go'
+/** Paths in both our folder and the suite's. */
+const ADDED = ['report/journal.go', 'failpoint/choice.go', 'control/main.go']
+/** The two calls that lead to the added files. */
+const EDITS = [
+  ['report/wal.go', ':= ReadWAL(lg, dir)', ':= readJournalOrWAL(lg, dir)'],
+  [
+    'failpoint/failpoint.go',
+    'availableFailpoints[rand.Int()%len(availableFailpoints)]',
+    'leastRun(availableFailpoints, rand.Int())',
+  ],
+] as const
+
+export interface Suite {
+  readonly program: string
+  /** The working directory, from which the suite finds its certificates. */
+  readonly folder: string
+  /** The real etcd, with an empty list of failpoints. */
+  readonly etcd: string
+}
+
+function suiteIn(root: string): Suite {
+  const folder = join(root, 'tests/robustness')
+  return { program: join(root, 'robustness.test'), folder, etcd: join(root, 'etcd') }
+}
+
+function build(root: string): void {
+  const { program, folder, etcd } = suiteIn(root)
+  copyEtcdTests(join(root, 'tests'))
+  for (const file of ADDED) cpSync(join(OURS, file), join(folder, file))
+  for (const [file, before, after] of EDITS) {
+    const source = readFileSync(join(folder, file), 'utf8')
+    if (!source.includes(before)) throw new Error(`etcd's ${file} does not contain "${before}"`)
+    writeFileSync(join(folder, file), source.replace(before, after))
+  }
+  go(folder, 'test', '-c', '-vet=off', '-ldflags=-s -w', '-o', program, '.')
+  go(folder, 'build', '-ldflags=-s -w', '-o', etcd, './control')
+}
+
+export function builtSuite(): Suite {
+  const changes = [...ADDED.map((file) => readFileSync(join(OURS, file), 'utf8')), ...EDITS]
+  const digest = createHash('sha256').update(changes.join()).digest('hex').slice(0, 8)
+  return suiteIn(cached(`robustness-suite-${ETCD_RELEASE}-${digest}`, build))
+}

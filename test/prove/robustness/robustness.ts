@@ -1,0 +1,11 @@
+/** etcd's robustness suite, and its checkers. */
+
+import { findGo } from '../../support/go.ts'
+import type { Proof } from '../proof.ts'
+import { PROCESS_PARTS } from './processes/processes.ts'
+
+export const ROBUSTNESS: Proof = {
+  name: 'robustness',
+  needs: () => [findGo()],
+  parts: [...PROCESS_PARTS],
+}
