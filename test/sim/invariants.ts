@@ -62,6 +62,8 @@ export class Invariants {
   readonly rules: RaftRules
   readonly stamps: StampRules
   readonly moments = new Moments()
+  /** The first entry that any member applied at each index. */
+  readonly committedEntries = new Map<number, Entry>()
   #committedIndex = 0
   /** The highest commit index that any member knew in each term. */
   readonly #committedIn = new Map<number, number>()
@@ -258,6 +260,7 @@ export class Invariants {
       'committed-differs',
       `committed entry ${entry.index}`,
     )
+    if (!this.committedEntries.has(entry.index)) this.committedEntries.set(entry.index, entry)
     this.#committedIndex = Math.max(this.#committedIndex, entry.index)
     this.#committedIn.set(term, Math.max(this.#committedIn.get(term) ?? 0, entry.index))
   }

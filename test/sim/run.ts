@@ -68,8 +68,19 @@ export interface RunResult {
   readonly rounds: readonly { readonly client: number; readonly rounds: readonly number[] }[]
 }
 
-export async function runPlan(plan: Plan): Promise<RunResult> {
-  const run = new Run(plan, await scenarioOf(plan))
+/** Options for a schedule that another project's checker judges. */
+export interface RunOptions {
+  /** Selects the problems that do not end the run. They are still listed in its result. */
+  readonly ignores?: (kind: string) => boolean
+  /**
+   * Starts more clients, and returns a function that is called once the cluster has recovered. The
+   * run ends with that call, and its history is not checked.
+   */
+  readonly workload?: (context: ClientContext) => () => Promise<void>
+}
+
+export async function runPlan(plan: Plan, options: RunOptions = {}): Promise<RunResult> {
+  const run = new Run(plan, await scenarioOf(plan), options)
   return run.toEnd()
 }
 
@@ -94,6 +105,7 @@ function firstMembers(env: Environment): SimMember[] {
 
 class Run {
   readonly #plan: Plan
+  readonly #options: RunOptions
   readonly #world: World
   readonly #census = new Census()
   readonly #timeline: Timeline
@@ -110,8 +122,9 @@ class Run {
   #healthyFrom: number | undefined
   #abort: () => void = () => undefined
 
-  constructor(plan: Plan, Scenario: ScenarioClass | undefined) {
+  constructor(plan: Plan, Scenario: ScenarioClass | undefined, options: RunOptions) {
     this.#plan = plan
+    this.#options = options
     const world = new World(plan.seed)
     this.#world = world
     this.#timeline = new Timeline(world, this.#census)
@@ -206,12 +219,17 @@ class Run {
     this.#clients = clients
     const busy = [...clients, ...this.#watchers].map((one) => one.run())
     if (this.#plan.hasUsers) void new Permissions(this.#context).run()
+    const finishWorkload = this.#options.workload?.(this.#context)
     await world.sleep(this.#plan.durationMs)
     this.#timeline.add('world', 'everything is healed')
     this.#faults.heal()
     const recovery = new Recovery(this.#context, this.#faults, this.#watchers)
     if (!(await recovery.settle())) return
     this.#timeline.add('world', 'the cluster has recovered')
+    if (finishWorkload !== undefined) {
+      for (const watcher of this.#watchers) watcher.readAtFullSpeed()
+      return finishWorkload()
+    }
     if (this.#scenario !== undefined) await this.#scenario.finish()
     this.#healthyFrom = world.nowMs
     this.#context.isHealthy = true
@@ -248,7 +266,7 @@ class Run {
   #report(kind: string, sentence: string): void {
     this.#problems.push({ kind, sentence })
     this.#timeline.add('world', `${kind}: ${sentence}`)
-    this.#abort()
+    if (this.#options.ignores?.(kind) !== true) this.#abort()
   }
 
   #history(): History {
@@ -265,7 +283,7 @@ class Run {
     const history = this.#history()
     const judged = this.#scenario?.checkablePart(history) ?? history
     const isWhole = this.#problems.length === 0 && judged.finals.length > 0
-    const violations = [...this.#check(judged, isWhole)]
+    const violations = this.#options.workload === undefined ? this.#check(judged, isWhole) : []
     for (const { kind, sentence } of violations) this.#problems.push({ kind, sentence })
     this.#countEffects(history)
     const { operations, watches, finals } = history
