@@ -3,9 +3,9 @@
 import { readFileSync } from 'node:fs'
 
 /** The release whose behaviour is followed; clients and tools read it as the server's version. */
-export const ETCD_VERSION = '3.6.14'
-export const CLUSTER_VERSION = '3.6.0'
-export const STORAGE_VERSION = '3.6.0'
+export const ETCD_VERSION = '3.7.4'
+export const CLUSTER_VERSION = '3.7.0'
+export const STORAGE_VERSION = '3.7.0'
 
 /** The version in package.json, which is two folders up from the source and from the build. */
 export function packageVersion(): string {

@@ -400,7 +400,7 @@ describe('health and status', () => {
   test('status prints a line, a table or JSON', async () => {
     const line = await ask('status', '--cluster')
     expect(line.stdout).toMatch(
-      /^http\S+, [0-9a-f]+, 3\.\d+\.\d+, 3\.6\.0, \d\S* k?B, .*, true, false, \d/,
+      /^http\S+, [0-9a-f]+, 3\.\d+\.\d+, 3\.7\.0, \d\S* k?B, .*, true, false, \d/,
     )
     const { stdout } = await ask('status', '-w', 'table')
     expect(

@@ -126,7 +126,6 @@ describe('flags of etcd that have no effect here', () => {
   test.each([
     'max-snapshots',
     'socket-reuse-port',
-    'feature-gates',
     'discovery',
     'discovery-proxy',
     'v2-deprecation',
@@ -151,7 +150,7 @@ describe('--version', () => {
 
   test("prints etcd's four lines, then our own", () => {
     expect(text('--version').split('\n')).toEqual([
-      'etcd Version: 3.6.14',
+      'etcd Version: 3.7.4',
       expect.stringMatching(/^Git SHA: .+/),
       expect.stringMatching(/^Go Version: .+/),
       expect.stringMatching(/^Go OS\/Arch: \w+\/\w+$/),

@@ -272,11 +272,11 @@ describe('the other paths', () => {
     const version = async (): Promise<Record<string, string>> =>
       JSON.parse((await fake.request('/version')).body) as Record<string, string>
     expect(await version()).toMatchObject({ etcdcluster: 'not_decided' })
-    fake.membership.setClusterVersion('3.6.0')
+    fake.membership.setClusterVersion('3.7.0')
     expect(await version()).toEqual({
-      etcdserver: expect.stringMatching(/^3\.6\.\d+$/) as unknown,
-      etcdcluster: '3.6.0',
-      storage: '3.6.0',
+      etcdserver: expect.stringMatching(/^3\.7\.\d+$/) as unknown,
+      etcdcluster: '3.7.0',
+      storage: '3.7.0',
     })
   })
 

@@ -102,9 +102,9 @@ describe('the HTTP side of the client port', () => {
     const [status, body] = await request('/version')
     expect(status).toBe(200)
     expect(JSON.parse(body)).toEqual({
-      etcdserver: expect.stringMatching(/^3\.6\.\d+$/),
-      etcdcluster: '3.6.0',
-      storage: '3.6.0',
+      etcdserver: expect.stringMatching(/^3\.7\.\d+$/),
+      etcdcluster: '3.7.0',
+      storage: '3.7.0',
     })
   })
 

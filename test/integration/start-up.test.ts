@@ -20,7 +20,7 @@ describe('the command line', () => {
   it('--version prints an etcd version first, on standard output', async () => {
     const { result, child } = await bed.runQuorate(['--version'])
     expect(result.code).toBe(0)
-    expect(child.stdout.toString()).toMatch(/^etcd Version: 3\.6\.\d+\n/)
+    expect(child.stdout.toString()).toMatch(/^etcd Version: 3\.7\.\d+\n/)
   })
 
   it('reports a Node that is too old in one sentence', async () => {

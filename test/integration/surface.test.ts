@@ -140,11 +140,11 @@ describe('one member as a gRPC client sees it', () => {
   it('Status reports the version, sizes, leader, indexes and quota', async () => {
     const status = await client.ok('Maintenance.Status', {})
     expect(status).toMatchObject({
-      version: expect.stringMatching(/^3\.6\.\d+$/),
+      version: expect.stringMatching(/^3\.7\.\d+$/),
       leader: MEMBER_ID,
       errors: [],
       isLearner: false,
-      storageVersion: '3.6.0',
+      storageVersion: '3.7.0',
       dbSizeQuota: '2147483648',
       downgradeInfo: { enabled: false, targetVersion: '' },
     })

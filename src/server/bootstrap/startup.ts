@@ -121,7 +121,7 @@ export class Startup {
     )
   }
 
-  /** Publishes this member's name and URLs, and the cluster version if it is not set yet. */
+  /** Publishes this member's name and URLs, and the cluster version if it is unset or older. */
   async publish(): Promise<void> {
     const { logger, applier, raftNode } = this.#ports
     const { name, advertiseClientUrls } = this.#options
@@ -132,7 +132,7 @@ export class Startup {
       case: 'memberAttributes',
       value: { memberId, name, clientUrls },
     })
-    if (membership.clusterVersion === '') {
+    if (minorOf(membership.clusterVersion) < minorOf(CLUSTER_VERSION)) {
       const value = { version: CLUSTER_VERSION }
       await this.#proposeUntilApplied({ case: 'clusterVersion', value })
     }
@@ -177,4 +177,9 @@ export class Startup {
       await delay(this.#options.heartbeatIntervalMs)
     }
   }
+}
+
+/** Returns 0 for a version that is not set. */
+function minorOf(version: string): number {
+  return Number(version.split('.')[1] ?? 0)
 }
