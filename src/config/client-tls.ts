@@ -16,6 +16,9 @@ const FLAGS: TlsFlags = {
   clientCertAuth: 'client-cert-auth',
 }
 
+const NO_METRICS_TLS =
+  'client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url'
+
 /** `readFile` throws on failure. */
 export function clientTlsOf(
   settings: Settings,
@@ -39,6 +42,8 @@ export function clientTlsOf(
   const selfSigned = settings['auto-tls']
     ? selfSignedIn(dataDirectory, 'client', urls, settings)
     : undefined
+  const hasCertificate = selfSigned !== undefined || tls.certFile !== '' || tls.keyFile !== ''
+  if (metricsUrls.length > 0 && !hasCertificate) return { ok: false, message: NO_METRICS_TLS }
   return listeningTlsOf(urls, tls, FLAGS, selfSigned, readFile)
 }
 

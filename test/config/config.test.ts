@@ -768,7 +768,7 @@ peer-transport-security:
     const { config: settings, warnings } = run([monitored, ...pair], {}, files)
     expect(settings.clientTls).toMatchObject({ certFile: 'cert.pem' })
     expect(warnings).toHaveLength(1) // because the client URL uses http
-    expect(failure([monitored], {}, files)).toContain('must be provided for client url https')
+    expect(failure([monitored], {}, files)).toContain('must be provided for metrics secure url')
   })
 })
 

@@ -18,7 +18,9 @@ afterAll(() => bed.cleanUp())
 test('an https metrics URL without a client certificate prevents the start', async () => {
   const { result, child } = await bed.runQuorate(['--listen-metrics-urls=https://127.0.0.1:1'])
   expect(result.code).toBe(2)
-  expect(child.stderr).toContain('TLS key/cert (--cert-file, --key-file) must be provided')
+  expect(child.stderr).toContain(
+    'client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url',
+  )
 })
 
 describe.skipIf(isMissing(etcdctl))(suiteName("a server with etcd's older flags", etcdctl), () => {
