@@ -59,6 +59,7 @@ export class DiskMetrics {
   )
   #walBytes = 0
   #compactedRecords = 0
+  #lastCompactionMs = 0
   #defragmentCount = 0
 
   register(registry: Registry): void {
@@ -83,6 +84,12 @@ export class DiskMetrics {
     )
     registerGauge(
       registry,
+      'etcd_debugging_mvcc_db_compaction_last',
+      'The Unix time of the last compaction, or 0 if there was none since the start.',
+      () => Math.floor(this.#lastCompactionMs / 1000),
+    )
+    registerGauge(
+      registry,
       'etcd_disk_wal_write_bytes_total',
       'Total number of bytes written in WAL.',
       () => this.#walBytes,
@@ -95,20 +102,21 @@ export class DiskMetrics {
     )
   }
 
-  /** Records a Raft log write. Writing and syncing are one step here. */
   /** Counts the log's syncs, and those that took longer than `seconds`, a bucket's bound. */
   walSyncs(seconds: number): { readonly count: number; readonly above: number } {
     return { count: this.#walFsync.count(), above: this.#walFsync.count(seconds) }
   }
 
+  /** Records a Raft log write. Writing and syncing are one step here. */
   onWalSynced(seconds: number, bytes: number): void {
     this.#walFsync.observe(seconds)
     this.#walWrite.observe(seconds)
     this.#walBytes += bytes
   }
 
-  /** Records a finished compaction. */
-  onCompacted(tookMs: number, records: number): void {
+  /** Records a compaction that finished at the Unix time `atMs`. */
+  onCompacted(tookMs: number, records: number, atMs: number): void {
+    this.#lastCompactionMs = atMs
     this.#compaction.observe(tookMs)
     this.#compactedRecords += records
   }

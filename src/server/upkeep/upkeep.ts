@@ -52,7 +52,7 @@ export class Upkeep {
     )
     this.snapshotter = snapshotter
     this.compactor = new Compactor(store, state, snapshotter, clock, logger, (tookMs, records) =>
-      metrics.onCompacted(tookMs, records),
+      metrics.onCompacted(tookMs, records, options.wallMs()),
     )
     this.#indexSaver = new IndexSaver(
       { store, leases, state, snapshotter, clock, logger },

@@ -16,6 +16,7 @@ const NAMES = {
   checkpoint: 'etcd_snap_fsync_duration_seconds_count',
   saved: 'etcd_debugging_snap_save_total_duration_seconds_count',
   compacted: 'etcd_debugging_mvcc_db_compaction_keys_total',
+  compactedAt: 'etcd_debugging_mvcc_db_compaction_last',
 } as const
 
 type Counts = Record<keyof typeof NAMES, number>
@@ -38,6 +39,8 @@ test('hashes, compactions and snapshots are measured on the member that does the
   const leader = await cluster.leader()
   const [away] = (await cluster.followers()) as [TestMember]
   expect(await countsOf(away)).toMatchObject({ hash: 0, snapshot: 0, received: 0, compacted: 0 })
+  expect((await countsOf(away)).compactedAt).toBe(0)
+  const startSeconds = Math.floor(cluster.wallMs() / 1000)
 
   cluster.isolate(away)
   for (let i = 0; i < 20; i++) await cluster.run(leader.test.call('KV.Put', put))
@@ -46,6 +49,8 @@ test('hashes, compactions and snapshots are measured on the member that does the
   const before = await countsOf(leader)
   // Ten versions of the key exist up to revision 11, and the newest is kept.
   expect(before).toMatchObject({ hash: 1, snapshot: 0, compacted: 9 })
+  expect(before.compactedAt).toBeGreaterThanOrEqual(Math.max(1, startSeconds))
+  expect(before.compactedAt).toBeLessThanOrEqual(cluster.wallMs() / 1000)
   expect(before.saved).toBe(before.checkpoint)
   expect(before.saved).toBeGreaterThan(0)
 
