@@ -20,6 +20,7 @@ import { clientTlsOf } from './client-tls.ts'
 import { helpText, readCommandLine } from './command-line.ts'
 import { discoveryOf, type Discovery } from './discovery-settings.ts'
 import { timerMs } from './durations.ts'
+import { peerLocalAddressOf } from './feature-gates.ts'
 import type { Parsed } from './flag-values.ts'
 import { FLAGS, flagNames, type Settings } from './flags.ts'
 import { loneInitialCluster, readInitialCluster, type InitialCluster } from './initial-cluster.ts'
@@ -77,6 +78,8 @@ export interface Config {
   readonly peerTls: TlsSettings | undefined
   /** For connections to other members' https URLs. */
   readonly peerDialing: DialingTls
+  /** The source address of connections to other members. Undefined lets the system choose. */
+  readonly peerLocalAddress: string | undefined
   /** Certificates to create before listening. */
   readonly selfSigned: readonly SelfSigned[]
   readonly initialAdvertisePeerUrls: readonly ServerUrl[]
@@ -265,6 +268,7 @@ function toConfig(
     clientTls: clientTls.settings,
     peerTls: peerTls.listening,
     peerDialing: peerTls.dialing,
+    peerLocalAddress: peerLocalAddressOf(settings, warnings),
     selfSigned: [clientTls.selfSigned, peerTls.selfSigned].filter((one) => one !== undefined),
     auth: auth.settings,
     listenPeerUrls: settings['listen-peer-urls'],

@@ -37,6 +37,8 @@ export interface ServerOptions extends ServerSettings {
   readonly advertiseClientUrls: readonly Pick<ServerUrl, 'href'>[]
   /** If true, a learner asks for its own promotion. */
   readonly rejoinAfterLoss?: boolean
+  /** Only for the metric of feature gates. */
+  readonly peerLocalAddress?: string | undefined
   /** Defaults to the limits in `mvcc/watch-limits`. */
   readonly watchLimits?: WatchLimits
   /** Overrides MANY_KEYS in `apply/many-keys`. */

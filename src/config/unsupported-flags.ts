@@ -60,7 +60,6 @@ export const UNSUPPORTED_FLAGS: Readonly<Record<string, UnsupportedFlag>> = {
   ),
   'experimental-stop-grpc-service-on-defrag': boolean('false'),
   'experimental-txn-mode-write-with-shared-buffer': boolean('true'),
-  'feature-gates': text(''),
   logger: text('zap'),
   'max-snapshots': integer('5'),
   'max-wals': integer('5'),

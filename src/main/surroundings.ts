@@ -87,7 +87,7 @@ const RANDOM: Random = { below: (bound) => randomInt(bound) }
 
 /** Uses the configured folder, TCP and the machine's clocks. */
 export function realSurroundings(config: Config, log: Log): Surroundings {
-  const dialer = new TlsDialer(config.peerDialing, log.logger('peer'))
+  const dialer = new TlsDialer(config.peerDialing, log.logger('peer'), config.peerLocalAddress)
   return {
     clock: CLOCK,
     ageClock: CLOCK,

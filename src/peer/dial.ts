@@ -27,7 +27,7 @@ export interface DialOptions {
     Partial<Pick<PeerLimits, 'lookupTimeoutMs'>>
   readonly closed?: ClosedPeers
   readonly clock: Clock
-  /** For https URLs. */
+  /** For https URLs. It also has the source address for all connections. */
   readonly tls?: TlsDialer | undefined
 }
 
@@ -130,7 +130,7 @@ export function exchange(
 function open(address: PeerAddress, tls: TlsDialer | undefined): Socket | string {
   // Node throws synchronously for some hosts and paths, and clients can set a member's URL.
   try {
-    if (!address.isSecure) return connect(address)
+    if (!address.isSecure) return connect({ ...address, ...tls?.source })
     return tls?.connect(address) ?? 'it has an https URL, and this member has no TLS settings'
   } catch (error) {
     return reasonOf(error)

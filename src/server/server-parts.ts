@@ -306,6 +306,7 @@ export function buildParts(input: PartsInput): ServerParts {
   })
   guard.register(metrics.registry)
   const putBytes = (): number => operations.putBytes
-  metrics.observe({ ...parts, identity: consensus.headers, putBytes, watch, quotaBackendBytes })
+  const settings = { quotaBackendBytes, peerLocalAddress: options.peerLocalAddress }
+  metrics.observe({ ...parts, ...settings, identity: consensus.headers, putBytes, watch })
   return { ...parts, services, readmission, promotion, guard }
 }

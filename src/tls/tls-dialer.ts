@@ -16,11 +16,14 @@ export interface DialingTls {
 }
 
 export class TlsDialer {
+  /** Options for `connect` that set the source address, with or without TLS. */
+  readonly source: { readonly localAddress?: string; readonly family?: number }
   readonly #dialing: DialingTls
   readonly #logger: Logger
   #files: RenewedFiles | undefined
 
-  constructor(dialing: DialingTls, logger: Logger) {
+  constructor(dialing: DialingTls, logger: Logger, localAddress?: string) {
+    this.source = localAddress === undefined ? {} : { localAddress, family: isIP(localAddress) }
     this.#dialing = dialing
     this.#logger = logger
   }
@@ -33,6 +36,7 @@ export class TlsDialer {
     const socket = connect({
       host,
       port,
+      ...this.source,
       secureContext: context,
       ...(isIP(host) === 0 ? { servername: host } : {}),
       rejectUnauthorized: !isUnchecked,

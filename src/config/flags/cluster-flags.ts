@@ -1,6 +1,6 @@
 /** Flags for forming a cluster and managing its members. */
 
-import { anyText, endpoints, oneOf, wholeNumber, type Parsed } from '../flag-values.ts'
+import { anyText, endpoints, oneOf, textList, wholeNumber, type Parsed } from '../flag-values.ts'
 import { BOOLEAN, CLIENT_URLS, DURATION, PEER_URLS, type Flag, choice } from './flag.ts'
 
 export const CLUSTER_FLAGS = {
@@ -114,6 +114,13 @@ export const CLUSTER_FLAGS = {
     description:
       'history to keep: a duration, a number of hours, or a number of revisions; 0 keeps everything',
     parse: anyText,
+  },
+  'feature-gates': {
+    placeholder: 'gates',
+    default: '',
+    description:
+      "SetMemberLocalAddr=true connects to other members from the advertised IP address; etcd's other gates have no effect",
+    parse: textList,
   },
 } as const satisfies Readonly<Record<string, Flag<unknown>>>
 

@@ -41,4 +41,5 @@ export interface MetricSources {
   readonly watch: { readonly sentEvents: number }
   /** Infinity when there is no quota. */
   readonly quotaBackendBytes: number
+  readonly peerLocalAddress?: string | undefined
 }

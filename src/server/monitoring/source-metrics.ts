@@ -11,13 +11,14 @@ import { registerCounter, registerGauge } from './plain-metric.ts'
 type Row = readonly [name: string, help: string, value: () => number]
 type Labels = Readonly<Record<string, string>>
 
-/** etcd's feature gates and their stages. Here each is either always on or always off. */
+/** etcd's feature gates and their stages. Here these are always on or always off. */
 const FEATURES = [
   ['CompactHashCheck', 'ALPHA', 1],
+  ['FastLeaseKeepAlive', 'BETA', 1],
   ['InitialCorruptCheck', 'ALPHA', 1],
   ['LeaseCheckpoint', 'ALPHA', 1],
   ['LeaseCheckpointPersist', 'ALPHA', 1],
-  ['SetMemberLocalAddr', 'ALPHA', 0],
+  ['PriorityRequest', 'ALPHA', 0],
   ['StopGRPCServiceOnDefrag', 'ALPHA', 0],
   ['TxnModeWriteWithSharedBuffer', 'BETA', 1],
 ] as const
@@ -214,7 +215,7 @@ function leaseCounters({ leaseLoop, watch }: MetricSources): Row[] {
 }
 
 /** Registers constants, which are exposed as labels. */
-function registerFacts(registry: Registry, { identity }: MetricSources): void {
+function registerFacts(registry: Registry, { identity, peerLocalAddress }: MetricSources): void {
   const facts: readonly [name: string, help: string, ...(readonly [Labels, number])[]][] = [
     ['version', 'Which version is running.', [{ server_version: ETCD_VERSION }, 1]],
     [
@@ -231,6 +232,7 @@ function registerFacts(registry: Registry, { identity }: MetricSources): void {
       'feature_enabled',
       'Whether or not a feature is enabled. 1 is enabled, 0 is not.',
       ...FEATURES.map(([name, stage, value]) => [{ name, stage }, value] as const),
+      [{ name: 'SetMemberLocalAddr', stage: 'ALPHA' }, peerLocalAddress === undefined ? 0 : 1],
     ],
   ]
   for (const [name, help, ...samples] of facts) {
