@@ -3,10 +3,11 @@
 import { mkdirSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { Command, InvalidArgumentError } from 'commander'
+import { ETCD } from './etcd/suites.ts'
 import { holds, tally, type Options, type Part, type Proof, type Verdict } from './proof.ts'
 import { ROBUSTNESS } from './robustness/robustness.ts'
 
-const PROOFS: readonly Proof[] = [ROBUSTNESS]
+const PROOFS: readonly Proof[] = [ROBUSTNESS, ETCD]
 
 const REPORTS = 'dist-bench/proofs'
 const EXIT_FAILED = 1
