@@ -1,7 +1,7 @@
 /**
  * The physical half of a compaction, called the cut. It walks the key index in slices, and removes
  * from the index and the backend every revision that reads at or after the target do not need. It
- * may be abandoned at any point, even by a crash; the restore finishes it.
+ * may be abandoned at any point, even by a crash; the next start resumes it.
  *
  * Records are deleted in two passes, because a crash may lose any subset of the unsynced deletes.
  * If a tombstone were deleted and the put before it were not, the key would come back:
@@ -13,7 +13,7 @@
 
 import { EMPTY_KEY, type Key } from '../base/key.ts'
 import type { Backend } from '../base/ports.ts'
-import { encodeRevisionParts } from './revision.ts'
+import { Leftovers } from './leftovers.ts'
 import type { TreeIndex } from './tree-index.ts'
 
 /** 'barrier': make all deletes so far durable, then call `barrierPassed` and continue. */
@@ -26,11 +26,6 @@ export interface CompactionHost {
   onCutFinished(revision: number): void
 }
 
-export interface RemovedRevision {
-  readonly main: number
-  readonly sub: number
-}
-
 export class Compaction {
   /** History below this revision is removed. */
   readonly revision: number
@@ -39,9 +34,8 @@ export class Compaction {
   #host: CompactionHost
   /** Where the index walk resumes; undefined after the last key. */
   #next: Key | undefined
-  /** Removed from the index but still in the backend. One key may have very many. */
-  readonly #puts: RemovedRevision[]
-  readonly #tombstones: RemovedRevision[]
+  /** One key may have very many. */
+  #leftovers: Leftovers
   #hasPassedBarrier: boolean
   #isDone: boolean
   #deletedCount: number
@@ -52,24 +46,23 @@ export class Compaction {
     this.#backend = backend
     this.#host = host
     this.#next = EMPTY_KEY
-    this.#puts = []
-    this.#tombstones = []
+    this.#leftovers = new Leftovers()
     this.#hasPassedBarrier = false
     this.#isDone = false
     this.#deletedCount = 0
   }
 
-  /** Resumes a cut after a restore, which has deleted the puts but not their `tombstones`. */
+  /** Resumes a cut after a restore, which has already cut the index. */
   static rest(
     revision: number,
-    tombstones: readonly RemovedRevision[],
+    leftovers: Leftovers,
     index: TreeIndex,
     backend: Backend,
     host: CompactionHost,
   ): Compaction {
     const compaction = new Compaction(revision, index, backend, host)
     compaction.#next = undefined
-    for (const tombstone of tombstones) compaction.#tombstones.push(tombstone)
+    compaction.#leftovers = leftovers
     return compaction
   }
 
@@ -91,11 +84,13 @@ export class Compaction {
     if (this.#isDone) return 'done'
     if (this.blocked) return 'blocked'
     this.#host.onCutBegun(this.revision)
-    if (this.#puts.length > 0) this.#delete(this.#puts, maxWork, false)
+    const { puts, tombstones } = this.#leftovers
+    if (!puts.isEmpty) this.#deletedCount += puts.deleteFrom(this.#backend, maxWork)
     else if (this.#next !== undefined) this.#cutIndex(this.#next, maxWork)
-    else if (this.#hasPassedBarrier) this.#delete(this.#tombstones, maxWork, true)
-    if (this.#next !== undefined || this.#puts.length > 0) return 'progress'
-    if (this.#tombstones.length > 0) return this.#hasPassedBarrier ? 'progress' : 'barrier'
+    else if (this.#hasPassedBarrier)
+      this.#deletedCount += tombstones.deleteFrom(this.#backend, maxWork)
+    if (this.#next !== undefined || !puts.isEmpty) return 'progress'
+    if (!tombstones.isEmpty) return this.#hasPassedBarrier ? 'progress' : 'barrier'
     this.#isDone = true
     this.#host.onCutFinished(this.revision)
     return 'done'
@@ -117,16 +112,8 @@ export class Compaction {
   }
 
   #cutIndex(start: Key, maxWork: number): void {
-    this.#next = this.#index.cut(start, this.revision, maxWork, (main, sub, tombstone) => {
-      if (tombstone) this.#tombstones.push({ main, sub })
-      else this.#puts.push({ main, sub })
-    })
-  }
-
-  #delete(removed: RemovedRevision[], maxWork: number, tombstone: boolean): void {
-    for (const { main, sub } of removed.splice(Math.max(0, removed.length - maxWork))) {
-      this.#backend.delete(encodeRevisionParts(main, sub, tombstone))
-      this.#deletedCount++
-    }
+    this.#next = this.#index.cut(start, this.revision, maxWork, (main, sub, tombstone) =>
+      this.#leftovers.add(main, sub, tombstone),
+    )
   }
 }

@@ -1,18 +1,15 @@
 /**
- * Rebuilds the key index from the backend at startup, and deletes two kinds of record: those newer
- * than the checkpoint, which the Raft log replays, and those that an unfinished cut had yet to
- * remove. Any subset of the latter may remain, because unsynced deletes survive a crash in no
- * particular order. The restore reads every record anyway, so it finishes the cut, and the index
- * never sees a history with holes.
+ * Rebuilds the key index from the backend at startup, and deletes the records that are newer than
+ * the checkpoint, which the Raft log replays.
  *
- * Deleting is safe: the checkpoint that names the compacted revision was just read from disk, so it
- * is durable.
+ * Records that an unfinished cut had yet to remove stay out of the index, so it never sees a history
+ * with holes. Any subset of them may remain, because unsynced deletes survive a crash in no
+ * particular order. The cut deletes them in the background, while the member already serves.
  */
 
 import { assert } from '../base/assert.ts'
 import type { Key } from '../base/key.ts'
 import type { Backend, BackendRecord } from '../base/ports.ts'
-import type { RemovedRevision } from './compaction.ts'
 import { isRevisionMark, StoredFields } from './kv.ts'
 import {
   isLive,
@@ -22,7 +19,8 @@ import {
   withTombstone,
   type KeyIndex,
 } from './key-index.ts'
-import { decodeRevision, encodeRevision, encodeRevisionParts, type Revision } from './revision.ts'
+import { Leftovers } from './leftovers.ts'
+import { decodeRevision, encodeRevisionParts, type Revision } from './revision.ts'
 import { TreeIndex } from './tree-index.ts'
 
 /** The store's revisions, as saved in a checkpoint. */
@@ -39,8 +37,7 @@ export type LeaseObserver = (key: Key, lease: bigint) => void
 
 export interface RestoredIndex {
   readonly index: TreeIndex
-  /** In the backend but not in the index. They are deleted after a barrier (compaction.ts). */
-  readonly tombstones: readonly RemovedRevision[]
+  readonly leftovers: Leftovers
 }
 
 /**
@@ -68,13 +65,13 @@ export async function restoreIndex(
     await onSlice?.()
   }
   restore.finish()
-  return { index: restore.index, tombstones: restore.tombstones }
+  return { index: restore.index, leftovers: restore.leftovers }
 }
 
 /** Builds the index: `add` every record in revision order, then call `finish`. */
 export class IndexRestore {
   readonly index: TreeIndex
-  readonly tombstones: RemovedRevision[]
+  readonly leftovers: Leftovers
   readonly #backend: Pick<Backend, 'delete'>
   readonly #marks: StoreMarks
   readonly #onLease: LeaseObserver | undefined
@@ -94,7 +91,7 @@ export class IndexRestore {
   ) {
     this.index = saved?.index ?? new TreeIndex()
     this.#savedUntil = saved?.lastRevision ?? -1
-    this.tombstones = []
+    this.leftovers = new Leftovers()
     this.#backend = backend
     this.#marks = marks
     this.#onLease = onLease
@@ -169,11 +166,8 @@ export class IndexRestore {
   }
 
   #drop(index: KeyIndex): void {
-    const main = newestMain(index)
-    const sub = newestSub(index)
     const tombstone = typeof index !== 'number' && index.version === 0
-    if (tombstone) this.tombstones.push({ main, sub })
-    else this.#backend.delete(encodeRevision({ main, sub }))
+    this.leftovers.add(newestMain(index), newestSub(index), tombstone)
   }
 }
 

@@ -17,7 +17,7 @@ import { withDamageAdvice } from '../base/damage.ts'
 import type { KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
 import type { Backend } from '../base/ports.ts'
-import { Compaction, type CompactionHost, type RemovedRevision } from './compaction.ts'
+import { Compaction, type CompactionHost } from './compaction.ts'
 import { hashEverything, hashHistory, emptyHash } from './hash.ts'
 import { historyOf, type HistoricChange } from './history.ts'
 import type { Change } from './change.ts'
@@ -27,6 +27,7 @@ import { newestChanges, type PastChange } from './newest-changes.ts'
 import { RangeCursor } from './range-cursor.ts'
 import { RecentHashes, type HistoryHash } from './recent-hashes.ts'
 import { RecordCache } from './record-cache.ts'
+import type { Leftovers } from './leftovers.ts'
 import { restoreIndex, type LeaseObserver, type SavedIndex, type StoreMarks } from './restore.ts'
 import { encodeRevision, type Revision } from './revision.ts'
 import type { Sweep } from './sweep.ts'
@@ -111,9 +112,8 @@ export class Store {
 
   /**
    * Opens the store at the checkpoint that `marks` describes. Deletes newer records, which the log
-   * replays, and finishes an interrupted cut except for its tombstones, which are left to
-   * `compaction`. Awaits `onSlice` between batches. Reports each key's lease to `onLease`; with a
-   * `saved` index, only for records after it.
+   * replays, and leaves the rest of an interrupted cut to `compaction`. Awaits `onSlice` between
+   * batches. Reports each key's lease to `onLease`; with a `saved` index, only for records after it.
    */
   static async restore(
     backend: Backend,
@@ -125,12 +125,12 @@ export class Store {
     const { revision, compactedRevision, finishedCompactRevision } = marks
     assert(finishedCompactRevision <= compactedRevision, 'only a marked compaction is finished')
     assert(compactedRevision <= revision, 'the compacted revision is not in the future')
-    const { index, tombstones } = await restoreIndex(backend, marks, onSlice, onLease, saved)
+    const { index, leftovers } = await restoreIndex(backend, marks, onSlice, onLease, saved)
     const store = new Store(backend, index, {
       ...marks,
       finishedCompactRevision: compactedRevision,
     })
-    if (tombstones.length > 0) store.#finishLater(finishedCompactRevision, tombstones)
+    if (!leftovers.isEmpty) store.#finishLater(finishedCompactRevision, leftovers)
     return store
   }
 
@@ -354,11 +354,11 @@ export class Store {
     return this.#compaction
   }
 
-  #finishLater(finishedCompactRevision: number, tombstones: readonly RemovedRevision[]): void {
+  #finishLater(finishedCompactRevision: number, leftovers: Leftovers): void {
     const target = this.#compactedRevision
     const host = this.#compactionHost()
     this.#finishedCompactRevision = Math.min(finishedCompactRevision, target - 1)
-    this.#compaction = Compaction.rest(target, tombstones, this.#index, this.#backend, host)
+    this.#compaction = Compaction.rest(target, leftovers, this.#index, this.#backend, host)
   }
 
   #compactionHost(): CompactionHost {

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { keyFromText } from '../../src/base/key.ts'
 import { Compaction } from '../../src/mvcc/compaction.ts'
 import { encodeKeyValue, encodeTombstone } from '../../src/mvcc/kv.ts'
+import { Leftovers } from '../../src/mvcc/leftovers.ts'
 import { encodeRevision } from '../../src/mvcc/revision.ts'
 import { Store } from '../../src/mvcc/store.ts'
 import { TreeIndex } from '../../src/mvcc/tree-index.ts'
@@ -56,13 +57,14 @@ describe('restore of a cut that a crash interrupted', () => {
   })
 
   it('finishes the cut of any number of deleted keys', () => {
-    const tombstones = Array.from({ length: 200_000 }, (_, sub) => ({ main: 2, sub }))
+    const leftovers = new Leftovers()
+    for (let sub = 0; sub < 200_000; sub++) leftovers.add(2, sub, true)
     const host = {
       isPinnedBelow: () => false,
       onCutBegun: () => undefined,
       onCutFinished: () => undefined,
     }
-    const rest = Compaction.rest(3, tombstones, new TreeIndex(), new MemoryBackend(), host)
+    const rest = Compaction.rest(3, leftovers, new TreeIndex(), new MemoryBackend(), host)
     expect(rest.step(1)).toBe('barrier')
     rest.barrierPassed()
     expect([rest.step(200_000), rest.deletedCount]).toEqual(['done', 200_000])
@@ -74,6 +76,38 @@ describe('restore of a cut that a crash interrupted', () => {
     const marks = { revision: 9, compactedRevision: 8, finishedCompactRevision: -1 }
     const store = await Store.restore(backend, marks)
     expect(store.versionAt(KEY, 9)).toMatchObject({ createRevision: 4, version: 6 })
+    expect(store.compaction()!.step(9)).toBe('done')
     expect(backend.size).toBe(2)
+  })
+
+  it('opens with the right hash before it has deleted any old record', async () => {
+    const backend = new MemoryBackend()
+    for (const main of [2, 3, 4, 5]) addPut(backend, main, 2)
+    const marks = { revision: 5, compactedRevision: 4, finishedCompactRevision: -1 }
+    const store = await Store.restore(backend, marks)
+    expect([backend.size, store.finishedCompactRevision]).toEqual([4, -1])
+    const before = await store.hash(5, async () => undefined)
+    expect(store.compaction()!.step(9)).toBe('done')
+    expect([backend.size, store.finishedCompactRevision]).toEqual([2, 4])
+    const reopened = await Store.restore(backend, marks)
+    expect(await reopened.hash(5, async () => undefined)).toEqual(before)
+  })
+})
+
+describe.each([
+  ['a cut', -1],
+  ['a resumed cut', 6],
+])('%s', (_, compactedRevision) => {
+  it("deletes a key's oldest versions first, so that a snapshot never has a gap", async () => {
+    const backend = new MemoryBackend()
+    const mains = [2, 3, 4, 5, 6]
+    for (const main of mains) addPut(backend, main, 2)
+    const marks = { revision: 6, compactedRevision, finishedCompactRevision: -1 }
+    const store = await Store.restore(backend, marks)
+    if (compactedRevision < 0) store.markCompacted(6)
+    const cut = store.compaction()!
+    while (cut.deletedCount === 0) cut.step(2)
+    const left = mains.filter((main) => backend.get(encodeRevision({ main, sub: 0 })))
+    expect(left).toEqual([4, 5, 6])
   })
 })
