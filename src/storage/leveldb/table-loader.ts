@@ -14,6 +14,7 @@ import { appendFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import type { BackendRecord } from '../../base/ports.ts'
+import { syncPath } from '../fsync.ts'
 import { recordPieces, varint } from './level-log.ts'
 import { fileName, manifestPath, readVersion, type LiveTable } from './level-manifest.ts'
 import { SEQUENCE, TableBuilder } from './table-builder.ts'
@@ -30,6 +31,8 @@ export class TableLoader {
   /** The builder whose table is being written to disk. */
   #other: TableBuilder
   #writing: Promise<void>
+  /** Syncs the written tables one by one, while later ones are made. */
+  #syncing: Promise<void>
 
   private constructor(directory: string, nextNumber: number) {
     this.#directory = directory
@@ -38,6 +41,7 @@ export class TableLoader {
     this.#builder = new TableBuilder()
     this.#other = new TableBuilder()
     this.#writing = Promise.resolve()
+    this.#syncing = Promise.resolve()
   }
 
   /** The database must have been created by LevelDB, and be empty. */
@@ -61,15 +65,15 @@ export class TableLoader {
    */
   async finish(): Promise<void> {
     if (!this.#builder.isEmpty) await this.#endTable()
-    await this.#writing
+    await this.#syncing
     const path = await manifestPath(this.#directory)
     const { size } = await stat(path)
     await appendFile(path, Buffer.concat(recordPieces(size, [this.#edit()])))
   }
 
-  /** Waits for the write in flight, and ignores its result. */
+  /** Waits for the writes and syncs in flight, and ignores their results. */
   async settle(): Promise<void> {
-    await this.#writing.catch(() => undefined)
+    await Promise.allSettled([this.#writing, this.#syncing])
   }
 
   async #endTable(): Promise<void> {
@@ -79,9 +83,10 @@ export class TableLoader {
     this.#tables.push({ number, size: content.length, ...builder.bounds })
     await this.#writing
     const path = join(this.#directory, fileName(number, 'ldb'))
-    this.#writing = writeFile(path, content, { flush: true })
-    // The next await of this promise gets the error.
-    this.#writing.catch(() => undefined)
+    this.#writing = writeFile(path, content)
+    this.#syncing = Promise.all([this.#writing, this.#syncing]).then(() => syncPath(path))
+    // `finish` gets the error.
+    this.#syncing.catch(() => undefined)
     this.#builder = this.#other
     this.#builder.clear()
     this.#other = builder
