@@ -23,7 +23,7 @@ import { callOnce } from './load-generator/call.ts'
 import type { Options } from './options.ts'
 import { putCases } from './put.ts'
 import { environment, type ServerProcess, type Target } from './server-process.ts'
-import { count, fixed, median, table } from './table.ts'
+import { count, fixed, table } from './table.ts'
 import { withServer } from './turns.ts'
 
 export interface ContinuousResult {
@@ -45,11 +45,9 @@ export async function benchContinuous(
   assert(target?.kind === 'quorate', 'the continuous benchmark measures Quorate')
   const parent = mkdtempSync(path.join(options.dataDir, 'quorate-bench-'))
   try {
-    const puts = await withServer(target, options, (alone) =>
-      withServer(target, options, (source) =>
-        whileBackedUp(source, path.join(parent, 'live'), options, () =>
-          measurePuts(target, { [ALONE]: alone, [BACKED_UP]: source }, options),
-        ),
+    const puts = await withServer(target, options, (first) =>
+      withServer(target, options, (second) =>
+        measurePuts(target, [first, second], path.join(parent, 'live'), options),
       ),
     )
     const folder = path.join(parent, 'generated')
@@ -88,19 +86,30 @@ async function whileBackedUp<Result>(
   }
 }
 
-/** Alternates between two running servers. */
+/**
+ * Loads both servers at the same time, so the backup's own process slows them alike. The backup
+ * follows each in turn, because two processes of one build can differ by a tenth.
+ */
 async function measurePuts(
   target: Target,
-  servers: Readonly<Record<string, ServerProcess>>,
+  servers: readonly [ServerProcess, ServerProcess],
+  folder: string,
   options: Options,
 ): Promise<Sample[]> {
   const samples: Sample[] = []
   for (const it of putCases({ ...options, keys: PUT_KEYS })) {
     for (let round = 1; round <= options.rounds; round++) {
-      for (const [label, server] of Object.entries(servers)) {
-        const sample = await measure(server, { ...target, label }, it, round, options)
-        report(sample)
-        samples.push(sample)
+      for (const source of servers) {
+        const measureOne = (server: ServerProcess): Promise<Sample> => {
+          const label = server === source ? BACKED_UP : ALONE
+          return measure(server, { ...target, label }, it, round, options)
+        }
+        const pair = await whileBackedUp(source, folder, options, () =>
+          Promise.all(servers.map(measureOne)),
+        )
+        rmSync(folder, { recursive: true })
+        for (const sample of pair) report(sample)
+        samples.push(...pair)
       }
     }
   }
@@ -174,22 +183,31 @@ export function continuousTable({ clients, keys }: Options, result: ContinuousRe
     const [alone = [], backedUp = []] = [ALONE, BACKED_UP].map((label) =>
       result.puts.filter((it) => it.clients === number && it.target === label),
     )
-    const cpu = (samples: readonly Sample[]): number =>
-      1000 * median(samples.map((it) => it.serverCpuSecondsPerThousand))
-    const rates = [alone, backedUp].map((samples) =>
-      count(median(samples.map((it) => it.perSecond))),
-    )
-    const costs = [
-      fixed(cpu(alone), 1),
-      fixed(cpu(backedUp), 1),
-      fixed(cpu(backedUp) / cpu(alone), 2),
+    const columns = (pick: (sample: Sample) => number, format: (mean: number) => string) => {
+      const [without, withBackup] = [
+        geometricMean(alone.map(pick)),
+        geometricMean(backedUp.map(pick)),
+      ]
+      return [format(without), format(withBackup), fixed(withBackup / without, 2)]
+    }
+    return [
+      `put, ${number} clients`,
+      ...columns((it) => it.perSecond, count),
+      ...columns(
+        (it) => 1000 * it.serverCpuSecondsPerThousand,
+        (mean) => fixed(mean, 1),
+      ),
     ]
-    return [`put, ${number} clients`, ...costs, ...rates]
   })
-  const headings = ['', 'CPU µs', BACKED_UP, 'ratio', 'puts/s', BACKED_UP]
+  const headings = ['', 'puts/s', BACKED_UP, 'ratio', 'CPU µs', BACKED_UP, 'ratio']
   const { restoreMs, restoreRssBytes, startMs } = result
   return (
     `${table(headings, rows, { names: 1 })}\n\n${count(keys)} keys and as many revisions: restored in ` +
     `${count(restoreMs)} ms with ${count(restoreRssBytes / 2 ** 20)} MiB, started in ${count(startMs)} ms`
   )
+}
+
+/** The speed of a round, or of a process, is a factor that cancels out in a ratio of these. */
+function geometricMean(values: readonly number[]): number {
+  return Math.exp(values.reduce((sum, value) => sum + Math.log(value), 0) / values.length)
 }
