@@ -29,6 +29,7 @@ export interface CallOptions {
   readonly needsLeader: boolean
   readonly timeoutMs?: number | undefined
   readonly limits?: MessageLimits | undefined
+  readonly metadata?: Readonly<Record<string, string>> | undefined
 }
 
 /** The largest messages that a call sends and accepts. 0 is no limit. */
@@ -62,6 +63,7 @@ export class ClientCall {
       [constants.HTTP2_HEADER_PATH]: path,
       [constants.HTTP2_HEADER_CONTENT_TYPE]: 'application/grpc',
       [constants.HTTP2_HEADER_TE]: 'trailers',
+      ...parts.metadata,
       ...(token === undefined ? {} : { token }),
       ...(needsLeader && { hasleader: 'true' }),
       ...(timeoutMs === undefined ? {} : { 'grpc-timeout': timeoutText(timeoutMs) }),

@@ -117,12 +117,16 @@ export class EtcdClient {
    * Opens a stream. It fails with "no leader" on a member that is cut off, where it would fall
    * silent. Snapshots are exempt: they are needed most when the cluster has lost its majority.
    */
-  async open(path: string, timeoutMs?: number): Promise<ClientCall> {
+  async open(
+    path: string,
+    timeoutMs?: number,
+    metadata?: CallOptions['metadata'],
+  ): Promise<ClientCall> {
     const needsLeader = path !== MaintenanceService.snapshot.path
     const { limits, trace } = this.#options
     const connection = await this.#connect()
     trace?.(`opening ${path}`)
-    return connection.start(path, { needsLeader, timeoutMs, limits })
+    return connection.start(path, { needsLeader, timeoutMs, limits, metadata })
   }
 
   /** Fails the open calls. A later call opens a new connection. */

@@ -68,6 +68,8 @@ export interface FeedOptions {
   readonly onOutage?: (error: unknown) => void
   /** How often an idle source is asked for its progress. Defaults to a second. */
   readonly progressMs?: number
+  /** Lets Quorate gather events for a moment, which saves it most of its writes to the socket. */
+  readonly gathers?: boolean
 }
 
 export type FeedBreakKind = 'compacted' | 'gap' | 'rolled-back' | 'other-cluster'
@@ -140,9 +142,10 @@ function isOutage(error: unknown): boolean {
 async function* watchAll(
   client: EtcdClient,
   startRevision: number,
-  { signal, progressMs = 1000 }: FeedOptions,
+  { signal, progressMs = 1000, gathers = false }: FeedOptions,
 ): AsyncGenerator<WatchResponse, never> {
-  const call = await client.open(WatchService.watch.path)
+  const metadata = gathers ? { 'quorate-gather': 'true' } : undefined
+  const call = await client.open(WatchService.watch.path, undefined, metadata)
   const value = { key: ZERO_KEY, rangeEnd: ZERO_KEY, startRevision }
   call.send(encodeWatchRequest({ requestUnion: { case: 'createRequest', value } }))
   // Requests would pile up while the caller is busy.

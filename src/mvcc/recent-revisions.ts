@@ -32,8 +32,17 @@ export class CommittedRevision implements RevisionEvents {
   }
 
   get events(): readonly WatchEvent[] {
-    this.#events ??= this.#changes.map((change) => new WatchEvent(this.revision, change, false))
+    this.#events ??= this.once().events
     return this.#events
+  }
+
+  /** Returns events that this object does not keep, so they are collected while they are young. */
+  once(): RevisionEvents {
+    const { revision } = this
+    return {
+      revision,
+      events: this.#changes.map((change) => new WatchEvent(revision, change, false)),
+    }
   }
 }
 

@@ -112,9 +112,9 @@ export class WatchHub {
     this.#onStarving = listener
   }
 
-  /** Calls `onOutput` whenever the stream's queue stops being empty. */
-  open(onOutput: () => void): WatchStream {
-    const stream = new WatchStream(this.#host, onOutput)
+  /** Calls `onOutput` whenever the stream's queue stops being empty, and `onFilling` when it gets full. */
+  open(onOutput: () => void, onFilling?: () => void): WatchStream {
+    const stream = new WatchStream(this.#host, onOutput, onFilling)
     this.#streams.add(stream)
     return stream
   }
@@ -130,7 +130,9 @@ export class WatchHub {
     if (sweeps.length === 0) this.#recent.push(committed)
     else this.#recent = this.#emptyRecent(revision)
     if (this.#synced.size > 0) {
-      deliverRevision(this.#synced, committed, this.#store, (watcher) => this.#fallBehind(watcher))
+      deliverRevision(this.#synced, committed.once(), this.#store, (watcher) =>
+        this.#fallBehind(watcher),
+      )
     }
     this.#revision = revision
     // This must come after the revision is updated, so that this sweep's watchers count as behind.

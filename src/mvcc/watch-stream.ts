@@ -19,6 +19,9 @@ import { Watcher, type WatchOptions } from './watcher.ts'
 /** The memory that an event uses in addition to its bytes. */
 const EVENT_OVERHEAD_BYTES = 16
 
+/** A stream is filling once it has used this share of its queue. */
+const FILLING_SHARE = 0.5
+
 /** The hub, as its streams see it. */
 export interface StreamHost {
   /** All revisions up to this one have been offered to the watchers. */
@@ -40,6 +43,8 @@ export class WatchStream {
   readonly #hub: StreamHost
   /** Called when the queue stops being empty. */
   readonly #onOutput: () => void
+  /** Called when the queue is half full, or too full for a watcher. */
+  readonly #onFilling: (() => void) | undefined
   readonly #watchers: Map<bigint, Watcher>
   readonly #stalled: Set<Watcher>
   #queue: WatchOutput[]
@@ -52,9 +57,10 @@ export class WatchStream {
   #progressWanted: boolean
   #isClosed: boolean
 
-  constructor(hub: StreamHost, onOutput: () => void) {
+  constructor(hub: StreamHost, onOutput: () => void, onFilling?: () => void) {
     this.#hub = hub
     this.#onOutput = onOutput
+    this.#onFilling = onFilling
     this.#watchers = new Map()
     this.#stalled = new Set()
     this.#queue = []
@@ -200,6 +206,7 @@ export class WatchStream {
     this.#queuedBytes += bytes
     this.#queuedEvents += events.length
     this.#hub.onQueued(bytes, events.length)
+    if (this.#queuedBytes >= FILLING_SHARE * this.#hub.limits.streamBytes) this.#onFilling?.()
     const { tail } = watcher
     if (tail !== undefined && tail.bytes + bytes <= this.#hub.limits.outputBytes) {
       extend(tail, events, bytes, revision)
@@ -223,6 +230,7 @@ export class WatchStream {
   stall(watcher: Watcher): void {
     watcher.state = 'stalled'
     this.#stalled.add(watcher)
+    this.#onFilling?.()
   }
 
   /** Cancels a watcher because its next revision has been compacted. */

@@ -121,7 +121,7 @@ export class Recorder {
     const { revision } = this.log.received
     const from = { revision, records: this.#records, clusterId: this.chain.clusterId }
     const onOutage = (error: unknown): void => troubles.set('follow', error)
-    const options = { signal, onOutage, progressMs: pollMs / 2 }
+    const options = { signal, onOutage, progressMs: pollMs / 2, gathers: true }
     for await (const batch of followRevisions(client, from, options)) {
       const nowMs = Date.now()
       if (nowMs < this.log.received.timeMs - CLOCK_SKEW_MS) {

@@ -28,6 +28,9 @@ import type { WatchResponses } from './watch-response.ts'
 /** The bytes that an engine buffers for a slow client before it applies backpressure. */
 const ENGINE_QUEUE_BYTES = 64 * 1024
 
+/** A client that sends the metadata `quorate-gather` gets its output this late, in fewer writes. */
+const GATHER_MS = 20
+
 export interface WatchCallParts {
   readonly hub: WatchHub
   readonly responses: WatchResponses
@@ -47,6 +50,7 @@ export class WatchCall {
   #isBlocked = false
   #isClosed = false
   #wantsProgress = false
+  #gathering: NodeJS.Timeout | undefined
   readonly #client: ClientCall
   /** Permissions have changed since the watches were last checked. */
   #isStale = false
@@ -63,9 +67,15 @@ export class WatchCall {
     this.#client = client
     this.#requests = requests
     this.#engine = engine
-    this.stream = parts.hub.open(() => {
+    const wake = (): void => {
       if (!this.#isBlocked) parts.onOutput(this)
-    })
+    }
+    const wakeLater = (): void => {
+      clearTimeout(this.#gathering)
+      this.#gathering = setTimeout(wake, GATHER_MS)
+    }
+    const gathers = client.metadata('quorate-gather') === 'true'
+    this.stream = gathers ? parts.hub.open(wakeLater, wake) : parts.hub.open(wake)
     // A half-close ends nothing: the client has no more requests, but keeps listening.
     requests.onEnd(() => undefined)
     engine.onDrain(() => this.#onDrain())
@@ -119,6 +129,7 @@ export class WatchCall {
   /** Called when the client cancels. */
   close(): void {
     this.#isClosed = true
+    clearTimeout(this.#gathering)
     this.stream.close()
   }
 

@@ -373,6 +373,44 @@ describe('progress notifications', () => {
   })
 })
 
+describe('a client that lets events gather', () => {
+  beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }))
+  afterEach(() => void vi.useRealTimers())
+
+  async function receivedAfter(...values: string[]) {
+    const setting = new Setting()
+    const client = new Client(setting.service, { 'quorate-gather': 'true' })
+    client.create()
+    for (const value of values) {
+      setting.put(value)
+      await turns(3)
+    }
+    return client
+  }
+
+  test('gets those of 20 ms in one response', async () => {
+    const client = await receivedAfter('1', '2')
+    expect(client.take()).toEqual([])
+    vi.advanceTimersByTime(20)
+    await turns(1)
+    expect(client.take().map((response) => valuesOf([response]))).toEqual([[], ['1', '2']])
+  })
+
+  test.each([
+    ['fill half of the queue', 130],
+    ['do not fit into the queue', 300],
+  ])('gets them at once when they %s', async (_, kibibytes) => {
+    const client = await receivedAfter('1', 'x'.repeat(kibibytes * 1024))
+    expect(valuesOf(client.take()).map(({ length }) => length)).toEqual([1, kibibytes * 1024])
+  })
+
+  test('leaves no timer behind', async () => {
+    const client = await receivedAfter('1')
+    client.goAway()
+    expect(vi.getTimerCount()).toBe(0)
+  })
+})
+
 test('a watch without a key watches the zero byte', async () => {
   const setting = new Setting()
   const client = new Client(setting.service)
