@@ -222,11 +222,15 @@ export class ContinuousBackup {
     const { store, report } = this.#parts
     await recorder.stop(true)
     const { revision } = trusted ?? recorder.log.stored
-    report(`the backup has a hole after revision ${revision}, and starts a new chain: ${reason}`)
-    if (trusted === undefined) return
-    const advice = 'Remove this file to restore the later revisions of this chain anyway.'
-    const { name } = pointFile(recorder.chain, 'rejected', trusted)
-    await store.write(name, Buffer.from(`The chain failed a check: ${reason}.\n${advice}\n`))
+    try {
+      if (trusted === undefined) return
+      const advice = 'Remove this file to restore the later revisions of this chain anyway.'
+      const { name } = pointFile(recorder.chain, 'rejected', trusted)
+      await store.write(name, Buffer.from(`The chain failed a check: ${reason}.\n${advice}\n`))
+    } finally {
+      // Until the file is written, a restore may still choose the old chain.
+      report(`the backup has a hole after revision ${revision}, and starts a new chain: ${reason}`)
+    }
   }
 
   async #upkeepLoop(signal: AbortSignal): Promise<void> {
