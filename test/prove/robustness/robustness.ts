@@ -3,9 +3,10 @@
 import { findGo } from '../../support/go.ts'
 import type { Proof } from '../proof.ts'
 import { PROCESS_PARTS } from './processes/processes.ts'
+import { SCHEDULE_PARTS } from './schedules/schedules.ts'
 
 export const ROBUSTNESS: Proof = {
   name: 'robustness',
   needs: () => [findGo()],
-  parts: [...PROCESS_PARTS],
+  parts: [...PROCESS_PARTS, ...SCHEDULE_PARTS],
 }
