@@ -49,6 +49,15 @@ export function isMemberFailure(error: unknown): boolean {
   return isLate || isUnavailable(error) || isLearnerRefusal(error)
 }
 
+/**
+ * The server did not classify the failure. etcd reports some temporary ones this way, such as "raft
+ * proposal dropped" while it changes its leader, so long jobs try again.
+ */
+export function isUnclassified(error: unknown): boolean {
+  const codes: readonly number[] = [STATUS.UNKNOWN, STATUS.CANCELLED, STATUS.INTERNAL]
+  return error instanceof CallError && codes.includes(error.code)
+}
+
 /** The pause after `failures` failures in a row; none until every endpoint has been tried. */
 export function retryPauseMs(failures: number, endpoints: number): number {
   if (failures < endpoints) return 0

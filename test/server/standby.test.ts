@@ -276,7 +276,7 @@ describe('a promotion', () => {
     },
   )
 
-  test('fails once another attempt has started, and with a bump out of range', async () => {
+  test('succeeds only as the newest attempt, and with a bump in range', async () => {
     const subject = await withKeys()
     const promote = (attempt: number, value: number): Promise<unknown> =>
       subject.call('Promote', { attempt, proof: { case: 'bump', value } })
@@ -285,6 +285,10 @@ describe('a promotion', () => {
     await fails(promote(1, 10), 'standby-superseded')
     for (const bump of [0, -1, 2 ** 53]) await fails(promote(2, bump), 'standby-malformed')
     await fails(subject.call('ReleaseLeases'), 'standby')
+    await fails(promote(3, 10), 'standby-superseded')
+    expect(subject.applier.standby.isFollowing).toBe(true)
+    await promote(2, 10)
+    expect(subject.applier.standby.isFollowing).toBe(false)
   })
 
   test("holds the source's leases until their release, but not new ones", async () => {

@@ -3,11 +3,11 @@
 import { EMPTY_KEY, ZERO_KEY, type Key } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { CallError } from '../../client/client-call.ts'
-import { DialError } from '../../client/dial.ts'
-import { askEach, withEndpoint } from '../../client/endpoints.ts'
+import { DialError, isListening } from '../../client/dial.ts'
+import { withEndpoint } from '../../client/endpoints.ts'
 import type { ClientOptions, EtcdClient } from '../../client/etcd-client.ts'
 import { grantedTtls, listLeases } from '../../client/lease-queries.ts'
-import { isMemberFailure, isStaleLogin } from '../../client/retry-policy.ts'
+import { isMemberFailure, isStaleLogin, isUnclassified } from '../../client/retry-policy.ts'
 import { currentRevision, FeedBreak, followRevisions } from '../../client/revision-feed.ts'
 import { watchOnce } from '../../client/watch.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
@@ -110,6 +110,7 @@ function failureOf(side: 'source' | 'standby', { user }: ClientOptions, error: u
   if (!(error instanceof CallError)) return error
   const isTemporary =
     isMemberFailure(error) ||
+    isUnclassified(error) ||
     (isStaleLogin(error) && user !== undefined) ||
     isRefusal(error, 'corrupt', 'no-space', 'too-many-requests', 'standby-moved') ||
     isRefusal(error, 'compacted', 'future', 'lease-not-found')
@@ -186,13 +187,21 @@ async function leaseOf(client: Cluster, key: Key): ReturnType<StandbyCluster['le
   return { id, keys: pb.decodeLeaseTimeToLiveResponse(response).keys }
 }
 
-/** A server that refuses the call, or has no leader for the login, is running too. */
 async function runningEndpoints(options: ClientOptions, clusterId: string): Promise<string[]> {
-  const results = await askEach(options, false, (endpoint) =>
-    withEndpoint(options, endpoint, headerOf).then(
-      (header) => header.clusterId === clusterId,
-      (error: unknown) => reasonOf(error).startsWith('etcdserver:'),
-    ),
-  )
-  return results.flatMap((result) => (result.ok && result.answer ? [result.endpoint] : []))
+  const found = options.endpoints.map(async (endpoint) => {
+    const isUp = isListening(endpoint, options.dialTimeoutMs)
+    try {
+      const header = await withEndpoint(options, endpoint, headerOf)
+      return header.clusterId === clusterId ? [endpoint] : []
+    } catch (error) {
+      if (error instanceof DialError) return (await isUp) ? [`${endpoint} (${error.reason})`] : []
+      return isFromMember(error) ? [`${endpoint} (${reasonOf(error)})`] : []
+    }
+  })
+  return (await Promise.all(found)).flat()
+}
+
+/** A proxy without a member behind it fails in its own words. A login without a leader times out. */
+function isFromMember(error: unknown): boolean {
+  return /^(etcdserver|auth|raft)\b|context deadline exceeded/.test(reasonOf(error))
 }

@@ -54,7 +54,10 @@ export interface Source {
   hash(): Promise<HistoryHash>
   /** Raises or disarms a CORRUPT alarm with this member id. */
   setFence(id: string, isRaised: boolean): Promise<void>
-  /** Returns the endpoints at which a member of this cluster responds, with or without a leader. */
+  /**
+   * Returns the endpoints at which a member of this cluster runs, with or without a leader. A server
+   * that does not reveal its cluster counts too, and is followed by the reason.
+   */
   runningEndpoints(clusterId: string): Promise<readonly string[]>
 }
 

@@ -159,7 +159,9 @@ class Attempt {
     } catch (failure) {
       if (isRefusal(failure, 'not-standby')) return {}
       if (!this.#hasAskedForFence) {
-        const advice = isTemporary(failure) ? '; if the source is lost, use --force' : ''
+        const advice = isTemporary(failure)
+          ? '; name all its members in --from, and only if the source is lost, use --force'
+          : ''
         throw new Error(reasonOf(error) + advice)
       }
       throw new Error(

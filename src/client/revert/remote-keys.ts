@@ -9,7 +9,7 @@ import { CallError } from '../client-call.ts'
 import { DialError } from '../dial.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { keyPages, type KeyPages, type WireRange } from '../key-pages.ts'
-import { isMemberFailure, isStaleLogin, retryPauseMs } from '../retry-policy.ts'
+import { isMemberFailure, isStaleLogin, isUnclassified, retryPauseMs } from '../retry-policy.ts'
 import type { WritePort } from './guarded-writer.ts'
 
 /** The pauses between this many attempts add up to about 8 seconds, enough for an election. */
@@ -78,7 +78,8 @@ export class RemoteKeys implements WritePort {
 /** The request may succeed later. A write that failed this way may have taken effect. */
 export function isTransient(error: unknown): boolean {
   const isBusy = error instanceof CallError && error.message === 'etcdserver: too many requests'
-  return isBusy || error instanceof DialError || isMemberFailure(error) || isStaleLogin(error)
+  const isOutage = error instanceof DialError || isMemberFailure(error)
+  return isBusy || isOutage || isUnclassified(error) || isStaleLogin(error)
 }
 
 function hasCode(error: unknown, code: number): boolean {

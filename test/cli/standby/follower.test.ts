@@ -6,7 +6,10 @@ import type { StandbyPorts } from '../../../src/cli/standby/ports.ts'
 import { promote } from '../../../src/cli/standby/promotion.ts'
 import { Replicator } from '../../../src/cli/standby/replicator.ts'
 import { standbyMetrics } from '../../../src/cli/standby/standby-metrics.ts'
+import { CallError } from '../../../src/client/client-call.ts'
+import { EtcdClient } from '../../../src/client/etcd-client.ts'
 import { startCluster, startServer } from '../../../src/embed.ts'
+import { STATUS } from '../../../src/rpc/status.ts'
 import { PasswordThreads } from '../../../src/server/services/auth/password-threads.ts'
 import { PATIENCE_MS } from '../../support/patience.ts'
 import { until } from '../../support/until.ts'
@@ -103,6 +106,24 @@ test("follows when the source turns authentication on, with the source's login",
   const flags = ['--endpoints', source.endpoints.join(), '--user', 'root:secret']
   await runInProcess(['put', 'b', 'c', ...flags])
   await until('the put arrives', () => follower.margin === 3)
+})
+
+test('outlasts a proposal that etcd drops, but not a missing permission', async () => {
+  const { ports } = await pair()
+  const failures = [
+    new CallError(STATUS.UNKNOWN, 'raft proposal dropped'),
+    new CallError(STATUS.PERMISSION_DENIED, 'etcdserver: permission denied'),
+  ]
+  const call = EtcdClient.prototype.call
+  const spy = vi.spyOn(EtcdClient.prototype, 'call')
+  onTestFinished(() => spy.mockRestore())
+  spy.mockImplementation(function (this: EtcdClient, path, request) {
+    return path.endsWith('/Alarm')
+      ? Promise.reject(failures.shift()!)
+      : call.call(this, path, request)
+  })
+  expect(await follow(ports).ended).toMatch(/the source: etcdserver: permission denied/)
+  expect(ports.reports).toEqual(['waiting for the source: raft proposal dropped'])
 })
 
 test('says what to do when a compaction has overtaken the standby', async () => {

@@ -1,14 +1,27 @@
 /** Promotions between servers in this process, with faults at each step. */
 
-import { describe, expect, test } from 'vitest'
+import { createSecureServer, createServer } from 'node:http2'
+import { createServer as createTcpServer, type AddressInfo, type Server } from 'node:net'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { sourceOver } from '../../../src/cli/standby/clients.ts'
+import { Cluster } from '../../../src/cli/import/cluster.ts'
 import { CallFailure, type Source, type StandbyCluster } from '../../../src/cli/standby/ports.ts'
 import { forcePromotion, promote, releaseLeases } from '../../../src/cli/standby/promotion.ts'
 import { Replicator } from '../../../src/cli/standby/replicator.ts'
 import { startServer } from '../../../src/embed.ts'
+import { CertificateFolder } from '../../support/certificates.ts'
 import type { GrpcClient, Message } from '../../support/grpc-client.ts'
 import { PATIENCE_MS } from '../../support/patience.ts'
 import { runInProcess } from '../in-process.ts'
-import { clientOf, hashOf, portsOf, put, startStandby, stoppedWithTest } from './sides.ts'
+import {
+  clientOf,
+  hashOf,
+  optionsOf,
+  portsOf,
+  put,
+  startStandby,
+  stoppedWithTest,
+} from './sides.ts'
 
 const NEVER = new AbortController().signal
 const NO_LIMIT_MS = 100 * PATIENCE_MS
@@ -204,5 +217,49 @@ describe('a lock never has two holders', () => {
     expect(await forcePromotion({ ...ports, sleep }, options)).toEqual({ revision: 1001 })
     expect(JSON.stringify(waits)).toMatch(/^\[60000,.*read-only standby/)
     expect(await keepAlive(to)).toMatchObject({ TTL: '600' })
+  })
+})
+
+describe('the check that the source has stopped', () => {
+  function running(endpoint: string, callTimeoutMs = PATIENCE_MS): Promise<readonly string[]> {
+    const options = { ...optionsOf({ endpoints: [endpoint] }), callTimeoutMs }
+    return sourceOver(new Cluster(options), options).runningEndpoints('0000000000000001')
+  }
+
+  async function addressOf(server: Server): Promise<string> {
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+    onTestFinished(() => void server.close())
+    return `127.0.0.1:${(server.address() as AddressInfo).port}`
+  }
+
+  test('counts a server that the scheme or the certificates do not fit', async () => {
+    const files = new CertificateFolder()
+    onTestFinished(() => files.remove())
+    const { cert, key } = files.server
+    const servers = [
+      createSecureServer({ cert, key }),
+      createSecureServer({ cert, key, requestCert: true }),
+      createSecureServer({ cert, key, requestCert: true, maxVersion: 'TLSv1.2' }),
+    ]
+    for (const address of await Promise.all(servers.map(addressOf))) {
+      expect(await running(address)).toEqual([expect.stringContaining(`${address} (`)])
+      expect(await running(`https://${address}`)).toHaveLength(1)
+    }
+    expect(await running(`https://${await addressOf(createServer())}`)).toHaveLength(1)
+  })
+
+  test('counts a server that lets the call time out', async () => {
+    expect(await running(await addressOf(createServer()), 1)).toHaveLength(1)
+  })
+
+  test('ignores another cluster, and a load balancer without members', async () => {
+    const { endpoints } = await stoppedWithTest(startServer())
+    const balancers = [
+      createTcpServer((socket) => socket.destroy()),
+      createServer((_, response) => response.writeHead(503).end()),
+    ]
+    for (const endpoint of [...endpoints, ...(await Promise.all(balancers.map(addressOf)))]) {
+      expect(await running(endpoint)).toEqual([])
+    }
   })
 })
