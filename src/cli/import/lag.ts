@@ -10,6 +10,8 @@ interface Sample {
   readonly atMs: number
 }
 
+const SAMPLES_MAX = 4096
+
 export class Lag {
   readonly #nowMs: () => number
   /** Samples that the copy has not reached yet, oldest first. */
@@ -29,6 +31,10 @@ export class Lag {
   sample(revision: number, atMs: number): void {
     this.#roundTripMs = Math.min(this.#roundTripMs, this.#nowMs() - atMs)
     this.#newest = revision
+    // During a long outage, fewer samples only make the lag look a little longer.
+    if (this.#samples.length >= SAMPLES_MAX) {
+      this.#samples = this.#samples.filter((_, index) => index % 2 === 0)
+    }
     this.#samples.push({ revision, atMs })
     this.reach(this.#reached)
   }

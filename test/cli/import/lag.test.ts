@@ -28,3 +28,14 @@ it('reports when the copy was last in sync, once it has been', () => {
   nowMs = 90
   expect(lag.pulse(1_000_090)).toEqual({ inStepAt: 1_000_020, roundTripMs: 30 })
 })
+
+it('thins out its samples during a long outage, and never understates the lag', () => {
+  let nowMs = 0
+  const lag = new Lag(() => nowMs)
+  while (nowMs < 20_000) lag.sample(++nowMs, nowMs)
+  lag.reach(1000)
+  expect(lag.seconds).toBeGreaterThan(19)
+  expect(lag.seconds).toBeLessThan(19.5)
+  lag.reach(20_000)
+  expect([lag.seconds, lag.isInStep]).toEqual([0, true])
+})
