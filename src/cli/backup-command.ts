@@ -11,13 +11,13 @@ import type { ContinuousParts } from './backup/continuous/continuous-backup.ts'
 import {
   clientCommand,
   exitOnSignal,
-  parseDuration,
   parseWholeNumber,
   runClientCommand,
   UsageError,
 } from './client-command.ts'
 import { print } from './output.ts'
 import { S3_ENDPOINT } from './tables/shared.ts'
+import { parsePeriod } from './value-parsers.ts'
 
 interface Flags extends StoreOptions {
   readonly continuous?: boolean
@@ -51,15 +51,15 @@ export function backupCommand(): Command {
     .option(
       '--every <duration>',
       'keep running and save a snapshot at this interval: 30m, 6h (with --continuous: 1h)',
-      parseDuration,
+      parsePeriod,
     )
     .option('--keep-hourly <count>', 'number of hourly backups to keep', parseWholeNumber, 24)
     .option('--keep-daily <count>', 'number of daily backups to keep', parseWholeNumber, 7)
     .option('--keep-weekly <count>', 'number of weekly backups to keep', parseWholeNumber, 4)
     .option(
       '--keep-revisions <duration>',
-      'with --continuous, how far back every second can be restored (default: 24h)',
-      parseDuration,
+      'with --continuous, how far back every second can be restored: 6h, 7d (default: 24h)',
+      parsePeriod,
     )
     .option(S3_ENDPOINT.syntax, S3_ENDPOINT.help)
     .option(

@@ -2,6 +2,7 @@
 
 import { InvalidArgumentError } from 'commander'
 import { parseDurationMs } from '../config/durations.ts'
+import { daysAsHours } from './value-parsers.ts'
 
 /** Describes the accepted forms, for a flag's help. */
 export const TIME_FORMS = '9:41, 10m (ago) or 2025-03-01T09:41:00Z'
@@ -54,10 +55,7 @@ function timeOfDay(text: string, nowMs: number): number | undefined {
 
 function ago(text: string, nowMs: number): number | undefined {
   if (text === 'now') return nowMs
-  const duration = text
-    .replace(/ ago$/, '')
-    .replace(/(?<=[a-z]) +(?=\d)/g, '')
-    .replace(/^(\d+)d/, (_, days: string) => `${Number(days) * 24}h`)
+  const duration = daysAsHours(text.replace(/ ago$/, '').replace(/(?<=[a-z]) +(?=\d)/g, ''))
   const durationMs = /^[+-]/.test(duration) ? undefined : parseDurationMs(duration)
   return durationMs === undefined ? undefined : Math.max(0, Math.round(nowMs - durationMs))
 }

@@ -21,6 +21,15 @@ export function parseDuration(text: string): number {
   throw new InvalidArgumentError('It is not a duration, such as 5s.')
 }
 
+/** Like `parseDuration`, but it may start with days: `7d`, `1d12h`. */
+export function parsePeriod(text: string): number {
+  return parseDuration(daysAsHours(text))
+}
+
+export function daysAsHours(duration: string): string {
+  return duration.replace(/^(\d+)d/, (_, days: string) => `${Number(days) * 24}h`)
+}
+
 /** Like `parseDuration`, but within the range of a timer. */
 export function parseTimeout(text: string): number {
   return timerMs(parseDuration(text))

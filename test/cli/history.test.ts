@@ -71,7 +71,9 @@ test('get --at and history --since divide the changes at a time', async () => {
     ...{ version: 2, revision: expect.any(Number) as number },
     time: expect.stringMatching(/T.*Z$/) as string,
   })
-  expect(await run(`history color --since ${await moment()}`)).toBe('no changes found\n')
+  const none = `history color --since ${await moment()}`
+  expect(await run(none)).toBe('no changes found; for a folder, add --prefix\n')
+  expect(await run(`${none} --prefix`)).toBe('no changes found\n')
 })
 
 test.each([

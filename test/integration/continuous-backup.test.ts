@@ -25,7 +25,7 @@ describe.skipIf(isMissing(WEED))(suiteName('a continuous backup in S3', WEED), (
   beforeAll(async () => void (server = await SeaweedFs.start()))
   afterAll(() => server.stop())
 
-  test('can be checked, continued, listed and restored', async () => {
+  test('can be checked, continued, listed, restored and reverted to', async () => {
     stubS3Environment(server.endpoint)
     const location = `s3://${BUCKET}/${randomUUID()}`
     const [source, store] = [await startSource(), await openBackupStore(location)]
@@ -48,5 +48,21 @@ describe.skipIf(isMissing(WEED))(suiteName('a continuous backup in S3', WEED), (
     expect(await (await inS3(() => restore(location))).contents()).toEqual(['a=', 'b='])
     const [file = ''] = /s3:\S+\.db/.exec(saved) ?? []
     expect(await (await inS3(() => restore(file))).contents()).toEqual(['a='])
+
+    await source.client.ok('KV.DeleteRange', { key: Buffer.of(0), range_end: Buffer.of(0) })
+    await source.client.ok('KV.Compact', { revision: await source.put('c') })
+    const revert = ['revert', '', '--prefix', '--yes', '--endpoints', source.endpoints.join()]
+    const cases = [
+      [
+        [location, '--at', 'now'],
+        ['a=', 'b='],
+      ],
+      [[location, '--rev', '1'], []],
+      [[file], ['a=']],
+    ] as const
+    for (const [from, contents] of cases) {
+      expect(await inS3(() => quorate(...revert, '--from', ...from))).toMatchObject({ code: 0 })
+      expect(await source.contents()).toEqual(contents)
+    }
   })
 })

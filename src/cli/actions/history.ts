@@ -49,7 +49,8 @@ export async function history(invocation: HistoryInvocation): Promise<void> {
     compacted = more ? 0 : compactRevision
     if (process.stdout.writableNeedDrain) await once(process.stdout, 'drain')
   }
-  if (count === 0 && !isJson) warn('no changes found')
+  const hint = range.rangeEnd === '' ? '; for a folder, add --prefix' : ''
+  if (count === 0 && !isJson) warn(`no changes found${hint}`)
   if (flags.since === undefined && compacted > 1) {
     warn(`the history before revision ${compacted} is compacted`)
   }

@@ -11,7 +11,7 @@ import {
   type RestoredIdentity,
 } from '../../server/etcd-files/etcd-restore.ts'
 import { visible } from '../../config/texts.ts'
-import { isBackupFolder, withSnapshotAt } from '../backup/backup-location.ts'
+import { kindOfBackup, MISSING, withSnapshotAt } from '../backup/backup-location.ts'
 import { openBackupStore, type StoreOptions } from '../backup/backup-store.ts'
 import type { Action, Invocation } from '../command-spec.ts'
 import { counted, print, warn } from '../output.ts'
@@ -48,7 +48,9 @@ export const snapshotRestore: Action = ({ args: [file], flags }: Restore) =>
   restoreFile(file, flags, process.stderr)
 
 export const restore: Action = async ({ args: [location], flags }: Restore) => {
-  if (await isBackupFolder(location)) return restorePoint(location, flags)
+  const kind = await kindOfBackup(location)
+  if (kind === 'missing') return fail(`cannot restore ${location}: ${MISSING}`, 1)
+  if (kind === 'folder') return restorePoint(location, flags)
   if ((flags.rev ?? flags.at ?? flags.clusterId) !== undefined) {
     return fail(`--rev, --at and --cluster-id need a folder, and ${location} is not one`, 2)
   }

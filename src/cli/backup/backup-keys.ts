@@ -6,7 +6,7 @@ import { reasonOf } from '../../base/reason.ts'
 import { isRevisionMark, isTombstoneRecord, keyOf } from '../../mvcc/kv.ts'
 import type { AddHistory, EtcdState } from '../../server/etcd-files/etcd-state.ts'
 import { nextTurn } from '../../server/turn.ts'
-import { isBackupFolder, withSnapshotAt } from './backup-location.ts'
+import { kindOfBackup, MISSING, withSnapshotAt } from './backup-location.ts'
 import { openBackupStore, type StoreOptions } from './backup-store.ts'
 import { choosePoint, type BackupTarget } from './chain/point-choice.ts'
 import { readSnapshot, type PointSink } from './chain/point-reader.ts'
@@ -54,7 +54,9 @@ async function readState(
   options: BackupKeysOptions,
   sink: PointSink,
 ): Promise<EtcdState> {
-  if (await isBackupFolder(location)) {
+  const kind = await kindOfBackup(location)
+  if (kind === 'missing') throw new Error(MISSING)
+  if (kind === 'folder') {
     return (await choosePoint(await openBackupStore(location, options), options)).read(sink)
   }
   const { revision, timeMs } = options

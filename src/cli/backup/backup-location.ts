@@ -1,11 +1,18 @@
 /** Tells a folder of backups from a single snapshot file, on disk or in S3. */
 
 import { stat } from 'node:fs/promises'
+import { isNotFound } from '../../storage/failure.ts'
 import { openBackupStore, schemeOf, type FileUser, type StoreOptions } from './backup-store.ts'
 
-export async function isBackupFolder(location: string): Promise<boolean> {
-  if (schemeOf(location) !== undefined) return !location.endsWith('.db')
-  return (await stat(location).catch(() => undefined))?.isDirectory() === true
+export const MISSING = 'there is no such file or folder'
+
+/** S3 is not asked, so a location there is never missing. */
+export async function kindOfBackup(location: string): Promise<'folder' | 'file' | 'missing'> {
+  if (schemeOf(location) !== undefined) return location.endsWith('.db') ? 'file' : 'folder'
+  return stat(location).then(
+    (found) => (found.isDirectory() ? 'folder' : 'file'),
+    (error: unknown) => (isNotFound(error) ? 'missing' : 'file'),
+  )
 }
 
 /** Lends `use` a local path of the snapshot at `location`. */

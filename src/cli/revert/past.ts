@@ -40,6 +40,9 @@ export async function pastOf(
     throw new UsageError('--rev and --at cannot be used together')
   }
   if (from !== undefined) return pastInBackup(from, range, flags)
+  if ((flags.clusterId ?? flags.s3Endpoint) !== undefined) {
+    throw new UsageError('--cluster-id and --s3-endpoint need --from')
+  }
   const revision = at === undefined ? rev : await revisionAt(client, at)
   if (revision === undefined) throw new UsageError('say how far to go back, with --rev or --at')
   const { count } = await new RemoteKeys(client).range({ ...range, revision, countOnly: true })

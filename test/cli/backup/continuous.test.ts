@@ -11,6 +11,7 @@ import { until } from '../../support/until.ts'
 import { checkHistoryLaw } from './history-law.ts'
 import {
   clientOptions,
+  fastStore,
   filesIn,
   HOUR_MS,
   quorate,
@@ -94,6 +95,32 @@ describe('a continuous backup', () => {
     expect(await (await restore(disk.path)).contents()).toHaveLength(2)
   })
 
+  test('does not count idle time as lag while it writes the next revision', async () => {
+    const [source, folder] = [await startSource(), await temporaryDirectory()]
+    const store = fastStore(folder)
+    const recording = await Recording.start(source, folder, { store })
+    await until('the first list of leases', () => filesIn(folder, '.revisions').length > 0)
+    const now = Date.now.bind(Date)
+    const clock = vi.spyOn(Date, 'now').mockImplementation(() => now() + 2000)
+    onTestFinished(() => clock.mockRestore())
+    const idleMs = Date.now()
+    const isSavedUntilThen = async (): Promise<boolean> => {
+      const lagMs = 1000 * (await recording.metric('lag_seconds'))
+      return Date.now() - Math.round(lagMs) >= idleMs
+    }
+    await until('the idle time is known', isSavedUntilThen)
+    vi.spyOn(store, 'write').mockRejectedValue(new Error('stuck'))
+    await source.put('a')
+    await recording.says(/^cannot write revisions/)
+    expect(await isSavedUntilThen()).toBe(true)
+  })
+
+  test('takes periods in days', async () => {
+    const run = (period: string) => quorate('backup', 'none', '--keep-revisions', period)
+    expect((await run('7d')).stderr).toContain('needs --continuous')
+    expect((await run('7w')).stderr).toContain('not a duration')
+  })
+
   test('writes a backlog larger than one file in several', async () => {
     const { source, folder, recording } = await newBackup()
     await recording.stop()
@@ -157,6 +184,23 @@ describe('a continuous backup starts a new chain and shows the hole', () => {
       'not have revision 4; the last revision before that is 2',
     )
     expect(await (await restore(folder)).contents()).toHaveLength(4)
+  })
+
+  test('ever less often, when the source compacts past each new snapshot', async () => {
+    const [source, folder] = [await startSource(), await temporaryDirectory()]
+    const store = fastStore(folder)
+    const save = store.store.bind(store)
+    const times: number[] = []
+    store.store = async (name, path) => {
+      await save(name, path)
+      if (!name.endsWith('.db') || times.length > 6) return
+      await source.client.ok('KV.Compact', { revision: await source.put('a') })
+      times.push(performance.now())
+    }
+    const recording = await Recording.start(source, folder, { store, pollMs: 5 })
+    await recording.says(/^cannot follow the source: .*has compacted/)
+    await until('seven snapshots', () => times.length > 6)
+    expect(times[6]! - times[5]!).toBeGreaterThanOrEqual(5 * (2 ** 5 - 1))
   })
 
   test('when the source has gone back and written another history', async () => {

@@ -211,6 +211,11 @@ describe('restore FOLDER', () => {
       stderr,
     })
   })
+
+  test('says that a misspelled folder does not exist', async () => {
+    const stderr = 'cannot restore no-backups: there is no such file or folder\n'
+    expect(await tryRestore('no-backups', '--at', '1m')).toMatchObject({ code: 1, stderr })
+  })
 })
 
 describe('restore FOLDER names the file and the last revision before it', () => {
@@ -256,6 +261,22 @@ describe('restore FOLDER names the file and the last revision before it', () => 
     await chain.put(1, 'd', 1n)
     rmSync(join(folder, name))
     expect((await tryRestore(folder)).stderr).toContain(`${name} is missing`)
+  })
+
+  test('unless a new chain has the same revision, even if the damaged one ends later', async () => {
+    const { folder, store, chain, files } = await newFolder()
+    const source = await startSource()
+    for (const key of ['a', 'b', 'c']) await source.put(key)
+    const next = new ChainFiles(store, {
+      chain: { ...CHAIN, chainId: '000000bb' },
+      ...chain.position,
+    })
+    await next.snapshot(await snapshotOf(source))
+    await chain.leases(5, [])
+    rmSync(files[0]!)
+    expect((await tryRestore(folder)).stdout).toMatch(/^restored revision 4 with 3 keys/)
+    await chain.put(5, 'd')
+    expect((await tryRestore(folder)).stderr).toContain('is missing')
   })
 
   test('if two writers disagree', async () => {

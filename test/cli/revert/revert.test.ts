@@ -221,12 +221,15 @@ test('adapts to low limits, and reports a value that leaves no room for its guar
   expect([code, await scene.count()]).toEqual([3, 41])
 })
 
-test('counts each key once when a response is lost', async () => {
+test.each([
+  [STATUS.UNAVAILABLE, 'the connection was lost'],
+  [STATUS.UNKNOWN, 'raft proposal dropped'],
+])('counts each key once after the failure %i, "%s"', async (status, message) => {
   const scene = await newScene()
   const past = await scene.deletedFolder(200)
   aroundTxn(1, async (send) => {
     await send()
-    throw new CallError(STATUS.UNAVAILABLE, 'the connection was lost')
+    throw new CallError(status, message)
   })
   const { code, output } = await scene.run(`revert /f/ --prefix --rev ${past} --yes`)
   expect([code, output]).toEqual([0, expect.stringContaining('Reverted 200 keys.\nTo undo')])
@@ -277,6 +280,8 @@ test.each([
   ['/f/ --rev 0', 2, 'Revisions start at 1'],
   ['/f/ --rev -1', 2, 'not a whole number'],
   [' --rev 1', 2, 'the key is empty'],
+  ['/f/ --rev 1 --cluster-id 1', 2, 'need --from'],
+  ['/f/ --at 1m --from no-backups', 1, 'cannot read no-backups: there is no such file or folder'],
   ['/f/ --rev 99', 1, 'has not reached that revision'],
 ])('refuses "revert %s"', async (words, code, message) => {
   const result = await (await newScene()).run(`revert ${words}`)

@@ -97,7 +97,15 @@ export function newestSpan(spans: readonly Span[], nowMs: number): Span | undefi
   if (last === undefined) return undefined
   const sinceMs = Math.max(last.from.timeMs, endOf(last).timeMs - CONCURRENT_MS)
   const concurrent = byEnd.filter((span) => endOf(span).timeMs >= sinceMs)
-  return concurrent.toSorted((a, b) => endOf(b).revision - endOf(a).revision)[0]
+  // A damaged chain is still written for a moment after the snapshot that replaces it.
+  return concurrent.toSorted(
+    (a, b) => endOf(b).revision - endOf(a).revision || Number(isSound(b)) - Number(isSound(a)),
+  )[0]
+}
+
+/** Whether a restore reaches the span's last file, as far as the names show. */
+export function isSound({ snapshots, to, extent, isRejected }: Span): boolean {
+  return snapshots.length > 0 && !isRejected && !isBeyond(extent, to)
 }
 
 export function holesOf({ spans }: ClusterCatalog): Hole[] {

@@ -15,7 +15,7 @@ import { sizeText } from '../../output.ts'
 import { Progress } from '../../progress.ts'
 import type { BackupMetrics } from '../backup-metrics.ts'
 import type { BackupStore } from '../backup-store.ts'
-import { holesOf, readClusterCatalog } from '../chain/catalog.ts'
+import { holesOf, isSound, readClusterCatalog } from '../chain/catalog.ts'
 import { parseChainName, pointFile, randomId, type ChainId } from '../chain/chain-names.ts'
 import { timeText, type Position } from '../chain/position.ts'
 import { downloadSnapshot } from '../snapshot-download.ts'
@@ -24,7 +24,7 @@ import { checkChain, summarize, type FailedCheck, type SnapshotSummary } from '.
 import { expiredFiles, mergeLog, type ChainRetention } from './chain-upkeep.ts'
 import { pause } from './pause.ts'
 import { Recorder, type RecorderStart } from './recorder.ts'
-import { findResumption, isSound } from './resumption.ts'
+import { findResumption } from './resumption.ts'
 import { Troubles } from './troubles.ts'
 
 export interface ContinuousParts {
@@ -62,6 +62,13 @@ export class ContinuousBackup {
   #snapshotMs = 0
   /** No unscheduled snapshot starts before this reading of `performance.now`. */
   #restUntil = 0
+  /**
+   * Doubles with each chain that breaks before its first revision. Otherwise a source that compacts
+   * faster than a snapshot is saved would fill the store with snapshots, which retention keeps.
+   */
+  #restartPauseMs = 0
+  /** The reading of `performance.now` at which that pause ends. */
+  #restartAfter = 0
   #hasAuthStatus = true
   /** Upkeep has found that a file of the chain is missing or damaged. */
   #isSuspect = false
@@ -149,7 +156,10 @@ export class ContinuousBackup {
 
   #isSnapshotDue(usersVersion: string | undefined): boolean {
     const recorder = this.#recorder
-    if (recorder === undefined || recorder.breakReason !== undefined) return true
+    if (recorder === undefined) return true
+    if (recorder.breakReason !== undefined) {
+      return recorder.hasFollowed || performance.now() >= this.#restartAfter
+    }
     // A snapshot would take the room that the log needs.
     if (this.#troubles.has('write')) return false
     if (Date.now() - this.#snapshotMs >= this.#parts.everyMs) return true
@@ -180,6 +190,7 @@ export class ContinuousBackup {
       await store.store(name, path)
       this.#snapshotMs = startMs
       this.#isSuspect = false
+      this.#delayRestart(!continues && old?.hasFollowed === false)
       if (!continues) {
         this.#record({ chain: fresh, position: at, records: summary.lastRecords, usersVersion })
         if (old !== undefined && failed !== undefined) await this.#abandon(old, failed)
@@ -191,6 +202,12 @@ export class ContinuousBackup {
       )
     })
     await this.#prune(clusterId)
+  }
+
+  #delayRestart(wasFalseStart: boolean): void {
+    const longerMs = Math.min(2 * this.#restartPauseMs + this.#pollMs, this.#parts.everyMs)
+    this.#restartPauseMs = wasFalseStart ? longerMs : 0
+    this.#restartAfter = performance.now() + this.#restartPauseMs
   }
 
   /** Returns undefined if the snapshot continues the recorder's chain. */

@@ -46,6 +46,9 @@ export class Recorder {
   #sourceRevision = 0
   /** The last time at which everything that the source had was received. */
   #inStepMs: number
+  /** The last such time at which it was stored too. An idle source's last file may be older. */
+  #idleMs = 0
+  #hasFollowed = false
 
   constructor(parts: RecorderParts, { chain, position, records, usersVersion }: RecorderStart) {
     const { client, store, writer, troubles } = parts
@@ -64,7 +67,13 @@ export class Recorder {
 
   /** The time up to which the backup has everything durably. */
   get safeUntilMs(): number {
-    return Math.min(this.#inStepMs, this.log.hasPending ? this.log.stored.timeMs : Infinity)
+    const storedMs = Math.max(this.log.stored.timeMs, this.#idleMs)
+    return Math.min(this.#inStepMs, this.log.hasPending ? storedMs : Infinity)
+  }
+
+  /** Whether the source has sent a revision after the start. */
+  get hasFollowed(): boolean {
+    return this.#hasFollowed
   }
 
   get revisionsBehind(): number {
@@ -107,11 +116,9 @@ export class Recorder {
       try {
         await this.#followOnce(signal)
       } catch (error) {
+        this.#parts.troubles.set('follow', error)
         if (error instanceof FeedBreak) this.breakReason = error.message
-        else {
-          this.#parts.troubles.set('follow', error)
-          await pause(this.#parts.pollMs, signal)
-        }
+        else await pause(this.#parts.pollMs, signal)
       }
     }
   }
@@ -130,6 +137,8 @@ export class Recorder {
       }
       troubles.set('follow', undefined)
       this.#sourceRevision = batch.sourceRevision
+      this.#hasFollowed ||= batch.revisions.length > 0
+      if (!this.log.hasPending) this.#idleMs = this.#inStepMs
       this.#leases.notice(batch.revisions)
       await this.log.addRevisions(batch.revisions)
       if (signal.aborted) return

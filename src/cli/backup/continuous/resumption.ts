@@ -2,10 +2,9 @@
 
 import { isNotFound } from '../../../storage/failure.ts'
 import type { BackupStore } from '../backup-store.ts'
-import { CLOCK_SKEW_MS, newestSpan, type ClusterCatalog, type Span } from '../chain/catalog.ts'
+import { CLOCK_SKEW_MS, isSound, newestSpan, type ClusterCatalog } from '../chain/catalog.ts'
 import { decodeLog, LogFormatError } from '../chain/log-format.ts'
 import { ChainDamage } from '../chain/log-reader.ts'
-import { isBeyond } from '../chain/position.ts'
 import { summarize } from './chain-check.ts'
 import type { RecorderStart } from './recorder.ts'
 
@@ -47,9 +46,4 @@ export async function findResumption(
     if (isDamage || isNotFound(error)) return undefined
     throw error
   }
-}
-
-/** Whether a restore reaches the span's last file, as far as the names show. */
-export function isSound({ snapshots, to, extent, isRejected }: Span): boolean {
-  return snapshots.length > 0 && !isRejected && !isBeyond(extent, to)
 }
