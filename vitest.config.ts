@@ -8,7 +8,7 @@ import { TEST_FACTOR } from './test/support/test-factor.ts'
 const TIMEOUT_MS = 3 * PATIENCE_MS * TEST_FACTOR
 
 /** These tests replace the global timers, so each file needs a process of its own. */
-const SIMULATIONS = ['test/sim/*.test.ts', 'test/sim/profiles/*.test.ts']
+const SIMULATIONS = ['test/sim/*.test.ts']
 /** These tests start processes. */
 const LONG = ['test/{chaos,console,integration,interop}/**/*.test.ts']
 

@@ -1,17 +1,16 @@
 /**
  * Tests the simulator itself: past failures, exact repeatability, and shrinking. The schedules of
- * each profile are in profiles/.
+ * each profile are in profiles.test.ts.
  */
 
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
 import { busyMs } from './busy-times.ts'
-import { PROFILES } from './fault-profiles.ts'
-import { failure } from './fixed-schedules.ts'
+import { failure } from './failure.ts'
 import { minimise } from './minimise.ts'
 import { parseOptions } from './options.ts'
 import { planOf, type Plan } from './plan.ts'
@@ -28,12 +27,6 @@ for (const { what, plan } of regressions()) {
     expect(failure(await runPlan(plan))).toBe('')
   })
 }
-
-test('npm test runs schedules of every profile', () => {
-  const files = readdirSync(new URL('./profiles/', import.meta.url)).sort()
-  const wanted = Object.keys(PROFILES).map((name) => `${name}.test.ts`)
-  expect(files).toEqual(wanted.sort())
-})
 
 function inOwnProcess(nodeArgs: readonly string[]): string {
   const args = ['--seed', '7', '--profile', OPTIONS.profile]

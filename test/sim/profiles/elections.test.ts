@@ -1,3 +1,0 @@
-import { testProfile } from '../fixed-schedules.ts'
-
-testProfile('elections', ['leader change'])
