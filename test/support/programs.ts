@@ -47,6 +47,14 @@ export function findWeed(): Found {
   return find('weed', 'QUORATE_TEST_WEED', ['version'], /^version \S+ (\d+)\.(\d+)()/)
 }
 
+export function findJava(): Found {
+  return find('java', 'QUORATE_TEST_JAVA', ['--version'], /^\S+ (\d+)\.?(\d*)\.?(\d*)/)
+}
+
+export function findMaven(): Found {
+  return find('mvn', 'QUORATE_TEST_MAVEN', ['--version'], /Apache Maven (\d+)\.(\d+)\.(\d+)/)
+}
+
 /** Finds a program only through this variable, and accepts any version. */
 export function findNamed(variable: string): Found {
   const path = process.env[variable] ?? ''

@@ -51,6 +51,23 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     profile: 'elections',
   },
   {
+    name: 'requests-before-log',
+    bug: 'a candidate requests votes for a log that is not durable yet',
+    file: 'raft/raft.ts',
+    was: `        if (this.log.hasUnstable()) this.messagesAfterAppend.push(message)
+        else this.messages.push(message)`,
+    is: '        this.messages.push(message)',
+    profile: 'elections',
+  },
+  {
+    name: 'refusal-overstates-commit',
+    bug: 'a refused vote reports the whole log as committed',
+    file: 'raft/votes.ts',
+    was: 'const { committed } = raft.log',
+    is: 'const committed = raft.log.lastIndex',
+    profile: 'elections',
+  },
+  {
     name: 'forgotten-vote',
     bug: 'a vote is not written when the term is known already (Raft paper §5.2)',
     file: 'raft/raw-node.ts',
@@ -212,6 +229,14 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     was: 'const commit = Math.min(progress.match, raft.log.committed)',
     is: 'const commit = (void progress, raft.log.committed)',
     profile: 'broken-network',
+  },
+  {
+    name: 'commit-beyond-append',
+    bug: 'a follower commits entries after those that an append has matched (Raft paper, figure 2)',
+    file: 'raft/step-follower.ts',
+    was: 'raft.commitTo(Math.min(message.commit, matched))',
+    is: 'raft.commitTo(Math.min(message.commit, raft.log.lastIndex))',
+    profile: 'elections',
   },
   {
     name: 'apply-before-durable',
