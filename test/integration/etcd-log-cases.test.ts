@@ -1,6 +1,6 @@
 /**
  * Covers the behaviour of etcd's end-to-end tests that wait for etcd's own log lines, which
- * test/interop/etcd-suite.test.ts skips. The certificate cases are in guards/.
+ * cannot pass here (see test/prove/etcd/excuses.ts). The certificate cases are in guards/.
  */
 
 import { join } from 'node:path'

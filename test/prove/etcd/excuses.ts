@@ -4,15 +4,16 @@ import type { Excuse } from './verdicts.ts'
 
 export type Suite = 'common' | 'e2e'
 
-/** A wait for a log line, in the stack trace of a timeout. */
-const WAITS = /\(\*ExpectProcess\)\.ExpectFunc/
+/** A wait for a log line timed out, or was still going on when the test's time ran out. */
+const WAITS = /context done before matching log found|\(\*ExpectProcess\)\.ExpectFunc/
 
-/** These depend on etcd's insides, or on programs other than the server. */
+/** These depend on etcd's implementation, or on programs other than the server. */
 const ETCD_ONLY: readonly Excuse[] = [
   {
     reason: "it opens etcd's bbolt file",
     sign: /member\/snap\/db/,
     tests: [
+      'TestBreakConsistentIndexNewerThanSnapshot',
       'TestCompactHashCheckDetectCorruption',
       'TestCompactHashCheckDetectCorruptionWithFeatureGate',
       'TestCtlV3DefragOffline',
@@ -26,10 +27,9 @@ const ETCD_ONLY: readonly Excuse[] = [
   },
   {
     reason: "it waits for a log line of etcd's own",
-    sign: /\(\*ExpectProcess\)\.ExpectFunc|failed to find/,
+    sign: WAITS,
     tests: [
       'TestBootstrapDefragFlag',
-      'TestBreakConsistentIndexNewerThanSnapshot',
       'TestCompactHashCheckDetectCorruptionInterrupt',
       'TestCompactHashCheckDetectCorruptionInterruptWithFeatureGate',
       'TestEtcdDeprecatedFlags',
@@ -45,13 +45,8 @@ const ETCD_ONLY: readonly Excuse[] = [
   },
   {
     reason: "it needs etcd's proxy",
-    sign: /grpc-proxy|gateway/,
-    tests: [
-      'TestGateway',
-      'TestGrpcProxyAutoSync',
-      'TestGrpcProxyTLSVersions',
-      'TestGrpcproxyAndCommonName',
-    ],
+    sign: /there is no command (gateway|grpc-proxy)|--endpoints=127\.0\.0\.1:32379 put/,
+    tests: ['TestGateway', 'TestGrpcProxyAutoSync', 'TestGrpcProxyTLSVersions'],
   },
   {
     reason: "it needs the metrics of etcd's proxy, of bbolt and of the Go runtime",

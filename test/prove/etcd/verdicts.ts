@@ -38,5 +38,9 @@ export function unusedEntries(excuses: readonly Excuse[], results: readonly Resu
   return excuses
     .flatMap(({ tests }) => tests)
     .filter((entry) => !excused.some(({ name }) => isWithin(name, entry)))
-    .map((name) => ({ name, verdict: 'failed', detail: 'it is listed, but needed no excuse' }))
+    .map((name) => ({
+      name,
+      verdict: 'failed',
+      detail: 'it is listed, but did not fail for that reason',
+    }))
 }
