@@ -40,7 +40,8 @@ export class Runner<Input, Output> {
 
   /** Input and output are structured clones. After a crash or hang, the next call starts afresh. */
   run(input: Input): Promise<Ending<Output>> {
-    const child = (this.#child ??= this.#fork())
+    const child = this.#child?.connected === true ? this.#child : this.#fork()
+    this.#child = child
     return new Promise((resolve) => {
       const end = (ending: Ending<Output>): void => {
         clearTimeout(timer)
@@ -58,7 +59,9 @@ export class Runner<Input, Output> {
         () => end({ type: 'hangs', sentence: 'the schedule did not finish' }),
         this.#build === undefined ? PATIENCE_MS : MUTANT_PATIENCE_MS,
       )
-      child.on('message', onMessage).on('exit', onExit).send({ input })
+      child.on('message', onMessage).on('exit', onExit)
+      // A send fails only if the process has ended, and `onExit` reports that.
+      child.send({ input }, () => undefined)
     })
   }
 
