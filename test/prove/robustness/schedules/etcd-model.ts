@@ -1,6 +1,6 @@
 /**
- * Translates a simulated history into the JSON form of etcd's `robustness/model` types. It records
- * what etcd's own recording client would, so the field names are Go's.
+ * Translates a simulated history into the JSON form of etcd's `robustness/model` types, so the
+ * field names are Go's. Responses are recorded as etcd's own client records them.
  */
 
 import type { RequestOp } from '../../../../src/codec/etcdserverpb.ts'
@@ -68,19 +68,27 @@ interface ModelWatch {
 export function modelHistory(history: Sim.History, committed: readonly Entry[]): ModelHistory {
   // The model has no filters.
   const watches = history.watches.filter(({ request }) => !request.noPut && !request.noDelete)
-  return {
-    Operations: modelOperations(history.operations),
-    Watches: watches.map(modelWatch),
-    Applied: committed.flatMap((entry) => loggedRequest(entry) ?? []).map(modelRequest),
-  }
+  const Applied = committed.flatMap((entry) => loggedRequest(entry) ?? []).map(modelRequest)
+  const logged = new Set(Applied.map((request) => JSON.stringify(request)))
+  const operations = history.operations.filter((one) => !isWithoutEffect(one, logged))
+  return { Operations: modelOperations(operations), Watches: watches.map(modelWatch), Applied }
+}
+
+/**
+ * Each failed write doubles the search, so those without an effect are left out. That is stricter:
+ * the validators then reject a history in which one did have an effect.
+ */
+function isWithoutEffect({ request, outcome }: Sim.Operation, logged: Set<string>): boolean {
+  if (outcome.type === 'ok') return false
+  if (outcome.type === 'failed') return outcome.error === 'refused'
+  // No client uses a lease whose grant has failed.
+  return request.type === 'lease-grant' || !logged.has(JSON.stringify(modelRequest(request)))
 }
 
 function modelOperations(operations: readonly Sim.Operation[]): ModelOperation[] {
   const streams = new Map<string, number>()
   let nextStream = 0
-  return operations.flatMap(({ client, calledAt, returnedAt, request, outcome }) => {
-    // A refused call certainly had no effect. Without it, the validators enforce that.
-    if (outcome.type === 'failed' && outcome.error === 'refused') return []
+  return operations.map(({ client, calledAt, returnedAt, request, outcome }) => {
     const Output = modelResponse(request, outcome)
     const Stream = streams.get(client) ?? nextStream++
     // A failed write may take effect at any later time, so it ends its stream.
@@ -89,7 +97,7 @@ function modelOperations(operations: readonly Sim.Operation[]): ModelOperation[]
     // Times must strictly increase within a stream.
     const Call = Math.round(calledAt * 1e6) + 1
     const Return = Math.max(Call + 1, Math.round(returnedAt * 1e6))
-    return [{ Stream, Call, Return, Input: modelRequest(request), Output }]
+    return { Stream, Call, Return, Input: modelRequest(request), Output }
   })
 }
 
@@ -117,7 +125,7 @@ function modelRequest(request: Sim.Request): ModelRequest {
   }
 }
 
-function modelRange({ key, rangeEnd, limit, keysOnly }: Sim.RangeRequest): object {
+function modelRange({ key, rangeEnd = '', limit, keysOnly }: Sim.RangeRequest): object {
   return { Start: key, End: rangeEnd, Limit: limit, KeysOnly: keysOnly }
 }
 
