@@ -25,7 +25,7 @@ interface Place {
 // prettier-ignore
 const PLACES: readonly Place[] = [
   { owner: 'LevelRaftLogStore', method: 'append', before: 'raftBeforeSave', after: 'raftAfterSave' },
-  { owner: 'Peers', method: 'send', before: 'raftBeforeLeaderSend' },
+  { owner: 'RawNode', method: 'ready', after: 'raftBeforeLeaderSend' },
   { owner: 'Peers', method: 'send', before: 'raftBeforeFollowerSend' },
   { owner: 'Applier', method: 'applyNormal', before: 'beforeWritebackBuf', after: 'afterWritebackBuf' },
   { owner: 'ReusedBatch', method: 'write', before: 'beforeCommit', after: 'afterCommit' },

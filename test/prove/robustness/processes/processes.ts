@@ -1,7 +1,8 @@
 /** Runs etcd's TestRobustnessExploratory on real processes, one scenario at a time. */
 
-import { mkdirSync, rmSync } from 'node:fs'
+import { mkdirSync, rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
+import { etcdPrograms } from '../../etcd-sources.ts'
 import { runGoTests, writeEtcdScript } from '../../go-tests.ts'
 import type { Options, Part, Result } from '../../proof.ts'
 import { instrumentedServer } from './instrumented-server.ts'
@@ -16,8 +17,8 @@ const TRAFFIC = [
 ]
 const CLUSTERS = ['ClusterOfSize1', 'ClusterOfSize3']
 const SCENARIOS = TRAFFIC.flatMap((traffic) => CLUSTERS.map((cluster) => `${traffic}/${cluster}`))
-/** The suite allows a minute for the fault, and five and a half for the linearization. */
-const RUN_LIMIT_MS = 8 * 60_000
+/** The fault and the linearization may each take a minute. */
+const RUN_LIMIT_MS = 4 * 60_000
 
 /** `only` selects scenarios, or faults if it matches no scenario. */
 function selection(only: RegExp | undefined): { scenarios: string[]; faults: string } {
@@ -31,6 +32,7 @@ async function* runScenarios(server: readonly string[], options: Options): Async
   const suite = builtSuite()
   const bin = join(folder, 'bin')
   writeEtcdScript(bin, server)
+  symlinkSync(join(etcdPrograms(), 'etcdctl'), join(bin, 'etcdctl'))
   const { scenarios, faults } = selection(only)
   const faultsRun = new Map<string | undefined, string[]>()
   for (let run = from; run < from + count; run++) {

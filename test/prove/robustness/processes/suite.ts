@@ -9,8 +9,10 @@ import { copyEtcdTests, ETCD_RELEASE } from '../../etcd-sources.ts'
 const OURS = 'test/prove/robustness/processes/go'
 /** Paths in both our folder and the suite's. */
 const ADDED = ['report/journal.go', 'failpoint/choice.go', 'control/main.go']
-/** The two calls that lead to the added files. */
 const EDITS = [
+  // Most histories take under a second, and a search that explodes does not end in five minutes.
+  ['main_test.go', '5*time.Minute', 'time.Minute'],
+  // These two calls lead to the added files.
   ['report/wal.go', ':= ReadWAL(lg, dir)', ':= readJournalOrWAL(lg, dir)'],
   [
     'failpoint/failpoint.go',
