@@ -40,6 +40,7 @@ async function* runScenarios(server: readonly string[], options: Options): Async
     const [traffic, cluster] = scenario.split('/')
     const earlier = faultsRun.get(cluster) ?? []
     const scratch = join(folder, 'scratch')
+    const report = join(folder, `${run}`)
     mkdirSync(scratch)
     const flags = [`-test.run=^${TEST}$/^${traffic}$/^${cluster}$`, `--bin-dir=${bin}`]
     const output = await runGoTests(suite.program, flags, {
@@ -48,7 +49,7 @@ async function* runScenarios(server: readonly string[], options: Options): Async
       limitMs: RUN_LIMIT_MS,
       env: {
         TMPDIR: scratch,
-        RESULTS_DIR: join(folder, `${run}`),
+        RESULTS_DIR: report,
         // Includes the members' logs in the output.
         EXPECT_DEBUG: '1',
         QUORATE_FAULTS_ALLOWED: faults,
@@ -57,10 +58,8 @@ async function* runScenarios(server: readonly string[], options: Options): Async
     })
     rmSync(scratch, { recursive: true })
     const { fault, ...result } = readRun(output)
-    if (result.verdict === 'passed') {
-      faultsRun.set(cluster, [...earlier, fault])
-      rmSync(join(folder, `${run}`), { recursive: true })
-    }
+    faultsRun.set(cluster, [...earlier, fault])
+    if (result.verdict === 'passed') rmSync(report, { recursive: true })
     yield { name: `${run} ${scenario} ${fault}`.trimEnd(), ...result }
   }
 }
