@@ -23,7 +23,8 @@ test('passes a run only if the fault struck and all three validations ran', () =
     verdict: 'passed',
     detail: '882 operations',
   })
-  expect(readRun(without('reached')).verdict).toBe('undecided')
+  expect(readRun(without('reached')).verdict).toBe('failed')
+  expect(readRun(without('reached').replaceAll('=panic', '=sleep')).verdict).toBe('undecided')
   expect(readRun(without('Watch')).detail).toBe('Watch validation did not run')
   expect(readRun(failing()).verdict).toBe('failed')
   expect(readRun(`--- SKIP: ${TEST} (0.10s)\nPASS`).verdict).toBe('skipped')

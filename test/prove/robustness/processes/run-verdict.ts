@@ -35,7 +35,9 @@ export function readRun(output: string): Run {
   if (!/^PASS$/m.test(output)) return { fault, verdict: 'failed', detail: 'the suite did not pass' }
   const [failpoint, action] = fault.split('=')
   if (action !== undefined && !output.includes(`reached failpoint ${failpoint}`)) {
-    return { fault, verdict: 'undecided', detail: 'the failpoint was not reached' }
+    // The suite waits for a panic, so the member must have crashed for another reason.
+    const verdict = action === 'panic' ? 'failed' : 'undecided'
+    return { fault, verdict, detail: 'the failpoint was not reached' }
   }
   const operations = /Reporting complete traffic.*"successes": (\d+)/.exec(output)?.[1]
   return { fault, verdict: 'passed', detail: `${operations} operations` }
