@@ -42,3 +42,8 @@ export function sourceOptions(flags: SourceFlags): Promise<ClientOptions> {
     ...(insecureSkipTlsVerify !== undefined && { insecureSkipTlsVerify }),
   })
 }
+
+/** Makes the advice in a connection's failure name the source's flags. */
+export function withSourceFlagNames(reason: string): string {
+  return reason.replaceAll(/--(cacert|cert|key)\b/g, '--from-$1')
+}

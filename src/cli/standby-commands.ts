@@ -10,7 +10,12 @@ import { withInterruption } from './actions/interruption.ts'
 import { clientCommand, exitOnSignal, runClientCommand, UsageError } from './client-command.ts'
 import { Cluster } from './import/cluster.ts'
 import { print } from './output.ts'
-import { sourceOptions, withSourceFlags, type SourceFlags } from './source-flags.ts'
+import {
+  sourceOptions,
+  withSourceFlagNames,
+  withSourceFlags,
+  type SourceFlags,
+} from './source-flags.ts'
 import { sourceOver, standbyOver } from './standby/clients.ts'
 import { Follower } from './standby/follower.ts'
 import { isRefusal, type StandbyPorts } from './standby/ports.ts'
@@ -108,7 +113,9 @@ export function runStandby(words: readonly string[]): Promise<number> {
 }
 
 function nameSource(error: unknown): never {
-  throw error instanceof DialError ? new DialError(error.reason, '--from') : error
+  throw error instanceof DialError
+    ? new DialError(withSourceFlagNames(error.reason), '--from')
+    : error
 }
 
 async function follow(ports: StandbyPorts, flags: StandbyFlags): Promise<void> {

@@ -19,6 +19,7 @@ import { wirePermission } from '../../server/apply/apply-auth.ts'
 import { EMPTY_REQUEST } from '../actions/request.ts'
 import type { Cluster } from '../import/cluster.ts'
 import { downloadUsers } from '../import/users.ts'
+import { withSourceFlagNames } from '../source-flags.ts'
 import { CallFailure, isRefusal, type Source, type StandbyCluster } from './ports.ts'
 
 const { GET, ACTIVATE, DEACTIVATE } = pb.AlarmRequest_AlarmAction
@@ -106,7 +107,13 @@ function withFailures<Calls extends object>(
 }
 
 function failureOf(side: 'source' | 'standby', { user }: ClientOptions, error: unknown): unknown {
-  if (error instanceof DialError) return new CallFailure(side, error.reason, true)
+  if (error instanceof DialError) {
+    return new CallFailure(
+      side,
+      side === 'source' ? withSourceFlagNames(error.reason) : error.reason,
+      true,
+    )
+  }
   if (!(error instanceof CallError)) return error
   const isTemporary =
     isMemberFailure(error) ||
@@ -194,8 +201,9 @@ async function runningEndpoints(options: ClientOptions, clusterId: string): Prom
       const header = await withEndpoint(options, endpoint, headerOf)
       return header.clusterId === clusterId ? [endpoint] : []
     } catch (error) {
-      if (error instanceof DialError) return (await isUp) ? [`${endpoint} (${error.reason})`] : []
-      return isFromMember(error) ? [`${endpoint} (${reasonOf(error)})`] : []
+      const isDialError = error instanceof DialError
+      if (!(isDialError ? await isUp : isFromMember(error))) return []
+      return [`${endpoint} (${isDialError ? withSourceFlagNames(error.reason) : reasonOf(error)})`]
     }
   })
   return (await Promise.all(found)).flat()

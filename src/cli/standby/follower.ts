@@ -50,6 +50,8 @@ export class Follower {
       await this.#repeat(async () => {
         await this.#check()
         hasStarted = true
+        // The first report needs the margin.
+        await this.#copyCompaction()
         return 'done'
       })
       await Promise.all([
@@ -133,10 +135,14 @@ export class Follower {
 
   async #poll(): Promise<number> {
     await this.#checkFollowing()
-    this.#sourceCompacted = Math.max(await this.#replicator.copyCompaction(), 0)
+    await this.#copyCompaction()
     await this.#replicator.copyUsers(false)
     await this.#replicator.copyLeases(false)
     return POLL_MS
+  }
+
+  async #copyCompaction(): Promise<void> {
+    this.#sourceCompacted = Math.max(await this.#replicator.copyCompaction(), 0)
   }
 
   async #compare(): Promise<number> {

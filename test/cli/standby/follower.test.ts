@@ -86,6 +86,14 @@ test('copies leases without keys and compactions, and reports its lag and margin
   expect(ports.reports.join()).toMatch(/at revision \d; lag: .* margin to the source/)
 })
 
+test("counts the source's compaction in its first margin", async () => {
+  const { from, ports } = await pair()
+  await from.ok('KV.Compact', { revision: 2 })
+  follow(ports)
+  const first = await until('a report', () => ports.reports.find((text) => /margin/.test(text)))
+  expect(first).toMatch(/compaction: 0 revisions$/)
+})
+
 test("follows when the source turns authentication on, with the source's login", async () => {
   const { source, standby, from, to } = await pair()
   const { follower } = follow(portsOf(source, standby, { name: 'root', password: 'secret' }))

@@ -242,7 +242,7 @@ describe('the check that the source has stopped', () => {
       createSecureServer({ cert, key, requestCert: true, maxVersion: 'TLSv1.2' }),
     ]
     for (const address of await Promise.all(servers.map(addressOf))) {
-      expect(await running(address)).toEqual([expect.stringContaining(`${address} (`)])
+      expect(await running(address)).toEqual([expect.stringContaining('and --from-cacert')])
       expect(await running(`https://${address}`)).toHaveLength(1)
     }
     expect(await running(`https://${await addressOf(createServer())}`)).toHaveLength(1)
