@@ -12,6 +12,7 @@ import { Target } from './target.ts'
 import { UsageError } from '../client-command.ts'
 import { CallError } from '../../client/client-call.ts'
 import { DialError } from '../../client/dial.ts'
+import { withSourceFlagNames } from '../source-flags.ts'
 import { STATUS } from '../../rpc/status.ts'
 
 /** The clients have moved, or are about to. Copying again would undo their writes since the cutover. */
@@ -86,7 +87,9 @@ async function readSource(source: Cluster, sections: readonly Section[]): Promis
   try {
     return await source.present(sections[0]?.from ?? EMPTY_KEY)
   } catch (error) {
-    throw error instanceof DialError ? new DialError(error.reason, '--from') : error
+    throw error instanceof DialError
+      ? new DialError(withSourceFlagNames(error.reason), '--from')
+      : error
   }
 }
 

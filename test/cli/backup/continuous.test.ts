@@ -4,6 +4,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { decodeLog, encodeLog } from '../../../src/cli/backup/chain/log-format.ts'
+import { EtcdClient } from '../../../src/client/etcd-client.ts'
 import { builtEmbed } from '../../console/built-embed.ts'
 import { temporaryDirectory } from '../../support/storage.ts'
 import { mountTmpfs } from '../../support/tmpfs.ts'
@@ -186,21 +187,30 @@ describe('a continuous backup starts a new chain and shows the hole', () => {
     expect(await (await restore(folder)).contents()).toHaveLength(4)
   })
 
-  test('ever less often, when the source compacts past each new snapshot', async () => {
+  test('only after a pause, when the source compacts past each new snapshot', async () => {
     const [source, folder] = [await startSource(), await temporaryDirectory()]
     const store = fastStore(folder)
     const save = store.store.bind(store)
-    const times: number[] = []
     store.store = async (name, path) => {
       await save(name, path)
-      if (!name.endsWith('.db') || times.length > 6) return
-      await source.client.ok('KV.Compact', { revision: await source.put('a') })
-      times.push(performance.now())
+      if (name.endsWith('.db'))
+        await source.client.ok('KV.Compact', { revision: await source.put('a') })
     }
-    const recording = await Recording.start(source, folder, { store, pollMs: 5 })
+    const calls = vi.spyOn(EtcdClient.prototype, 'call')
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(performance.now())
+    onTestFinished(() => [calls, clock].forEach((spy) => spy.mockRestore()))
+    const recording = await Recording.start(source, folder, { store, pollMs: 2 })
+    const saved = () => recording.messages.filter((text) => text.startsWith('saved')).length
     await recording.says(/^cannot follow the source: .*has compacted/)
-    await until('seven snapshots', () => times.length > 6)
-    expect(times[6]! - times[5]!).toBeGreaterThanOrEqual(5 * (2 ** 5 - 1))
+    await recording.says(/has a hole/)
+    calls.mockClear()
+    await until(
+      'ten polls',
+      () => calls.mock.calls.filter(([path]) => path.endsWith('/AuthStatus')).length >= 10,
+    )
+    expect(saved()).toBe(2)
+    clock.mockRestore()
+    await until('the third snapshot', () => saved() > 2)
   })
 
   test('when the source has gone back and written another history', async () => {
