@@ -16,6 +16,7 @@ import * as standbypb from '../../codec/standbypb.ts'
 import type { HistoryHash } from '../../mvcc/recent-hashes.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { wirePermission } from '../../server/apply/apply-auth.ts'
+import { errorText } from '../../server/errors.ts'
 import { EMPTY_REQUEST } from '../actions/request.ts'
 import type { Cluster } from '../import/cluster.ts'
 import { downloadUsers } from '../import/users.ts'
@@ -34,6 +35,10 @@ export function sourceOver(client: Cluster, options: ClientOptions): Source {
       const { alarms, header } = await alarm({ action: GET })
       const { clusterId, revision } = header ?? (await headerOf(client))
       return { clusterId, revision, fences: alarms.map(({ memberId }) => memberId) }
+    },
+    hasOwnSource: async () => {
+      const { errors } = await statusOf(client)
+      return errors.includes(errorText('standby')) || errors.includes(errorText('leases-held'))
     },
     revision: () => currentRevision(client),
     compactedRevision: (known) => compactedRevisionOf(client, known),
@@ -124,9 +129,14 @@ function failureOf(side: 'source' | 'standby', { user }: ClientOptions, error: u
   return new CallFailure(side, error.message, isTemporary)
 }
 
+async function statusOf(client: EtcdClient): Promise<pb.StatusResponse> {
+  return pb.decodeStatusResponse(
+    await client.call(pb.MaintenanceService.status.path, EMPTY_REQUEST),
+  )
+}
+
 export async function headerOf(client: EtcdClient): Promise<pb.ResponseHeader> {
-  const response = await client.call(pb.MaintenanceService.status.path, EMPTY_REQUEST)
-  return pb.decodeStatusResponse(response).header ?? pb.decodeResponseHeader(EMPTY_REQUEST)
+  return (await statusOf(client)).header ?? pb.decodeResponseHeader(EMPTY_REQUEST)
 }
 
 /** Reads first, because etcd blocks its writers while a watch scans old revisions. */

@@ -37,6 +37,8 @@ export interface AuthMark {
 export interface Source {
   /** Passes through the source's log, so the member that responds is up to date afterwards. */
   position(): Promise<SourcePosition>
+  /** Whether the source is a standby too, or still holds the leases of its own source. */
+  hasOwnSource(): Promise<boolean>
   /** Cheaper than `position`, and linearizable too. */
   revision(): Promise<number>
   /** Returns `known` unless the source has compacted beyond it. */

@@ -102,6 +102,10 @@ class Attempt {
   async #catchUp(): Promise<void> {
     const replicator = this.#replicator
     await replicator.checkSource()
+    // A fence there would not stop the writes or the keep-alives of the first cluster.
+    if (await this.#ports.source.hasOwnSource()) {
+      throw new Error('the source is a standby too: promote it and release its leases first')
+    }
     await replicator.copyUsers(false)
     await replicator.copyRevisions(await this.#sourceRevision(), this.#signal)
     await replicator.copyCompaction().catch((error: unknown) => {

@@ -117,6 +117,17 @@ describe('a promotion', () => {
     }
   })
 
+  test('of a standby of a standby waits until the first cluster is out of use', async () => {
+    const { standby: middle, ports, run } = await pair()
+    const last = portsOf(middle, (await startStandby(middle))[0]!)
+    const promoteLast = () => promote(last, NO_LIMIT_MS, NEVER)
+    await expect(promoteLast()).rejects.toThrow('the source is a standby too')
+    await run()
+    await expect(promoteLast()).rejects.toThrow('the source is a standby too')
+    await ports.standby.releaseLeases()
+    expect(await promoteLast()).toMatchObject({ revision: 2 })
+  })
+
   test('keeps the fence if only the response was lost', async () => {
     const { ports, run, writable } = await pair()
     await run({ standby: { promote: (request) => ports.standby.promote(request).then(lost) } })
