@@ -1,4 +1,4 @@
-/** Private local files for backups on their way to or from an object store. */
+/** Private local files for snapshots and backups in transit. */
 
 import { rmSync } from 'node:fs'
 import { mkdtemp, readdir, rm, stat } from 'node:fs/promises'
@@ -9,18 +9,42 @@ import type { FileUser } from './backup-store.ts'
 const FOLDER_PREFIX = 'quorate-transfer-'
 const FILE = 'backup'
 const ABANDONED_MS = 3_600_000
+const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 
-/** Lends `use` an unused path. The file is removed even if the process exits in the meantime. */
-export async function withTemporaryFile<Result>(use: FileUser<Result>): Promise<Result> {
-  const folder = await mkdtemp(join(tmpdir(), FOLDER_PREFIX))
-  const removeNow = (): void => rmSync(folder, { recursive: true, force: true })
-  process.once('exit', removeNow)
+const foldersInUse = new Set<string>()
+
+/** Lends `use` an unused path. The file is removed even if the process exits or is interrupted. */
+export async function withTemporaryFile<Result>(
+  use: FileUser<Result>,
+  parent = tmpdir(),
+): Promise<Result> {
+  const folder = await mkdtemp(join(parent, FOLDER_PREFIX))
+  if (foldersInUse.size === 0) listen('on')
+  foldersInUse.add(folder)
   try {
     return await use(join(folder, FILE))
   } finally {
     await rm(folder, { recursive: true, force: true })
-    process.off('exit', removeNow)
+    foldersInUse.delete(folder)
+    if (foldersInUse.size === 0) listen('off')
   }
+}
+
+function listen(method: 'on' | 'off'): void {
+  process[method]('exit', removeAll)
+  for (const signal of SIGNALS) process[method](signal, onSignal)
+}
+
+function removeAll(): void {
+  for (const folder of foldersInUse) rmSync(folder, { recursive: true, force: true })
+}
+
+/** Lets the signal end the process as usual, unless the command handles it. */
+function onSignal(signal: NodeJS.Signals): void {
+  if (process.listenerCount(signal) > 1) return
+  removeAll()
+  listen('off')
+  process.kill(process.pid, signal)
 }
 
 /** Removes the files of killed processes. Those of other users are unreadable, and stay. */

@@ -7,9 +7,6 @@
  */
 
 import { randomUUID } from 'node:crypto'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import type { AuthState, RoleState, UserState } from '../../auth/auth-state.ts'
 import {
   AuthService,
@@ -30,6 +27,7 @@ import { wirePermission } from '../../server/apply/apply-auth.ts'
 import { errorText } from '../../server/errors.ts'
 import { usersIn } from '../../server/etcd-files/snapshot-users.ts'
 import { downloadSnapshot } from '../backup/snapshot-download.ts'
+import { withTemporaryFile } from '../backup/temporary-file.ts'
 import { Progress } from '../progress.ts'
 import { CallError } from '../../client/client-call.ts'
 import type { Cluster } from './cluster.ts'
@@ -50,15 +48,11 @@ export async function readUsers(source: Cluster): Promise<AuthState | undefined>
   return names.users.size + names.roles.size === 0 ? undefined : downloadUsers(source)
 }
 
-export async function downloadUsers(source: Cluster): Promise<AuthState> {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-import-'))
-  try {
-    const file = join(folder, 'snapshot.db')
+export function downloadUsers(source: Cluster): Promise<AuthState> {
+  return withTemporaryFile(async (file) => {
     await new Progress().during((progress) => downloadSnapshot(source, file, progress))
     return usersIn(file)
-  } finally {
-    await rm(folder, { recursive: true, force: true })
-  }
+  })
 }
 
 /**

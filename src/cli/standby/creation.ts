@@ -4,14 +4,15 @@
  */
 
 import { randomUUID } from 'node:crypto'
-import { mkdir, mkdtemp, rm } from 'node:fs/promises'
-import { dirname, join, resolve } from 'node:path'
+import { mkdir } from 'node:fs/promises'
+import { dirname, resolve } from 'node:path'
 import type { Logger } from '../../base/ports.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { readInitialCluster } from '../../config/initial-cluster.ts'
 import { founding } from '../../server/bootstrap/origin.ts'
 import { restoreSnapshot } from '../../server/etcd-files/etcd-restore.ts'
 import { downloadSnapshot } from '../backup/snapshot-download.ts'
+import { withTemporaryFile } from '../backup/temporary-file.ts'
 import { counted, keysText, warn } from '../output.ts'
 import { Progress } from '../progress.ts'
 import { UsageError } from '../usage-error.ts'
@@ -42,9 +43,7 @@ export async function createStandby(
   const { clusterId: standbyOf } = await headerOf(source)
   const parent = dirname(resolve(dataDirectory))
   await mkdir(parent, { recursive: true })
-  const folder = await mkdtemp(join(parent, 'quorate-standby-'))
-  try {
-    const file = join(folder, 'snapshot.db')
+  return withTemporaryFile(async (file) => {
     const restored = await new Progress().during(async (progress) => {
       await downloadSnapshot(source, file, progress)
       const exact = { skipHashCheck: false, bumpRevision: 0, onRead: progress.reading('restoring') }
@@ -60,7 +59,5 @@ export async function createStandby(
       `created a standby in ${dataDirectory} at revision ${restored.revision}, with ${contents}`,
       `next, ${start}; then run "quorate standby --from" without --create`,
     ]
-  } finally {
-    await rm(folder, { recursive: true, force: true })
-  }
+  }, parent)
 }
