@@ -1,6 +1,7 @@
 /** TLC checks our Raft against the TLA+ specification of etcd-io/raft. */
 
 import type { Proof } from '../proof.ts'
+import { checkModel } from './model.ts'
 import { tryMutants } from './mutants.ts'
 import { tlcNeeds } from './tlc.ts'
 import { validateTraces } from './traces.ts'
@@ -18,9 +19,14 @@ export const TLA: Proof = {
     {
       name: 'mutants',
       about: 'TLC refuses the traces of builds with a planted bug',
-      count: 60,
+      count: 100,
       share: 0.75,
       run: tryMutants,
+    },
+    {
+      name: 'model',
+      about: 'TLC searches the specification with our own rules, for three members',
+      run: checkModel,
     },
   ],
 }

@@ -39,7 +39,7 @@ export interface TlcRun {
   /** More lines for the configuration. */
   readonly settings?: string
   /** Java's optimizing compiler costs more than it saves in a run of seconds. */
-  readonly isShort: boolean
+  readonly isShort?: boolean
 }
 
 export function tlcNeeds(): Found[] {
@@ -47,14 +47,19 @@ export function tlcNeeds(): Found[] {
 }
 
 /** Returns TLC's output. */
-export async function runTlc({ module, folder, settings = '', isShort }: TlcRun): Promise<string> {
+export async function runTlc({
+  module,
+  folder,
+  settings = '',
+  isShort = false,
+}: TlcRun): Promise<string> {
   const tools = downloads()
   cpSync(SPECS, folder, { recursive: true })
   cpSync(join(tools, 'raft/tla/etcdraft.tla'), join(folder, 'etcdraft.tla'))
   const configuration = join(folder, `${module}.cfg`)
   writeFileSync(configuration, `${readFileSync(configuration, 'utf8')}${NAMES}${settings}\n`)
   const tlc = ['-cp', join(tools, `tlatools-${TOOLS_RELEASE}.jar`), 'tlc2.TLC']
-  const flags = ['-deadlock', '-checkpoint', '0', '-fpmem', '0.1', '-metadir', 'states', module]
+  const flags = ['-checkpoint', '0', '-fpmem', '0.1', '-metadir', 'states', module]
   const options = [...JAVA_OPTIONS, ...(isShort ? ['-XX:TieredStopAtLevel=1'] : [])]
   const child = new Child(programOf(findJava()).path, [...options, ...tlc, ...flags], {
     cwd: folder,

@@ -57,7 +57,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     was: `        if (this.log.hasUnstable()) this.messagesAfterAppend.push(message)
         else this.messages.push(message)`,
     is: '        this.messages.push(message)',
-    profile: 'elections',
+    profile: 'tight-limits',
   },
   {
     name: 'refusal-overstates-commit',
@@ -236,7 +236,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
     file: 'raft/step-follower.ts',
     was: 'raft.commitTo(Math.min(message.commit, matched))',
     is: 'raft.commitTo(Math.min(message.commit, raft.log.lastIndex))',
-    profile: 'elections',
+    profile: 'hostile-network',
   },
   {
     name: 'apply-before-durable',
