@@ -4,10 +4,12 @@ import { mkdirSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { Command, InvalidArgumentError } from 'commander'
 import { ETCD } from './etcd/suites.ts'
+import { KUBERNETES } from './kubernetes/kubernetes.ts'
 import { holds, tally, type Options, type Part, type Proof, type Verdict } from './proof.ts'
 import { ROBUSTNESS } from './robustness/robustness.ts'
+import { TLA } from './tla/tla.ts'
 
-const PROOFS: readonly Proof[] = [ROBUSTNESS, ETCD]
+const PROOFS: readonly Proof[] = [ROBUSTNESS, TLA, KUBERNETES, ETCD]
 
 const REPORTS = 'dist-bench/proofs'
 const EXIT_FAILED = 1

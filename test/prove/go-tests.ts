@@ -15,6 +15,8 @@ export interface GoRun extends SpawnOptions {
   /** The file that receives the output. */
   readonly log: string
   readonly limitMs: number
+  /** A command that starts the suite, such as `unshare` with its flags. */
+  readonly launcher?: readonly string[]
 }
 
 /** Writes a script named `etcd` into `folder`, which runs `command` with the script's arguments. */
@@ -40,7 +42,9 @@ export async function runGoTests(
   flags: readonly string[],
   run: GoRun,
 ): Promise<string> {
-  const child = new Child(suite, ['-test.v', `-test.timeout=${run.limitMs}ms`, ...flags], run)
+  const [program, ...words] = [...(run.launcher ?? []), suite]
+  const args = [...words, '-test.v', `-test.timeout=${run.limitMs}ms`, ...flags]
+  const child = new Child(program, args, run)
   try {
     await child.waitForExit(2 * run.limitMs)
     return child.output

@@ -10,7 +10,7 @@ import { findGo, goCommand } from '../../support/go.ts'
 import type { Found } from '../../support/programs.ts'
 
 export const VERSION = '1.37.3'
-const MODULE = 'k8s.io/kubernetes'
+export const MODULE = 'k8s.io/kubernetes'
 /** Relative to the project's folder, where tests and benchmarks run. */
 const KEPT = resolve('node_modules/.cache/kubernetes', VERSION)
 const GO = { GO111MODULE: 'on', GOFLAGS: '-mod=mod -buildvcs=false' }
@@ -42,23 +42,35 @@ interface GoModule {
   readonly Replace?: readonly { readonly Old: { readonly Path: string } }[]
 }
 
+function go(folder: string, ...words: string[]): string {
+  return goCommand(folder, words, GO, BUILD_LIMIT_MS)
+}
+
+/** Returns the read-only folder with Kubernetes' sources, and downloads them if necessary. */
+export function kubernetesSources(): string {
+  const found = go('.', 'mod', 'download', '-json', `${MODULE}@v${VERSION}`)
+  return (JSON.parse(found) as { readonly Dir: string }).Dir
+}
+
+/** Turns an empty folder into a Go module in which any package of Kubernetes can be built. */
+export function initKubernetesModule(folder: string): void {
+  go(folder, 'mod', 'init', 'quorate.test/kubernetes')
+  const file = join(kubernetesSources(), 'go.mod')
+  const { Replace: parts = [] } = JSON.parse(go(folder, 'mod', 'edit', '-json', file)) as GoModule
+  const published = parts.map(
+    ({ Old: { Path: path } }) => `-replace=${path}=${path}@v0${VERSION.slice(1)}`,
+  )
+  go(folder, 'mod', 'edit', ...published)
+  go(folder, 'get', `${MODULE}@v${VERSION}`)
+}
+
 function build(names: readonly ProgramName[]): void {
   mkdirSync(KEPT, { recursive: true })
   const folder = mkdtempSync(join(KEPT, 'build-'))
-  const run = (...words: string[]): string => goCommand(folder, words, GO, BUILD_LIMIT_MS)
   try {
-    run('mod', 'init', 'quorate.test/kubernetes')
-    const { GoMod: file } = JSON.parse(
-      run('mod', 'download', '-json', `${MODULE}@v${VERSION}`),
-    ) as { readonly GoMod: string }
-    const { Replace: parts = [] } = JSON.parse(run('mod', 'edit', '-json', file)) as GoModule
-    const published = parts.map(
-      ({ Old: { Path: path } }) => `-replace=${path}=${path}@v0${VERSION.slice(1)}`,
-    )
-    run('mod', 'edit', ...published)
+    initKubernetesModule(folder)
     const packages = names.map((name) => `${MODULE}/cmd/${name}`)
-    run('get', ...packages.map((name) => `${name}@v${VERSION}`))
-    run('build', '-ldflags=-s -w', '-o', '.', ...packages)
+    go(folder, 'build', '-ldflags=-s -w', '-o', '.', ...packages)
     for (const name of names) renameSync(join(folder, name), join(KEPT, name))
   } finally {
     rmSync(folder, { recursive: true, force: true })

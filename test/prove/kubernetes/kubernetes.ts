@@ -1,0 +1,97 @@
+/** Kubernetes' integration tests. Quorate must pass every test and subtest that etcd passes. */
+
+import { spawnSync } from 'node:child_process'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { delimiter, join } from 'node:path'
+import { initKubernetesModule, MODULE, VERSION } from '../../interop/kubernetes/programs.ts'
+import { findGo } from '../../support/go.ts'
+import { serverCommand, type Found } from '../../support/programs.ts'
+import { cached, go } from '../downloads.ts'
+import { ETCD_RELEASE, etcdPrograms } from '../etcd-sources.ts'
+import { runGoTests, writeEtcdScript } from '../go-tests.ts'
+import type { Options, Proof, Result } from '../proof.ts'
+import { comparePassLists, passList } from './pass-lists.ts'
+import { selectTests, type KubernetesTest } from './selection.ts'
+
+const TEST_LIMIT_MS = 10 * 60_000
+const BINARY = 'suite.test'
+
+/** The API server needs a default route, with an address that is not a loopback address. */
+const NETWORK =
+  'ip link set lo up && ip address add 192.0.2.1 dev lo && ip route add default dev lo'
+/** Makes `unshare` run a command that reaches no other host, and whose children exit with it. */
+const ISOLATED = [
+  ...'--map-root-user --net --pid --mount-proc --kill-child sh -c'.split(' '),
+  `${NETWORK} && exec "$0" "$@"`,
+]
+
+export const KUBERNETES: Proof = {
+  name: 'kubernetes',
+  needs: () => [findGo(), findNamespaces()],
+  parts: [
+    {
+      name: 'integration',
+      about: `the integration tests of Kubernetes ${VERSION}, compared with etcd ${ETCD_RELEASE}`,
+      run: runTests,
+    },
+  ],
+}
+
+function findNamespaces(): Found {
+  return spawnSync('unshare', [...ISOLATED, 'true']).status === 0
+    ? { ok: true, program: { path: 'unshare', version: [0, 0, 0], versionText: '' } }
+    : { ok: false, reason: 'cannot create Linux namespaces with unshare and ip' }
+}
+
+async function* runTests({ only, folder }: Options): AsyncIterable<Result> {
+  for (const one of selectTests(only)) {
+    const name = `${one.suite}/${one.test}`
+    const log = join(folder, name.replaceAll('/', '-'))
+    const etcd = await passListOfEtcd(one, `${log}.etcd.log`)
+    if (etcd === undefined) {
+      yield { name, verdict: 'skipped', detail: 'etcd does not pass it here' }
+    } else {
+      const quorate = await runTest(one, serverCommand(), `${log}.quorate.log`)
+      yield { name, ...comparePassLists(etcd, quorate) }
+    }
+  }
+}
+
+/** Returns undefined unless etcd passes. A failure is not cached: the machine may have been busy. */
+async function passListOfEtcd(one: KubernetesTest, log: string): Promise<string[] | undefined> {
+  const file = join(builtSuite(one.suite), `etcd-${ETCD_RELEASE}-${one.test}.txt`)
+  if (existsSync(file)) return readFileSync(file, 'utf8').split('\n')
+  const passed = await runTest(one, [join(etcdPrograms(), 'etcd')], log)
+  if (!passed.includes(one.test)) return undefined
+  writeFileSync(file, passed.join('\n'))
+  return passed
+}
+
+/** Runs one test in its own process, which starts `store` as its etcd. Returns the pass list. */
+async function runTest(
+  { suite, sources, test }: KubernetesTest,
+  store: readonly string[],
+  log: string,
+): Promise<string[]> {
+  const binary = join(builtSuite(suite), BINARY)
+  const scratch = mkdtempSync(join(tmpdir(), 'quorate-kubernetes-'))
+  try {
+    writeEtcdScript(scratch, store)
+    const env = { PATH: `${scratch}${delimiter}${process.env['PATH']}`, TMPDIR: scratch }
+    const launcher = ['unshare', ...ISOLATED]
+    const run = { launcher, cwd: sources, env, log, limitMs: TEST_LIMIT_MS }
+    return passList(await runGoTests(binary, [`-test.run=^${test}$`], run))
+  } finally {
+    rmSync(scratch, { recursive: true, force: true })
+  }
+}
+
+/** Returns the folder with the package's test binary. */
+function builtSuite(suite: string): string {
+  return cached(`kubernetes-${VERSION}-${suite.replaceAll('/', '-')}`, (folder) => {
+    initKubernetesModule(folder)
+    const tests = `${MODULE}/test/integration/${suite}`
+    go(folder, 'test', '-c', '-vet=off', '-ldflags=-s -w', '-o', BINARY, tests)
+  })
+}
