@@ -117,7 +117,7 @@ describe('a promotion', () => {
     }
   })
 
-  test('of a standby of a standby waits until the first cluster is out of use', async () => {
+  test('waits, in a standby of a standby, until the first cluster is out of use', async () => {
     const { standby: middle, ports, run } = await pair()
     const last = portsOf(middle, (await startStandby(middle))[0]!)
     const promoteLast = () => promote(last, NO_LIMIT_MS, NEVER)
