@@ -31,11 +31,18 @@ const SEARCHES = {
     MaxCrashes: 1,
     Omitted: [],
   },
-  'an election during replication': {
+  'an election and a crash during replication': {
     StartTerm: 1,
     MaxTerm: 2,
     MaxCampaigns: 1,
     MaxCrashes: 1,
+    Omitted: ['Follow', 'Heartbeat', 'Refuse', 'Snapshot'],
+  },
+  'an election and refusals during replication': {
+    StartTerm: 1,
+    MaxTerm: 2,
+    MaxCampaigns: 1,
+    MaxCrashes: 0,
     Omitted: ['Follow', 'Heartbeat', 'Snapshot'],
   },
 } as const satisfies Record<string, Bounds>
