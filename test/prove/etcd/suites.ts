@@ -1,16 +1,15 @@
 /** etcd's own end-to-end tests, with this server as the `etcd` program. */
 
 import { execFileSync, spawnSync } from 'node:child_process'
-import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { Child } from '../../support/child-process.ts'
 import { findGo } from '../../support/go.ts'
 import { serverCommand, type Found } from '../../support/programs.ts'
 import { cached, copyModule, go } from '../downloads.ts'
 import { copyEtcdTests, ETCD_RELEASE, etcdPrograms } from '../etcd-sources.ts'
-import { writeEtcdScript } from '../go-tests.ts'
+import { runGoTests, writeEtcdScript, type GoRun } from '../go-tests.ts'
 import type { Options, Part, Proof, Result } from '../proof.ts'
 import { EXCUSES, type Suite } from './excuses.ts'
 import { judge, unusedEntries } from './verdicts.ts'
@@ -68,17 +67,17 @@ async function runTest(
   program: string,
   test: string,
   root: string,
-  limitMs: number,
+  run: Pick<GoRun, 'log' | 'limitMs'>,
 ): Promise<string> {
   const cwd = mkdtempSync(join(root, 'tests/'))
-  const flags = ['-test.v', `-test.run=^${test}$`, `-test.timeout=${limitMs}ms`]
-  const child = new Child('unshare', [...ISOLATED, program, ...flags], {
-    cwd,
-    env: { TMPDIR: cwd },
-  })
-  await child.waitForExit(2 * limitMs).catch(() => undefined) // its unfinished tests have failed
-  rmSync(cwd, { recursive: true, force: true })
-  return child.output
+  const place = { launcher: ['unshare', ...ISOLATED], cwd, env: { TMPDIR: cwd } }
+  try {
+    return await runGoTests(program, [`-test.run=^${test}$`], { ...run, ...place })
+  } catch {
+    return readFileSync(run.log, 'utf8') // it was killed, so its unfinished tests have failed
+  } finally {
+    rmSync(cwd, { recursive: true, force: true })
+  }
 }
 
 async function* runSuite(suite: Suite, { only, folder }: Options): AsyncIterable<Result> {
@@ -92,11 +91,11 @@ async function* runSuite(suite: Suite, { only, folder }: Options): AsyncIterable
   const resultsOf = async (test: string): Promise<Result[]> => {
     const isExcused = excuses.some((excuse) => excuse.tests.includes(test))
     const limitMs = isExcused ? EXCUSED_LIMIT_MS : LIMIT_MS
-    let output = await runTest(program, test, root, limitMs)
+    const run = { log: join(folder, `${test}.log`), limitMs }
+    let output = await runTest(program, test, root, run)
     for (let retries = 3; retries > 0 && output.includes(CLEANUP_RACE); retries--) {
-      output = await runTest(program, test, root, limitMs)
+      output = await runTest(program, test, root, run)
     }
-    writeFileSync(join(folder, `${test}.log`), output)
     return judge(test, output, excuses)
   }
   try {
