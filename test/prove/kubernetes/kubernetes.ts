@@ -20,11 +20,16 @@ const BINARY = 'suite.test'
 /** The API server needs a default route, with an address that is not a loopback address. */
 const NETWORK =
   'ip link set lo up && ip address add 192.0.2.1 dev lo && ip route add default dev lo'
-/** Makes `unshare` run a command that reaches no other host, and whose children exit with it. */
-const ISOLATED = [
-  ...'--map-root-user --net --pid --mount-proc --kill-child sh -c'.split(' '),
+/**
+ * Runs a command that reaches no other host. It is killed with its children when this process
+ * exits, because the tests outlive a SIGINT.
+ */
+const LAUNCHER = [
+  'setpriv',
+  '--pdeathsig=KILL',
+  ...'unshare --map-root-user --net --pid --mount-proc --kill-child sh -c'.split(' '),
   `${NETWORK} && exec "$0" "$@"`,
-]
+] as const
 
 export const KUBERNETES: Proof = {
   name: 'kubernetes',
@@ -39,9 +44,10 @@ export const KUBERNETES: Proof = {
 }
 
 function findNamespaces(): Found {
-  return spawnSync('unshare', [...ISOLATED, 'true']).status === 0
-    ? { ok: true, program: { path: 'unshare', version: [0, 0, 0], versionText: '' } }
-    : { ok: false, reason: 'cannot create Linux namespaces with unshare and ip' }
+  const [path, ...words] = LAUNCHER
+  return spawnSync(path, [...words, 'true']).status === 0
+    ? { ok: true, program: { path, version: [0, 0, 0], versionText: '' } }
+    : { ok: false, reason: 'cannot create Linux namespaces with setpriv, unshare and ip' }
 }
 
 async function* runTests({ only, folder }: Options): AsyncIterable<Result> {
@@ -79,8 +85,7 @@ async function runTest(
   try {
     writeEtcdScript(scratch, store)
     const env = { PATH: `${scratch}${delimiter}${process.env['PATH']}`, TMPDIR: scratch }
-    const launcher = ['unshare', ...ISOLATED]
-    const run = { launcher, cwd: sources, env, log, limitMs: TEST_LIMIT_MS }
+    const run = { launcher: LAUNCHER, cwd: sources, env, log, limitMs: TEST_LIMIT_MS }
     return passList(await runGoTests(binary, [`-test.run=^${test}$`], run))
   } finally {
     rmSync(scratch, { recursive: true, force: true })
