@@ -1,7 +1,16 @@
 /** Kubernetes' integration tests. Quorate must pass every test and subtest that etcd passes. */
 
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { initKubernetesModule, MODULE, VERSION } from '../../interop/kubernetes/programs.ts'
@@ -76,20 +85,41 @@ async function passListOfEtcd(one: KubernetesTest, log: string): Promise<string[
 
 /** Runs one test in its own process, which starts `store` as its etcd. Returns the pass list. */
 async function runTest(
-  { suite, sources, test }: KubernetesTest,
+  one: KubernetesTest,
   store: readonly string[],
   log: string,
 ): Promise<string[]> {
-  const binary = join(builtSuite(suite), BINARY)
+  const binary = join(builtSuite(one.suite), BINARY)
   const scratch = mkdtempSync(join(tmpdir(), 'quorate-kubernetes-'))
   try {
     writeEtcdScript(scratch, store)
     const env = { PATH: `${scratch}${delimiter}${process.env['PATH']}`, TMPDIR: scratch }
-    const run = { launcher: LAUNCHER, cwd: sources, env, log, limitMs: TEST_LIMIT_MS }
-    return passList(await runGoTests(binary, [`-test.run=^${test}$`], run))
+    const run = {
+      launcher: LAUNCHER,
+      cwd: linkSources(one, scratch),
+      env,
+      log,
+      limitMs: TEST_LIMIT_MS,
+    }
+    return passList(await runGoTests(binary, [`-test.run=^${one.test}$`], run))
   } finally {
     rmSync(scratch, { recursive: true, force: true })
   }
+}
+
+/**
+ * Lays out `root` like Kubernetes' repository, and returns the package's folder in it. Tests read
+ * fixtures by relative paths, and those of k8s.io/api are published in a separate module.
+ */
+function linkSources({ suite, sources }: KubernetesTest, root: string): string {
+  const staging = join(root, 'staging/src/k8s.io')
+  mkdirSync(staging, { recursive: true })
+  const api = go(builtSuite(suite), 'list', '-m', '-f', '{{.Dir}}', 'k8s.io/api').trim()
+  symlinkSync(api, join(staging, 'api'))
+  const folder = join(root, 'test/integration', suite)
+  mkdirSync(folder, { recursive: true })
+  for (const name of readdirSync(sources)) symlinkSync(join(sources, name), join(folder, name))
+  return folder
 }
 
 /** Returns the folder with the package's test binary. */
