@@ -13,7 +13,12 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
-import { initKubernetesModule, MODULE, VERSION } from '../../interop/kubernetes/programs.ts'
+import {
+  initKubernetesModule,
+  kubernetesSources,
+  MODULE,
+  VERSION,
+} from '../../interop/kubernetes/programs.ts'
 import { findGo } from '../../support/go.ts'
 import { serverCommand, type Found } from '../../support/programs.ts'
 import { cached, go } from '../downloads.ts'
@@ -93,7 +98,8 @@ async function runTest(
   const scratch = mkdtempSync(join(tmpdir(), 'quorate-kubernetes-'))
   try {
     writeEtcdScript(scratch, store)
-    const env = { PATH: `${scratch}${delimiter}${process.env['PATH']}`, TMPDIR: scratch }
+    const path = `${scratch}${delimiter}${process.env['PATH']}`
+    const env = { PATH: path, TMPDIR: scratch, ...redirectCertificates(scratch) }
     const run = {
       launcher: LAUNCHER,
       cwd: linkSources(one, scratch),
@@ -120,6 +126,16 @@ function linkSources({ suite, sources }: KubernetesTest, root: string): string {
   mkdirSync(folder, { recursive: true })
   for (const name of readdirSync(sources)) symlinkSync(join(sources, name), join(folder, name))
   return folder
+}
+
+/**
+ * The test server saves its certificates beside its sources, which are in Go's module cache.
+ * Returns Bazel's variables, which move that folder below `root`.
+ */
+function redirectCertificates(root: string): Record<string, string> {
+  const folder = join(root, kubernetesSources(), 'cmd/kube-apiserver/app/testing/testdata')
+  mkdirSync(folder, { recursive: true })
+  return { TEST_SRCDIR: root, TEST_WORKSPACE: '.' }
 }
 
 /** Returns the folder with the package's test binary. */

@@ -1,4 +1,4 @@
-/** Selects among Kubernetes' integration tests. Every test starts at least one API server. */
+/** Selects among Kubernetes' integration tests. Almost every test starts an API server. */
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
