@@ -100,7 +100,7 @@ export class TraceWriter {
     this.#proposals.set(`${term} ${index}`, this.add('Propose', member))
   }
 
-  /** The state machine may refuse a change, so its entry counts as one only once it takes effect. */
+  /** The state machine may refuse a change, so its entry is marked only when it takes effect. */
   markChange({ term, index }: Entry, { type, id }: ConfChange): void {
     const proposal = this.#proposals.get(`${term} ${index}`)
     if (proposal === undefined) return

@@ -16,7 +16,7 @@ export async function validate(traces: readonly Trace[], folder: string): Promis
   return validationsOf(traces, await runTlc({ module: 'QuorateTrace', folder, isShort: true }))
 }
 
-/** A trace is accepted if TLC consumed its last line, and refused only if TLC searched all states. */
+/** Accepts a trace whose last line was consumed. A refusal needs a complete search. */
 export function validationsOf(traces: readonly Trace[], output: string): Validation[] {
   const consumed = new Map<number, number>()
   for (const [, trace, position] of output.matchAll(/^<<"consumed", (\d+), (\d+)>>/gm)) {

@@ -2,12 +2,12 @@
 \* A finite model of three voters under the rules of Quorate.tla.
 \*
 \* Any one member has a slow disk and may crash. The others write at once, with the specification's
-\* Ready. A message stays in the network, so it arrives at any time, repeatedly or never. Sending
-\* early therefore rules out no behavior, and members send as soon as they can.
+\* Ready. A message stays in the network, so it arrives at any time, repeatedly or never. Members
+\* therefore send each message as soon as they can. An append holds all that its receiver may lack.
 EXTENDS Quorate
 
 CONSTANTS
-    StartTerm,      \* 0, 1 or 2. At the start, member t leads term t, with an entry that only it has.
+    StartTerm,      \* 0, 1 or 2. Each member t up to it leads term t, with an entry of its own.
     MaxTerm, MaxCampaigns, MaxCrashes,
     Omitted         \* Any of "Follow", "Heartbeat", "Refuse" and "Snapshot".
 
@@ -17,7 +17,8 @@ boundVars == <<slow, campaigns, crashes>>
 
 \* Member 1's entry adds a learner, so that it has a pending change. Nobody applies it.
 FirstEntry(i) ==
-    IF i = 1 THEN [term |-> 1, type |-> ConfigEntry, value |-> [newconf |-> Server, learners |-> {4}]]
+    IF i = 1
+    THEN [term |-> 1, type |-> ConfigEntry, value |-> [newconf |-> Server, learners |-> {4}]]
     ELSE [term |-> i, type |-> ValueEntry, value |-> [val |-> 0]]
 
 ModelInit ==
