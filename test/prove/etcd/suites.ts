@@ -17,8 +17,8 @@ import { judge, unusedEntries } from './verdicts.ts'
 const SAMPLE = 'etcd.conf.yml.sample'
 /** The tests' module does not include that file. */
 const SAMPLE_MODULE = 'go.etcd.io/etcd/v3@v3.7.3'
-/** The tests mostly wait. */
-const CONCURRENCY = 3
+/** The tests mostly wait, but their deadlines are short. */
+const CONCURRENCY = 2
 const LIMIT_MS = 10 * 60_000
 /** Several excused tests wait forever for a log line. */
 const EXCUSED_LIMIT_MS = 60_000
