@@ -25,7 +25,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'answer-before-sync',
-    bug: 'a leader counts its own entries before they are durable, so a single member loses acknowledged writes (etcd #14370)',
+    bug: 'a leader counts its own entries before they are durable (etcd #14370)',
     file: 'raft/proposals.ts',
     was: `  raft.appendsDue = true
   return index
