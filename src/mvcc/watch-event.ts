@@ -86,6 +86,41 @@ export class WatchEvent {
   }
 }
 
+/**
+ * Events without previous versions, encoded into one buffer. Unlike a WatchEvent, an event costs
+ * no allocation here, but no other stream can share it.
+ */
+export class EventPack {
+  readonly #buffer: Uint8Array
+  #length = 0
+
+  constructor(capacity: number) {
+    this.#buffer = Buffer.allocUnsafeSlow(capacity)
+  }
+
+  /** The bytes that `changes` take up in a pack. */
+  static sizeOf(changes: readonly Change[]): number {
+    let bytes = 0
+    for (const { type, record } of changes) bytes += fieldSize(eventSize(type, record, undefined))
+    return bytes
+  }
+
+  get freeBytes(): number {
+    return this.#buffer.length - this.#length
+  }
+
+  /** All events so far, as one piece. */
+  get events(): EncodedEvents {
+    return [this.#buffer.subarray(0, this.#length)]
+  }
+
+  add(changes: readonly Change[]): void {
+    for (const { type, record } of changes) {
+      this.#length = writeEvent(this.#buffer, this.#length, type, record, undefined)
+    }
+  }
+}
+
 function isCreation(record: EncodedKeyValue): boolean {
   const { createRevision, modRevision } = decodeKeyValue(record)
   return createRevision === modRevision
@@ -96,23 +131,39 @@ function encodeEvent(
   kv: EncodedKeyValue,
   previous: EncodedKeyValue | undefined,
 ): Uint8Array {
-  const isDelete = type === 'delete'
-  const size =
-    (isDelete ? 2 : 0) + fieldSize(kv) + (previous === undefined ? 0 : fieldSize(previous))
-  const bytes = Buffer.allocUnsafeSlow(1 + lengthSize(size) + size)
-  bytes[0] = EVENTS_TAG
-  let at = writeLength(bytes, 1, size)
-  if (isDelete) {
+  const bytes = Buffer.allocUnsafeSlow(fieldSize(eventSize(type, kv, previous)))
+  writeEvent(bytes, 0, type, kv, previous)
+  return bytes
+}
+
+function eventSize(
+  type: 'put' | 'delete',
+  kv: EncodedKeyValue,
+  previous: EncodedKeyValue | undefined,
+): number {
+  const previousSize = previous === undefined ? 0 : fieldSize(previous.length)
+  return (type === 'delete' ? 2 : 0) + fieldSize(kv.length) + previousSize
+}
+
+function writeEvent(
+  bytes: Uint8Array,
+  start: number,
+  type: 'put' | 'delete',
+  kv: EncodedKeyValue,
+  previous: EncodedKeyValue | undefined,
+): number {
+  bytes[start] = EVENTS_TAG
+  let at = writeLength(bytes, start + 1, eventSize(type, kv, previous))
+  if (type === 'delete') {
     bytes[at++] = TYPE_TAG
     bytes[at++] = DELETE
   }
   at = writeField(bytes, at, KV_TAG, kv)
-  if (previous !== undefined) writeField(bytes, at, PREVIOUS_KV_TAG, previous)
-  return bytes
+  return previous === undefined ? at : writeField(bytes, at, PREVIOUS_KV_TAG, previous)
 }
 
-function fieldSize(value: Uint8Array): number {
-  return 1 + lengthSize(value.length) + value.length
+function fieldSize(length: number): number {
+  return 1 + lengthSize(length) + length
 }
 
 function lengthSize(length: number): number {

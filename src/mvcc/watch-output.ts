@@ -1,6 +1,6 @@
 /** The messages that a watch stream queues for its client. */
 
-import type { EncodedEvents } from './watch-event.ts'
+import type { EncodedEvents, EventPack } from './watch-event.ts'
 
 export type WatchRejection =
   | 'compacted'
@@ -20,6 +20,10 @@ export interface EventsOutput {
   events: EncodedEvents
   /** The same list as `events`, once it has been copied and may be appended to. */
   ownEvents: Uint8Array[] | undefined
+  /** Collects the events while the output is queued. They then become one piece of `events`. */
+  readonly pack: EventPack | undefined
+  eventCount: number
+  /** The memory that the output counts for. */
   bytes: number
   readonly fragment: boolean
 }

@@ -30,6 +30,8 @@ export class Watcher {
   readonly stream: WatchStream
   readonly id: bigint
   readonly options: WatchOptions
+  /** Whether its events go into packs while it is synced. */
+  readonly isPacked: boolean
   state: WatcherState
   /**
    * The next revision to deliver. While the watcher is synced, the hub's next revision applies
@@ -45,6 +47,7 @@ export class Watcher {
     this.stream = stream
     this.id = id
     this.options = options
+    this.isPacked = stream.gathers && wantsAllChanges(options)
     this.state = 'ended'
     this.next = next
     this.tail = undefined
@@ -54,4 +57,9 @@ export class Watcher {
   wants({ type }: WatchEvent): boolean {
     return type === 'put' ? !this.options.withoutPuts : !this.options.withoutDeletes
   }
+}
+
+function wantsAllChanges(options: WatchOptions): boolean {
+  const { range, withoutPuts, withoutDeletes, withPrevious, fragment } = options
+  return range.type === 'all' && !(withoutPuts || withoutDeletes || withPrevious || fragment)
 }

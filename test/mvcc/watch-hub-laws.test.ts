@@ -28,6 +28,15 @@ const LIMITS = {
   roundRevisions: 4,
 }
 const STREAMS = 3
+/** On a stream that gathers, such a watch gets its events in packs. */
+const ALL_CHANGES: Omit<WatchOptions, 'startRevision'> = {
+  range: { type: 'all' },
+  withoutPuts: false,
+  withoutDeletes: false,
+  withPrevious: false,
+  progressNotify: true,
+  fragment: false,
+}
 
 type Write =
   | { readonly type: 'put'; readonly key: Key; readonly value: string }
@@ -88,6 +97,14 @@ const anyWrite: fc.Arbitrary<Write> = fc.oneof(
 const anyWrites = fc.array(anyWrite, { maxLength: 3 })
 const anyShare = fc.nat(100).map((n) => n / 100)
 const anyStream = fc.nat(STREAMS - 1)
+const anyOptions = fc.record({
+  range: anyRange,
+  withoutPuts: fc.nat(5).map((n) => n === 0),
+  withoutDeletes: fc.nat(5).map((n) => n === 0),
+  withPrevious: fc.boolean(),
+  progressNotify: fc.boolean(),
+  fragment: fc.boolean(),
+})
 const anyCommand: fc.Arbitrary<Command> = fc.oneof(
   {
     weight: 10,
@@ -109,14 +126,7 @@ const anyCommand: fc.Arbitrary<Command> = fc.oneof(
       stream: anyStream,
       id: fc.constantFrom(0, 0, 0, 1, 7),
       back: fc.integer({ min: -4, max: 25 }),
-      options: fc.record({
-        range: anyRange,
-        withoutPuts: fc.nat(5).map((n) => n === 0),
-        withoutDeletes: fc.nat(5).map((n) => n === 0),
-        withPrevious: fc.boolean(),
-        progressNotify: fc.boolean(),
-        fragment: fc.boolean(),
-      }),
+      options: fc.oneof({ weight: 3, arbitrary: anyOptions }, fc.constant(ALL_CHANGES)),
     }),
   },
   {
@@ -183,6 +193,7 @@ class Reading {
   readonly #expectedRejections: string[] = []
   readonly all: WatchChecker[] = []
   progressAnswers = 0
+  packs = 0
   isBlocked = false
 
   constructor(stream: WatchStream) {
@@ -201,6 +212,7 @@ class Reading {
   take(): boolean {
     const output = this.stream.take()
     if (output === undefined) return false
+    if (output.type === 'events' && output.pack !== undefined) this.packs++
     this.#on(output)
     return true
   }
@@ -278,7 +290,7 @@ class World {
   readonly store = new Store(this.backend)
   readonly hub = new WatchHub(this.store, LIMITS)
   readonly feeding = new Feeding(this.hub)
-  readonly readings = Array.from({ length: STREAMS }, () => this.#open())
+  readonly readings = Array.from({ length: STREAMS }, (_, i) => this.#open(i))
   readonly ended: WatchChecker[] = []
   wantedProgress = new Set<Reading>()
   compactions = 0
@@ -313,7 +325,7 @@ class World {
         this.readings[command.stream]!.stream.hold(0)
         return
       case 'reopen': {
-        const [old] = this.readings.splice(command.stream, 1, this.#open())
+        const [old] = this.readings.splice(command.stream, 1, this.#open(command.stream))
         old!.stream.close()
         this.ended.push(...old!.all)
         return
@@ -369,8 +381,10 @@ class World {
     expect([this.hub.watcherCount, this.hub.streamCount]).toEqual([0, 0])
   }
 
-  #open(): Reading {
-    return new Reading(this.hub.open(() => undefined))
+  /** Every stream but the first gathers. */
+  #open(index: number): Reading {
+    const ignore = () => undefined
+    return new Reading(this.hub.open(ignore, index === 0 ? undefined : ignore))
   }
 
   /** Replaces the state with that of a member that is further ahead. */
@@ -446,13 +460,14 @@ function restored(backend: MemoryBackend, store: Store): Promise<Store> {
 const RUNS = 150 * TEST_FACTOR
 
 test('every watch receives exactly a replay of the log from its start revision', async () => {
-  const seen = { events: 0, compacted: 0, watches: 0, adoptions: 0 }
+  const seen = { events: 0, compacted: 0, watches: 0, adoptions: 0, packs: 0 }
   await fc.assert(
     fc.asyncProperty(fc.array(anyCommand, { maxLength: 120, size: 'max' }), async (commands) => {
       const world = new World()
       for (const command of commands) await world.run(command)
       await world.settle()
       seen.adoptions += world.adoptions
+      for (const { packs } of world.readings) seen.packs += packs
       for (const checker of [...world.ended, ...world.readings.flatMap(({ all }) => all)]) {
         seen.watches++
         seen.events += checker.eventCount
@@ -464,5 +479,6 @@ test('every watch receives exactly a replay of the log from its start revision',
   // A run that hits none of these proves nothing.
   expect(seen.events).toBeGreaterThan(RUNS * 9)
   expect(seen.compacted).toBeGreaterThan(RUNS / 10)
+  expect(seen.packs).toBeGreaterThan(RUNS / 20)
   expect(seen.adoptions).toBeGreaterThan(RUNS)
 })

@@ -6,9 +6,8 @@
 import { rangeContains } from '../../../src/base/key-range.ts'
 import type { WatchOutput } from '../../../src/mvcc/watch-output.ts'
 import type { WatchOptions } from '../../../src/mvcc/watcher.ts'
-import { decodeKeyValue } from '../../../src/codec/mvccpb.ts'
-import { readEvent } from '../../../src/codec/mvccpb.ts'
-import { Reader } from '../../../src/codec/wire.ts'
+import { decodeWatchResponse } from '../../../src/codec/etcdserverpb.ts'
+import { decodeKeyValue, type Event } from '../../../src/codec/mvccpb.ts'
 import type { HistoryModel, ModelRecord } from '../../support/history-model.ts'
 
 interface SeenEvent {
@@ -75,7 +74,9 @@ export class WatchChecker {
   }
 
   #onEvents(output: Extract<WatchOutput, { type: 'events' }>): void {
-    const events = output.events.map((bytes) => decodeEvent(bytes))
+    const { events: wire } = decodeWatchResponse(Buffer.concat(output.events))
+    const events = wire.map(seenEvent)
+    this.#require(events.length === output.eventCount, 'the output counts its events')
     this.#require(events.length > 0, 'no empty list of events')
     for (const event of events) {
       this.#require(event.revision >= this.#first, 'nothing below the start revision')
@@ -142,11 +143,7 @@ function textOf({ key, main, value, version, createRevision, lease }: ModelRecor
   return `put ${key}@${main} ${value} v${version} c${createRevision} l${lease}`
 }
 
-function decodeEvent(bytes: Uint8Array): SeenEvent {
-  const reader = new Reader(bytes)
-  if (reader.tag() !== 0x5a) throw new Error('an event has the tag of WatchResponse.events')
-  reader.enter()
-  const { type, kv, prevKv } = readEvent(reader)
+function seenEvent({ type, kv, prevKv }: Event): SeenEvent {
   if (kv === undefined) throw new Error('an event has a kv')
   return {
     revision: decodeKeyValue(kv).modRevision,

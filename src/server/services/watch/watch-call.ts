@@ -29,7 +29,7 @@ import type { WatchResponses } from './watch-response.ts'
 const ENGINE_QUEUE_BYTES = 64 * 1024
 
 /** A client that sends the metadata `quorate-gather` gets its output this late, in fewer writes. */
-const GATHER_MS = 20
+const GATHER_MS = 50
 
 export interface WatchCallParts {
   readonly hub: WatchHub
@@ -117,7 +117,7 @@ export class WatchCall {
           this.stream.requestProgress()
         continue
       }
-      if (output.type === 'events') this.#parts.onSentEvents(output.events.length)
+      if (output.type === 'events') this.#parts.onSentEvents(output.eventCount)
       let hasRoom = true
       for (const message of this.#parts.responses.encode(output)) {
         hasRoom = this.#engine.send(message)

@@ -373,14 +373,17 @@ describe('progress notifications', () => {
   })
 })
 
-describe('a client that lets events gather', () => {
+describe.each([
+  ['one key', {}],
+  ['all keys', { key: '\0' as Key, rangeEnd: '\0' as Key }],
+])('a client that lets events of %s gather', (_keys, range) => {
   beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }))
   afterEach(() => void vi.useRealTimers())
 
   async function receivedAfter(...values: string[]) {
     const setting = new Setting()
     const client = new Client(setting.service, { 'quorate-gather': 'true' })
-    client.create()
+    client.create(range)
     for (const value of values) {
       setting.put(value)
       await turns(3)
@@ -388,10 +391,10 @@ describe('a client that lets events gather', () => {
     return client
   }
 
-  test('gets those of 20 ms in one response', async () => {
+  test('gets those of 50 ms in one response', async () => {
     const client = await receivedAfter('1', '2')
     expect(client.take()).toEqual([])
-    vi.advanceTimersByTime(20)
+    vi.advanceTimersByTime(50)
     await turns(1)
     expect(client.take().map((response) => valuesOf([response]))).toEqual([[], ['1', '2']])
   })
