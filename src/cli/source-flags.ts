@@ -1,6 +1,7 @@
 /** The connection flags of a source cluster, for commands that call two clusters. */
 
 import type { Command } from 'commander'
+import { DialError } from '../client/dial.ts'
 import type { ClientOptions } from '../client/etcd-client.ts'
 import { clientOptions, option, parseEndpoints, type ClientFlags } from './client-command.ts'
 
@@ -46,4 +47,10 @@ export function sourceOptions(flags: SourceFlags): Promise<ClientOptions> {
 /** Makes the advice in a connection's failure name the source's flags. */
 export function withSourceFlagNames(reason: string): string {
   return reason.replaceAll(/--(cacert|cert|key)\b/g, '--from-$1')
+}
+
+/** Rethrows an error of the source. A dial error names --from instead of --endpoints. */
+export function blameSource(error: unknown): never {
+  if (!(error instanceof DialError)) throw error
+  throw new DialError(withSourceFlagNames(error.reason), '--from')
 }

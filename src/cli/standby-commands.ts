@@ -2,7 +2,6 @@
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import { Option, type Command } from 'commander'
-import { DialError } from '../client/dial.ts'
 import { withClient } from '../client/endpoints.ts'
 import type { ClientOptions } from '../client/etcd-client.ts'
 import { parseDurationMs } from '../config/durations.ts'
@@ -10,12 +9,7 @@ import { withInterruption } from './actions/interruption.ts'
 import { clientCommand, exitOnSignal, runClientCommand, UsageError } from './client-command.ts'
 import { Cluster } from './import/cluster.ts'
 import { print } from './output.ts'
-import {
-  sourceOptions,
-  withSourceFlagNames,
-  withSourceFlags,
-  type SourceFlags,
-} from './source-flags.ts'
+import { blameSource, sourceOptions, withSourceFlags, type SourceFlags } from './source-flags.ts'
 import { sourceOver, standbyOver } from './standby/clients.ts'
 import { Follower } from './standby/follower.ts'
 import { isRefusal, type StandbyPorts } from './standby/ports.ts'
@@ -104,18 +98,12 @@ export function runStandby(words: readonly string[]): Promise<number> {
     if (dataDirectory !== undefined) {
       const { createStandby } = await import('./standby/creation.ts')
       const options = { dataDirectory, walDirectory, initialCluster, name: name ?? 'default' }
-      print(await withClient(from, (source) => createStandby(source, options)).catch(nameSource))
+      print(await withClient(from, (source) => createStandby(source, options)).catch(blameSource))
     } else if ((name ?? initialCluster ?? walDirectory) !== undefined) {
       throw new UsageError('--name, --initial-cluster and --wal-dir need --create')
     } else await withPorts(from, to, (ports) => follow(ports, flags))
     return 0
   })
-}
-
-function nameSource(error: unknown): never {
-  throw error instanceof DialError
-    ? new DialError(withSourceFlagNames(error.reason), '--from')
-    : error
 }
 
 async function follow(ports: StandbyPorts, flags: StandbyFlags): Promise<void> {

@@ -11,8 +11,7 @@ import { feedsItself, haveTargetsInCommon, prefixRange, type Section } from './s
 import { Target } from './target.ts'
 import { UsageError } from '../client-command.ts'
 import { CallError } from '../../client/client-call.ts'
-import { DialError } from '../../client/dial.ts'
-import { withSourceFlagNames } from '../source-flags.ts'
+import { blameSource } from '../source-flags.ts'
 import { STATUS } from '../../rpc/status.ts'
 
 /** The clients have moved, or are about to. Copying again would undo their writes since the cutover. */
@@ -36,7 +35,7 @@ export async function beginImport(
 ): Promise<Target> {
   const found = await Target.find(to, sections).catch(needsMark('--endpoints'))
   // Read the source after the mark, because another process may still be advancing the mark.
-  const present = await readSource(source, sections)
+  const present = await source.present(sections[0]?.from ?? EMPTY_KEY).catch(blameSource)
   if (found?.isOver === true) throw new ImportOverError(overText(sections))
   if (hasBegun && found?.owner !== owner) {
     // A mirror that yields to the cutover has not failed. If it did, its supervisor would
@@ -80,17 +79,6 @@ const OTHER_SOURCE =
 function isOtherSource({ source, position }: Mark, present: Present): boolean {
   const hasOtherId = source !== undefined && source !== present.clusterId
   return hasOtherId || position.revision > present.revision
-}
-
-/** Reads the source's id and revision. A dial error names --from instead of --endpoints. */
-async function readSource(source: Cluster, sections: readonly Section[]): Promise<Present> {
-  try {
-    return await source.present(sections[0]?.from ?? EMPTY_KEY)
-  } catch (error) {
-    throw error instanceof DialError
-      ? new DialError(withSourceFlagNames(error.reason), '--from')
-      : error
-  }
 }
 
 /** Refuses overlapping imports: each would delete the other's keys, which its source lacks. */
