@@ -70,6 +70,7 @@ export function peerTlsOf(settings: Settings, dataDirectory: string, readFile: R
     listening: listening.settings,
     dialing: {
       settings: dialing.settings,
+      advertisedHosts: settings['initial-advertise-peer-urls'].map(({ host }) => host),
       // Members with self-signed certificates cannot verify each other.
       isUnchecked: selfSigned !== undefined && tls.certFile === '',
     },

@@ -3,7 +3,7 @@
 import { connect, isIP, type Socket } from 'node:net'
 import type { Clock } from '../base/ports.ts'
 import { reasonOf } from '../base/reason.ts'
-import type { TlsDialer } from '../tls/tls-dialer.ts'
+import type { SourceAddress, TlsDialer } from '../tls/tls-dialer.ts'
 import type { ClosedPeers } from './closed-peers.ts'
 import { Connection } from './connection.ts'
 import { decodeAnswer, type Hello, helloFrame, type Refusal } from './handshake.ts'
@@ -20,6 +20,8 @@ interface Failed {
   readonly reason: string
   /** The host reported that nothing is listening there. */
   readonly isNotListening?: boolean
+  /** The source address, if the other side hung up right after the TLS handshake. */
+  readonly rejectedSource?: string | undefined
 }
 
 export interface DialOptions {
@@ -64,22 +66,51 @@ export type Exchanged =
 
 /**
  * Like `dial`, but passes on the other side's first frame, of at most `maxBodyBytes`, undecoded.
+ *
+ * On a host with several addresses, the system may pick a source address that this member's
+ * certificate does not list. If the peer hangs up, a second attempt uses the advertised address.
  */
 export function exchange(
   url: string,
   hello: Hello,
-  { limits, clock, tls, closed }: DialOptions,
+  options: DialOptions,
   onExchanged: (exchanged: Exchanged) => void,
   maxBodyBytes = MAX_HELLO_BYTES,
 ): () => void {
+  let cancel = exchangeOnce(url, hello, { ...options, maxBodyBytes }, (first) => {
+    const used = first.ok ? undefined : first.rejectedSource
+    const source = used === undefined ? undefined : options.tls?.otherSource(used)
+    if (source === undefined) {
+      onExchanged(first)
+      return
+    }
+    cancel = exchangeOnce(url, hello, { ...options, maxBodyBytes, source }, (second) =>
+      onExchanged(second.ok ? second : first),
+    )
+  })
+  return () => cancel()
+}
+
+interface AttemptOptions extends DialOptions {
+  readonly maxBodyBytes: number
+  readonly source?: SourceAddress
+}
+
+function exchangeOnce(
+  url: string,
+  hello: Hello,
+  { limits, clock, tls, closed, maxBodyBytes, source }: AttemptOptions,
+  onExchanged: (exchanged: Exchanged) => void,
+): () => void {
   const address = peerAddressOf(url)
-  const socket = address === undefined ? `not a peer URL: ${url}` : open(address, tls)
+  const socket = address === undefined ? `not a peer URL: ${url}` : open(address, tls, source)
   if (typeof socket === 'string') {
     const failing = setTimeout(() => onExchanged({ ok: false, reason: socket }), 0)
     return () => clearTimeout(failing)
   }
   let isDone = false
   let isNotListening = false
+  let rejectedSource: string | undefined
   socket.once('error', (error) => (isNotListening = isRefusal(error)))
   const finish = (exchanged: Exchanged): void => {
     if (isDone) return
@@ -107,16 +138,17 @@ export function exchange(
     { pings: true, clock, maxBodyBytes, closed },
     {
       onFrame: (body) => finish({ ok: true, connection, body }),
-      onClosed: (reason) => finish({ ok: false, reason, isNotListening }),
+      onClosed: (reason) => finish({ ok: false, reason, isNotListening, rejectedSource }),
     },
   )
   socket.once(address?.isSecure === true ? 'secureConnect' : 'connect', () => {
     if (isDone) return
     clearTimeout(timer)
-    timer = setTimeout(
-      () => connection.closeOverLimit('peer-handshake', 'the handshake timed out'),
-      limits.handshakeTimeoutMs,
-    )
+    if (address?.isSecure === true) rejectedSource = socket.localAddress
+    timer = setTimeout(() => {
+      rejectedSource = undefined
+      connection.closeOverLimit('peer-handshake', 'the handshake timed out')
+    }, limits.handshakeTimeoutMs)
     connection.send(helloFrame(hello))
   })
   return () => {
@@ -127,11 +159,17 @@ export function exchange(
 }
 
 /** Returns a connecting socket, or an error message. */
-function open(address: PeerAddress, tls: TlsDialer | undefined): Socket | string {
+function open(
+  address: PeerAddress,
+  tls: TlsDialer | undefined,
+  source?: SourceAddress,
+): Socket | string {
   // Node throws synchronously for some hosts and paths, and clients can set a member's URL.
   try {
     if (!address.isSecure) return connect({ ...address, ...tls?.source })
-    return tls?.connect(address) ?? 'it has an https URL, and this member has no TLS settings'
+    return (
+      tls?.connect(address, source) ?? 'it has an https URL, and this member has no TLS settings'
+    )
   } catch (error) {
     return reasonOf(error)
   }

@@ -1,4 +1,4 @@
-/** Sends a newcomer's question to the member at a URL. It is never forwarded or retried. */
+/** Sends a newcomer's question to the member at a URL. It is never forwarded. */
 
 import type { Clock } from '../base/ports.ts'
 import type { TlsDialer } from '../tls/tls-dialer.ts'

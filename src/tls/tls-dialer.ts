@@ -13,11 +13,18 @@ export interface DialingTls {
   readonly settings: TlsSettings
   /** Skips verification, because self-signed certificates cannot be known in advance. */
   readonly isUnchecked: boolean
+  /** The hosts of this member's peer URLs, which its certificate is likely to list. */
+  readonly advertisedHosts?: readonly string[]
+}
+
+/** Options for `connect` that set the source address, with or without TLS. */
+export interface SourceAddress {
+  readonly localAddress?: string
+  readonly family?: number
 }
 
 export class TlsDialer {
-  /** Options for `connect` that set the source address, with or without TLS. */
-  readonly source: { readonly localAddress?: string; readonly family?: number }
+  readonly source: SourceAddress
   readonly #dialing: DialingTls
   readonly #logger: Logger
   #files: RenewedFiles | undefined
@@ -28,15 +35,27 @@ export class TlsDialer {
     this.#logger = logger
   }
 
+  /** Returns an advertised address to try after a peer has rejected a connection from `used`. */
+  otherSource(used: string): SourceAddress | undefined {
+    const { advertisedHosts = [] } = this.#dialing
+    if (this.source.localAddress !== undefined || advertisedHosts.includes(used)) return undefined
+    const family = isIP(used)
+    const localAddress = advertisedHosts.find((host) => isIP(host) === family)
+    return localAddress === undefined ? undefined : { localAddress, family }
+  }
+
   /** The socket emits secureConnect once the peer is verified. Throws if the files are unusable. */
-  connect({ host, port }: { readonly host: string; readonly port: number }): TLSSocket {
+  connect(
+    { host, port }: { readonly host: string; readonly port: number },
+    source = this.source,
+  ): TLSSocket {
     const { settings, isUnchecked } = this.#dialing
     const { context, revoked } = this.#openFiles().current()
     const { checkServerIdentity, connect } = nodeTls()
     const socket = connect({
       host,
       port,
-      ...this.source,
+      ...source,
       secureContext: context,
       ...(isIP(host) === 0 ? { servername: host } : {}),
       rejectUnauthorized: !isUnchecked,

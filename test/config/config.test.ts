@@ -695,7 +695,11 @@ client-transport-security:
     }
     expect(peerTls).toEqual(expected)
     const shown = { certFile: 'other.pem', keyFile: 'other-key.pem' }
-    expect(peerDialing).toEqual({ settings: { ...expected, ...shown }, isUnchecked: false })
+    expect(peerDialing).toEqual({
+      settings: { ...expected, ...shown },
+      isUnchecked: false,
+      advertisedHosts: ['127.0.0.1'],
+    })
   })
 
   test('a member that listens without TLS may dial with it', () => {

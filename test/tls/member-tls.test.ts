@@ -2,7 +2,7 @@
 
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
-import { afterAll, afterEach, expect, test } from 'vitest'
+import { afterAll, afterEach, describe, expect, test } from 'vitest'
 import type { TlsSettings } from '../../src/tls/tls-settings.ts'
 import { memberTls } from '../peer/support/member-tls.ts'
 import { append } from '../peer/support/messages.ts'
@@ -37,12 +37,15 @@ async function start(
   b: Partial<TlsSettings>,
   dialing: Partial<TlsSettings> = {},
   tickMs = 20,
+  advertisedHosts: readonly string[] = [],
 ): Promise<Pair> {
   world = new TcpWorld({ tickMs }, memberTls(files))
   const pair = {
-    a: await world.join(A, { tls: memberTls(files, {}, dialing) }),
+    a: await world.join(A, { tls: memberTls(files, {}, dialing, undefined, advertisedHosts) }),
     b: await world.join(B, { tls: memberTls(files, b) }),
   }
+  // A proxy would hide the source address.
+  if (advertisedHosts.length > 0) world.joinDirectly(A, B)
   world.setPeers(pair.a, [A, B])
   world.setPeers(pair.b, [A, B])
   return pair
@@ -105,6 +108,30 @@ test.each<[string, () => Partial<TlsSettings>, Partial<TlsSettings>, string]>([
     expect(a.log.lines.find(({ message }) => message === halfA)?.level).toBe('error')
   },
 )
+
+// Only Linux has all of 127.0.0.0/8 on its loopback interface.
+describe.runIf(process.platform === 'linux')('a member that is rejected from 127.0.0.1', () => {
+  const startAdvertising = (host: string) =>
+    start({}, identity('second', ['127.0.0.2']), 20, ['node', '::1', host])
+
+  test('connects from its advertised address, if its certificate lists that', async () => {
+    const { a, b } = await startAdvertising('127.0.0.2')
+    await connected(a, b)
+    expect(b.log.of(REJECTED)[0]).toMatchObject({
+      error: 'x509: certificate is valid for 127.0.0.2, not 127.0.0.1',
+    })
+  })
+
+  test.each([
+    ['its certificate does not list', '127.0.0.3'],
+    ['this machine does not have', '192.0.2.1'],
+  ])('stays out if it advertises an address that %s', async (_, host) => {
+    const { a } = await startAdvertising(host)
+    const oneWay = 'a peer reaches this member, but this member cannot reach the peer'
+    await eventually(() => a.log.of(oneWay).length > 0)
+    expect(a.log.of(oneWay)[0]?.['error']).not.toMatch(/EADDRNOTAVAIL/)
+  })
+})
 
 test.each<Partial<TlsSettings>>([
   { allowedNames: ['other', 'server'] },

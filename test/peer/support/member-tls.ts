@@ -13,6 +13,7 @@ export function memberTls(
   settings: Partial<TlsSettings> = {},
   dialing: Partial<TlsSettings> = {},
   logger: Logger = new LogRecorder(),
+  advertisedHosts: readonly string[] = [],
 ): PeerTls {
   const listening: TlsSettings = {
     certFile,
@@ -27,7 +28,7 @@ export function memberTls(
     ...settings,
   }
   const dialer = new TlsDialer(
-    { settings: { ...listening, ...dialing }, isUnchecked: false },
+    { settings: { ...listening, ...dialing }, isUnchecked: false, advertisedHosts },
     logger,
   )
   return { listening, dialer }

@@ -68,11 +68,6 @@ const DIFFERENCES: readonly Excuse[] = [
     sign: WAITS,
     tests: ['TestV2DeprecationNotYet'],
   },
-  {
-    reason: 'Quorate differs: a member that cannot connect to the others does not become ready',
-    sign: WAITS,
-    tests: ['TestEtcdPeerLocalAddr'],
-  },
 ]
 
 export const EXCUSES: Readonly<Record<Suite, readonly Excuse[]>> = {
