@@ -19,6 +19,7 @@ import { encodeFields } from '../src/mvcc/kv.ts'
 import { encodeRevisionParts, REVISION_BYTES } from '../src/mvcc/revision.ts'
 import { runTool } from './backup.ts'
 import { connectTo, measure, report, type Sample } from './comparison.ts'
+import { withOwnCores } from './cores.ts'
 import { callOnce } from './load-generator/call.ts'
 import type { Options } from './options.ts'
 import { putCases } from './put.ts'
@@ -47,7 +48,9 @@ export async function benchContinuous(
   try {
     const puts = await withServer(target, options, (first) =>
       withServer(target, options, (second) =>
-        measurePuts(target, [first, second], path.join(parent, 'live'), options),
+        withOwnCores([first.pid, second.pid], () =>
+          measurePuts(target, [first, second], path.join(parent, 'live'), options),
+        ),
       ),
     )
     const folder = path.join(parent, 'generated')
@@ -87,8 +90,8 @@ async function whileBackedUp<Result>(
 }
 
 /**
- * Loads both servers at the same time, so the backup's own process slows them alike. The backup
- * follows each in turn, because two processes of one build can differ by a tenth.
+ * Loads both servers at the same time, so a slow phase of the machine affects them alike. The
+ * backup follows each in turn, because two processes of one build can differ by a tenth.
  */
 async function measurePuts(
   target: Target,

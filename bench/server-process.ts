@@ -113,8 +113,12 @@ export class ServerProcess implements Server {
     return [{ host: this.host, port: this.port, ...tls, ...user }]
   }
 
+  get pid(): number {
+    return this.#child.pid!
+  }
+
   usage(): Usage {
-    return readUsage(this.#child.pid!)
+    return readUsage(this.pid)
   }
 
   /** Resolves when the process logs that it is ready. Stops the process if it never does. */
