@@ -20,6 +20,9 @@ const DELETE = 1
 const KV_TAG = 0x12
 const PREVIOUS_KV_TAG = 0x1a
 
+/** Room for the other fields of a response: a header of four numbers, and a watch id. */
+const PACK_HEAD_BYTES = 64
+
 /** Looks up the version that a change replaced. */
 export interface PreviousVersions {
   readonly compactedRevision: number
@@ -92,10 +95,10 @@ export class WatchEvent {
  */
 export class EventPack {
   readonly #buffer: Uint8Array
-  #length = 0
+  #length = PACK_HEAD_BYTES
 
   constructor(capacity: number) {
-    this.#buffer = Buffer.allocUnsafeSlow(capacity)
+    this.#buffer = Buffer.allocUnsafeSlow(PACK_HEAD_BYTES + capacity)
   }
 
   /** The bytes that `changes` take up in a pack. */
@@ -109,9 +112,11 @@ export class EventPack {
     return this.#buffer.length - this.#length
   }
 
-  /** All events so far, as one piece. */
-  get events(): EncodedEvents {
-    return [this.#buffer.subarray(0, this.#length)]
+  /** Returns `head` followed by all events, without copying them. */
+  withHead(head: Uint8Array): Uint8Array {
+    const start = PACK_HEAD_BYTES - head.length
+    this.#buffer.set(head, start)
+    return this.#buffer.subarray(start, this.#length)
   }
 
   add(changes: readonly Change[]): void {

@@ -3,6 +3,8 @@
 export interface WatchLimits {
   /** Bytes of events pending on one stream, in its queue and in the watch service. */
   readonly streamBytes: number
+  /** The same for a stream that lets events gather. Each write to its socket should be large. */
+  readonly gatheringBytes: number
   /** Bytes pending on all streams together. Above this, each stream gets one output at a time. */
   readonly totalBytes: number
   /** Events of later revisions are appended to a queued output, up to this size. */
@@ -18,6 +20,7 @@ export interface WatchLimits {
 
 export const WATCH_LIMITS: WatchLimits = {
   streamBytes: 256 * 1024,
+  gatheringBytes: 2 * 1024 * 1024,
   totalBytes: 256 * 1024 * 1024,
   outputBytes: 64 * 1024,
   recentRevisions: 4096,

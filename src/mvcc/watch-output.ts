@@ -20,7 +20,7 @@ export interface EventsOutput {
   events: EncodedEvents
   /** The same list as `events`, once it has been copied and may be appended to. */
   ownEvents: Uint8Array[] | undefined
-  /** Collects the events while the output is queued. They then become one piece of `events`. */
+  /** Holds the events of a packed watcher. `events` is then empty. */
   readonly pack: EventPack | undefined
   eventCount: number
   /** The memory that the output counts for. */

@@ -6,7 +6,7 @@
  * - `created` is a watch's first output, and `cancelled` or `compacted` is its last.
  * - A watch gets each event once, in revision order, and no revision spans two outputs.
  * - A progress output at R comes after all events ≤ R.
- * - The queue holds at most `streamBytes` of events, or a single larger output.
+ * - The queue holds at most its limit of bytes, or a single larger output.
  */
 
 import { assert } from '../base/assert.ts'
@@ -46,6 +46,7 @@ export class WatchStream {
   readonly #onOutput: () => void
   /** Called when the queue is half full, or too full for a watcher. */
   readonly #onFilling: (() => void) | undefined
+  readonly #bytesMax: number
   readonly #watchers: Map<bigint, Watcher>
   readonly #stalled: Set<Watcher>
   #queue: WatchOutput[]
@@ -62,6 +63,7 @@ export class WatchStream {
     this.#hub = hub
     this.#onOutput = onOutput
     this.#onFilling = onFilling
+    this.#bytesMax = this.gathers ? hub.limits.gatheringBytes : hub.limits.streamBytes
     this.#watchers = new Map()
     this.#stalled = new Set()
     this.#queue = []
@@ -272,7 +274,7 @@ export class WatchStream {
 
   #hasRoom(bytes: number): boolean {
     if (this.bytes === 0) return true
-    return this.bytes + bytes <= this.#hub.limits.streamBytes && this.#hub.hasRoom(bytes)
+    return this.bytes + bytes <= this.#bytesMax && this.#hub.hasRoom(bytes)
   }
 
   /** Accounts for events that were added to `output`, and queues it if it is new. */
@@ -287,7 +289,7 @@ export class WatchStream {
       watcher.tail = output
       this.#push(output)
     }
-    if (this.#queuedBytes >= FILLING_SHARE * this.#hub.limits.streamBytes) this.#onFilling?.()
+    if (this.#queuedBytes >= FILLING_SHARE * this.#bytesMax) this.#onFilling?.()
   }
 
   #push(output: WatchOutput): void {
@@ -301,7 +303,6 @@ export class WatchStream {
     if (output.type !== 'events') return output
     const watcher = this.#watchers.get(output.watchId)
     if (watcher?.tail === output) watcher.tail = undefined
-    if (output.pack !== undefined) output.events = output.pack.events
     this.#queuedBytes -= output.bytes
     this.#queuedEvents -= output.eventCount
     this.#hub.onQueued(-output.bytes, -output.eventCount)
@@ -311,7 +312,7 @@ export class WatchStream {
 
   /** Resumes stalled watchers once half the queue is free, so that they do not flap. */
   #resume(): void {
-    if (this.#stalled.size === 0 || this.bytes * 2 > this.#hub.limits.streamBytes) return
+    if (this.#stalled.size === 0 || this.bytes * 2 > this.#bytesMax) return
     const watchers = [...this.#stalled]
     this.#stalled.clear()
     for (const watcher of watchers) this.#hub.admit(watcher)

@@ -20,6 +20,7 @@ const KEYS = ['a', 'b', 'ba', 'c', 'd'].map(keyFromText)
 /** Small enough that a few commands reach every code path. */
 const LIMITS = {
   streamBytes: 300,
+  gatheringBytes: 400,
   totalBytes: 700,
   outputBytes: 120,
   recentRevisions: 3,

@@ -220,7 +220,11 @@ function limitsOf(seed: number): LimitsPlan {
     fragmentBytes: draws.pick([100, 400, 1_500_000]),
     leaseCheckpointMs: draws.pick([1000, 3000, 300_000]),
     manyKeys: draws.pick([1, 2, 1000]),
-    watch: { ...watch, deferredBytes: draws.pick([100, 64 * 1024 * 1024]) },
+    watch: {
+      ...watch,
+      gatheringBytes: watch.streamBytes,
+      deferredBytes: draws.pick([100, 64 * 1024 * 1024]),
+    },
   }
 }
 

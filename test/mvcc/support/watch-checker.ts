@@ -74,8 +74,8 @@ export class WatchChecker {
   }
 
   #onEvents(output: Extract<WatchOutput, { type: 'events' }>): void {
-    const { events: wire } = decodeWatchResponse(Buffer.concat(output.events))
-    const events = wire.map(seenEvent)
+    const bytes = output.pack?.withHead(new Uint8Array()) ?? Buffer.concat(output.events)
+    const events = decodeWatchResponse(bytes).events.map(seenEvent)
     this.#require(events.length === output.eventCount, 'the output counts its events')
     this.#require(events.length > 0, 'no empty list of events')
     for (const event of events) {

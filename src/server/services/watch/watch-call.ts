@@ -29,7 +29,7 @@ import type { WatchResponses } from './watch-response.ts'
 const ENGINE_QUEUE_BYTES = 64 * 1024
 
 /** A client that sends the metadata `quorate-gather` gets its output this late, in fewer writes. */
-const GATHER_MS = 50
+const GATHER_MS = 100
 
 export interface WatchCallParts {
   readonly hub: WatchHub

@@ -391,20 +391,34 @@ describe.each([
     return client
   }
 
-  test('gets those of 50 ms in one response', async () => {
+  test('gets those of 100 ms in one response', async () => {
     const client = await receivedAfter('1', '2')
     expect(client.take()).toEqual([])
-    vi.advanceTimersByTime(50)
+    vi.advanceTimersByTime(100)
     await turns(1)
     expect(client.take().map((response) => valuesOf([response]))).toEqual([[], ['1', '2']])
   })
 
   test.each([
-    ['fill half of the queue', 130],
-    ['do not fit into the queue', 300],
+    ['fill half of the queue', 1030],
+    ['do not fit into the queue', 2100],
   ])('gets them at once when they %s', async (_, kibibytes) => {
     const client = await receivedAfter('1', 'x'.repeat(kibibytes * 1024))
     expect(valuesOf(client.take()).map(({ length }) => length)).toEqual([1, kibibytes * 1024])
+  })
+
+  test('gets them with the longest watch id', async () => {
+    const setting = new Setting()
+    const client = new Client(setting.service, { 'quorate-gather': 'true' })
+    client.create({ ...range, watchId: -2n })
+    setting.put('1')
+    vi.advanceTimersByTime(100)
+    await turns(1)
+    expect(client.take().at(-1)).toMatchObject({
+      watchId: -2n,
+      header: { revision: 2 },
+      events: [{}],
+    })
   })
 
   test('leaves no timer behind', async () => {
