@@ -18,7 +18,7 @@ import { decodeRangeResponse, encodeRangeRequest, KVService } from '../src/codec
 import { encodeFields } from '../src/mvcc/kv.ts'
 import { encodeRevisionParts, REVISION_BYTES } from '../src/mvcc/revision.ts'
 import { runTool } from './backup.ts'
-import { connectTo, measure, report, type Sample } from './comparison.ts'
+import { connectTo, measure, report, type Case, type Sample } from './comparison.ts'
 import { withOwnCores } from './cores.ts'
 import { callOnce } from './load-generator/call.ts'
 import type { Options } from './options.ts'
@@ -100,21 +100,26 @@ async function measurePuts(
   options: Options,
 ): Promise<Sample[]> {
   const samples: Sample[] = []
-  for (const it of putCases({ ...options, keys: PUT_KEYS })) {
-    for (let round = 1; round <= options.rounds; round++) {
-      for (const source of servers) {
-        const measureOne = (server: ServerProcess): Promise<Sample> => {
+  const cases = putCases({ ...options, keys: PUT_KEYS })
+  for (const source of servers) {
+    const measureBoth = (it: Case, round: number): Promise<Sample[]> =>
+      Promise.all(
+        servers.map((server) => {
           const label = server === source ? BACKED_UP : ALONE
           return measure(server, { ...target, label }, it, round, options)
+        }),
+      )
+    await whileBackedUp(source, folder, options, async () => {
+      // Round 0 does not count: it follows the first snapshot, and the JIT compiler is busy.
+      for (let round = 0; round <= options.rounds; round++) {
+        for (const it of cases) {
+          const pair = await measureBoth(it, round)
+          for (const sample of pair) report(sample)
+          if (round > 0) samples.push(...pair)
         }
-        const pair = await whileBackedUp(source, folder, options, () =>
-          Promise.all(servers.map(measureOne)),
-        )
-        rmSync(folder, { recursive: true })
-        for (const sample of pair) report(sample)
-        samples.push(...pair)
       }
-    }
+    })
+    rmSync(folder, { recursive: true })
   }
   return samples
 }
