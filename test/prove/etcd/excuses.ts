@@ -44,6 +44,11 @@ const ETCD_ONLY: readonly Excuse[] = [
     tests: ['TestEtcdPeerCNAuth', 'TestEtcdPeerMultiCNAuth'],
   },
   {
+    reason: "it needs Go's TLS: OpenSSL takes a certificate with its CA's name for self-signed",
+    sign: WAITS,
+    tests: ['TestEtcdPeerLocalAddr'],
+  },
+  {
     reason: "it needs etcd's proxy",
     sign: /there is no command (gateway|grpc-proxy)|--endpoints=127\.0\.0\.1:32379 put/,
     tests: ['TestGateway', 'TestGrpcProxyAutoSync', 'TestGrpcProxyTLSVersions'],
