@@ -99,7 +99,7 @@ async function runTest(
   try {
     writeEtcdScript(scratch, store)
     const path = `${scratch}${delimiter}${process.env['PATH']}`
-    const env = { PATH: path, TMPDIR: scratch, ...redirectCertificates(scratch) }
+    const env = { PATH: path, TMPDIR: scratch, ...redirectCertificates(one, scratch) }
     const run = {
       launcher: LAUNCHER,
       cwd: linkSources(one, scratch),
@@ -120,8 +120,7 @@ async function runTest(
 function linkSources({ suite, sources }: KubernetesTest, root: string): string {
   const staging = join(root, 'staging/src/k8s.io')
   mkdirSync(staging, { recursive: true })
-  const api = go(builtSuite(suite), 'list', '-m', '-f', '{{.Dir}}', 'k8s.io/api').trim()
-  symlinkSync(api, join(staging, 'api'))
+  symlinkSync(moduleFolder(suite, 'k8s.io/api'), join(staging, 'api'))
   const folder = join(root, 'test/integration', suite)
   mkdirSync(folder, { recursive: true })
   for (const name of readdirSync(sources)) symlinkSync(join(sources, name), join(folder, name))
@@ -129,13 +128,20 @@ function linkSources({ suite, sources }: KubernetesTest, root: string): string {
 }
 
 /**
- * The test server saves its certificates beside its sources, which are in Go's module cache.
- * Returns Bazel's variables, which move that folder below `root`.
+ * The test servers save their certificates beside their sources, which are in Go's module cache.
+ * Returns Bazel's variables, which move those folders below `root`.
  */
-function redirectCertificates(root: string): Record<string, string> {
-  const folder = join(root, kubernetesSources(), 'cmd/kube-apiserver/app/testing/testdata')
-  mkdirSync(folder, { recursive: true })
+function redirectCertificates({ suite }: KubernetesTest, root: string): Record<string, string> {
+  const servers = [
+    join(kubernetesSources(), 'cmd/kube-apiserver/app/testing'),
+    join(moduleFolder(suite, 'k8s.io/apiextensions-apiserver'), 'pkg/cmd/server/testing'),
+  ]
+  for (const server of servers) mkdirSync(join(root, server, 'testdata'), { recursive: true })
   return { TEST_SRCDIR: root, TEST_WORKSPACE: '.' }
+}
+
+function moduleFolder(suite: string, module: string): string {
+  return go(builtSuite(suite), 'list', '-m', '-f', '{{.Dir}}', module).trim()
 }
 
 /** Returns the folder with the package's test binary. */
