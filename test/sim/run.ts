@@ -250,6 +250,7 @@ class Run {
   }
 
   async #endLeases(): Promise<void> {
+    if (this.#scenario?.outliveLeases !== undefined) await this.#scenario.outliveLeases()
     const ended = this.#world.sleep(LEASES_MS)
     if (isForEndurance(this.#plan)) {
       await outliveLeaders(this.#context, () => this.#faults.transferAway())

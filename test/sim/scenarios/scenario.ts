@@ -14,6 +14,8 @@ export interface Scenario {
   start(): void
   /** Runs once the cluster has recovered from the faults. */
   finish(): Promise<void>
+  /** Runs once the clients have stopped, and waits for leases that outlast theirs. */
+  outliveLeases?(): Promise<void>
   check(finals: readonly FinalState[]): void
   /** Returns the part of the history that the usual checkers can judge. */
   checkablePart(history: History): History

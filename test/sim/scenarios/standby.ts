@@ -95,10 +95,14 @@ export class StandbyScenario implements Scenario {
     if (bumps !== Number(this.#isForced)) {
       this.#report('promotion', `a put after the promotion gets ${JSON.stringify(outcome)}`)
     }
-    // A lease whose TTL the follower could not learn lasts a minute.
-    const copied = voters[0]?.applier?.leases.state() ?? []
+  }
+
+  /** A lease whose TTL the follower could not learn lasts a minute, from its last renewal. */
+  async outliveLeases(): Promise<void> {
+    const { env, members } = this.#context
+    const copied = members.flatMap(({ applier }) => applier?.leases.state() ?? [])
     const seconds = Math.max(0, ...copied.map(({ ttl }) => ttl))
-    if (seconds > 10) await context.env.world.sleep(seconds * 1000)
+    if (seconds > 10) await env.world.sleep(seconds * 1000)
   }
 
   check(finals: readonly FinalState[]): void {
