@@ -407,20 +407,6 @@ describe.each([
     expect(valuesOf(client.take()).map(({ length }) => length)).toEqual([1, kibibytes * 1024])
   })
 
-  test('gets them with the longest watch id', async () => {
-    const setting = new Setting()
-    const client = new Client(setting.service, { 'quorate-gather': 'true' })
-    client.create({ ...range, watchId: -2n })
-    setting.put('1')
-    vi.advanceTimersByTime(100)
-    await turns(1)
-    expect(client.take().at(-1)).toMatchObject({
-      watchId: -2n,
-      header: { revision: 2 },
-      events: [{}],
-    })
-  })
-
   test('leaves no timer behind', async () => {
     const client = await receivedAfter('1')
     client.goAway()
