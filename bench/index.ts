@@ -153,7 +153,7 @@ const defaults: Readonly<Record<string, readonly string[]>> = {
   backup: ['--keys', '1000000', '--rounds', '1'],
   continuous: [
     ...['--only', 'quorate', '--keys', '1000000', '--clients', '256,32'],
-    ...['--seconds', '1.5', '--warm-up', '0.5', '--rounds', '5'],
+    ...['--seconds', '3', '--warm-up', '0.3', '--rounds', '10'],
   ],
   dns: ['--only', 'quorate', '--clients', '20,200'],
   kubernetes: ['--seconds', '120'],
