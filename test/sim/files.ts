@@ -277,7 +277,8 @@ export class SimFiles {
   #errorOf(failure: DiskFailure): Error {
     this.#failed++
     const reason = failure === 'full' ? 'No space left on device' : 'Input/output error'
-    return new Error(`IO error: ${reason}`)
+    // The stores tell a failed system call from damage by its code.
+    return Object.assign(new Error(`IO error: ${reason}`), { code: 'LEVEL_IO_ERROR' })
   }
 
   #failureAt(directory: string): DiskFailure | undefined {
