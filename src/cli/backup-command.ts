@@ -3,11 +3,11 @@
 import { setTimeout as elapse } from 'node:timers/promises'
 import { Option, type Command } from 'commander'
 import { withInterruption } from './actions/interruption.ts'
-import { BackupFolder } from './backup/backup-folder.ts'
-import { BackupJob } from './backup/backup-job.ts'
-import { BackupMetrics } from './backup/backup-metrics.ts'
-import { openBackupStore, type BackupStore, type StoreOptions } from './backup/backup-store.ts'
-import type { ContinuousParts } from './backup/continuous/continuous-backup.ts'
+import { BackupFolder } from '../backup/backup-folder.ts'
+import { BackupJob } from '../backup/backup-job.ts'
+import { BackupMetrics } from '../backup/backup-metrics.ts'
+import { openBackupStore, type BackupStore, type StoreOptions } from '../backup/backup-store.ts'
+import type { ContinuousParts } from '../backup/continuous/continuous-backup.ts'
 import {
   clientCommand,
   exitOnSignal,
@@ -102,13 +102,13 @@ export function runBackup(words: readonly string[]): Promise<number> {
 }
 
 async function list(store: BackupStore): Promise<number> {
-  const { listLines } = await import('./backup/backup-list.ts')
+  const { listLines } = await import('../backup/backup-list.ts')
   print(await listLines(store))
   return 0
 }
 
 async function record(parts: ContinuousParts): Promise<number> {
-  const { ContinuousBackup } = await import('./backup/continuous/continuous-backup.ts')
+  const { ContinuousBackup } = await import('../backup/continuous/continuous-backup.ts')
   const stop = new AbortController()
   return withInterruption(async (interrupted) => {
     const running = new ContinuousBackup(parts).run(stop.signal)

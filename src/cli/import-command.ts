@@ -10,11 +10,11 @@ import {
   runClientCommand,
   UsageError,
 } from './client-command.ts'
-import { ImportMetrics } from './import/import-metrics.ts'
-import { runImport } from './import/importer.ts'
-import { Lag } from './import/lag.ts'
-import type { Proof } from './import/options.ts'
-import { checkCopiesOfServices, orderedSections, type Section } from './import/sections.ts'
+import { ImportMetrics } from '../mirror/import-metrics.ts'
+import { runImport } from '../mirror/importer.ts'
+import { Lag } from '../mirror/lag.ts'
+import type { Proof } from '../mirror/options.ts'
+import { checkCopiesOfServices, orderedSections, type Section } from '../mirror/sections.ts'
 import { grouped, keysText, print } from './output.ts'
 import { sourceOptions, withSourceFlags, type SourceFlags } from './source-flags.ts'
 

@@ -7,13 +7,13 @@ import type { ClientOptions } from '../client/etcd-client.ts'
 import { parseDurationMs } from '../config/durations.ts'
 import { withInterruption } from './actions/interruption.ts'
 import { clientCommand, exitOnSignal, runClientCommand, UsageError } from './client-command.ts'
-import { Cluster } from './import/cluster.ts'
+import { Cluster } from '../mirror/cluster.ts'
 import { print } from './output.ts'
 import { blameSource, sourceOptions, withSourceFlags, type SourceFlags } from './source-flags.ts'
-import { sourceOver, standbyOver } from './standby/clients.ts'
-import { Follower } from './standby/follower.ts'
-import { isRefusal, type StandbyPorts } from './standby/ports.ts'
-import { forcePromotion, promote, releaseLeases } from './standby/promotion.ts'
+import { sourceOver, standbyOver } from '../standby/clients.ts'
+import { Follower } from '../standby/follower.ts'
+import { isRefusal, type StandbyPorts } from '../standby/ports.ts'
+import { forcePromotion, promote, releaseLeases } from '../standby/promotion.ts'
 import { parseNonEmpty, parseTimeout, parseWholeNumber } from './value-parsers.ts'
 
 interface StandbyFlags extends SourceFlags {
@@ -96,7 +96,7 @@ export function runStandby(words: readonly string[]): Promise<number> {
     const { create: dataDirectory, name, initialCluster, walDir: walDirectory } = flags
     const from = await sourceOptions(flags)
     if (dataDirectory !== undefined) {
-      const { createStandby } = await import('./standby/creation.ts')
+      const { createStandby } = await import('../standby/creation.ts')
       const options = { dataDirectory, walDirectory, initialCluster, name: name ?? 'default' }
       print(await withClient(from, (source) => createStandby(source, options)).catch(blameSource))
     } else if ((name ?? initialCluster ?? walDirectory) !== undefined) {
@@ -110,7 +110,7 @@ async function follow(ports: StandbyPorts, flags: StandbyFlags): Promise<void> {
   const follower = new Follower(ports, flags.compareEvery)
   if (flags.listenMetricsUrl !== undefined) {
     const { serveMetrics } = await import('./metrics-page.ts')
-    const { standbyMetrics } = await import('./standby/standby-metrics.ts')
+    const { standbyMetrics } = await import('../standby/standby-metrics.ts')
     await serveMetrics(flags.listenMetricsUrl, standbyMetrics(follower, ports.nowMs))
   }
   exitOnSignal()

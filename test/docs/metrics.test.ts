@@ -1,10 +1,10 @@
 /** docs/metrics.md lists exactly the metrics that Quorate defines. */
 
 import { expect, test } from 'vitest'
-import { BackupMetrics } from '../../src/cli/backup/backup-metrics.ts'
-import { ImportMetrics } from '../../src/cli/import/import-metrics.ts'
-import { Lag } from '../../src/cli/import/lag.ts'
-import { standbyMetrics } from '../../src/cli/standby/standby-metrics.ts'
+import { BackupMetrics } from '../../src/backup/backup-metrics.ts'
+import { ImportMetrics } from '../../src/mirror/import-metrics.ts'
+import { Lag } from '../../src/mirror/lag.ts'
+import { standbyMetrics } from '../../src/standby/standby-metrics.ts'
 import { Datacenters } from '../../src/discovery/datacenters.ts'
 import { DnsCounts } from '../../src/discovery/dns/dns-counts.ts'
 import { ProcessMetrics } from '../../src/server/monitoring/process-metrics.ts'

@@ -2,7 +2,7 @@
 
 import { describe, test, type TestContext } from 'vitest'
 import { keyFromText } from '../../src/base/key.ts'
-import { Cluster as Client } from '../../src/cli/import/cluster.ts'
+import { Cluster as Client } from '../../src/mirror/cluster.ts'
 import { watchOnce } from '../../src/client/watch.ts'
 import {
   decodeLeaseGrantResponse,

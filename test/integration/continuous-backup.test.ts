@@ -2,9 +2,9 @@
 
 import { randomUUID } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { openBackupStore } from '../../src/cli/backup/backup-store.ts'
-import { checkHistoryLaw } from '../cli/backup/history-law.ts'
-import { quorate, Recording, restore, Source, startSource } from '../cli/backup/recording.ts'
+import { openBackupStore } from '../../src/backup/backup-store.ts'
+import { checkHistoryLaw } from '../backup/history-law.ts'
+import { quorate, Recording, restore, Source, startSource } from '../backup/recording.ts'
 import { findEtcd, isMissing, programOf, suiteName } from '../support/programs.ts'
 import { BUCKET, SeaweedFs, stubS3Environment, WEED } from '../support/seaweedfs.ts'
 import { TestBed } from '../support/test-bed.ts'

@@ -11,8 +11,8 @@ import {
   type RestoredIdentity,
 } from '../../server/etcd-files/etcd-restore.ts'
 import { visible } from '../../config/texts.ts'
-import { kindOfBackup, MISSING, withSnapshotAt } from '../backup/backup-location.ts'
-import { openBackupStore, type StoreOptions } from '../backup/backup-store.ts'
+import { kindOfBackup, MISSING, withSnapshotAt } from '../../backup/backup-location.ts'
+import { openBackupStore, type StoreOptions } from '../../backup/backup-store.ts'
 import type { Action, Invocation } from '../command-spec.ts'
 import { counted, print, warn } from '../output.ts'
 import { Progress } from '../progress.ts'
@@ -83,7 +83,7 @@ async function restorePoint(location: string, flags: Flags): Promise<number> {
   if (flags.skipHashCheck === true) return fail('--skip-hash-check needs a single file', 2)
   const destination = await destinationOf(flags)
   if (typeof destination === 'string') return fail(destination, 2)
-  const { restoreFolder } = await import('../backup/folder-restore.ts')
+  const { restoreFolder } = await import('../../backup/folder-restore.ts')
   const store = await openBackupStore(location, flags)
   const options = { ...destination, revision, timeMs, clusterId, bumpRevision }
   const restored = await new Progress().during((progress) =>

@@ -55,7 +55,7 @@ async function pastInBackup(
   { key, rangeEnd }: WireRange,
   flags: PastFlags,
 ): Promise<Past> {
-  const { readBackupKeys } = await import('../backup/backup-keys.ts')
+  const { readBackupKeys } = await import('../../backup/backup-keys.ts')
   const { revision, records } = await new Progress().during((progress) =>
     readBackupKeys(location, keyRange(key, rangeEnd), {
       revision: flags.rev,

@@ -17,7 +17,7 @@ import { GrpcClient, type Message } from '../../support/grpc-client.ts'
 import { findEtcd, isMissing, programOf, suiteName } from '../../support/programs.ts'
 import { temporaryDirectory } from '../../support/storage.ts'
 import { TestBed } from '../../support/test-bed.ts'
-import { Recording, Source } from '../backup/recording.ts'
+import { Recording, Source } from '../../backup/recording.ts'
 import { runInProcess } from '../in-process.ts'
 
 /** A cluster with a client for setting the scene. */

@@ -1,6 +1,6 @@
 /** The commands' client over simulated connections, so that their code runs unchanged. */
 
-import { Cluster } from '../../../src/cli/import/cluster.ts'
+import { Cluster } from '../../../src/mirror/cluster.ts'
 import { CallError, type ClientCall } from '../../../src/client/client-call.ts'
 import type { ClientOptions } from '../../../src/client/etcd-client.ts'
 import { isMemberFailure } from '../../../src/client/retry-policy.ts'

@@ -1,7 +1,7 @@
 /** The source of a standby: a cluster of one member, with faults and invariants of its own. */
 
-import { sourceOver } from '../../../src/cli/standby/clients.ts'
-import { CallFailure, type Source } from '../../../src/cli/standby/ports.ts'
+import { sourceOver } from '../../../src/standby/clients.ts'
+import { CallFailure, type Source } from '../../../src/standby/ports.ts'
 import { wirePermission } from '../../../src/server/apply/apply-auth.ts'
 import { k } from '../../server/support/requests.ts'
 import type { SeededRandom } from '../../support/seeded-random.ts'

@@ -8,16 +8,16 @@
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import { reasonOf } from '../../../src/base/reason.ts'
-import { standbyOver } from '../../../src/cli/standby/clients.ts'
-import { Follower } from '../../../src/cli/standby/follower.ts'
-import { isRefusal, isTemporary, type StandbyPorts } from '../../../src/cli/standby/ports.ts'
+import { standbyOver } from '../../../src/standby/clients.ts'
+import { Follower } from '../../../src/standby/follower.ts'
+import { isRefusal, isTemporary, type StandbyPorts } from '../../../src/standby/ports.ts'
 import {
   forcePromotion,
   promote,
   releaseLeases,
   type Promoted,
-} from '../../../src/cli/standby/promotion.ts'
-import { BrokenStandby, Replicator } from '../../../src/cli/standby/replicator.ts'
+} from '../../../src/standby/promotion.ts'
+import { BrokenStandby, Replicator } from '../../../src/standby/replicator.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
 import type { FinalState, History, Operation, Outcome, Request } from '../check/history.ts'
 import type { SimMember } from '../member.ts'

@@ -5,7 +5,7 @@
 
 import { crc32c } from '../../../src/base/crc32c.ts'
 import { reasonOf } from '../../../src/base/reason.ts'
-import { decodeLog, encodeLog } from '../../../src/cli/backup/chain/log-format.ts'
+import { decodeLog, encodeLog } from '../../../src/backup/chain/log-format.ts'
 import { differencesOf } from '../../../src/client/revert/differences.ts'
 import { isTransient, RemoteKeys } from '../../../src/client/revert/remote-keys.ts'
 import { revert, type Outcome } from '../../../src/client/revert/revert.ts'

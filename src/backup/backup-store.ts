@@ -1,0 +1,64 @@
+/**
+ * A place that holds backup files. Names are flat (no "/"). A file appears whole or not at all, and
+ * is never changed in place.
+ */
+
+import { UsageError } from '../cli/usage-error.ts'
+import { FolderStore } from './folder-store.ts'
+
+export interface StoredFile {
+  readonly name: string
+  readonly bytes: number
+}
+
+/** Works with a local file, which may be gone once the promise settles. */
+export type FileUser<Result> = (path: string) => Promise<Result>
+
+export interface BackupStore {
+  /** The location as the user gave it. */
+  readonly location: string
+  /** The shortest reasonable time between two small writes. */
+  readonly writeIntervalMs: number
+  /** Returns the path or URL of a file, for messages. */
+  locationOf(name: string): string
+  /** Lists the complete files whose names start with `prefix`, by name. A missing folder has none. */
+  list(prefix?: string): Promise<readonly StoredFile[]>
+  /** Reads a small file. A missing file rejects with the code ENOENT. */
+  read(name: string): Promise<Buffer>
+  /** Writes a small file, replacing one of the same name. Resolves once it is durable. */
+  write(name: string, bytes: Uint8Array): Promise<void>
+  /** Lends `use` a local path at which it can create a large file for `store`. */
+  withScratch<Result>(name: string, use: FileUser<Result>): Promise<Result>
+  /** Like `write`, for a synced file at the path from `withScratch`. The two names may differ. */
+  store(name: string, scratchPath: string): Promise<void>
+  /** Lends `use` a local path of a large file, for reading. A missing file rejects like `read`. */
+  withFile<Result>(name: string, use: FileUser<Result>): Promise<Result>
+  /** Removes a file, if it exists. */
+  remove(name: string): Promise<void>
+  /** Removes the remains of writes that were interrupted long ago, for the names that `isOwn` accepts. */
+  removeAbandoned(isOwn: (name: string) => boolean): Promise<void>
+}
+
+export interface StoreOptions {
+  /** The URL of an S3-compatible server. It overrides the `AWS_*` variables. */
+  readonly s3Endpoint?: string | undefined
+}
+
+/** Opens a folder, which the first write creates, or `s3://bucket/prefix`. Sends no request. */
+export async function openBackupStore(
+  location: string,
+  { s3Endpoint }: StoreOptions = {},
+): Promise<BackupStore> {
+  const scheme = schemeOf(location)
+  if (scheme === undefined) return new FolderStore(location)
+  if (scheme !== 's3') {
+    throw new UsageError(`${scheme}:// is not supported; name a folder, or s3://bucket/prefix`)
+  }
+  const { S3Store } = await import('./s3-store.ts')
+  return S3Store.open(location, { endpoint: s3Endpoint })
+}
+
+/** Returns the scheme of a URL in lower case, or undefined for a path. */
+export function schemeOf(location: string): string | undefined {
+  return /^([a-z][a-z\d+]+):\/\//i.exec(location)?.[1]?.toLowerCase()
+}

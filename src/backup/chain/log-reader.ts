@@ -1,0 +1,182 @@
+/** Reads a chain's log after a snapshot, while writers may still merge and add files. */
+
+import { crc32c } from '../../base/crc32c.ts'
+import { isNotFound } from '../../storage/failure.ts'
+import type { BackupStore } from '../backup-store.ts'
+import { readClusterCatalog, rejectionAfter, type Chain } from './catalog.ts'
+import { logFile, nameStart, type LogFile } from './chain-names.ts'
+import { decodeLog, LogFormatError, type LogEntry, type RevisionsEntry } from './log-format.ts'
+import { furthest, isBeyond, type Position } from './position.ts'
+
+/** A file is damaged, missing or contradicts another. The message names it. */
+export class ChainDamage extends Error {
+  override readonly name = 'ChainDamage'
+  /** Everything up to here is intact. Undefined if not even a snapshot is. */
+  readonly reached: Position | undefined
+
+  constructor(message: string, reached: Position | undefined) {
+    super(message)
+    this.reached = reached
+  }
+}
+
+/** Limits the files that are fetched ahead, which hides the round trips to S3. */
+const AHEAD_FILES = 16
+const AHEAD_BYTES = 32 * 1024 * 1024
+
+type Fetched = { readonly bytes: Buffer } | { readonly error: unknown }
+
+export class LogReader {
+  readonly #store: BackupStore
+  readonly #base: Position
+  #chain: Chain
+  #reached: Position
+  /** The end of the last file read, by writer. The parts of a merged file lie before it. */
+  readonly #readUntil = new Map<string, number>()
+  /** The checksums of the revisions that a later file repeats. */
+  readonly #checksums = new Map<number, number>()
+  readonly #damaged: { readonly file: LogFile; readonly phrase: string }[] = []
+
+  constructor(store: BackupStore, chain: Chain, base: Position) {
+    this.#store = store
+    this.#chain = chain
+    this.#base = base
+    this.#reached = base
+  }
+
+  /** Yields the entries file by file, with each revision after the base once. Throws a ChainDamage. */
+  async *entries(): AsyncGenerator<readonly LogEntry[], void> {
+    const end = this.#chain.log.reduce((last, { to }) => furthest(last, to), this.#base)
+    for (let isListingFresh = false; ; isListingFresh = true) {
+      const before = this.#reached
+      yield* this.#readListed()
+      if (!isBeyond(end, this.#reached)) return
+      if (isListingFresh && !isBeyond(this.#reached, before)) throw this.#obstacle()
+      // The files may have been merged since they were listed.
+      const { clusterId, chainId } = this.#chain
+      const { chains } = await readClusterCatalog(this.#store, clusterId)
+      this.#chain = chains.find((chain) => chain.chainId === chainId) ?? this.#chain
+    }
+  }
+
+  async *#readListed(): AsyncGenerator<readonly LogEntry[], void> {
+    const files = this.#chain.log.filter((file) => this.#isNew(file))
+    const repeatedAfter = files.map(({ from }) => from.revision).concat(Infinity)
+    for (let i = files.length - 1; i >= 0; i--) {
+      repeatedAfter[i] = Math.min(repeatedAfter[i] ?? 0, repeatedAfter[i + 1] ?? 0)
+    }
+    const fetches = new Map<LogFile, Promise<Fetched>>()
+    for (const [index, file] of files.entries()) {
+      if (this.#isNew(file) && !isBeyond(file.from, this.#reached)) {
+        this.#fetchAhead(files.slice(index, index + AHEAD_FILES), fetches)
+        const entries = this.#entriesOf(file, await fetches.get(file))
+        const accepted: LogEntry[] = []
+        try {
+          if (entries) this.#accept(file, entries, repeatedAfter[index + 1] ?? 0, accepted)
+        } finally {
+          // The reader's target may lie before the damage.
+          yield accepted
+        }
+      }
+      fetches.delete(file)
+    }
+  }
+
+  #isNew({ to, writer }: LogFile): boolean {
+    return isBeyond(to, this.#base) && to.timeMs > (this.#readUntil.get(writer) ?? 0)
+  }
+
+  #fetchAhead(files: Chain['log'], fetches: Map<LogFile, Promise<Fetched>>): void {
+    let bytesAhead = 0
+    for (const file of files) {
+      if (!fetches.has(file)) {
+        const reading = this.#store.read(file.name).then((bytes) => ({ bytes }))
+        fetches.set(
+          file,
+          reading.catch((error: unknown) => ({ error })),
+        )
+      }
+      bytesAhead += file.bytes
+      if (bytesAhead > AHEAD_BYTES) return
+    }
+  }
+
+  /** Returns undefined for a file that is damaged or gone. Another may cover the same revisions. */
+  #entriesOf(file: LogFile, fetched: Fetched | undefined): readonly LogEntry[] | undefined {
+    try {
+      if (fetched !== undefined && 'error' in fetched) throw fetched.error
+      return fetched && decodeLog(file.name, fetched.bytes).entries
+    } catch (error) {
+      if (error instanceof LogFormatError) this.#damaged.push({ file, phrase: error.message })
+      else if (!isNotFound(error)) throw error
+      return undefined
+    }
+  }
+
+  #accept(
+    file: LogFile,
+    entries: readonly LogEntry[],
+    repeatedAfter: number,
+    accepted: LogEntry[],
+  ): void {
+    const rejection = rejectionAfter(this.#chain, this.#base)
+    for (const entry of entries) {
+      if (entry.type !== 'revisions') {
+        accepted.push(entry)
+        continue
+      }
+      const fresh = this.#withoutRepeats(file, entry, repeatedAfter)
+      const trusted = (rejection?.at.revision ?? Infinity) - this.#reached.revision
+      const revisions = fresh.length > trusted ? fresh.slice(0, trusted) : fresh
+      const first = this.#reached.revision + 1
+      this.#reached = { revision: first + revisions.length - 1, timeMs: this.#reached.timeMs }
+      if (revisions === entry.revisions) accepted.push(entry)
+      else if (revisions.length > 0) accepted.push({ ...entry, first, revisions })
+      if (rejection !== undefined && revisions !== fresh) {
+        const mark = this.#store.locationOf(rejection.name)
+        throw new ChainDamage(`the later revisions failed a check, as ${mark} says`, rejection.at)
+      }
+    }
+    this.#reached = furthest(this.#reached, file.to)
+    this.#readUntil.set(file.writer, file.to.timeMs)
+  }
+
+  /** Two writers may have recorded the same revisions, which must then be equal. */
+  #withoutRepeats(
+    file: LogFile,
+    { first, revisions }: RevisionsEntry,
+    repeatedAfter: number,
+  ): RevisionsEntry['revisions'] {
+    const repeated = this.#reached.revision + 1 - first
+    if (repeated < 0) throw this.#contradiction(file, `lacks revision ${first - 1}`, this.#reached)
+    for (const [index, records] of revisions.entries()) {
+      const revision = first + index
+      const known = index < repeated ? this.#checksums.get(revision) : undefined
+      if (known === undefined && revision <= repeatedAfter) continue
+      const checksum = records.reduce((sum, record) => crc32c(record, sum), 0)
+      if (known !== undefined && known !== checksum) {
+        const agreed = { revision: revision - 1, timeMs: this.#base.timeMs }
+        throw this.#contradiction(file, `contradicts another file at revision ${revision}`, agreed)
+      }
+      if (revision > repeatedAfter) this.#checksums.set(revision, checksum)
+      else this.#checksums.delete(revision)
+    }
+    return repeated === 0 ? revisions : revisions.slice(repeated)
+  }
+
+  #contradiction({ name }: LogFile, phrase: string, reached: Position): ChainDamage {
+    return new ChainDamage(`${this.#store.locationOf(name)} ${phrase}`, reached)
+  }
+
+  #obstacle(): ChainDamage {
+    const reached = this.#reached
+    const damaged = this.#damaged.find(({ file }) => isBeyond(file.to, reached))
+    if (damaged !== undefined) return this.#contradiction(damaged.file, damaged.phrase, reached)
+    const next = this.#chain.log.find(({ from }) => isBeyond(from, reached))
+    const name =
+      next === undefined
+        ? `${nameStart(this.#chain, reached)}-*`
+        : logFile({ ...next, kind: 'revisions', from: reached, to: next.from }).name
+    return new ChainDamage(`${this.#store.locationOf(name)} is missing`, reached)
+  }
+}

@@ -1,0 +1,94 @@
+/** Configures the AWS SDK from the `AWS_*` variables and the profile, as the AWS CLI would. */
+
+import { readFile } from 'node:fs/promises'
+import { Agent } from 'node:https'
+import { S3Client } from '@aws-sdk/client-s3'
+import { loadConfig } from '@smithy/core/config'
+import { reasonOf } from '../base/reason.ts'
+import { parseBoolean } from '../config/texts.ts'
+import { UsageError } from '../cli/usage-error.ts'
+
+export interface S3Options {
+  readonly endpoint?: string | undefined
+  /** A request fails when its connection is silent for this long. */
+  readonly silenceMs?: number
+}
+
+export interface S3Connection {
+  readonly client: S3Client
+  /** The server's name in messages. */
+  readonly server: string
+}
+
+type Section = Readonly<Record<string, string | undefined>>
+type ProfileReader = (
+  profile: Section,
+  sections?: Readonly<Record<string, Section>>,
+) => string | undefined
+
+const CONNECT_TIMEOUT_MS = 5000
+const SILENCE_MS = 20_000
+/** Amazon redirects from here to the bucket's region, and most other servers accept any region. */
+const DEFAULT_REGION = 'us-east-1'
+
+export async function connectS3(options: S3Options): Promise<S3Connection> {
+  // The warning asks users of Node 20 to upgrade for the sake of later SDKs, but ours is bundled.
+  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
+  const endpoint = options.endpoint || (await configuredEndpoint())
+  const server = endpoint === undefined ? 'Amazon S3' : originOf(endpoint)
+  const region = await setting(['AWS_REGION', 'AWS_DEFAULT_REGION'], (found) => found['region'])
+  const client = new S3Client({
+    region: region ?? DEFAULT_REGION,
+    followRegionRedirects: true,
+    requestHandler: {
+      connectionTimeout: CONNECT_TIMEOUT_MS,
+      socketTimeout: options.silenceMs ?? SILENCE_MS,
+      httpsAgent: new Agent({ keepAlive: true, ca: await trustedCertificates() }),
+    },
+    ...(endpoint !== undefined && {
+      endpoint,
+      forcePathStyle: parseBoolean(process.env['AWS_S3_FORCE_PATH_STYLE'] ?? '') ?? true,
+      // Many other servers reject Amazon's checksum headers. The signature covers the body anyway.
+      ...(!process.env['AWS_REQUEST_CHECKSUM_CALCULATION'] && {
+        requestChecksumCalculation: 'WHEN_REQUIRED',
+      }),
+    }),
+  })
+  return { client, server }
+}
+
+/** Returns the first of `variables` that is not empty, or else the profile's value. */
+function setting(variables: readonly string[], read: ProfileReader): Promise<string | undefined> {
+  return loadConfig<string | undefined>({
+    environmentVariableSelector: (env) => variables.map((name) => env[name]).find(Boolean),
+    configFileSelector: read,
+    default: undefined,
+  })()
+}
+
+/** The SDK would find the endpoint too, but would put the bucket into its host name. */
+async function configuredEndpoint(): Promise<string | undefined> {
+  const isIgnored = await setting(
+    ['AWS_IGNORE_CONFIGURED_ENDPOINT_URLS'],
+    (profile) => profile['ignore_configured_endpoint_urls'],
+  )
+  if (isIgnored === 'true') return undefined
+  return setting(['AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL'], (profile, sections) => {
+    const services = sections?.[`services.${profile['services']}`]
+    return services?.['s3.endpoint_url'] ?? profile['endpoint_url']
+  })
+}
+
+function originOf(endpoint: string): string {
+  if (/^https?:\/\//i.test(endpoint) && URL.canParse(endpoint)) return new URL(endpoint).origin
+  throw new UsageError(`the S3 endpoint "${endpoint}" is not a URL such as https://host:9000`)
+}
+
+/** Returns undefined for Node's own list. */
+async function trustedCertificates(): Promise<Buffer | undefined> {
+  const path = await setting(['AWS_CA_BUNDLE'], (profile) => profile['ca_bundle'])
+  if (path === undefined) return undefined
+  return readFile(path).catch((error: unknown) => {
+    throw new UsageError(`cannot read the CA bundle for S3: ${reasonOf(error)}`)
+  })
+}

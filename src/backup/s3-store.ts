@@ -1,0 +1,192 @@
+/** Keeps backup files under a prefix of an S3 bucket. Large files pass through the local disk. */
+
+import { createReadStream, createWriteStream } from 'node:fs'
+import { dirname } from 'node:path'
+import type { Readable } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
+import {
+  AbortMultipartUploadCommand,
+  DeleteObjectCommand,
+  GetObjectCommand,
+  ListMultipartUploadsCommand,
+  paginateListObjectsV2,
+  type S3Client,
+} from '@aws-sdk/client-s3'
+import { Upload } from '@aws-sdk/lib-storage'
+import { FreeSpaceCheck } from '../storage/free-space.ts'
+import { UsageError } from '../cli/usage-error.ts'
+import type { BackupStore, FileUser, StoredFile } from './backup-store.ts'
+import { connectS3, type S3Connection, type S3Options } from './s3-client.ts'
+import { isMissingFile, isUnavailable, NotS3Error, s3Failure } from './s3-errors.ts'
+import { removeAbandonedTemporaryFiles, withTemporaryFile } from './temporary-file.ts'
+
+const LOCATION = /^s3:\/\/([\w.-]+)(?:\/(.*))?$/is
+/** S3 reports only when an upload began, so allow for a very slow one. */
+const ABANDONED_MS = 24 * 3_600_000
+/** A download fails after this many responses in a row that break off before their first byte. */
+const FRUITLESS_RESPONSES = 3
+
+export class S3Store implements BackupStore {
+  readonly location: string
+  /** Requests cost money, and every file is another request at a restore. */
+  readonly writeIntervalMs = 5000
+  readonly #client: S3Client
+  readonly #server: string
+  readonly #bucket: string
+  /** Empty, or ends in "/". */
+  readonly #prefix: string
+
+  static async open(location: string, options: S3Options = {}): Promise<S3Store> {
+    return new S3Store(location, await connectS3(options))
+  }
+
+  private constructor(location: string, { client, server }: S3Connection) {
+    const [, bucket, path = ''] = LOCATION.exec(location) ?? []
+    const folders = path.split('/').filter((folder) => folder !== '')
+    if (bucket === undefined || folders.includes('.') || folders.includes('..')) {
+      // The location is not repeated, because it may contain a secret key.
+      throw new UsageError(
+        'an S3 location has the form s3://bucket/prefix; name the server with --s3-endpoint',
+      )
+    }
+    this.location = location
+    this.#client = client
+    this.#server = server
+    this.#bucket = bucket
+    this.#prefix = folders.map((folder) => `${folder}/`).join('')
+  }
+
+  locationOf(name: string): string {
+    return `s3://${this.#bucket}/${this.#prefix}${name}`
+  }
+
+  async list(prefix = ''): Promise<readonly StoredFile[]> {
+    const request = { Bucket: this.#bucket, Prefix: this.#prefix + prefix, Delimiter: '/' }
+    const files: StoredFile[] = []
+    try {
+      for await (const page of paginateListObjectsV2({ client: this.#client }, request)) {
+        if (page.IsTruncated === undefined && page.Name === undefined) throw new NotS3Error()
+        for (const { Key = '', Size = 0 } of page.Contents ?? []) {
+          // Web consoles represent a folder by an empty object with the folder's name.
+          if (Key !== this.#prefix) files.push({ name: this.#nameOf(Key), bytes: Size })
+        }
+      }
+    } catch (error) {
+      throw this.#failure('list', '', error)
+    }
+    return files.sort((a, b) => (a.name < b.name ? -1 : 1))
+  }
+
+  async read(name: string): Promise<Buffer> {
+    const chunks: Buffer[] = []
+    for await (const [chunk] of this.#download(name)) chunks.push(chunk)
+    return Buffer.concat(chunks)
+  }
+
+  write(name: string, bytes: Uint8Array): Promise<void> {
+    return this.#upload(name, bytes)
+  }
+
+  withScratch<Result>(_name: string, use: FileUser<Result>): Promise<Result> {
+    return withTemporaryFile(use)
+  }
+
+  store(name: string, scratchPath: string): Promise<void> {
+    return this.#upload(name, createReadStream(scratchPath, { highWaterMark: 1024 * 1024 }))
+  }
+
+  withFile<Result>(name: string, use: FileUser<Result>): Promise<Result> {
+    const download = this.#download(name)
+    return withTemporaryFile(async (path) => {
+      async function* chunks(): AsyncGenerator<Buffer, void> {
+        const room = new FreeSpaceCheck(dirname(path))
+        for await (const [chunk, laterBytes] of download) {
+          await room.onWrite(chunk.length, laterBytes)
+          yield chunk
+        }
+      }
+      await pipeline(chunks(), createWriteStream(path, { mode: 0o600 }))
+      return use(path)
+    })
+  }
+
+  async remove(name: string): Promise<void> {
+    try {
+      await this.#client.send(new DeleteObjectCommand(this.#object(name)))
+    } catch (error) {
+      if (!isMissingFile(error)) throw this.#failure('remove', name, error)
+    }
+  }
+
+  /** Handles one page of unfinished uploads; a later call takes the next. */
+  async removeAbandoned(isOwn: (name: string) => boolean): Promise<void> {
+    await removeAbandonedTemporaryFiles()
+    try {
+      const request = { Bucket: this.#bucket, Prefix: this.#prefix }
+      const { Uploads = [] } = await this.#client.send(new ListMultipartUploadsCommand(request))
+      for (const { Key = '', UploadId, Initiated } of Uploads) {
+        const name = this.#nameOf(Key)
+        const isOld = Initiated !== undefined && Date.now() - Initiated.getTime() > ABANDONED_MS
+        if (!isOld || name.includes('/') || !isOwn(name)) continue
+        await this.#client.send(
+          new AbortMultipartUploadCommand({ ...this.#object(name), UploadId }),
+        )
+      }
+    } catch (error) {
+      // Backups work without this feature and its permissions.
+      if (!isUnavailable(error)) throw this.#failure('list', '', error)
+    }
+  }
+
+  /** Sends a large body in parts of 5 MiB, four at a time, and retries each part on its own. */
+  async #upload(name: string, Body: Uint8Array | Readable): Promise<void> {
+    try {
+      const upload = new Upload({ client: this.#client, params: { ...this.#object(name), Body } })
+      if ((await upload.done()).ETag === undefined) throw new NotS3Error()
+    } catch (error) {
+      throw this.#failure('write', name, error)
+    }
+  }
+
+  /** The SDK retries only until a response begins, so this resumes a body that breaks off. */
+  async *#download(name: string): AsyncGenerator<[chunk: Buffer, laterBytes: number], void> {
+    let [offset, fruitless] = [0, 0]
+    let version: string | undefined
+    try {
+      for (;;) {
+        const rest = offset > 0 && { Range: `bytes=${offset}-`, IfMatch: version }
+        const command = new GetObjectCommand({ ...this.#object(name), ...rest })
+        const { Body, ETag, ContentLength = 0, ContentRange } = await this.#client.send(command)
+        const body = Body as Readable
+        if (offset > 0 && ContentRange === undefined) body.destroy(new NotS3Error())
+        const [start, end] = [offset, offset + ContentLength]
+        version = ETag
+        try {
+          for await (const chunk of body as AsyncIterable<Buffer>) {
+            offset += chunk.length
+            yield [chunk, Math.max(end - offset, 0)]
+          }
+          return
+        } catch (error) {
+          fruitless = offset > start ? 0 : fruitless + 1
+          // An error after the last byte is a checksum that does not match.
+          if (offset === end || fruitless === FRUITLESS_RESPONSES) throw error
+        }
+      }
+    } catch (error) {
+      throw this.#failure('read', name, error)
+    }
+  }
+
+  #object(name: string): { readonly Bucket: string; readonly Key: string } {
+    return { Bucket: this.#bucket, Key: this.#prefix + name }
+  }
+
+  #nameOf(key: string): string {
+    return key.slice(this.#prefix.length)
+  }
+
+  #failure(verb: string, name: string, error: unknown): Error {
+    return s3Failure(`${verb} ${this.locationOf(name)}`, this.#server, error)
+  }
+}

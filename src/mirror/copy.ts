@@ -1,0 +1,55 @@
+/** Walks every section of both clusters side by side and makes the target match the source. */
+
+import type { Key } from '../base/key.ts'
+import { keyPages, type KeyPages } from '../client/key-pages.ts'
+import type { Cluster } from './cluster.ts'
+import { compareKeys } from './differences.ts'
+import { isMarkKey, type Position } from './mark.ts'
+import { prefixRange, renamed, type Section } from './sections.ts'
+import type { Target } from './target.ts'
+
+export interface CopyParts {
+  readonly source: Cluster
+  readonly to: Cluster
+  readonly target: Target
+  readonly sections: readonly Section[]
+}
+
+/** A page of the source that has been written to the target. */
+export interface CopiedPage {
+  readonly keys: number
+  readonly changes: number
+  /** The lease of each leased key, by the key's name in the target. */
+  readonly leases: readonly (readonly [Key, bigint])[]
+}
+
+/** Copies the source as of `revision`. Records progress in the mark, but not completion. */
+export async function* copySections(
+  { source, to, target, sections }: CopyParts,
+  { revision, copied }: Position,
+): AsyncGenerator<CopiedPage, void> {
+  const first = copied?.section ?? 0
+  for (const [i, section] of sections.entries()) {
+    if (i < first) continue
+    let last = i === copied?.section ? copied.key : undefined
+    const pages = compareKeys(
+      withoutMarks(keyPages(source, prefixRange(section.from, last), revision)),
+      withoutMarks(keyPages(to, prefixRange(section.to, last && renamed(section, last)), 0)),
+      (key) => renamed(section, key),
+    )
+    for await (const { page, changes } of pages) {
+      last = page.at(-1)?.key ?? last
+      const position =
+        last === undefined ? { revision: 0 } : { revision, copied: { section: i, key: last } }
+      if (changes.length > 0) await target.write(changes, position)
+      const leases = page.flatMap(({ key, lease }) => {
+        return lease === 0n ? [] : [[renamed(section, key), lease] as const]
+      })
+      yield { keys: page.length, changes: changes.length, leases }
+    }
+  }
+}
+
+async function* withoutMarks(pages: KeyPages): KeyPages {
+  for await (const page of pages) yield page.filter(({ key }) => !isMarkKey(key))
+}

@@ -1,0 +1,73 @@
+/** The last step of an import: once both sides are equal, copies the leases and users. */
+
+import type { Key } from '../base/key.ts'
+import { CallError } from '../client/client-call.ts'
+import { carryLeases } from './leases.ts'
+import type { CarriedUsers, Proof, SessionParts } from './options.ts'
+import type { Section } from './sections.ts'
+import type { Target } from './target.ts'
+import { addUsers, enableAuth, readUsers } from './users.ts'
+
+/** The result of a comparison that found no difference. */
+export interface Equal {
+  /** The source's revision. */
+  readonly revision: number
+  readonly keys: number
+  /** Keyed by the names in the target. */
+  readonly leaseOfKey: ReadonlyMap<Key, bigint>
+}
+
+const REVISIONS = 'revisions and their history: the new cluster counts its own'
+const USERS_OF_ALL = 'users and roles: they are copied only when importing a whole cluster'
+const NO_HASHES =
+  'users and roles: the target cannot store password hashes (etcd before 3.5), so authentication ' +
+  'was not enabled there; add the users yourself and enable it'
+const NO_USERS: CarriedUsers = { users: 0, roles: 0, isAuthEnabled: false }
+
+/** Returns undefined if the source changed in the meantime. */
+export async function cutOver(
+  { source, to, sections, onEnding }: SessionParts,
+  target: Target,
+  { revision, keys, leaseOfKey }: Equal,
+  carried: CarriedUsers | string,
+): Promise<Proof | undefined> {
+  const leases = await carryLeases({ source, to, target }, leaseOfKey, isWhole(sections))
+  if (leases === undefined) return undefined
+  const users =
+    typeof carried === 'string'
+      ? { ...NO_USERS, losses: [REVISIONS, carried] }
+      : { ...carried, losses: [REVISIONS] }
+  const proof = { revision, keys, leases, ...users }
+  onEnding(proof)
+  await target.end()
+  // This comes last, because the import may have no user on the target.
+  if (proof.isAuthEnabled) await enableAuth(to)
+  return proof
+}
+
+/** Whether all keys are copied unrenamed. Permissions name keys, and some leases have no keys. */
+function isWhole(sections: readonly Section[]): boolean {
+  return sections.some(({ from, to }) => from === '' && to === '')
+}
+
+/**
+ * Copies users and roles, or returns the reason why it cannot. Runs before the leases are granted,
+ * because downloading a snapshot may take longer than their TTL.
+ */
+export async function carryUsers({
+  source,
+  to,
+  sections,
+}: SessionParts): Promise<CarriedUsers | string> {
+  if (!isWhole(sections)) return USERS_OF_ALL
+  try {
+    const found = await readUsers(source)
+    if (found === undefined) return NO_USERS
+    if (!(await addUsers(to, found))) return NO_HASHES
+    const { users, roles, enabled } = found
+    return { users: users.length, roles: roles.length, isAuthEnabled: enabled }
+  } catch (error) {
+    if (!(error instanceof CallError)) throw error
+    return `users and roles: ${error.message}`
+  }
+}

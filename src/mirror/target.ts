@@ -1,0 +1,178 @@
+/**
+ * The writing side of an import. Every transaction requires the mark to be unchanged since this
+ * process wrote it, so requests still in flight have no effect once another connection or process
+ * takes over.
+ */
+
+import type { Key } from '../base/key.ts'
+import {
+  Compare_CompareTarget as CompareTarget,
+  type CompareInput,
+  type RequestOpInput,
+} from '../codec/etcdserverpb.ts'
+import { decodeKeyValue } from '../codec/mvccpb.ts'
+import { errorText } from '../server/errors.ts'
+import { CallError } from '../client/client-call.ts'
+import type { Cluster } from './cluster.ts'
+import type { Change } from './differences.ts'
+import type { Lag } from './lag.ts'
+import { decodeMark, encodeMark, markKey, type Mark, type Position } from './mark.ts'
+import type { Section } from './sections.ts'
+
+/** Stays below etcd's default request limit of 1.5 MiB. */
+const TXN_BYTES = 1024 * 1024
+const TXNS_AT_ONCE = 8
+
+const TAKEN = 'another import of the same keys has taken over'
+
+/** The mark has changed: another process took over, or a response from the target was lost. */
+export class MarkChangedError extends Error {
+  override readonly name = 'MarkChangedError'
+}
+
+export class Target {
+  readonly #cluster: Cluster
+  readonly #key: Key
+  readonly #maxTxnOps: number
+  readonly #lag: Lag
+  #mark: Mark
+  #modRevision: number
+
+  private constructor(
+    cluster: Cluster,
+    mark: Mark,
+    modRevision: number,
+    maxTxnOps: number,
+    lag: Lag,
+  ) {
+    this.#cluster = cluster
+    this.#key = markKey(mark.sections)
+    this.#mark = mark
+    this.#modRevision = modRevision
+    this.#maxTxnOps = maxTxnOps
+    this.#lag = lag
+  }
+
+  /** Reads the existing mark, if any. */
+  static async find(cluster: Cluster, sections: readonly Section[]): Promise<Mark | undefined> {
+    const { kvs } = await cluster.range({ key: markKey(sections) })
+    return kvs[0] && decodeMark(decodeKeyValue(kvs[0]).value)
+  }
+
+  static async forget(cluster: Cluster, sections: readonly Section[]): Promise<void> {
+    const value = { key: markKey(sections) }
+    await cluster.txn({ success: [{ request: { case: 'requestDeleteRange', value } }] })
+  }
+
+  /** Takes over from the current writer, unless it has cut over in the meantime. */
+  static async take(cluster: Cluster, mark: Mark, maxTxnOps: number, lag: Lag): Promise<Target> {
+    for (;;) {
+      const { kvs } = await cluster.range({ key: markKey(mark.sections) })
+      const before = kvs[0] && decodeKeyValue(kvs[0])
+      if (before && decodeMark(before.value)?.isOver === true) throw new MarkChangedError(TAKEN)
+      const target = new Target(cluster, mark, before?.modRevision ?? 0, maxTxnOps, lag)
+      try {
+        await target.write([], mark.position)
+        return target
+      } catch (error) {
+        if (!(error instanceof MarkChangedError)) throw error
+      }
+    }
+  }
+
+  get position(): Position {
+    return this.#mark.position
+  }
+
+  /**
+   * Writes the changes and the new position, atomically if they fit in one transaction. Otherwise
+   * the position is written last, so that an interrupted write is repeated.
+   */
+  async write(changes: readonly Change[], position: Position): Promise<void> {
+    const parts = this.#parts(changes.map(requestOf))
+    const mark = { ...this.#mark, position }
+    if (parts.length > 1) {
+      await this.#commitAll(parts)
+      await this.#commitMark([], mark)
+    } else await this.#commitMark(parts[0] ?? [], mark)
+  }
+
+  /** Attaches keys to their leases. */
+  async attach(leases: ReadonlyMap<Key, bigint>): Promise<void> {
+    const puts = [...leases].map(([key, lease]): RequestOpInput => {
+      return { request: { case: 'requestPut', value: { key, lease, ignoreValue: true } } }
+    })
+    await this.#commitAll(this.#parts(puts))
+  }
+
+  /** Marks the import as over, so that it does not restart. */
+  async end(): Promise<void> {
+    await this.#commitMark([], { ...this.#mark, isOver: true })
+  }
+
+  /** Splits operations into as few transactions as the limits allow, leaving room for the mark. */
+  #parts(operations: readonly RequestOpInput[]): RequestOpInput[][] {
+    const parts: RequestOpInput[][] = []
+    let bytes = Infinity
+    for (const operation of operations) {
+      const size = sizeOf(operation)
+      const last = parts.at(-1)
+      if (last === undefined || bytes + size > TXN_BYTES || last.length === this.#maxTxnOps - 1) {
+        parts.push([operation])
+        bytes = size
+      } else {
+        last.push(operation)
+        bytes += size
+      }
+    }
+    return parts
+  }
+
+  async #commitAll(parts: readonly RequestOpInput[][]): Promise<void> {
+    for (let at = 0; at < parts.length; at += TXNS_AT_ONCE) {
+      await Promise.all(parts.slice(at, at + TXNS_AT_ONCE).map((part) => this.#commit(part)))
+    }
+  }
+
+  async #commitMark(operations: readonly RequestOpInput[], next: Mark): Promise<void> {
+    const mark = { ...next, ...this.#lag.pulse(Date.now()) }
+    const value = { key: this.#key, value: encodeMark(mark) }
+    this.#modRevision = await this.#commit([
+      ...operations,
+      { request: { case: 'requestPut', value } },
+    ])
+    this.#mark = mark
+  }
+
+  async #commit(success: readonly RequestOpInput[]): Promise<number> {
+    const targetUnion = { case: 'modRevision', value: this.#modRevision } as const
+    const isUnchanged: CompareInput = { key: this.#key, target: CompareTarget.MOD, targetUnion }
+    const request = { compare: [isUnchanged], success }
+    const { succeeded, header } = await this.#cluster.txn(request).catch((error: unknown) => {
+      throw isTooLarge(error) ? new Error(tooLargeText(success)) : error
+    })
+    if (!succeeded) throw new MarkChangedError(TAKEN)
+    return header?.revision ?? 0
+  }
+}
+
+function isTooLarge(error: unknown): boolean {
+  return error instanceof CallError && error.message === errorText('request-too-large')
+}
+
+function tooLargeText([first]: readonly RequestOpInput[]): string {
+  const key = first?.request?.case === 'requestPut' ? (first.request.value.key ?? '') : ''
+  return `${JSON.stringify(key)} is too large for the target: raise its --max-request-bytes`
+}
+
+function requestOf({ key, value }: Change): RequestOpInput {
+  if (value === undefined) return { request: { case: 'requestDeleteRange', value: { key } } }
+  return { request: { case: 'requestPut', value: { key, value } } }
+}
+
+function sizeOf({ request }: RequestOpInput): number {
+  if (request?.case === 'requestDeleteRange') return request.value.key?.length ?? 0
+  if (request?.case !== 'requestPut') return 0
+  const { key, value } = request.value
+  return (key?.length ?? 0) + (value?.length ?? 0)
+}

@@ -1,0 +1,72 @@
+/** Writes chains by hand, with chosen times. */
+
+import type { BackupStore } from '../../src/backup/backup-store.ts'
+import { logFile, pointFile, type ChainId } from '../../src/backup/chain/chain-names.ts'
+import { encodeLog, type LogEntry } from '../../src/backup/chain/log-format.ts'
+import type { Position } from '../../src/backup/chain/position.ts'
+import { keyFromText } from '../../src/base/key.ts'
+import { encodeFields } from '../../src/mvcc/kv.ts'
+
+export const NINE = Date.parse('2025-03-01T09:00:00Z')
+export const CHAIN: ChainId = { clusterId: '00000000000000c1', chainId: '000000aa' }
+
+export class ChainFiles {
+  position: Position
+  readonly #store: BackupStore
+  readonly #chain: ChainId
+  readonly #writer: string
+
+  constructor(
+    store: BackupStore,
+    { chain = CHAIN, writer = '000000f1', revision = 1, timeMs = NINE } = {},
+  ) {
+    this.#store = store
+    this.#chain = chain
+    this.#writer = writer
+    this.position = { revision, timeMs }
+  }
+
+  async snapshot(bytes: Uint8Array = Buffer.alloc(0)): Promise<string> {
+    const { name } = pointFile(this.#chain, 'db', this.position)
+    await this.#store.write(name, bytes)
+    return name
+  }
+
+  /** Appends a file with one revision, which creates the key. */
+  put(afterMs: number, key: string, lease = 0n): Promise<string> {
+    const first = this.position.revision + 1
+    const record = encodeFields(keyFromText(key), first, first, 1, Buffer.alloc(0), lease)
+    return this.#append(afterMs, 1, (time) => [
+      { type: 'revisions', time, first, revisions: [[record]] },
+    ])
+  }
+
+  leases(
+    afterMs: number,
+    granted: readonly (readonly [bigint, number])[],
+    ended: readonly bigint[] = [],
+  ): Promise<string> {
+    return this.#append(afterMs, 0, (time) => [{ type: 'leases', time, granted, ended }])
+  }
+
+  silence(ms: number): Promise<string> {
+    return this.#append(ms, 0, () => [], 'silence')
+  }
+
+  async #append(
+    ms: number,
+    revisions: number,
+    entriesAt: (time: number) => readonly LogEntry[],
+    kind: 'revisions' | 'silence' = 'revisions',
+  ): Promise<string> {
+    const from = this.position
+    const to = { revision: from.revision + revisions, timeMs: from.timeMs + ms }
+    const { name } = logFile({ ...this.#chain, kind, from, to, writer: this.#writer })
+    await this.#store.write(
+      name,
+      encodeLog({ name, usersVersion: '', entries: entriesAt(to.timeMs) }),
+    )
+    this.position = to
+    return name
+  }
+}

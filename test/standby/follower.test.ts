@@ -1,0 +1,196 @@
+/** The follower, between clusters in this process. */
+
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { Follower } from '../../src/standby/follower.ts'
+import type { StandbyPorts } from '../../src/standby/ports.ts'
+import { promote } from '../../src/standby/promotion.ts'
+import { Replicator } from '../../src/standby/replicator.ts'
+import { standbyMetrics } from '../../src/standby/standby-metrics.ts'
+import { CallError } from '../../src/client/client-call.ts'
+import { EtcdClient } from '../../src/client/etcd-client.ts'
+import { startCluster, startServer } from '../../src/embed.ts'
+import { STATUS } from '../../src/rpc/status.ts'
+import { PasswordThreads } from '../../src/server/services/auth/password-threads.ts'
+import { PATIENCE_MS } from '../support/patience.ts'
+import { until } from '../support/until.ts'
+import { runInProcess } from '../cli/in-process.ts'
+import { clientOf, hashOf, portsOf, put, startStandby, stoppedWithTest } from './sides.ts'
+
+const NEVER = new AbortController().signal
+const NO_LIMIT_MS = 100 * PATIENCE_MS
+
+function follow(ports: StandbyPorts): { follower: Follower; ended: Promise<string> } {
+  const follower = new Follower(ports, 1000)
+  onTestFinished(() => follower.stop())
+  return { follower, ended: follower.run().catch(String) }
+}
+
+async function pair() {
+  const source = await stoppedWithTest(startServer())
+  const from = clientOf(source)
+  await put(from, 'a')
+  const standby = (await startStandby(source))[0]!
+  return { source, standby, from, to: clientOf(standby), ports: portsOf(source, standby) }
+}
+
+test('two followers keep three members up to date while both sides lose their leader', async () => {
+  const source = await stoppedWithTest(startCluster(3))
+  const members = await startStandby(source, 3)
+  const standby = { endpoints: members.flatMap(({ endpoints }) => endpoints) }
+  const followers = [1, 2].map(() => follow(portsOf(source, standby)))
+  let count = 0
+  const write = async (to: (typeof members)[number]['endpoints']): Promise<void> => {
+    const client = clientOf({ endpoints: to })
+    for (let i = 0; i < 20; i++) await until('a put', () => put(client, `key-${count++ % 7}`))
+  }
+  await write(source.endpoints)
+  const leader = await source.leader()
+  await leader.kill()
+  const survivor = source.members.find((member) => member !== leader)!
+  await write(survivor.endpoints)
+  const statuses = await Promise.all(
+    members.map((one) => clientOf(one).ok('Maintenance.Status', {})),
+  )
+  const [stopped] = members.splice(
+    statuses.findIndex((one) => one['header'].member_id === one['leader']),
+    1,
+  )
+  await Promise.all([stopped!.stop(), write(survivor.endpoints)])
+  const expected = await hashOf(clientOf(survivor))
+  for (const client of members.map(clientOf)) {
+    await expect.poll(() => hashOf(client), { timeout: PATIENCE_MS }).toEqual(expected)
+  }
+  await promote(portsOf(source, standby), NO_LIMIT_MS, NEVER)
+  expect(await Promise.all(followers.map(({ ended }) => ended))).toEqual(['promoted', 'promoted'])
+})
+
+test('copies leases without keys and compactions, and reports its lag and margin', async () => {
+  const { from, to, ports } = await pair()
+  const { follower } = follow(ports)
+  const leases = async (): Promise<number> =>
+    (await to.ok('Lease.LeaseLeases', {}))['leases'].length
+  await from.ok('Lease.LeaseGrant', { ID: 5, TTL: 600 })
+  await until('the lease arrives', async () => (await leases()) === 1)
+  await from.ok('Lease.LeaseRevoke', { ID: 5 })
+  await until('the lease ends', async () => (await leases()) === 0)
+  for (const key of 'bcd') await put(from, key)
+  await until('it has caught up', () => follower.margin === 5)
+  await from.ok('KV.Compact', { revision: 3 })
+  await until('it knows the compaction', () => follower.margin === 2)
+  expect(await hashOf(to)).toEqual(await hashOf(from))
+  await until('it compares', () => ports.reports.includes('the hashes are equal at revision 5'))
+  await until('it is in step', () => follower.lag.isInStep)
+  const page = await standbyMetrics(follower, ports.nowMs).metrics()
+  expect(page).toContain('quorate_standby_compaction_margin_revisions 2\n')
+  expect(page).toContain('quorate_standby_lag_revisions 0\n')
+  expect(ports.reports.join()).toMatch(/at revision \d; lag: .* margin to the source/)
+})
+
+test("counts the source's compaction in its first margin", async () => {
+  const { from, ports } = await pair()
+  await from.ok('KV.Compact', { revision: 2 })
+  follow(ports)
+  const first = await until('a report', () => ports.reports.find((text) => /margin/.test(text)))
+  expect(first).toMatch(/compaction: 0 revisions$/)
+})
+
+test("follows when the source turns authentication on, with the source's login", async () => {
+  const { source, standby, from, to } = await pair()
+  const { follower } = follow(portsOf(source, standby, { name: 'root', password: 'secret' }))
+  // Password workers need the built files.
+  const stored = `$2b$04$${'a'.repeat(53)}`
+  const hash = vi.spyOn(PasswordThreads.prototype, 'hash').mockResolvedValue(stored)
+  const matches = vi.spyOn(PasswordThreads.prototype, 'matches')
+  matches.mockImplementation(async (_password, given) => given === stored)
+  onTestFinished(() => [hash, matches].forEach((spy) => spy.mockRestore()))
+  await from.ok('Auth.UserAdd', { name: 'root', password: 'secret' })
+  await from.ok('Auth.UserGrantRole', { user: 'root', role: 'root' })
+  await from.ok('Auth.AuthEnable', {})
+  await until(
+    'the standby needs a login',
+    async () => (await to.ok('Auth.AuthStatus', {}))['enabled'],
+  )
+  await to.ok('Auth.Authenticate', { name: 'root', password: 'secret' })
+  const flags = ['--endpoints', source.endpoints.join(), '--user', 'root:secret']
+  await runInProcess(['put', 'b', 'c', ...flags])
+  await until('the put arrives', () => follower.margin === 3)
+})
+
+test('outlasts a proposal that etcd drops, but not a missing permission', async () => {
+  const { ports } = await pair()
+  const failures = [
+    new CallError(STATUS.UNKNOWN, 'raft proposal dropped'),
+    new CallError(STATUS.PERMISSION_DENIED, 'etcdserver: permission denied'),
+  ]
+  const call = EtcdClient.prototype.call
+  const spy = vi.spyOn(EtcdClient.prototype, 'call')
+  onTestFinished(() => spy.mockRestore())
+  spy.mockImplementation(function (this: EtcdClient, path, request) {
+    return path.endsWith('/Alarm')
+      ? Promise.reject(failures.shift()!)
+      : call.call(this, path, request)
+  })
+  expect(await follow(ports).ended).toMatch(/the source: etcdserver: permission denied/)
+  expect(ports.reports).toEqual(['waiting for the source: raft proposal dropped'])
+})
+
+test('says what to do when a compaction has overtaken the standby', async () => {
+  const { from, ports } = await pair()
+  await put(from, 'b')
+  await from.ok('KV.Compact', { revision: 3 })
+  expect(await follow(ports).ended).toMatch(/compacted .* remove their data directories.* --create/)
+})
+
+test('a follower is not overtaken by a compaction that another follower has passed', async () => {
+  const { from, to, ports } = await pair()
+  const recordsAt = async (revision: number) => {
+    if (revision > 2) return undefined
+    await put(from, 'b')
+    await new Replicator(ports).copyRevisions(3, NEVER)
+    await from.ok('KV.Compact', { revision: 3 })
+    await put(from, 'c')
+    return undefined
+  }
+  await new Replicator({ ...ports, standby: { ...ports.standby, recordsAt } }).copyRevisions(
+    4,
+    NEVER,
+  )
+  expect(await hashOf(to)).toMatchObject({ revision: '4' })
+})
+
+test('copies nothing from another cluster, or from a source that has gone back', async () => {
+  const { source, standby, from, to, ports } = await pair()
+  await put(from, 'b')
+  await new Replicator(ports).copyRevisions(3, NEVER)
+  const before = await hashOf(to)
+  expect(await follow(portsOf(standby, standby)).ended).toMatch(/--from names cluster/)
+  await source.clear()
+  expect(await follow(portsOf(source, standby)).ended).toMatch(/gone back from revision 3 to 1/)
+  for (const key of 'axy') await until('a put', () => put(from, key))
+  expect(await follow(portsOf(source, standby)).ended).toMatch(/written another revision 3/)
+  expect(await hashOf(to)).toEqual(before)
+})
+
+test('stops when the hashes keep differing', async () => {
+  const { ports } = await pair()
+  const hash = async () => ({ ...(await ports.source.hash()), hash: 1 })
+  const { ended } = follow({ ...ports, source: { ...ports.source, hash } })
+  expect(await ended).toMatch(/hashes of source and standby differ at revision 2/)
+})
+
+test('the commands say that a cluster is a standby, or that it is none', async () => {
+  const { source, standby } = await pair()
+  const run = async (line: string, { endpoints } = standby): Promise<string> => {
+    const ended = await runInProcess([...line.split(' '), '--endpoints', endpoints.join()])
+    return `${ended.code} ${ended.stdout.toString()}${ended.stderr}`
+  }
+  expect(await run('put a b')).toMatch(/^1 Error: .* read-only standby: write to its source/)
+  for (const line of ['health', 'endpoint health', 'endpoint status', 'doctor']) {
+    expect(await run(line)).toMatch(/^[03] .*read-only standby/s)
+    expect(await run(line, source)).not.toContain('standby')
+  }
+  for (const name of ['standby', 'promote']) {
+    const line = `${name} --from ${standby.endpoints.join()}`
+    expect(await run(line, source)).toMatch(/^1 Error: the cluster at .* is not a standby/)
+  }
+})

@@ -1,0 +1,99 @@
+/** Sources and standbys in this process, and the ports between them. */
+
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { onTestFinished } from 'vitest'
+import { withPorts } from '../../src/cli/standby-commands.ts'
+import { createStandby } from '../../src/standby/creation.ts'
+import type { StandbyPorts } from '../../src/standby/ports.ts'
+import { withClient } from '../../src/client/endpoints.ts'
+import type { ClientOptions } from '../../src/client/etcd-client.ts'
+import { startServer, type Server, type ServerOptions } from '../../src/embed.ts'
+import { deferred } from '../support/deferred.ts'
+import { freePort } from '../support/free-port.ts'
+import { GrpcClient, type Message } from '../support/grpc-client.ts'
+import { PATIENCE_MS } from '../support/patience.ts'
+
+export interface Reachable {
+  readonly endpoints: readonly string[]
+}
+
+export function optionsOf({ endpoints }: Reachable, user?: ClientOptions['user']): ClientOptions {
+  return { endpoints, tls: undefined, user, dialTimeoutMs: PATIENCE_MS, callTimeoutMs: PATIENCE_MS }
+}
+
+export function clientOf({ endpoints }: Reachable): GrpcClient {
+  const client = new GrpcClient(endpoints[0]!.replace('http://', ''))
+  onTestFinished(() => client.close())
+  return client
+}
+
+export async function stoppedWithTest<Running extends { stop(): Promise<void> }>(
+  starting: Promise<Running>,
+): Promise<Running> {
+  const running = await starting
+  onTestFinished(() => running.stop())
+  return running
+}
+
+/** Creates a standby as the docs do: the first member from a snapshot, and the others empty. */
+export async function startStandby(source: Reachable, size = 1): Promise<Server[]> {
+  const folder = mkdtempSync(join(tmpdir(), 'quorate-test-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const urls: string[] = []
+  while (urls.length < size) urls.push(`http://127.0.0.1:${await freePort()}`)
+  const initialCluster = urls.map((url, i) => `s${i}=${url}`).join()
+  const creation = { dataDirectory: join(folder, 's0'), name: 's0', initialCluster }
+  await withClient(optionsOf(source), (client) => createStandby(client, creation))
+  const start = async (url: string, i: number): Promise<Server> => {
+    const options: ServerOptions = {
+      ...{ name: `s${i}`, dataDir: join(folder, `s${i}`), initialCluster },
+      ...{ listenPeerUrls: url, initialAdvertisePeerUrls: url, initialClusterState: 'existing' },
+      ...{ heartbeatInterval: 20, electionTimeout: 200 },
+    }
+    // A member without data needs the first one to be listening.
+    for (;;) {
+      try {
+        return await stoppedWithTest(startServer(options))
+      } catch (error) {
+        if (!String(error).includes('cannot fetch cluster info')) throw error
+      }
+    }
+  }
+  return Promise.all(urls.map(start))
+}
+
+export interface TestPorts extends StandbyPorts {
+  readonly reports: string[]
+}
+
+/** The ports stay open until the test ends. Pauses are a tenth as long. */
+export function portsOf(
+  source: Reachable,
+  standby: Reachable,
+  user?: ClientOptions['user'],
+): TestPorts {
+  const reports: string[] = []
+  const { promise, resolve } = deferred<void>()
+  let real!: StandbyPorts
+  const closed = withPorts(optionsOf(source, user), optionsOf(standby), (ports) => {
+    real = ports
+    return promise
+  })
+  onTestFinished(() => {
+    resolve()
+    return closed
+  })
+  const sleep: StandbyPorts['sleep'] = (ms, signal) => real.sleep(ms / 10, signal)
+  return { ...real, sleep, reports, report: (text) => void reports.push(text) }
+}
+
+export function put(client: GrpcClient, key: string, lease = 0): Promise<Message> {
+  return client.ok('KV.Put', { key: Buffer.from(key), value: Buffer.from(key), lease })
+}
+
+export async function hashOf(client: GrpcClient): Promise<object> {
+  const { hash, header, compact_revision } = await client.ok('Maintenance.HashKV', {})
+  return { hash, revision: header.revision, compact_revision }
+}
