@@ -1,6 +1,6 @@
 /**
- * Runs the commands of docs/backup.md as written. Each test maps the page's addresses to its own
- * loopback addresses, and the page's ports to free ones.
+ * Runs the commands of docs/backup.md and docs/migration.md as written. Each test maps the addresses
+ * to its own loopback addresses, and the ports to free ones.
  */
 
 import { copyFileSync, readdirSync } from 'node:fs'
@@ -19,6 +19,10 @@ const etcdctl = findEtcdctl()
 
 function commandsOf(title: string, block = 0): string[] {
   return commandsIn(PAGE, title, block)
+}
+
+function migrationCommands(title: string, block = 0): string[] {
+  return commandsIn('docs/migration.md', title, block)
 }
 
 const bed = new TestBed()
@@ -135,10 +139,10 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('moving', etcd, etcdctl), ()
     const contents = await contentsOf(client)
     const { hash } = await client.ok('Maintenance.HashKV', {})
     await old.kill9()
-    const here = await shell.run(commandsOf('Replace a single member'))
+    const here = await shell.run(migrationCommands('Replace a single member'))
     expect(await contentsOf(client)).toEqual(contents)
     expect(await client.ok('Maintenance.HashKV', {})).toMatchObject({ hash })
-    const [save = '', ...restore] = commandsOf('Go back to etcd')
+    const [save = '', ...restore] = migrationCommands('Go back to etcd')
     await shell.run([save])
     await here?.stop()
     const restorer = programOf(etcdctl).version[1] >= 6 ? 'etcdutl' : 'etcdctl'
@@ -152,18 +156,18 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('moving', etcd, etcdctl), ()
     await shell.startServer('quorate --data-dir new.etcd')
     const [old, client] = [shell.client(9), shell.client()]
     await fill(old)
-    const title = 'Move a running cluster'
-    const [following = ''] = commandsOf(title)
+    const title = 'Import a running cluster'
+    const [following = ''] = migrationCommands(title)
     const first = shell.start(following)
     await first.waitForOutput(/copied /)
     await old.ok('KV.Put', { key: Buffer.from('later') })
     await until('the later key', async () => (await contentsOf(client)).includes('later= 0'))
     await first.kill9()
     await old.ok('KV.DeleteRange', { key: Buffer.from('later') })
-    await shell.run(commandsOf(title, 1))
+    await shell.run(migrationCommands(title, 1))
     expect(await contentsOf(client)).toEqual(await contentsOf(old))
 
-    const [command = ''] = commandsOf('Mirror')
+    const [command = ''] = migrationCommands('Mirror')
     const mirror = shell.start(command)
     await until('the mirror', async () => {
       const { count } = await client.ok('KV.Range', {
@@ -190,7 +194,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('moving', etcd, etcdctl), ()
     const perm = { permType: 'READ', key: Buffer.from('app/'), range_end: Buffer.from('app0') }
     await old.ok('Auth.RoleGrantPermission', { name: 'ann', perm })
     await old.ok('Auth.AuthEnable', {})
-    const [command = ''] = commandsOf('Move a running cluster', 1)
+    const [command = ''] = migrationCommands('Import a running cluster', 1)
     await shell.run([`${command} --from-user root:secret`])
 
     const key = Buffer.from('app/1')
