@@ -3,14 +3,13 @@ import { defineConfig } from 'vitest/config'
 
 import { PATIENCE_MS } from './test/support/patience.ts'
 import { TEST_FACTOR } from './test/support/test-factor.ts'
+import { filesOf, TIERS, type Tier } from './test/support/tiers.ts'
 
 /** No test measures speed, so this timeout only ends tests that hang. */
 const TIMEOUT_MS = 3 * PATIENCE_MS * TEST_FACTOR
 
 /** These tests replace the global timers, so each file needs a process of its own. */
-const SIMULATIONS = ['test/sim/*.test.ts']
-/** These tests start processes. */
-const LONG = ['test/{chaos,console,integration,interop}/**/*.test.ts']
+const SIMULATION = /^test\/sim\/[^/]+$/
 
 const COMMON = {
   setupFiles: ['test/support/laws.ts'],
@@ -24,23 +23,21 @@ const COMMON = {
   isolate: false,
 }
 
+/** Projects run in name order: simulations first and unit tests last, so long files start early. */
+function projectsOf(tier: Tier) {
+  const files = filesOf(tier)
+  const simulations = files.filter((path) => SIMULATION.test(path))
+  return [
+    { test: { ...COMMON, name: `isolated-${tier}`, include: simulations, isolate: true } },
+    { test: { ...COMMON, name: tier, include: files, exclude: simulations } },
+  ]
+}
+
 export default defineConfig({
   test: {
-    globalSetup: ['test/support/scratch.ts'],
+    globalSetup: ['scripts/test-setup.mjs', 'test/support/scratch.ts'],
     // Many tests wait for clocks and processes, so run one more worker than there are cores.
     maxWorkers: availableParallelism() + 1,
-    // Projects run in name order, so that no worker is left with a long file at the end.
-    projects: [
-      { test: { ...COMMON, name: 'isolated', include: SIMULATIONS, isolate: true } },
-      { test: { ...COMMON, name: 'long', include: LONG } },
-      {
-        test: {
-          ...COMMON,
-          name: 'short',
-          include: ['test/**/*.test.ts'],
-          exclude: [...SIMULATIONS, ...LONG],
-        },
-      },
-    ],
+    projects: TIERS.flatMap(projectsOf),
   },
 })

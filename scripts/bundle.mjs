@@ -10,10 +10,13 @@
  *
  * A file of src whose name ends in -worker.ts is a worker thread's entry point. Like every
  * chunk it goes to dist/server, so `new URL('./x-worker.js', import.meta.url)` finds it.
+ *
+ * The arguments name the parts to make: `server`, `console`, and `package` for the declarations and
+ * licences, which needs the other two. With `check`, a type error fails the build.
  */
 
 import { spawn } from 'node:child_process'
-import { readdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join, relative } from 'node:path'
 import { rolldown } from 'rolldown'
 import { bundleConsole } from './console.mjs'
@@ -49,16 +52,30 @@ const CHUNKS = [
   { name: 'aws-sdk', test: /\/node_modules\/@(aws|aws-sdk|smithy)\// },
 ]
 
-const [output, page, isTyped] = await Promise.all([bundle(), bundleConsole(), compile()])
-writeLicenses([...output, ...page])
-writeFileSync(join(OUTPUT, 'package.json'), '{ "type": "commonjs" }\n')
-if (!isTyped) process.exitCode = 1
-else writeTypes()
-// vitest would mistake a CommonJS module's default export for the setup function.
-const reexport = "export { setup, teardown } from '../vitest.js'\n"
-if (isTyped) writeFileSync(join(OUTPUT, 'esm', 'vitest.js'), reexport)
+const parts = process.argv.slice(2)
+const [server, page, isTyped] = await Promise.all([
+  parts.includes('server') && bundle(),
+  parts.includes('console') && bundleConsole(),
+  parts.includes('package') && compile(),
+])
+if (isTyped) completePackage([...server, ...page])
+else if (parts.includes('package')) process.exitCode = 1
+
+function completePackage(output) {
+  writeLicenses(output)
+  writeTypes()
+  // vitest would mistake a CommonJS module's default export for the setup function.
+  const reexport = "export { setup, teardown } from '../vitest.js'\n"
+  writeFileSync(join(OUTPUT, 'esm', 'vitest.js'), reexport)
+}
 
 async function bundle() {
+  const folder = join(OUTPUT, 'server')
+  mkdirSync(folder, { recursive: true })
+  for (const name of readdirSync(folder)) {
+    if (name !== 'console') rmSync(join(folder, name), { recursive: true })
+  }
+  writeFileSync(join(OUTPUT, 'package.json'), '{ "type": "commonjs" }\n')
   const program = await rolldown({
     cwd: ROOT,
     input: {
@@ -136,10 +153,10 @@ function workers() {
   )
 }
 
-/** Checks the types and writes the declarations. Resolves to whether that succeeded. */
+/** Writes the declarations. Resolves to whether that succeeded. */
 function compile() {
   const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
-  const args = [compiler, '-p', 'tsconfig.build.json']
+  const args = [compiler, '-p', 'tsconfig.build.json', ...(parts.includes('check') ? [] : ['--noCheck'])]
   const child = spawn(process.execPath, args, { cwd: ROOT, stdio: 'inherit' })
   return new Promise((resolve, reject) => {
     child.on('error', reject)

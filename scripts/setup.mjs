@@ -9,7 +9,6 @@ import { createHash } from 'node:crypto'
 import {
   chmodSync,
   existsSync,
-  mkdirSync,
   readdirSync,
   readFileSync,
   rmSync,
@@ -20,11 +19,12 @@ import { fileURLToPath } from 'node:url'
 import { Worker } from 'node:worker_threads'
 
 export const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..')
-export const SERVER = join(ROOT, 'dist', 'server', 'index.js')
+const DIST = join(ROOT, 'dist')
+export const SERVER = join(DIST, 'server', 'index.js')
 const MAX_SHOWN_LINES = 20
 const PROGRESS_INTERVAL_MS = 5000
 const BUNDLERS = ['bundle', 'console', 'licenses', 'types'].map((name) => `scripts/${name}.mjs`)
-const STAMP = join(ROOT, 'dist', '.inputs')
+const STAMP = join(DIST, '.inputs')
 
 export function checkNode() {
   const [major, minor] = process.versions.node.split('.').map(Number)
@@ -49,7 +49,18 @@ export function ensurePackages(withTools) {
 export function ensureBuild() {
   if (isBuilt()) return
   ensurePackages(true)
-  withProgress('building', build)
+  withProgress('building', () => build({ checksTypes: false }))
+}
+
+/** Rebuilds only the bundles that have changed. Most tests need no declarations and no licences. */
+export function ensureBundles() {
+  const { package: _, ...inputs } = digestsOfBuild()
+  const built = builtFrom()
+  const stale = Object.keys(inputs).filter((part) => built[part] !== inputs[part])
+  if (stale.length === 0) return
+  say(`bundling the ${stale.join(' and the ')}`)
+  rmSync(STAMP, { force: true })
+  bundle(stale, inputs)
 }
 
 /**
@@ -73,18 +84,27 @@ export function ensureCompiled(project, sources) {
   return output
 }
 
-export function build() {
-  const inputs = digestOfBuild()
-  rmSync(join(ROOT, 'dist'), { recursive: true, force: true })
-  const problem = run(process.execPath, [join(ROOT, 'scripts', 'bundle.mjs')])
-  if (problem !== undefined) fail(`the build failed:\n${problem}`)
-  chmodSync(SERVER, 0o755)
-  mkdirSync(dirname(STAMP), { recursive: true })
-  writeFileSync(STAMP, inputs)
+/** Makes all of dist from scratch. Only `npm run build` and npm's own hooks check the types. */
+export function build({ checksTypes = true } = {}) {
+  const inputs = digestsOfBuild()
+  rmSync(DIST, { recursive: true, force: true })
+  bundle(['server', 'console', 'package', ...(checksTypes ? ['check'] : [])], inputs)
 }
 
 export function isBuilt() {
-  return existsSync(SERVER) && existsSync(STAMP) && readFileSync(STAMP, 'utf8') === digestOfBuild()
+  return builtFrom().package === digestsOfBuild().package
+}
+
+/** Runs scripts/bundle.mjs for `parts`, and records the digests of what dist then contains. */
+function bundle(parts, inputs) {
+  const problem = run(process.execPath, [join(ROOT, 'scripts', 'bundle.mjs'), ...parts])
+  if (problem !== undefined) fail(`the build failed:\n${problem}`)
+  chmodSync(SERVER, 0o755)
+  writeFileSync(STAMP, JSON.stringify(inputs))
+}
+
+function builtFrom() {
+  return (existsSync(SERVER) && readJson(STAMP)) || {}
 }
 
 /** Announces `work` and reports its progress from a thread, because `work` blocks this one. */
@@ -115,8 +135,8 @@ export function fail(text) {
 
 /** Compares the lock with npm's own record of what it installed. */
 function packagesAreInstalled(withTools) {
-  const wanted = readPackages(join(ROOT, 'package-lock.json'))
-  const installed = readPackages(join(ROOT, 'node_modules', '.package-lock.json'))
+  const wanted = readJson(join(ROOT, 'package-lock.json'))?.packages
+  const installed = readJson(join(ROOT, 'node_modules', '.package-lock.json'))?.packages
   if (wanted === undefined) return true
   if (installed === undefined) return false
   return Object.entries(wanted).every(([path, entry]) => {
@@ -128,17 +148,19 @@ function packagesAreInstalled(withTools) {
   })
 }
 
-function readPackages(path) {
+function readJson(path) {
   try {
-    return JSON.parse(readFileSync(path, 'utf8')).packages
+    return JSON.parse(readFileSync(path, 'utf8'))
   } catch {
     return undefined
   }
 }
 
-function digestOfBuild() {
+function digestsOfBuild() {
   const settings = ['package.json', 'package-lock.json', 'tsconfig.json', 'tsconfig.build.json']
-  return digestOf(['src'], [...settings, ...BUNDLERS])
+  const files = [...settings, ...BUNDLERS]
+  const all = digestOf(['src'], files)
+  return { server: all, console: digestOf(['src/console'], files), package: all }
 }
 
 /** Hashes names and contents, because file times mean nothing after a clone. */

@@ -1,33 +1,21 @@
 /**
- * `npm test -- [vitest arguments]`: installs and builds what is missing, finds etcd and etcdctl for
- * the comparison tests, and runs the tests against the build.
+ * `npm test -- [vitest arguments]`: runs the unit and process tiers, or the named files of any tier.
+ * `--tier=NAME` as the first argument runs only that tier. test-setup.mjs prepares the run.
  */
 
-import { spawn } from 'node:child_process'
-import { delimiter, join } from 'node:path'
-import { ensureDebianPrograms } from './debian-programs.mjs'
-import { ensurePatroni } from './patroni.mjs'
-import { checkNode, ensureBuild, ensurePackages, ROOT } from './setup.mjs'
+import { checkNode, ensurePackages } from './setup.mjs'
 
 checkNode()
 ensurePackages(true)
-const folder = ensureDebianPrograms()
-const patroni = ensurePatroni()
-ensureBuild()
+const { parseCLI } = await import('vitest/node')
 
-const vitest = join(ROOT, 'node_modules', 'vitest', 'vitest.mjs')
-const path = folder === undefined ? process.env.PATH : `${process.env.PATH}${delimiter}${folder}`
+const args = process.argv.slice(2)
+const tier = args[0]?.startsWith('--tier=') ? args.shift().slice('--tier='.length) : undefined
+const { filter, options } = parseCLI(['vitest', 'run', ...args])
+const isChosen = filter.length > 0 || options.project !== undefined
+const tiers = tier === undefined ? (isChosen ? [] : ['unit', 'process']) : [tier]
+
 // Every Node process would spend 60 ms loading these certificates, and tests use only loopback.
 delete process.env.NODE_EXTRA_CA_CERTS
-const child = spawn(process.execPath, [vitest, 'run', ...process.argv.slice(2)], {
-  cwd: ROOT,
-  stdio: 'inherit',
-  env: { QUORATE_TEST_PATRONI: patroni, ...process.env, PATH: path },
-})
-// A terminal sends SIGINT to the child too. Other signals reach only this process.
-for (const signal of ['SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal))
-process.on('SIGINT', () => {})
-child.on('exit', (code, signal) => {
-  if (signal === null) process.exitCode = code ?? 1
-  else process.exitCode = 128 + { SIGHUP: 1, SIGINT: 2, SIGKILL: 9, SIGTERM: 15 }[signal]
-})
+process.argv.splice(2, Infinity, 'run', ...tiers.map((name) => `--project=*${name}`), ...args)
+await import('../node_modules/vitest/vitest.mjs')

@@ -9,7 +9,8 @@ import { GrpcClient } from '../support/grpc-client.ts'
 import type { CallResult, Message } from '../support/grpc-client.ts'
 import { findEtcdctl, programOf } from '../support/programs.ts'
 import type { RunningServer } from '../support/test-bed.ts'
-import { DEFAULT_MEMBER_ID, TestBed } from '../support/test-bed.ts'
+import { DEFAULT_MEMBER_ID } from '../support/default-ids.ts'
+import { TestBed } from '../support/test-bed.ts'
 
 const QUOTA_BYTES = 1_000_000
 const MEMBER_ID = BigInt(`0x${DEFAULT_MEMBER_ID}`).toString()

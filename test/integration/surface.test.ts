@@ -7,7 +7,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { GrpcClient, loadMethods } from '../support/grpc-client.ts'
 import type { Message } from '../support/grpc-client.ts'
 import type { RunningServer } from '../support/test-bed.ts'
-import { DEFAULT_CLUSTER_ID, DEFAULT_MEMBER_ID, TestBed } from '../support/test-bed.ts'
+import { DEFAULT_CLUSTER_ID, DEFAULT_MEMBER_ID } from '../support/default-ids.ts'
+import { TestBed } from '../support/test-bed.ts'
 import { bytes } from '../support/bytes.ts'
 
 const MEMBER_ID = BigInt(`0x${DEFAULT_MEMBER_ID}`).toString()

@@ -16,7 +16,8 @@ import { PATIENCE_MS } from '../support/patience.ts'
 import { findEtcd, findEtcdctl, isMissing, programOf, suiteName } from '../support/programs.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 import { TEST_SEED } from '../support/test-seed.ts'
-import { DEFAULT_CLUSTER_ID, TestBed, type RunningServer } from '../support/test-bed.ts'
+import { DEFAULT_CLUSTER_ID } from '../support/default-ids.ts'
+import { TestBed, type RunningServer } from '../support/test-bed.ts'
 import { lostWrites, WriteLoad } from '../support/write-load.ts'
 
 const etcd = findEtcd()

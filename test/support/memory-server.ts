@@ -4,8 +4,8 @@ import type { ServerOptions } from '../../src/config/server-options.ts'
 import type { Server } from '../../src/server/server.ts'
 import { REAL_CLOCK } from '../server/support/doubles.ts'
 import { bootServer } from '../server/support/test-server.ts'
+import { DEFAULT_CLUSTER_ID as clusterId, DEFAULT_MEMBER_ID as memberId } from './default-ids.ts'
 import { Disks } from './disks.ts'
-import { DEFAULT_CLUSTER_ID as clusterId, DEFAULT_MEMBER_ID as memberId } from './test-bed.ts'
 
 /** The caller starts and stops it. */
 export async function newMemoryServer(options: Partial<ServerOptions> = {}): Promise<Server> {

@@ -19,10 +19,6 @@ import { serverCommand } from './programs.ts'
 
 export const READY = /ready to serve client requests/
 
-/** Ids that follow from the default peer URL and the default cluster token. */
-export const DEFAULT_MEMBER_ID = '8e9e05c52164694d'
-export const DEFAULT_CLUSTER_ID = 'cdf818194e3a8c32'
-
 export interface StartOptions {
   /** Added after the default arguments; a flag given here replaces the default of that name. */
   readonly args?: readonly string[]
