@@ -156,7 +156,12 @@ function workers() {
 /** Writes the declarations. Resolves to whether that succeeded. */
 function compile() {
   const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
-  const args = [compiler, '-p', 'tsconfig.build.json', ...(parts.includes('check') ? [] : ['--noCheck'])]
+  const args = [
+    compiler,
+    '-p',
+    'tsconfig.build.json',
+    ...(parts.includes('check') ? [] : ['--noCheck']),
+  ]
   const child = spawn(process.execPath, args, { cwd: ROOT, stdio: 'inherit' })
   return new Promise((resolve, reject) => {
     child.on('error', reject)

@@ -13,7 +13,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** The Java program of full-speed.test.ts, which describes its arguments and its work. */
+/** The Java program of full-speed.slow.test.ts, which describes its arguments and its work. */
 public class FullSpeed {
   interface Call {
     void run(ByteSequence key) throws Exception;

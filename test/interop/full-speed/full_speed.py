@@ -1,4 +1,4 @@
-"""The Python program of full-speed.test.ts, which describes its arguments and its work."""
+"""The Python program of full-speed.slow.test.ts, which describes its arguments and its work."""
 
 import os
 import queue

@@ -1,4 +1,4 @@
-// The Go program of full-speed.test.ts, which describes its arguments and its work.
+// The Go program of full-speed.slow.test.ts, which describes its arguments and its work.
 package main
 
 import (

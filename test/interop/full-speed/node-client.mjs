@@ -1,4 +1,4 @@
-/** The Node program of full-speed.test.ts, which describes its arguments and its work. */
+/** The Node program of full-speed.slow.test.ts, which describes its arguments and its work. */
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'

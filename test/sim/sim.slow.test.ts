@@ -1,6 +1,6 @@
 /**
  * Tests the simulator itself: past failures, exact repeatability, and shrinking. The schedules of
- * each profile are in profiles.test.ts.
+ * each profile are in profiles.slow.test.ts.
  */
 
 import { spawnSync } from 'node:child_process'
