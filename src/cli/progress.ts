@@ -5,8 +5,9 @@
  *     copying ███████░░░░░░░░░░░░░  35%  350,000 of 1,000,000 keys, 14 s left
  */
 
+import { grouped, keysText, roughDurationText, sizeText } from '../base/amounts.ts'
+import { readingProgress, type ProgressPort } from '../base/progress.ts'
 import type { OnRead } from '../server/etcd-files/snapshot-file.ts'
-import { grouped, keysText, sizeText } from './output.ts'
 
 const BAR_WIDTH = 20
 /** Also the delay before the first line, so that quick work shows none. */
@@ -29,7 +30,7 @@ interface Stage {
   done: number
 }
 
-export class Progress {
+export class Progress implements ProgressPort {
   readonly #output: ProgressOutput
   readonly #nowMs: () => number
   #stage: Stage | undefined
@@ -42,9 +43,12 @@ export class Progress {
     this.#drawnAtMs = nowMs()
   }
 
-  /** Counts `amount` toward `total`. A new label starts a new stage, which keeps its first total. */
+  get isShown(): boolean {
+    return this.#output.isTTY === true
+  }
+
   add(label: string, amount: number, total: number, unit: Stage['unit'] = 'bytes'): void {
-    if (this.#output.isTTY !== true) return
+    if (!this.isShown) return
     const nowMs = this.#nowMs()
     if (this.#stage?.label !== label) this.#stage = { label, total, unit, startMs: nowMs, done: 0 }
     this.#stage.done += amount
@@ -58,15 +62,17 @@ export class Progress {
 
   /** Follows both passes over a snapshot file. `label` names the second. */
   reading(label: string): OnRead {
-    return (pass, bytes, size) => this.add(pass === 'hash' ? 'checking hash' : label, bytes, size)
+    return readingProgress(this, label)
   }
 
-  /** Runs `work`, and clears the line for the result or the error that follows. */
   async during<Result>(work: (progress: this) => Promise<Result>): Promise<Result> {
+    this.#stage = undefined
+    this.#drawnAtMs = this.#nowMs()
     try {
       return await work(this)
     } finally {
       if (this.#isDrawn) this.#output.write(`\r${CLEAR}`)
+      this.#isDrawn = false
     }
   }
 }
@@ -83,13 +89,6 @@ function lineOf({ label, total, unit, startMs, done: counted }: Stage, nowMs: nu
       : `${sizeText(done)} of ${sizeText(total)}`
   const leftMs = ((nowMs - startMs) * (1 - share)) / share
   const isKnown = nowMs - startMs >= ESTIMATE_AFTER_MS && share > 0 && share < 1
-  const left = isKnown ? `, ${durationText(leftMs)} left` : ''
+  const left = isKnown ? `, ${roughDurationText(leftMs)} left` : ''
   return `${label} ${bar} ${percent}  ${amounts}${left}`
-}
-
-function durationText(ms: number): string {
-  const seconds = Math.ceil(ms / 1000)
-  if (seconds < 60) return `${seconds} s`
-  const minutes = Math.ceil(seconds / 60)
-  return minutes < 60 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`
 }

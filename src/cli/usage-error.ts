@@ -1,4 +1,1 @@
-/** The arguments, flags or input of a command are wrong. The exit code is 2. */
-export class UsageError extends Error {
-  override readonly name = 'UsageError'
-}
+export { UsageError } from '../base/usage-error.ts'
