@@ -220,12 +220,15 @@ function serviceCode(service) {
   const packageName = service.parent.fullName.slice(1)
   const methods = service.methodsArray.map((method) => {
     const [request, response] = [method.resolvedRequestType, method.resolvedResponseType]
+    const streams = method.requestStream ? 'both' : method.responseStream && 'responses'
+    const client = `encode: encode${typeName(request)}, decode: decode${typeName(response)}`
     return `${fieldName(method.name)}: {
       path: '/${packageName}.${service.name}/${method.name}',
       codec: { decode: decode${typeName(request)}, encode: encode${typeName(response)} },
+      client: { ${client}${streams ? `, streams: '${streams}'` : ''} },
     },`
   })
-  return `/** Paths and codecs of ${packageName}.${service.name}. */
+  return `/** Paths of ${packageName}.${service.name}, with the codecs of a server and of a client. */
     export const ${service.name}Service = {\n${methods.join('\n')}\n} as const\n`
 }
 

@@ -29,9 +29,9 @@ export function withSourceFlags(command: Command, other: string): Command {
     .addOption(option('--from-password <text>', 'like --password, for the source'))
 }
 
-export function sourceOptions(flags: SourceFlags): Promise<ClientOptions> {
+export async function sourceOptions(flags: SourceFlags): Promise<ClientOptions> {
   const { insecureSkipTlsVerify, dialTimeout, commandTimeout } = flags
-  return clientOptions({
+  const options = await clientOptions({
     endpoints: flags.from,
     dialTimeout,
     commandTimeout,
@@ -42,6 +42,7 @@ export function sourceOptions(flags: SourceFlags): Promise<ClientOptions> {
     password: flags.fromPassword,
     ...(insecureSkipTlsVerify !== undefined && { insecureSkipTlsVerify }),
   })
+  return { ...options, flagNames: { endpoints: '--from', prefix: '--from-' } }
 }
 
 /** Makes the advice in a connection's failure name the source's flags. */

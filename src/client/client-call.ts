@@ -17,11 +17,25 @@ import { STATUS } from '../rpc/status.ts'
 export class CallError extends Error {
   override readonly name = 'CallError'
   readonly code: number
+  /** The token was refused, and the client's next call logs in again. */
+  renewsLogin = false
 
   constructor(code: number, message: string) {
     super(message)
     this.code = code
   }
+}
+
+export function hasCode(error: unknown, ...codes: readonly number[]): boolean {
+  return error instanceof CallError && codes.includes(error.code)
+}
+
+/** Reads the responses of a unary call to their end. */
+export async function onlyAnswer<Answer>(answers: AsyncIterable<Answer>): Promise<Answer> {
+  let first: Answer | undefined
+  for await (const answer of answers) first ??= answer
+  if (first === undefined) throw new CallError(STATUS.INTERNAL, 'the server sent no response')
+  return first
 }
 
 export interface CallOptions {

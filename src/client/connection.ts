@@ -2,21 +2,21 @@
 
 import type { ClientHttp2Session } from 'node:http2'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { ClientCall, type CallOptions } from './client-call.ts'
+import { ClientCall, type CallError, type CallOptions } from './client-call.ts'
 import { keepAlive, type Keepalive } from './keepalive.ts'
 
 export class Connection {
   /** From the login; undefined for an anonymous client. */
   token: string | undefined
   readonly #session: ClientHttp2Session
-  readonly #onFailure: (error: unknown) => void
+  readonly #onFailure: (error: CallError) => void
   #openCalls = 0
   #isRetired = false
 
   constructor(
     session: ClientHttp2Session,
     keepalive: Keepalive | undefined,
-    onFailure: (error: unknown) => void,
+    onFailure: (error: CallError) => void,
   ) {
     this.#session = session
     this.#onFailure = onFailure

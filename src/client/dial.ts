@@ -10,7 +10,18 @@ export interface DialOptions {
   /** Undefined when no flag asks for TLS: only endpoints with https:// are encrypted then. */
   readonly tls: DialTls | undefined
   readonly dialTimeoutMs: number
+  /** Defaults to the global flags of the commands. */
+  readonly flagNames?: FlagNames
 }
+
+/** The flags that the advice in a failure names. */
+export interface FlagNames {
+  readonly endpoints: string
+  /** Goes before `cacert`, `cert` and `key`. */
+  readonly prefix: string
+}
+
+const GLOBAL_FLAGS: FlagNames = { endpoints: '--endpoints', prefix: '--' }
 
 /** These are Node's option names, which https and http2 both accept. */
 export interface DialTls {
@@ -31,7 +42,7 @@ export class DialError extends Error {
   override readonly name = 'DialError'
   readonly reason: string
 
-  constructor(reason: string, flag = '--endpoints') {
+  constructor(reason: string, flag = GLOBAL_FLAGS.endpoints) {
     super(`no server answers; name one with ${flag} (${reason})`)
     this.reason = reason
   }
@@ -49,10 +60,10 @@ export async function dialFirst(options: DialOptions): Promise<Dialled> {
     try {
       return { session: await dial(endpoint, options), index }
     } catch (error) {
-      reasons.push(connectionReason(error))
+      reasons.push(connectionReason(error, options.flagNames))
     }
   }
-  throw new DialError(reasons.join('; '))
+  throw new DialError(reasons.join('; '), options.flagNames?.endpoints)
 }
 
 /**
@@ -78,7 +89,8 @@ export async function isListening(endpoint: string, dialTimeoutMs: number): Prom
   return (await Promise.all(attempts)).includes(true)
 }
 
-function dial(endpoint: string, { tls, dialTimeoutMs }: DialOptions): Promise<ClientHttp2Session> {
+function dial(endpoint: string, dialOptions: DialOptions): Promise<ClientHttp2Session> {
+  const { tls, dialTimeoutMs, flagNames = GLOBAL_FLAGS } = dialOptions
   const { url, socketPath } = placeOf(endpoint, tls !== undefined)
   return new Promise((resolve, reject) => {
     const settings = { initialWindowSize: WINDOW_BYTES }
@@ -106,7 +118,7 @@ function dial(endpoint: string, { tls, dialTimeoutMs }: DialOptions): Promise<Cl
     // This listener stays, to swallow later errors: the session's streams report them.
     session.on('error', fail)
     session.once('close', () => {
-      const cause = 'does it want https:// and --cacert, or is it the port for members?'
+      const cause = `does it want https:// and ${flagNames.prefix}cacert, or is it the port for members?`
       fail(new Error(`${endpoint} closed the connection; ${cause}`))
     })
     // Only the server's first frame proves that it speaks HTTP/2: a TLS port accepts TCP too.
@@ -133,26 +145,30 @@ export function placeOf(endpoint: string, isSecure: boolean): Place {
   return { url: secure === 's' ? 'https://localhost' : 'http://localhost', socketPath }
 }
 
-const UNKNOWN_AUTHORITY = 'no known authority has signed its certificate; name one with --cacert'
+const UNKNOWN_AUTHORITY_CODES = [
+  'DEPTH_ZERO_SELF_SIGNED_CERT',
+  'SELF_SIGNED_CERT_IN_CHAIN',
+  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
+  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+]
 
-/** Replaces the messages of Node and OpenSSL, which do not say what to do. Keyed by error code. */
-const TLS_REASONS: Readonly<Record<string, string>> = {
-  DEPTH_ZERO_SELF_SIGNED_CERT: UNKNOWN_AUTHORITY,
-  SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_AUTHORITY,
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: UNKNOWN_AUTHORITY,
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN_AUTHORITY,
-  ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED:
-    'it wants a certificate; name one with --cert and --key',
-}
-
-/** A host with several addresses, such as localhost, fails with an AggregateError without a message. */
-export function connectionReason(error: unknown): string {
-  if (error instanceof AggregateError) return error.errors.map(connectionReason).join(', ')
+/** Replaces the messages of Node and OpenSSL, which do not say what to do. */
+export function connectionReason(error: unknown, flagNames = GLOBAL_FLAGS): string {
+  // A host with several addresses, such as localhost, fails with an AggregateError without a message.
+  if (error instanceof AggregateError) {
+    return error.errors.map((one) => connectionReason(one, flagNames)).join(', ')
+  }
   if (!(error instanceof Error)) return String(error)
   const { code = '' }: NodeJS.ErrnoException = error
+  const { prefix } = flagNames
+  // Node gives this failure the code of any other reset.
   if (error.message.includes('before secure TLS')) return 'it does not speak TLS; try http://'
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return otherNameReason(error as OtherNameError)
-  return TLS_REASONS[code] ?? error.message
+  if (code === 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED') {
+    return `it wants a certificate; name one with ${prefix}cert and ${prefix}key`
+  }
+  if (!UNKNOWN_AUTHORITY_CODES.includes(code)) return error.message
+  return `no known authority has signed its certificate; name one with ${prefix}cacert`
 }
 
 /** Node's ERR_TLS_CERT_ALTNAME_INVALID. */

@@ -1,31 +1,41 @@
 /**
  * The client of the commands: gRPC calls over Node's HTTP/2, to one member at a time. When that
- * member fails, the next call goes to the next endpoint. Requests and responses are encoded messages;
- * the generated codecs encode and decode them.
+ * member fails, the next call goes to the next endpoint. Its methods are typed by the generated codecs:
+ * `await client.kv.range({ key })`.
  */
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import { reasonOf } from '../base/reason.ts'
 import {
   AuthService,
+  ClusterService,
   decodeAuthenticateResponse,
   encodeAuthenticateRequest,
+  KVService,
+  LeaseService,
   MaintenanceService,
   WatchService,
 } from '../codec/etcdserverpb.ts'
 import { STATUS } from '../rpc/status.ts'
-import { CallError, type CallOptions, type ClientCall, type MessageLimits } from './client-call.ts'
+import {
+  hasCode,
+  onlyAnswer,
+  type CallOptions,
+  type ClientCall,
+  type MessageLimits,
+} from './client-call.ts'
 import { Connection } from './connection.ts'
 import { dialFirst, type DialOptions } from './dial.ts'
 import type { Keepalive } from './keepalive.ts'
+import { isRefusal } from './refusals.ts'
 import {
   isLearnerRefusal,
   isMemberFailure,
   isRepeatable,
   isStaleLogin,
-  isUnavailable,
   retryPauseMs,
 } from './retry-policy.ts'
+import { stubOf, type Channel, type ServiceMethods, type Stub } from './stubs.ts'
 
 export interface ClientOptions extends DialOptions {
   readonly user: Login | undefined
@@ -45,10 +55,12 @@ interface Login {
   readonly password: string
 }
 
-/** The response to a login while authentication is off. The client then continues without one. */
-const AUTH_IS_OFF = 'etcdserver: authentication is not enabled'
-
-export class EtcdClient {
+export class EtcdClient implements Channel {
+  readonly kv = this.service(KVService)
+  readonly lease = this.service(LeaseService)
+  readonly cluster = this.service(ClusterService)
+  readonly maintenance = this.service(MaintenanceService)
+  readonly auth = this.service(AuthService)
   readonly #options: ClientOptions
   /** The next connection tries them in this order. */
   #endpoints: readonly string[]
@@ -68,8 +80,13 @@ export class EtcdClient {
     return this.#endpoints.length
   }
 
+  /** Returns the methods of any service. Those without a field here are loaded only by their users. */
+  service<Service extends ServiceMethods>(service: Service): Stub<Service> {
+    return stubOf(this, service)
+  }
+
   /**
-   * Makes a unary call, and retries it where that is safe. Throws a DialError or a CallError; a
+   * Makes a unary call with encoded messages, and retries it where that is safe. Throws a DialError or a CallError; a
    * write that fails may still have taken effect.
    */
   async call(path: string, request: Uint8Array): Promise<Uint8Array> {
@@ -88,8 +105,9 @@ export class EtcdClient {
         trace?.(`calling ${path} with ${request.length} bytes`)
         return await unaryCall(connection, path, request, { timeoutMs, needsLeader, limits })
       } catch (error) {
+        const isUnavailable = hasCode(error, STATUS.UNAVAILABLE)
         if (isStaleLogin(error) && mayLogIn) mayLogIn = false
-        else if (!(isLearnerRefusal(error) ? hasChoice : mayRepeat && isUnavailable(error))) {
+        else if (!(isLearnerRefusal(error) ? hasChoice : mayRepeat && isUnavailable)) {
           throw error
         }
         const pauseMs = retryPauseMs(++failures, this.endpointCount)
@@ -176,8 +194,9 @@ export class EtcdClient {
       }
       const connection = new Connection(session, keepalive, (error) => {
         trace?.(`call failed: ${reasonOf(error)}`)
+        error.renewsLogin = isStaleLogin(error) && user !== undefined
         if (isMemberFailure(error)) leave(true)
-        else if (isStaleLogin(error) && user !== undefined) leave(false)
+        else if (error.renewsLogin) leave(false)
       })
       connection.token = token
       this.#endpoints = rotated(endpoints, index)
@@ -207,12 +226,13 @@ export class EtcdClient {
       const answer = await unaryCall(connection, AuthService.authenticate.path, request, options)
       connection.token = decodeAuthenticateResponse(answer).token
     } catch (error) {
-      if (!(error instanceof CallError) || error.message !== AUTH_IS_OFF) throw error
+      // While authentication is off, the client continues without a token.
+      if (!isRefusal(error, 'auth-not-enabled')) throw error
     }
   }
 }
 
-async function unaryCall(
+function unaryCall(
   connection: Connection,
   path: string,
   request: Uint8Array,
@@ -221,10 +241,7 @@ async function unaryCall(
   const call = connection.start(path, options)
   call.send(request)
   call.end()
-  let answer: Uint8Array | undefined
-  for await (const message of call.answers()) answer ??= message
-  if (answer === undefined) throw new CallError(STATUS.INTERNAL, 'the server sent no response')
-  return answer
+  return onlyAnswer(call.answers())
 }
 
 function rotated(endpoints: readonly string[], first: number): readonly string[] {

@@ -1,7 +1,9 @@
-/** Decides which failed calls are sent again. The rules are those of Go's clientv3. */
+/** Decides which failed calls are sent again. A single call follows the rules of Go's clientv3. */
 
 import { STATUS } from '../rpc/status.ts'
-import { CallError } from './client-call.ts'
+import { CallError, hasCode } from './client-call.ts'
+import { DialError } from './dial.ts'
+import { isRefusal } from './refusals.ts'
 
 /** Calls that do no harm when they run twice. Any other may have taken effect before it failed. */
 const REPEATABLE: ReadonlySet<string> = new Set(
@@ -16,12 +18,6 @@ const REPEATABLE: ReadonlySet<string> = new Set(
     .concat('/historypb.History/RevisionAt', '/historypb.History/Changes'),
 )
 
-const STALE_LOGIN: ReadonlySet<string> = new Set([
-  'etcdserver: invalid auth token',
-  'etcdserver: revision of auth store is old',
-  'etcdserver: user name is empty',
-])
-
 const FIRST_PAUSE_MS = 25
 const LONGEST_PAUSE_MS = 1000
 
@@ -29,33 +25,34 @@ export function isRepeatable(path: string): boolean {
   return REPEATABLE.has(path)
 }
 
+/**
+ * The one rule for work that outlasts a single call: the same request may succeed later, without
+ * help from an operator. A write that failed this way may have taken effect.
+ */
+export function isTemporary(error: unknown): boolean {
+  if (!(error instanceof CallError)) return error instanceof DialError
+  if (error.renewsLogin || isMemberFailure(error) || isUnclassified(error)) return true
+  return isRefusal(error, 'too-many-requests', 'auth-old-revision')
+}
+
 /** The server refused the call without running it, and a new login may help. */
 export function isStaleLogin(error: unknown): boolean {
-  return error instanceof CallError && STALE_LOGIN.has(error.message)
+  return isRefusal(error, 'invalid-auth-token', 'auth-old-revision', 'user-empty')
 }
 
 /** A learner refused the call without running it. */
 export function isLearnerRefusal(error: unknown): boolean {
-  return error instanceof CallError && error.message === 'etcdserver: rpc not supported for learner'
-}
-
-export function isUnavailable(error: unknown): boolean {
-  return error instanceof CallError && error.code === STATUS.UNAVAILABLE
+  return isRefusal(error, 'not-supported-for-learner')
 }
 
 /** The member is cut off, frozen, gone or a learner: another one may do better. */
 export function isMemberFailure(error: unknown): boolean {
-  const isLate = error instanceof CallError && error.code === STATUS.DEADLINE_EXCEEDED
-  return isLate || isUnavailable(error) || isLearnerRefusal(error)
+  return hasCode(error, STATUS.UNAVAILABLE, STATUS.DEADLINE_EXCEEDED) || isLearnerRefusal(error)
 }
 
-/**
- * The server did not classify the failure. etcd reports some temporary ones this way, such as "raft
- * proposal dropped" while it changes its leader, so long jobs try again.
- */
+/** etcd reports some temporary failures this way, such as "raft proposal dropped" in an election. */
 export function isUnclassified(error: unknown): boolean {
-  const codes: readonly number[] = [STATUS.UNKNOWN, STATUS.CANCELLED, STATUS.INTERNAL]
-  return error instanceof CallError && codes.includes(error.code)
+  return hasCode(error, STATUS.UNKNOWN, STATUS.CANCELLED, STATUS.INTERNAL)
 }
 
 /** The pause after `failures` failures in a row; none until every endpoint has been tried. */

@@ -9,24 +9,14 @@
  * Fragments are never requested: etcd cuts them in quadratic time, and may split a revision.
  */
 
-import { setTimeout as elapse } from 'node:timers/promises'
 import { ZERO_KEY, type Key } from '../base/key.ts'
-import {
-  decodeRangeResponse,
-  decodeWatchResponse,
-  encodeRangeRequest,
-  encodeWatchRequest,
-  KVService,
-  WatchService,
-  type WatchResponse,
-} from '../codec/etcdserverpb.ts'
+import type { WatchResponse } from '../codec/etcdserverpb.ts'
 import { decodeKeyValue, Event_EventType, type Event } from '../codec/mvccpb.ts'
 import { encodeTombstone } from '../mvcc/kv.ts'
 import { STATUS } from '../rpc/status.ts'
 import { CallError } from './client-call.ts'
-import { DialError } from './dial.ts'
 import type { EtcdClient } from './etcd-client.ts'
-import { isMemberFailure, isStaleLogin, retryPauseMs } from './retry-policy.ts'
+import { resuming, watchOnce } from './watch.ts'
 
 export interface Change {
   readonly key: Key
@@ -87,84 +77,46 @@ export class FeedBreak extends Error {
 
 class WatchRefusal extends CallError {}
 
-const PROGRESS_REQUEST = encodeWatchRequest({
-  requestUnion: { case: 'progressRequest', value: {} },
-})
-
 /**
  * Yields the revisions after `from`, moving to another member when one fails. It reads only as fast
  * as the caller iterates. Throws a FeedBreak, or a CallError if the source refuses the user.
  */
-export async function* followRevisions(
+export function followRevisions(
   client: EtcdClient,
   from: FeedPosition,
-  options: FeedOptions = {},
+  { signal, onOutage, progressMs = 1000, gathers = false }: FeedOptions = {},
 ): AsyncGenerator<FeedBatch, void> {
-  const { signal, onOutage } = options
-  const isAborted = (): boolean => signal?.aborted === true
   const cursor = new FeedCursor(from)
+  const options = { signal, progressMs, ...(gathers && { metadata: { 'quorate-gather': 'true' } }) }
   let mayLogIn = true
-  for (let failures = 0; !isAborted();) {
+  async function* attempt(): AsyncGenerator<FeedBatch, void> {
+    const all = { key: ZERO_KEY, rangeEnd: ZERO_KEY, startRevision: cursor.revision }
     try {
-      for await (const response of watchAll(client, cursor.revision, options)) {
+      for await (const { response } of watchOnce(client, [all], options)) {
         const batch = cursor.advance(response)
         // A member may lag, so only a linearizable read proves that the cluster is behind.
         if (response.created && (response.header?.revision ?? 0) < cursor.revision) {
           cursor.checkReached(await currentRevision(client))
         }
-        failures = 0
         mayLogIn = true
         yield batch
       }
     } catch (error) {
-      if (isAborted()) return
-      if (mayLogIn && (error instanceof WatchRefusal || isStaleLogin(error))) {
-        // A watch reports an expired token as a refusal. A unary call logs in again.
-        mayLogIn = await currentRevision(client).then(() => false, isOutage)
-      } else if (!isOutage(error)) throw error
-      else if (failures === 0) onOutage?.(error)
-      const pauseMs = retryPauseMs(++failures, client.endpointCount)
-      await elapse(pauseMs, undefined, { signal }).catch(() => undefined)
+      if (!mayLogIn || !(error instanceof WatchRefusal)) throw error
+      // A watch reports an expired token as a refusal. A unary call logs in again.
+      await currentRevision(client)
+      mayLogIn = false
     }
   }
+  const onFailure = (error: unknown, failures: number): void => {
+    if (failures === 0) onOutage?.(error)
+  }
+  return resuming(client, attempt, { signal, onFailure })
 }
 
 /** Reads the cluster's revision linearizably. */
 export async function currentRevision(client: EtcdClient): Promise<number> {
-  const request = encodeRangeRequest({ key: ZERO_KEY, countOnly: true })
-  return decodeRangeResponse(await client.call(KVService.range.path, request)).header?.revision ?? 0
-}
-
-function isOutage(error: unknown): boolean {
-  return error instanceof DialError || isMemberFailure(error)
-}
-
-async function* watchAll(
-  client: EtcdClient,
-  startRevision: number,
-  { signal, progressMs = 1000, gathers = false }: FeedOptions,
-): AsyncGenerator<WatchResponse, never> {
-  const metadata = gathers ? { 'quorate-gather': 'true' } : undefined
-  const call = await client.open(WatchService.watch.path, undefined, metadata)
-  const value = { key: ZERO_KEY, rangeEnd: ZERO_KEY, startRevision }
-  call.send(encodeWatchRequest({ requestUnion: { case: 'createRequest', value } }))
-  // Requests would pile up while the caller is busy.
-  let isWaiting = true
-  const timer = setInterval(() => isWaiting && call.send(PROGRESS_REQUEST), progressMs)
-  const abort = (): void => call.expire()
-  signal?.addEventListener('abort', abort)
-  if (signal?.aborted === true) abort()
-  try {
-    for await (const message of call.answers()) {
-      isWaiting = false
-      yield decodeWatchResponse(message)
-      isWaiting = true
-    }
-  } finally {
-    clearInterval(timer)
-    signal?.removeEventListener('abort', abort)
-  }
-  throw new CallError(STATUS.UNAVAILABLE, 'the server has ended the watch')
+  return (await client.kv.range({ key: ZERO_KEY, countOnly: true })).header?.revision ?? 0
 }
 
 /** Turns watch responses into batches, and checks that they continue one history. */

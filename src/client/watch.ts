@@ -1,74 +1,125 @@
-/** Watches that survive the loss of their member, without a gap or a repeated event. */
+/** Watches, and the loop that resumes them on another member without a gap or a repeated event. */
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import {
-  decodeWatchResponse,
-  encodeWatchRequest,
   WatchService,
   type WatchCreateRequestInput,
+  type WatchRequestInput,
   type WatchResponse,
 } from '../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../codec/mvccpb.ts'
 import { STATUS } from '../rpc/status.ts'
-import { CallError, type ClientCall } from './client-call.ts'
-import { DialError } from './dial.ts'
+import { CallError } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'
-import { isLearnerRefusal, isMemberFailure, retryPauseMs } from './retry-policy.ts'
+import { isLearnerRefusal, isMemberFailure, isTemporary, retryPauseMs } from './retry-policy.ts'
+import type { StreamOptions } from './stubs.ts'
 
 export interface WatchAnswer {
   readonly response: WatchResponse
-  /** The stream that delivered the response. It accepts progress requests. */
-  readonly call: ClientCall
+  /** Asks the stream of this response for a revision up to which it has sent everything. */
+  readonly askProgress: () => void
 }
+
+export interface WatchOptions extends Pick<StreamOptions, 'metadata'> {
+  /** Fails the stream. */
+  readonly signal?: AbortSignal | undefined
+  /** Asks for progress this often, while the caller waits for a response. */
+  readonly progressMs?: number
+}
+
+const PROGRESS_REQUEST: WatchRequestInput = { requestUnion: { case: 'progressRequest', value: {} } }
 
 /** Runs the watches on one stream, until it fails. A watch's id is its index. */
 export async function* watchOnce(
   client: EtcdClient,
   watches: readonly WatchCreateRequestInput[],
+  { signal, progressMs, metadata }: WatchOptions = {},
 ): AsyncGenerator<WatchAnswer, never> {
-  const call = await client.open(WatchService.watch.path)
+  const call = await client.service(WatchService).watch({ metadata })
   for (const [index, watch] of watches.entries()) {
     const value = { ...watch, watchId: BigInt(index) }
-    call.send(encodeWatchRequest({ requestUnion: { case: 'createRequest', value } }))
+    call.send({ requestUnion: { case: 'createRequest', value } })
   }
-  for await (const encoded of call.answers()) {
-    yield { response: decodeWatchResponse(encoded), call }
+  const askProgress = (): void => call.send(PROGRESS_REQUEST)
+  // Requests would pile up while the caller is busy.
+  let isWaiting = true
+  const timer = progressMs && setInterval(() => isWaiting && askProgress(), progressMs)
+  const abort = (): void => call.expire()
+  signal?.addEventListener('abort', abort)
+  if (signal?.aborted === true) abort()
+  try {
+    for await (const response of call.answers()) {
+      isWaiting = false
+      yield { response, askProgress }
+      isWaiting = true
+    }
+  } finally {
+    clearInterval(timer)
+    signal?.removeEventListener('abort', abort)
   }
   throw new CallError(STATUS.UNAVAILABLE, 'the server has ended the watch')
+}
+
+export interface ResumeOptions {
+  /** Ends the loop without an error. */
+  readonly signal?: AbortSignal | undefined
+  /** Runs for each temporary failure, with the number of those just before it. It may throw. */
+  readonly onFailure: (error: unknown, earlierFailures: number) => void
+}
+
+/** Yields from `attempt`, and starts it again whenever it returns or fails temporarily. */
+export async function* resuming<Item>(
+  client: EtcdClient,
+  attempt: () => AsyncIterable<Item>,
+  { signal, onFailure }: ResumeOptions,
+): AsyncGenerator<Item, void> {
+  const isAborted = (): boolean => signal?.aborted === true
+  for (let failures = 0; !isAborted();) {
+    try {
+      for await (const item of attempt()) {
+        failures = 0
+        yield item
+      }
+    } catch (error) {
+      if (isAborted()) return
+      if (!isTemporary(error)) throw error
+      onFailure(error, failures)
+      const pauseMs = retryPauseMs(++failures, client.endpointCount)
+      await elapse(pauseMs, undefined, { signal }).catch(() => undefined)
+    }
+  }
 }
 
 /**
  * Like `watchOnce`, but resumes on any member that serves, however long that takes. `onBreak` runs
  * once for each outage. Throws if no server can be reached at the start.
  */
-export async function* watchAndResume(
+export function watchAndResume(
   client: EtcdClient,
   watches: readonly WatchCreateRequestInput[],
   onBreak: (error: unknown) => void,
-): AsyncGenerator<WatchAnswer, never> {
+): AsyncGenerator<WatchAnswer, void> {
   const remaining = [...watches]
   let hasStarted = false
-  for (let failures = 0; ;) {
-    try {
-      for await (const answer of watchOnce(client, remaining)) {
-        const index = Number(answer.response.watchId)
-        const watch = remaining[index]
-        if (watch !== undefined) {
-          const startRevision = nextRevision(watch.startRevision ?? 0, answer.response)
-          remaining[index] = { ...watch, startRevision }
-        }
-        hasStarted = true
-        failures = 0
-        yield answer
+  async function* attempt(): AsyncGenerator<WatchAnswer> {
+    for await (const answer of watchOnce(client, remaining)) {
+      const index = Number(answer.response.watchId)
+      const watch = remaining[index]
+      if (watch !== undefined) {
+        const startRevision = nextRevision(watch.startRevision ?? 0, answer.response)
+        remaining[index] = { ...watch, startRevision }
       }
-    } catch (error) {
-      const isHopeless = !hasStarted && isLearnerRefusal(error) && failures >= client.endpointCount
-      const mayResume = error instanceof DialError ? hasStarted : isMemberFailure(error)
-      if (!mayResume || isHopeless) throw error
-      if (failures === 0 && !isLearnerRefusal(error)) onBreak(error)
-      await elapse(retryPauseMs(++failures, client.endpointCount))
+      hasStarted = true
+      yield answer
     }
   }
+  const onFailure = (error: unknown, failures: number): void => {
+    const isLearner = isLearnerRefusal(error)
+    const hasOnlyLearners = isLearner && failures >= client.endpointCount
+    if (!hasStarted && (hasOnlyLearners || !isMemberFailure(error))) throw error
+    if (failures === 0 && !isLearner) onBreak(error)
+  }
+  return resuming(client, attempt, { onFailure })
 }
 
 export function cancelReasonOf({ compactRevision, cancelReason }: WatchResponse): string {

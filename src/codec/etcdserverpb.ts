@@ -31,159 +31,196 @@ import {
   writeString,
 } from './wire.ts'
 
-/** Paths and codecs of etcdserverpb.KV. */
+/** Paths of etcdserverpb.KV, with the codecs of a server and of a client. */
 export const KVService = {
   range: {
     path: '/etcdserverpb.KV/Range',
     codec: { decode: decodeRangeRequest, encode: encodeRangeResponse },
+    client: { encode: encodeRangeRequest, decode: decodeRangeResponse },
   },
   rangeStream: {
     path: '/etcdserverpb.KV/RangeStream',
     codec: { decode: decodeRangeRequest, encode: encodeRangeStreamResponse },
+    client: { encode: encodeRangeRequest, decode: decodeRangeStreamResponse, streams: 'responses' },
   },
   put: {
     path: '/etcdserverpb.KV/Put',
     codec: { decode: decodePutRequest, encode: encodePutResponse },
+    client: { encode: encodePutRequest, decode: decodePutResponse },
   },
   deleteRange: {
     path: '/etcdserverpb.KV/DeleteRange',
     codec: { decode: decodeDeleteRangeRequest, encode: encodeDeleteRangeResponse },
+    client: { encode: encodeDeleteRangeRequest, decode: decodeDeleteRangeResponse },
   },
   txn: {
     path: '/etcdserverpb.KV/Txn',
     codec: { decode: decodeTxnRequest, encode: encodeTxnResponse },
+    client: { encode: encodeTxnRequest, decode: decodeTxnResponse },
   },
   compact: {
     path: '/etcdserverpb.KV/Compact',
     codec: { decode: decodeCompactionRequest, encode: encodeCompactionResponse },
+    client: { encode: encodeCompactionRequest, decode: decodeCompactionResponse },
   },
 } as const
 
-/** Paths and codecs of etcdserverpb.Watch. */
+/** Paths of etcdserverpb.Watch, with the codecs of a server and of a client. */
 export const WatchService = {
   watch: {
     path: '/etcdserverpb.Watch/Watch',
     codec: { decode: decodeWatchRequest, encode: encodeWatchResponse },
+    client: { encode: encodeWatchRequest, decode: decodeWatchResponse, streams: 'both' },
   },
 } as const
 
-/** Paths and codecs of etcdserverpb.Lease. */
+/** Paths of etcdserverpb.Lease, with the codecs of a server and of a client. */
 export const LeaseService = {
   leaseGrant: {
     path: '/etcdserverpb.Lease/LeaseGrant',
     codec: { decode: decodeLeaseGrantRequest, encode: encodeLeaseGrantResponse },
+    client: { encode: encodeLeaseGrantRequest, decode: decodeLeaseGrantResponse },
   },
   leaseRevoke: {
     path: '/etcdserverpb.Lease/LeaseRevoke',
     codec: { decode: decodeLeaseRevokeRequest, encode: encodeLeaseRevokeResponse },
+    client: { encode: encodeLeaseRevokeRequest, decode: decodeLeaseRevokeResponse },
   },
   leaseKeepAlive: {
     path: '/etcdserverpb.Lease/LeaseKeepAlive',
     codec: { decode: decodeLeaseKeepAliveRequest, encode: encodeLeaseKeepAliveResponse },
+    client: {
+      encode: encodeLeaseKeepAliveRequest,
+      decode: decodeLeaseKeepAliveResponse,
+      streams: 'both',
+    },
   },
   leaseTimeToLive: {
     path: '/etcdserverpb.Lease/LeaseTimeToLive',
     codec: { decode: decodeLeaseTimeToLiveRequest, encode: encodeLeaseTimeToLiveResponse },
+    client: { encode: encodeLeaseTimeToLiveRequest, decode: decodeLeaseTimeToLiveResponse },
   },
   leaseLeases: {
     path: '/etcdserverpb.Lease/LeaseLeases',
     codec: { decode: decodeLeaseLeasesRequest, encode: encodeLeaseLeasesResponse },
+    client: { encode: encodeLeaseLeasesRequest, decode: decodeLeaseLeasesResponse },
   },
 } as const
 
-/** Paths and codecs of etcdserverpb.Cluster. */
+/** Paths of etcdserverpb.Cluster, with the codecs of a server and of a client. */
 export const ClusterService = {
   memberAdd: {
     path: '/etcdserverpb.Cluster/MemberAdd',
     codec: { decode: decodeMemberAddRequest, encode: encodeMemberAddResponse },
+    client: { encode: encodeMemberAddRequest, decode: decodeMemberAddResponse },
   },
   memberRemove: {
     path: '/etcdserverpb.Cluster/MemberRemove',
     codec: { decode: decodeMemberRemoveRequest, encode: encodeMemberRemoveResponse },
+    client: { encode: encodeMemberRemoveRequest, decode: decodeMemberRemoveResponse },
   },
   memberUpdate: {
     path: '/etcdserverpb.Cluster/MemberUpdate',
     codec: { decode: decodeMemberUpdateRequest, encode: encodeMemberUpdateResponse },
+    client: { encode: encodeMemberUpdateRequest, decode: decodeMemberUpdateResponse },
   },
   memberList: {
     path: '/etcdserverpb.Cluster/MemberList',
     codec: { decode: decodeMemberListRequest, encode: encodeMemberListResponse },
+    client: { encode: encodeMemberListRequest, decode: decodeMemberListResponse },
   },
   memberPromote: {
     path: '/etcdserverpb.Cluster/MemberPromote',
     codec: { decode: decodeMemberPromoteRequest, encode: encodeMemberPromoteResponse },
+    client: { encode: encodeMemberPromoteRequest, decode: decodeMemberPromoteResponse },
   },
 } as const
 
-/** Paths and codecs of etcdserverpb.Maintenance. */
+/** Paths of etcdserverpb.Maintenance, with the codecs of a server and of a client. */
 export const MaintenanceService = {
   alarm: {
     path: '/etcdserverpb.Maintenance/Alarm',
     codec: { decode: decodeAlarmRequest, encode: encodeAlarmResponse },
+    client: { encode: encodeAlarmRequest, decode: decodeAlarmResponse },
   },
   status: {
     path: '/etcdserverpb.Maintenance/Status',
     codec: { decode: decodeStatusRequest, encode: encodeStatusResponse },
+    client: { encode: encodeStatusRequest, decode: decodeStatusResponse },
   },
   defragment: {
     path: '/etcdserverpb.Maintenance/Defragment',
     codec: { decode: decodeDefragmentRequest, encode: encodeDefragmentResponse },
+    client: { encode: encodeDefragmentRequest, decode: decodeDefragmentResponse },
   },
   hash: {
     path: '/etcdserverpb.Maintenance/Hash',
     codec: { decode: decodeHashRequest, encode: encodeHashResponse },
+    client: { encode: encodeHashRequest, decode: decodeHashResponse },
   },
   hashKV: {
     path: '/etcdserverpb.Maintenance/HashKV',
     codec: { decode: decodeHashKVRequest, encode: encodeHashKVResponse },
+    client: { encode: encodeHashKVRequest, decode: decodeHashKVResponse },
   },
   snapshot: {
     path: '/etcdserverpb.Maintenance/Snapshot',
     codec: { decode: decodeSnapshotRequest, encode: encodeSnapshotResponse },
+    client: { encode: encodeSnapshotRequest, decode: decodeSnapshotResponse, streams: 'responses' },
   },
   moveLeader: {
     path: '/etcdserverpb.Maintenance/MoveLeader',
     codec: { decode: decodeMoveLeaderRequest, encode: encodeMoveLeaderResponse },
+    client: { encode: encodeMoveLeaderRequest, decode: decodeMoveLeaderResponse },
   },
   downgrade: {
     path: '/etcdserverpb.Maintenance/Downgrade',
     codec: { decode: decodeDowngradeRequest, encode: encodeDowngradeResponse },
+    client: { encode: encodeDowngradeRequest, decode: decodeDowngradeResponse },
   },
 } as const
 
-/** Paths and codecs of etcdserverpb.Auth. */
+/** Paths of etcdserverpb.Auth, with the codecs of a server and of a client. */
 export const AuthService = {
   authEnable: {
     path: '/etcdserverpb.Auth/AuthEnable',
     codec: { decode: decodeAuthEnableRequest, encode: encodeAuthEnableResponse },
+    client: { encode: encodeAuthEnableRequest, decode: decodeAuthEnableResponse },
   },
   authDisable: {
     path: '/etcdserverpb.Auth/AuthDisable',
     codec: { decode: decodeAuthDisableRequest, encode: encodeAuthDisableResponse },
+    client: { encode: encodeAuthDisableRequest, decode: decodeAuthDisableResponse },
   },
   authStatus: {
     path: '/etcdserverpb.Auth/AuthStatus',
     codec: { decode: decodeAuthStatusRequest, encode: encodeAuthStatusResponse },
+    client: { encode: encodeAuthStatusRequest, decode: decodeAuthStatusResponse },
   },
   authenticate: {
     path: '/etcdserverpb.Auth/Authenticate',
     codec: { decode: decodeAuthenticateRequest, encode: encodeAuthenticateResponse },
+    client: { encode: encodeAuthenticateRequest, decode: decodeAuthenticateResponse },
   },
   userAdd: {
     path: '/etcdserverpb.Auth/UserAdd',
     codec: { decode: decodeAuthUserAddRequest, encode: encodeAuthUserAddResponse },
+    client: { encode: encodeAuthUserAddRequest, decode: decodeAuthUserAddResponse },
   },
   userGet: {
     path: '/etcdserverpb.Auth/UserGet',
     codec: { decode: decodeAuthUserGetRequest, encode: encodeAuthUserGetResponse },
+    client: { encode: encodeAuthUserGetRequest, decode: decodeAuthUserGetResponse },
   },
   userList: {
     path: '/etcdserverpb.Auth/UserList',
     codec: { decode: decodeAuthUserListRequest, encode: encodeAuthUserListResponse },
+    client: { encode: encodeAuthUserListRequest, decode: decodeAuthUserListResponse },
   },
   userDelete: {
     path: '/etcdserverpb.Auth/UserDelete',
     codec: { decode: decodeAuthUserDeleteRequest, encode: encodeAuthUserDeleteResponse },
+    client: { encode: encodeAuthUserDeleteRequest, decode: decodeAuthUserDeleteResponse },
   },
   userChangePassword: {
     path: '/etcdserverpb.Auth/UserChangePassword',
@@ -191,30 +228,40 @@ export const AuthService = {
       decode: decodeAuthUserChangePasswordRequest,
       encode: encodeAuthUserChangePasswordResponse,
     },
+    client: {
+      encode: encodeAuthUserChangePasswordRequest,
+      decode: decodeAuthUserChangePasswordResponse,
+    },
   },
   userGrantRole: {
     path: '/etcdserverpb.Auth/UserGrantRole',
     codec: { decode: decodeAuthUserGrantRoleRequest, encode: encodeAuthUserGrantRoleResponse },
+    client: { encode: encodeAuthUserGrantRoleRequest, decode: decodeAuthUserGrantRoleResponse },
   },
   userRevokeRole: {
     path: '/etcdserverpb.Auth/UserRevokeRole',
     codec: { decode: decodeAuthUserRevokeRoleRequest, encode: encodeAuthUserRevokeRoleResponse },
+    client: { encode: encodeAuthUserRevokeRoleRequest, decode: decodeAuthUserRevokeRoleResponse },
   },
   roleAdd: {
     path: '/etcdserverpb.Auth/RoleAdd',
     codec: { decode: decodeAuthRoleAddRequest, encode: encodeAuthRoleAddResponse },
+    client: { encode: encodeAuthRoleAddRequest, decode: decodeAuthRoleAddResponse },
   },
   roleGet: {
     path: '/etcdserverpb.Auth/RoleGet',
     codec: { decode: decodeAuthRoleGetRequest, encode: encodeAuthRoleGetResponse },
+    client: { encode: encodeAuthRoleGetRequest, decode: decodeAuthRoleGetResponse },
   },
   roleList: {
     path: '/etcdserverpb.Auth/RoleList',
     codec: { decode: decodeAuthRoleListRequest, encode: encodeAuthRoleListResponse },
+    client: { encode: encodeAuthRoleListRequest, decode: decodeAuthRoleListResponse },
   },
   roleDelete: {
     path: '/etcdserverpb.Auth/RoleDelete',
     codec: { decode: decodeAuthRoleDeleteRequest, encode: encodeAuthRoleDeleteResponse },
+    client: { encode: encodeAuthRoleDeleteRequest, decode: decodeAuthRoleDeleteResponse },
   },
   roleGrantPermission: {
     path: '/etcdserverpb.Auth/RoleGrantPermission',
@@ -222,12 +269,20 @@ export const AuthService = {
       decode: decodeAuthRoleGrantPermissionRequest,
       encode: encodeAuthRoleGrantPermissionResponse,
     },
+    client: {
+      encode: encodeAuthRoleGrantPermissionRequest,
+      decode: decodeAuthRoleGrantPermissionResponse,
+    },
   },
   roleRevokePermission: {
     path: '/etcdserverpb.Auth/RoleRevokePermission',
     codec: {
       decode: decodeAuthRoleRevokePermissionRequest,
       encode: encodeAuthRoleRevokePermissionResponse,
+    },
+    client: {
+      encode: encodeAuthRoleRevokePermissionRequest,
+      decode: decodeAuthRoleRevokePermissionResponse,
     },
   },
 } as const

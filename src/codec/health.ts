@@ -123,15 +123,21 @@ export const HealthCheckResponse_ServingStatus = {
 /** One of the constants, or a number that this version does not know. */
 export type HealthCheckResponse_ServingStatus = number
 
-/** Paths and codecs of grpc.health.v1.Health. */
+/** Paths of grpc.health.v1.Health, with the codecs of a server and of a client. */
 export const HealthService = {
   check: {
     path: '/grpc.health.v1.Health/Check',
     codec: { decode: decodeHealthCheckRequest, encode: encodeHealthCheckResponse },
+    client: { encode: encodeHealthCheckRequest, decode: decodeHealthCheckResponse },
   },
   watch: {
     path: '/grpc.health.v1.Health/Watch',
     codec: { decode: decodeHealthCheckRequest, encode: encodeHealthCheckResponse },
+    client: {
+      encode: encodeHealthCheckRequest,
+      decode: decodeHealthCheckResponse,
+      streams: 'responses',
+    },
   },
 } as const
 

@@ -24,15 +24,17 @@ import {
   writeString,
 } from './wire.ts'
 
-/** Paths and codecs of historypb.History. */
+/** Paths of historypb.History, with the codecs of a server and of a client. */
 export const HistoryService = {
   revisionAt: {
     path: '/historypb.History/RevisionAt',
     codec: { decode: decodeRevisionAtRequest, encode: encodeRevisionAtResponse },
+    client: { encode: encodeRevisionAtRequest, decode: decodeRevisionAtResponse },
   },
   changes: {
     path: '/historypb.History/Changes',
     codec: { decode: decodeChangesRequest, encode: encodeChangesResponse },
+    client: { encode: encodeChangesRequest, decode: decodeChangesResponse },
   },
 } as const
 

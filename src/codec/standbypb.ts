@@ -25,35 +25,42 @@ import {
   writeString,
 } from './wire.ts'
 
-/** Paths and codecs of standbypb.Standby. */
+/** Paths of standbypb.Standby, with the codecs of a server and of a client. */
 export const StandbyService = {
   status: {
     path: '/standbypb.Standby/Status',
     codec: { decode: decodeStatusRequest, encode: encodeStandbyStatus },
+    client: { encode: encodeStatusRequest, decode: decodeStandbyStatus },
   },
   append: {
     path: '/standbypb.Standby/Append',
     codec: { decode: decodeAppendRequest, encode: encodeStandbyStatus },
+    client: { encode: encodeAppendRequest, decode: decodeStandbyStatus },
   },
   setUsers: {
     path: '/standbypb.Standby/SetUsers',
     codec: { decode: decodeSetUsersRequest, encode: encodeStandbyStatus },
+    client: { encode: encodeSetUsersRequest, decode: decodeStandbyStatus },
   },
   compact: {
     path: '/standbypb.Standby/Compact',
     codec: { decode: decodeCompactRequest, encode: encodeStandbyStatus },
+    client: { encode: encodeCompactRequest, decode: decodeStandbyStatus },
   },
   prepare: {
     path: '/standbypb.Standby/Prepare',
     codec: { decode: decodePrepareRequest, encode: encodeStandbyStatus },
+    client: { encode: encodePrepareRequest, decode: decodeStandbyStatus },
   },
   promote: {
     path: '/standbypb.Standby/Promote',
     codec: { decode: decodePromoteRequest, encode: encodeStandbyStatus },
+    client: { encode: encodePromoteRequest, decode: decodeStandbyStatus },
   },
   releaseLeases: {
     path: '/standbypb.Standby/ReleaseLeases',
     codec: { decode: decodeReleaseLeasesRequest, encode: encodeStandbyStatus },
+    client: { encode: encodeReleaseLeasesRequest, decode: decodeStandbyStatus },
   },
 } as const
 

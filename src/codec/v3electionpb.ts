@@ -22,27 +22,32 @@ import {
   writeLength,
 } from './wire.ts'
 
-/** Paths and codecs of v3electionpb.Election. */
+/** Paths of v3electionpb.Election, with the codecs of a server and of a client. */
 export const ElectionService = {
   campaign: {
     path: '/v3electionpb.Election/Campaign',
     codec: { decode: decodeCampaignRequest, encode: encodeCampaignResponse },
+    client: { encode: encodeCampaignRequest, decode: decodeCampaignResponse },
   },
   proclaim: {
     path: '/v3electionpb.Election/Proclaim',
     codec: { decode: decodeProclaimRequest, encode: encodeProclaimResponse },
+    client: { encode: encodeProclaimRequest, decode: decodeProclaimResponse },
   },
   leader: {
     path: '/v3electionpb.Election/Leader',
     codec: { decode: decodeLeaderRequest, encode: encodeLeaderResponse },
+    client: { encode: encodeLeaderRequest, decode: decodeLeaderResponse },
   },
   observe: {
     path: '/v3electionpb.Election/Observe',
     codec: { decode: decodeLeaderRequest, encode: encodeLeaderResponse },
+    client: { encode: encodeLeaderRequest, decode: decodeLeaderResponse, streams: 'responses' },
   },
   resign: {
     path: '/v3electionpb.Election/Resign',
     codec: { decode: decodeResignRequest, encode: encodeResignResponse },
+    client: { encode: encodeResignRequest, decode: decodeResignResponse },
   },
 } as const
 

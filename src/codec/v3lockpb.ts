@@ -18,15 +18,17 @@ import {
   writeLength,
 } from './wire.ts'
 
-/** Paths and codecs of v3lockpb.Lock. */
+/** Paths of v3lockpb.Lock, with the codecs of a server and of a client. */
 export const LockService = {
   lock: {
     path: '/v3lockpb.Lock/Lock',
     codec: { decode: decodeLockRequest, encode: encodeLockResponse },
+    client: { encode: encodeLockRequest, decode: decodeLockResponse },
   },
   unlock: {
     path: '/v3lockpb.Lock/Unlock',
     codec: { decode: decodeUnlockRequest, encode: encodeUnlockResponse },
+    client: { encode: encodeUnlockRequest, decode: decodeUnlockResponse },
   },
 } as const
 

@@ -1,6 +1,5 @@
 /** `watch`: prints events until it is interrupted. */
 
-import type { ClientCall } from '../../client/client-call.ts'
 import { cancelReasonOf, watchAndResume } from '../../client/watch.ts'
 import { reasonOf } from '../../base/reason.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
@@ -31,10 +30,6 @@ interface Watch {
   /** Runs for each event, unless it is empty. */
   readonly program: readonly string[]
 }
-
-const PROGRESS_REQUEST = pb.encodeWatchRequest({
-  requestUnion: { case: 'progressRequest', value: {} },
-})
 
 export async function watch(invocation: Invocation<unknown, WatchFlags>): Promise<void> {
   const { command, flags, afterDashes } = invocation
@@ -73,11 +68,11 @@ function watchOf(
 async function follow(
   { client, flags }: Invocation<unknown>,
   { request, program }: Watch,
-  onCreated?: (call: ClientCall) => void,
+  onCreated?: (askProgress: () => void) => void,
 ): Promise<string> {
-  for await (const { response, call } of watchAndResume(client, [request], reportBreak)) {
+  for await (const { response, askProgress } of watchAndResume(client, [request], reportBreak)) {
     const { created, canceled, events, header } = response
-    if (created) onCreated?.(call)
+    if (created) onCreated?.(askProgress)
     if (created && !canceled) continue
     if (!canceled && events.length === 0) print([`progress notify: ${header?.revision ?? 0}`])
     printEvents(response, flags)
@@ -118,17 +113,17 @@ function typeOf({ type }: Event): string {
 
 /** Starts a watch for each `watch` line. As in etcdctl, the end of the input is an error. */
 function watchInteractively(invocation: Invocation<unknown>): Promise<never> {
-  const calls = new Map<Watch, ClientCall>()
+  const askers = new Map<Watch, () => void>()
   return new Promise((_, fail) => {
     const start = (words: readonly string[]): Promise<void> => {
       const command = bareCommandOf('watch', KEY_COMMANDS.watch).helpOption(false)
       const afterDashes = parseFlags(command, words)
       const one = watchOf(command.args, afterDashes, command.opts())
       return new Promise((created) => {
-        const following = follow(invocation, one, (call) => created(void calls.set(one, call)))
+        const following = follow(invocation, one, (ask) => created(void askers.set(one, ask)))
         following
           .then(warn, fail)
-          .finally(() => calls.delete(one))
+          .finally(() => askers.delete(one))
           .catch(fail)
       })
     }
@@ -139,8 +134,7 @@ function watchInteractively(invocation: Invocation<unknown>): Promise<never> {
         const [name, ...words] = splitWords(line)
         try {
           if (name === 'watch') await start(words)
-          else if (name === 'progress')
-            for (const call of calls.values()) call.send(PROGRESS_REQUEST)
+          else if (name === 'progress') for (const ask of askers.values()) ask()
           else throw new UsageError('enter "watch <key>" or "progress"')
         } catch (error) {
           if (!(error instanceof UsageError)) throw error

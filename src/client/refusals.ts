@@ -1,0 +1,43 @@
+/**
+ * The errors that a client can recognize only by their text, because etcd gives each of their codes
+ * to several errors. Every other decision uses a code or a field.
+ */
+
+/** Names and texts are those of `src/server/errors.ts`. */
+export const REFUSAL_TEXTS = {
+  'auth-not-enabled': 'etcdserver: authentication is not enabled',
+  'auth-old-revision': 'etcdserver: revision of auth store is old',
+  compacted: 'etcdserver: mvcc: required revision has been compacted',
+  future: 'etcdserver: mvcc: required revision is a future revision',
+  'invalid-auth-management': 'etcdserver: invalid auth management',
+  'invalid-auth-token': 'etcdserver: invalid auth token',
+  'lease-exists': 'etcdserver: lease already exists',
+  'lease-not-found': 'etcdserver: requested lease not found',
+  'no-space': 'etcdserver: mvcc: database space exceeded',
+  'not-supported-for-learner': 'etcdserver: rpc not supported for learner',
+  'request-too-large': 'etcdserver: request is too large',
+  'role-already-exists': 'etcdserver: role name already exists',
+  'root-role-not-exist': 'etcdserver: root user does not have root role',
+  'too-many-requests': 'etcdserver: too many requests',
+  'user-already-exists': 'etcdserver: user name already exists',
+  'user-empty': 'etcdserver: user name is empty',
+} as const
+
+/** These come from etcd's libraries, or vary between its versions. */
+const REFUSAL_PATTERNS = {
+  'message-too-large': /larger than max|the request has \d+ bytes/,
+  'no-password-user': /no password user/,
+} as const
+
+export type RefusalName = keyof typeof REFUSAL_TEXTS | keyof typeof REFUSAL_PATTERNS
+
+const REFUSALS = { ...REFUSAL_TEXTS, ...REFUSAL_PATTERNS }
+
+/** Whether the server refused a call with one of these errors. A caller may have added a prefix. */
+export function isRefusal(error: unknown, ...names: readonly RefusalName[]): boolean {
+  if (!(error instanceof Error)) return false
+  return names.some((name) => {
+    const text = REFUSALS[name]
+    return typeof text === 'string' ? error.message.endsWith(text) : text.test(error.message)
+  })
+}
