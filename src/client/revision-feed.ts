@@ -16,6 +16,7 @@ import { encodeTombstone } from '../mvcc/kv.ts'
 import { STATUS } from '../rpc/status.ts'
 import { CallError } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'
+import { isTemporary } from './retry-policy.ts'
 import { resuming, watchOnce } from './watch.ts'
 
 export interface Change {
@@ -104,7 +105,9 @@ export function followRevisions(
     } catch (error) {
       if (!mayLogIn || !(error instanceof WatchRefusal)) throw error
       // A watch reports an expired token as a refusal. A unary call logs in again.
-      await currentRevision(client)
+      await currentRevision(client).catch((failure: unknown) => {
+        if (isTemporary(failure)) throw failure
+      })
       mayLogIn = false
     }
   }
