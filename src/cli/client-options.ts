@@ -3,6 +3,7 @@
 import type { DialTls } from '../client/dial.ts'
 import type { ClientOptions } from '../client/etcd-client.ts'
 import { DEFAULT_KEEPALIVE } from '../client/keepalive.ts'
+import type { RenewalLogger } from '../tls/renewed-files.ts'
 import { Input } from './input.ts'
 import { warn } from './output.ts'
 import { UsageError } from './usage-error.ts'
@@ -36,6 +37,11 @@ export const OFFLINE: ClientOptions = {
   user: undefined,
   dialTimeoutMs: 0,
   callTimeoutMs: 0,
+}
+
+const RENEWALS: RenewalLogger = {
+  info: (message) => warn(`quorate: ${message}`),
+  warn: (message, fields) => warn(`quorate: ${message}: ${String(fields?.['reason'])}`),
 }
 
 /** Prompts for the password if the flags name a user without one. */
@@ -82,7 +88,7 @@ async function tlsOf(flags: ClientFlags): Promise<DialTls | undefined> {
     return isPlain ? undefined : tls
   }
   const { clientContext } = await import('../client/client-tls.ts')
-  return { ...tls, secureContext: clientContext(cacert, cert, key) }
+  return { ...tls, context: clientContext(cacert, cert, key, RENEWALS) }
 }
 
 async function loginOf(

@@ -1,15 +1,22 @@
 /** Reads a client's TLS files. Loaded only if a flag names one. */
 
-import { readFileSync } from 'node:fs'
 import type { SecureContext } from 'node:tls'
-import { readTlsFiles } from '../tls/tls-files.ts'
+import { RenewedFiles, type RenewalLogger } from '../tls/renewed-files.ts'
 
-/** An empty name means no file. Without `cacert`, the well-known CAs are trusted. */
-export function clientContext(cacert: string, cert: string, key: string): SecureContext {
+/**
+ * Returns a function that follows the files as they are renewed. Throws if they are unusable now.
+ * An empty name means no file. Without `cacert`, the well-known CAs are trusted.
+ */
+export function clientContext(
+  cacert: string,
+  cert: string,
+  key: string,
+  logger: RenewalLogger,
+): () => SecureContext {
   const files = { trustedCaFile: cacert, certFile: cert, keyFile: key, crlFile: '' }
   const versions = { minVersion: 'TLSv1.2', maxVersion: 'TLSv1.3' } as const
   const settings = { ...files, ...versions, clientCertAuth: false, cipherSuites: [] }
-  const read = readTlsFiles(settings, readFileSync)
-  if (read.ok) return read.context
-  throw new Error(read.message)
+  const opened = RenewedFiles.open(settings, logger)
+  if (!opened.ok) throw new Error(opened.message)
+  return () => opened.files.current().context
 }

@@ -2,7 +2,12 @@
 
 import { connect, type ClientHttp2Session } from 'node:http2'
 import { connect as connectSocket, type Socket } from 'node:net'
-import { connect as connectTls, type PeerCertificate, type SecureContext } from 'node:tls'
+import {
+  connect as connectTls,
+  type ConnectionOptions,
+  type PeerCertificate,
+  type SecureContext,
+} from 'node:tls'
 
 export interface DialOptions {
   /** Tried in this order. */
@@ -23,12 +28,19 @@ export interface FlagNames {
 
 const GLOBAL_FLAGS: FlagNames = { endpoints: '--endpoints', prefix: '--' }
 
-/** These are Node's option names, which https and http2 both accept. */
 export interface DialTls {
-  readonly secureContext?: SecureContext
+  /** Called for each handshake, because certificates are renewed while a command runs. */
+  readonly context?: () => SecureContext
   readonly rejectUnauthorized: boolean
   /** The name that the certificate must have, if it is not the endpoint's host. */
   readonly servername?: string
+}
+
+/** Returns Node's options for one handshake, which tls, https and http2 all accept. */
+export function handshakeOptions(tls: DialTls | undefined): ConnectionOptions {
+  if (tls === undefined) return {}
+  const { context, ...checks } = tls
+  return { ...checks, ...(context && { secureContext: context() }) }
 }
 
 const DEFAULT_PORT = 2379
@@ -95,12 +107,17 @@ function dial(endpoint: string, dialOptions: DialOptions): Promise<ClientHttp2Se
   return new Promise((resolve, reject) => {
     const settings = { initialWindowSize: WINDOW_BYTES }
     const isSecure = url.startsWith('https:')
+    const handshake = handshakeOptions(tls)
     const createConnection = (): Socket => {
       return isSecure
-        ? connectTls({ ...tls, path: socketPath, ALPNProtocols: ['h2'] })
+        ? connectTls({ ...handshake, path: socketPath, ALPNProtocols: ['h2'] })
         : connectSocket({ path: socketPath ?? '' })
     }
-    const options = { ...tls, settings, ...(socketPath !== undefined && { createConnection }) }
+    const options = {
+      ...handshake,
+      settings,
+      ...(socketPath !== undefined && { createConnection }),
+    }
     const session = connect(url, options)
     session.once('connect', (_session, socket) => {
       session.setLocalWindowSize(WINDOW_BYTES)

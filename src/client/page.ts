@@ -3,7 +3,7 @@
 import { request as httpRequest } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { text } from 'node:stream/consumers'
-import { placeOf } from './dial.ts'
+import { handshakeOptions, placeOf } from './dial.ts'
 import type { ClientOptions } from './etcd-client.ts'
 
 export interface Page {
@@ -24,7 +24,7 @@ export function readPage(
     const signal = AbortSignal.timeout(callTimeoutMs)
     const late = (): void => reject(new Error(`no answer after ${callTimeoutMs} ms`))
     signal.addEventListener('abort', late)
-    request(url, { ...tls, ...socket, agent: false, signal }, (response) => {
+    request(url, { ...handshakeOptions(tls), ...socket, agent: false, signal }, (response) => {
       const { statusCode: status = 0 } = response
       text(response).then((body) => resolve({ status, body }), reject)
     })

@@ -14,18 +14,21 @@ export type OpenedFiles =
   /** One sentence. */
   | { readonly ok: false; readonly message: string }
 
+export type RenewalLogger = Pick<Logger, 'info' | 'warn'>
+
 const SETTINGS: readonly FileSetting[] = ['certFile', 'keyFile', 'trustedCaFile', 'crlFile']
+const PIPE = 'pipe'
 
 export class RenewedFiles {
   readonly #settings: TlsSettings
-  readonly #logger: Logger
+  readonly #logger: RenewalLogger
   #material: TlsMaterial
   /** The version of the files that were read last. */
   #version: string
 
   private constructor(
     settings: TlsSettings,
-    logger: Logger,
+    logger: RenewalLogger,
     material: TlsMaterial,
     version: string,
   ) {
@@ -35,7 +38,7 @@ export class RenewedFiles {
     this.#version = version
   }
 
-  static open(settings: TlsSettings, logger: Logger): OpenedFiles {
+  static open(settings: TlsSettings, logger: RenewalLogger): OpenedFiles {
     const version = versionOf(settings)
     const read = readTlsFiles(settings, readFileSync)
     if (!read.ok) return read
@@ -63,15 +66,19 @@ export class RenewedFiles {
 
 /** Returns a string that changes whenever one of the files does. */
 function versionOf(settings: TlsSettings): string {
-  return SETTINGS.map((name) => fileVersion(settings[name])).join()
+  const versions = SETTINGS.map((name) => fileVersion(settings[name]))
+  // A pipe, as in --key <(vault read …), can be read only once, and a second read may block.
+  return versions.includes(PIPE) ? PIPE : versions.join()
 }
 
 function fileVersion(path: string): string {
   if (path === '') return ''
   try {
     // Use ctime, not mtime: a copy may preserve mtime, and a chmod may make a file readable.
-    const { ino, size, ctimeMs } = statSync(path)
-    return `${ino}:${size}:${ctimeMs}`
+    const stats = statSync(path)
+    return stats.isFile() || stats.isDirectory()
+      ? `${stats.ino}:${stats.size}:${stats.ctimeMs}`
+      : PIPE
   } catch {
     return 'unknown' // reading the file reports the error
   }

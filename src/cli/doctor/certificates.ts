@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { isIP } from 'node:net'
 import { connect, type DetailedPeerCertificate, type PeerCertificate } from 'node:tls'
 import type { CertificateFacts } from '../../client/diagnosis/facts.ts'
-import { placeOf } from '../../client/dial.ts'
+import { handshakeOptions, placeOf } from '../../client/dial.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
 
 export function usesTls(endpoint: string, { tls }: ClientOptions): boolean {
@@ -22,7 +22,7 @@ export async function readCertificates(
   const socket = connect({
     ...(socketPath === undefined ? { host, port: Number(port || 443) } : { path: socketPath }),
     ...(isIP(host) === 0 && { servername: host }),
-    ...tls,
+    ...handshakeOptions(tls),
     rejectUnauthorized: false,
   })
   socket.on('error', () => undefined)

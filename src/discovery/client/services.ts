@@ -2,7 +2,7 @@
 
 import { hostname } from 'node:os'
 import { setTimeout as elapse } from 'node:timers/promises'
-import { createSecureContext, type SecureContextOptions } from 'node:tls'
+import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls'
 import { STATUS } from '../../rpc/status.ts'
 import { CallError } from '../../client/client-call.ts'
 import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
@@ -23,7 +23,8 @@ export interface ServiceConnection {
   /** `host:port` or URLs; the next is used when one fails. Defaults to 127.0.0.1:2379. */
   readonly endpoints?: string | readonly string[] | undefined
   readonly user?: { readonly name: string; readonly password: string } | undefined
-  readonly tls?: SecureContextOptions | undefined
+  /** A function is called for each connection, so it can read a certificate that gets renewed. */
+  readonly tls?: SecureContextOptions | (() => SecureContextOptions) | undefined
   /** The DNS zone of the service. Defaults to `skydns.local`. */
   readonly zone?: string | undefined
 }
@@ -191,9 +192,15 @@ function idOf({ service, id, datacenter }: ServiceInstance): string {
 function clientOptions({ endpoints, user, tls }: ServiceConnection): ClientOptions {
   return {
     endpoints: typeof endpoints === 'string' ? [endpoints] : (endpoints ?? ['127.0.0.1:2379']),
-    tls: tls && { secureContext: createSecureContext(tls), rejectUnauthorized: true },
+    tls: tls && { context: contextOf(tls), rejectUnauthorized: true },
     user,
     dialTimeoutMs: DIAL_TIMEOUT_MS,
     callTimeoutMs: CALL_TIMEOUT_MS,
   }
+}
+
+function contextOf(tls: NonNullable<ServiceConnection['tls']>): () => SecureContext {
+  if (typeof tls === 'function') return () => createSecureContext(tls())
+  const context = createSecureContext(tls)
+  return () => context
 }

@@ -58,7 +58,7 @@ async function register(
   { signal, logger }: SearchPorts,
 ): Promise<FoundMembers> {
   const { token, endpoints, user, keepalive, dialTimeoutMs, requestTimeoutMs } = discovery
-  const tls = await tlsOf(discovery.tls)
+  const tls = await tlsOf(discovery.tls, logger)
   if (!tls.ok) return tls
   const registry = new MemberRegistry(token, {
     connect: (tries) => {
@@ -83,20 +83,17 @@ type ReadTls =
   | { readonly ok: true; readonly tls: DialTls | undefined }
   | { readonly ok: false; readonly message: string }
 
-async function tlsOf({
-  isOn,
-  isUnchecked,
-  caFile,
-  certFile,
-  keyFile,
-}: RegistryTls): Promise<ReadTls> {
+async function tlsOf(
+  { isOn, isUnchecked, caFile, certFile, keyFile }: RegistryTls,
+  logger: Logger,
+): Promise<ReadTls> {
   if (!isOn) return { ok: true, tls: undefined }
   const rejectUnauthorized = !isUnchecked
   if (caFile === '' && certFile === '') return { ok: true, tls: { rejectUnauthorized } }
   const { clientContext } = await import('../../client/client-tls.ts')
   try {
-    const secureContext = clientContext(caFile, certFile, keyFile)
-    return { ok: true, tls: { secureContext, rejectUnauthorized } }
+    const context = clientContext(caFile, certFile, keyFile, logger)
+    return { ok: true, tls: { context, rejectUnauthorized } }
   } catch (error) {
     return { ok: false, message: `cannot connect to --discovery-endpoints: ${reasonOf(error)}` }
   }
