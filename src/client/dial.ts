@@ -2,6 +2,7 @@
 
 import { connect, type ClientHttp2Session } from 'node:http2'
 import { connect as connectSocket, type Socket } from 'node:net'
+import type { Duplex } from 'node:stream'
 import {
   connect as connectTls,
   type ConnectionOptions,
@@ -15,6 +16,8 @@ export interface DialOptions {
   /** Undefined when no flag asks for TLS: only endpoints with https:// are encrypted then. */
   readonly tls: DialTls | undefined
   readonly dialTimeoutMs: number
+  /** Replaces the socket, for a server in the same process. */
+  readonly connection?: () => Duplex
   /** Defaults to the global flags of the commands. */
   readonly flagNames?: FlagNames
 }
@@ -102,7 +105,7 @@ export async function isListening(endpoint: string, dialTimeoutMs: number): Prom
 }
 
 function dial(endpoint: string, dialOptions: DialOptions): Promise<ClientHttp2Session> {
-  const { tls, dialTimeoutMs, flagNames = GLOBAL_FLAGS } = dialOptions
+  const { tls, dialTimeoutMs, connection, flagNames = GLOBAL_FLAGS } = dialOptions
   const { url, socketPath } = placeOf(endpoint, tls !== undefined)
   return new Promise((resolve, reject) => {
     const settings = { initialWindowSize: WINDOW_BYTES }
@@ -116,6 +119,7 @@ function dial(endpoint: string, dialOptions: DialOptions): Promise<ClientHttp2Se
     const options = {
       ...handshake,
       settings,
+      ...(connection && { createConnection: connection }),
       ...(socketPath !== undefined && { createConnection }),
     }
     const session = connect(url, options)

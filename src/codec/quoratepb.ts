@@ -2344,6 +2344,7 @@ export interface MemberReport {
   readonly slowSyncs: number
   readonly progress: readonly ProgressReport[]
   readonly holders: readonly HolderReport[]
+  readonly jobs: readonly JobReport[]
 }
 
 export interface MemberReportInput {
@@ -2359,6 +2360,7 @@ export interface MemberReportInput {
   slowSyncs?: number | undefined
   progress?: readonly ProgressReportInput[] | undefined
   holders?: readonly HolderReportInput[] | undefined
+  jobs?: readonly JobReportInput[] | undefined
 }
 
 export function readMemberReport(reader: Reader): MemberReport {
@@ -2374,6 +2376,7 @@ export function readMemberReport(reader: Reader): MemberReport {
   let slowSyncs = 0
   const progress: ProgressReport[] = []
   const holders: HolderReport[] = []
+  const jobs: JobReport[] = []
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -2419,6 +2422,12 @@ export function readMemberReport(reader: Reader): MemberReport {
         reader.leave(outer)
         break
       }
+      case 0x6a: {
+        const outer = reader.enter()
+        jobs.push(readJobReport(reader))
+        reader.leave(outer)
+        break
+      }
       default:
         reader.skip(tag)
     }
@@ -2436,6 +2445,7 @@ export function readMemberReport(reader: Reader): MemberReport {
     slowSyncs,
     progress,
     holders,
+    jobs,
   }
 }
 
@@ -2453,6 +2463,7 @@ export function sizeOfMemberReport(message: MemberReportInput): number {
     slowSyncs,
     progress,
     holders,
+    jobs,
   } = message
   let size = 0
   if (release !== undefined && release.length !== 0) {
@@ -2491,6 +2502,9 @@ export function sizeOfMemberReport(message: MemberReportInput): number {
   if (holders !== undefined) {
     for (const value of holders) size += 1 + sizeOfDelimited(sizeOfHolderReport(value))
   }
+  if (jobs !== undefined) {
+    for (const value of jobs) size += 1 + sizeOfDelimited(sizeOfJobReport(value))
+  }
   return size
 }
 
@@ -2508,8 +2522,19 @@ export function writeMemberReport(buffer: Buffer, end: number, message: MemberRe
     slowSyncs,
     progress,
     holders,
+    jobs,
   } = message
   let pos = end
+  if (jobs !== undefined) {
+    for (let i = jobs.length - 1; i >= 0; i--) {
+      const value = jobs[i]!
+      {
+        const start = writeJobReport(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x6a
+      }
+    }
+  }
   if (holders !== undefined) {
     for (let i = holders.length - 1; i >= 0; i--) {
       const value = holders[i]!
@@ -2581,6 +2606,97 @@ export function encodeMemberReport(message: MemberReportInput): Uint8Array {
   const size = sizeOfMemberReport(message)
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeMemberReport(buffer, size, message))
+}
+
+export interface JobReport {
+  readonly name: string
+  readonly isDue: boolean
+  readonly problem: string
+  readonly failingMs: number
+}
+
+export interface JobReportInput {
+  name?: string | undefined
+  isDue?: boolean | undefined
+  problem?: string | undefined
+  failingMs?: number | undefined
+}
+
+export function readJobReport(reader: Reader): JobReport {
+  let name = ''
+  let isDue = false
+  let problem = ''
+  let failingMs = 0
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        name = reader.string()
+        break
+      case 0x10:
+        isDue = reader.bool()
+        break
+      case 0x1a:
+        problem = reader.string()
+        break
+      case 0x20:
+        failingMs = reader.uint64()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { name, isDue, problem, failingMs }
+}
+
+export function sizeOfJobReport(message: JobReportInput): number {
+  const { name, isDue, problem, failingMs } = message
+  let size = 0
+  if (name !== undefined && name.length !== 0) {
+    size += 1 + sizeOfString(name)
+  }
+  if (isDue === true) {
+    size += 1 + 1
+  }
+  if (problem !== undefined && problem.length !== 0) {
+    size += 1 + sizeOfString(problem)
+  }
+  if (failingMs !== undefined && failingMs !== 0) {
+    size += 1 + sizeOfInt(failingMs)
+  }
+  return size
+}
+
+export function writeJobReport(buffer: Buffer, end: number, message: JobReportInput): number {
+  const { name, isDue, problem, failingMs } = message
+  let pos = end
+  if (failingMs !== undefined && failingMs !== 0) {
+    pos = writeInt(buffer, pos, failingMs)
+    buffer[--pos] = 0x20
+  }
+  if (problem !== undefined && problem.length !== 0) {
+    pos = writeString(buffer, pos, problem)
+    buffer[--pos] = 0x1a
+  }
+  if (isDue === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x10
+  }
+  if (name !== undefined && name.length !== 0) {
+    pos = writeString(buffer, pos, name)
+    buffer[--pos] = 0x0a
+  }
+  return pos
+}
+
+export function decodeJobReport(bytes: Uint8Array): JobReport {
+  return readJobReport(new Reader(bytes, LOG_NESTING_MAX))
+}
+
+export function encodeJobReport(message: JobReportInput): Uint8Array {
+  const size = sizeOfJobReport(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeJobReport(buffer, size, message))
 }
 
 export interface ProgressReport {

@@ -231,7 +231,7 @@ export interface DiagnosisResponse {
 export interface Finding {
   readonly check:
     | ('reachability' | 'identity' | 'leader' | 'voters' | 'lag' | 'versions' | 'standby')
-    | ('alarms' | 'quota' | 'compaction' | 'disk' | 'certificates' | 'access')
+    | ('alarms' | 'quota' | 'compaction' | 'disk' | 'jobs' | 'certificates' | 'access')
   readonly severity: 'warning' | 'critical'
   readonly problem: string
   readonly advice: string

@@ -4,6 +4,7 @@
  *   take addresses ─► open data directory ─► bootstrap ─► connect peers ─► listen ─► catch up ─► serve
  */
 
+import { setTimeout as elapse } from 'node:timers/promises'
 import type { Config } from '../config/config.ts'
 import type { ServerOptions } from '../config/server-options.ts'
 import { HttpApi } from '../gateway/http-api.ts'
@@ -58,6 +59,8 @@ interface OpenParts {
 
 /** How long calls in flight may take to finish when the server stops. */
 const DRAIN_LIMIT_MS = 700
+/** How long supervised jobs may take to finish, such as a backup that writes its last revisions. */
+const JOBS_LIMIT_MS = 1000
 /** How long a server may take to stop after its disk has failed. */
 const ABANDON_LIMIT_MS = 200
 
@@ -125,7 +128,9 @@ export class RunningServer {
   }
 
   async #stop(handsOver: boolean): Promise<void> {
+    const jobsEnded = stopJobs(this.server)
     const hasSuccessor = handsOver && (await this.server.handOver())
+    await jobsEnded
     this.server.endStreams()
     await this.#closeSockets(DRAIN_LIMIT_MS)
     // Another stopping leader may have chosen this member in the meantime.
@@ -134,6 +139,7 @@ export class RunningServer {
   }
 
   async #kill(): Promise<void> {
+    void stopJobs(this.server)
     void this.server.stop()
     this.server.endStreams()
     await this.#closeSockets(0)
@@ -311,10 +317,16 @@ function logConsoleUrl(config: Config, log: Log): void {
 }
 
 async function abandon({ server, storage }: Pick<OpenParts, 'server' | 'storage'>): Promise<void> {
+  void stopJobs(server)
   server.endStreams()
   // A job that ran into the failed disk rejects the stop. That failure is already reported.
   await Promise.race([server.stop().catch(() => undefined), delay(ABANDON_LIMIT_MS)])
   await closeStorage(storage)
+}
+
+async function stopJobs({ jobs }: Server): Promise<void> {
+  const ended = Promise.all(jobs.map((job) => job.stop()))
+  await Promise.race([ended, elapse(JOBS_LIMIT_MS, undefined, { ref: false })])
 }
 
 async function closeStorage({ log, state }: OpenedStorage): Promise<void> {

@@ -35,6 +35,7 @@ import { CallGuard } from './services/call-guard.ts'
 import { ClientServices } from './services/client-services.ts'
 import { Readmission } from './services/readmission.ts'
 import { SpaceGuard } from './services/space-guard.ts'
+import type { Supervisor } from './supervisor.ts'
 import { AutoCompactor } from './upkeep/auto-compactor.ts'
 import { LeaseLoop } from './upkeep/lease-loop.ts'
 import { Upkeep } from './upkeep/upkeep.ts'
@@ -50,6 +51,7 @@ export interface PartsInput {
   /** Called for every new revision, before watchers are notified. */
   readonly onCommit: (commit: Commit) => void
   readonly isStopped: () => boolean
+  readonly jobs: readonly Supervisor[]
 }
 
 /** The replicated state, the Raft node that drives it, and the instruments on both. */
@@ -194,7 +196,7 @@ function buildAutoCompactor(
   })
 }
 
-function buildBackground(core: Core, { member, options }: PartsInput): Background {
+function buildBackground(core: Core, { member, options, jobs }: PartsInput): Background {
   const { applier, raftNode, metrics } = core
   const { clock, logger, transport } = options
   const { checkpoint, initialPeers, founders, savedRecords } = member
@@ -230,7 +232,8 @@ function buildBackground(core: Core, { member, options }: PartsInput): Backgroun
   })
   logHolders.push(peers)
   const leaseLoop = buildLeaseLoop(core, peers, options)
-  const reports = new MemberReports({ ...options, ...core, peers, holders: leaseLoop.holders })
+  const { holders } = leaseLoop
+  const reports = new MemberReports({ ...options, ...core, peers, holders, jobs })
   const stateGuard = new StateGuard({ ...ports, peers })
   const committed = new CommittedEntries({
     ...ports,

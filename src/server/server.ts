@@ -14,6 +14,7 @@ import { Pulse } from './pulse.ts'
 import { buildParts, type ServerParts } from './server-parts.ts'
 import { intercept, type Interceptors } from './services/interceptors.ts'
 import type { ServiceMethod } from './services/rpc.ts'
+import type { Supervisor } from './supervisor.ts'
 
 /** How long a stopping leader waits for its successor. */
 const HAND_OVER_LIMIT_MS = 500
@@ -22,6 +23,8 @@ export class Server {
   readonly metrics: Metrics
   readonly peers: Peers
   readonly view: MemberView
+  /** The jobs that `src/main` has started for this member. */
+  readonly jobs: Supervisor[] = []
   readonly #options: ServerOptions
   readonly #storage: OpenedStorage
   readonly #parts: ServerParts
@@ -41,6 +44,7 @@ export class Server {
         for (const listener of commitListeners) listener(commit)
       },
       isStopped: () => this.#isStopped,
+      jobs: this.jobs,
     })
     const { metrics, guard } = parts
     const { access, authentication } = parts.services
@@ -89,6 +93,12 @@ export class Server {
     return this.#parts.services.methods().map((method) => intercept(method, this.#interceptors))
   }
 
+  /** Returns etcd's API for the member's own jobs, which may do everything and are not audited. */
+  ownMethods(): Method[] {
+    const { services, guard } = this.#parts
+    return services.methods().map((method) => guard.guard(method, () => SERVER.identity))
+  }
+
   /** Puts a method that is not part of gRPC, such as one of the console's, behind the same checks. */
   intercept(method: ServiceMethod): Method {
     return intercept(method, { ...this.#interceptors, times: undefined })
@@ -102,6 +112,11 @@ export class Server {
   } {
     const { memberId, leader, term } = this.#parts.consensus.raftNode
     return { memberId, leader, term }
+  }
+
+  /** This member leads, and has applied everything that earlier leaders committed. */
+  get isLeading(): boolean {
+    return this.#parts.consensus.leadingTerm !== undefined
   }
 
   /** Some leases have expired, and their revocation is not applied yet. */

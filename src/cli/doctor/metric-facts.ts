@@ -3,6 +3,7 @@
 import { SLOW_SYNC_MS, type MetricFacts } from '../../client/diagnosis/facts.ts'
 
 const SYNCS = 'etcd_disk_wal_fsync_duration_seconds'
+const JOBS = /^quorate_job_failing_seconds\{name="([\w-]+)"\} (\S+)/gm
 
 export function metricFacts(page: string): MetricFacts & { readonly memberId: string | undefined } {
   const lines = page.split('\n')
@@ -23,5 +24,8 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
     quotaBytes: valueOf('etcd_server_quota_backend_bytes'),
     compactedRevision: valueOf('etcd_debugging_mvcc_compact_revision'),
     syncs: count === undefined || fast === undefined ? undefined : { count, slow: count - fast },
+    jobs: [...page.matchAll(JOBS)].map(([, name = '', seconds]) => {
+      return { name, failingMs: 1000 * Number(seconds) }
+    }),
   }
 }

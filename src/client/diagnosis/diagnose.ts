@@ -1,6 +1,7 @@
 /** Turns the facts about a cluster into findings. It does no I/O and reads no clock. */
 
 import type { ClusterFacts } from './facts.ts'
+import { jobs } from './job-rules.ts'
 import { identity, lag, leader, reachability, standby, versions, voters } from './member-rules.ts'
 import { access, certificates } from './security-rules.ts'
 import { alarms, compaction, disk, quota } from './storage-rules.ts'
@@ -9,7 +10,7 @@ import type { Gap, Problem } from './verdict.ts'
 /** Scripts rely on these names. */
 const RULES = {
   ...{ reachability, identity, leader, voters, lag, versions, standby },
-  ...{ alarms, quota, compaction, disk },
+  ...{ alarms, quota, compaction, disk, jobs },
   ...{ certificates, access },
 }
 

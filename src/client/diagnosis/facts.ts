@@ -62,6 +62,16 @@ export interface MetricFacts {
   readonly compactedRevision: number | undefined
   /** The log's syncs since the server started, and how many took longer than SLOW_SYNC_MS. */
   readonly syncs: { readonly count: number; readonly slow: number } | undefined
+  readonly jobs?: readonly JobFacts[]
+}
+
+/** A job that a member runs by itself. */
+export interface JobFacts {
+  readonly name: string
+  /** 0 unless the job is failing. */
+  readonly failingMs: number
+  /** The metrics do not have it. */
+  readonly problem?: string
 }
 
 /** The histogram bucket nearest to the default heartbeat interval of 100 ms. */

@@ -14,6 +14,7 @@ import type { StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
 import type { RaftNode } from '../consensus/raft-node.ts'
 import type { Metrics } from '../monitoring/metrics.ts'
+import type { Supervisor } from '../supervisor.ts'
 import type { Peers } from './peers.ts'
 
 export interface MemberReportsPorts {
@@ -23,6 +24,7 @@ export interface MemberReportsPorts {
   readonly peers: Peers
   readonly metrics: Metrics
   readonly holders: LeaseHolders
+  readonly jobs: readonly Supervisor[]
   readonly clock: Clock
   /** Infinity without a quota. */
   readonly quotaBackendBytes: number
@@ -73,6 +75,7 @@ export class MemberReports {
         snapshotTotalBytes: peers.snapshotProgress(memberId)?.totalBytes ?? 0,
       })),
       holders: leases.flatMap(({ lease, grantIndex }) => this.#holderOf(lease, grantIndex)),
+      jobs: this.#ports.jobs.map(({ report }) => report),
     }
   }
 

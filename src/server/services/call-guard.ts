@@ -54,9 +54,8 @@ export class CallGuard {
   }
 
   /** Wraps a method with the checks. */
-  guard(method: ServiceMethod): Method {
+  guard(method: ServiceMethod, identify = this.#ports.identify): Method {
     const check = this.#checkFor(method)
-    const { identify } = this.#ports
     switch (method.kind) {
       case 'unary': {
         const answer = (identity: Identity, request: unknown, context: CallContext): unknown =>

@@ -64,6 +64,9 @@ const never = (revision: number): Change => ({
   status: { revision },
   metrics: { compactedRevision: -1 },
 })
+const backup = (failingMs: number, problem = ''): Change => ({
+  metrics: { jobs: [{ name: 'backup', failingMs, problem }] },
+})
 
 test.for<[Check, string, string, facts.ClusterFacts]>([
   ['voters', 'warning', 'has 2 voters', cluster({}, {})],
@@ -129,6 +132,9 @@ test.for<[Check, string, string, facts.ClusterFacts]>([
     'CORRUPT alarm is active for n1',
     { ...cluster({}), alarms: ok([{ memberId: '01', name: 'CORRUPT' }]) },
   ],
+  ['jobs', 'warning', 'backup job of n1 has been failing for 59 s.', cluster(backup(59_000))],
+  ['jobs', 'critical', '60 s: the disk is full.', cluster(backup(60_000, 'the disk is full'))],
+  ['jobs', 'warning', '--backup-to, but not n2 and n3', cluster(backup(0), {}, {})],
   ['certificates', 'warning', 'of a:1 and b:1 expires on 1970-01-30', withCertificate(-300, 29)],
   ['certificates', 'critical', 'expired on', withCertificate(-300, -1)],
   ['certificates', 'critical', 'is not valid until', withCertificate(1, 300)],
@@ -142,6 +148,7 @@ test.for<[Check, string, string, facts.ClusterFacts]>([
 
 test.for<[string, facts.ClusterFacts]>([
   ['three healthy members', cluster({}, {}, {})],
+  ['three members with a working backup', cluster(backup(0), backup(0), backup(0))],
   ['a learner beside one voter', cluster({}, { member: { isLearner: true } })],
   ['a lag of 1,000 entries', cluster({ status: { appliedIndex: 4000 } })],
   ['1% of slow syncs', cluster({ metrics: { syncs: { count: 1000, slow: 10 } } })],

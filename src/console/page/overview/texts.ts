@@ -29,8 +29,8 @@ export const t = translator({
   findings: ['{count} {count|problem|problems} found.', '检查发现 {count} 个问题。'],
   unchecked: ['{count} {count|check|checks} could not be made.', '有 {count} 项无法检查。'],
   checks: [
-    'These are the checks of “quorate doctor”: members, leader, lag, versions, alarms, quota, compaction, disks, certificates and access.',
-    '这些是 “quorate doctor” 的检查项：成员、领导者、落后程度、版本、警报、配额、压缩、磁盘、证书和访问控制。',
+    'These are the checks of “quorate doctor”: members, leader, lag, versions, alarms, quota, compaction, disks, jobs, certificates and access.',
+    '这些是 “quorate doctor” 的检查项：成员、领导者、落后程度、版本、警报、配额、压缩、磁盘、后台任务、证书和访问控制。',
   ],
   reachabilityFinding: [
     'A member is unreachable.',
@@ -60,6 +60,10 @@ export const t = translator({
     '历史记录长期未压缩，最终会占满配额。请开启自动压缩。',
   ],
   diskFinding: ['A disk is slow.', '有成员的磁盘同步缓慢，会拖慢写入并可能引发选举。'],
+  jobsFinding: [
+    'A background job needs attention.',
+    '备份或备用同步任务出现问题。成员仍在正常提供服务，请查看其日志。',
+  ],
   certificatesFinding: [
     'A certificate needs renewal.',
     '有证书即将过期或当前无效。请签发并安装新证书。',

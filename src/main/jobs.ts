@@ -1,0 +1,31 @@
+/** The supervised jobs of one member. Only a server that has one loads this file. */
+
+import { Gauge } from 'prom-client'
+import type { Logger } from '../base/ports.ts'
+import type { JobReport } from '../codec/quoratepb.ts'
+import type { Server } from '../server/server.ts'
+import { Supervisor, type SupervisedJob } from '../server/supervisor.ts'
+
+/** Starts the jobs, and shows them in the metrics and to other members. Call this once. */
+export function startJobs(server: Server, jobs: readonly SupervisedJob[], logger: Logger): void {
+  server.jobs.push(...jobs.map((job) => new Supervisor(job, server.view.clock, logger)))
+  const gauge = (name: string, help: string, valueOf: (report: JobReport) => number): void => {
+    const metric: Gauge = new Gauge({
+      name,
+      help,
+      labelNames: ['name'],
+      registers: [server.metrics.registry],
+      collect: () => {
+        for (const { report } of server.jobs) metric.set({ name: report.name }, valueOf(report))
+      },
+    })
+  }
+  gauge('quorate_job_running', 'Whether this member runs or retries the job.', ({ isDue }) =>
+    Number(isDue),
+  )
+  gauge(
+    'quorate_job_failing_seconds',
+    'The time for which the job has been failing on this member; 0 if it is not.',
+    ({ failingMs }) => failingMs / 1000,
+  )
+}

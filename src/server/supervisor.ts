@@ -1,0 +1,91 @@
+/**
+ * Runs a long job that depends on the outside world, such as a backup, for as long as it is due.
+ * Unlike a `Job`, it may fail in any way: the failure is reported, and the job runs again.
+ *
+ * Invariant: there is at most one run at a time, even if an aborted run is slow to end.
+ */
+
+import type { Clock, Logger } from '../base/ports.ts'
+import { reasonOf } from '../base/reason.ts'
+import type { JobReport } from '../codec/quoratepb.ts'
+
+/** Reports a failure that a run outlasts by itself, or its end with undefined. */
+export type SetProblem = (problem: string | undefined) => void
+
+export interface SupervisedJob {
+  /** Appears in the log, the metrics and the doctor's findings. */
+  readonly name: string
+  /** Asked ten times a second. The run is aborted when this turns false. */
+  readonly isDue: () => boolean
+  /** After a rejection, the job counts as failing until a later run clears the problem or resolves. */
+  readonly run: (signal: AbortSignal, setProblem: SetProblem) => Promise<void>
+}
+
+const CHECK_MS = 100
+/** The pause after a failed run starts here, and doubles up to the limit. */
+const FIRST_PAUSE_MS = 500
+const LONGEST_PAUSE_MS = 30_000
+
+export class Supervisor {
+  readonly #job: SupervisedJob
+  readonly #clock: Clock
+  readonly #logger: Logger
+  readonly #timer = setInterval(() => this.#check(), CHECK_MS).unref()
+  #run: { readonly abort: AbortController; readonly ended: Promise<void> } | undefined
+  #failure: { readonly problem: string; readonly sinceMs: number } | undefined
+  #nextRunMs = 0
+
+  constructor(job: SupervisedJob, clock: Clock, logger: Logger) {
+    this.#job = job
+    this.#clock = clock
+    this.#logger = logger
+    this.#check()
+  }
+
+  get report(): JobReport {
+    const { name, isDue } = this.#job
+    const { problem = '', sinceMs } = this.#failure ?? {}
+    const failingMs =
+      sinceMs === undefined ? 0 : Math.max(1, Math.round(this.#clock.nowMs() - sinceMs))
+    return { name, isDue: isDue(), problem, failingMs }
+  }
+
+  /** Resolves when the run has ended. */
+  async stop(): Promise<void> {
+    clearInterval(this.#timer)
+    this.#run?.abort.abort()
+    await this.#run?.ended
+  }
+
+  #check(): void {
+    if (!this.#job.isDue()) {
+      this.#run?.abort.abort()
+      this.#failure = undefined
+      this.#nextRunMs = 0
+    } else if (this.#run === undefined && this.#clock.nowMs() >= this.#nextRunMs) {
+      const abort = new AbortController()
+      const ended = this.#runOnce(abort.signal).finally(() => (this.#run = undefined))
+      this.#run = { abort, ended }
+    }
+  }
+
+  async #runOnce(signal: AbortSignal): Promise<void> {
+    const setProblem: SetProblem = (problem) => {
+      if (signal.aborted) return
+      const sinceMs = this.#failure?.sinceMs ?? this.#clock.nowMs()
+      this.#failure = problem === undefined ? undefined : { problem, sinceMs }
+    }
+    try {
+      await this.#job.run(signal, setProblem)
+      setProblem(undefined)
+    } catch (error) {
+      if (signal.aborted) return
+      const { name, problem, failingMs } = this.report
+      const reason = reasonOf(error)
+      if (reason !== problem) this.#logger.warn('a job failed; retrying', { name, reason })
+      setProblem(reason)
+      const pauseMs = Math.min(Math.max(FIRST_PAUSE_MS, failingMs), LONGEST_PAUSE_MS)
+      this.#nextRunMs = this.#clock.nowMs() + pauseMs
+    }
+  }
+}
