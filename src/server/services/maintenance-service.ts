@@ -34,6 +34,7 @@ import { type SlicedReads } from '../consensus/sliced-reads.ts'
 import { ETCD_VERSION, STORAGE_VERSION } from '../../config/version.ts'
 import type { TransferOutcome } from '../consensus/leadership.ts'
 import { EtcdSnapshot } from '../etcd-files/etcd-snapshot.ts'
+import type { Compactor } from '../upkeep/compactor.ts'
 import { checkDowngrade } from './downgrade.ts'
 import { streamSnapshot } from './snapshot-stream.ts'
 import { serverStream, type ServiceMethod, unary } from './rpc.ts'
@@ -45,6 +46,7 @@ export interface MaintenanceParts {
   readonly proposer: Proposer
   readonly readIndex: Pick<ReadIndex, 'wait'>
   readonly state: StateStore
+  readonly compactor: Pick<Compactor, 'finished'>
   /** Resolves once all sweeps have finished. A checkpoint would otherwise do that in one turn. */
   readonly sweepsFinished: () => Promise<void>
   readonly headers: ResponseHeaders
@@ -138,8 +140,10 @@ export class MaintenanceService {
   }
 
   async defragment(): Promise<DefragmentResponseInput> {
-    const { state, logger, reads, measureDefragment } = this.#parts
+    const { state, compactor, logger, reads, measureDefragment } = this.#parts
     logger.info('starting defragment')
+    // Compacted records free no space until they have been deleted.
+    await compactor.finished()
     // Run as a read, so that no snapshot replaces the state in the meantime.
     await measureDefragment(() => reads.run(SERVER, () => state.defragment()))
     logger.info('finished defragment')
