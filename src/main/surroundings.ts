@@ -151,9 +151,10 @@ export async function openStorage(
   onFatal: (error: Error) => void,
 ): Promise<StorageResult> {
   const options = { onFatal, logger: log.logger('storage') }
-  const place = await findDataPlace(config.dataDirectory, options.logger, config.walDirectory)
+  const { dataDirectory, walDirectory } = config
+  const place = await findDataPlace(dataDirectory, options.logger, walDirectory)
   if (!place.ok) return place
-  const opened = await openDataDirectory(place.path, options.logger, config.walDirectory)
+  const opened = await openDataDirectory(place.path, options.logger, walDirectory, dataDirectory)
   if (!opened.ok) return opened
   const unwritten = await makeCertificates(config, log)
   if (unwritten !== undefined) return unwritten
@@ -163,7 +164,9 @@ export async function openStorage(
   if (!stores.ok) return stores
   const { entries, bytes } = stores.storage.recoveredLog
   options.logger.info('opened the data directory', {
-    path: config.dataDirectory,
+    path: opened.directory.path,
+    log: opened.directory.log,
+    state: opened.directory.state,
     'log-entries': entries.length,
     'log-bytes': bytes,
     'took-ms': Math.round(CLOCK.nowMs() - startMs),

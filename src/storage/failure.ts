@@ -19,6 +19,10 @@ export function inUse(directory: string): StorageFailure {
   return { ok: false, error: 'in-use', message }
 }
 
+export function foreign(message: string): StorageFailure {
+  return { ok: false, error: 'foreign', message }
+}
+
 /** The system refused to read a file, which may well be intact. */
 const READ_REFUSED = /\b(EACCES|EPERM|EMFILE|ENFILE|ENOMEM): /
 
@@ -38,14 +42,14 @@ const SYSTEM_ERRORS: readonly (readonly [RegExp, string])[] = [
   [/EMFILE|ENFILE|Too many open files/, 'needs more open files than the system allows'],
 ]
 
+const CHANGE_OWNER = '; run as its owner, or give it to this user with "chown -R"'
+
 export function unwritable(directory: string, error: unknown): StorageFailure {
   const reason = reasonOf(error)
   const [, state = 'is not writable'] = SYSTEM_ERRORS.find(([known]) => known.test(reason)) ?? []
-  return {
-    ok: false,
-    error: 'unwritable',
-    message: `data directory ${directory} ${state}: ${reason}`,
-  }
+  const advice = /EACCES|Permission denied/.test(reason) ? CHANGE_OWNER : ''
+  const message = `data directory ${directory} ${state}: ${reason}${advice}`
+  return { ok: false, error: 'unwritable', message }
 }
 
 /** Lock errors that do not mean that another process holds the lock. */

@@ -14,6 +14,8 @@ const CHECK_BYTES = 16 * 1024 * 1024
 /** Rejects if writing `neededBytes` to `folder` would use up the reserve. */
 export async function checkFreeSpace(folder: string, neededBytes: number): Promise<void> {
   const { bavail, blocks, bsize } = await statfs(folder)
+  // Some file systems, such as ramfs, report no size.
+  if (blocks === 0) return
   const freeBytes = bavail * bsize
   const keptBytes = Math.min(FREE_BYTES_MIN, blocks * bsize * FREE_SHARE_MIN)
   if (freeBytes - neededBytes >= keptBytes) return

@@ -3,40 +3,37 @@
  * forever when a parent exists but allows no children, as in /proc.
  */
 
-import { mkdir, stat } from 'node:fs/promises'
+import { lchown, mkdir, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 
 import { isNotFound } from './failure.ts'
+import type { Owner } from './ownership.ts'
 
-export async function makeFolder(path: string): Promise<void> {
+/** Other processes may be creating the same folders. `owner` gets those that this call creates. */
+export async function makeFolder(path: string, owner?: Owner): Promise<void> {
   try {
-    await make(path)
+    await make(path, owner)
   } catch (error) {
     const parent = dirname(path)
-    if (!isNotFound(error) || (await exists(parent))) throw error
-    await makeFolder(parent)
-    await make(path)
+    if (!isNotFound(error) || parent === path) throw error
+    await makeFolder(parent, owner)
+    await make(path, owner)
   }
 }
 
-async function make(path: string): Promise<void> {
+async function make(path: string, owner: Owner | undefined): Promise<void> {
   try {
     await mkdir(path, { mode: 0o700 })
   } catch (error) {
-    if (!(await isFolder(path))) throw error
+    if (await isFolder(path)) return
+    throw error
   }
+  if (owner !== undefined) await lchown(path, owner.uid, owner.gid)
 }
 
 function isFolder(path: string): Promise<boolean> {
   return stat(path).then(
     (found) => found.isDirectory(),
-    () => false,
-  )
-}
-
-function exists(path: string): Promise<boolean> {
-  return stat(path).then(
-    () => true,
     () => false,
   )
 }

@@ -1,6 +1,6 @@
 /** Opens a member's Raft log and state store together. */
 
-import type { StorageFailure } from './failure.ts'
+import { type StorageFailure, unwritable } from './failure.ts'
 import { openRaftLogStore } from './log/raft-log-store.ts'
 import type { RaftLogStore, RecoveredLog, StateStore, StoreOptions } from './ports.ts'
 import { openStateStore } from './state/state-store.ts'
@@ -12,9 +12,16 @@ export interface Stores {
   readonly recoveredCheckpoint: Uint8Array | undefined
 }
 
+export interface StorePaths {
+  readonly log: string
+  readonly state: string
+  /** Runs once this process has both stores to itself, before anything is appended. */
+  readonly onLocked?: () => Promise<void>
+}
+
 /** Leaves nothing open if it fails. The log comes first, because its lock protects both. */
 export async function openStores(
-  paths: { readonly log: string; readonly state: string },
+  paths: StorePaths,
   options: StoreOptions,
 ): Promise<{ readonly ok: true; readonly storage: Stores } | StorageFailure> {
   const log = await openRaftLogStore(paths.log, options)
@@ -23,6 +30,13 @@ export async function openStores(
   if (!state.ok) {
     await log.store.close()
     return state
+  }
+  try {
+    await paths.onLocked?.()
+  } catch (error) {
+    await state.store.close()
+    await log.store.close()
+    return unwritable(paths.log, error)
   }
   const storage = {
     log: log.store,

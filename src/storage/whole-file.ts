@@ -16,7 +16,7 @@ const UNFINISHED = '.tmp'
  */
 export async function writeAtomically(
   path: string,
-  pieces: AsyncIterable<Uint8Array>,
+  pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   check = checkFreeSpace,
 ): Promise<void> {
   const unfinished = path + UNFINISHED
@@ -38,6 +38,11 @@ export async function writeAtomically(
     await rm(unfinished, { force: true })
     throw error
   }
+}
+
+/** Like `writeAtomically`, for a few bytes that may use the reserve. */
+export function writeSmallFile(path: string, text: string): Promise<void> {
+  return writeAtomically(path, [Buffer.from(text)], () => Promise.resolve())
 }
 
 /** Whether `name` is a temporary file left by an interrupted write. */

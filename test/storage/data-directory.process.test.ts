@@ -28,6 +28,12 @@ async function created(): Promise<string> {
   return path
 }
 
+async function addEtcdFiles(path: string): Promise<void> {
+  await rm(join(path, 'member', 'snap'), { recursive: true, force: true })
+  for (const name of ['snap', 'wal']) await mkdir(join(path, 'member', name), { recursive: true })
+  await writeFile(join(path, 'member', 'snap', 'db'), '')
+}
+
 describe('the data directory', () => {
   test('a new directory has owner-only access, and reopens with both stores', async () => {
     const path = await created()
@@ -59,8 +65,7 @@ describe('the data directory', () => {
 
   test('a directory that belongs to etcd is rejected', async () => {
     const path = await temporaryDirectory()
-    await mkdir(join(path, 'member', 'wal'), { recursive: true })
-    await mkdir(join(path, 'member', 'snap'))
+    await addEtcdFiles(path)
     expect(await open(path)).toEqual({
       ok: false,
       error: 'foreign',
@@ -70,8 +75,7 @@ describe('the data directory', () => {
 
   test('the error names the folders to move if etcd was also started in the directory', async () => {
     const path = await created()
-    await mkdir(join(path, 'member', 'wal'))
-    await mkdir(join(path, 'member', 'snap'))
+    await addEtcdFiles(path)
     const refused = await open(path)
     expect(refused).toMatchObject({ ok: false, error: 'foreign' })
     expect(refused.ok ? '' : refused.message).toContain(
@@ -94,7 +98,7 @@ describe('the data directory', () => {
 
   test('a member folder that belongs to another program is rejected', async () => {
     const path = await temporaryDirectory()
-    await mkdir(join(path, 'member'))
+    await mkdir(join(path, 'member', 'photos'), { recursive: true })
     expect(await open(path)).toMatchObject({ ok: false, error: 'foreign' })
   })
 

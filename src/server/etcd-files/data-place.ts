@@ -4,21 +4,39 @@
  *
  *   <data-dir>/member/{wal,snap}   etcd's, untouched
  *   <data-dir>/quorate/            a data directory like any other
+ *
+ * `quorate` stands in for the `member` that it was made from. If another `member` has replaced that
+ * one, the operator must choose between them.
  */
 
-import { readdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import type { Logger } from '../../base/ports.ts'
-import type { StorageFailure } from '../../storage/failure.ts'
+import { foreign, type StorageFailure, unwritable } from '../../storage/failure.ts'
+import { contentsOf, isVacant, MEMBER, TAKEN_OVER_FILE } from '../../storage/member-folder.ts'
+import { statOf } from '../../storage/paths.ts'
 
 const BESIDE_ETCD = 'quorate'
-/**
- * Marks a member that was created from etcd's files. Without it, a `quorate` folder is just another
- * server's data directory.
- */
-export const TAKEN_OVER_FILE = 'taken-over'
+
+const REPLACEMENTS = {
+  etcd: 'has been restored, or its etcd has run again since it was taken over',
+  empty: 'has been emptied since it was taken over',
+  other: 'has been replaced since it was taken over',
+}
 
 export type DataPlace = { readonly ok: true; readonly path: string } | StorageFailure
+
+/**
+ * Returns false if a start would create an empty member. A directory that cannot be read counts as
+ * a member, so that nothing is restored over it.
+ */
+export async function holdsMember(dataDirectory: string): Promise<boolean> {
+  try {
+    const contents = await contentsOf(join(dataDirectory, MEMBER))
+    return !isVacant(contents) || (await isTakenOver(dataDirectory))
+  } catch {
+    return true
+  }
+}
 
 /** Takes over etcd's files first, if there are any and that has not happened yet. */
 export async function findDataPlace(
@@ -27,26 +45,35 @@ export async function findDataPlace(
   walDirectory?: string,
 ): Promise<DataPlace> {
   const root = resolve(dataDirectory)
-  const beside = join(root, BESIDE_ETCD)
-  const isTakenOver = (await namesIn(join(beside, 'member'))).includes(TAKEN_OVER_FILE)
-  const ofEtcd = await namesIn(join(root, 'member'))
-  if (!ofEtcd.includes('wal') && !ofEtcd.includes('snap')) {
-    return { ok: true, path: isTakenOver ? beside : dataDirectory }
+  const [member, beside] = [join(root, MEMBER), join(root, BESIDE_ETCD)]
+  try {
+    const contents = await contentsOf(member)
+    if (!(await isTakenOver(root))) {
+      if (contents !== 'etcd') return { ok: true, path: dataDirectory }
+      const { takeOverEtcd } = await import('./etcd-takeover.ts')
+      return (await takeOverEtcd(root, beside, logger, walDirectory)) ?? { ok: true, path: beside }
+    }
+    if (contents === 'absent') {
+      logger.warn("etcd's member folder is gone; using the data that was taken over from it", {
+        path: beside,
+      })
+      return { ok: true, path: beside }
+    }
+    if (contents === 'etcd') {
+      const { isSourceOf } = await import('./takeover-mark.ts')
+      if (await isSourceOf(join(beside, MEMBER), member)) return { ok: true, path: beside }
+    }
+    const change = REPLACEMENTS[contents === 'etcd' || contents === 'empty' ? contents : 'other']
+    return foreign(
+      `${member} ${change}: remove ${beside} to start from ${member}, or move ${member} away to ` +
+        `continue with the data in ${beside}`,
+    )
+  } catch (error) {
+    return unwritable(root, error)
   }
-  // Quorate's data is there too. Opening the directory reports what to move away.
-  if (ofEtcd.includes('format')) return { ok: true, path: dataDirectory }
-  const { hasRunSince, takeOverEtcd } = await import('./etcd-takeover.ts')
-  if (!isTakenOver) {
-    const failure = await takeOverEtcd(root, beside, logger, walDirectory)
-    return failure ?? { ok: true, path: beside }
-  }
-  if (!hasRunSince(root, beside)) return { ok: true, path: beside }
-  const message =
-    `the etcd in ${root} has run again since it was taken over: remove ${beside} to take it over ` +
-    `again, or move ${join(root, 'member')} away to continue without its later writes`
-  return { ok: false, error: 'foreign', message }
 }
 
-async function namesIn(folder: string): Promise<readonly string[]> {
-  return readdir(folder).catch(() => [])
+/** Without the mark, a `quorate` folder is just another server's data directory. */
+async function isTakenOver(root: string): Promise<boolean> {
+  return (await statOf(join(root, BESIDE_ETCD, MEMBER, TAKEN_OVER_FILE))) !== undefined
 }

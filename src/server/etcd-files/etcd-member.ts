@@ -29,6 +29,8 @@ export interface EtcdLog {
   readonly entries: readonly WalEntry[]
   /** All membership changes, if the log goes back to its first entry. */
   readonly changes: readonly WalEntry[] | undefined
+  /** The log only adds the founders, and no election has begun: the state after a restore. */
+  readonly isUnused: boolean
 }
 
 /** Throws an EtcdStateError if the log is damaged or lacks entries that the database needs. */
@@ -90,6 +92,8 @@ class LogEnd {
       throw damagedLog(`its log lacks entries after ${this.#consistentIndex}`)
     }
     const changes = this.#firstIndex === 1 ? this.#changes : undefined
-    return { ...identity, term, appliedTerm: this.#appliedTerm, entries: this.#entries, changes }
+    const isUnused = term === 1 && changes?.length === this.#lastIndex
+    const [appliedTerm, entries] = [this.#appliedTerm, this.#entries]
+    return { ...identity, term, appliedTerm, entries, changes, isUnused }
   }
 }

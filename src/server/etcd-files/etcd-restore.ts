@@ -44,6 +44,8 @@ export interface RestoreOptions {
   readonly dataDirectory: string
   /** The log's location, if it is outside the data directory. */
   readonly walDirectory?: string | undefined
+  /** Accepts a data directory that holds unrelated files. */
+  readonly allowsOtherFiles?: boolean
   readonly identity: RestoredIdentity
   readonly skipHashCheck: boolean
   /** Raises the revision by this much and compacts everything before it. 0 does neither. */
@@ -95,7 +97,7 @@ export async function restoreHistory(
   const { file, dataDirectory, walDirectory, bumpRevision } = options
   try {
     const history = new HistoryCheck()
-    const place = { logger, logDisk: walDirectory }
+    const place = { logger, logDisk: walDirectory, allowsOtherFiles: options.allowsOtherFiles }
     let result: Restored | undefined
     const failure = await buildDataDirectory(dataDirectory, place, async (add) => {
       const found = await read((records, compactedRevision) => {
@@ -144,7 +146,7 @@ function asStandby(checkpoint: Checkpoint, source: string | undefined): Checkpoi
 }
 
 /** Returns the checkpoint after entries 1 to n, which add the founders. */
-function newCheckpoint(
+export function newCheckpoint(
   { leases, consistentIndex: _index, ...state }: EtcdState,
   { clusterId, memberId, members }: RestoredIdentity,
 ): Checkpoint {

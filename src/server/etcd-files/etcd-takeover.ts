@@ -7,10 +7,12 @@
  *
  * The whole log is used, not only entries known to be committed: a single voter commits whatever it
  * has written, and responds to clients before it records the commit index.
+ *
+ * A member of a larger cluster is taken over only if etcd has not run on it since it was restored.
+ * All members then have the same data, as after `quorate restore`.
  */
 
-import { existsSync, readFileSync } from 'node:fs'
-import { writeFile } from 'node:fs/promises'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { AuthStore } from '../../auth/auth-store.ts'
 import type { Logger } from '../../base/ports.ts'
@@ -28,13 +30,14 @@ import {
   initialCheckpoint,
 } from '../apply/checkpoint.ts'
 import type { Member } from '../apply/membership.ts'
-import { TAKEN_OVER_FILE } from './data-place.ts'
 import { convertEntry } from './etcd-entries.ts'
 import { lockOf } from './etcd-lock.ts'
 import { readEtcdLog, type EtcdLog } from './etcd-member.ts'
 import { membersOf } from './etcd-membership.ts'
+import { newCheckpoint } from './etcd-restore.ts'
 import { consistentIndexOf, EtcdStateError, readEtcdState, type EtcdState } from './etcd-state.ts'
 import { SnapshotFile } from './snapshot-file.ts'
+import { databaseIn, markTakeover } from './takeover-mark.ts'
 
 /** The number of entries per append. */
 const BLOCK_ENTRIES = 1000
@@ -44,20 +47,6 @@ const NO_FLOCK =
 const STALE_MEMBERS =
   '. If it really has one member, its database is stale, as etcd 3.5.1 to 3.5.25 may leave it: ' +
   'start etcd 3.5.26 or newer on it once'
-
-/** Whether the etcd in `root` has run again since `target` was made from it. */
-export function hasRunSince(root: string, target: string): boolean {
-  let file: SnapshotFile | undefined
-  try {
-    file = new SnapshotFile(databaseIn(root))
-    const known = readFileSync(join(target, 'member', TAKEN_OVER_FILE), 'utf8')
-    return known !== markOf(new DatabaseReader(file))
-  } catch {
-    return false // etcd cannot have run on an unreadable database.
-  } finally {
-    file?.close()
-  }
-}
 
 /**
  * `root` is etcd's data directory and `target` the new one. `logDisk` is --wal-dir: etcd's log may
@@ -69,20 +58,24 @@ export async function takeOverEtcd(
   logger: Logger,
   logDisk?: string,
 ): Promise<StorageFailure | undefined> {
-  const path = databaseIn(root)
+  const source = join(root, 'member')
+  const path = databaseIn(source)
   let file: SnapshotFile | undefined
   try {
     refuseRunning(path, logger)
     file = new SnapshotFile(path)
     const consistentIndex = consistentIndexOf(new DatabaseReader(file))
     const log = readEtcdLog(logFolder(root, logDisk), consistentIndex)
-    const member = onlyMember(membersOf(new DatabaseReader(file), log), log)
+    const members = membersOf(new DatabaseReader(file), log)
+    const member = members.length > 1 && log.isUnused ? undefined : onlyMember(members, log)
     const database = new DatabaseReader(file)
-    return await buildDataDirectory(target, { logger, logDisk }, async (add) => {
+    return await buildDataDirectory(target, { logger, logDisk, home: root }, async (add) => {
       const state = await readEtcdState(database, add)
       return async (storage) => {
-        await writeFile(join(storage.folder, TAKEN_OVER_FILE), markOf(database), { mode: 0o600 })
-        const found = await fill(storage, state, log, member)
+        await markTakeover(storage.folder, source)
+        const found = await (member === undefined
+          ? fillRestored(storage, state, log, members)
+          : fill(storage, state, log, member))
         logger.info('took over the data directory of an etcd server', { path: root, ...found })
       }
     })
@@ -97,18 +90,6 @@ export async function takeOverEtcd(
 function logFolder(root: string, logDisk: string | undefined): string {
   const usual = join(root, 'member', 'wal')
   return logDisk === undefined || existsSync(usual) ? usual : logDisk
-}
-
-function databaseIn(root: string): string {
-  return join(root, 'member', 'snap', 'db')
-}
-
-/**
- * Identifies the last transaction of etcd's database, for TAKEN_OVER_FILE. Every start of etcd adds
- * transactions, so this shows whether etcd has run since. It survives copying the directory.
- */
-function markOf({ meta }: DatabaseReader): string {
-  return `etcd's transaction ${meta.transaction}\n`
 }
 
 function refuseRunning(path: string, logger: Logger): void {
@@ -130,6 +111,17 @@ function onlyMember(members: readonly Member[], { memberId, changes }: EtcdLog):
   }
   if (member?.id === memberId && !member.isLearner) return member
   throw new EtcdStateError(`member ${memberId} has no vote in its cluster`)
+}
+
+async function fillRestored(
+  storage: NewStorage,
+  state: EtcdState,
+  { clusterId, memberId }: EtcdLog,
+  members: readonly Member[],
+): Promise<Readonly<Record<string, unknown>>> {
+  const checkpoint = newCheckpoint(state, { clusterId, memberId, members })
+  await storage.state.saveCheckpoint(encodeCheckpoint(checkpoint))
+  return { 'cluster-id': clusterId, 'local-member-id': memberId, revision: state.revision }
 }
 
 async function fill(

@@ -97,7 +97,7 @@ function newLevel(directory: string, options: LevelOptions): LevelDatabase {
 }
 
 /** Whether a process holds LevelDB's lock, according to the kernel. Works only on Linux. */
-async function isLocked(directory: string): Promise<boolean> {
+export async function isLocked(directory: string): Promise<boolean> {
   try {
     const { ino } = await stat(join(directory, 'LOCK'))
     const locks = await readFile('/proc/locks', 'utf8')

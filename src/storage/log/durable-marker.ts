@@ -15,6 +15,8 @@ import { crc32 } from 'node:zlib'
 import type { Files, OverwritableFile } from '../files.ts'
 import { readUint64, writeUint64 } from '../uint64.ts'
 
+export const MARKER_NAME = 'durable-mark'
+
 const MAGIC = 0x5144_4d31
 const BYTES = 28
 const CHECKED_FROM = 8

@@ -18,7 +18,7 @@ import { join } from 'node:path'
 import { assert } from '../../base/assert.ts'
 import type { Logger } from '../../base/ports.ts'
 import type { Entry } from '../../raft/types.ts'
-import { DurableMarker, readMarker } from './durable-marker.ts'
+import { DurableMarker, MARKER_NAME, readMarker } from './durable-marker.ts'
 import { FailStop } from '../fail-stop.ts'
 import { REAL_FILES } from '../files.ts'
 import type { Files } from '../files.ts'
@@ -36,7 +36,6 @@ export type OpenedRaftLog =
   | StorageFailure
 
 const ANCHOR_KEY = Buffer.from([0])
-const MARKER_NAME = 'durable-mark'
 
 /** This database holds only the anchor. */
 const LEVEL_OPTIONS = {

@@ -23,7 +23,15 @@ function membersAfter(...entries: WalEntry[]): string[] {
       yield [{ key: Buffer.from('a'), value: json({ peerURLs: ['a'], clientURLs: null }) }]
     },
   }
-  const log = { memberId: A, clusterId: '1', term: 2, appliedTerm: 2, entries, changes: undefined }
+  const log = {
+    memberId: A,
+    clusterId: '1',
+    term: 2,
+    appliedTerm: 2,
+    entries,
+    changes: undefined,
+    isUnused: false,
+  }
   return membersOf(database, log).map(
     ({ peerUrls, isLearner }) => `${peerUrls.join()}${isLearner ? ' learner' : ''}`,
   )

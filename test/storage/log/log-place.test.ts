@@ -70,7 +70,7 @@ describe('a log on another disk', () => {
     await openDataDirectory(data, logger, disk)
     const place = await readlink(join(data, 'member', 'log'))
     await rename(disk, `${disk}.away`)
-    const message = `the log of data directory ${data} is not in ${place}: is that disk mounted?`
+    const message = `the log of data directory ${data} is not in ${place}: is that disk mounted? If ${basename(place)} has moved, pass the folder that holds it as --wal-dir`
     for (const again of [disk, undefined]) {
       const opened = await openDataDirectory(data, logger, again)
       expect(opened).toEqual({ ok: false, error: 'unwritable', message })

@@ -156,13 +156,21 @@ describe('the data directory', () => {
     expect((await readdir(join(root, 'member'))).sort()).toEqual([
       'format',
       'log',
+      'snap',
       'state.old',
       'state.staged',
+      'wal',
     ])
     const opened = await mustOpenState(state)
     expect(await found(opened.store, opened.checkpoint)).toBe('new')
     await opened.store.close()
-    expect((await readdir(join(root, 'member'))).sort()).toEqual(['format', 'log', 'state'])
+    expect((await readdir(join(root, 'member'))).sort()).toEqual([
+      'format',
+      'log',
+      'snap',
+      'state',
+      'wal',
+    ])
   })
 })
 
