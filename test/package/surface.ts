@@ -40,7 +40,6 @@ const UNKNOWN_VARIABLE = 'ETCD_NO_SUCH_SETTING'
  */
 export async function surfaceOf(installed: Installation, wanted: Surface): Promise<Surface> {
   const paths = wanted.paths.filter((path) => resolves(installed, path))
-  const commands = Object.keys(wanted.commands).map((name) => [name, optionsOf(installed, name)])
   return {
     paths,
     exports: ['quorate', 'quorate/vitest']
@@ -49,7 +48,7 @@ export async function surfaceOf(installed: Installation, wanted: Surface): Promi
     types: typesOf(installed),
     scripts: Object.keys(installed.manifest.scripts).filter((name) => !isHook(name)),
     flags: acceptedFlags(installed, wanted.flags),
-    commands: Object.fromEntries(commands) as Surface['commands'],
+    commands: optionsOf(installed, Object.keys(wanted.commands)),
     ...(await servedBy(installed, wanted)),
   }
 }
@@ -59,12 +58,15 @@ export function optionsIn(help: string): string[] {
   return [...new Set(help.match(/(?<=^ {2}|^ {2}-\w, )--?[a-z][\w-]*|\bETCD(CTL)?_\w+/gm))]
 }
 
-function optionsOf(installed: Installation, command: string): string[] {
-  const help = installed.node(installed.program, ...command.split(' '), '--help')
-  const shared = help.includes('quorate options')
-    ? installed.node(installed.program, 'options')
-    : ''
-  return optionsIn(help + shared)
+function optionsOf(installed: Installation, commands: readonly string[]): Surface['commands'] {
+  let shared: string | undefined
+  const entries = commands.map((command): [string, string[]] => {
+    const help = installed.node(installed.program, ...command.split(' '), '--help')
+    if (!help.includes('quorate options')) return [command, optionsIn(help)]
+    shared ??= installed.node(installed.program, 'options')
+    return [command, optionsIn(help + shared)]
+  })
+  return Object.fromEntries(entries)
 }
 
 /** npm runs these by itself, so they are not for users. */

@@ -8,12 +8,11 @@ import { environmentNameOf } from '../../src/config/flags.ts'
 import { UNSUPPORTED_FLAGS } from '../../src/config/unsupported-flags.ts'
 import { GATEWAY_PATHS } from '../../src/gateway/gateway-paths.ts'
 import { LIVEZ_CHECKS, READYZ_CHECKS } from '../../src/gateway/health.ts'
+import { releaseFolder } from '../fixtures/data.ts'
+import { IS_RECORDING, RELEASE_PROGRAM, RELEASE_VERSION } from '../fixtures/release-program.ts'
 import { loadMethods } from '../support/grpc-client.ts'
-import { Installation, ROOT } from './installation.ts'
+import { Installation } from './installation.ts'
 import { optionsIn, surfaceOf, type Surface } from './surface.ts'
-
-const release = process.env['QUORATE_TEST_RELEASE'] ?? ''
-const isWriting = process.env['QUORATE_TEST_WRITE_FIXTURES'] === '1'
 
 const ENTRIES = ['', '/vitest', '/package', '/package.json']
 const PROGRAM = ['/dist/server', '/dist/server/index', '/dist/server/index.js']
@@ -24,12 +23,12 @@ const PAGES = [
   ...READYZ_CHECKS.map((check) => `/readyz/${check}`),
 ]
 
-test.skipIf(release === '' || !isWriting)('records the surface of the release', async (context) => {
-  const installed = new Installation(join(release, '../../..'))
+test.skipIf(!IS_RECORDING)('records the surface of the release', async (context) => {
+  const installed = new Installation(join(RELEASE_PROGRAM, '../../..'))
   context.onTestFinished(() => installed.remove())
   const surface = await surfaceOf(installed, candidatesFor(installed))
   expect(surface.rpcs).toContain('/etcdserverpb.KV/Put')
-  const folder = join(ROOT, 'test/fixtures', `release-${installed.manifest.version}`)
+  const folder = releaseFolder(RELEASE_VERSION)
   mkdirSync(folder, { recursive: true })
   writeFileSync(join(folder, 'surface.json'), `${JSON.stringify(surface, undefined, 2)}\n`)
 })
