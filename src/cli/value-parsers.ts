@@ -21,13 +21,16 @@ export function parseDuration(text: string): number {
   throw new InvalidArgumentError('It is not a duration, such as 5s.')
 }
 
-/** Like `parseDuration`, but it may start with days: `7d`, `1d12h`. */
+/** Like `parseDuration`, but it may have days and weeks: `7d`, `1d12h`, `2w`. */
 export function parsePeriod(text: string): number {
   return parseDuration(daysAsHours(text))
 }
 
 export function daysAsHours(duration: string): string {
-  return duration.replace(/^(\d+)d/, (_, days: string) => `${Number(days) * 24}h`)
+  return duration.replaceAll(
+    /(?<![\d.])(\d+(?:\.\d+)?)([dw])/g,
+    (_, count: string, unit: string) => `${Number(count) * (unit === 'w' ? 168 : 24)}h`,
+  )
 }
 
 /** Like `parseDuration`, but within the range of a timer. */

@@ -4,6 +4,7 @@ import * as pb from '../codec/historypb.ts'
 import { STATUS } from '../rpc/status.ts'
 import { CallError } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'
+import { localTime } from './local-time.ts'
 
 type Client = Pick<EtcdClient, 'call'>
 
@@ -59,12 +60,6 @@ export function problemWith(found: pb.RevisionAtResponse, timeMs: number): strin
   if (result === AMBIGUOUS) return `a clock was set back around ${time}; use ${choice}`
   const later = knownTimeMs === 0 ? '' : `, or a time from ${known} on`
   return `the revisions around ${time} have no recorded time; use ${choice}${later}`
-}
-
-/** Formats a time in the local zone, such as `2025-03-01 09:41:30`. */
-export function localTime(timeMs: number): string {
-  const shifted = new Date(timeMs - new Date(timeMs).getTimezoneOffset() * 60_000)
-  return shifted.toJSON()?.slice(0, 19).replace('T', ' ') ?? `${timeMs} ms`
 }
 
 async function call(

@@ -19,12 +19,12 @@ beforeAll(async () => {
 })
 afterAll(() => server.stop())
 
-/** Returns both outputs, with times masked. */
+/** Returns both outputs, with times masked and without the line that shows a time flag's meaning. */
 async function run(line: string, stdin: string | Buffer = '', on = server): Promise<string> {
   const words = [...line.split(' '), `--endpoints=${on.endpoints.join()}`]
   const { code, stdout, stderr } = await runInProcess(words, stdin)
   const text = `${String(stdout)}${stderr}${code === 0 ? '' : `exit ${code}`}`
-  return text.replaceAll(TIME, 'YYYY-MM-DD hh:mm:ss')
+  return text.replace(/--\w+ means .*\n/, '').replaceAll(TIME, 'YYYY-MM-DD hh:mm:ss')
 }
 
 /** Returns a time that is later than all earlier writes, and earlier than all later ones. */
@@ -65,7 +65,6 @@ test('get --at and history --since divide the changes at a time', async () => {
   const time = await moment()
   await run('put color green')
   expect(await run(`get color --at ${time}`)).toBe('color\nblue\n')
-  expect(await run('get color --at 1h')).toBe('')
   expect(JSON.parse(await run(`history color --since ${time} -w json`))).toEqual({
     ...{ type: 'PUT', key: btoa('color'), value: btoa('green'), prev_value: btoa('blue') },
     ...{ version: 2, revision: expect.any(Number) as number },
@@ -75,6 +74,21 @@ test('get --at and history --since divide the changes at a time', async () => {
   expect(await run(none)).toBe('no changes found; for a folder, add --prefix\n')
   expect(await run(`${none} --prefix`)).toBe('no changes found\n')
 })
+
+test.each(['get k --at', 'history k --since', 'revert k --dry-run --at'])(
+  '%s shows the instant that it understood, and warns if the cluster was empty then',
+  async (line) => {
+    await run('put k v')
+    const stderrAt = async (time: string): Promise<string> => {
+      const words = [...line.split(' '), time, `--endpoints=${server.endpoints.join()}`]
+      return (await runInProcess(words, '', { TZ: 'Asia/Tokyo' })).stderr
+    }
+    expect(await stderrAt('2025-03-01T00:41Z')).toMatch(
+      /^--\w+ means 2025-03-01 09:41:00 \+09:00 \(\d+d\w* ago\)\nwarning: .* first write/,
+    )
+    expect(await stderrAt(await moment())).not.toContain('warning')
+  },
+)
 
 test.each([
   ['get k --at 2999-01-01', '', /is in the future.*\nexit 1$/],

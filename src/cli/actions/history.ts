@@ -3,13 +3,15 @@
 import { isUtf8 } from 'node:buffer'
 import { once } from 'node:events'
 import { keyToBytes } from '../../base/key.ts'
-import { changePages, localTime, problemWith, revisionsAround } from '../../client/history.ts'
+import { changePages, problemWith, revisionsAround } from '../../client/history.ts'
+import { localTime } from '../../client/local-time.ts'
 import * as pb from '../../codec/historypb.ts'
 import type { Invocation } from '../command-spec.ts'
 import { leaseText, quote } from '../formats/go-text.ts'
 import { jsonText } from '../formats/json.ts'
 import { print, sizeText, warn } from '../output.ts'
 import { textOfKey } from '../raw-text.ts'
+import { showTime, warnIfBeforeFirstWrite } from '../time-argument.ts'
 import { rangeOf, type RangeArgs, type RangeFlags } from './request.ts'
 
 interface HistoryFlags extends RangeFlags {
@@ -59,13 +61,13 @@ export async function history(invocation: HistoryInvocation): Promise<void> {
 /** Returns the last revision that is certainly older than `--since`, and warns if it is a guess. */
 async function startOf({ flags: { since }, client }: HistoryInvocation): Promise<number> {
   if (since === undefined) return 0
+  showTime('--since', since)
   const found = await revisionsAround(client, since - 1)
   const { result, earliestRevision, latestRevision } = found
   if (result === FUTURE) throw new Error(problemWith(found, since))
-  if (result === COMPACTED) warn(problemWith(found, since))
-  else if (result !== FOUND) {
-    warn(`changes up to revision ${latestRevision} may be older than ${localTime(since)}`)
-  }
+  if (result === FOUND) warnIfBeforeFirstWrite(latestRevision)
+  else if (result === COMPACTED) warn(problemWith(found, since))
+  else warn(`changes up to revision ${latestRevision} may be older than ${localTime(since)}`)
   return earliestRevision
 }
 

@@ -7,6 +7,7 @@ import type { Invocation, OutputFlags } from '../command-spec.ts'
 import { printResponse } from '../formats/report.ts'
 import { print, type Line } from '../output.ts'
 import { bytesOfText, keyOfText } from '../raw-text.ts'
+import { showTime, warnIfBeforeFirstWrite } from '../time-argument.ts'
 import { UsageError } from '../usage-error.ts'
 import { callAndPrint, rangeOf, type RangeArgs, type RangeFlags } from './request.ts'
 
@@ -72,10 +73,12 @@ export async function get(invocation: Invocation<RangeArgs, GetFlags>): Promise<
   if (at !== undefined && flags.rev !== undefined) {
     throw new UsageError('--at and --rev cannot be used together')
   }
+  if (at !== undefined) showTime('--at', at)
   const revision =
     at === undefined
       ? range.revision
       : await (await import('../../client/history.ts')).revisionAt(client, at)
+  if (at !== undefined) warnIfBeforeFirstWrite(revision ?? 0)
   const request = pb.encodeRangeRequest({ ...range, revision })
   const response = flags.stream
     ? await readStream(invocation, request)

@@ -9,6 +9,7 @@ import { decodeKeyValue } from '../../codec/mvccpb.ts'
 import { visible } from '../../config/texts.ts'
 import { warn } from '../output.ts'
 import { Progress } from '../progress.ts'
+import { showTime, warnIfBeforeFirstWrite } from '../time-argument.ts'
 import { UsageError } from '../usage-error.ts'
 
 export interface PastFlags {
@@ -39,10 +40,22 @@ export async function pastOf(
   if (rev !== undefined && at !== undefined) {
     throw new UsageError('--rev and --at cannot be used together')
   }
-  if (from !== undefined) return pastInBackup(from, range, flags)
-  if ((flags.clusterId ?? flags.s3Endpoint) !== undefined) {
+  if (from === undefined && (flags.clusterId ?? flags.s3Endpoint) !== undefined) {
     throw new UsageError('--cluster-id and --s3-endpoint need --from')
   }
+  if (at !== undefined) showTime('--at', at)
+  const past = await (from === undefined
+    ? pastInHistory(client, range, flags)
+    : pastInBackup(from, range, flags))
+  if (at !== undefined) warnIfBeforeFirstWrite(past.revision)
+  return past
+}
+
+async function pastInHistory(
+  client: EtcdClient,
+  range: WireRange,
+  { rev, at }: PastFlags,
+): Promise<Past> {
   const revision = at === undefined ? rev : await revisionAt(client, at)
   if (revision === undefined) throw new UsageError('say how far to go back, with --rev or --at')
   const { count } = await new RemoteKeys(client).range({ ...range, revision, countOnly: true })
