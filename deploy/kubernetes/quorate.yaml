@@ -78,7 +78,7 @@ spec:
                   matchLabels: { app: quorate }
       containers:
         - name: quorate
-          image: quorate:0.2.0
+          image: quorate:0.4.0
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -79,7 +79,9 @@ function reading(text: string, nowMs: number): number | undefined {
   if (zone === undefined) return undefined
   const today = Math.floor((nowMs + zone(nowMs)) / DAY_MS) * DAY_MS
   if (day === undefined) {
-    const times = [0, 1, 2].flatMap((back) => momentsOf(today - back * DAY_MS + sinceMidnight, zone))
+    const times = [0, 1, 2].flatMap((back) =>
+      momentsOf(today - back * DAY_MS + sinceMidnight, zone),
+    )
     return Math.max(...times.filter((timeMs) => timeMs <= nowMs))
   }
   const midnight = day === 'today' ? today : day === 'yesterday' ? today - DAY_MS : dateMs(day)
@@ -109,7 +111,8 @@ function clockMs(text: string, mayBeBasic: boolean): number | undefined {
 }
 
 function zoneOf(text: string | undefined): TimeZone | undefined {
-  if (text === undefined) return localZone() ?? askForZone('TZ or /etc/localtime names no known zone')
+  if (text === undefined)
+    return localZone() ?? askForZone('TZ or /etc/localtime names no known zone')
   if (text.includes('/')) return namedZone(text)
   if (!/^[+-]/.test(text)) return () => 0
   const size = clockMs(text.slice(1).replace(':', '').padEnd(4, '0'), true)

@@ -98,7 +98,8 @@ function zoneOfRule(text: string): TimeZone | undefined {
     const from = dayMs(start, year) + durationMs(startTime) - standard
     const until = dayMs(end, year) + durationMs(endTime) - summer
     // South of the equator, summer spans the turn of the year.
-    const isSummer = from < until ? from <= timeMs && timeMs < until : timeMs < until || from <= timeMs
+    const isSummer =
+      from < until ? from <= timeMs && timeMs < until : timeMs < until || from <= timeMs
     return isSummer ? summer : standard
   }
 }
@@ -109,7 +110,8 @@ function dayMs(day: string, year: number): number {
   if (/^\d/.test(day)) return Date.UTC(year, 0, first + 1)
   if (/^j/i.test(day)) return first < 60 ? Date.UTC(year, 0, first) : Date.UTC(year, 2, first - 59)
   const month = new Date(Date.UTC(year, first - 1))
-  const found = month.getTime() + (((weekday - month.getUTCDay() + 7) % 7) + 7 * (week - 1)) * DAY_MS
+  const found =
+    month.getTime() + (((weekday - month.getUTCDay() + 7) % 7) + 7 * (week - 1)) * DAY_MS
   return found < Date.UTC(year, first) ? found : found - 7 * DAY_MS
 }
 

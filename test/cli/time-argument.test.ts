@@ -90,7 +90,10 @@ describe("the system's zone", () => {
   it('is needed only for a local time', () => {
     vi.stubEnv('TZ', 'Mars/Olympus')
     expect(() => parsed('9:41')).toThrow('TZ or /etc/localtime names no known zone; add a zone')
-    expect([parsed('9:41Z'), parsed('1h')]).toEqual(['2025-07-01T09:41:00Z', '2025-07-01T09:00:00Z'])
+    expect([parsed('9:41Z'), parsed('1h')]).toEqual([
+      '2025-07-01T09:41:00Z',
+      '2025-07-01T09:00:00Z',
+    ])
   })
 
   it.each([
