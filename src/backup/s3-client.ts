@@ -1,12 +1,13 @@
 /** Configures the AWS SDK from the `AWS_*` variables and the profile, as the AWS CLI would. */
 
+import { createHash } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { Agent } from 'node:https'
-import { S3Client } from '@aws-sdk/client-s3'
+import { S3Client, type S3ServiceException } from '@aws-sdk/client-s3'
 import { loadConfig } from '@smithy/core/config'
 import { reasonOf } from '../base/reason.ts'
+import { UsageError } from '../base/usage-error.ts'
 import { parseBoolean } from '../config/texts.ts'
-import { UsageError } from '../cli/usage-error.ts'
 
 export interface S3Options {
   readonly endpoint?: string | undefined
@@ -36,10 +37,9 @@ export async function connectS3(options: S3Options): Promise<S3Connection> {
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
   const endpoint = options.endpoint || (await configuredEndpoint())
   const server = endpoint === undefined ? 'Amazon S3' : originOf(endpoint)
-  const region = await setting(['AWS_REGION', 'AWS_DEFAULT_REGION'], (found) => found['region'])
+  let region = await setting(['AWS_REGION', 'AWS_DEFAULT_REGION'], (found) => found['region'])
   const client = new S3Client({
-    region: region ?? DEFAULT_REGION,
-    followRegionRedirects: true,
+    region: async () => region ?? DEFAULT_REGION,
     requestHandler: {
       connectionTimeout: CONNECT_TIMEOUT_MS,
       socketTimeout: options.silenceMs ?? SILENCE_MS,
@@ -48,13 +48,45 @@ export async function connectS3(options: S3Options): Promise<S3Connection> {
     ...(endpoint !== undefined && {
       endpoint,
       forcePathStyle: parseBoolean(process.env['AWS_S3_FORCE_PATH_STYLE'] ?? '') ?? true,
-      // Many other servers reject Amazon's checksum headers. The signature covers the body anyway.
+      // Many other servers reject Amazon's checksum headers.
       ...(!process.env['AWS_REQUEST_CHECKSUM_CALCULATION'] && {
         requestChecksumCalculation: 'WHEN_REQUIRED',
       }),
+      ...(!process.env['AWS_RESPONSE_CHECKSUM_VALIDATION'] && {
+        responseChecksumValidation: 'WHEN_REQUIRED',
+      }),
     }),
   })
+  followRedirects(client, (found) => (region = found))
+  if (endpoint !== undefined) sendDigests(client)
   return { client, server }
+}
+
+/** The SDK can follow a redirect too, but forgets it, and would send every request twice. */
+function followRedirects(client: S3Client, moveTo: (region: string) => void): void {
+  client.middlewareStack.add(
+    (next) => (request) =>
+      next(request).catch((error: Partial<S3ServiceException>) => {
+        const region = error.$response?.headers['x-amz-bucket-region']
+        if (!region || ![301, 400].includes(error.$response?.statusCode ?? 0)) throw error
+        moveTo(region)
+        return next(request)
+      }),
+    { step: 'initialize' },
+  )
+}
+
+/** A bucket with Object Lock demands a checksum of each upload, and all servers know this one. */
+function sendDigests(client: S3Client): void {
+  client.middlewareStack.add(
+    (next) => (request) => {
+      const { input } = request
+      if (!('Body' in input && input.Body instanceof Uint8Array)) return next(request)
+      const ContentMD5 = createHash('md5').update(input.Body).digest('base64')
+      return next({ ...request, input: { ...input, ContentMD5 } })
+    },
+    { step: 'initialize' },
+  )
 }
 
 /** Returns the first of `variables` that is not empty, or else the profile's value. */

@@ -14,7 +14,7 @@ import {
 } from '@aws-sdk/client-s3'
 import { Upload } from '@aws-sdk/lib-storage'
 import { FreeSpaceCheck } from '../storage/free-space.ts'
-import { UsageError } from '../cli/usage-error.ts'
+import { UsageError } from '../base/usage-error.ts'
 import type { BackupStore, FileUser, StoredFile } from './backup-store.ts'
 import { connectS3, type S3Connection, type S3Options } from './s3-client.ts'
 import { isMissingFile, isUnavailable, NotS3Error, s3Failure } from './s3-errors.ts'

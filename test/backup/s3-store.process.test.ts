@@ -1,5 +1,6 @@
 /** The S3 store against scripted servers on loopback: its settings, and faults on the way. */
 
+import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
@@ -214,6 +215,49 @@ describe('an S3 store', () => {
     await write()
     expect(bodies).toEqual([TEXT, TEXT, TEXT])
     await expect(write()).rejects.toThrow(/responded with InternalError: no$/)
+  })
+
+  test('sends the digest that Object Lock demands, with a file and with each part', async () => {
+    const { bodies } = await serve((response, { method, headers }, count) => {
+      if (method === 'POST') {
+        return response.end('<Result><UploadId>u1</UploadId><ETag>e</ETag></Result>')
+      }
+      const digest = createHash('md5').update(bodies[count - 1] ?? '')
+      const isRight = headers['content-md5'] === digest.digest('base64')
+      return isRight ? accept(response) : refuse(response, 400, 'InvalidRequest')
+    })
+    const store = await openBackupStore(LOCATION)
+    await store.write('small', TEXT)
+    await store.write('empty', new Uint8Array(0))
+    await store.store('large', await newFile('x'.repeat(6 * 1024 * 1024)))
+    expect(bodies).toHaveLength(6)
+  })
+
+  test('asks another server for checksums only if the variable says so', async () => {
+    const { requests } = await serve((response) => response.end(TEXT))
+    await (await openBackupStore(LOCATION)).read('f')
+    vi.stubEnv('AWS_RESPONSE_CHECKSUM_VALIDATION', 'when_supported')
+    await (await openBackupStore(LOCATION)).read('f')
+    const modes = requests.map(({ headers }) => headers['x-amz-checksum-mode'])
+    expect(modes).toEqual([undefined, 'ENABLED'])
+  })
+
+  test("follows a redirect to the bucket's region, and stays there", async () => {
+    let home = 'eu-west-3'
+    const regionOf = ({ headers }: IncomingMessage) => headers.authorization?.split('/')[2]
+    const { requests } = await serve((response, request) => {
+      if (regionOf(request) === home) return accept(response)
+      return refuse(
+        response.setHeader('x-amz-bucket-region', 'eu-west-3'),
+        301,
+        'PermanentRedirect',
+      )
+    })
+    const store = await openBackupStore(LOCATION)
+    for (const name of ['a', 'b', 'c']) await store.write(name, TEXT)
+    expect(requests.map(regionOf)).toEqual(['us-east-1', home, home, home])
+    home = 'nowhere'
+    await expect(store.write('d', TEXT)).rejects.toThrow('the bucket is in another region')
   })
 
   test('aborts an upload when a part is refused', async () => {
