@@ -14,6 +14,7 @@ import { DatabaseWriter } from '../src/bbolt/database-writer.ts'
 import { pointFile, randomId } from '../src/backup/chain/chain-names.ts'
 import { LogWriter } from '../src/backup/continuous/log-writer.ts'
 import { FolderStore } from '../src/backup/folder-store.ts'
+import { SYSTEM_CLOCK } from '../src/backup/system-clock.ts'
 import { decodeRangeResponse, encodeRangeRequest, KVService } from '../src/codec/etcdserverpb.ts'
 import { encodeFields } from '../src/mvcc/kv.ts'
 import { encodeRevisionParts, REVISION_BYTES } from '../src/mvcc/revision.ts'
@@ -140,7 +141,11 @@ async function generateBackup(folder: string, { keys, valueBytes }: Options): Pr
   })
   const onWrite = (error: unknown): void => assert(error === undefined, 'the log is written')
   const { signal } = new AbortController()
-  const log = new LogWriter({ store, chain, writer: randomId(), signal, onWrite }, at, '')
+  const log = new LogWriter(
+    { store, clock: SYSTEM_CLOCK, pollMs: 1000, chain, writer: randomId(), signal, onWrite },
+    at,
+    '',
+  )
   for (let n = 0; n < keys; n++) {
     const revision = at.revision + 1 + n
     const change = { key: keyOf(n), isDeletion: false, lease: 0n, record: recordOf(n, revision, 2) }

@@ -9,7 +9,12 @@
 
 import type { BackupStore, FileUser } from './backup-store.ts'
 import { keptTimes, type Retention } from './retention.ts'
-import { isSnapshotOf, type SourceCluster } from './source-cluster.ts'
+import { isSnapshotOf } from './snapshot-members.ts'
+
+export interface SourceCluster {
+  readonly id: string
+  readonly memberIds: readonly string[]
+}
 
 export interface Backup {
   readonly name: string
@@ -79,7 +84,7 @@ export class BackupFolder {
   async #belongsTo(cluster: SourceCluster, name: string, parts: NameParts): Promise<boolean> {
     if (parts.clusterId !== undefined) return parts.clusterId === cluster.id
     return this.#store
-      .withFile(name, async (path) => isSnapshotOf(path, cluster))
+      .withFile(name, async (path) => isSnapshotOf(path, cluster.memberIds))
       .catch(() => false)
   }
 }

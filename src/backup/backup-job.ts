@@ -6,23 +6,21 @@
  * A failure at any step leaves the existing backups in place.
  */
 
+import { sizeText } from '../base/amounts.ts'
+import { NO_PROGRESS, readingProgress, type ProgressPort } from '../base/progress.ts'
 import { reasonOf } from '../base/reason.ts'
-import { checkSnapshot, type CheckedSnapshot } from '../server/etcd-files/snapshot-check.ts'
-import { delay } from '../server/turn.ts'
-import { EtcdClient, type ClientOptions } from '../client/etcd-client.ts'
-import { sizeText } from '../cli/output.ts'
-import { Progress } from '../cli/progress.ts'
-import type { BackupFolder } from './backup-folder.ts'
-import type { BackupMetrics } from './backup-metrics.ts'
+import { checkSnapshot } from '../server/etcd-files/snapshot-check.ts'
+import { BackupFolder, type SourceCluster } from './backup-folder.ts'
+import type { BackupStore } from './backup-store.ts'
+import type { BackupClock, BackupSource, BackupStatus, SavedSnapshot } from './ports.ts'
 import type { Retention } from './retention.ts'
-import { downloadSnapshot } from './snapshot-download.ts'
-import { findSource, type SourceCluster } from './source-cluster.ts'
 
 export interface BackupJobParts {
-  readonly client: ClientOptions
-  readonly folder: BackupFolder
+  readonly source: BackupSource
+  readonly store: BackupStore
+  readonly clock: BackupClock
   readonly retention: Retention
-  readonly metrics: BackupMetrics
+  readonly progress?: ProgressPort
   /** Prints a message for the operator. */
   readonly report: (text: string) => void
 }
@@ -34,44 +32,53 @@ const LONGEST_WAIT_MS = 60_000
 
 export class BackupJob {
   readonly #parts: BackupJobParts
+  #everyMs = 0
+  #snapshot: SavedSnapshot | undefined
+  #failures = 0
 
   constructor(parts: BackupJobParts) {
     this.#parts = parts
   }
 
+  get status(): BackupStatus {
+    return { everyMs: this.#everyMs, snapshot: this.#snapshot, failures: this.#failures }
+  }
+
   /** Makes one backup. Rejects if it could not be saved. */
   async run(): Promise<void> {
-    const { folder, retention, metrics, report } = this.#parts
-    const timeMs = Date.now()
-    const client = new EtcdClient(this.#parts.client)
+    const { source, store, clock, retention, report, progress = NO_PROGRESS } = this.#parts
+    const folder = new BackupFolder(store)
+    const timeMs = clock.wallMs()
     let cluster: SourceCluster
     try {
-      cluster = await findSource(client)
-      const { path, ...checked } = await folder.add(cluster, timeMs, (to) =>
-        saveChecked(client, to),
-      )
-      metrics.countSuccess({ ...checked, timeMs })
+      cluster = await this.#findSource()
+      const { path, ...checked } = await folder.add(cluster, timeMs, async (to) => {
+        await source.saveSnapshot(to)
+        return progress.during((shown) => checkSnapshot(to, readingProgress(shown, 'verifying')))
+      })
+      this.#snapshot = { ...checked, timeMs }
       report(`saved ${path}: revision ${checked.revision}, ${sizeText(checked.bytes)}`)
     } catch (error) {
-      metrics.countFailure()
+      this.#failures++
       throw error
-    } finally {
-      await client.close()
     }
     for (const path of await folder.prune(cluster, retention, timeMs)) report(`removed ${path}`)
   }
 
   /** Makes a backup every `everyMs`, counting from the newest one that is not in the future. */
   async repeat(everyMs: number): Promise<never> {
-    const { folder, metrics, report } = this.#parts
-    const nowMs = Date.now()
+    const { store, clock, report } = this.#parts
+    this.#everyMs = everyMs
+    const nowMs = clock.wallMs()
     // The next backup reports why the folder cannot be read.
-    const backups = await folder.list(await this.#findSource()).catch(() => [])
+    const backups = await new BackupFolder(store)
+      .list(await this.#findSource().catch(() => undefined))
+      .catch(() => [])
     const newest = backups.find(({ timeMs }) => timeMs <= nowMs)?.timeMs ?? 0
-    metrics.foundBackup(newest)
+    this.#snapshot = { timeMs: newest, revision: 0, bytes: 0 }
     for (let dueMs = newest + everyMs; ;) {
-      await waitUntil(dueMs, everyMs)
-      const startMs = Date.now()
+      await waitUntil(clock, dueMs, everyMs)
+      const startMs = clock.wallMs()
       try {
         await this.run()
         dueMs = startMs + everyMs
@@ -82,31 +89,17 @@ export class BackupJob {
     }
   }
 
-  /** Returns undefined if the cluster does not respond; the next backup reports why. */
-  async #findSource(): Promise<SourceCluster | undefined> {
-    const client = new EtcdClient(this.#parts.client)
-    try {
-      return await findSource(client)
-    } catch {
-      return undefined
-    } finally {
-      await client.close()
-    }
+  async #findSource(): Promise<SourceCluster> {
+    const { source } = this.#parts
+    return { id: (await source.position()).clusterId, memberIds: await source.memberIds() }
   }
 }
 
-function saveChecked(client: EtcdClient, path: string): Promise<CheckedSnapshot> {
-  return new Progress().during(async (progress) => {
-    await downloadSnapshot(client, path, progress)
-    return checkSnapshot(path, progress.reading('verifying'))
-  })
-}
-
 /** Returns early if `timeMs` is more than `longestMs` away, which means the clock was set back. */
-async function waitUntil(timeMs: number, longestMs: number): Promise<void> {
+async function waitUntil(clock: BackupClock, timeMs: number, longestMs: number): Promise<void> {
   for (;;) {
-    const leftMs = timeMs - Date.now()
+    const leftMs = timeMs - clock.wallMs()
     if (leftMs <= 0 || leftMs > longestMs) return
-    await delay(Math.min(leftMs, LONGEST_WAIT_MS))
+    await clock.sleep(Math.min(leftMs, LONGEST_WAIT_MS))
   }
 }

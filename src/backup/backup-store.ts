@@ -3,7 +3,7 @@
  * is never changed in place.
  */
 
-import { UsageError } from '../cli/usage-error.ts'
+import { UsageError } from '../base/usage-error.ts'
 import { FolderStore } from './folder-store.ts'
 
 export interface StoredFile {
@@ -33,8 +33,8 @@ export interface BackupStore {
   store(name: string, scratchPath: string): Promise<void>
   /** Lends `use` a local path of a large file, for reading. A missing file rejects like `read`. */
   withFile<Result>(name: string, use: FileUser<Result>): Promise<Result>
-  /** Removes a file, if it exists. */
-  remove(name: string): Promise<void>
+  /** Removes a file, if it exists. Resolves with false if the place forbids removals. */
+  remove(name: string): Promise<boolean>
   /** Removes the remains of writes that were interrupted long ago, for the names that `isOwn` accepts. */
   removeAbandoned(isOwn: (name: string) => boolean): Promise<void>
 }

@@ -70,8 +70,9 @@ export class FolderStore implements BackupStore {
     return use(path)
   }
 
-  remove(name: string): Promise<void> {
-    return rm(this.locationOf(name), { force: true })
+  async remove(name: string): Promise<boolean> {
+    await rm(this.locationOf(name), { force: true })
+    return true
   }
 
   async removeAbandoned(isOwn: (name: string) => boolean): Promise<void> {

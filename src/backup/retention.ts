@@ -11,6 +11,9 @@ export interface Retention {
 
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
+
+export const DEFAULT_RETENTION = { hourly: 24, daily: 7, weekly: 4, revisionsMs: DAY_MS }
+
 /** January 1, 1970 was a Thursday, and weeks begin on Monday. */
 const DAYS_BEFORE_THURSDAY = 3
 

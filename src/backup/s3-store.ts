@@ -110,12 +110,13 @@ export class S3Store implements BackupStore {
     })
   }
 
-  async remove(name: string): Promise<void> {
+  async remove(name: string): Promise<boolean> {
     try {
       await this.#client.send(new DeleteObjectCommand(this.#object(name)))
     } catch (error) {
       if (!isMissingFile(error)) throw this.#failure('remove', name, error)
     }
+    return true
   }
 
   /** Handles one page of unfinished uploads; a later call takes the next. */

@@ -6,25 +6,22 @@
 import { createWriteStream } from 'node:fs'
 import { dirname } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { decodeSnapshotResponse, MaintenanceService } from '../codec/etcdserverpb.ts'
+import { NO_PROGRESS, type ProgressPort } from '../base/progress.ts'
 import type { EtcdClient } from '../client/etcd-client.ts'
 import { FreeSpaceCheck } from '../storage/free-space.ts'
-import { EMPTY_REQUEST } from '../cli/actions/request.ts'
-import type { Progress } from '../cli/progress.ts'
 
 /** Resolves with the server's version, if it sends one, once the file is on disk. Does not verify it. */
 export async function downloadSnapshot(
   client: EtcdClient,
   path: string,
-  progress: Progress,
+  progress: ProgressPort = NO_PROGRESS,
   timeoutMs?: number,
 ): Promise<string> {
   let version = ''
   async function* blobs(): AsyncGenerator<Uint8Array, void> {
     const room = new FreeSpaceCheck(dirname(path))
-    const { snapshot } = MaintenanceService
-    for await (const message of client.stream(snapshot.path, EMPTY_REQUEST, timeoutMs)) {
-      const { blob, remainingBytes, ...response } = decodeSnapshotResponse(message)
+    for await (const response of client.maintenance.snapshot({}, { timeoutMs })) {
+      const { blob, remainingBytes } = response
       version ||= response.version
       await room.onWrite(blob.length, remainingBytes)
       progress.add('downloading', blob.length, blob.length + remainingBytes)

@@ -3,11 +3,14 @@
 import { setTimeout as elapse } from 'node:timers/promises'
 import { Option, type Command } from 'commander'
 import { withInterruption } from './actions/interruption.ts'
-import { BackupFolder } from '../backup/backup-folder.ts'
+import { EtcdClient } from '../client/etcd-client.ts'
+import { remoteSource } from '../backup/remote-source.ts'
+import { SYSTEM_CLOCK } from '../backup/system-clock.ts'
+import { Progress } from './progress.ts'
 import { BackupJob } from '../backup/backup-job.ts'
-import { BackupMetrics } from '../backup/backup-metrics.ts'
+import { backupMetrics } from '../backup/backup-metrics.ts'
 import { openBackupStore, type BackupStore, type StoreOptions } from '../backup/backup-store.ts'
-import type { ContinuousParts } from '../backup/continuous/continuous-backup.ts'
+import { ContinuousBackup } from '../backup/continuous/continuous-backup.ts'
 import {
   clientCommand,
   exitOnSignal,
@@ -84,16 +87,28 @@ export function runBackup(words: readonly string[]): Promise<number> {
       weekly: flags.keepWeekly,
       revisionsMs: keepRevisions ?? 24 * HOUR_MS,
     }
-    const metrics = new BackupMetrics()
-    const parts = { client, retention, metrics, report: (text: string) => print([text]) }
+    const connection = new EtcdClient(client)
+    const progress = new Progress()
+    const source = remoteSource(connection, progress)
+    const report = (text: string): void => print([text])
+    const parts = { source, store, clock: SYSTEM_CLOCK, retention, progress, report }
+    const job = continuous
+      ? new ContinuousBackup({ ...parts, everyMs: every ?? HOUR_MS })
+      : new BackupJob(parts)
     if (listenMetricsUrl !== undefined && (continuous || every !== undefined)) {
       const { serveMetrics } = await import('./metrics-page.ts')
-      await serveMetrics(listenMetricsUrl, metrics.registry)
+      await serveMetrics(
+        listenMetricsUrl,
+        backupMetrics(() => job.status, SYSTEM_CLOCK),
+      )
     }
-    if (continuous) return record({ ...parts, store, everyMs: every ?? HOUR_MS })
-    const job = new BackupJob({ ...parts, folder: new BackupFolder(store) })
+    if (job instanceof ContinuousBackup) return record(job, connection)
     if (every === undefined) {
-      await job.run()
+      try {
+        await job.run()
+      } finally {
+        await connection.close()
+      }
       return 0
     }
     exitOnSignal()
@@ -102,18 +117,18 @@ export function runBackup(words: readonly string[]): Promise<number> {
 }
 
 async function list(store: BackupStore): Promise<number> {
-  const { listLines } = await import('../backup/backup-list.ts')
+  const { listLines } = await import('./actions/backup-list.ts')
   print(await listLines(store))
   return 0
 }
 
-async function record(parts: ContinuousParts): Promise<number> {
-  const { ContinuousBackup } = await import('../backup/continuous/continuous-backup.ts')
+async function record(backup: ContinuousBackup, client: EtcdClient): Promise<number> {
   const stop = new AbortController()
   return withInterruption(async (interrupted) => {
-    const running = new ContinuousBackup(parts).run(stop.signal)
+    const running = backup.run(stop.signal)
     await Promise.race([running, interrupted])
     stop.abort()
+    await client.close()
     await Promise.race([running, elapse(STOP_MS, undefined, { ref: false })])
     return 0
   })

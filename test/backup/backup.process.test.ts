@@ -15,9 +15,11 @@ import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { encodeSnapshotResponse } from '../../src/codec/etcdserverpb.ts'
 import { startServer } from '../../src/embed.ts'
-import { BackupFolder } from '../../src/backup/backup-folder.ts'
+import { EtcdClient } from '../../src/client/etcd-client.ts'
+import { remoteSource } from '../../src/backup/remote-source.ts'
+import { SYSTEM_CLOCK } from '../../src/backup/system-clock.ts'
 import { BackupJob } from '../../src/backup/backup-job.ts'
-import { BackupMetrics } from '../../src/backup/backup-metrics.ts'
+import { backupMetrics } from '../../src/backup/backup-metrics.ts'
 import { FolderStore } from '../../src/backup/folder-store.ts'
 import { checkSnapshot } from '../../src/server/etcd-files/snapshot-check.ts'
 import { GrpcClient } from '../support/grpc-client.ts'
@@ -35,19 +37,20 @@ interface Tested {
 
 function newJob(endpoint: string, folder: string): Tested {
   const messages: string[] = []
-  const metrics = new BackupMetrics()
+  const client = new EtcdClient({
+    ...{ endpoints: [endpoint], tls: undefined, user: undefined },
+    ...{ dialTimeoutMs: 20_000, callTimeoutMs: 20_000 },
+  })
+  onTestFinished(() => client.close())
   const job = new BackupJob({
-    client: {
-      ...{ endpoints: [endpoint], tls: undefined, user: undefined },
-      ...{ dialTimeoutMs: 20_000, callTimeoutMs: 20_000 },
-    },
-    folder: new BackupFolder(new FolderStore(folder)),
+    source: remoteSource(client),
+    store: new FolderStore(folder),
+    clock: SYSTEM_CLOCK,
     retention: RETENTION,
-    metrics,
     report: (text) => void messages.push(text),
   })
   const metric = async (name: string): Promise<number> => {
-    const text = await metrics.registry.metrics()
+    const text = await backupMetrics(() => job.status, SYSTEM_CLOCK).metrics()
     return Number(new RegExp(`^quorate_backup_${name} (.+)$`, 'm').exec(text)?.[1])
   }
   return { job, messages, metric }

@@ -33,6 +33,7 @@ class MemoryStore extends FolderStore {
 
   override async remove(name: string) {
     this.files.delete(name)
+    return true
   }
 }
 

@@ -3,14 +3,16 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished } from 'vitest'
-import { BackupMetrics } from '../../src/backup/backup-metrics.ts'
+import { backupMetrics } from '../../src/backup/backup-metrics.ts'
 import type { BackupStore } from '../../src/backup/backup-store.ts'
 import {
   ContinuousBackup,
   type ContinuousParts,
 } from '../../src/backup/continuous/continuous-backup.ts'
 import { FolderStore } from '../../src/backup/folder-store.ts'
-import type { ClientOptions } from '../../src/client/etcd-client.ts'
+import { remoteSource } from '../../src/backup/remote-source.ts'
+import { SYSTEM_CLOCK } from '../../src/backup/system-clock.ts'
+import { EtcdClient, type ClientOptions } from '../../src/client/etcd-client.ts'
 import type { Server, ServerOptions } from '../../src/embed.ts'
 import { builtEmbed } from '../console/built-embed.ts'
 import { GrpcClient, type Message } from '../support/grpc-client.ts'
@@ -73,23 +75,29 @@ export function fastStore(folder: string): BackupStore {
 
 export class Recording {
   readonly messages: string[] = []
-  readonly #metrics = new BackupMetrics()
+  readonly backup: ContinuousBackup
+  readonly #client: EtcdClient
   readonly #stop = new AbortController()
   readonly #running: Promise<void>
 
-  constructor({ endpoints }: Source, folder: string, parts: Partial<ContinuousParts> = {}) {
-    const backup = new ContinuousBackup({
-      client: clientOptions(endpoints),
+  constructor(
+    { endpoints }: Source,
+    folder: string,
+    parts: Partial<ContinuousParts> & { readonly client?: ClientOptions } = {},
+  ) {
+    this.#client = new EtcdClient(parts.client ?? clientOptions(endpoints))
+    this.backup = new ContinuousBackup({
+      source: remoteSource(this.#client),
+      clock: SYSTEM_CLOCK,
       store: fastStore(folder),
       everyMs: HOUR_MS,
       retention: RETENTION,
-      metrics: this.#metrics,
       report: (text) => void this.messages.push(text),
       pollMs: 20,
       upkeepMs: HOUR_MS,
       ...parts,
     })
-    this.#running = backup.run(this.#stop.signal)
+    this.#running = this.backup.run(this.#stop.signal)
     onTestFinished(() => this.stop())
   }
 
@@ -109,7 +117,7 @@ export class Recording {
   }
 
   async metric(name: string): Promise<number> {
-    const text = await this.#metrics.registry.metrics()
+    const text = await backupMetrics(() => this.backup.status, SYSTEM_CLOCK).metrics()
     return Number(new RegExp(`^quorate_backup_${name} (.+)$`, 'm').exec(text)?.[1])
   }
 
@@ -120,8 +128,9 @@ export class Recording {
     })
   }
 
-  stop(): Promise<void> {
+  async stop(): Promise<void> {
     this.#stop.abort()
+    await this.#client.close()
     return this.#running
   }
 }

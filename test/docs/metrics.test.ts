@@ -1,7 +1,7 @@
 /** docs/metrics.md lists exactly the metrics that Quorate defines. */
 
 import { expect, test } from 'vitest'
-import { BackupMetrics } from '../../src/backup/backup-metrics.ts'
+import { backupMetrics } from '../../src/backup/backup-metrics.ts'
 import { ImportMetrics } from '../../src/mirror/import-metrics.ts'
 import { Lag } from '../../src/mirror/lag.ts'
 import { standbyMetrics } from '../../src/standby/standby-metrics.ts'
@@ -22,11 +22,11 @@ new PeerMetrics('8e9e05c52164694d').register(registry)
 new Datacenters(view.applier.store, view.wallMs).register(registry)
 view.metrics.process = new ProcessMetrics(registry)
 new DnsCounts().register(registry)
-const backup = new BackupMetrics()
-backup.follow(() => ({ safeUntilMs: 0, revision: 0 }))
+const log = { safeUntilMs: 0, revision: 0, holes: 0, problems: [], unsaved: undefined }
+const backup = () => ({ everyMs: 0, snapshot: undefined, failures: 0, log })
 const registries = [
   registry,
-  backup.registry,
+  backupMetrics(backup, { wallMs: () => 0 }),
   new ImportMetrics(new Lag(() => 0)).registry,
   standbyMetrics({ lag: new Lag(() => 0), margin: 0, comparedAtMs: 0, failures: 0 }, () => 0),
 ]

@@ -22,6 +22,10 @@ export interface BackupTarget extends Target {
   readonly clusterId?: string | undefined
 }
 
+export class NoBackups extends Error {
+  override readonly name = 'NoBackups'
+}
+
 export interface ChosenPoint {
   readonly clusterId: string
   /** Roughly how far the folder's highest revision, of any cluster, lies beyond this point. */
@@ -69,7 +73,7 @@ function chooseCluster(clusters: readonly ClusterCatalog[], id?: string): Cluste
   const candidates = named.length > 0 ? named : clusters
   const [found, other] = candidates.filter(({ clusterId }) => clusterId === (id ?? clusterId))
   if (found !== undefined && other === undefined) return found
-  if (candidates.length === 0) throw new Error('it has no backups')
+  if (candidates.length === 0) throw new NoBackups('it has no backups')
   const ids = named.map(({ clusterId }) => clusterId).join(', ')
   if (id !== undefined) throw new Error(`it has no backups of cluster ${id}; ${SEE_LIST}`)
   throw new Error(`it has backups of several clusters (${ids}); choose one with --cluster-id`)
@@ -81,7 +85,7 @@ function newest({ spans, plain }: ClusterCatalog): Choice {
   const past = plain.findLast(({ timeMs }) => timeMs <= nowMs + CLOCK_SKEW_MS)
   if (span !== undefined && span.extent.timeMs >= (past?.timeMs ?? 0)) return inSpan(span, {})
   const last = past ?? plain.at(-1)
-  if (last === undefined) throw new Error('it has no backups')
+  if (last === undefined) throw new NoBackups('it has no backups')
   return { bases: [last] }
 }
 

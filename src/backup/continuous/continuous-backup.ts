@@ -6,34 +6,25 @@
  */
 
 import { stat } from 'node:fs/promises'
-import { CallError } from '../../client/client-call.ts'
-import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
-import { AuthService, decodeAuthStatusResponse } from '../../codec/etcdserverpb.ts'
-import { STATUS } from '../../rpc/status.ts'
-import { EMPTY_REQUEST } from '../../cli/actions/request.ts'
-import { sizeText } from '../../cli/output.ts'
-import { Progress } from '../../cli/progress.ts'
-import type { BackupMetrics } from '../backup-metrics.ts'
+import { sizeText } from '../../base/amounts.ts'
 import type { BackupStore } from '../backup-store.ts'
 import { holesOf, isSound, readClusterCatalog } from '../chain/catalog.ts'
 import { parseChainName, pointFile, randomId, type ChainId } from '../chain/chain-names.ts'
 import { timeText, type Position } from '../chain/position.ts'
-import { downloadSnapshot } from '../snapshot-download.ts'
-import { findSource } from '../source-cluster.ts'
+import type { BackupClock, BackupSource, BackupStatus, SavedSnapshot } from '../ports.ts'
 import { checkChain, summarize, type FailedCheck, type SnapshotSummary } from './chain-check.ts'
 import { expiredFiles, mergeLog, type ChainRetention } from './chain-upkeep.ts'
-import { pause } from './pause.ts'
+import { FailureLog } from './failure-log.ts'
 import { Recorder, type RecorderStart } from './recorder.ts'
 import { findResumption } from './resumption.ts'
-import { Troubles } from './troubles.ts'
 
 export interface ContinuousParts {
-  readonly client: ClientOptions
+  readonly source: BackupSource
+  readonly clock: BackupClock
   readonly store: BackupStore
   /** The time between two snapshots. */
   readonly everyMs: number
   readonly retention: ChainRetention
-  readonly metrics: BackupMetrics
   /** Prints a message for the operator. */
   readonly report: (text: string) => void
   /** The pause between two polls of leases and users. Defaults to a second. */
@@ -53,8 +44,10 @@ const REST_FACTOR = 10
 
 export class ContinuousBackup {
   readonly #parts: ContinuousParts
-  readonly #client: EtcdClient
-  readonly #troubles: Troubles
+  readonly #startMs: number
+  #saved: SavedSnapshot | undefined
+  #holes = 0
+  readonly #failures: FailureLog
   readonly #pollMs: number
   readonly #writer = randomId()
   #recorder: Recorder | undefined
@@ -77,20 +70,27 @@ export class ContinuousBackup {
 
   constructor(parts: ContinuousParts) {
     this.#parts = parts
-    this.#client = new EtcdClient(parts.client)
-    this.#troubles = new Troubles(parts.report, () => parts.metrics.countFailure())
+    this.#failures = new FailureLog(parts.report)
     this.#pollMs = parts.pollMs ?? 1000
-    const startMs = Date.now()
-    parts.metrics.follow(() => ({
-      safeUntilMs: this.#recorder?.safeUntilMs ?? startMs,
+    this.#startMs = parts.clock.wallMs()
+  }
+
+  get status(): BackupStatus {
+    const log = {
+      safeUntilMs: this.#recorder?.safeUntilMs ?? this.#startMs,
       revision: this.#recorder?.log.stored.revision ?? 0,
-    }))
+      holes: this.#holes,
+      problems: this.#failures.current,
+      unsaved: undefined,
+    }
+    const { everyMs } = this.#parts
+    return { everyMs, snapshot: this.#saved, failures: this.#failures.count, log }
   }
 
   /** Outlasts every failure. Once `signal` aborts, it writes the last revisions and resolves. */
   async run(signal: AbortSignal): Promise<void> {
     const stop = async (): Promise<void> => {
-      await Promise.all([this.#recorder?.stop(false), this.#client.close()])
+      await this.#recorder?.stop(false)
     }
     signal.addEventListener('abort', () => void stop(), { once: true })
     await Promise.all([this.#snapshotLoop(signal), this.#upkeepLoop(signal)])
@@ -106,34 +106,37 @@ export class ContinuousBackup {
           await this.#snapshot(usersVersion ?? '', signal)
         }
         failures = 0
-        this.#troubles.set('snapshot', undefined)
+        this.#failures.set('snapshot', undefined)
       } catch (error) {
         failures++
-        if (!signal.aborted) this.#troubles.set('snapshot', error)
+        if (!signal.aborted) this.#failures.set('snapshot', error)
       }
-      await pause(this.#pollMs * Math.min(2 ** Math.max(0, failures - 1), RETRY_POLLS), signal)
+      await this.#parts.clock.sleep(
+        this.#pollMs * Math.min(2 ** Math.max(0, failures - 1), RETRY_POLLS),
+        signal,
+      )
     }
   }
 
   async #resume(signal: AbortSignal): Promise<void> {
-    const { store, metrics, report } = this.#parts
-    const catalog = await readClusterCatalog(store, (await findSource(this.#client)).id)
-    const start = await findResumption(store, catalog, signal)
+    const { store, report } = this.#parts
+    const catalog = await readClusterCatalog(store, (await this.#parts.source.position()).clusterId)
+    const start = await findResumption(store, catalog, this.#parts.clock.wallMs(), signal)
     this.#mayResume = false
-    metrics.setHoles(holesOf(catalog).length)
+    this.#holes = holesOf(catalog).length
     if (start === undefined) return
     this.#snapshotMs = start.snapshotMs
-    metrics.foundBackup(start.snapshotMs)
+    this.#saved = { timeMs: start.snapshotMs, revision: 0, bytes: 0 }
     const { revision, timeMs } = start.position
     report(`continuing after revision ${revision} of ${timeText(timeMs)}`)
     this.#record(start)
   }
 
   #record(start: RecorderStart): void {
-    const parts = { client: this.#client, store: this.#parts.store, writer: this.#writer }
+    const parts = { ...this.#parts, writer: this.#writer }
     const { clusterId, chainId } = start.chain
     this.#recorder = new Recorder(
-      { ...parts, troubles: this.#troubles, pollMs: this.#pollMs },
+      { ...parts, failures: this.#failures, pollMs: this.#pollMs },
       { ...start, chain: { clusterId, chainId } },
     )
   }
@@ -142,44 +145,43 @@ export class ContinuousBackup {
   async #usersVersion(): Promise<string | undefined> {
     if (!this.#hasAuthStatus) return undefined
     try {
-      const response = await this.#client.call(AuthService.authStatus.path, EMPTY_REQUEST)
-      const { enabled, authRevision } = decodeAuthStatusResponse(response)
-      return `${authRevision} ${enabled ? 'on' : 'off'}`
-    } catch (error) {
-      if (error instanceof CallError && error.code === STATUS.UNIMPLEMENTED) {
-        this.#hasAuthStatus = false
-        this.#parts.report('the source does not report changes of users; each snapshot has them')
-      }
-      return undefined
+      const version = await this.#parts.source.usersVersion()
+      if (version !== undefined) return version
+      this.#hasAuthStatus = false
+      this.#parts.report('the source does not report changes of users; each snapshot has them')
+    } catch {
+      // The recorder reports an outage.
     }
+    return undefined
   }
 
   #isSnapshotDue(usersVersion: string | undefined): boolean {
     const recorder = this.#recorder
     if (recorder === undefined) return true
     if (recorder.breakReason !== undefined) {
-      return recorder.hasFollowed || performance.now() >= this.#restartAfter
+      return recorder.hasFollowed || this.#parts.clock.nowMs() >= this.#restartAfter
     }
     // A snapshot would take the room that the log needs.
-    if (this.#troubles.has('write')) return false
-    if (Date.now() - this.#snapshotMs >= this.#parts.everyMs) return true
-    if (performance.now() < this.#restUntil) return false
+    if (this.#failures.has('write')) return false
+    if (this.#parts.clock.wallMs() - this.#snapshotMs >= this.#parts.everyMs) return true
+    if (this.#parts.clock.nowMs() < this.#restUntil) return false
     const haveUsersChanged =
       usersVersion !== undefined && usersVersion !== recorder.log.usersVersion
     return haveUsersChanged || this.#isSuspect || recorder.revisionsBehind > FAR_BEHIND_REVISIONS
   }
 
   async #snapshot(usersVersion: string, signal: AbortSignal): Promise<void> {
-    const { store, metrics, report } = this.#parts
+    const { store, report } = this.#parts
     const old = this.#recorder
-    const { id: clusterId } = await findSource(this.#client)
+    const { clusterId } = await this.#parts.source.position()
     const fresh = { clusterId, chainId: randomId() }
-    const [startMs, started] = [Date.now(), performance.now()]
+    const [startMs, started] = [this.#parts.clock.wallMs(), this.#parts.clock.nowMs()]
     const scratch = pointFile(fresh, 'db', { revision: 0, timeMs: startMs })
     await store.withScratch(scratch.name, async (path) => {
-      await new Progress().during((progress) => downloadSnapshot(this.#client, path, progress))
-      const timeMs = Date.now()
-      this.#restUntil = performance.now() + REST_FACTOR * (performance.now() - started)
+      await this.#parts.source.saveSnapshot(path)
+      const timeMs = this.#parts.clock.wallMs()
+      this.#restUntil =
+        this.#parts.clock.nowMs() + REST_FACTOR * (this.#parts.clock.nowMs() - started)
       const summary = await summarize(path, signal)
       const at = { revision: summary.state.revision, timeMs }
       const failed = old && (await this.#check(old, clusterId, at, summary, usersVersion, signal))
@@ -195,7 +197,7 @@ export class ContinuousBackup {
         this.#record({ chain: fresh, position: at, records: summary.lastRecords, usersVersion })
         if (old !== undefined && failed !== undefined) await this.#abandon(old, failed)
       }
-      metrics.countSuccess({ timeMs: startMs, revision: at.revision, bytes })
+      this.#saved = { timeMs: startMs, revision: at.revision, bytes }
       const checked = continues ? ', matches the revisions before it' : ''
       report(
         `saved ${store.locationOf(name)}: revision ${at.revision}, ${sizeText(bytes)}${checked}`,
@@ -207,7 +209,7 @@ export class ContinuousBackup {
   #delayRestart(wasFalseStart: boolean): void {
     const longerMs = Math.min(2 * this.#restartPauseMs + this.#pollMs, this.#parts.everyMs)
     this.#restartPauseMs = wasFalseStart ? longerMs : 0
-    this.#restartAfter = performance.now() + this.#restartPauseMs
+    this.#restartAfter = this.#parts.clock.nowMs() + this.#restartPauseMs
   }
 
   /** Returns undefined if the snapshot continues the recorder's chain. */
@@ -252,12 +254,12 @@ export class ContinuousBackup {
 
   async #upkeepLoop(signal: AbortSignal): Promise<void> {
     for (;;) {
-      await pause(this.#parts.upkeepMs ?? 60_000, signal)
+      await this.#parts.clock.sleep(this.#parts.upkeepMs ?? 60_000, signal)
       if (signal.aborted) return
       const chain = this.#recorder?.chain
       if (chain === undefined) continue
       const error: unknown = await this.#upkeep(chain).catch((failure: unknown) => failure)
-      this.#troubles.set('upkeep', error)
+      this.#failures.set('upkeep', error)
     }
   }
 
@@ -272,7 +274,7 @@ export class ContinuousBackup {
     const files = span.chain.log.filter(
       ({ name, writer }) => writer === this.#writer && !this.#damaged.has(name),
     )
-    await mergeLog(store, files, Date.now(), (name, phrase) => {
+    await mergeLog(store, files, this.#parts.clock.wallMs(), (name, phrase) => {
       this.#parts.report(`${store.locationOf(name)} ${phrase}`)
       this.#damaged.add(name)
       this.#isSuspect = true
@@ -280,10 +282,10 @@ export class ContinuousBackup {
   }
 
   async #prune(clusterId: string): Promise<void> {
-    const { store, retention, metrics, report } = this.#parts
+    const { store, retention, report } = this.#parts
     const catalog = await readClusterCatalog(store, clusterId)
-    metrics.setHoles(holesOf(catalog).length)
-    for (const name of expiredFiles(catalog, retention, Date.now())) {
+    this.#holes = holesOf(catalog).length
+    for (const name of expiredFiles(catalog, retention, this.#parts.clock.wallMs())) {
       await store.remove(name)
       if (name.endsWith('.db')) report(`removed ${store.locationOf(name)}`)
     }

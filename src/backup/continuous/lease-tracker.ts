@@ -1,15 +1,14 @@
 /** Logs the source's leases: a watch brings neither their TTLs nor the leases without keys. */
 
-import type { EtcdClient } from '../../client/etcd-client.ts'
-import { grantedTtls, listLeases } from '../../client/lease-queries.ts'
 import type { WholeRevision } from '../../client/revision-feed.ts'
+import type { BackupSource } from '../ports.ts'
 import type { LogWriter } from './log-writer.ts'
 
 /** The number of leases asked about before their TTLs are logged. */
 const GROUP = 1000
 
 export class LeaseTracker {
-  readonly #client: EtcdClient
+  readonly #source: BackupSource
   readonly #log: Pick<LogWriter, 'add'>
   /** The TTLs of the leases that the log has as live. A lease that had ended already has 0. */
   readonly #known = new Map<bigint, number>()
@@ -18,8 +17,8 @@ export class LeaseTracker {
   #asking: Promise<void> | undefined
   #mustRestate = true
 
-  constructor(client: EtcdClient, log: Pick<LogWriter, 'add'>) {
-    this.#client = client
+  constructor(source: BackupSource, log: Pick<LogWriter, 'add'>) {
+    this.#source = source
     this.#log = log
   }
 
@@ -45,7 +44,7 @@ export class LeaseTracker {
   async poll(): Promise<void> {
     // A lease that becomes known during the call may be missing from its response.
     const before = [...this.#known.keys()]
-    const listed = new Set(await listLeases(this.#client))
+    const listed = new Set(await this.#source.leaseIds())
     const ended = before.filter((id) => !listed.has(id))
     for (const id of ended) this.#known.delete(id)
     if (ended.length > 0) this.#log.add({ type: 'leases', granted: [], ended })
@@ -68,7 +67,7 @@ export class LeaseTracker {
     while (this.#unknown.size > 0) {
       const ids: bigint[] = []
       for (const id of this.#unknown) if (ids.push(id) === GROUP) break
-      const ttls = await grantedTtls(this.#client, ids)
+      const ttls = await this.#source.grantedTtls(ids)
       for (const id of ids) {
         this.#unknown.delete(id)
         this.#known.set(id, ttls.get(id) ?? 0)

@@ -3,15 +3,17 @@
  * file always shows, even if it had no revisions.
  */
 
-import type { WholeRevision } from '../../client/revision-feed.ts'
 import type { BackupStore } from '../backup-store.ts'
 import { logFile, type ChainId, type LogFile } from '../chain/chain-names.ts'
 import { encodeLog, type LeasesEntry, type LogEntry, type UsersEntry } from '../chain/log-format.ts'
 import type { Position } from '../chain/position.ts'
-import { pause } from './pause.ts'
+import type { BackupClock, StampedRevision } from '../ports.ts'
 
 export interface LogWriterParts {
   readonly store: BackupStore
+  readonly clock: BackupClock
+  /** The pause between two polls of the source, which sets the pace of the log. */
+  readonly pollMs: number
   readonly chain: ChainId
   readonly writer: string
   /** Once it aborts, a failed write is not repeated. */
@@ -24,10 +26,10 @@ export interface LogWriterParts {
 export const FILE_BYTES = 8 * 1024 * 1024
 /** The memory that a record takes in addition to its bytes. */
 const RECORD_OVERHEAD_BYTES = 100
-/** The source reports progress twice a second, so a longer pause means no contact. */
-const SILENCE_MS = 3000
-/** An idle source gets a file this often, which proves that nothing has happened. */
-const IDLE_MS = 10_000
+/** The source reports its progress twice per poll, so this many polls without it are a silence. */
+const SILENCE_POLLS = 3
+/** An idle source gets a file after this many polls, which proves that nothing has happened. */
+const IDLE_POLLS = 10
 
 export class LogWriter {
   /** Goes into each file; see `LogBody`. */
@@ -36,6 +38,8 @@ export class LogWriter {
   stored: Position
   received: Position
   readonly #parts: LogWriterParts
+  /** At least a second, so that a busy event loop does not look like a silence. */
+  readonly #paceMs: number
   /** The start of the file that is being filled. */
   #from: Position
   #entries: LogEntry[] = []
@@ -45,6 +49,7 @@ export class LogWriter {
 
   constructor(parts: LogWriterParts, from: Position, usersVersion: string) {
     this.#parts = parts
+    this.#paceMs = Math.max(parts.pollMs, 1000)
     this.usersVersion = usersVersion
     this.stored = this.received = this.#from = from
   }
@@ -59,7 +64,7 @@ export class LogWriter {
   }
 
   /** Records contact to the source, with any new revisions. Resolves when there is room for more. */
-  async addRevisions(received: readonly WholeRevision[]): Promise<void> {
+  async addRevisions(received: readonly StampedRevision[]): Promise<void> {
     let time = this.#stamp()
     let revisions: Uint8Array[][] | undefined
     for (const { revision, changes } of received) {
@@ -90,7 +95,8 @@ export class LogWriter {
 
   /** Writes a file if there is news, or if the source has been idle for long enough. */
   async flushIfDue(): Promise<void> {
-    if (this.hasPending || Date.now() - this.#from.timeMs >= IDLE_MS) await this.flush()
+    const idleMs = this.received.timeMs - this.#from.timeMs
+    if (this.hasPending || idleMs >= IDLE_POLLS * this.#paceMs) await this.flush()
   }
 
   /** Resolves when everything received is durable, however many attempts that takes. */
@@ -104,13 +110,13 @@ export class LogWriter {
 
   /** Ends the log with a silence, which shows that the chain was meant to go on. */
   abandon(): void {
-    this.#addSilence(Math.max(Date.now(), this.received.timeMs + 1))
+    this.#addSilence(Math.max(this.#parts.clock.wallMs(), this.received.timeMs + 1))
   }
 
   /** Returns the time for a new entry. It never goes back, and no file is without duration. */
   #stamp(): number {
-    const nowMs = Date.now()
-    if (nowMs - this.received.timeMs > SILENCE_MS) this.#addSilence(nowMs - 1)
+    const nowMs = this.#parts.clock.wallMs()
+    if (nowMs - this.received.timeMs > SILENCE_POLLS * this.#paceMs) this.#addSilence(nowMs - 1)
     const timeMs = Math.max(nowMs, this.received.timeMs, this.#from.timeMs + 1)
     this.received = { ...this.received, timeMs }
     return timeMs
@@ -134,7 +140,7 @@ export class LogWriter {
   }
 
   async #drain(): Promise<void> {
-    const { store, signal, onWrite } = this.#parts
+    const { store, clock, signal, onWrite } = this.#parts
     for (let next = this.#sealed[0]; next !== undefined; next = this.#sealed[0]) {
       try {
         await store.write(next.file.name, next.bytes)
@@ -144,7 +150,7 @@ export class LogWriter {
       } catch (error) {
         onWrite(error)
         if (signal.aborted) return
-        await pause(store.writeIntervalMs, signal)
+        await clock.sleep(store.writeIntervalMs, signal)
       }
     }
   }

@@ -1,23 +1,23 @@
 /** Records one chain: follows the source, polls its leases, and writes the log. */
 
 import type { AuthState } from '../../auth/auth-state.ts'
-import type { EtcdClient } from '../../client/etcd-client.ts'
-import { FeedBreak, followRevisions } from '../../client/revision-feed.ts'
+import { FeedBreak } from '../../client/revision-feed.ts'
 import type { BackupStore } from '../backup-store.ts'
 import { CLOCK_SKEW_MS } from '../chain/catalog.ts'
 import type { ChainId } from '../chain/chain-names.ts'
 import { usersEntry } from '../chain/ledger.ts'
 import { isBeyond, type Position } from '../chain/position.ts'
+import type { BackupClock, BackupSource } from '../ports.ts'
+import type { FailureLog } from './failure-log.ts'
 import { LeaseTracker } from './lease-tracker.ts'
 import { LogWriter } from './log-writer.ts'
-import { pause } from './pause.ts'
-import type { Troubles } from './troubles.ts'
 
 export interface RecorderParts {
-  readonly client: EtcdClient
+  readonly source: BackupSource
+  readonly clock: BackupClock
   readonly store: BackupStore
   readonly writer: string
-  readonly troubles: Troubles
+  readonly failures: FailureLog
   /** The pause between two polls of the leases. Half of it is the pause between progress requests. */
   readonly pollMs: number
 }
@@ -51,15 +51,15 @@ export class Recorder {
   #hasFollowed = false
 
   constructor(parts: RecorderParts, { chain, position, records, usersVersion }: RecorderStart) {
-    const { client, store, writer, troubles } = parts
+    const { source, failures } = parts
     const { signal } = this.#stop
-    const onWrite = (error: unknown): void => troubles.set('write', error)
+    const onWrite = (error: unknown): void => failures.set('write', error)
     this.#parts = parts
     this.chain = chain
     this.#records = records
     this.#inStepMs = position.timeMs
-    this.log = new LogWriter({ store, chain, writer, signal, onWrite }, position, usersVersion)
-    this.#leases = new LeaseTracker(client, this.log)
+    this.log = new LogWriter({ ...parts, chain, signal, onWrite }, position, usersVersion)
+    this.#leases = new LeaseTracker(source, this.log)
     this.#loops = Promise.all([this.#follow(signal), this.#write(signal)])
     // A poll may wait for a dead member, and nothing depends on its end.
     void this.#poll(signal)
@@ -90,15 +90,15 @@ export class Recorder {
   /** Resolves when the durable log includes `position`, or with false if it does not get there. */
   async reach(position: Position, timeoutMs: number): Promise<boolean> {
     const { signal } = this.#stop
-    const endMs = performance.now() + timeoutMs
+    const endMs = this.#parts.clock.nowMs() + timeoutMs
     let isFlushing = false
-    while (this.breakReason === undefined && !signal.aborted && performance.now() < endMs) {
+    while (this.breakReason === undefined && !signal.aborted && this.#parts.clock.nowMs() < endMs) {
       if (!isBeyond(position, this.log.stored)) return true
       if (!isFlushing && !isBeyond(position, this.log.received)) {
         isFlushing = true
         void this.log.flush()
       }
-      await pause(10, signal)
+      await this.#parts.clock.sleep(10, signal)
     }
     return false
   }
@@ -116,26 +116,26 @@ export class Recorder {
       try {
         await this.#followOnce(signal)
       } catch (error) {
-        this.#parts.troubles.set('follow', error)
+        this.#parts.failures.set('follow', error)
         if (error instanceof FeedBreak) this.breakReason = error.message
-        else await pause(this.#parts.pollMs, signal)
+        else await this.#parts.clock.sleep(this.#parts.pollMs, signal)
       }
     }
   }
 
   async #followOnce(signal: AbortSignal): Promise<void> {
-    const { client, troubles, pollMs } = this.#parts
+    const { source, failures, pollMs } = this.#parts
     const { revision } = this.log.received
     const from = { revision, records: this.#records, clusterId: this.chain.clusterId }
-    const onOutage = (error: unknown): void => troubles.set('follow', error)
-    const options = { signal, onOutage, progressMs: pollMs / 2, gathers: true }
-    for await (const batch of followRevisions(client, from, options)) {
-      const nowMs = Date.now()
+    const onOutage = (error: unknown): void => failures.set('follow', error)
+    const options = { signal, onOutage, progressMs: pollMs / 2 }
+    for await (const batch of source.follow(from, options)) {
+      const nowMs = this.#parts.clock.wallMs()
       if (nowMs < this.log.received.timeMs - CLOCK_SKEW_MS) {
         this.breakReason = 'the clock has been set back'
         return
       }
-      troubles.set('follow', undefined)
+      failures.set('follow', undefined)
       this.#sourceRevision = batch.sourceRevision
       this.#hasFollowed ||= batch.revisions.length > 0
       if (!this.log.hasPending) this.#idleMs = this.#inStepMs
@@ -150,21 +150,24 @@ export class Recorder {
   async #write(signal: AbortSignal): Promise<void> {
     const { writeIntervalMs } = this.#parts.store
     while (!signal.aborted) {
-      const startMs = performance.now()
+      const startMs = this.#parts.clock.nowMs()
       await this.log.flushIfDue()
-      await pause(Math.max(1, startMs + writeIntervalMs - performance.now()), signal)
+      await this.#parts.clock.sleep(
+        Math.max(1, startMs + writeIntervalMs - this.#parts.clock.nowMs()),
+        signal,
+      )
     }
   }
 
   async #poll(signal: AbortSignal): Promise<void> {
-    const { pollMs, troubles } = this.#parts
+    const { pollMs, failures } = this.#parts
     for (;;) {
-      await pause(pollMs * (1 + this.#leases.count / MANY_LEASES), signal)
+      await this.#parts.clock.sleep(pollMs * (1 + this.#leases.count / MANY_LEASES), signal)
       if (signal.aborted || this.breakReason !== undefined) return
       // An entry counts as contact, so none may be logged while the watch is down.
-      if (this.log.isFull || troubles.has('follow')) continue
+      if (this.log.isFull || failures.has('follow')) continue
       const error: unknown = await this.#leases.poll().catch((failure: unknown) => failure)
-      if (!signal.aborted && !troubles.has('follow')) troubles.set('leases', error)
+      if (!signal.aborted && !failures.has('follow')) failures.set('leases', error)
     }
   }
 }

@@ -17,9 +17,9 @@ export interface Resumption extends RecorderStart {
 export async function findResumption(
   store: BackupStore,
   { spans }: ClusterCatalog,
+  nowMs: number,
   signal: AbortSignal,
 ): Promise<Resumption | undefined> {
-  const nowMs = Date.now()
   const span = newestSpan(spans, nowMs)
   const snapshot = span?.snapshots.at(-1)
   if (span === undefined || snapshot === undefined || !isSound(span)) return undefined

@@ -1,15 +1,15 @@
 /** `quorate backup FOLDER --list`: the times and revisions that can be restored. */
 
-import { tableLines } from '../cli/formats/table.ts'
-import type { BackupStore } from './backup-store.ts'
+import { tableLines } from '../formats/table.ts'
+import type { BackupStore } from '../../backup/backup-store.ts'
 import {
   holesOf,
   readCatalog,
   silencesOf,
   type ClusterCatalog,
   type Span,
-} from './chain/catalog.ts'
-import { timeText, type Position } from './chain/position.ts'
+} from '../../backup/chain/catalog.ts'
+import { timeText, type Position } from '../../backup/chain/position.ts'
 
 interface Row {
   readonly fromMs: number

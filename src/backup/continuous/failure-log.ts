@@ -12,14 +12,19 @@ const TEXTS = {
 
 type Activity = keyof typeof TEXTS
 
-export class Troubles {
+export class FailureLog {
+  /** Counts every failed attempt. */
+  count = 0
   readonly #failing = new Map<Activity, string>()
   readonly #report: (text: string) => void
-  readonly #onFailure: () => void
 
-  constructor(report: (text: string) => void, onFailure: () => void) {
+  constructor(report: (text: string) => void) {
     this.#report = report
-    this.#onFailure = onFailure
+  }
+
+  /** One sentence for each activity that is failing now. */
+  get current(): string[] {
+    return [...this.#failing.values()]
   }
 
   has(activity: Activity): boolean {
@@ -33,11 +38,15 @@ export class Troubles {
       if (this.#failing.delete(activity)) this.#report(recovery)
       return
     }
-    this.#onFailure()
-    const reason = reasonOf(error)
-    // File names and sizes differ between attempts.
-    const kind = reason.replaceAll(/\S*\d\S*/g, '')
-    if (this.#failing.get(activity) !== kind) this.#report(`${failure}: ${reason}; retrying`)
-    this.#failing.set(activity, kind)
+    this.count++
+    const text = `${failure}: ${reasonOf(error)}`
+    if (kindOf(this.#failing.get(activity) ?? '') !== kindOf(text))
+      this.#report(`${text}; retrying`)
+    this.#failing.set(activity, text)
   }
+}
+
+/** Drops file names and sizes, which differ between attempts. */
+function kindOf(text: string): string {
+  return text.replaceAll(/\S*\d\S*/g, '')
 }

@@ -1,0 +1,87 @@
+/** The cluster and the clock, as a backup sees them, and the state that it reports. */
+
+import type {
+  FeedBatch,
+  FeedOptions,
+  FeedPosition,
+  WholeRevision,
+} from '../client/revision-feed.ts'
+
+export interface BackupSource {
+  /** Asks one member, which may lag or have no leader. */
+  position(): Promise<SourcePosition>
+  /** Returns the ids of the members, which identify the snapshots of release 0.1.0. */
+  memberIds(): Promise<readonly string[]>
+  /** Reads the revision linearizably. */
+  currentRevision(): Promise<number>
+  /** Writes and syncs one member's snapshot, in etcd's format. */
+  saveSnapshot(path: string): Promise<void>
+  /** Outlasts outages, and ends when the signal aborts. Throws a FeedBreak if the history breaks. */
+  follow(from: FeedPosition, options: FeedOptions): AsyncIterable<SourceBatch>
+  leaseIds(): Promise<readonly bigint[]>
+  /** Omits leases that have ended. */
+  grantedTtls(ids: Iterable<bigint>): Promise<ReadonlyMap<bigint, number>>
+  /** Returns a text that changes with the users, or undefined for etcd 3.4, which has none. */
+  usersVersion(): Promise<string | undefined>
+}
+
+export interface SourcePosition {
+  /** 16 hex digits. */
+  readonly clusterId: string
+  readonly revision: number
+}
+
+export interface SourceBatch extends FeedBatch {
+  readonly revisions: readonly StampedRevision[]
+}
+
+export interface StampedRevision extends WholeRevision {
+  /** Only a backup inside the server knows it. */
+  readonly stamp?: RevisionStamp | undefined
+}
+
+export interface RevisionStamp {
+  readonly timeMs: number
+  /** Empty if authentication was off. */
+  readonly user: string
+  readonly isExpiry: boolean
+}
+
+export interface BackupClock {
+  /** Unix milliseconds, which may jump. They label the files and never order two histories. */
+  wallMs(): number
+  /** Monotonic milliseconds, for schedules. */
+  nowMs(): number
+  /** Resolves early once `signal` aborts. */
+  sleep(ms: number, signal?: AbortSignal): Promise<void>
+}
+
+/** Plain data, so that it can be posted to another thread. */
+export interface BackupStatus {
+  /** The time between two snapshots. */
+  readonly everyMs: number
+  /** The newest snapshot. Its revision and size are 0 if an earlier process saved it. */
+  readonly snapshot: SavedSnapshot | undefined
+  readonly failures: number
+  /** Only a continuous backup has it. */
+  readonly log?: LogStatus
+}
+
+export interface SavedSnapshot {
+  readonly timeMs: number
+  readonly revision: number
+  readonly bytes: number
+}
+
+export interface LogStatus {
+  /** The backup has everything durably up to this Unix time. */
+  readonly safeUntilMs: number
+  /** The last stored revision. */
+  readonly revision: number
+  /** The number of periods that cannot be restored. */
+  readonly holes: number
+  /** One sentence for each activity that is failing now. */
+  readonly problems: readonly string[]
+  /** Says what a stop would lose now, if anything. */
+  readonly unsaved: string | undefined
+}
