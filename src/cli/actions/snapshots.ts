@@ -1,5 +1,6 @@
 /** `snapshot save` and `snapshot status`. */
 
+import { fstatSync } from 'node:fs'
 import { rename, rm } from 'node:fs/promises'
 import { crc32c } from '../../base/crc32c.ts'
 import { reasonOf } from '../../base/reason.ts'
@@ -7,6 +8,7 @@ import { DatabaseReader } from '../../bbolt/database-reader.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
 import { REVISION_BYTES } from '../../mvcc/revision.ts'
 import { SnapshotFile } from '../../server/etcd-files/snapshot-file.ts'
+import { statOf } from '../../storage/paths.ts'
 import { downloadSnapshot } from '../../backup/snapshot-download.ts'
 import type { Invocation } from '../command-spec.ts'
 import { fieldLines } from '../formats/fields.ts'
@@ -31,6 +33,7 @@ export async function save({
   const hasLimit = command.getOptionValueSource('commandTimeout') !== 'default'
   const timeoutMs = hasLimit ? options.callTimeoutMs : undefined
   const partial = `${path}.part`
+  for (const file of [path, partial]) await refuseSpecialFile(file)
   const version = await new Progress().during(async (progress) => {
     try {
       const sent = await downloadSnapshot(client, partial, progress, timeoutMs)
@@ -43,6 +46,17 @@ export async function save({
     }
   })
   print([`Snapshot saved at ${path}`, ...(version === '' ? [] : [`Server version ${version}`])])
+}
+
+/** The rename would replace a device or a pipe, or a link such as /dev/stdout. */
+async function refuseSpecialFile(path: string): Promise<void> {
+  const found = await statOf(path)
+  if (found === undefined) return
+  const streams = [0, 1, 2].map((descriptor) => fstatSync(descriptor))
+  const isStream = streams.some(({ dev, ino }) => dev === found.dev && ino === found.ino)
+  if (found.isFile() && !isStream) return
+  const kind = found.isDirectory() ? 'a folder' : 'a device, a pipe or a standard stream'
+  throw new Error(`cannot save to ${path}: it is ${kind}; name a regular file`)
 }
 
 export async function status({ args: [path], flags }: Invocation<[file: string]>): Promise<void> {
