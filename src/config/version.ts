@@ -7,6 +7,12 @@ export const ETCD_VERSION = '3.7.4'
 export const CLUSTER_VERSION = '3.7.0'
 export const STORAGE_VERSION = '3.7.0'
 
+/** Returns the JSON of `/version`, on the client port and the peer port. */
+export function versionsOf(clusterVersion: string): object {
+  const etcdcluster = clusterVersion === '' ? 'not_decided' : clusterVersion
+  return { etcdserver: ETCD_VERSION, etcdcluster, storage: STORAGE_VERSION }
+}
+
 /** The version in package.json, which is two folders up from the source and from the build. */
 export function packageVersion(): string {
   const text = readFileSync(new URL('../../package.json', import.meta.url), 'utf8')

@@ -17,7 +17,7 @@ import { LIVEZ_CHECKS, READYZ_CHECKS, type CheckName, Health } from './health.ts
 import type { CheckPath, Metrics } from '../server/monitoring/metrics.ts'
 import type { MemberView } from '../server/member-view.ts'
 import { plainTarget, readTarget } from './request-target.ts'
-import { ETCD_VERSION, STORAGE_VERSION } from '../config/version.ts'
+import { versionsOf } from '../config/version.ts'
 
 interface Reply {
   readonly status: number
@@ -45,7 +45,7 @@ export class HttpApi {
     this.#logger = logger
     this.#routes = new Map<string, Handler>([
       ['/health', (query) => this.#healthReply(query)],
-      ['/version', () => this.#versionReply()],
+      ['/version', () => jsonReply(versionsOf(this.#membership.clusterVersion))],
       ['/metrics', () => this.#metricsReply()],
       ['/debug/vars', () => jsonReply(debugVariables(member.raftNode.status()))],
       ...this.#checkRoutes('livez', LIVEZ_CHECKS),
@@ -96,15 +96,6 @@ export class HttpApi {
     if (healthy) return { status: 200, body, contentType: TEXT }
     this.#logger.warn('/health error', { output: body, 'status-code': 503 })
     return { status: 503, body: `${body}\n`, contentType: TEXT }
-  }
-
-  #versionReply(): Reply {
-    const clusterVersion = this.#membership.clusterVersion
-    return jsonReply({
-      etcdserver: ETCD_VERSION,
-      etcdcluster: clusterVersion === '' ? 'not_decided' : clusterVersion,
-      storage: STORAGE_VERSION,
-    })
   }
 
   async #metricsReply(): Promise<Reply> {

@@ -125,6 +125,7 @@ async function listenForPeers(
     advertiseUrls: config.initialAdvertisePeerUrls.map(({ href }) => href),
     events: gateway,
     describeCluster: () => gateway.describeCluster(),
+    describeVersion: () => gateway.describeVersion(),
     answerNewcomer: async (question) =>
       question.type === 'founding' ? witness.answer(question) : gateway.readmit(question),
     clock: CLOCK,

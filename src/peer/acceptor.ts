@@ -14,12 +14,13 @@ import type { MemberId } from '../raft/types.ts'
 import { TlsAcceptor } from '../tls/tls-acceptor.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
 import type { ClosedPeers, PeerLimit } from './closed-peers.ts'
-import { type ClusterDescription, descriptionFrame } from './cluster-query.ts'
+import { descriptionFrame } from './cluster-query.ts'
 import { Connection } from './connection.ts'
 import { dataFrame } from './frame.ts'
 import { answerFrame, decodeHello, type MemberHello, type Refusal } from './handshake.ts'
 import type { PeerLimits } from './limits.ts'
 import { packNewcomerAnswer, type NewcomerAnswer, type NewcomerQuestion } from './newcomer-codec.ts'
+import { isHttp, type PeerPages, serveHttp, WRONG_PORT } from './peer-http.ts'
 
 /** The type of TLS's first record. */
 const TLS_HANDSHAKE = 0x16
@@ -39,7 +40,7 @@ export interface ListenUrl {
   readonly taken?: Server | undefined
 }
 
-export interface AcceptorOptions {
+export interface AcceptorOptions extends PeerPages {
   readonly clusterId: string
   readonly memberId: MemberId
   readonly limits: PeerLimits
@@ -50,7 +51,6 @@ export interface AcceptorOptions {
   /** For https URLs. */
   readonly tls?: TlsSettings | undefined
   readonly isRemoved: (id: MemberId) => boolean
-  readonly describeCluster: () => ClusterDescription | undefined
   /**
    * Answers a process that is founding a cluster or has lost its data. If absent, it is refused.
    */
@@ -71,7 +71,7 @@ export type AcceptorResult =
 export class Acceptor {
   readonly #options: AcceptorOptions
   readonly #servers: Server[] = []
-  /** Sockets whose protocol is not yet known, or whose TLS handshake is not complete. */
+  /** Sockets that have not begun a hello: new ones, TLS handshakes and HTTP clients. */
   readonly #early = new Set<Socket>()
   /** Connections that have not sent their hello yet. */
   readonly #undecided = new Map<Connection, NodeJS.Timeout>()
@@ -165,7 +165,7 @@ export class Acceptor {
       onTimeout: (socket) => this.#record('peer-handshake', socket),
       logger,
       warnings: this.#warnings,
-      onSecured: (secured, accepted) => this.#greet(secured, accepted),
+      onSecured: (secured, accepted) => this.#detect(secured, accepted),
     })
     if (!created.ok) return created.message
     this.#tls = created.acceptor
@@ -189,29 +189,39 @@ export class Acceptor {
       this.#early.delete(socket)
     })
     const tls = speaksTls.has(true) ? this.#tls : undefined
-    if (tls === undefined) this.#greet(socket, socket)
-    else if (!speaksTls.has(false)) tls.accept(socket)
-    else {
-      const timer = setTimeout(() => {
-        this.#record('peer-handshake', socket)
+    if (tls !== undefined && !speaksTls.has(false)) tls.accept(socket)
+    else this.#detect(socket, socket, tls)
+  }
+
+  /** `accepted` is the raw socket: `socket` itself, or the one under its TLS. */
+  #detect(socket: Socket, accepted: Socket, tls?: TlsAcceptor): void {
+    const address = remoteAddressOf(accepted) ?? 'unknown'
+    const timer = setTimeout(() => {
+      this.#record('peer-handshake', socket)
+      socket.destroy()
+    }, this.#options.limits.handshakeTimeoutMs)
+    socket.on('error', () => undefined).once('close', () => clearTimeout(timer))
+    onFirstByte(socket, (byte) => {
+      if (isHttp(byte)) {
+        const onLost = (): void => this.#warnOfDrop(`it is an HTTP client: ${WRONG_PORT}`, address)
+        serveHttp(socket, this.#options, onLost)
+        return
+      }
+      clearTimeout(timer)
+      if (byte !== TLS_HANDSHAKE) this.#greet(socket, accepted)
+      else if (tls !== undefined) tls.accept(socket)
+      else {
+        this.#warnOfDrop('it speaks TLS, and this address has an http URL', address)
         socket.destroy()
-      }, limits.handshakeTimeoutMs)
-      socket.once('close', () => clearTimeout(timer))
-      onFirstByte(socket, (byte) => {
-        clearTimeout(timer)
-        if (byte === TLS_HANDSHAKE) tls.accept(socket)
-        else this.#greet(socket, socket)
-      })
-    }
+      }
+    })
   }
 
   #record(limit: PeerLimit, socket: Socket): void {
     this.#options.closed.record(limit, { 'remote-address': remoteAddressOf(socket) })
   }
 
-  /**
-   * Waits for the hello. `accepted` is the raw socket: `socket` itself, or the one under its TLS.
-   */
+  /** Waits for the hello. */
   #greet(socket: Socket, accepted: Socket): void {
     const { limits, clock, closed } = this.#options
     this.#early.delete(accepted)
@@ -219,11 +229,9 @@ export class Acceptor {
       () => connection.closeOverLimit('peer-handshake', 'the handshake timed out'),
       limits.handshakeTimeoutMs,
     )
-    let foreignReason: string | undefined
-    socket.once('data', (chunk: Buffer) => (foreignReason = foreignProtocolReason(chunk)))
     const user = {
       onFrame: (body: Uint8Array): void => this.#onHello(connection, body),
-      onClosed: (reason: string): void => this.#onDropped(connection, foreignReason ?? reason),
+      onClosed: (reason: string): void => this.#onDropped(connection, reason),
     }
     const connection = new Connection(socket, { pings: false, clock, closed }, user)
     socket.resume() // the socket may arrive paused
@@ -308,19 +316,15 @@ export class Acceptor {
   #onDropped(connection: Connection, reason: string): void {
     clearTimeout(this.#undecided.get(connection))
     this.#undecided.delete(connection)
-    if (this.#isStopped) return
+    if (!this.#isStopped) this.#warnOfDrop(reason, connection.remoteAddress)
+  }
+
+  #warnOfDrop(reason: string, address: string): void {
     this.#warnings.warn('dropped', 'dropped a peer connection before its handshake', {
       reason,
-      'remote-address': connection.remoteAddress,
+      'remote-address': address,
     })
   }
-}
-
-/** Recognises TLS and HTTP clients by their first bytes, and returns a reason for the log. */
-function foreignProtocolReason(chunk: Buffer): string | undefined {
-  if (chunk[0] === TLS_HANDSHAKE) return 'it speaks TLS, and this address has an http URL'
-  if (!/^[A-Z]{3,} /.test(chunk.toString('latin1', 0, 8))) return undefined
-  return 'it is an HTTP client: clients connect to the URLs of --listen-client-urls'
 }
 
 /** Peeks at the first byte. A hello is short, so its length field starts with a zero. */
@@ -330,6 +334,7 @@ function onFirstByte(socket: Socket, onByte: (byte: number) => void): void {
     socket.unshift(chunk)
     onByte(chunk[0] ?? 0)
   })
+  socket.resume() // the socket may arrive paused
 }
 
 function isSecure({ href }: ListenUrl): boolean {

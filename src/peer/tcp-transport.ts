@@ -34,6 +34,8 @@ export interface TcpTransportOptions {
   readonly events: TransportEvents
   /** Describes the cluster to a joining member; undefined while this member does not know it. */
   readonly describeCluster: () => ClusterDescription | undefined
+  /** Returns the JSON of `/version`. */
+  readonly describeVersion?: () => object | undefined
   /** Answers a process that is founding a cluster or has lost its data. */
   readonly answerNewcomer?: (question: NewcomerQuestion) => Promise<NewcomerAnswer>
   readonly clock: Clock

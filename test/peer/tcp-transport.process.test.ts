@@ -152,7 +152,6 @@ describe('the handshake', () => {
   })
 
   test.each<[string, Buffer]>([
-    ['HTTP', Buffer.from('GET /members HTTP/1.1\r\nHost: x\r\n\r\n')],
     ['TLS', Buffer.from([0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3, 7, 7, 7, 7])],
     ['zeros', Buffer.alloc(100)],
     ['a huge length', Buffer.from([0xff, 0xff, 0xff, 0xff, 0])],

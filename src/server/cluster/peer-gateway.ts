@@ -25,6 +25,10 @@ export class PeerGateway implements TransportEvents {
     return this.#peers?.describeCluster()
   }
 
+  describeVersion(): object | undefined {
+    return this.#peers?.describeVersion()
+  }
+
   readmit(request: ReadmissionQuestion): Promise<NewcomerAnswer> {
     return this.#peers?.readmit(request) ?? Promise.resolve(NOT_READY)
   }

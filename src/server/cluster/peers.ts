@@ -8,6 +8,7 @@
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
+import { versionsOf } from '../../config/version.ts'
 import type { WatchHub } from '../../mvcc/watch-hub.ts'
 import type { ClusterDescription } from '../../peer/cluster-query.ts'
 import type { NewcomerAnswer, ReadmissionQuestion } from '../../peer/newcomer-codec.ts'
@@ -238,6 +239,10 @@ export class Peers implements TransportEvents {
     const members = membership.members.length > 0 ? membership.members : this.#ports.founders
     if (members.length === 0) return undefined
     return { clusterId: this.#ports.clusterId, members, removed }
+  }
+
+  describeVersion(): object {
+    return versionsOf(this.#ports.applier.membership.clusterVersion)
   }
 
   /** Handles a request to replace a member that has lost its data. */
