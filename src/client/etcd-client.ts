@@ -147,6 +147,14 @@ export class EtcdClient implements Channel {
     return connection.start(path, { needsLeader, timeoutMs, limits, metadata })
   }
 
+  /** Makes the next call log in again. Returns false if the client has no password to do so. */
+  renewLogin(): boolean {
+    if (this.#options.user === undefined) return false
+    void this.#current?.then((connection) => connection.retire()).catch(() => undefined)
+    this.#current = undefined
+    return true
+  }
+
   /** Fails the open calls. A later call opens a new connection. */
   async close(): Promise<void> {
     this.#closings++

@@ -4,8 +4,7 @@ import { setTimeout as elapse } from 'node:timers/promises'
 import type { LeaseKeepAliveResponse } from '../codec/etcdserverpb.ts'
 import type { EtcdClient } from './etcd-client.ts'
 import { LeaseRenewals } from './lease-renewals.ts'
-import { isMemberFailure, retryPauseMs } from './retry-policy.ts'
-import { DialError } from './dial.ts'
+import { isTemporary, retryPauseMs } from './retry-policy.ts'
 
 /** A lease may last for centuries, which no timer can. */
 const MAX_PAUSE_MS = 3_600_000
@@ -43,8 +42,7 @@ export async function keepLeaseAlive(
       expiresMs = sentMs + response.ttl * 1000
       pauseMs = Math.min((response.ttl * 1000) / 3, MAX_PAUSE_MS)
     } catch (error) {
-      const mayRetry = error instanceof DialError || isMemberFailure(error)
-      if (!mayRetry || performance.now() >= expiresMs) throw error
+      if (!isTemporary(error) || performance.now() >= expiresMs) throw error
       pauseMs = retryPauseMs(++failures, client.endpointCount)
     }
     await elapse(pauseMs, undefined, signal && { signal })

@@ -8,7 +8,7 @@ import { ZERO_KEY, type Key } from '../base/key.ts'
 import * as pb from '../codec/etcdserverpb.ts'
 import { decodeKeyValue, Event_EventType, type Event } from '../codec/mvccpb.ts'
 import type { EtcdClient } from './etcd-client.ts'
-import { cancelReasonOf, watchAndResume } from './watch.ts'
+import { cancelReasonOf, untilAnswered, watchAndResume } from './watch.ts'
 
 const { ASCEND, DESCEND } = pb.RangeRequest_SortOrder
 
@@ -16,6 +16,7 @@ export class WaitQueue {
   readonly #client: EtcdClient
   readonly #range: { readonly key: Key; readonly rangeEnd: Key }
   readonly #onBreak: (error: unknown) => void
+  #hasRead = false
 
   /** `onBreak` runs when a watch loses its member. */
   constructor(client: EtcdClient, name: Key, onBreak: (error: unknown) => void) {
@@ -71,9 +72,14 @@ export class WaitQueue {
     return this.#read({ ...this.#range, ...request, sortTarget, limit: 1 })
   }
 
+  /** Only the first read gives up on an outage: its endpoints may be wrong. */
   async #read(request: pb.RangeRequestInput): Promise<pb.RangeResponse> {
-    const { path } = pb.KVService.range
-    return pb.decodeRangeResponse(await this.#client.call(path, pb.encodeRangeRequest(request)))
+    const read = (): Promise<pb.RangeResponse> => this.#client.kv.range(request)
+    const response = await (this.#hasRead
+      ? untilAnswered(this.#client, read, this.#onBreak)
+      : read())
+    this.#hasRead = true
+    return response
   }
 
   async *#eventsAfter(

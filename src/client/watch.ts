@@ -11,7 +11,13 @@ import { decodeKeyValue } from '../codec/mvccpb.ts'
 import { STATUS } from '../rpc/status.ts'
 import { CallError } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'
-import { isLearnerRefusal, isMemberFailure, isTemporary, retryPauseMs } from './retry-policy.ts'
+import {
+  isLearnerRefusal,
+  isMemberFailure,
+  isStaleLogin,
+  isTemporary,
+  retryPauseMs,
+} from './retry-policy.ts'
 import type { StreamOptions } from './stubs.ts'
 
 export interface WatchAnswer {
@@ -90,6 +96,23 @@ export async function* resuming<Item>(
   }
 }
 
+/** Repeats a call until it succeeds or fails for good. `onBreak` runs once for each outage. */
+export async function untilAnswered<Answer>(
+  client: EtcdClient,
+  call: () => Promise<Answer>,
+  onBreak: (error: unknown) => void,
+): Promise<Answer> {
+  for (let failures = 0; ;) {
+    try {
+      return await call()
+    } catch (error) {
+      if (!isTemporary(error)) throw error
+      if (failures === 0) onBreak(error)
+      await elapse(retryPauseMs(++failures, client.endpointCount))
+    }
+  }
+}
+
 /**
  * Like `watchOnce`, but resumes on any member that serves, however long that takes. `onBreak` runs
  * once for each outage. Throws if no server can be reached at the start.
@@ -101,8 +124,14 @@ export function watchAndResume(
 ): AsyncGenerator<WatchAnswer, void> {
   const remaining = [...watches]
   let hasStarted = false
+  let mayLogIn = true
   async function* attempt(): AsyncGenerator<WatchAnswer> {
     for await (const answer of watchOnce(client, remaining)) {
+      // The server refuses an expired token by cancelling the watch, not by failing the stream.
+      const { canceled, cancelReason } = answer.response
+      const logsIn = mayLogIn && canceled && isStaleLogin(new Error(cancelReason))
+      mayLogIn = !logsIn
+      if (logsIn && client.renewLogin()) return
       const index = Number(answer.response.watchId)
       const watch = remaining[index]
       if (watch !== undefined) {

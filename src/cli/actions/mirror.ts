@@ -1,13 +1,14 @@
 /** `make-mirror`: copies keys and their later changes to another cluster, without leases. */
 
 import type { Key } from '../../base/key.ts'
+import { reasonOf } from '../../base/reason.ts'
 import { EtcdClient } from '../../client/etcd-client.ts'
-import { cancelReasonOf, watchAndResume } from '../../client/watch.ts'
+import { cancelReasonOf, untilAnswered, watchAndResume } from '../../client/watch.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue, Event_EventType, type Event } from '../../codec/mvccpb.ts'
 import { clientOptions, type ClientFlags } from '../client-options.ts'
 import type { Invocation } from '../command-spec.ts'
-import { print } from '../output.ts'
+import { print, warn } from '../output.ts'
 import { keyOfText } from '../raw-text.ts'
 import { UsageError } from '../usage-error.ts'
 import { reportBreak } from '../watch-break.ts'
@@ -45,13 +46,13 @@ export async function makeMirror(
   let copied = 0
   const reporter = setInterval(() => print([String(copied)]), REPORT_EVERY_MS)
   try {
-    const copy = async (key: Key, value: Uint8Array): Promise<void> => {
-      await destination.call(
-        pb.KVService.put.path,
-        pb.encodePutRequest({ key: renamed(key), value }),
-      )
-      copied++
+    const write = async (count: number, call: () => Promise<unknown>): Promise<void> => {
+      // Only the first write gives up on an outage: the destination's address may be wrong.
+      await (copied === 0 ? call() : untilAnswered(destination, call, reportFailedWrite))
+      copied += count
     }
+    const copy = (key: Key, value: Uint8Array): Promise<void> =>
+      write(1, () => destination.kv.put({ key: renamed(key), value }))
     const startRevision = rev > 1 ? rev : (await forEachKey(source, range, copy)) + 1
     for await (const { response } of watchAndResume(
       source,
@@ -60,14 +61,17 @@ export async function makeMirror(
     )) {
       if (response.canceled) throw new Error(`the watch was cancelled: ${cancelReasonOf(response)}`)
       for (const success of transactionsOf(response.events, renamed, flags.maxTxnOps)) {
-        await destination.call(pb.KVService.txn.path, pb.encodeTxnRequest({ success }))
-        copied += success.length
+        await write(success.length, () => destination.kv.txn({ success }))
       }
     }
   } finally {
     clearInterval(reporter)
     await destination.close()
   }
+}
+
+function reportFailedWrite(error: unknown): void {
+  warn(`quorate: cannot write to the destination (${reasonOf(error)}); retrying`)
 }
 
 async function destinationOf({
