@@ -59,6 +59,8 @@ export interface Config {
   readonly listenClientHttpUrls: readonly ServerUrl[]
   readonly enableGrpcGateway: boolean
   readonly console: Settings['console']
+  /** Empty if the cluster has no name. */
+  readonly clusterName: string
   readonly listenDnsUrls: readonly ServerUrl[]
   readonly dnsZones: readonly string[]
   /** Each is valid input for `parseResolver`. */
@@ -258,6 +260,7 @@ function toConfig(
     listenClientHttpUrls: settings['listen-client-http-urls'],
     enableGrpcGateway: settings['enable-grpc-gateway'],
     console: settings.console,
+    clusterName: clusterNameOf(settings),
     listenDnsUrls: settings['listen-dns-urls'],
     dnsZones: settings['dns-zones'],
     dnsForwarders: settings['dns-forwarders'],
@@ -350,4 +353,9 @@ function deepFreeze<T>(value: T): T {
   if (typeof value !== 'object' || value === null) return value
   for (const inner of Object.values(value)) deepFreeze(inner)
   return Object.freeze(value)
+}
+
+function clusterNameOf(settings: Settings): string {
+  const token = settings['initial-cluster-token']
+  return settings['cluster-name'] || (token === FLAGS['initial-cluster-token'].default ? '' : token)
 }

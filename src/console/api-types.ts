@@ -102,8 +102,10 @@ export interface Change {
   readonly previous: string | null
   /** Decimal; 0 for none. */
   readonly lease: string
-  /** Approximate Unix time in milliseconds; null for changes from before the member started. */
+  /** Unix time in milliseconds; null if it is unknown. */
   readonly time: number | null
+  /** The user who wrote it; empty if there was none or it is unknown. */
+  readonly user: string
 }
 
 export interface MemberRequest {
@@ -131,6 +133,8 @@ export interface MemberResponse {
   /** The member's clock, as Unix time in milliseconds. */
   readonly time: number
   readonly caller: CallerState
+  /** Tells this cluster from others at a glance. */
+  readonly clusterName: string
   /** Member ids are 16 hex digits. Empty if there is no leader. */
   readonly leader: string
   readonly memberId: string
@@ -254,6 +258,14 @@ export interface LocksResponse {
   /** The leases that expire first, as far as this member knows. */
   readonly leases: readonly LeaseState[]
   readonly leaseCount: number
+}
+
+/** The part of a key's or a folder's deletion that cannot be undone. The request is as for history. */
+export interface DeletionResponse {
+  /** The number of keys that belong to a lease. */
+  readonly leasedCount: number
+  /** Locks and elections whose holder would lose its key. */
+  readonly queues: readonly LockQueue[]
 }
 
 export interface LockQueue {

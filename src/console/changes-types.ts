@@ -64,6 +64,8 @@ export interface KeyChange extends Origin {
   readonly key: string
   /** How often the key changed in the period. */
   readonly count: number
+  /** The users behind those changes, the latest first. Only the last 1,000 changes are read. */
+  readonly users: readonly string[]
   /** 1 if the change created the key, and 0 if it deleted it. */
   readonly version: number
   /** Null if there is no such value, or it is compacted. */

@@ -79,9 +79,9 @@ function newConsole(
   if (mode === 'off') return undefined
   const logger = log.logger('console')
   const files = new ConsoleFiles(mode, logger)
-  const methods = new ConsoleService({ ...server.view, datacenters, api, listening: config })
-    .methods()
-    .map((method) => server.intercept(method))
+  const { clusterName } = config
+  const ports = { ...server.view, datacenters, api, listening: config, clusterName }
+  const methods = new ConsoleService(ports).methods().map((method) => server.intercept(method))
   return new Console({ files, gateway, methods, isReadOnly: mode === 'read-only', logger })
 }
 

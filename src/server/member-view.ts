@@ -32,6 +32,7 @@ export type AppliedState = Pick<
 >
 
 export interface MemberView {
+  readonly clusterId: string
   readonly applier: AppliedState
   readonly state: Pick<StateStore, 'diskBytes' | 'bytesInUse'>
   readonly raftNode: Pick<RaftNode, 'status' | 'leader'>

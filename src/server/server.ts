@@ -51,7 +51,8 @@ export class Server {
     this.metrics = metrics
     this.peers = parts.peers
     const onCommit: MemberView['onCommit'] = (listener) => void commitListeners.push(listener)
-    this.view = { ...parts, access, clock, wallMs, quotaBackendBytes, onCommit }
+    const { clusterId } = parts.consensus.headers
+    this.view = { ...parts, clusterId, access, clock, wallMs, quotaBackendBytes, onCommit }
     this.#options = options
     this.#storage = storage
     this.#parts = parts

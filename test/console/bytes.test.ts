@@ -29,6 +29,15 @@ test('printable text is displayed as is, and other bytes as escapes', () => {
   expect(shown('a\0\xff' as Bytes)).toBe('a\\x00\\xff')
 })
 
+test.each([
+  ['timeout ', 'timeout\\x20'],
+  ['/a / b/c d', '/a\\x20/\\x20b/c d'],
+  ['\u00a0é', '\\xc2\\xa0é'],
+])('the blanks at the ends of %j are visible', (name, text) => {
+  expect(shown(fromShown(name))).toBe(text)
+  expect(fromShown(text)).toBe(fromShown(name))
+})
+
 test('bytes pass through base64 unchanged', () => {
   fc.assert(fc.property(bytes, (some) => fromBase64(toBase64(some)) === some))
 })

@@ -19,6 +19,7 @@ function answer(absent: string, fields: Partial<MemberResponse> = {}): MemberRes
     snapshot: null,
   }))
   return {
+    clusterName: 'test',
     leader: 'a',
     time: 0,
     caller: { user: '', isAuthEnabled: false, isAdministrator: true, permissions: [] },

@@ -73,12 +73,12 @@ describe.skipIf(isMissing(chromium))(suiteName('the console', chromium), () => {
       },
       checkInterval: 50,
     })
-    const name = 'web.skydns.local one 10.0.0.1:8080'
+    const name = 'one 10.0.0.1:8080'
     const row = person.page.getByRole('row', { name })
     await row.getByText('passing').waitFor()
     isWell = false
     const section = (title: string): Locator => person.page.locator('section', { hasText: title })
-    await section('Failing checks').getByRole('row', { name }).waitFor()
+    await person.sees('web.skydns.local 0 passing 1 failing, not in DNS')
     await row.getByText('failing ill').waitFor()
     expect(await row.count()).toBe(1)
     isWell = true

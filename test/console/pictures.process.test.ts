@@ -54,7 +54,10 @@ describe.skipIf(isMissing(chromium))(suiteName('console screenshots', chromium),
   let person: TestPage
 
   beforeAll(async () => {
-    ;[cluster, browser] = await Promise.all([builtEmbed().startCluster(3), TestBrowser.launch()])
+    ;[cluster, browser] = await Promise.all([
+      builtEmbed().startCluster(3, { clusterName: 'shop-staging' }),
+      TestBrowser.launch(),
+    ])
     const [url = ''] = (await cluster.leader()).endpoints
     await seed(new JsonClient(url))
     person = await browser.open(url)
@@ -73,6 +76,17 @@ describe.skipIf(isMissing(chromium))(suiteName('console screenshots', chromium),
     const picture = await person.page.screenshot()
     expect(picture.length).toBeLessThan(120_000)
     if (isWriting && WRITTEN.includes(name)) writeFileSync(`${FOLDER}/console-${name}.png`, picture)
+  })
+
+  test('shows one row for each service, and the name of the cluster', async () => {
+    await person.goTo('#services')
+    await person.sees('Recently removed')
+    expect(await person.page.locator('summary').allTextContents()).toEqual([
+      'web.skydns.local 2 passing 1 failing, not in DNS',
+      'db.skydns.local 1 passing ',
+      'mail.skydns.local 1 passing ',
+    ])
+    expect(await person.page.title()).toBe('Services · shop-staging · Quorate')
   })
 
   test('the menu and the page fit on a phone', async () => {
@@ -105,6 +119,13 @@ async function seed(client: JsonClient): Promise<void> {
   }
   await client.put('/skydns/local/skydns/mail/office', '{"host":"mail.example.com"}')
   await client.call('v3/kv/deleterange', { key: base64('/skydns/local/skydns/web/host-3') })
+  const check = {
+    status: 'critical',
+    output: 'connection refused',
+    since: new Date().toISOString(),
+  }
+  const failing = JSON.stringify({ host: '10.0.0.4', port: 8080, check })
+  await client.put('quorate/checks/local/skydns/web/host-4', failing, { lease })
   await client.put('/shop/config', config(80))
   await client.call('v3/kv/deleterange', { key: base64('/shop/welcome') })
   for (const TTL of [60, 600]) {

@@ -90,5 +90,17 @@ test.each([
   ['[section]\na=1', '[section]\na=2', undefined],
   ['note: one', 'note: one: two', undefined],
 ])('changing %j to %j warns about %s', (before, after, syntax) => {
-  expect(syntaxProblem(after, fromText(before), yaml)?.syntax).toBe(syntax)
+  expect(syntaxProblem(fromText('/key'), after, fromText(before), yaml)?.syntax).toBe(syntax)
+})
+
+test.each([
+  ['limits.json', 'items: 5', 'json'],
+  ['limits.JSON', '{"items":5}', undefined],
+  ['app.yml', 'a: [1', 'yaml'],
+  ['limits', '{"items":5', 'json'],
+  ['hosts', '["a",]', 'json'],
+  ['php.ini', '[section]', undefined],
+  ['greeting', '{{ name }}', undefined],
+])('a new key %s with the value %j warns about %s', (name, text, syntax) => {
+  expect(syntaxProblem(fromText(name), text, fromText(''), yaml)?.syntax).toBe(syntax)
 })

@@ -51,6 +51,13 @@ export const MEMBER_FLAGS = {
     description: 'web console at /ui/; read-only disables changes',
     ...choice(['on', 'read-only', 'off']),
   },
+  'cluster-name': {
+    placeholder: 'name',
+    default: '',
+    shownDefault: 'none',
+    description: "name in the console, instead of --initial-cluster-token or the cluster's id",
+    parse: anyText,
+  },
   'listen-dns-urls': {
     placeholder: 'urls',
     default: '',

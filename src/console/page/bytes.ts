@@ -11,6 +11,8 @@ export const NO_BYTES = '' as Bytes
 
 /** Characters that are invisible, or that change how the surrounding text is displayed. */
 const INVISIBLE = /[\p{Cc}\p{Cf}\p{Co}\p{Cn}\u2028\u2029]/u
+/** A blank at the start or the end of a key, or of one of its folders. */
+const OUTER_BLANK = /(?<=^|\/)\s|\s(?=\/|$)/gu
 const ESCAPED = /\\x([0-9a-f]{2})/gi
 
 export function fromBase64(text: string | undefined): Bytes {
@@ -43,16 +45,26 @@ export function toText(bytes: Bytes): string | undefined {
   }
 }
 
-/**
- * Formats a key on one line, with `\x00` escapes unless it is printable. `fromShown` reverses it.
- */
-export function shown(bytes: Bytes): string {
+/** Like `escaped`, and also reveals a blank at either end of a name. `fromShown` reverses it. */
+export function shown(key: Bytes): string {
+  return escaped(key).replace(OUTER_BLANK, (blank) =>
+    Array.from(fromText(blank), hexEscape).join(''),
+  )
+}
+
+export function hasOuterBlank(key: Bytes): boolean {
+  return escaped(key).search(OUTER_BLANK) !== -1
+}
+
+/** Formats bytes on one line, with `\x00` escapes unless they are printable. */
+export function escaped(bytes: Bytes): string {
   const text = toText(bytes)
   if (text !== undefined && !INVISIBLE.test(text) && !text.includes('\\x')) return text
-  return bytes.replace(
-    /[^ -[\]-~]/g,
-    (unit) => `\\x${unit.charCodeAt(0).toString(16).padStart(2, '0')}`,
-  )
+  return bytes.replace(/[^ -[\]-~]/g, hexEscape)
+}
+
+function hexEscape(unit: string): string {
+  return `\\x${unit.charCodeAt(0).toString(16).padStart(2, '0')}`
 }
 
 export function fromShown(text: string): Bytes {

@@ -89,7 +89,7 @@ interface ChangeViewProps {
 
 function ChangeView(props: ChangeViewProps): JSX.Element {
   const { change, isNamed, isOpen, isCurrent, compactedRevision } = props
-  const { revision, version, value, previous, lease, time } = change
+  const { revision, version, value, previous, lease, time, user } = change
   const isDeletion = version === 0
   const kind = isDeletion ? 'deletedAt' : version === 1 ? 'createdAt' : 'changedAt'
   const name = fromBase64(change.key)
@@ -106,6 +106,7 @@ function ChangeView(props: ChangeViewProps): JSX.Element {
               <Clock time={time} withSeconds />
             </span>
           )}
+          {user !== '' && <span class="change-user">{user}</span>}
           {lease !== '0' && (
             <span class="quiet">{t('leased', { lease: BigInt(lease).toString(16) })}</span>
           )}

@@ -26,6 +26,9 @@ export const pollError = signal<unknown>(undefined)
  */
 export const now = signal(Date.now())
 
+/** Before a login, only the address tells clusters apart. */
+export const clusterName = computed(() => member.value?.clusterName ?? location.host)
+
 export const hasLeader = computed(() => member.value?.leader !== '')
 
 /** A sentence that says why no write can succeed right now, if that is so. */

@@ -15,6 +15,7 @@ import { checkKeyOf, homeKey, keyIn } from '../../discovery/service-keys.ts'
 import type { ConsolePath } from '../../server/services/auth/call-permissions.ts'
 import type { MemberView } from '../../server/member-view.ts'
 import { unary, type ServiceMethod } from '../../server/services/rpc.ts'
+import { viewDeletion } from './deletion-view.ts'
 import { viewDiagnosis, type Listening } from './diagnosis-view.ts'
 import { summarizeChanges } from './changes/change-summary.ts'
 import { folderPage } from './folder-page.ts'
@@ -39,6 +40,7 @@ const CODEC: Codec<ConsoleRequest, object> = {
 export interface ConsolePorts extends MemberView, Pick<RevertPorts, 'api'> {
   readonly datacenters: Datacenters
   readonly listening: Listening
+  readonly clusterName: string
 }
 
 type Read = (request: ConsoleRequest, yieldTurn: Yield, call: ClientCall) => Promise<object>
@@ -82,6 +84,7 @@ export class ConsoleService {
       own('/quorate.Keys/preview', (request, call) => previewStep(this.#ports, request, call)),
       own('/quorate.Keys/revert', (request, call) => revertStep(this.#ports, request, call)),
       own('/quorate.Keys/locks', (request, call) => viewLocks(this.#ports, request, call)),
+      own('/quorate.Keys/deletion', (request, call) => viewDeletion(this.#ports, request, call)),
       own('/quorate.Member/diagnosis', () => viewDiagnosis(this.#ports, this.#ports.listening)),
       own('/quorate.Member/member', (request, call) =>
         viewMember(this.#ports, call, request.limit('seconds', SECONDS_MAX, SECONDS_MAX)),

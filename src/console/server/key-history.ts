@@ -81,6 +81,7 @@ function describeChange(store: Store, times: RevisionTimes, change: PastChange):
     previous: put === undefined ? null : valueIn(before),
     lease: String(record === undefined ? 0n : leaseOf(record)),
     time: times.timeOf(main) ?? null,
+    user: times.userOf(main),
   }
   return [described, (put?.length ?? 0) + (before?.length ?? 0)]
 }

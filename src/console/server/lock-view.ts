@@ -20,6 +20,7 @@ const PLACES_MAX = 100
 const DESCRIBED_MAX = 400
 const VALUE_BYTES = 200
 
+type QueueFilter = (keys: readonly Key[]) => boolean
 type FoundPlace = Omit<LockPlace, 'leaseState'> & { readonly visibleLease: Lease | undefined }
 type FoundQueue = Omit<LockQueue, 'places'> & { readonly places: readonly FoundPlace[] }
 
@@ -27,10 +28,11 @@ export async function viewLocks(
   view: MemberView,
   request: ConsoleRequest,
   caller: Caller,
+  isWanted: QueueFilter = () => true,
 ): Promise<LocksResponse> {
   const all = view.leaseLoop.list()
   const { queues, queueCount } = await view.reads.run(caller, (yieldTurn) =>
-    readQueues(view, all, request, caller, yieldTurn),
+    readQueues(view, all, request, caller, isWanted, yieldTurn),
   )
   const visible = all.filter((lease) => maySeeLease(view, lease, caller))
   const listed = request.flag('withoutLeases') ? [] : visible.slice(0, LEASES_MAX)
@@ -60,11 +62,12 @@ async function readQueues(
   leases: readonly Lease[],
   request: ConsoleRequest,
   caller: Caller,
+  isWanted: QueueFilter,
   yieldTurn: Yield,
 ): Promise<{ readonly queues: readonly FoundQueue[]; readonly queueCount: number }> {
   const text = request.key('text')
   const found = await findQueues(leases, view.access.readableKeys(caller), yieldTurn)
-  const matching = [...found].filter(([name]) => name.includes(text))
+  const matching = [...found].filter(([name, keys]) => name.includes(text) && isWanted(keys))
   const longest = matching
     .toSorted(([a, aKeys], [b, bKeys]) => bKeys.length - aKeys.length || (a < b ? -1 : 1))
     .slice(0, request.limit('limit', QUEUES_MAX, QUEUES_MAX))

@@ -16,7 +16,7 @@ import { base64 } from './prefix.ts'
 export const SECONDS_MAX = 300
 
 export async function viewMember(
-  ports: MemberView,
+  ports: MemberView & { readonly clusterName?: string },
   { identity }: Caller,
   seconds = SECONDS_MAX,
 ): Promise<MemberResponse> {
@@ -29,6 +29,7 @@ export async function viewMember(
   return {
     time,
     caller: callerOf(applier.auth, identity),
+    clusterName: ports.clusterName || ports.clusterId,
     leader: status.leader === NO_MEMBER ? '' : status.leader,
     memberId,
     term,

@@ -91,3 +91,14 @@ test('says when a compaction has removed the start of the period', async () => {
   expect(response).toMatchObject({ start: 'compacted', startTime: expect.any(Number) as number })
   expect(linesOf(response.groups[0] as KeyChanges)).toEqual(['k: 2 → 3, , 1'])
 })
+
+test('names every writer of a key, in the summary and in its own history', async () => {
+  const perm = { permType: 'READWRITE', key: base64('/shared') }
+  await root.call('v3/auth/role/grant', { name: 'reader', perm })
+  await Promise.all([root.logIn('root', 'root'), ann.logIn('ann', 'ann')])
+  for (const writer of [ann, root]) await writer.put('/shared', 'v')
+  const { groups } = await summary(root, '/shared')
+  expect(groups).toMatchObject([{ keys: [{ count: 2, users: ['root', 'ann'] }] }])
+  const { changes } = await root.call('ui/api/history', { key: base64('/shared') })
+  expect(changes).toMatchObject([{ user: 'root' }, { user: 'ann' }])
+})

@@ -210,3 +210,13 @@ test('--console off responds with 404', async () => {
   expect((await fetch(`${own}/ui/`)).status).toBe(404)
   expect((await fetch(`${own}/`, { headers: { accept: 'text/html' } })).status).toBe(404)
 })
+
+test.each([
+  [{ clusterName: 'staging', initialClusterToken: 'shop' }, /^staging$/],
+  [{ initialClusterToken: 'shop' }, /^shop$/],
+  [{}, /^[\da-f]{16}$/],
+])('names a cluster that has the settings %j', async (settings, name) => {
+  await using named = await startServer(settings)
+  const { clusterName } = await new JsonClient(named.endpoints[0]!).call('ui/api/member', {})
+  expect(clusterName).toMatch(name)
+})

@@ -1,6 +1,7 @@
 /** The menu: the pages, the user, and the switches for language and theme. */
 
 import type { JSX } from 'preact'
+import { clusterName } from '../cluster-state.ts'
 import { useCommands, type Command } from '../commands.ts'
 import { language } from '../language.ts'
 import { goTo, linkTo, PAGES, parameter, route, type MenuPage } from '../route.ts'
@@ -42,7 +43,10 @@ export function Menu(): JSX.Element {
     <header class="menu">
       <a class="brand" href={linkTo('overview')}>
         <img src="icon.svg" alt="" width="22" height="22" />
-        Quorate
+        <span>
+          Quorate
+          <small title={clusterName.value}>{clusterName.value}</small>
+        </span>
       </a>
       {!isLoggedOut.value && <Pages />}
       <div class="settings">

@@ -4,7 +4,7 @@ import { useComputed, useSignalEffect } from '@preact/signals'
 import type { ComponentType, JSX } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { AccessPage } from '../access/access-page.tsx'
-import { member, pollError, silentSince } from '../cluster-state.ts'
+import { clusterName, member, pollError, silentSince } from '../cluster-state.ts'
 import { MetricsPage } from '../cluster/metrics-page.tsx'
 import { RaftPage } from '../cluster/raft-page.tsx'
 import { SlowPage } from '../cluster/slow-page.tsx'
@@ -44,7 +44,7 @@ const CONTENTS: Readonly<Record<Page, ComponentType>> = {
 
 export function Shell(): JSX.Element {
   useSignalEffect(() => {
-    document.title = `${t(route.value.page)} · Quorate`
+    document.title = `${t(route.value.page)} · ${clusterName.value} · Quorate`
   })
   const main = useRef<HTMLElement>(null)
   const page = useComputed(() => route.value.page).value

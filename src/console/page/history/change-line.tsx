@@ -1,10 +1,11 @@
 /** One line for a key's latest change, or for many keys that were deleted at once. */
 
 import type { ComponentChildren, JSX } from 'preact'
-import type { Deletion, KeyChange, Origin } from '../../changes-types.ts'
+import type { Deletion, KeyChange } from '../../changes-types.ts'
 import type { Excerpt } from '../../revert-types.ts'
 import { fromBase64, NO_BYTES, shown, type Bytes } from '../bytes.ts'
 import { linkTo } from '../route.ts'
+import { KeyName } from '../ui/key-name.tsx'
 import { Clock } from '../ui/time.tsx'
 import { excerptText } from '../undo/excerpt-text.ts'
 import { linkToPast, UndoButton } from '../undo/undo-button.tsx'
@@ -24,8 +25,13 @@ export function KeyLine({ change, folder = NO_BYTES }: KeyLineProps): JSX.Elemen
   const name = shown((key.slice(folder.length) || key) as Bytes)
   return (
     <Line
-      name={<a href={linkTo('history', { key: shown(key) })}>{name}</a>}
-      origin={change}
+      name={
+        <a href={linkTo('history', { key: shown(key) })}>
+          <KeyName text={name} />
+        </a>
+      }
+      time={change.time}
+      users={change.users}
       note={count > 1 ? t('times', { count }) : ''}
       action={!isLeased && <UndoButton name={key} revisions={[revision]} />}
     >
@@ -39,8 +45,13 @@ export function DeletionLine({ deletion }: { readonly deletion: Deletion }): JSX
   const folder = fromBase64(deletion.prefix)
   return (
     <Line
-      name={<a href={linkToPast(folder, { rev: revision - 1 })}>{folderName(folder)}</a>}
-      origin={deletion}
+      name={
+        <a href={linkToPast(folder, { rev: revision - 1 })}>
+          <KeyName text={folderName(folder)} />
+        </a>
+      }
+      time={deletion.time}
+      users={[deletion.user]}
       note=""
       action={!isExpiry && <UndoButton name={folder} isFolder revisions={[revision]} />}
     >
@@ -55,20 +66,23 @@ export function folderName(folder: Bytes): string {
 
 interface LineProps {
   readonly name: ComponentChildren
-  readonly origin: Origin
+  readonly time: number | null
+  readonly users: readonly string[]
   readonly note: string
   readonly action: ComponentChildren
   readonly children: ComponentChildren
 }
 
-function Line({ name, origin, note, action, children }: LineProps): JSX.Element {
+function Line({ name, time, users, note, action, children }: LineProps): JSX.Element {
   return (
     <li class="change-line">
       <span class="change-name code">{name}</span>
       <span class="change-values">{children}</span>
       <span class="change-origin quiet">
-        <Clock time={origin.time} withSeconds />
-        <span class="change-user">{origin.user}</span>
+        <Clock time={time} withSeconds />
+        <span class="change-user" title={users.join(', ')}>
+          {users.join(', ')}
+        </span>
         <span class="change-count">{note}</span>
       </span>
       <span class="change-action">{action}</span>

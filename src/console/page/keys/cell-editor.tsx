@@ -41,7 +41,7 @@ export function CellEditor({ name, details, onClose }: CellEditorProps): JSX.Ele
   const text = draft?.text ?? original
   const write = useWrite()
   const isOutdated = line !== base.value && !write.isBusy
-  const doubt = syntaxProblem(text, base.value)
+  const doubt = syntaxProblem(name, text, base.value)
   /** Enter saves broken JSON only the second time, because a fast typist misses the warning. */
   const isWarned = useSignal(false)
 
@@ -53,7 +53,7 @@ export function CellEditor({ name, details, onClose }: CellEditorProps): JSX.Ele
       return
     }
     dropSaved(draft)
-    announce(t('saved', { key: shown(name) }), name, [result.revision])
+    announce(t('saved', { key: shown(name) }), name, isLeased ? [] : [result.revision])
     onClose(true)
   }
   const submit = (event: Event): void => {

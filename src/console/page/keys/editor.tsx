@@ -20,7 +20,7 @@ import { selected } from './address.ts'
 import { CodeField, formKeys } from './code-field.tsx'
 import type { EditDraft } from './draft-store.ts'
 import { drafts, dropSaved, updateDraft } from './drafts.tsx'
-import { syntaxOf, syntaxProblem, type SyntaxProblem, type Yaml } from './syntax.ts'
+import { namedSyntax, syntaxOf, syntaxProblem, type SyntaxProblem, type Yaml } from './syntax.ts'
 import { t } from './texts.ts'
 import { announce, useWrite } from './writes.ts'
 import { useYaml } from './yaml-loader.ts'
@@ -49,8 +49,8 @@ export function Editor({ name, current, onOutdated }: EditorProps): JSX.Element 
   const review = useSignal<Review | undefined>(undefined)
   const wantsBoth = useSignal(true)
   const write = useWrite()
-  const yaml = useYaml(syntaxOf(original) === 'yaml')
-  const doubt = useSyntaxProblem(text.value, base.value, yaml, review.value !== undefined)
+  const yaml = useYaml((namedSyntax(name) ?? syntaxOf(original)) === 'yaml')
+  const doubt = useSyntaxProblem(name, text.value, base.value, yaml, review.value !== undefined)
 
   // The user's own save can arrive through the watch before its response does.
   const isOutdated = current !== undefined && current?.value !== base.value && !write.isBusy
@@ -72,7 +72,7 @@ export function Editor({ name, current, onOutdated }: EditorProps): JSX.Element 
     const result = await saveKey(name, value, current?.modRevision ?? 0)
     if (result.type === 'saved') {
       dropSaved(draft)
-      announce(t('saved', { key: shown(name) }), name, [result.revision])
+      announce(t('saved', { key: shown(name) }), name, current?.lease ? [] : [result.revision])
       if (selected('key') === name) close()
       return
     }
@@ -81,7 +81,8 @@ export function Editor({ name, current, onOutdated }: EditorProps): JSX.Element 
   }
   const submit = (): void => {
     if (after !== undefined) return maySave ? write.run(() => save(after)) : undefined
-    if (current !== undefined) review.value = reviewOf(text.value, base.value, current?.value, yaml)
+    if (current !== undefined)
+      review.value = reviewOf(name, text.value, base.value, current?.value, yaml)
   }
   const onChange = (typed: string): void => {
     text.value = typed
@@ -165,6 +166,7 @@ function startOf(
 }
 
 function reviewOf(
+  name: Bytes,
   text: string,
   base: Bytes,
   theirs: Bytes | undefined,
@@ -174,12 +176,13 @@ function reviewOf(
   const merged =
     theirs === undefined || theirs === base ? undefined : mergedValue(base, mine, theirs)
   const isSound =
-    merged !== undefined && syntaxProblem(toEditor(merged) ?? '', mine, yaml) === undefined
+    merged !== undefined && syntaxProblem(name, toEditor(merged) ?? '', mine, yaml) === undefined
   return { theirs, mine, both: isSound ? merged : undefined }
 }
 
 /** Checks once typing pauses, because a large value takes a while to parse, or now if it is due. */
 function useSyntaxProblem(
+  name: Bytes,
   text: string,
   base: Bytes,
   yaml: Yaml | null | undefined,
@@ -192,7 +195,7 @@ function useSyntaxProblem(
   }, [text])
   const checked = isDue ? text : paused.value
   return useMemo(
-    () => (checked === undefined ? undefined : syntaxProblem(checked, base, yaml)),
+    () => (checked === undefined ? undefined : syntaxProblem(name, checked, base, yaml)),
     [checked, yaml],
   )
 }

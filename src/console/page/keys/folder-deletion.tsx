@@ -2,11 +2,14 @@
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
+import type { DeletionResponse } from '../../api-types.ts'
 import { shown, type Bytes } from '../bytes.ts'
 import { deleteFolder } from '../key-value.ts'
+import { useLoaded } from '../loaded.ts'
 import { Dialog } from '../ui/dialog.tsx'
 import { Problem } from '../ui/problem.tsx'
 import { WriteWarning } from '../ui/write-warning.tsx'
+import { askDeletion, DeletionWarning } from './deletion-warning.tsx'
 import { t } from './texts.ts'
 import { announce, useWrite } from './writes.ts'
 
@@ -32,20 +35,27 @@ function Question(props: FolderDeletionProps & { readonly onClose: () => void })
   const name = shown(folder)
   const typed = useSignal('')
   const write = useWrite()
+  const effects = useSignal<DeletionResponse | undefined>(undefined)
+  const error = useSignal<unknown>(undefined)
+  useLoaded(async () => void (effects.value = await askDeletion(folder, true)), error, [])
+  const isConfirmed = typed.value === name && effects.value !== undefined
   const remove = async (): Promise<void> => {
     const { deleted, revision } = await deleteFolder(folder)
     onClose()
     // A deletion of nothing has no revision of its own: Undo would take back someone else's.
-    if (deleted > 0) announce(t('deletedKeys', { count: deleted }), folder, [revision], true)
+    if (deleted === 0) return
+    const canUndo = deleted > (effects.value?.leasedCount ?? 0)
+    announce(t('deletedKeys', { count: deleted }), folder, canUndo ? [revision] : [], true)
   }
   const submit = (event: Event): void => {
     event.preventDefault()
-    if (typed.value === name) write.run(remove)
+    if (isConfirmed) write.run(remove)
   }
   const title = t('confirmDeleteFolder', { count, folder: name })
   return (
     <Dialog label={title} onClose={onClose}>
       <h2>{title}</h2>
+      {effects.value && <DeletionWarning {...effects.value} />}
       <form class="stack" onSubmit={submit}>
         <label>
           {t('typeName')}
@@ -60,12 +70,12 @@ function Question(props: FolderDeletionProps & { readonly onClose: () => void })
           />
         </label>
         <WriteWarning />
-        <Problem error={write.error} />
+        <Problem error={write.error ?? error.value} />
         <p class="actions end">
           <button type="button" onClick={onClose}>
             {t('cancel')}
           </button>
-          <button class="danger primary" disabled={typed.value !== name || write.isBlocked}>
+          <button class="danger primary" disabled={!isConfirmed || write.isBlocked}>
             {t('delete')}
           </button>
         </p>

@@ -13,9 +13,9 @@ import { CellEditor, fitsInCell } from './cell-editor.tsx'
 import { drafts } from './drafts.tsx'
 import { excerptOf } from './excerpt.ts'
 import type { Row } from './listing.ts'
+import { confirmDeletion } from './key-deletion.tsx'
 import { t } from './texts.ts'
 import { ValueCell } from './value-cell.tsx'
-import { confirmDeletion } from './writes.ts'
 
 interface KeyTableProps {
   readonly rows: readonly Row[]

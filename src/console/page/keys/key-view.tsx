@@ -18,10 +18,10 @@ import { drafts, StorageWarning } from './drafts.tsx'
 import { Editor } from './editor.tsx'
 import { linkAbove } from './folder-view.tsx'
 import { readDetails, storeRevision, useRefreshed } from './listing.ts'
+import { confirmDeletion } from './key-deletion.tsx'
 import { t } from './texts.ts'
 import { Title } from './title.tsx'
 import { ValueView } from './value-view.tsx'
-import { confirmDeletion } from './writes.ts'
 
 /** `undefined` while loading, `null` if the key does not exist. */
 type Known = KeyValue | null | undefined

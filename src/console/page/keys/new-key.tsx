@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
-import { fromShown, fromText, shown, type Bytes } from '../bytes.ts'
+import { fromShown, fromText, hasOuterBlank, NO_BYTES, shown, type Bytes } from '../bytes.ts'
 import { useCommands } from '../commands.ts'
 import { saveKey } from '../key-value.ts'
 import { mayWrite } from '../own-permissions.ts'
@@ -12,8 +12,10 @@ import { WriteWarning } from '../ui/write-warning.tsx'
 import { folderLink, follow, keyLink, parentOf, selected } from './address.ts'
 import { CodeField, formKeys } from './code-field.tsx'
 import { drafts, dropSaved, StorageWarning, updateDraft } from './drafts.tsx'
+import { namedSyntax, syntaxProblem } from './syntax.ts'
 import { t } from './texts.ts'
 import { announce, useWrite } from './writes.ts'
+import { useYaml } from './yaml-loader.ts'
 
 /** `start` is the prefix to prefill the name with. */
 export function NewKey({ start }: { readonly start: Bytes }): JSX.Element {
@@ -24,9 +26,13 @@ export function NewKey({ start }: { readonly start: Bytes }): JSX.Element {
   const key = fromShown(typed.value.name)
   const isForbidden = key !== '' && !mayWrite(key)
   const mayCreate = key !== '' && !isForbidden && !write.isBlocked
+  const yaml = useYaml(namedSyntax(key) === 'yaml')
+  /** A likely mistake stops the first attempt. Any edit checks again. */
+  const doubts = useSignal<readonly string[]>([])
 
   const change = (part: Partial<typeof typed.value>): void => {
     const { name, text } = (typed.value = { ...typed.value, ...part })
+    doubts.value = []
     updateDraft({ type: 'new', key: start, name, text }, name !== shown(start) || text !== '')
   }
   const create = async (): Promise<void> => {
@@ -36,7 +42,16 @@ export function NewKey({ start }: { readonly start: Bytes }): JSX.Element {
     announce(t('createdKey', { key: shown(key) }), key, [result.revision])
     if (selected('new') === start) follow(keyLink(key))
   }
-  const submit = (): void => (mayCreate ? write.run(create) : undefined)
+  const submit = (): void => {
+    if (!mayCreate) return
+    const broken = syntaxProblem(key, typed.value.text, NO_BYTES, yaml)
+    const found = [
+      ...(hasOuterBlank(key) ? [t('outerBlank', { key: shown(key) })] : []),
+      ...(broken ? [t('broken', { syntax: t(broken.syntax), problem: broken.problem })] : []),
+    ]
+    if (found.length > doubts.value.length) doubts.value = found
+    else write.run(create)
+  }
   const leave = (): void => follow(folderLink(start.endsWith('/') ? start : parentOf(start)))
   const discard = (): void => {
     drafts.remove('new', start)
@@ -71,12 +86,17 @@ export function NewKey({ start }: { readonly start: Bytes }): JSX.Element {
           {t('existsAlready')} <a href={keyLink(key)}>{t('openIt')}</a>
         </p>
       )}
+      {doubts.value.map((doubt) => (
+        <p key={doubt} class="doubt" role="alert">
+          {doubt}
+        </p>
+      ))}
       {isForbidden ? <p class="caution">{t('mayNotWrite')}</p> : <WriteWarning />}
       <StorageWarning draft={draft} />
       <Problem error={write.error} />
       <p class="actions">
         <button type="button" class="primary" disabled={!mayCreate} onClick={submit}>
-          {t(write.isBusy ? 'saving' : 'create')}
+          {t(write.isBusy ? 'saving' : doubts.value.length > 0 ? 'createAnyway' : 'create')}
         </button>
         <button type="button" onClick={leave}>
           {t('close')}

@@ -26,19 +26,37 @@ export function syntaxOf(text: string): Syntax | undefined {
 }
 
 /**
- * Returns the parse error if the old value was valid JSON or YAML and the new text is not. YAML is
- * checked only if its library is given.
+ * Returns the parse error if the text should be JSON or YAML and is not. The key's extension decides
+ * that, or else a valid old value, or else the start of a new one. YAML is checked only if its
+ * library is given.
  */
 export function syntaxProblem(
+  name: Bytes,
   text: string,
   before: Bytes,
   yaml?: Yaml | null,
 ): SyntaxProblem | undefined {
   const old = toText(before) ?? ''
-  const syntax = syntaxOf(old)
-  // A single line such as "note: a b" is more often prose than YAML.
-  if (syntax === undefined || (syntax === 'yaml' && !old.trim().includes('\n'))) return undefined
+  const named = namedSyntax(name)
+  const syntax = named ?? (old === '' ? syntaxOfNew(text) : syntaxOfOld(old))
+  if (syntax === undefined) return undefined
   const check = syntax === 'json' ? problemWithJson : yaml?.problemWithYaml
   const problem = check?.(text)
-  return problem === undefined || check?.(old) !== undefined ? undefined : { syntax, problem }
+  const wasValid = named !== undefined || old === '' || check?.(old) === undefined
+  return problem !== undefined && wasValid ? { syntax, problem } : undefined
+}
+
+export function namedSyntax(name: Bytes): Syntax | undefined {
+  return /\.json$/i.test(name) ? 'json' : /\.ya?ml$/i.test(name) ? 'yaml' : undefined
+}
+
+/** A bracket alone may also start an INI section, a template or an IPv6 address. */
+function syntaxOfNew(text: string): Syntax | undefined {
+  return /^\s*(?:\[\s*)?(?:\{\s*|\[\s*)"/.test(text.slice(0, START_LENGTH)) ? 'json' : undefined
+}
+
+/** A single line such as "note: a b" is more often prose than YAML. */
+function syntaxOfOld(text: string): Syntax | undefined {
+  const syntax = syntaxOf(text)
+  return syntax === 'yaml' && !text.trim().includes('\n') ? undefined : syntax
 }

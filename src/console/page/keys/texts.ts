@@ -63,13 +63,15 @@ export const t = translator({
   saving: ['Saving…', '正在保存……'],
   saveAnyway: ['Save anyway', '仍然保存'],
   saved: ['Saved {key}.', '已保存 {key}。'],
-  broken: [
-    'This value is no longer valid {syntax}: {problem}',
-    '此值不再是有效的 {syntax}：{problem}',
-  ],
+  broken: ['This value is not valid {syntax}: {problem}', '此值不是有效的 {syntax}：{problem}'],
   mayNotWrite: ['You may not write this key.', '您无权写入这个键。'],
   newKey: ['New key', '新建键'],
   create: ['Create', '创建'],
+  createAnyway: ['Create anyway', '仍然创建'],
+  outerBlank: [
+    'A part of this name starts or ends with a blank: {key}',
+    '此名称的某一部分以空白开头或结尾：{key}',
+  ],
   createdKey: ['Created {key}.', '已创建 {key}。'],
   existsAlready: ['This key already exists.', '这个键已经存在。'],
   openIt: ['Open', '打开它'],
@@ -116,6 +118,14 @@ export const t = translator({
   notDeleted: [
     'Not deleted: someone else has just changed this key.',
     '未删除：其他人刚刚修改了这个键。',
+  ],
+  leasedDeletion: [
+    '{count} {count|key belongs|keys belong} to a lease. Undo cannot bring {count|it|them} back.',
+    '{count} 个键属于租约，删除后无法撤销。',
+  ],
+  heldLock: [
+    '{name} holds the lock {lock}, and may keep working while another client gets it.',
+    '{name} 持有锁 {lock}，在其他客户端获得该锁后仍可能继续工作。',
   ],
   deleteFolder: ['Delete all', '全部删除'],
   confirmDeleteFolder: [

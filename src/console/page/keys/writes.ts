@@ -1,10 +1,8 @@
 /** Runs the user's changes to keys, and confirms each with an offer to undo it. */
 
 import { signal, useSignal } from '@preact/signals'
-import { shown, type Bytes } from '../bytes.ts'
+import type { Bytes } from '../bytes.ts'
 import { writeBlocker } from '../cluster-state.ts'
-import { deleteKey } from '../key-value.ts'
-import { confirmChange } from '../ui/confirmation.tsx'
 import { showToast } from '../ui/toast.tsx'
 import { openUndo } from '../undo/undo-button.tsx'
 import { t } from './texts.ts'
@@ -36,6 +34,7 @@ export function useWrite(): Write {
   return { isBusy: isBusy.value, isBlocked: isBlocked(), error: error.value, run }
 }
 
+/** Offers Undo for `revisions`. Pass none for keys with leases, which Undo leaves alone. */
 export function announce(
   text: string,
   name: Bytes,
@@ -44,15 +43,5 @@ export function announce(
 ): void {
   lastChange.value = { name }
   const run = (): void => openUndo({ name, isFolder, revisions })
-  showToast({ text, action: { label: t('undo'), run } })
-}
-
-/** Asks, and then deletes the key only if it still has the revision that is on screen. */
-export function confirmDeletion(key: Bytes, shownRevision: () => number): void {
-  const run = async (): Promise<void> => {
-    const result = await deleteKey(key, shownRevision())
-    if (result.type === 'saved') announce(t('deleted', { key: shown(key) }), key, [result.revision])
-    else throw new Error(t(result.current ? 'notDeleted' : 'deletedMeanwhile'))
-  }
-  confirmChange({ title: t('confirmDelete', { key: shown(key) }), action: t('delete'), run })
+  showToast(revisions.length > 0 ? { text, action: { label: t('undo'), run } } : { text })
 }

@@ -15,6 +15,7 @@ import { isSilence } from '../server.ts'
 import { Page } from '../ui/page.tsx'
 import { ScopeNote } from '../ui/scope-note.tsx'
 import { Clock } from '../ui/time.tsx'
+import { kubernetesLabel } from '../kubernetes-label.ts'
 import { t } from './texts.ts'
 
 /** The number of changes kept, and of characters shown per value. */
@@ -170,7 +171,10 @@ function Changes({
 }
 
 function lineOf({ now, isDeletion }: KeyEvent, id: number, time: number): Line {
-  const text = toText(now.value)?.slice(0, PREVIEW) ?? t('size', { bytes: now.value.length })
+  const text =
+    kubernetesLabel(now.value) ??
+    toText(now.value)?.slice(0, PREVIEW) ??
+    t('size', { bytes: now.value.length })
   const { modRevision: revision } = now
   return { id, name: shown(now.key), isDeletion, revision, text, time }
 }

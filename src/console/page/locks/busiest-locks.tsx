@@ -6,6 +6,7 @@ import { fromBase64, NO_BYTES, shown } from '../bytes.ts'
 import { mayReadPrefix } from '../own-permissions.ts'
 import { usePolled } from '../polled.ts'
 import { linkTo } from '../route.ts'
+import { KeyName } from '../ui/key-name.tsx'
 import { PollStatus } from '../ui/poll-status.tsx'
 import { Client, HeldFor, nameOf, Renewal } from './holder.tsx'
 import { t } from './texts.ts'
@@ -43,7 +44,7 @@ function Line({ queue }: { readonly queue: LockQueue }): JSX.Element | null {
   return (
     <li class="place">
       <a class="code place-name" href={linkTo('locks', { q: name })}>
-        {name}
+        <KeyName text={name} />
       </a>
       <span class="place-facts">
         {holder.lease === '' ? (

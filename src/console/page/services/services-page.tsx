@@ -3,17 +3,17 @@
 import { useSignal, type ReadonlySignal, type Signal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
-import type { ServicesResponse, ServicesRequest, ServiceState } from '../../api-types.ts'
-import { fromBase64, fromText, shown, toBase64, type Bytes } from '../bytes.ts'
+import type { ServicesResponse, ServicesRequest } from '../../api-types.ts'
+import { fromText, shown, toBase64, type Bytes } from '../bytes.ts'
 import { followKeys } from '../follow.ts'
 import type { Polled } from '../polled.ts'
 import { mayReadPrefix } from '../own-permissions.ts'
-import { dateText, elapsedText } from '../time-text.ts'
+import { elapsedText } from '../time-text.ts'
 import { Page } from '../ui/page.tsx'
 import { PollStatus } from '../ui/poll-status.tsx'
-import { Ago } from '../ui/time.tsx'
-import { goTo, linkTo, route } from '../route.ts'
+import { goTo, route } from '../route.ts'
 import { ask } from '../server.ts'
+import { Instances, ServiceList } from './service-list.tsx'
 import { t } from './texts.ts'
 
 type Datacenter = ServicesResponse['datacenters'][number]
@@ -101,16 +101,7 @@ function Services({ folder, isCopy, datacenters }: ServicesProps): JSX.Element {
   return (
     <>
       <PollStatus of={polled} />
-      {response !== undefined && response.failing.length > 0 && (
-        <section>
-          <h2>{t('failingServices')}</h2>
-          <Instances instances={response.failing} since="failingSince" />
-        </section>
-      )}
-      {response?.instances.length === 0 && <p class="empty quiet">{t('noServices')}</p>}
-      {response && (
-        <Instances instances={response.instances} since={isCopy ? 'copiedSince' : 'listedSince'} />
-      )}
+      {response && <ServiceList response={response} isCopy={isCopy} />}
       {response?.more === true && (
         <p class="quiet">{t('servicesShown', { count: response.instances.length })}</p>
       )}
@@ -120,76 +111,6 @@ function Services({ folder, isCopy, datacenters }: ServicesProps): JSX.Element {
           <Instances instances={response.removed} since="removedAt" />
         </section>
       )}
-    </>
-  )
-}
-
-interface InstancesProps {
-  readonly instances: readonly ServiceState[]
-  /** The heading of the time column. */
-  readonly since: 'listedSince' | 'copiedSince' | 'failingSince' | 'removedAt'
-}
-
-function Instances({ instances, since }: InstancesProps): JSX.Element | null {
-  if (instances.length === 0) return null
-  // Copied instances have no lease, and have a check result only if those are copied too.
-  const isCopy = since === 'copiedSince'
-  const hasState = isCopy ? instances.some(({ check }) => check) : since !== 'removedAt'
-  return (
-    <section>
-      <table class="cards services">
-        <thead>
-          <tr>
-            <th>{t('service')}</th>
-            <th>{t('instance')}</th>
-            <th>{t('address')}</th>
-            <th>{t(since)}</th>
-            {hasState && <th>{t('state')}</th>}
-          </tr>
-        </thead>
-        <tbody>
-          {instances.map((instance) => (
-            <tr key={instance.key}>
-              <td>{instance.service}</td>
-              <td>
-                <a href={linkTo('history', { key: shown(fromBase64(instance.key)) })}>
-                  {instance.id}
-                </a>
-              </td>
-              <td class="code">{addressOf(instance)}</td>
-              <td data-label={t(since)}>
-                <Ago time={instance.time} />
-              </td>
-              {hasState && (
-                <td class="wide">{(!isCopy || instance.check) && <State instance={instance} />}</td>
-              )}
-            </tr>
-          ))}
-        </tbody>
-      </table>
-    </section>
-  )
-}
-
-/** Shows the latest check result or, without a check, the instance's lease. */
-function State({ instance }: { readonly instance: ServiceState }): JSX.Element {
-  const { leaseSeconds, check } = instance
-  if (check !== undefined) {
-    const isPassing = check.status === 'passing'
-    return (
-      <span title={dateText(Date.parse(check.since))}>
-        <span class={`badge ${isPassing ? 'good' : 'bad'}`}>
-          {t(isPassing ? 'passes' : 'fails')}
-        </span>{' '}
-        <span class="quiet">{check.output}</span>
-      </span>
-    )
-  }
-  if (leaseSeconds === null) return <span class="quiet">{t('noLease')}</span>
-  return (
-    <>
-      <span class="badge good">{t('alive')}</span>{' '}
-      <span class="quiet">{t('leaseOf', { duration: elapsedText(leaseSeconds * 1000) })}</span>
     </>
   )
 }
@@ -245,9 +166,4 @@ function folderOf(domain: string, datacenter: string): Bytes {
   const labels = domain.toLowerCase().split('.').reverse()
   const root = datacenter === '' ? '/skydns' : `quorate/services/${datacenter}`
   return fromText([root, ...labels.filter((label) => label !== ''), ''].join('/'))
-}
-
-function addressOf({ host, port }: ServiceState): string {
-  if (port === 0) return host
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 }

@@ -21,7 +21,11 @@ import { KeyGroup, type ChangedKey } from './folder-groups.ts'
 const LIMIT = 50
 /** Keys count as busy by their changes in this period. */
 const BUSY_MS = 600_000
-const EXCERPT_BYTES = 96
+/** Reaches the kind, name and namespace of a Kubernetes object. */
+const EXCERPT_BYTES = 256
+const WRITER_CHANGES = 1000
+/** Looking up a change's user costs about as much as reading this many bytes. */
+const CHANGE_BYTES = 256
 /** The bytes that an excerpt shows before the first difference. */
 const CONTEXT_BYTES = 12
 const SLICE_BYTES = 256 * 1024
@@ -140,11 +144,19 @@ class Summary {
     this.#sliceBytes += KEY_BYTES + (before?.length ?? 0) + (after?.length ?? 0)
     return {
       ...{ key: base64(key), count, version, ...this.#origin(main) },
+      users: this.#usersOf(changed),
       before: before ? excerptOf(before.subarray(offset), main - 1) : null,
       after: after ? excerptOf(after.subarray(offset), main) : null,
       skipsStart: offset > 0,
       isLeased: newest !== undefined && leaseOf(newest) !== 0n,
     }
+  }
+
+  #usersOf({ key, count }: ChangedKey): string[] {
+    const { store, stamps } = this.#state
+    const changes = store.newestChanges({ type: 'point', key }, Math.min(count, WRITER_CHANGES))
+    this.#sliceBytes += changes.length * CHANGE_BYTES
+    return [...new Set(changes.map(({ main }) => stamps.userOf(main)))].filter(Boolean)
   }
 
   #origin(revision: number): Api.Origin {
@@ -155,11 +167,11 @@ class Summary {
   }
 }
 
-/** Starts shortly before the first difference, at a whole character. */
+/** Starts shortly before the first difference, at a whole character. Binary values start at 0. */
 function excerptStart(before: Uint8Array, after: Uint8Array): number {
   const shared = sharedLength(before, after)
   const isSame = shared === before.length && shared === after.length
-  if (isSame || shared < 2 * CONTEXT_BYTES) return 0
+  if (isSame || after.subarray(0, CONTEXT_BYTES).includes(0) || shared < 2 * CONTEXT_BYTES) return 0
   const start = shared - CONTEXT_BYTES
   return (
     start +

@@ -33,6 +33,7 @@ type PathsOf<Service extends Readonly<Record<string, { readonly path: string }>>
 /** The calls that the console adds to the API. */
 export type ConsolePath =
   | '/quorate.Keys/changes'
+  | '/quorate.Keys/deletion'
   | '/quorate.Keys/folder'
   | '/quorate.Keys/history'
   | '/quorate.Keys/locks'
@@ -121,6 +122,7 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/historypb.History/RevisionAt': 'user',
   '/historypb.History/Changes': 'keys',
   '/quorate.Keys/changes': 'keys',
+  '/quorate.Keys/deletion': 'user',
   '/quorate.Keys/folder': 'keys',
   '/quorate.Keys/history': 'keys',
   '/quorate.Keys/locks': 'user',

@@ -1,0 +1,124 @@
+/** One row for each service, with its counts. A row opens to show the instances. */
+
+import type { JSX } from 'preact'
+import type { ServicesResponse, ServiceState } from '../../api-types.ts'
+import { fromBase64, shown } from '../bytes.ts'
+import { linkTo } from '../route.ts'
+import { dateText, elapsedText } from '../time-text.ts'
+import { Ago } from '../ui/time.tsx'
+import { t } from './texts.ts'
+
+interface ServiceListProps {
+  readonly response: ServicesResponse
+  readonly isCopy: boolean
+}
+
+/** Services with failing instances come first, and start open. */
+export function ServiceList({ response, isCopy }: ServiceListProps): JSX.Element {
+  const services = new Map<string, { passing: ServiceState[]; failing: ServiceState[] }>()
+  const lists = [
+    ['failing', response.failing],
+    ['passing', response.instances],
+  ] as const
+  for (const [state, instances] of lists) {
+    for (const instance of instances) {
+      const service = services.get(instance.service) ?? { passing: [], failing: [] }
+      service[state].push(instance)
+      services.set(instance.service, service)
+    }
+  }
+  if (services.size === 0) return <p class="empty quiet">{t('noServices')}</p>
+  return (
+    <div class="service-list">
+      {[...services].map(([name, { passing, failing }]) => (
+        <details key={name} open={failing.length > 0 || services.size === 1}>
+          <summary>
+            <span class="code">{name}</span>{' '}
+            <span class={passing.length > 0 ? 'badge good' : 'badge bad'}>
+              {t('passingCount', { count: passing.length })}
+            </span>{' '}
+            {failing.length > 0 && (
+              <span class="badge bad">{t('failingCount', { count: failing.length })}</span>
+            )}
+          </summary>
+          <Instances
+            instances={[...failing, ...passing]}
+            since={isCopy ? 'copiedSince' : 'listedSince'}
+          />
+        </details>
+      ))}
+    </div>
+  )
+}
+
+interface InstancesProps {
+  readonly instances: readonly ServiceState[]
+  /** The heading of the time column. */
+  readonly since: 'listedSince' | 'copiedSince' | 'removedAt'
+}
+
+export function Instances({ instances, since }: InstancesProps): JSX.Element {
+  // Copied instances have no lease, and have a check result only if those are copied too.
+  const isCopy = since === 'copiedSince'
+  const hasState = isCopy ? instances.some(({ check }) => check) : since !== 'removedAt'
+  return (
+    <table class="cards services">
+      <thead>
+        <tr>
+          {since === 'removedAt' && <th>{t('service')}</th>}
+          <th>{t('instance')}</th>
+          <th>{t('address')}</th>
+          <th>{t(since)}</th>
+          {hasState && <th>{t('state')}</th>}
+        </tr>
+      </thead>
+      <tbody>
+        {instances.map((instance) => (
+          <tr key={instance.key}>
+            {since === 'removedAt' && <td>{instance.service}</td>}
+            <td>
+              <a href={linkTo('history', { key: shown(fromBase64(instance.key)) })}>
+                {instance.id}
+              </a>
+            </td>
+            <td class="code">{addressOf(instance)}</td>
+            <td data-label={t(since)}>
+              <Ago time={instance.time} />
+            </td>
+            {hasState && (
+              <td class="wide">{(!isCopy || instance.check) && <State instance={instance} />}</td>
+            )}
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  )
+}
+
+/** Shows the latest check result or, without a check, the instance's lease. */
+function State({ instance }: { readonly instance: ServiceState }): JSX.Element {
+  const { leaseSeconds, check } = instance
+  if (check !== undefined) {
+    const isPassing = check.status === 'passing'
+    return (
+      <span title={dateText(Date.parse(check.since))}>
+        <span class={`badge ${isPassing ? 'good' : 'bad'}`}>
+          {t(isPassing ? 'passes' : 'fails')}
+        </span>{' '}
+        <span class="quiet">{check.output}</span>
+      </span>
+    )
+  }
+  if (leaseSeconds === null) return <span class="quiet">{t('noLease')}</span>
+  return (
+    <>
+      <span class="badge good">{t('alive')}</span>{' '}
+      <span class="quiet">{t('leaseOf', { duration: elapsedText(leaseSeconds * 1000) })}</span>
+    </>
+  )
+}
+
+function addressOf({ host, port }: ServiceState): string {
+  if (port === 0) return host
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+}
