@@ -2,8 +2,8 @@
 
 import { Command } from 'commander'
 import { splitCommand } from '../command-name.ts'
-import { register, registerCommand, runCommand, runProgram } from './program-commands.ts'
-import { list, listCommand, watch, watchCommand } from './search-commands.ts'
+import { register, registerCommand, runCommand, runProgram } from '../actions/service-programs.ts'
+import { list, listCommand, watch, watchCommand } from '../actions/service-search.ts'
 
 const USAGE = `quorate service run --name web --port 80 --check http://127.0.0.1/ -- PROGRAM…
 quorate service register --name db --port 5432 --check tcp://127.0.0.1:5432

@@ -37,8 +37,8 @@ export const DATA_COMMANDS: CommandTable = {
   import: {
     summary: 'Move a running cluster here, with its leases and users',
     isExtension: true,
-    loadStandalone: async () => (await import('../import-command.ts')).runImportCommand,
-    loadDeclaration: async () => (await import('../import-command.ts')).importCommand(),
+    loadStandalone: async () => (await import('../actions/import.ts')).runImportCommand,
+    loadDeclaration: async () => (await import('../actions/import.ts')).importCommand(),
   },
   standby: {
     summary: 'Keep a standby cluster at the revisions of another cluster',

@@ -2,21 +2,21 @@
 
 import { performance } from 'node:perf_hooks'
 import type { Command } from 'commander'
-import { keyFromText } from '../base/key.ts'
+import { keyFromText } from '../../base/key.ts'
 import {
   clientCommand,
   exitOnSignal,
   parseWholeNumber,
   runClientCommand,
   UsageError,
-} from './client-command.ts'
-import { ImportMetrics } from '../mirror/import-metrics.ts'
-import { runImport } from '../mirror/importer.ts'
-import { Lag } from '../mirror/lag.ts'
-import type { Proof } from '../mirror/options.ts'
-import { checkCopiesOfServices, orderedSections, type Section } from '../mirror/sections.ts'
-import { grouped, keysText, print } from './output.ts'
-import { sourceOptions, withSourceFlags, type SourceFlags } from './source-flags.ts'
+} from '../client-command.ts'
+import { ImportMetrics } from '../../mirror/import-metrics.ts'
+import { runImport } from '../../mirror/importer.ts'
+import { Lag } from '../../mirror/lag.ts'
+import type { Proof } from '../../mirror/options.ts'
+import { checkCopiesOfServices, orderedSections, type Section } from '../../mirror/sections.ts'
+import { grouped, keysText, print } from '../output.ts'
+import { sourceOptions, withSourceFlags, type SourceFlags } from '../source-flags.ts'
 
 interface Flags extends SourceFlags {
   readonly prefix?: readonly string[]
@@ -37,7 +37,7 @@ export function runImportCommand(words: readonly string[]): Promise<number> {
     const lag = new Lag(nowMs)
     const metrics = new ImportMetrics(lag)
     if (flags.listenMetricsUrl !== undefined) {
-      const { serveMetrics } = await import('./metrics-page.ts')
+      const { serveMetrics } = await import('../metrics-page.ts')
       await serveMetrics(flags.listenMetricsUrl, metrics.registry)
     }
     exitOnSignal()
