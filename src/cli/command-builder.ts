@@ -4,7 +4,13 @@ import { Argument, Command } from 'commander'
 import { HELP_LAYOUT } from '../config/help-layout.ts'
 import type { CommandEntry, CommandSpec, FlagSpec, GroupSpec } from './command-spec.ts'
 import { Flag } from './flag-forms.ts'
-import { CONNECTION_FLAGS, HEX_FLAG, variableOf, writeOutFlag } from './tables/global-flags.ts'
+import {
+  CONNECTION_FLAGS,
+  HEX_FLAG,
+  variableOf,
+  withVariableInHelp,
+  writeOutFlag,
+} from './tables/global-flags.ts'
 
 /** Every command's help shows these. `quorate options` shows the other connection flags. */
 const PROMINENT = ['--endpoints', '--user']
@@ -24,9 +30,11 @@ export function clientCommand(name: string, description: string): Command {
 export function commandOf(name: string, spec: CommandSpec): Command {
   const command = bareCommandOf(name, spec)
   const { formats, isExtension = false, isOffline = false } = spec
-  const writeOut = (isExtension ? flagOf : globalFlagOf)(writeOutFlag(formats))
-  command.addOption(writeOut.hideHelp(formats === undefined))
-  command.addOption(globalFlagOf(HEX_FLAG).hideHelp())
+  if (formats?.length !== 0) {
+    const writeOut = (isExtension ? flagOf : globalFlagOf)(writeOutFlag(formats))
+    command.addOption(writeOut.hideHelp(formats === undefined))
+    command.addOption(globalFlagOf(HEX_FLAG).hideHelp())
+  }
   addConnectionFlags(command, isOffline)
   return command
 }
@@ -41,23 +49,24 @@ export function bareCommandOf(name: string, spec: CommandSpec): Command {
       parse === undefined ? argument : argument.argParser<unknown>(parse as never),
     )
   }
-  for (const flag of spec.flags ?? []) command.addOption(flagOf(flag))
+  for (const flag of spec.flags ?? [])
+    command.addOption(flag.isConnection ? connectionFlagOf(withVariableInHelp(flag)) : flagOf(flag))
   return command.allowExcessArguments(spec.ignoresExtraArgs === true)
 }
 
-/** Builds a group for its help only: `dispatch` finds the subcommand. */
-export function groupOf(name: string, group: GroupSpec): Command {
+export function groupHelp(name: string, group: GroupSpec): string {
+  if (group.usage !== undefined) return group.usage
   const command = clientCommand(name, descriptionOf(group)).usage('<command> [options]')
   for (const [word, { summary }] of Object.entries(group.subcommands)) {
     command.command(word).description(summary)
   }
   const more = `\nRun "quorate ${name} <command> --help" for its arguments and flags.`
-  return command.helpCommand(false).helpOption(false).addHelpText('after', more)
+  return `${command.helpCommand(false).helpOption(false).helpInformation()}${more}\n`
 }
 
 export function addConnectionFlags(command: Command, isHidden = false): void {
   for (const spec of CONNECTION_FLAGS) {
-    const flag = globalFlagOf(spec).helpGroup('Connection:')
+    const flag = connectionFlagOf(spec)
     command.addOption(flag.hideHelp(isHidden || !PROMINENT.includes(flag.long ?? '')))
   }
   if (!isHidden) command.addHelpText('after', MORE_FLAGS)
@@ -66,6 +75,7 @@ export function addConnectionFlags(command: Command, isHidden = false): void {
 export function flagOf(spec: FlagSpec): Flag {
   const flag = new Flag(spec.syntax, spec.help).makeOptionMandatory(spec.isRequired === true)
   if (spec.choices !== undefined) flag.choices(spec.choices)
+  if (spec.conflicts !== undefined) flag.conflicts([...spec.conflicts])
   if (spec.parse !== undefined) flag.argParser<unknown>(spec.parse as never)
   const shown = spec.shownDefault ?? (typeof spec.default === 'string' ? spec.default : undefined)
   return spec.default === undefined ? flag : flag.default(spec.default, shown)
@@ -77,6 +87,10 @@ export function globalFlagOf(spec: FlagSpec): Flag {
   return flag
 }
 
-function descriptionOf({ summary, details }: CommandEntry): string {
-  return details === undefined ? `${summary}.` : `${summary}.\n\n${details}`
+function connectionFlagOf(spec: FlagSpec): Flag {
+  return globalFlagOf(spec).helpGroup('Connection:')
+}
+
+function descriptionOf({ summary, details, description }: CommandEntry): string {
+  return description ?? (details === undefined ? `${summary}.` : `${summary}.\n\n${details}`)
 }

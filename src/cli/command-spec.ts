@@ -29,6 +29,10 @@ export interface FlagSpec extends ValueSpec {
   /** Replaces `default` in the help. */
   readonly shownDefault?: string
   readonly isRequired?: boolean
+  /** Flags that cannot be given with this one, in camel case: `releaseLeases`. */
+  readonly conflicts?: readonly string[]
+  /** The help lists it with the connection flags, and its `ETCDCTL_*` variable works too. */
+  readonly isConnection?: boolean
 }
 
 interface Described {
@@ -36,6 +40,8 @@ interface Described {
   readonly summary: string
   /** Follows the summary in the command's own help. Indented lines are not wrapped. */
   readonly details?: string
+  /** Replaces both in the command's own help. */
+  readonly description?: string
   /** Marks a command that etcdctl lacks: it has no abbreviations, and a flag beats its variable. */
   readonly isExtension?: boolean
   /** A flag beats its variable, as it has since 0.2.0, although etcdctl rejects setting both. */
@@ -47,7 +53,7 @@ interface Described {
 export interface CommandSpec extends Described {
   readonly args?: readonly ValueSpec[]
   readonly flags?: readonly FlagSpec[]
-  /** The values of `--write-out`. Without them, the command accepts any and ignores it. */
+  /** The values of `--write-out`. If undefined, any is ignored; if empty, there is no such flag. */
   readonly formats?: readonly Format[]
   /** etcdctl ignores surplus arguments of this command, so they only cause a warning. */
   readonly ignoresExtraArgs?: boolean
@@ -58,6 +64,8 @@ export interface CommandSpec extends Described {
 
 export interface GroupSpec extends Described {
   readonly subcommands: CommandTable
+  /** Replaces the generated help. */
+  readonly usage?: string
 }
 
 /** A command that declares and parses its own flags, with `clientCommand`. */

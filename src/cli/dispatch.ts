@@ -1,11 +1,11 @@
 /** Finds a command in the tables and runs it. */
 
-import { Command, CommanderError } from 'commander'
+import { nearestWord } from '../base/nearest-word.ts'
 import { EtcdClient } from '../client/etcd-client.ts'
 import { visible } from '../config/texts.ts'
 import { exitCodeOf } from './client-command.ts'
 import { clientOptions, OFFLINE } from './client-options.ts'
-import { commandOf, groupOf } from './command-builder.ts'
+import { commandOf, groupHelp } from './command-builder.ts'
 import { splitCommand } from './command-name.ts'
 import type { CommandEntry, CommandSpec, CommandTable, GroupSpec } from './command-spec.ts'
 import { COMMANDS } from './command-table.ts'
@@ -21,6 +21,8 @@ const START_WORDS = 'agent daemon dev etcd listen run serve server start up'.spl
 export async function dispatch(words: readonly string[]): Promise<number | undefined> {
   const { name, rest } = splitCommand(withRawBytes(words), Object.keys(COMMANDS))
   if (name === undefined) return undefined
+  // The completion scripts pass unfinished lines, whose flags must not be parsed.
+  if (name === '__complete') return (await import('./completion/complete.ts')).complete(rest)
   const found = lookUp(COMMANDS, name)
   if (found !== undefined) return run(...found, rest)
   warn(`there is no command ${visible(name)}; ${hintFor(name)}`)
@@ -44,8 +46,10 @@ async function runGroup(name: string, group: GroupSpec, words: readonly string[]
   const { subcommands } = group
   const { name: word, rest } = splitCommand(words, Object.keys(subcommands))
   if (word === undefined) {
-    groupOf(name, group).outputHelp()
-    return 0
+    // etcdctl's groups print their help and succeed.
+    const isMissing = group.isExtension && !words.includes('--help') && !words.includes('-h')
+    process[isMissing ? 'stderr' : 'stdout'].write(groupHelp(name, group))
+    return isMissing ? 2 : 0
   }
   const found = lookUp(subcommands, word)
   if (found !== undefined) return run(`${name} ${found[0]}`, found[1], rest)
@@ -78,14 +82,6 @@ function runAction(name: string, spec: CommandSpec, words: readonly string[]): P
 function hintFor(name: string): string {
   if (START_WORDS.includes(name.toLowerCase())) return '"quorate" alone starts the server'
   if (/^\d+$/.test(name)) return `did you mean --port ${name}?`
-  const program = new Command().exitOverride().configureOutput({ writeErr: () => undefined })
-  for (const known of Object.keys(COMMANDS)) program.command(known)
-  try {
-    program.parse([name], { from: 'user' })
-  } catch (error) {
-    if (!(error instanceof CommanderError)) throw error
-    const [, nearest] = /Did you mean (?:one of )?([a-z-]+)/.exec(error.message) ?? []
-    if (nearest !== undefined) return `did you mean ${nearest}?`
-  }
-  return 'see --help'
+  const nearest = nearestWord(name, Object.keys(COMMANDS))
+  return nearest === undefined ? 'see --help' : `did you mean ${nearest}?`
 }

@@ -38,12 +38,12 @@ async function outlineOf(
   entry: CommandEntry,
   only: readonly string[] | undefined,
 ): Promise<Outline> {
-  const { summary, details } = entry
+  const { summary, description, details = description } = entry
   const bare = { name, summary, details, args: [], flags: [], subcommands: [] }
   if ('subcommands' in entry) return { ...bare, subcommands: await outlinesOf(entry.subcommands) }
   if ('load' in entry) {
     const { args = [], flags = [], formats } = entry
-    return { ...bare, args, flags: formats ? [...flags, writeOutFlag(formats)] : flags }
+    return { ...bare, args, flags: formats?.length ? [...flags, writeOutFlag(formats)] : flags }
   }
   const command = only?.includes(name) === false ? undefined : await entry.loadDeclaration?.()
   if (command === undefined) return bare

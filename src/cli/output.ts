@@ -1,16 +1,10 @@
 /** Writes a command's output. */
 
-import { Option } from 'commander'
 import { bytesOfText } from './raw-text.ts'
 
 export type Line = string | Uint8Array
 
 const NEWLINE = Buffer.from('\n')
-
-/** Declares `--write-out` for a standalone command. */
-export function outputOption(...formats: readonly string[]): Option {
-  return new Option('-w, --write-out <format>', 'output format').choices(formats).default('simple')
-}
 
 /** Writes keys and values byte for byte: they need not be text. */
 export function print(lines: readonly Line[]): void {

@@ -50,6 +50,12 @@ export function parseWholeNumber(text: string): number {
   throw new InvalidArgumentError('It is not a whole number.')
 }
 
+export function parsePort(text: string): number {
+  const value = parseWholeNumber(text)
+  if (value > 0 && value <= 65535) return value
+  throw new InvalidArgumentError('It is not a port.')
+}
+
 /** Rejects 0, which a request would take for the current revision. */
 export function parseRevision(text: string): number {
   const value = parseWholeNumber(text)

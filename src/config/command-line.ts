@@ -4,7 +4,8 @@
  * difference is that a flag in the place of a value is an error.
  */
 
-import { Command, CommanderError, Option } from 'commander'
+import { Command, Option } from 'commander'
+import { nearestWord } from '../base/nearest-word.ts'
 import { environmentNameOf, FLAG_GROUPS } from './flags.ts'
 import type { Flag } from './flags/flag.ts'
 import { HELP_LAYOUT } from './help-layout.ts'
@@ -86,10 +87,6 @@ function newProgram(): Command {
     .description('A key-value server for etcd v3 clients, replicated by Raft.')
     .usage('[flags]\n       quorate <command> [flags]     (the commands are listed at the end)')
     .helpOption(false)
-    .allowExcessArguments()
-    .showSuggestionAfterError()
-    .exitOverride()
-    .configureOutput({ writeOut: ignore, writeErr: ignore, outputError: ignore })
     .configureHelp(HELP_LAYOUT)
   for (const [flags, description] of Object.entries(SHORTHAND_HELP)) {
     program.addOption(new Option(flags, description).helpGroup('Single server:'))
@@ -101,9 +98,6 @@ function newProgram(): Command {
   }
   program.addOption(new Option('--version', 'print version information').helpGroup('Other:'))
   program.addOption(new Option('-h, --help', 'print this help').helpGroup('Other:'))
-  for (const name of Object.keys(UNSUPPORTED_FLAGS)) {
-    program.addOption(new Option(`--${name} <value>`).hideHelp())
-  }
   return program
 }
 
@@ -121,16 +115,10 @@ function hintFor(flag: string): string {
 
 /** Returns the flag most similar to the unknown `name`, or undefined if none is close. */
 export function nearestFlag(name: string): string | undefined {
-  try {
-    newProgram().parse([`--${name}`], { from: 'user' })
-  } catch (error) {
-    if (!(error instanceof CommanderError)) throw error
-    return /Did you mean (?:one of )?--([a-z-]+)/.exec(error.message)?.[1]
-  }
-  return undefined
+  const flags = newProgram().options.map((flag) => flag.name())
+  const isKnown = flags.includes(name) || Object.hasOwn(UNSUPPORTED_FLAGS, name)
+  return isKnown ? undefined : nearestWord(name, flags)
 }
-
-function ignore(): void {}
 
 const EXAMPLES = `
 A flag that lists an environment variable can also be set through that variable,

@@ -7,7 +7,6 @@ import { isBelow, joinNames, keyOfName, readHost, readHostName } from './dns-nam
 import { readEntry } from './service-entry.ts'
 import { checkKeyOf, datacenterOfKey, homeKey, keyIn } from './service-keys.ts'
 
-export const DEFAULT_ZONE = 'skydns.local'
 /** Names that are not services: the zone's own records, and reverse (`PTR`) names. */
 const NO_SERVICE = /^(ns|apex)\.dns(\.|$)|(^|\.)arpa$/
 

@@ -24,7 +24,8 @@ import type { Method, RequestStream, ResponseStream } from '../rpc/engine.ts'
 import { sendReply, type HttpRequest, type HttpResponse } from '../rpc/http-exchange.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import { parseDurationMs } from '../config/durations.ts'
-import { addressOf, DEFAULT_ZONE, rangeOfScope, type ServiceScope } from './service-instance.ts'
+import { DEFAULT_ZONE } from '../config/default-zone.ts'
+import { addressOf, rangeOfScope, type ServiceScope } from './service-instance.ts'
 import {
   findScopes,
   listServices,

@@ -1,5 +1,5 @@
-import { expect, onTestFinished, test, vi } from 'vitest'
-import { runService } from '../../src/cli/service/service-command.ts'
+import { expect, test } from 'vitest'
+import { runInProcess } from './in-process.ts'
 
 test.each([
   [['run', '--name', 'a', '--port', '1'], 2, /missing required argument 'program'/],
@@ -19,13 +19,12 @@ test.each([
   ],
   [['run', '--name=a', '--port=0x1', '--', '/'], 1, /cannot run \/: it is not an executable file/],
   [['--name', 'list', 'run', '--port=1'], 2, /missing required argument 'program'/],
-  [['none'], 2, /no "quorate service none"\nquorate service run --name/],
+  [['none'], 2, /no command service none; use one of run, register, list, watch/],
+  [['li'], 2, /no command service li;/],
+  [[], 2, /^quorate service run --name/],
+  [['register', '--name=a', '--port=1', '-w', 'json'], 2, /unknown option '-w'/],
 ])('%j exits with %i', async (words, code, sentence) => {
-  const said: string[] = []
-  const spy = vi
-    .spyOn(process.stderr, 'write')
-    .mockImplementation((text) => said.push(String(text)) > 0)
-  onTestFinished(() => spy.mockRestore())
-  expect(await runService(words)).toBe(code)
-  expect(said.join('')).toMatch(sentence)
+  const ended = await runInProcess(['service', ...words])
+  expect(ended.code).toBe(code)
+  expect(ended.stderr).toMatch(sentence)
 })

@@ -1,22 +1,17 @@
 /** `quorate import --from …`: migrates a running cluster, or mirrors it. */
 
-import { performance } from 'node:perf_hooks'
-import type { Command } from 'commander'
+import { grouped, keysText } from '../../base/amounts.ts'
 import { keyFromText } from '../../base/key.ts'
-import {
-  clientCommand,
-  exitOnSignal,
-  parseWholeNumber,
-  runClientCommand,
-  UsageError,
-} from '../client-command.ts'
+import { UsageError } from '../../base/usage-error.ts'
 import { ImportMetrics } from '../../mirror/import-metrics.ts'
 import { runImport } from '../../mirror/importer.ts'
 import { Lag } from '../../mirror/lag.ts'
 import type { Proof } from '../../mirror/options.ts'
 import { checkCopiesOfServices, orderedSections, type Section } from '../../mirror/sections.ts'
-import { grouped, keysText, print } from '../output.ts'
-import { sourceOptions, withSourceFlags, type SourceFlags } from '../source-flags.ts'
+import { exitOnSignal } from '../client-command.ts'
+import type { Invocation } from '../command-spec.ts'
+import { print } from '../output.ts'
+import { sourceOptions, type SourceFlags } from '../source-flags.ts'
 
 interface Flags extends SourceFlags {
   readonly prefix?: readonly string[]
@@ -27,54 +22,30 @@ interface Flags extends SourceFlags {
   readonly listenMetricsUrl?: string
 }
 
-export function runImportCommand(words: readonly string[]): Promise<number> {
-  const command = importCommand()
-  return runClientCommand(command, words, async (to) => {
-    const flags = command.opts<Flags>()
-    const from = await sourceOptions(flags)
-    const sections = sectionsOf(flags)
-    const nowMs = (): number => performance.now()
-    const lag = new Lag(nowMs)
-    const metrics = new ImportMetrics(lag)
-    if (flags.listenMetricsUrl !== undefined) {
-      const { serveMetrics } = await import('../metrics-page.ts')
-      await serveMetrics(flags.listenMetricsUrl, metrics.registry)
-    }
-    exitOnSignal()
-    const report = (text: string): void => print([text])
-    const { maxTxnOps, overwrite = false, cutOver = false } = flags
-    const options = { from, to, sections, maxTxnOps, overwrites: overwrite, cutsOver: cutOver }
-    const proof = await runImport(options, {
-      metrics,
-      lag,
-      nowMs,
-      report,
-      progress: process.stderr,
-    })
-    if (proof === undefined)
-      print(['this import has stopped: another process has taken it over with --cut-over'])
-    else print(reportOf(proof))
-    return 0
+export async function importKeys({ flags, options: to }: Invocation<[], Flags>): Promise<void> {
+  const from = await sourceOptions(flags)
+  const sections = sectionsOf(flags)
+  const nowMs = (): number => performance.now()
+  const lag = new Lag(nowMs)
+  const metrics = new ImportMetrics(lag)
+  if (flags.listenMetricsUrl !== undefined) {
+    const { serveMetrics } = await import('../metrics-page.ts')
+    await serveMetrics(flags.listenMetricsUrl, metrics.registry)
+  }
+  exitOnSignal()
+  const report = (text: string): void => print([text])
+  const { maxTxnOps, overwrite = false, cutOver = false } = flags
+  const options = { from, to, sections, maxTxnOps, overwrites: overwrite, cutsOver: cutOver }
+  const proof = await runImport(options, {
+    metrics,
+    lag,
+    nowMs,
+    report,
+    progress: process.stderr,
   })
-}
-
-export function importCommand(): Command {
-  const description =
-    'Copies the keys of a running cluster to another one, then follows changes until stopped. ' +
-    'After a restart it resumes where it left off. To migrate: let it catch up, stop the writers, and ' +
-    'run it once more with --cut-over; then point the clients to the new cluster.'
-  const command = clientCommand('import', description)
-    .option('--cut-over', 'finish the import once both sides are equal, and attach leases')
-    .option('--prefix <text>', 'copy only keys with this prefix; may be repeated', append)
-    .option('--dest-prefix <text>', 'prefix to use in the target; one for each --prefix', append)
-    .option('--overwrite', 'allow changing and deleting keys that exist in the target')
-    .option('--max-txn-ops <count>', "the target's --max-txn-ops", parseWholeNumber, 128)
-    .option('--listen-metrics-url <url>', 'serve /metrics at this URL, including the lag')
-  return withSourceFlags(command, 'target')
-}
-
-function append(text: string, before: readonly string[] = []): readonly string[] {
-  return [...before, text]
+  if (proof === undefined)
+    print(['this import has stopped: another process has taken it over with --cut-over'])
+  else print(reportOf(proof))
 }
 
 function sectionsOf({ prefix = [], destPrefix = [] }: Flags): readonly Section[] {

@@ -2,6 +2,7 @@
 
 import type { CommandTable, ValueSpec } from '../command-spec.ts'
 import { parseDecimal, parseInt64, parseLeaseId } from '../value-parsers.ts'
+import { SERVICE } from './service.ts'
 import { WITH_FIELDS } from './shared.ts'
 
 const leases = () => import('../actions/leases.ts')
@@ -82,10 +83,5 @@ export const COORDINATION_COMMANDS: CommandTable = {
     formats: WITH_FIELDS,
     load: async () => (await locks()).elect,
   },
-  service: {
-    summary: 'Register services and find them',
-    isExtension: true,
-    loadStandalone: async () => (await import('../service/service-command.ts')).runService,
-    loadDeclaration: async () => (await import('../service/service-command.ts')).serviceCommand(),
-  },
+  service: SERVICE,
 }

@@ -3,9 +3,13 @@
 import type { CommandTable } from '../command-spec.ts'
 import { parseInt64, parseWholeNumber } from '../value-parsers.ts'
 import { RESTORE, SNAPSHOT_FILE, SNAPSHOT_RESTORE } from './restore.ts'
-import { TABULAR } from './shared.ts'
+import { sourceFlags, TABULAR } from './shared.ts'
 
 const snapshots = () => import('../actions/snapshots.ts')
+
+function append(text: string, earlier: readonly string[] = []): readonly string[] {
+  return [...earlier, text]
+}
 
 export const DATA_COMMANDS: CommandTable = {
   snapshot: {
@@ -36,9 +40,41 @@ export const DATA_COMMANDS: CommandTable = {
   restore: RESTORE,
   import: {
     summary: 'Move a running cluster here, with its leases and users',
+    description:
+      'Copies the keys of a running cluster to another one, then follows changes until stopped. ' +
+      'After a restart it resumes where it left off. To migrate: let it catch up, stop the writers, and ' +
+      'run it once more with --cut-over; then point the clients to the new cluster.',
+    flags: [
+      {
+        syntax: '--cut-over',
+        help: 'finish the import once both sides are equal, and attach leases',
+      },
+      {
+        syntax: '--prefix <text>',
+        help: 'copy only keys with this prefix; may be repeated',
+        parse: append,
+      },
+      {
+        syntax: '--dest-prefix <text>',
+        help: 'prefix to use in the target; one for each --prefix',
+        parse: append,
+      },
+      { syntax: '--overwrite', help: 'allow changing and deleting keys that exist in the target' },
+      {
+        syntax: '--max-txn-ops <count>',
+        help: "the target's --max-txn-ops",
+        parse: parseWholeNumber,
+        default: 128,
+      },
+      {
+        syntax: '--listen-metrics-url <url>',
+        help: 'serve /metrics at this URL, including the lag',
+      },
+      ...sourceFlags('target'),
+    ],
+    formats: [],
     isExtension: true,
-    loadStandalone: async () => (await import('../actions/import.ts')).runImportCommand,
-    loadDeclaration: async () => (await import('../actions/import.ts')).importCommand(),
+    load: async () => (await import('../actions/import.ts')).importKeys,
   },
   standby: {
     summary: 'Keep a standby cluster at the revisions of another cluster',

@@ -1,6 +1,7 @@
 /** Arguments, flags and lists of formats that several tables use. */
 
 import type { FlagSpec, Format, ValueSpec } from '../command-spec.ts'
+import { parseEndpoints } from '../value-parsers.ts'
 
 /** Every response can be printed in these formats. */
 export const BASIC: readonly Format[] = ['simple', 'json', 'protobuf']
@@ -34,4 +35,22 @@ export const CONSISTENCY: FlagSpec = {
 export const S3_ENDPOINT: FlagSpec = {
   syntax: '--s3-endpoint <url>',
   help: 'the server for s3://bucket/prefix (default: AWS_ENDPOINT_URL, or Amazon S3)',
+}
+
+/** For commands that call a second cluster. `other` names the cluster at --endpoints. */
+export function sourceFlags(other: string, isRequired = true): readonly FlagSpec[] {
+  const flags: FlagSpec[] = [
+    {
+      syntax: '--from <addresses>',
+      help: `servers of the source cluster; --endpoints names the ${other}`,
+      parse: parseEndpoints,
+      isRequired,
+    },
+    { syntax: '--from-cacert <file>', help: 'like --cacert, for the source', kind: 'file' },
+    { syntax: '--from-cert <file>', help: 'like --cert, for the source', kind: 'file' },
+    { syntax: '--from-key <file>', help: 'like --key, for the source', kind: 'file' },
+    { syntax: '--from-user <name:password>', help: 'like --user, for the source' },
+    { syntax: '--from-password <text>', help: 'like --password, for the source' },
+  ]
+  return flags.map((flag) => ({ ...flag, isConnection: true }))
 }

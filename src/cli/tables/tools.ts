@@ -51,12 +51,6 @@ export const TOOL_COMMANDS: CommandTable = {
     isOffline: true,
     load: async () => (await import('../completion/scripts.ts')).printScript,
   },
-  __complete: {
-    summary: 'List the candidates for the end of a command line',
-    isExtension: true,
-    isHidden: true,
-    loadStandalone: async () => (await import('../completion/complete.ts')).complete,
-  },
   manual: {
     summary: 'Print the manual page in roff',
     isExtension: true,

@@ -1,0 +1,115 @@
+/** `quorate service`: service discovery from the command line. */
+
+import { DEFAULT_ZONE } from '../../config/default-zone.ts'
+import type { FlagSpec, GroupSpec } from '../command-spec.ts'
+import { parseDuration, parsePort, parseTimeout, parseWholeNumber } from '../value-parsers.ts'
+
+const programs = () => import('../actions/service-programs.ts')
+const search = () => import('../actions/service-search.ts')
+
+const TEN_SECONDS = { parse: parseTimeout, default: 10_000, shownDefault: '10s' }
+const ONCE = { parse: parseWholeNumber, default: 1 }
+
+const INSTANCE_FLAGS: readonly FlagSpec[] = [
+  {
+    syntax: '--name <name>',
+    help: 'service name: web is web.skydns.local in DNS',
+    isRequired: true,
+  },
+  {
+    syntax: '--port <number>',
+    help: 'port that the program listens on',
+    parse: parsePort,
+    isRequired: true,
+  },
+  {
+    syntax: '--host <address>',
+    help: 'address that clients connect to (default: this machine, as the server sees it)',
+  },
+  {
+    syntax: '--id <text>',
+    help: 'instance id, unique within the service (default: host name and port)',
+  },
+  { syntax: '--zone <name>', help: 'DNS zone of the service', default: DEFAULT_ZONE },
+  {
+    syntax: '--weight <number>',
+    help: 'share of traffic relative to other instances',
+    parse: parseWholeNumber,
+  },
+  {
+    syntax: '--ttl <duration>',
+    help: 'how long the instance stays listed if this machine dies',
+    parse: (text) => Math.ceil(parseDuration(text) / 1000),
+    default: 15,
+    shownDefault: '15s',
+  },
+  {
+    syntax: '--check <url>',
+    help: 'http(s)://…, tcp://host:port or grpc(s)://host:port; listed while it responds',
+  },
+  { syntax: '--check-command <line>', help: 'shell command; listed while it exits with 0' },
+  { syntax: '--interval <duration>', help: 'time between checks', ...TEN_SECONDS },
+  { syntax: '--timeout <duration>', help: 'time limit for a check', ...TEN_SECONDS },
+  {
+    syntax: '--success-before-passing <count>',
+    help: 'consecutive successes needed to list it',
+    ...ONCE,
+  },
+  {
+    syntax: '--failures-before-critical <count>',
+    help: 'consecutive failures needed to remove it',
+    ...ONCE,
+  },
+]
+
+const INSTANCE = { flags: INSTANCE_FLAGS, formats: [], isExtension: true }
+const SEARCH = {
+  args: [{ syntax: '[name]', help: 'service name (default: all services)' }],
+  flags: [
+    { syntax: '--zone <name>', help: 'DNS zone of the services', default: DEFAULT_ZONE },
+    { syntax: '--dc <name>', help: 'another data centre, or "all" (nearest first)' },
+  ],
+  formats: ['simple', 'json'],
+  isExtension: true,
+} as const
+
+export const SERVICE: GroupSpec = {
+  summary: 'Register services and find them',
+  usage: `quorate service run --name web --port 80 --check http://127.0.0.1/ -- PROGRAM…
+quorate service register --name db --port 5432 --check tcp://127.0.0.1:5432
+quorate service list [NAME]
+quorate service watch [NAME]
+
+Each has --help.
+`,
+  isExtension: true,
+  subcommands: {
+    run: {
+      ...INSTANCE,
+      summary: 'Runs a program, and lists it as a service while it runs and its check passes',
+      args: [
+        {
+          syntax: '<program...>',
+          help: 'the program and its arguments, after --',
+          kind: 'program',
+        },
+      ],
+      load: async () => (await programs()).run,
+    },
+    register: {
+      ...INSTANCE,
+      summary: 'Lists an already running program as a service until this command is stopped',
+      load: async () => (await programs()).register,
+    },
+    list: {
+      ...SEARCH,
+      summary: 'Prints the instances of a service, or of all services',
+      load: async () => (await search()).list,
+    },
+    watch: {
+      ...SEARCH,
+      summary: 'Prints the instances, then each one that is added or removed',
+      load: async () => (await search()).watch,
+    },
+  },
+}
