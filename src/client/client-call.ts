@@ -156,7 +156,9 @@ export class ClientCall {
     const status = headers[constants.HTTP2_HEADER_STATUS]
     if (status === undefined || Number(status) === 200) return
     const text = `the response has HTTP status ${String(status)}: this is not an etcd server`
-    this.#status = new CallError(STATUS.UNKNOWN, text)
+    // A proxy sends these while no member is behind it, which may change.
+    const mayPass = Number(status) >= 500 || Number(status) === 429
+    this.#status = new CallError(mayPass ? STATUS.UNKNOWN : STATUS.FAILED_PRECONDITION, text)
   }
 }
 
