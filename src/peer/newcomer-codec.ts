@@ -5,6 +5,7 @@
  *     question: ['founding', clusterId, nonce]
  *               ['readmission', formerId, name, peerUrls]
  *     answer:   ['founding', nonce, isNew, knowsAsker]
+ *               ['founding', nonce, isNew, knowsAsker, offer, isClaiming]
  *               ['readmitted', memberId]
  *               ['refused', reason]
  */
@@ -35,6 +36,14 @@ export interface FoundingAnswer {
    * The responder founded the cluster at a time when all were new, including the asking process.
    */
   readonly knowsAsker: boolean
+  /** Present while the responder has no data and could start a cluster from a seed. */
+  readonly offer?: SeedOffer
+}
+
+/** See src/server/bootstrap/seed.ts. */
+export interface SeedOffer {
+  readonly text: string
+  readonly isClaiming: boolean
 }
 
 export type NewcomerAnswer =
@@ -48,6 +57,7 @@ const MAX_NAME_LENGTH = 4096
 const MAX_URLS = 32
 const MAX_URL_LENGTH = 1024
 const MAX_REASON_LENGTH = 4096
+const MAX_OFFER_LENGTH = 1024
 
 export function packQuestion(question: NewcomerQuestion): readonly unknown[] {
   return question.type === 'founding'
@@ -71,8 +81,10 @@ export function questionOf(value: unknown): NewcomerQuestion | undefined {
 
 export function packNewcomerAnswer(answer: NewcomerAnswer): readonly unknown[] {
   switch (answer.type) {
-    case 'founding':
-      return [answer.type, answer.nonce, answer.isNew, answer.knowsAsker]
+    case 'founding': {
+      const { type, nonce, isNew, knowsAsker, offer } = answer
+      return [type, nonce, isNew, knowsAsker, ...(offer ? [offer.text, offer.isClaiming] : [])]
+    }
     case 'readmitted':
       return [answer.type, answer.memberId]
     case 'refused':
@@ -82,14 +94,14 @@ export function packNewcomerAnswer(answer: NewcomerAnswer): readonly unknown[] {
 
 export function newcomerAnswerOf(value: unknown): NewcomerAnswer | undefined {
   if (!Array.isArray(value)) return undefined
-  const [type, first, isNew, knowsAsker] = value as readonly unknown[]
+  const [type, first, isNew, knowsAsker, text, isClaiming] = value as readonly unknown[]
   if (type === 'readmitted' && value.length === 2 && isId(first)) return { type, memberId: first }
   if (type === 'refused' && value.length === 2 && isText(first, MAX_REASON_LENGTH)) {
     return { type, reason: first }
   }
-  if (type !== 'founding' || value.length !== 4 || !isText(first, MAX_NONCE_LENGTH)) {
-    return undefined
-  }
+  if (type !== 'founding' || !isText(first, MAX_NONCE_LENGTH)) return undefined
   if (!isFlag(isNew) || !isFlag(knowsAsker)) return undefined
-  return { type, nonce: first, isNew, knowsAsker }
+  if (value.length === 4) return { type, nonce: first, isNew, knowsAsker }
+  if (value.length !== 6 || !isText(text, MAX_OFFER_LENGTH) || !isFlag(isClaiming)) return undefined
+  return { type, nonce: first, isNew, knowsAsker, offer: { text, isClaiming } }
 }

@@ -46,6 +46,7 @@ async function listenerAt(port: number, answerNewcomer: Answering): Promise<Newc
 test('every kind of newcomer question and answer round-trips', async () => {
   const answers: NewcomerAnswer[] = [
     { type: 'founding', nonce: 'n2', isNew: true, knowsAsker: false },
+    { type: 'founding', nonce: 'n', isNew: false, knowsAsker: false, offer: { text: '7', isClaiming: true } },
     { type: 'readmitted', memberId: B },
     { type: 'refused', reason: 'etcdserver: no leader' },
   ]
@@ -57,7 +58,7 @@ test('every kind of newcomer question and answer round-trips', async () => {
     return answers[next++]!
   })
   const url = `http://127.0.0.1:${port}`
-  const questions = [FOUNDING, READMISSION, READMISSION]
+  const questions = [FOUNDING, FOUNDING, READMISSION, READMISSION]
   for (const [i, question] of questions.entries()) {
     expect(await askAsNewcomer(url, question, TIMEOUT_MS, clock)).toEqual(answers[i])
   }

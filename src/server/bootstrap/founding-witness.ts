@@ -6,7 +6,7 @@
  * process cover all the time between them.
  */
 
-import type { FoundingAnswer, FoundingQuestion } from '../../peer/newcomer-codec.ts'
+import type { FoundingAnswer, FoundingQuestion, SeedOffer } from '../../peer/newcomer-codec.ts'
 import { NO_MEMBER } from '../../raft/types.ts'
 import type { RaftStatus } from '../../raft/status.ts'
 import { CHECKPOINT_FORMAT, type Checkpoint } from '../apply/checkpoint.ts'
@@ -15,6 +15,7 @@ export interface FoundingState {
   readonly clusterId: string
   /** Neither a vote nor an entry has been promised. */
   readonly isNew: boolean
+  readonly offer?: SeedOffer | undefined
 }
 
 /**
@@ -61,6 +62,7 @@ export class FoundingWitness {
       nonce: this.nonce,
       isNew: isSame && state.isNew,
       knowsAsker: isSame && this.#founders.includes(nonce),
+      ...(isSame && state.offer && { offer: state.offer }),
     }
   }
 }

@@ -3,6 +3,7 @@
  *
  * - All others are new too: it founds the cluster with them.
  * - One of them founded the cluster with this process: it founds it too.
+ * - All others are empty too, and there is a seed: one of them starts from it (seed.ts).
  * - The cluster knows it: it asks to be removed and added again as a learner.
  * - Otherwise it retries.
  *
@@ -30,6 +31,7 @@ import {
   type RemoteCluster,
 } from './origin.ts'
 import { resolveToSameAddresses } from './peer-places.ts'
+import { Seeding, type Seed } from './seed.ts'
 
 /** Resolves with undefined if there is no response. Never rejects. */
 export type AskAsNewcomer = (
@@ -41,6 +43,7 @@ export type AskAsNewcomer = (
 export interface RejoinPorts extends OriginPorts {
   readonly ask: AskAsNewcomer
   readonly witness: FoundingWitness
+  readonly seed?: Seed | undefined
 }
 
 type Founding = ReturnType<typeof founding>
@@ -76,12 +79,15 @@ export class Rejoin {
     const problem = await advertisingProblem(initialCluster, this.#ports.resolve)
     if (problem !== undefined) return { ok: false, message: problem }
     const founded = founding(name, initialCluster.members, initialClusterToken)
-    const mayFound = initialClusterState === 'new'
-    this.#ports.witness.watch(() => ({ clusterId: founded.clusterId, isNew: mayFound }))
+    const seed = initialClusterState === 'new' ? this.#ports.seed : undefined
+    const seeding = seed && new Seeding(seed, name, initialCluster.members, initialClusterToken)
+    const mayFound = initialClusterState === 'new' && seed?.mayFoundEmpty !== false
+    const { clusterId } = founded
+    this.#ports.witness.watch(() => ({ clusterId, isNew: mayFound, offer: seeding?.offer }))
     const others = initialCluster.members.filter((member) => member.name !== name)
     let before: readonly string[] = []
     for (let round = 0; ; round++) {
-      const reports = await this.#poll(others, founded.clusterId)
+      const reports = await this.#poll(others, clusterId)
       const founders = foundersAmong(reports, others.length, this.#ports.witness.nonce)
       const wereNew = founders !== undefined && founders.join() === before.join()
       if (mayFound && (wereNew || reports.some(({ answer }) => answer.knowsAsker))) {
@@ -89,8 +95,9 @@ export class Rejoin {
         return founded
       }
       before = founders ?? []
-      const running = reports.filter(({ answer }) => !answer.isNew)
-      const origin = await this.#returnTo(running, founded)
+      const running = reports.filter(({ answer }) => !answer.isNew && !answer.offer)
+      const offers = new Map(reports.map(({ url, answer }) => [url, answer.offer]))
+      const origin = (await seeding?.onRound(offers)) ?? (await this.#returnTo(running, founded))
       if (origin !== undefined) return origin
       if (round % LOG_ROUNDS === 1) this.#logWait(others, reports)
       if (!(await this.#ports.pause())) return { ok: false, message: 'startup was aborted' }
@@ -202,8 +209,15 @@ export class Rejoin {
   #logWait(others: readonly InitialMember[], reports: readonly Report[]): void {
     const answering = reports.map(({ url }) => url)
     const silent = others.filter(({ peerUrls }) => !peerUrls.some((url) => answering.includes(url)))
+    const { logger, seed } = this.#ports
+    const unlike = reports.filter(({ answer }) => answer.isNew && !answer.offer)
+    if (seed?.mayFoundEmpty === false && unlike.length > 0) {
+      logger.warn('waiting for members that would found an empty cluster: give all the same flags', {
+        urls: unlike.map(({ url }) => url),
+      })
+    }
     if (silent.length === 0) return
-    this.#ports.logger.warn(
+    logger.warn(
       'this member has no data: waiting for all other members to create a new cluster, or for a ' +
         'majority of its existing cluster',
       { silent: silent.map(({ name }) => name) },

@@ -37,6 +37,8 @@ export interface RestoredIdentity {
     readonly name: string
     readonly peerUrls: readonly string[]
   }[]
+  /** Former members, which may ask to be added again. */
+  readonly removed?: readonly string[]
 }
 
 export interface RestoreOptions {
@@ -148,7 +150,7 @@ function asStandby(checkpoint: Checkpoint, source: string | undefined): Checkpoi
 /** Returns the checkpoint after entries 1 to n, which add the founders. */
 export function newCheckpoint(
   { leases, consistentIndex: _index, ...state }: EtcdState,
-  { clusterId, memberId, members }: RestoredIdentity,
+  { clusterId, memberId, members, removed = [] }: RestoredIdentity,
 ): Checkpoint {
   const ordered = members.toSorted((a, b) => (a.id < b.id ? -1 : 1))
   const appliedIndex = members.length
@@ -163,7 +165,7 @@ export function newCheckpoint(
       members: ordered.map(({ id, name, peerUrls }) => {
         return { id, name, peerUrls, clientUrls: [], isLearner: false }
       }),
-      removed: [],
+      removed: removed.toSorted(),
       clusterVersion: '',
     },
     leases: leases.map((lease) => ({ ...lease, grantIndex: appliedIndex })),

@@ -7,8 +7,10 @@ import type { Member } from '../../../src/server/apply/membership.ts'
 import { FoundingWitness } from '../../../src/server/bootstrap/founding-witness.ts'
 import type { ClusterAnswer, Origin } from '../../../src/server/bootstrap/origin.ts'
 import { Rejoin } from '../../../src/server/bootstrap/rejoin.ts'
+import type { Seed } from '../../../src/server/bootstrap/seed.ts'
 import { clusterIdOf, memberIdOf } from '../../../src/server/cluster/member-id.ts'
 import { parseCommandLine, type Config } from '../../../src/config/config.ts'
+import { nextTurn } from '../../../src/server/turn.ts'
 import { recordingLogger } from '../support/doubles.ts'
 
 const NAMES = ['a', 'b', 'c'] as const
@@ -50,6 +52,9 @@ class Processes {
   readmit: (request: ReadmissionQuestion) => NewcomerAnswer = () => {
     return { type: 'refused', reason: 'etcdserver: no leader' }
   }
+  readonly seeds = new Map<Name, Seed>()
+  /** Runs before each response. */
+  delay = async (): Promise<unknown> => undefined
   /** The number of rounds that members have waited. */
   rounds = 0
   #count = 0
@@ -72,10 +77,12 @@ class Processes {
     let left = patience
     const origin = await new Rejoin(settings(name, ...more), {
       witness,
+      seed: this.seeds.get(name),
       logger: recordingLogger(),
       resolve: async () => [],
       query: async (url) => this.#describe(url),
       ask: async (url, question) => {
+        await this.delay()
         const asked = this.witnesses.get(url)
         if (asked === undefined) return undefined
         if (question.type === 'founding') return asked.answer(question)
@@ -124,6 +131,66 @@ describe('members that are all new', () => {
       GIVEN_UP,
       GIVEN_UP,
     ])
+  })
+})
+
+describe('members with a seed', () => {
+  /** The member with the highest offer fills. Returns the identities that were filled in. */
+  function seed(processes: Processes, offers: Partial<Record<Name, number>>, filled: object[] = []) {
+    for (const [name, offer] of Object.entries(offers)) {
+      processes.seeds.set(name as Name, {
+        offer: String(offer),
+        mayFoundEmpty: offer === 0,
+        choose: (all) => [...all].toSorted((a, b) => +b[1] - +a[1]).find(([, one]) => +one > 0)?.[0],
+        fill: async (identityOf) => void filled.push(identityOf('suffix')),
+      })
+    }
+    return filled
+  }
+
+  test('let the chosen one start alone, with the others as former members', async () => {
+    const processes = new Processes()
+    const filled = seed(processes, { a: 0, b: 7, c: 5 })
+    const origins = await Promise.all(NAMES.map((name) => processes.start(name)))
+    const id = memberIdOf([urlOf('b')], 'etcd-clustersuffix')
+    const removed = [idOf('a'), idOf('c')]
+    expect(filled).toMatchObject([{ memberId: id, members: [{ id, name: 'b' }], removed }])
+    expect(origins).toMatchObject([GIVEN_UP, { clusterId: clusterIdOf([id]) }, GIVEN_UP])
+  })
+
+  test('found an empty cluster if none has anything to offer', async () => {
+    const processes = new Processes()
+    const filled = seed(processes, { a: 0, b: 0, c: 0 })
+    const origins = await Promise.all(NAMES.map((name) => processes.start(name)))
+    expect(origins).toMatchObject(NAMES.map(() => ({ type: 'founded', clusterId: CLUSTER_ID })))
+    expect(filled).toEqual([])
+  })
+
+  test.each(['is silent', 'has data', 'has no seed'])('wait while one %s', async (state) => {
+    const processes = new Processes()
+    const filled = seed(processes, { a: 7, b: 7 })
+    if (state === 'has data') processes.atWork('c')
+    const names = NAMES.slice(0, state === 'has no seed' ? 3 : 2)
+    const origins = await Promise.all(names.map((name) => processes.start(name)))
+    expect([filled, ...origins]).toEqual([[], ...names.map(() => GIVEN_UP)])
+  })
+
+  test('never fill twice, even if each of them chooses itself', async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.array(fc.nat(3), { minLength: 1 }), async (turns) => {
+        const processes = new Processes()
+        let [at, fills] = [0, 0]
+        processes.delay = async () => {
+          for (let left = turns[at++ % turns.length] ?? 0; left > 0; left--) await nextTurn()
+        }
+        const fill = async () => void fills++
+        for (const name of NAMES) {
+          processes.seeds.set(name, { offer: '', mayFoundEmpty: false, choose: () => name, fill })
+        }
+        await Promise.all(NAMES.map((name) => processes.start(name)))
+        expect(fills).toBeLessThan(2)
+      }),
+    )
   })
 })
 
