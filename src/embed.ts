@@ -131,6 +131,9 @@ export async function startServer(options: ServerOptions = {}): Promise<Server> 
   if (isInMemory && config.selfSigned.length > 0) {
     throw new StartError('ERR_OPTION', 'autoTls keeps certificates in a folder: set dataDir')
   }
+  if (isInMemory && options.restoreIfEmpty === true) {
+    throw new StartError('ERR_OPTION', 'restoreIfEmpty restores into a folder: set dataDir')
+  }
   const world = new World()
   const settings = { ...parsed, isInMemory, hasPeerPort, isSilent: isSilent(options) }
   const member = new EmbeddedMember(settings, world)
@@ -198,6 +201,9 @@ function memberSettings(index: number, size: number, options: ClusterOptions): M
     'initial-advertise-peer-urls': peerUrlOf(index),
     'initial-cluster': members.join(','),
   })
+  if (parsed.config.backup?.restoresIfEmpty === true) {
+    throw new StartError('ERR_OPTION', 'restoreIfEmpty needs startServer, once for each member')
+  }
   const isInMemory = dataDir === undefined
   return { ...parsed, isInMemory, hasPeerPort: false, isSilent: isSilent(options) }
 }

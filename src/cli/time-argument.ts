@@ -3,9 +3,8 @@
 import { InvalidArgumentError } from 'commander'
 import { instantText, localZone } from '../client/local-time.ts'
 import { namedZone, type TimeZone } from '../client/time-zone.ts'
-import { parseDurationMs } from '../config/durations.ts'
+import { daysAsHours, parseDurationMs } from '../config/durations.ts'
 import { warn } from './output.ts'
-import { daysAsHours } from './value-parsers.ts'
 
 /** Describes the accepted forms, for a flag's help. */
 export const TIME_FORMS = '9:41, 10m (ago) or 2025-03-01T09:41:00Z'

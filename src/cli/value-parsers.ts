@@ -1,7 +1,7 @@
 /** Parsers for arguments and flag values. commander prints their errors after the rejected text. */
 
 import { InvalidArgumentError } from 'commander'
-import { MAX_TIMER_MS, parseDurationMs, timerMs } from '../config/durations.ts'
+import { daysAsHours, MAX_TIMER_MS, parseDurationMs, timerMs } from '../config/durations.ts'
 import { invisibleIn, listItems, parseInteger } from '../config/texts.ts'
 
 export const DEFAULT_ENDPOINTS: readonly string[] = ['127.0.0.1:2379']
@@ -24,13 +24,6 @@ export function parseDuration(text: string): number {
 /** Like `parseDuration`, but it may have days and weeks: `7d`, `1d12h`, `2w`. */
 export function parsePeriod(text: string): number {
   return parseDuration(daysAsHours(text))
-}
-
-export function daysAsHours(duration: string): string {
-  return duration.replaceAll(
-    /(?<![\d.])(\d+(?:\.\d+)?)([dw])/g,
-    (_, count: string, unit: string) => `${Number(count) * (unit === 'w' ? 168 : 24)}h`,
-  )
 }
 
 /** Like `parseDuration`, but within the range of a timer. */

@@ -16,6 +16,7 @@ import type { ReadFile } from '../tls/tls-files.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
 import type { AutoCompaction } from './retention.ts'
 import { authSettingsOf, type AuthSettings } from './auth-settings.ts'
+import { backupSettingsOf, type BackupSettings } from './backup-settings.ts'
 import { clientTlsOf } from './client-tls.ts'
 import { helpText, readCommandLine } from './command-line.ts'
 import { discoveryOf, type Discovery } from './discovery-settings.ts'
@@ -95,6 +96,7 @@ export interface Config {
   readonly forceNewCluster: boolean
   /** A member without data asks to be replaced, and to be promoted once it has caught up. */
   readonly rejoinAfterLoss: boolean
+  readonly backup: BackupSettings | undefined
   readonly heartbeatIntervalMs: number
   readonly electionTimeoutMs: number
   /** Applied log entries between two checkpoints. */
@@ -281,7 +283,8 @@ function toConfig(
     initialClusterToken: settings['initial-cluster-token'],
     initialClusterState: settings['initial-cluster-state'],
     forceNewCluster: settings['force-new-cluster'],
-    rejoinAfterLoss: settings['rejoin-after-loss'],
+    rejoinAfterLoss: settings['rejoin-after-loss'] || settings['restore-if-empty'],
+    backup: backupSettingsOf(settings),
     heartbeatIntervalMs: settings['heartbeat-interval'],
     electionTimeoutMs: settings['election-timeout'],
     snapshotCount: settings['snapshot-count'] || DEFAULT_SNAPSHOT_COUNT,

@@ -27,6 +27,14 @@ export function parseDurationMs(text: string): number | undefined {
   return (match[1] === '-' ? -nanoseconds : nanoseconds) / 1e6
 }
 
+/** Rewrites `7d` and `2w`, which Go does not know. */
+export function daysAsHours(duration: string): string {
+  return duration.replaceAll(
+    /(?<![\d.])(\d+(?:\.\d+)?)([dw])/g,
+    (_, count: string, unit: string) => `${Number(count) * (unit === 'w' ? 168 : 24)}h`,
+  )
+}
+
 /** About 12 days. Node fires timers of more than twice this immediately. */
 export const MAX_TIMER_MS = 2 ** 30
 

@@ -8,11 +8,13 @@ import { BOOLEAN, type Flag } from './flags/flag.ts'
 import { LIMIT_FLAGS } from './flags/limit-flags.ts'
 import { MEMBER_FLAGS } from './flags/member-flags.ts'
 import { MONITORING_FLAGS } from './flags/monitoring-flags.ts'
+import { RECOVERY_FLAGS } from './flags/recovery-flags.ts'
 import { SECURITY_FLAGS } from './flags/security-flags.ts'
 
 export const FLAG_GROUPS: Readonly<Record<string, Readonly<Record<string, Flag<unknown>>>>> = {
   Member: MEMBER_FLAGS,
   Cluster: CLUSTER_FLAGS,
+  'Backup and standby': RECOVERY_FLAGS,
   Security: SECURITY_FLAGS,
   Limits: LIMIT_FLAGS,
   'Logging and monitoring': MONITORING_FLAGS,
@@ -21,6 +23,7 @@ export const FLAG_GROUPS: Readonly<Record<string, Readonly<Record<string, Flag<u
 export const FLAGS = {
   ...MEMBER_FLAGS,
   ...CLUSTER_FLAGS,
+  ...RECOVERY_FLAGS,
   ...SECURITY_FLAGS,
   ...LIMIT_FLAGS,
   ...MONITORING_FLAGS,

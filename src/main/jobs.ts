@@ -1,13 +1,20 @@
 /** The supervised jobs of one member. Only a server that has one loads this file. */
 
 import { Gauge } from 'prom-client'
-import type { Logger } from '../base/ports.ts'
 import type { JobReport } from '../codec/quoratepb.ts'
+import type { Config } from '../config/config.ts'
+import type { Log } from '../server/monitoring/logger.ts'
 import type { Server } from '../server/server.ts'
 import { Supervisor, type SupervisedJob } from '../server/supervisor.ts'
 
-/** Starts the jobs, and shows them in the metrics and to other members. Call this once. */
-export function startJobs(server: Server, jobs: readonly SupervisedJob[], logger: Logger): void {
+/** Starts the jobs that the settings ask for, and shows them in the metrics and to other members. */
+export async function startJobs(server: Server, config: Config, log: Log): Promise<void> {
+  const jobs: SupervisedJob[] = []
+  if (config.backup !== undefined) {
+    const { backupJobs } = await import('./backup-jobs.ts')
+    jobs.push(...backupJobs(server, config.backup, log.logger('backup')))
+  }
+  const logger = log.logger('server')
   server.jobs.push(...jobs.map((job) => new Supervisor(job, server.view.clock, logger)))
   const gauge = (name: string, help: string, valueOf: (report: JobReport) => number): void => {
     const metric: Gauge = new Gauge({

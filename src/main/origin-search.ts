@@ -8,6 +8,7 @@ import { FoundingWitness } from '../server/bootstrap/founding-witness.ts'
 import type { SearchResult } from '../server/bootstrap/member-search.ts'
 import { resolveOrigin, type Origin } from '../server/bootstrap/origin.ts'
 import { Rejoin } from '../server/bootstrap/rejoin.ts'
+import type { Seed } from '../server/bootstrap/seed.ts'
 import { NOT_READY } from '../server/cluster/peers.ts'
 import { delay } from '../server/turn.ts'
 import type { Addresses } from './addresses.ts'
@@ -23,30 +24,54 @@ export class OriginSearch {
   readonly #logger: Logger
   readonly #abort = new AbortController()
   #listener: NewcomerListener | undefined
+  #origin: Promise<Origin> | undefined
 
   constructor(surroundings: Surroundings, logger: Logger) {
     this.#surroundings = surroundings
     this.#logger = logger
   }
 
-  async find(addresses: Addresses): Promise<Origin> {
+  /** Searches only once. With a seed, it may also create the data directory. */
+  find(addresses: Addresses): Promise<Origin> {
+    return (this.#origin ??= this.#find(addresses))
+  }
+
+  async #find(addresses: Addresses): Promise<Origin> {
     const found = await this.#discoverMembers(addresses.config)
     if (!found.ok) return found
     const { config } = found
+    const origin = await this.#resolve(addresses, config)
+    if (!origin.ok || origin.type === 'joined' || config.backup?.restoresIfEmpty !== false) {
+      return origin
+    }
+    const { refusalToFound } = await import('./backup-start.ts')
+    const message = await refusalToFound(config.backup, origin, this.#surroundings.query)
+    return message === undefined ? origin : { ok: false, message }
+  }
+
+  async #resolve(addresses: Addresses, config: Config): Promise<Origin> {
     const { query, resolve, newcomers } = this.#surroundings
     const pause = async (): Promise<boolean> => {
       await delay(REJOIN_PAUSE_MS)
       return !this.#abort.signal.aborted
     }
     const ports = { query, resolve, pause, logger: this.#logger }
-    if (!config.rejoinAfterLoss || newcomers === undefined) return resolveOrigin(config, ports)
+    const seed = await this.#seedOf(config)
+    const mayRejoin = config.rejoinAfterLoss && newcomers !== undefined
+    if (seed === undefined && !mayRejoin) return resolveOrigin(config, ports)
     const { witness } = this
-    const opened = await newcomers.listenForNewcomers(addresses, async (question) =>
+    const opened = await newcomers?.listenForNewcomers(addresses, async (question) =>
       question.type === 'founding' ? witness.answer(question) : NOT_READY,
     )
-    if (!opened.ok) return opened
-    this.#listener = opened.listener
-    return new Rejoin(config, { ...ports, ask: newcomers.ask, witness }).resolve()
+    if (opened?.ok === false) return opened
+    this.#listener = opened?.listener
+    const ask = newcomers?.ask ?? (async () => undefined)
+    return new Rejoin(config, { ...ports, ask, witness, seed }).resolve()
+  }
+
+  /** Returns the data that a new cluster starts with, if the settings name any. */
+  async #seedOf(_config: Config): Promise<Seed | undefined> {
+    return undefined
   }
 
   /** Stops searching, and frees the peer ports for the transport. */

@@ -195,14 +195,17 @@ class StartAttempt {
       probes.close()
       return addresses.release()
     }
-    this.#closers = [release]
+    this.#closers = [release, () => this.#search.close()]
+    // A seed needs a vacant directory, and so does a restore by hand after a refusal.
+    if (config.backup !== undefined && (await this.#surroundings.prepareIfVacant?.())) {
+      const origin = await this.#search.find(addresses)
+      if (!origin.ok) return { ...origin, code: 'ERR_CLUSTER' }
+      if (this.#isOver) return this.#interrupted
+    }
     const opened = await this.#surroundings.openStorage((error) => this.#onFatal(error))
     if (!opened.ok) return { ...opened, code: DATA_CODES[opened.error] }
     const { storage } = opened
-    this.#closers.push(
-      () => closeStorage(storage),
-      () => this.#search.close(),
-    )
+    this.#closers.push(() => closeStorage(storage))
     const booted = await this.#bootstrap(addresses, storage)
     if (!booted.ok) return { ...booted, code: 'ERR_CLUSTER' }
     const { checkpoint, raw } = booted.member
@@ -256,6 +259,11 @@ class StartAttempt {
       this.#closers.push(() => opened.dns.close())
     }
     await server.start()
+    if (config.backup !== undefined) {
+      await (await import('./jobs.ts')).startJobs(server, config, log)
+      // An interrupted start has already closed everything else.
+      if (this.#isOver) await stopJobs(server)
+    }
     sockets.serve()
     logConsoleUrl(config, log)
     return { ok: true, server: new RunningServer({ config, server, sockets, storage, dns }) }

@@ -29,7 +29,7 @@ import type { Config } from '../config/config.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import type { PeerMetrics } from '../server/monitoring/peer-metrics.ts'
 import type { Pause } from './pause.ts'
-import { findDataPlace } from '../server/etcd-files/data-place.ts'
+import { findDataPlace, holdsMember } from '../server/etcd-files/data-place.ts'
 import type { StorageFailure } from '../storage/failure.ts'
 
 export interface Surroundings {
@@ -46,6 +46,11 @@ export interface Surroundings {
   readonly keepsAlive: boolean
   /** Present if the server can be paused. */
   readonly pause?: Pause
+  /**
+   * Whether the data directory holds no member yet. If so, it gets only the certificates that the
+   * search for the cluster needs. Undefined without a directory.
+   */
+  readonly prepareIfVacant: (() => Promise<boolean>) | undefined
   readonly openStorage: (onFatal: (error: Error) => void) => Promise<StorageResult>
   readonly openTransport: (local: LocalMember) => Promise<TransportResult>
   /** Asks the member at a peer URL to describe its cluster. */
@@ -95,6 +100,8 @@ export function realSurroundings(config: Config, log: Log): Surroundings {
     random: RANDOM,
     ownsProcess: true,
     keepsAlive: true,
+    prepareIfVacant: async () =>
+      !(await holdsMember(config.dataDirectory)) && !(await makeCertificates(config, log)),
     openStorage: (onFatal) => openStorage(config, log, onFatal),
     openTransport: (local) => listenForPeers(local, dialer, log),
     query: (url, timeoutMs) => askForCluster(url, timeoutMs, dialer),

@@ -5,6 +5,7 @@ import type { Commit } from '../mvcc/store.ts'
 import type { MemberId } from '../raft/types.ts'
 import type { Method } from '../rpc/engine.ts'
 import type { Bootstrapped, OpenedStorage } from './bootstrap/bootstrap.ts'
+import type { ClusterIdentity } from './bootstrap/origin.ts'
 import { SERVER } from './caller.ts'
 import type { Peers } from './cluster/peers.ts'
 import type { MemberView } from './member-view.ts'
@@ -113,6 +114,10 @@ export class Server {
   } {
     const { memberId, leader, term } = this.#parts.consensus.raftNode
     return { memberId, leader, term }
+  }
+
+  get identity(): ClusterIdentity {
+    return this.#parts.consensus.headers
   }
 
   /** This member leads, and has applied everything that earlier leaders committed. */

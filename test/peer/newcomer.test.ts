@@ -46,7 +46,13 @@ async function listenerAt(port: number, answerNewcomer: Answering): Promise<Newc
 test('every kind of newcomer question and answer round-trips', async () => {
   const answers: NewcomerAnswer[] = [
     { type: 'founding', nonce: 'n2', isNew: true, knowsAsker: false },
-    { type: 'founding', nonce: 'n', isNew: false, knowsAsker: false, offer: { text: '7', isClaiming: true } },
+    {
+      type: 'founding',
+      nonce: 'n',
+      isNew: false,
+      knowsAsker: false,
+      offer: { text: '7', isClaiming: true },
+    },
     { type: 'readmitted', memberId: B },
     { type: 'refused', reason: 'etcdserver: no leader' },
   ]

@@ -212,9 +212,12 @@ export class Rejoin {
     const { logger, seed } = this.#ports
     const unlike = reports.filter(({ answer }) => answer.isNew && !answer.offer)
     if (seed?.mayFoundEmpty === false && unlike.length > 0) {
-      logger.warn('waiting for members that would found an empty cluster: give all the same flags', {
-        urls: unlike.map(({ url }) => url),
-      })
+      logger.warn(
+        'waiting for members that would found an empty cluster: give all the same flags',
+        {
+          urls: unlike.map(({ url }) => url),
+        },
+      )
     }
     if (silent.length === 0) return
     logger.warn(

@@ -136,12 +136,17 @@ describe('members that are all new', () => {
 
 describe('members with a seed', () => {
   /** The member with the highest offer fills. Returns the identities that were filled in. */
-  function seed(processes: Processes, offers: Partial<Record<Name, number>>, filled: object[] = []) {
+  function seed(
+    processes: Processes,
+    offers: Partial<Record<Name, number>>,
+    filled: object[] = [],
+  ) {
     for (const [name, offer] of Object.entries(offers)) {
       processes.seeds.set(name as Name, {
         offer: String(offer),
         mayFoundEmpty: offer === 0,
-        choose: (all) => [...all].toSorted((a, b) => +b[1] - +a[1]).find(([, one]) => +one > 0)?.[0],
+        choose: (all) =>
+          [...all].toSorted((a, b) => +b[1] - +a[1]).find(([, one]) => +one > 0)?.[0],
         fill: async (identityOf) => void filled.push(identityOf('suffix')),
       })
     }

@@ -1,0 +1,80 @@
+/**
+ * The thread in which a leader keeps its backup. Here, checksums, encoding and S3 never delay a
+ * request, and a bug ends only the thread.
+ */
+
+import { parentPort, workerData, type MessagePort } from 'node:worker_threads'
+import { EtcdClient } from '../client/etcd-client.ts'
+import { localClientOptions } from '../client/local-client.ts'
+import type { BackupSettings } from '../config/backup-settings.ts'
+import { openBackupStore, schemeOf } from './backup-store.ts'
+import { ContinuousBackup } from './continuous/continuous-backup.ts'
+import { FolderStore } from './folder-store.ts'
+import { ownSource } from './own-source.ts'
+import type { BackupStatus } from './ports.ts'
+import { SYSTEM_CLOCK as clock } from './system-clock.ts'
+
+/** The only message in the other direction is a revision, after which the backup stops. */
+export type WorkerMessage =
+  | { readonly type: 'connection'; readonly port: MessagePort }
+  | { readonly type: 'report'; readonly text: string; readonly isFailure: boolean }
+  | { readonly type: 'status'; readonly status: BackupStatus }
+
+const STATUS_MS = 250
+/** A stop waits this long for the member's last revisions. */
+const CATCH_UP_MS = 500
+
+function post(message: WorkerMessage): void {
+  parentPort?.postMessage(message, message.type === 'connection' ? [message.port] : [])
+}
+
+async function keepBackup(settings: BackupSettings): Promise<void> {
+  const { location } = settings
+  const isFolder = schemeOf(location) === undefined
+  const store = isFolder ? new QueuedFolder(location) : await openBackupStore(location, settings)
+  const client = new EtcdClient(localClientOptions((port) => post({ type: 'connection', port })))
+  let received = 0
+  const source = ownSource(client, (revision) => (received = revision))
+  const isFailure = (text: string): boolean =>
+    backup.status.log?.problems.some((problem) => text.startsWith(problem)) === true
+  // A failure is reported before the status has it.
+  const report = (text: string): void =>
+    queueMicrotask(() => post({ type: 'report', text, isFailure: isFailure(text) }))
+  const backup: ContinuousBackup = new ContinuousBackup({
+    ...settings,
+    source,
+    store,
+    clock,
+    report,
+  })
+  const stop = new AbortController()
+  const catchUpAndStop = async (revision: number): Promise<void> => {
+    const endMs = clock.nowMs() + CATCH_UP_MS
+    const isBehind = (): boolean => received < revision && clock.nowMs() < endMs
+    while (isBehind()) await clock.sleep(10)
+    stop.abort()
+  }
+  parentPort?.once('message', (revision: number) => void catchUpAndStop(revision))
+  setInterval(() => post({ type: 'status', status: backup.status }), STATUS_MS)
+  await backup.run(stop.signal)
+  // This ends only the thread.
+  process.exit()
+}
+
+/** A folder on a dead NFS server must not block all of libuv's threads, which the Raft log needs. */
+class QueuedFolder extends FolderStore {
+  #last: Promise<unknown> = Promise.resolve()
+  override list = (prefix?: string) => this.#queue(() => super.list(prefix))
+  override read = (name: string) => this.#queue(() => super.read(name))
+  override write = (name: string, bytes: Uint8Array) => this.#queue(() => super.write(name, bytes))
+  override remove = (name: string) => this.#queue(() => super.remove(name))
+
+  #queue<Result>(call: () => Promise<Result>): Promise<Result> {
+    const result = this.#last.then(call)
+    this.#last = result.catch(() => undefined)
+    return result
+  }
+}
+
+// A rejection becomes the thread's error event.
+void keepBackup(workerData as BackupSettings)

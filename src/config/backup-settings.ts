@@ -1,0 +1,34 @@
+/** The settings of --backup-to. They are plain data, because another thread needs them. */
+
+import type { Settings } from './flags.ts'
+import { Refusal } from './given-settings.ts'
+
+export interface BackupSettings {
+  /** A folder, or s3://bucket/prefix. */
+  readonly location: string
+  readonly s3Endpoint: string
+  readonly restoresIfEmpty: boolean
+  readonly everyMs: number
+  readonly retention: Readonly<Record<'revisionsMs' | 'hourly' | 'daily' | 'weekly', number>>
+}
+
+export function backupSettingsOf(settings: Settings): BackupSettings | undefined {
+  const { 'backup-to': location, 'restore-if-empty': restoresIfEmpty } = settings
+  if (restoresIfEmpty && location === '') throw new Refusal('--restore-if-empty needs --backup-to')
+  if (restoresIfEmpty && !settings['pre-vote']) {
+    throw new Refusal('--restore-if-empty needs --pre-vote')
+  }
+  if (location === '') return undefined
+  return {
+    location,
+    s3Endpoint: settings['backup-s3-endpoint'],
+    restoresIfEmpty,
+    everyMs: settings['backup-every'],
+    retention: {
+      revisionsMs: settings['backup-keep-revisions'],
+      hourly: settings['backup-keep-hourly'],
+      daily: settings['backup-keep-daily'],
+      weekly: settings['backup-keep-weekly'],
+    },
+  }
+}

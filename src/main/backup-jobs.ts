@@ -1,0 +1,131 @@
+/** --backup-to: the leader's backup, which runs in a thread, and every member's note in its place. */
+
+import { once } from 'node:events'
+import { Worker, type MessagePort } from 'node:worker_threads'
+import { backupMetrics } from '../backup/backup-metrics.ts'
+import { openBackupStore, type BackupStore } from '../backup/backup-store.ts'
+import type { WorkerMessage } from '../backup/backup-worker.ts'
+import { writeNote } from '../backup/member-notes.ts'
+import { STAMPS_PATH, type StampRun } from '../backup/own-source.ts'
+import type { BackupStatus } from '../backup/ports.ts'
+import type { Logger } from '../base/ports.ts'
+import type { BackupSettings } from '../config/backup-settings.ts'
+import { defineUnary, type Method } from '../rpc/engine.ts'
+import { EXPIRY, UNSTAMPED } from '../server/apply/stamp-block.ts'
+import type { AppliedState } from '../server/member-view.ts'
+import type { Server } from '../server/server.ts'
+import type { SetProblem, SupervisedJob } from '../server/supervisor.ts'
+import { localPort } from './local-port.ts'
+
+/** A backup that is this far behind is failing, even without an error: a write may hang. */
+const LONGEST_LAG_MS = 60_000
+/** An aborted backup may take this long to write its last revisions. */
+const STOP_MS = 5000
+/** Writing the note again shows a follower's expired credentials before it leads. */
+const NOTE_MS = 3_600_000
+/** One response has this many runs of stamps, or revisions without one. */
+const STAMP_RUNS = 1000
+
+export function backupJobs(
+  server: Server,
+  settings: BackupSettings,
+  logger: Logger,
+): SupervisedJob[] {
+  return [new LeaderBackup(server, settings, logger), noteJob(server, settings)]
+}
+
+class LeaderBackup implements SupervisedJob {
+  readonly name = 'backup'
+  readonly #server: Server
+  readonly #settings: BackupSettings
+  readonly #logger: Logger
+  readonly #accept: (port: MessagePort) => void
+  #status: BackupStatus
+
+  constructor(server: Server, settings: BackupSettings, logger: Logger) {
+    this.#server = server
+    this.#settings = settings
+    this.#logger = logger
+    this.#accept = localPort(server, logger, [stampsMethod(server.view.applier)])
+    this.#status = this.#firstStatus()
+    // Followers have no values, which alerts would take for a backup that has stopped.
+    for (const metric of backupMetrics(() => this.#status, server.view).getMetricsAsArray()) {
+      const own = metric as unknown as { get(): Promise<object> }
+      const get = own.get.bind(own)
+      own.get = async () => ({ ...(await get()), ...(!this.isDue() && { values: [] }) })
+      server.metrics.registry.registerMetric(own as never)
+    }
+  }
+
+  readonly isDue = (): boolean => this.#server.isLeading
+
+  readonly run = async (signal: AbortSignal, setProblem: SetProblem): Promise<void> => {
+    // This is the file's name after the build.
+    const url = new URL('./backup-worker.js', import.meta.url)
+    const worker = new Worker(url, { workerData: this.#settings, execArgv: [] })
+    this.#status = this.#firstStatus()
+    worker.on('message', (message: WorkerMessage) => this.#onMessage(message))
+    const timers = [setInterval(() => setProblem(this.#problem()), 1000)]
+    signal.addEventListener('abort', () => {
+      worker.postMessage(this.#server.view.applier.store.currentRevision, [])
+      timers.push(setTimeout(() => void worker.terminate(), STOP_MS).unref())
+    })
+    await once(worker, 'exit').finally(() => timers.forEach(clearTimeout))
+    if (!signal.aborted) throw new Error("the backup's thread has ended")
+  }
+
+  #firstStatus(): BackupStatus {
+    const safeUntilMs = this.#server.view.wallMs()
+    const log = { safeUntilMs, revision: 0, holes: 0, problems: [], unsaved: undefined }
+    return { everyMs: this.#settings.everyMs, snapshot: undefined, failures: 0, log }
+  }
+
+  #onMessage(message: WorkerMessage): void {
+    if (message.type === 'connection') this.#accept(message.port)
+    else if (message.type === 'status') this.#status = message.status
+    else this.#logger[message.isFailure ? 'warn' : 'info'](message.text)
+  }
+
+  #problem(): string | undefined {
+    const { problems = [], safeUntilMs = 0 } = this.#status.log ?? {}
+    const isLate = this.#server.view.wallMs() - safeUntilMs > LONGEST_LAG_MS
+    return problems[0] ?? (isLate ? 'it is more than a minute behind' : undefined)
+  }
+}
+
+/** Writes the note at the start, whenever the members change, and once an hour. */
+function noteJob({ view, identity }: Server, settings: BackupSettings): SupervisedJob {
+  const { applier, clock } = view
+  const { clusterId, memberId } = identity
+  const started = () => applier.membership.members.filter(({ clientUrls }) => clientUrls.length > 0)
+  const version = (): string =>
+    [Math.floor(clock.nowMs() / NOTE_MS), ...started().map(({ id }) => id)].join()
+  let written = ''
+  let store: BackupStore | undefined
+  const run = async (): Promise<void> => {
+    const [writing, { appliedIndex }] = [version(), applier]
+    const members = started().map((member) => member.name)
+    const name = applier.membership.get(memberId)?.name ?? ''
+    store ??= await openBackupStore(settings.location, settings)
+    await writeNote(store, { clusterId, memberId, name, members, appliedIndex })
+    written = writing
+  }
+  return { name: 'backup-check', isDue: () => written !== version(), run }
+}
+
+function stampsMethod({ stamps, store }: AppliedState): Method {
+  const codec = {
+    decode: (bytes: Uint8Array) => Number(Buffer.from(bytes).toString()),
+    encode: (runs: StampRun[]) => Buffer.from(JSON.stringify(runs)),
+  }
+  return defineUnary(STAMPS_PATH, codec, (first) => {
+    const runs: StampRun[] = []
+    for (let next = first; next <= store.currentRevision && runs.length < STAMP_RUNS;) {
+      const { last = next, timeMs = 0, author = UNSTAMPED } = stamps.get(next) ?? {}
+      const stamp = { timeMs, user: stamps.userOf(next), isExpiry: author === EXPIRY }
+      runs.push({ last, stamp: author === UNSTAMPED ? undefined : stamp })
+      next = last + 1
+    }
+    return runs
+  })
+}

@@ -1,0 +1,105 @@
+/** --backup-to, with real processes and a folder. */
+
+import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, expect, test } from 'vitest'
+import { readyToServe } from '../support/cluster.ts'
+import { TestBed } from '../support/test-bed.ts'
+import { until } from '../support/until.ts'
+import { keysOf, loseVolumes, metricOf, noted, put, saved } from './own-backup.ts'
+
+const bed = new TestBed()
+afterAll(() => bed.cleanUp())
+
+const newPlace = (): string => join(bed.temporaryDirectory(), 'backups')
+const FAILING = 'quorate_job_failing_seconds{name="backup"}'
+
+async function run(...args: string[]): Promise<[code: number | null, output: string]> {
+  const { result, child } = await bed.runQuorate(args)
+  return [result.code, child.output]
+}
+
+test('a member needs no login for its backup, saves its last write, and never starts over it', async (test) => {
+  const place = newPlace()
+  const member = (await bed.startCluster({ test, size: 1, args: ['--backup-to', place] })).member(0)
+  await member.ok('Auth.UserAdd', { name: 'root', password: 'secret' })
+  await member.ok('Auth.UserGrantRole', { user: 'root', role: 'root' })
+  await member.ok('Auth.AuthEnable', {})
+  await member.terminate()
+  member.relaunch()
+  const { token } = await until('a login', () =>
+    member.ok('Auth.Authenticate', { name: 'root', password: 'secret' }),
+  )
+  const putAsRoot = (key: string) =>
+    member.client.ok('KV.Put', { key: Buffer.from(key) }, { metadata: { token } })
+  await putAsRoot('first')
+  await saved(member, 2)
+  await putAsRoot('last')
+  expect(await member.terminate()).toMatchObject({ code: 0 })
+
+  await loseVolumes([member])
+  member.relaunch()
+  expect(await member.exited()).toMatchObject({ code: 1 })
+  expect(member.output).toMatch(/has no data, but a cluster has used .* add --restore-if-empty/)
+  expect(await run('restore', place, '--data-dir', member.dataDirectory)).toEqual([
+    0,
+    expect.stringContaining('revision 3 with 2 keys'),
+  ])
+})
+
+test('a failing backup shows in the metrics, the doctor and the console, and recovers', async (test) => {
+  const place = newPlace()
+  const member = (await bed.startCluster({ test, size: 1, args: ['--backup-to', place] })).member(0)
+  await saved(member, await put(member, 'before'))
+  expect(await metricOf(member, FAILING)).toBe(0)
+  rmSync(place, { recursive: true })
+  writeFileSync(place, 'a file in the way')
+  const revision = await put(member, 'during')
+  await until('a failure', async () => ((await metricOf(member, FAILING)) ?? 0) > 0)
+  const [, doctor] = await run('doctor', '--endpoints', member.endpoint)
+  expect(doctor).toMatch(/The backup job of m1 has been failing for \d+ s\./)
+  const headers = { 'content-type': 'application/json' }
+  const url = `${member.clientUrl}/ui/api/diagnosis`
+  const diagnosis = await (await fetch(url, { method: 'POST', headers, body: '{}' })).text()
+  expect(diagnosis).toMatch(/has been failing for \d+ s: cannot .*backups/)
+  expect(member.output).toMatch(/"warn".*cannot .*; retrying/)
+  expect(await keysOf(member)).toEqual(['before', 'during'])
+  rmSync(place)
+  mkdirSync(place)
+  await saved(member, revision)
+  await until('a recovery', async () => (await metricOf(member, FAILING)) === 0)
+})
+
+test('a new leader continues the backup without a new snapshot', async (test) => {
+  const place = newPlace()
+  const cluster = await bed.startCluster({ test, args: ['--backup-to', place] })
+  const first = await cluster.leader()
+  await saved(first, 1)
+  await saved(first, await put(first, 'a'))
+  await noted(cluster.members)
+  const follower = cluster.other(first)
+  expect(await metricOf(follower, 'quorate_backup_lag_seconds')).toBeUndefined()
+  await put(first, 'b')
+  await first.kill9()
+  const second = await cluster.leader()
+  await saved(second, await put(second, 'c'))
+  expect(readdirSync(place).filter((name) => name.endsWith('.db'))).toHaveLength(1)
+  expect(await run('restore', place, '--data-dir', join(place, '../restored'))).toEqual([
+    0,
+    expect.stringContaining('revision 4 with 3 keys'),
+  ])
+})
+
+test('a founder may start for the first time after the others have begun the backup', async (test) => {
+  const place = newPlace()
+  const cluster = await bed.startCluster({ test })
+  await loseVolumes(cluster.members)
+  const late = cluster.member(2)
+  const args = [...late.arguments, '--backup-to', place]
+  for (const member of cluster.members) if (member !== late) member.launch(args)
+  const leader = await cluster.leader()
+  await saved(leader, await put(leader, 'a'))
+  late.launch(args)
+  await readyToServe(late)
+  expect(await keysOf(late)).toEqual(['a'])
+})
