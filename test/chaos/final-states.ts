@@ -2,22 +2,33 @@
  * Finishes a run: removes everything that time could still change, then reads each member's state.
  */
 
-import type { FinalState, Request, Result } from '../sim/check/history.ts'
+import type { FinalState, History, Request, Result } from '../sim/check/history.ts'
 import type { ProcessCluster } from '../support/cluster.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
 import type { Message } from '../support/grpc-client.ts'
 import { until } from '../support/until.ts'
 import { ChaosClient } from './client.ts'
 import type { Recorder } from './recorder.ts'
+import type { WatchRecorder } from './watch-recorder.ts'
 
 const WHO = 'end'
 const CALL_TIMEOUT_MS = 10_000
 const TOMBSTONE = 'tombstone'
 
-/**
- * Revokes all leases, writes once more, and reads that write on every member. Throws on failure.
- */
-export async function finishWrites(cluster: ProcessCluster, recorder: Recorder): Promise<void> {
+/** Returns the whole history, once every member and watch has caught up. Throws on failure. */
+export async function finalHistory(cluster: ProcessCluster, recorder: Recorder, watches: WatchRecorder): Promise<History> {
+  await finishWrites(cluster, recorder)
+  const finals = await finalStates(cluster, recorder)
+  await watches.reach(cluster.members, Math.max(...finals.map(({ revision }) => revision)))
+  return { ...historySoFar(recorder, watches), finals }
+}
+
+export function historySoFar({ operations, unanswered }: Recorder, { watches }: WatchRecorder): History {
+  return { operations: [...operations, ...unanswered], watches, observations: [], finals: [], logs: [] }
+}
+
+/** Revokes all leases, writes once more, and reads that write on every member. */
+async function finishWrites(cluster: ProcessCluster, recorder: Recorder): Promise<void> {
   const [first] = cluster.members
   if (first === undefined) throw new Error('there is no member')
   await until('no lease is left', async () => {
@@ -45,7 +56,7 @@ export async function complaints({ members }: ProcessCluster): Promise<string[]>
 }
 
 /** Returns each member's state, once all have applied the same entries. */
-export async function finalStates(
+async function finalStates(
   cluster: ProcessCluster,
   recorder: Recorder,
 ): Promise<FinalState[]> {

@@ -66,6 +66,8 @@ export interface LoadOptions {
   readonly watchedRevision: () => number
   /** Uses only single-key calls and no leases, so that each key can be checked separately. */
   readonly isPlain: boolean
+  /** The deadline of every call. By default each client draws a short one. */
+  readonly timeoutMs?: number | undefined
 }
 
 export class Load {
@@ -147,7 +149,7 @@ class LoadClient {
     this.#name = `c${number}`
     this.#draws = new SeededRandom(load.seed, `client ${number}`)
     this.#requests = new RequestMaker(this.#name, this.#draws, load, load.keys)
-    this.#timeoutMs = this.#draws.pick(TIMEOUTS_MS)
+    this.#timeoutMs = options.timeoutMs ?? this.#draws.pick(TIMEOUTS_MS)
     this.#wanders = this.#draws.chance(0.35)
     this.#member = this.#choose(number)
   }

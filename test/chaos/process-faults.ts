@@ -5,13 +5,15 @@ import type { SeededRandom } from '../support/seeded-random.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
 import { until } from '../support/until.ts'
 import type { Fault, Site, Undo } from './ports.ts'
-import { followerOf, leaderOf } from './targets.ts'
+import { followerOf, leaderOf, othersThan } from './targets.ts'
 
 const EVERY_SIZE = [1, 3] as const
 const CLUSTER = [3] as const
 const DOWN_MS = [200, 2500] as const
 const STOPPED_MS = [500, 5000] as const
 const ANSWER_MS = 5000
+/** Long enough for many writes to reach the leader, but too short for it to step down. */
+const ALONE_MS = 300
 
 type Choice = (site: Site, draws: SeededRandom) => Promise<readonly ClusterMember[]>
 
@@ -91,6 +93,26 @@ async function crashLoop(site: Site, draws: SeededRandom): Promise<Undo> {
   }
 }
 
+/** Stops the leader and then its successor, so that the first is needed while it is in an old term. */
+async function stopInTurn(site: Site, draws: SeededRandom): Promise<Undo> {
+  const resumeOld = await stop(leader)(site, draws)
+  await site.elapse(draws.between(2500, 3500))
+  const resumeNext = await stop(leader)(site, draws)
+  await resumeOld()
+  return resumeNext
+}
+
+/** Lets the leader write alone, and continues without it. It must not have acknowledged anything. */
+async function loseLoneLeader(site: Site, draws: SeededRandom): Promise<Undo> {
+  const followers = othersThan(site, await leaderOf(site, draws))
+  await stop(() => Promise.resolve(followers))(site, draws)
+  await site.elapse(ALONE_MS)
+  // Killing the followers too loses the entries that wait in their sockets.
+  const undo = await kill(everyone)(site, draws)
+  await startAgain(site, followers)
+  return undo
+}
+
 /** Kills all members and wipes their disks, which loses acknowledged writes. */
 async function forgetAll(site: Site): Promise<Undo> {
   const { members } = site.cluster
@@ -154,6 +176,20 @@ export const PROCESS_FAULTS: readonly Fault[] = [
     nodes: CLUSTER,
     lastsMs: STOPPED_MS,
     apply: stop(everyone),
+  },
+  {
+    name: 'stop-in-turn',
+    about: 'SIGSTOP of the leader, which continues when its successor is stopped',
+    nodes: CLUSTER,
+    lastsMs: [2500, 4000],
+    apply: stopInTurn,
+  },
+  {
+    name: 'lose-lone-leader',
+    about: 'SIGSTOP of the followers, then kill -9 of all; the leader restarts last',
+    nodes: CLUSTER,
+    lastsMs: [3000, 4000],
+    apply: loseLoneLeader,
   },
   {
     name: 'terminate-leader',

@@ -10,7 +10,7 @@ import { setTimeout as elapse } from 'node:timers/promises'
 import type { History } from '../sim/check/history.ts'
 import { SeededRandom } from '../support/seeded-random.ts'
 import { TestBed } from '../support/test-bed.ts'
-import { complaints, finalStates, finishWrites } from './final-states.ts'
+import { complaints, finalHistory, historySoFar } from './final-states.ts'
 import { Load } from './load.ts'
 import type { Fault, Undo } from './ports.ts'
 import { Recorder } from './recorder.ts'
@@ -236,26 +236,12 @@ class Run {
     const { cluster } = site
     try {
       this.#note('the load has ended')
-      await finishWrites(cluster, this.#recorder)
-      const finals = await finalStates(cluster, this.#recorder)
+      const history = await finalHistory(cluster, this.#recorder, this.#watches)
       if (!this.#mayDamage) this.#problems.push(...(await complaints(cluster)))
-      const last = Math.max(...finals.map((final) => final.revision))
-      await this.#watches.reach(cluster.members, last)
-      return this.#history(finals)
+      return history
     } catch (error) {
       this.#problems.push(`the run did not finish: ${String(error)}`)
-      return this.#history([])
-    }
-  }
-
-  #history(finals: History['finals']): History {
-    const { operations, unanswered } = this.#recorder
-    return {
-      operations: [...operations, ...unanswered],
-      watches: this.#watches.watches,
-      observations: [],
-      finals,
-      logs: [],
+      return historySoFar(this.#recorder, this.#watches)
     }
   }
 }

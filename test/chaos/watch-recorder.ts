@@ -94,12 +94,15 @@ class MemberWatcher {
   }
 
   async #follow(): Promise<void> {
-    const client = new ChaosClient(this.#member.endpoint, this.#member)
     while (!this.#isStopping) {
-      await this.#watch(client)
-      if (!this.#isStopping) await elapse(REOPEN_PAUSE_MS)
+      const { endpoint, certificates } = this.#member
+      const client = new ChaosClient(endpoint, { certificates })
+      while (!this.#isStopping && certificates === this.#member.certificates) {
+        await this.#watch(client)
+        if (!this.#isStopping) await elapse(REOPEN_PAUSE_MS)
+      }
+      client.close()
     }
-    client.close()
   }
 
   /** Runs one stream until it ends. */

@@ -1,7 +1,7 @@
 /** When a leader's process dies but its machine stays up, failover needs no election timeout. */
 
 import { afterAll, expect, it } from 'vitest'
-import { ClusterRun } from '../support/cluster-run.ts'
+import { CheckedLoad } from '../chaos/checked-load.ts'
 import { TestBed } from '../support/test-bed.ts'
 
 const HEARTBEAT_MS = 100
@@ -14,13 +14,12 @@ afterAll(() => bed.cleanUp())
 it('a new leader is elected before the election timeout, and no write is lost', async (test) => {
   const args = ['--heartbeat-interval', `${HEARTBEAT_MS}`, '--election-timeout', `${ELECTION_MS}`]
   const cluster = await bed.startCluster({ test, args })
-  const run = await ClusterRun.start(cluster)
+  const load = await CheckedLoad.start(cluster)
   const leader = await cluster.leader()
   const killedAt = performance.now()
   await leader.kill9()
-  await run.load.more(10)
+  await load.more(10)
   expect(performance.now() - killedAt).toBeLessThan(ELECTION_MS - HEARTBEAT_MS)
   leader.relaunch()
-  await cluster.ready()
-  await run.check()
+  await load.check()
 })

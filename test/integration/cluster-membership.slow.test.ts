@@ -5,16 +5,15 @@
  */
 
 import { afterAll, describe, expect, it } from 'vitest'
+import { CheckedLoad } from '../chaos/checked-load.ts'
 import { readyToServe, type ProcessCluster } from '../support/cluster.ts'
 import { decimalId } from '../support/cluster-member.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
 import { programUnderTest } from '../support/cluster-program.ts'
-import { ClusterRun, expectEqualHashes } from '../support/cluster-run.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 
-const MORE_WRITES = 100
 const LARGEST = TEST_FACTOR > 1 ? 5 : 3
 
 const bed = new TestBed()
@@ -40,41 +39,38 @@ async function isRefusedAfterRemoval(member: ClusterMember): Promise<void> {
 describe.concurrent('under load', () => {
   it('a learner is added and promoted, then a follower and the leader are removed', async (test) => {
     const cluster = await bed.startCluster({ test })
-    const run = await ClusterRun.start(cluster)
+    const load = await CheckedLoad.start(cluster)
     const learner = await cluster.add({ isLearner: true })
     await until('the learner runs', async () => await learner.status())
-    run.watch(learner)
     expect((await learner.status()).isLearner).toBe(true)
-    await run.load.more(MORE_WRITES)
+    await load.more()
     await cluster.promote(learner)
     await readyToServe(learner)
     expect((await learner.status()).isLearner).toBe(false)
-    await run.load.more(MORE_WRITES)
+    await load.more()
 
     const [follower] = (await cluster.followers()).filter((member) => member !== learner)
-    await removeWhileItRuns(cluster, run, follower!)
-    await run.load.more(MORE_WRITES)
+    await removeWhileItRuns(cluster, follower!)
+    await load.more()
     const leader = await cluster.leader()
-    await removeWhileItRuns(cluster, run, leader)
-    await run.load.more(MORE_WRITES)
+    await removeWhileItRuns(cluster, leader)
+    await load.more()
     expect(await cluster.list()).toHaveLength(2)
     await isRefusedAfterRemoval(leader)
-    await run.check()
+    await load.check()
   })
 
   it('a lost member is replaced, and another moves to a new peer address', async (test) => {
     const cluster = await bed.startCluster({ test })
-    const run = await ClusterRun.start(cluster)
+    const load = await CheckedLoad.start(cluster)
     const [lost] = (await cluster.followers()) as [ClusterMember]
     const { id } = await lost.status()
-    await run.unwatch(lost)
     await lost.kill9()
-    await run.load.more(MORE_WRITES)
+    await load.more()
     await cluster.remove(id, lost)
     const fresh = await cluster.add()
-    run.watch(fresh)
     await readyToServe(fresh)
-    await run.load.more(MORE_WRITES)
+    await load.more()
 
     // The lost member comes back with its data, learns of its removal, and exits.
     await isRefusedAfterRemoval(lost)
@@ -86,23 +82,21 @@ describe.concurrent('under load', () => {
     const peerUrl = await moved.moveToAnotherPeerPort()
     const request = { ID: decimalId(movedId), peerURLs: [peerUrl] }
     await cluster.reconfigure('Cluster.MemberUpdate', cluster.other(moved), request)
-    await run.load.more(MORE_WRITES)
+    await load.more()
     moved.relaunch()
     await readyToServe(moved)
     const list = await cluster.list()
     expect(list.find((member) => member['ID'] === movedId)).toMatchObject({ peerURLs: [peerUrl] })
-    await run.load.more(MORE_WRITES)
-    await run.check()
+    await load.more()
+    await load.check()
   })
 })
 
 async function removeWhileItRuns(
   cluster: ProcessCluster,
-  run: ClusterRun,
   member: ClusterMember,
 ): Promise<void> {
   const { id } = await member.status()
-  await run.unwatch(member)
   await cluster.remove(id, member)
   await expectExitAsRemoved(member)
 }
@@ -121,7 +115,7 @@ describe.concurrent('one by one', () => {
       await put(size)
       expect(await cluster.list()).toHaveLength(size)
     }
-    await expectEqualHashes(cluster)
+    await cluster.expectEqualHashes()
     expect(new Set((await cluster.list()).map(({ ID }) => ID as string)).size).toBe(LARGEST)
 
     for (let size = LARGEST - 1; size >= 1; size--) {

@@ -2,14 +2,13 @@
 
 import { rmSync } from 'node:fs'
 import { afterAll, expect, it } from 'vitest'
+import { CheckedLoad } from '../chaos/checked-load.ts'
 import { readyToServe } from '../support/cluster.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
 import { programUnderTest } from '../support/cluster-program.ts'
-import { ClusterRun } from '../support/cluster-run.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
 
-const MORE_WRITES = 100
 const OPTIONS = { args: ['--rejoin-after-loss'] } as const
 
 const bed = new TestBed()
@@ -25,20 +24,17 @@ async function restartWithoutData(...members: readonly ClusterMember[]): Promise
 
 it.skipIf(isEtcd)('a leader that lost its data rejoins as a new voter', async (test) => {
   const cluster = await bed.startCluster({ test, ...OPTIONS })
-  const run = await ClusterRun.start(cluster)
-  await run.load.more(MORE_WRITES)
+  const load = await CheckedLoad.start(cluster)
   const lost = await cluster.leader()
   const { id } = await lost.status()
-  await run.unwatch(lost)
   await restartWithoutData(lost)
   await until('it votes', async () => ((await lost.status()).isLearner ? undefined : true))
   await readyToServe(lost)
-  run.watch(lost)
   const members = await cluster.list()
   expect(new Set(members.map(({ name }) => name))).toEqual(new Set(['m1', 'm2', 'm3']))
   expect(members.map((member) => member['ID'])).not.toContain(id)
-  await run.load.more(MORE_WRITES)
-  await run.check()
+  await load.more()
+  await load.check()
 })
 
 it.skipIf(isEtcd)('two of three members that lost their data are not readmitted', async (test) => {

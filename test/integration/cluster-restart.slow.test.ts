@@ -1,13 +1,14 @@
-/** Graceful restarts, a new cluster from one survivor, and members at the wrong address. */
+/** Restarts, a paused leader, a new cluster from one survivor, and members at the wrong address. */
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import { afterAll, describe, expect, it } from 'vitest'
+import { CheckedLoad } from '../chaos/checked-load.ts'
 import { readyToServe } from '../support/cluster.ts'
 import { NOBODY } from '../support/cluster-member.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
 import { programUnderTest } from '../support/cluster-program.ts'
-import { ClusterRun, expectEqualHashes } from '../support/cluster-run.ts'
 import { TestBed } from '../support/test-bed.ts'
+import { TEST_FACTOR } from '../support/test-factor.ts'
 import { until } from '../support/until.ts'
 
 /** After shutting down, etcd exits by raising the signal again. */
@@ -36,28 +37,28 @@ describe('a rolling restart by SIGTERM', () => {
       test,
       args: ['--election-timeout', String(ELECTION_TIMEOUT_MS)],
     })
-    const run = await ClusterRun.start(cluster)
+    const load = await CheckedLoad.start(cluster)
     const old = await cluster.leader()
     for (const follower of await cluster.followers()) {
       expect(await follower.terminate()).toMatchObject(CLEAN_END)
-      await run.load.more(100)
+      await load.more()
       follower.relaunch()
       await cluster.ready()
       expect(await cluster.leader()).toBe(old)
     }
 
     const { id } = await old.status()
-    await run.load.more(100)
+    await load.more()
     const said = old.output.length
     const ended = old.terminate()
     const { term } = await newLeader(cluster.other(old), id)
     expect(await ended).toMatchObject(CLEAN_END)
     expect(old.output.slice(said)).toMatch(HANDED_OVER)
-    await run.load.more(100)
+    await load.more()
     expect((await cluster.other(old).status()).term).toBe(term)
 
     old.relaunch()
-    await run.check()
+    await load.check()
   })
 })
 
@@ -68,6 +69,23 @@ async function newLeader(member: ClusterMember, old: string): Promise<{ term: nu
     return status.leader === old || status.leader === NOBODY ? undefined : status
   })
 }
+
+it('a leader that was paused and replaced answers pending reads with the new value', async (test) => {
+  const cluster = await bed.startCluster({ test })
+  for (let round = 0; round < 2 * TEST_FACTOR; round++) {
+    const old = await cluster.leader()
+    await old.ok('KV.Put', { key: key('read'), value: key(`old ${round}`) })
+    old.pause()
+    const next = await cluster.leader()
+    await next.ok('KV.Put', { key: key('read'), value: key(`new ${round}`) })
+    // These reads wait in its socket, and are the first input that it sees.
+    const reads = Array.from({ length: 20 }, () => old.call('KV.Range', { key: key('read') }))
+    await elapse(100)
+    old.resume()
+    const answers = (await Promise.all(reads)).map((answer) => answer.ok ? String(answer.response['kvs'][0].value) : answer.message)
+    expect(new Set(answers)).toEqual(new Set([`new ${round}`]))
+  }
+})
 
 describe.concurrent('--force-new-cluster', () => {
   it('one survivor of three continues alone with all data, and accepts new members', async (test) => {
@@ -102,7 +120,7 @@ describe.concurrent('--force-new-cluster', () => {
     await readyToServe(fresh)
     const { kvs } = await fresh.ok('KV.Range', { key: key('alone') })
     expect(kvs).toMatchObject([{ value: key('1') }])
-    await expectEqualHashes(cluster)
+    await cluster.expectEqualHashes()
     expect(await cluster.list()).toHaveLength(2)
   })
 })
@@ -139,14 +157,14 @@ describe.concurrent('a member of another cluster', () => {
     replaced.relaunch()
     await ours.ready()
     expect(await valueAt(replaced, 'ours')).toBe('2')
-    await expectEqualHashes(ours)
+    await ours.expectEqualHashes()
   })
 })
 
 describe.concurrent('two members at each other’s addresses', () => {
   it('accept nothing that is meant for the other, and recover when they swap back', async (test) => {
     const cluster = await bed.startCluster({ test })
-    const run = await ClusterRun.start(cluster)
+    const load = await CheckedLoad.start(cluster)
     const [one, other] = [cluster.member(1), cluster.member(2)]
     for (let turn = 0; turn < 2; turn++) {
       await Promise.all([one.kill9(), other.kill9()])
@@ -156,9 +174,9 @@ describe.concurrent('two members at each other’s addresses', () => {
       await elapse(turn === 0 ? EXCHANGED_MS : 0)
     }
     await cluster.ready()
-    await run.load.more(100)
+    await load.more()
     expect(await cluster.list()).toHaveLength(3)
-    await run.check()
+    await load.check()
   })
 })
 

@@ -8,16 +8,11 @@
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import { afterAll, describe, expect, it } from 'vitest'
+import { Recorder } from '../chaos/recorder.ts'
+import { WatchRecorder } from '../chaos/watch-recorder.ts'
 import { readyToServe } from '../support/cluster.ts'
-import {
-  endOfPrefix,
-  FollowedWatch,
-  historyOf,
-  skippedRevisions,
-} from '../support/cluster-history.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
 import { programUnderTest, smallLogFlags } from '../support/cluster-program.ts'
-import { expectEqualHashes } from '../support/cluster-run.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
@@ -87,8 +82,14 @@ describe('a follower behind the log', () => {
     const held = await lock(follower, lease)
     const gone = await grant(follower)
     await leader.ok('KV.Put', { key: key('gone'), value: key('1'), lease: gone })
-    const watch = new FollowedWatch(follower, PREFIX, 1)
-    await watch.reach(first)
+    const recorded = new WatchRecorder(new Recorder())
+    test.onTestFinished(() => recorded.end())
+    const watched = [leader, follower]
+    recorded.follow(watched)
+    const watchesOf = ({ name }: ClusterMember) => recorded.watches.filter(({ member }) => member === name)
+    const responsesOf = (member: ClusterMember) => watchesOf(member).flatMap(({ responses }) => responses)
+    const eventsOf = (member: ClusterMember) => responsesOf(member).flatMap(({ events = [] }) => events)
+    await recorded.reach(watched, first)
 
     // Pausing it keeps its watches open while it gets the snapshot.
     follower.pause()
@@ -101,32 +102,33 @@ describe('a follower behind the log', () => {
     await until('the follower has installed a snapshot', () =>
       INSTALLED.test(follower.output.slice(said)) ? true : undefined,
     )
-    await watch.reach(second)
+    await recorded.reach(watched, second + 1)
     await readyToServe(follower)
-    await expectEqualHashes(cluster)
-    expect(watch.problems).toEqual([])
-    expect(watch.openings).toBe(1)
-    expect(watch.events).toEqual(await historyOf(leader, PREFIX, 1, second))
-    // The only other revisions belong to the lease's two keys, which were put in between.
-    expect(watch.events).toHaveLength(100 + WRITES)
-    expect(skippedRevisions(watch.events.slice(100))).toEqual([])
+    await cluster.expectEqualHashes()
+    expect(watchesOf(follower)).toHaveLength(1)
+    expect(eventsOf(follower)).toEqual(eventsOf(leader))
+    // Each revision has one event. The last is the deletion of the revoked lease's key.
+    const revisions = eventsOf(follower).map(({ kv }) => kv.modRevision)
+    expect(revisions).toEqual(Array.from({ length: second }, (_, n) => n + 2))
     expect(await leasesOf(follower)).toEqual(await leasesOf(leader))
     expect((await leasesOf(follower)).length).toBe(1)
 
     // While it is down, the history that it misses is compacted.
     await follower.kill9()
     const third = await writeMany(leader, WRITES)
+    await recorded.reach([leader], third)
+    const seen = eventsOf(follower).length
     await leader.ok('KV.Compact', { revision: String(third), physical: true })
     const fourth = await writeMany(leader, 100)
     follower.relaunch()
     await readyToServe(follower)
-    await expectEqualHashes(cluster)
-    await until('the old watch ends', () => (watch.problems.length > 0 ? true : undefined))
-    expect(watch.problems).toEqual([expect.stringContaining(`compacted ${third}`)])
-    expect(watch.reached).toBeLessThanOrEqual(third)
-    const recent = await historyOf(follower, PREFIX, third, fourth)
-    expect(recent).toEqual(await historyOf(leader, PREFIX, third, fourth))
-    expect(recent).toHaveLength(101)
+    await cluster.expectEqualHashes()
+    // The watch is canceled, and the recorder opens another at the compacted revision.
+    await recorded.reach(watched, fourth)
+    const canceled = responsesOf(follower).filter(({ type }) => type === 'canceled')
+    expect(canceled).toMatchObject([{ compactRevision: third }])
+    const recent = eventsOf(follower).slice(seen).map(({ kv }) => kv)
+    expect(recent).toEqual(eventsOf(leader).slice(-101).map(({ kv }) => kv))
     expect(await leasesOf(follower)).toEqual(await leasesOf(leader))
 
     // The same lease still holds the lock, and its queue works on every member.
@@ -134,18 +136,17 @@ describe('a follower behind the log', () => {
     await until('the contender is in the queue', async () => {
       const { count } = await follower.ok('KV.Range', {
         key: key('lock/'),
-        range_end: endOfPrefix('lock/'),
+        range_end: key('lock0'),
       })
       return count === '2' ? true : undefined
     })
     await other.ok('/v3lockpb.Lock/Unlock', { key: key(held) })
     expect(await waiting).not.toBe(held)
-    await watch.stop()
 
     // The member can restart from a snapshot that it received.
     await follower.terminate()
     follower.relaunch()
     await readyToServe(follower)
-    await expectEqualHashes(cluster)
+    await cluster.expectEqualHashes()
   })
 })

@@ -1,6 +1,7 @@
 /** Running clusters switch their peer traffic to TLS, and rotate their certificates. */
 
 import { afterAll, expect, it } from 'vitest'
+import { CheckedLoad } from '../chaos/checked-load.ts'
 import {
   CertificateFolder,
   newAuthority,
@@ -10,7 +11,6 @@ import {
 } from '../support/certificates.ts'
 import { readyToServe } from '../support/cluster.ts'
 import { decimalId, type ClusterMember } from '../support/cluster-member.ts'
-import { ClusterRun } from '../support/cluster-run.ts'
 import { GrpcClient } from '../support/grpc-client.ts'
 import { PATIENCE_MS } from '../support/patience.ts'
 import { TestBed } from '../support/test-bed.ts'
@@ -44,7 +44,7 @@ async function restart(member: ClusterMember, urls: readonly string[]): Promise<
 
 it('switching from http to https loses no write', async (test) => {
   const cluster = await bed.startCluster({ test })
-  const run = await ClusterRun.start(cluster)
+  const load = await CheckedLoad.start(cluster)
   for (const member of cluster.members) await restart(member, [member.peerUrl, secured(member)])
   for (const member of cluster.members) {
     const { id } = await member.status()
@@ -54,8 +54,8 @@ it('switching from http to https loses no write', async (test) => {
   // After a restart, it connects to the two others only by TLS, in both directions.
   const [last] = await cluster.followers()
   await restart(last!, [secured(last!)])
-  await run.load.more(WRITES_PER_STEP)
-  await run.check()
+  await load.more(WRITES_PER_STEP)
+  await load.check()
   expect(last!.output).not.toMatch(/rejected connection|one direction|cannot reach/)
   expect((await cluster.list()).flatMap(({ peerURLs }) => peerURLs as string[])).toEqual(
     expect.arrayContaining(cluster.members.map(secured)),
@@ -77,7 +77,7 @@ it('rotating certificates, CAs and revocation lists breaks no connection', async
   const args = ['--client-crl-file', crlFile, '--peer-crl-file', crlFile]
   const cluster = await bed.startCluster({ test, certificates, args })
   // However slow the machine is, no call may fail.
-  const run = await ClusterRun.start(cluster, { patienceMs: PATIENCE_MS })
+  const load = await CheckedLoad.start(cluster, PATIENCE_MS)
   const { term } = await cluster.member(0).status()
 
   const authority = newAuthority()
@@ -94,7 +94,7 @@ it('rotating certificates, CAs and revocation lists breaks no connection', async
     certificates.write(name, content)
     // A new connection makes each member check its files.
     for (const member of cluster.members) await codeFor(member, certificates)
-    await run.load.more(WRITES_PER_STEP)
+    await load.more(WRITES_PER_STEP)
   }
   for (const member of cluster.members) {
     expect(await codeFor(member, { authority, client })).toBe(0)
@@ -102,7 +102,8 @@ it('rotating certificates, CAs and revocation lists breaks no connection', async
     expect(await codeFor(member, { authority, client: certificates.client })).toBe(UNAVAILABLE)
     expect(await codeFor(member, certificates)).toBe(UNAVAILABLE)
   }
-  expect([[...run.load.failures], run.brokenWatches]).toEqual([[], 0])
+  expect(load.recorder.operations.filter(({ outcome }) => outcome.type !== 'ok')).toEqual([])
+  expect(load.watches.watches.map(({ end }) => end)).toEqual([undefined, undefined, undefined])
   expect(cluster.log).not.toMatch(/became inactive|lost leader/)
   expect((await cluster.member(0).status()).term).toBe(term)
 
@@ -112,6 +113,6 @@ it('rotating certificates, CAs and revocation lists breaks no connection', async
   await last!.terminate()
   last!.relaunch()
   await readyToServe(last!)
-  await run.check()
+  await load.check()
   expect(last!.output).not.toMatch(/rejected connection on peer|cannot reach/)
 })

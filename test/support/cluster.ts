@@ -10,6 +10,7 @@
  * the full log is saved to a file.
  */
 
+import { deepStrictEqual } from 'node:assert'
 import { mkdtempSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TestContext } from 'vitest'
@@ -299,6 +300,12 @@ export class ProcessCluster {
       },
       timeoutMs,
     )
+  }
+
+  /** Throws unless all awake members have the same hash, revision and compacted revision. */
+  async expectEqualHashes(): Promise<void> {
+    const [first, ...others] = await this.hashes()
+    for (const other of others) deepStrictEqual(other, first)
   }
 
   async killAll(): Promise<void> {

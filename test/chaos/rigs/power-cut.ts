@@ -23,7 +23,7 @@ import {
 import type { ClusterMember } from '../../support/cluster-member.ts'
 import { TestBed } from '../../support/test-bed.ts'
 import { until } from '../../support/until.ts'
-import { finalStates, finishWrites } from '../final-states.ts'
+import { finalHistory } from '../final-states.ts'
 import { Load } from '../load.ts'
 import { Recorder } from '../recorder.ts'
 import { WatchRecorder } from '../watch-recorder.ts'
@@ -278,18 +278,7 @@ class Chain {
   async #judge(cluster: ProcessCluster): Promise<readonly Violation[]> {
     if (this.#plan.isWithoutSync === true && this.#problems.length > 0) return []
     try {
-      await finishWrites(cluster, this.#recorder)
-      const finals = await finalStates(cluster, this.#recorder)
-      const last = Math.max(...finals.map((final) => final.revision))
-      await this.#watches.reach(cluster.members, last, READY_MS)
-      const { operations, unanswered } = this.#recorder
-      const history = {
-        operations: [...operations, ...unanswered],
-        watches: this.#watches.watches,
-        observations: [],
-        finals,
-        logs: [],
-      }
+      const history = await finalHistory(cluster, this.#recorder, this.#watches)
       const leases = { clockRateError: 0.01 }
       const options = { converged: true, requireWriteLog: true, leases, search: 'none' } as const
       return judge(history, options).violations
