@@ -1,6 +1,6 @@
 /** Generates test certificates on demand, so that nothing in the repository expires. */
 
-import { generateKeyPairSync, X509Certificate } from 'node:crypto'
+import { generatePrimeSync, sign, X509Certificate } from 'node:crypto'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -15,6 +15,7 @@ export interface Certificate {
 
 const DAY_MS = 24 * 60 * 60 * 1000
 let serial = 0
+const keys = rsaKeys()
 
 /**
  * A certificate authority, signed by its parent or by itself. Each has a unique name, because
@@ -62,18 +63,36 @@ export function revocationList(...certificates: Certificate[]): Buffer {
   return Buffer.from(asn1.toDer(sequence(signed, algorithm)).getBytes(), 'latin1')
 }
 
+/**
+ * Yields RSA keys from all pairs of a few primes, because the search for primes is the slow part.
+ * Keys that share a prime are easy to break, so they are fit only for tests.
+ */
+function* rsaKeys(): Generator<forge.pki.rsa.PrivateKey, never> {
+  const { BigInteger } = forge.jsbn
+  const { ONE } = BigInteger
+  const e = new BigInteger('65537')
+  const primes: forge.jsbn.BigInteger[] = []
+  for (;;) {
+    const p = new BigInteger(generatePrimeSync(1024, { bigint: true }).toString())
+    if (p.mod(e).equals(ONE)) continue
+    for (const q of primes) {
+      const [p1, q1] = [p.subtract(ONE), q.subtract(ONE)]
+      const d = e.modInverse(p1.multiply(q1))
+      yield forge.pki.setRsaPrivateKey(p.multiply(q), e, d, p, q, d.mod(p1), d.mod(q1), q.modInverse(p))
+    }
+    primes.push(p)
+  }
+}
+
 function newCertificate(
   name: string,
   authority: Certificate | undefined,
   extensions: unknown[],
 ): Certificate {
-  const { publicKey, privateKey: key } = generateKeyPairSync('rsa', {
-    modulusLength: 2048,
-    publicKeyEncoding: { type: 'spki', format: 'pem' },
-    privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
-  })
+  const privateKey = keys.next().value
+  const key = forge.pki.privateKeyInfoToPem(forge.pki.wrapRsaPrivateKey(forge.pki.privateKeyToAsn1(privateKey))).replaceAll('\r', '')
   const certificate = forge.pki.createCertificate()
-  certificate.publicKey = forge.pki.publicKeyFromPem(publicKey)
+  certificate.publicKey = forge.pki.setRsaPublicKey(privateKey.n, privateKey.e)
   certificate.serialNumber = (++serial).toString(16).padStart(4, '0')
   certificate.validity.notBefore = new Date(Date.now() - DAY_MS)
   certificate.validity.notAfter = new Date(Date.now() + DAY_MS)
@@ -81,8 +100,14 @@ function newCertificate(
   const issuer = authority && forge.pki.certificateFromPem(authority.cert)
   certificate.setIssuer((issuer ?? certificate).subject.attributes)
   certificate.setExtensions(extensions)
-  const signingKey = forge.pki.privateKeyFromPem((authority ?? { key }).key)
-  certificate.sign(signingKey, forge.md.sha256.create())
+  // Node signs fifty times faster than forge.
+  const signer = {
+    sign: (): string => {
+      const signed = Buffer.from(forge.asn1.toDer(certificate.tbsCertificate).getBytes(), 'latin1')
+      return sign('sha256', signed, authority?.key ?? key).toString('latin1')
+    },
+  }
+  certificate.sign({ ...privateKey, ...signer }, forge.md.sha256.create())
   return { cert: forge.pki.certificateToPem(certificate), key }
 }
 
