@@ -1,6 +1,6 @@
 /**
  * How long a test waits for an expected event. It only ends hangs and says nothing about speed: a
  * busy machine may be twenty times slower than an idle one. It is below vitest's timeout, so the
- * failure names what was missing.
+ * failure names what was missing. QUORATE_TEST_PATIENCE sets it in seconds.
  */
-export const PATIENCE_MS = 100_000
+export const PATIENCE_MS = 1000 * Number(process.env['QUORATE_TEST_PATIENCE'] ?? 100)
