@@ -1,5 +1,6 @@
 /** Tests on a real disk when the hard links to LevelDB's files are created and removed. */
 
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, stat, unlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -10,11 +11,12 @@ import { afterEach, describe, expect, test, vi } from 'vitest'
 import { openLevel } from '../../../src/storage/leveldb/level.ts'
 import { TableLinks } from '../../../src/storage/leveldb/table-links.ts'
 import { mustOpenLog, temporaryDirectory } from '../../support/storage.ts'
+import { until } from '../../support/until.ts'
 
 const TABLE = '000012.ldb'
 
 afterEach(() => {
-  vi.useRealTimers()
+  vi.unstubAllGlobals()
 })
 
 async function linksIn(directory: string): Promise<string[]> {
@@ -61,21 +63,29 @@ describe('a table', () => {
 
 test('an idle database is not polled until the next write', async () => {
   const directory = await temporaryDirectory()
-  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
-  const links = await TableLinks.open(directory)
-  const look = async (): Promise<void> => {
-    await expect.poll(() => vi.getTimerCount()).toBe(1)
-    vi.advanceTimersToNextTimer()
+  // Keeps only the timers of these links. Earlier test files of this process may still set others.
+  const own = new AsyncLocalStorage<true>()
+  const polls: { poll: () => void; ms: number }[] = []
+  const real = setTimeout
+  vi.stubGlobal('setTimeout', (poll: () => void, ms: number, ...args: []) => {
+    if (own.getStore() === undefined) return real(poll, ms, ...args)
+    polls.push({ poll, ms })
+    return real(() => undefined)
+  })
+  const look = async (): Promise<number> => {
+    const { poll, ms } = await until('a poll is due', () => polls.shift())
+    own.run(true, poll)
+    return ms
   }
-  for (const _ of [100, 200, 400, 800, 1600]) await look()
-  // Any further poll would be scheduled by the time this read of the folder returns.
+  const links = await own.run(true, () => TableLinks.open(directory))
+  for (const ms of [100, 200, 400, 800, 1600]) expect(await look()).toBe(ms)
+  // Gives the last poll time to schedule another one.
   for (let i = 0; i < 20; i++) await readdir(directory)
-  expect(vi.getTimerCount()).toBe(0)
-  links.onWrite()
+  expect(polls).toEqual([])
+  own.run(true, () => links.onWrite())
   await writeFile(join(directory, TABLE), '')
   await look()
   await expect.poll(() => linksIn(directory)).toEqual([TABLE])
-  vi.useRealTimers()
   await links.close()
 })
 
