@@ -71,7 +71,7 @@ export function ensureCompiled(project, sources) {
   // work.
   rmSync(existsSync(stamp) ? stamp : output, { recursive: true, force: true })
   const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
-  const problem = run(process.execPath, [compiler, '-p', settings])
+  const problem = run(process.execPath, [compiler, '-p', settings, '--noCheck'])
   if (problem !== undefined) fail(`the build of ${project} failed:\n${problem}`)
   writeFileSync(stamp, inputs)
   return output

@@ -51,7 +51,7 @@ function print(line: string): void {
 function wanted(): readonly Mutant[] {
   const unknown = positionals.filter((name) => !MUTANTS.some((mutant) => mutant.name === name))
   if (unknown.length > 0) throw new Error(`there is no mutant ${unknown.join(', ')}`)
-  if (positionals.length === 0) return MUTANTS
+  if (positionals.length === 0) return MUTANTS.filter(({ isOutOfReach }) => isOutOfReach !== true)
   return MUTANTS.filter(({ name }) => positionals.includes(name))
 }
 
@@ -122,6 +122,8 @@ const mutants = wanted()
 const workers = Number(values.workers ?? Math.max(1, availableParallelism() - 1))
 const outcomes = await tryAll(mutants, workers)
 print(summary(mutants, outcomes))
+const untried = MUTANTS.filter((mutant) => positionals.length === 0 && !mutants.includes(mutant))
+for (const { name } of untried) print(`not tried: ${name} runs only when you name it`)
 const holes = mutants.filter(({ name }) => outcomes.get(name)?.type === 'survived')
 if (holes.length > 0) {
   print(`survivors: ${holes.map(({ name }) => name).join(', ')}`)

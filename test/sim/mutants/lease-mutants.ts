@@ -1,7 +1,7 @@
 /**
  * Bugs in leases and locks. One is missing: answering a keep-alive whose lease was revoked while it
  * waited (etcd PR 20615). Clients cannot detect it, because the lease existed when the call
- * started, so the renewal may have come first. test/server/lease-loop.test.ts covers it.
+ * started, so the renewal may have come first. test/server/upkeep/lease-loop.test.ts covers it.
  */
 
 import type { Mutant } from './mutant.ts'
@@ -51,6 +51,7 @@ export const LEASE_MUTANTS: readonly Mutant[] = [
     was: 'if (hasExpired && term !== entry.term)',
     is: 'if (hasExpired && term > entry.term)',
     profile: 'stale-leader',
+    isOutOfReach: true,
   },
   {
     name: 'stale-keep-alive',

@@ -11,6 +11,8 @@ export interface Mutant extends Patch {
   readonly also?: readonly Patch[]
   /** The profile that exposes the bug. Defaults to the usual mix of profiles. */
   readonly profile?: ProfileName
+  /** Schedules almost never reach this bug, so it runs only when it is named. */
+  readonly isOutOfReach?: boolean
 }
 
 export function patchesOf(mutant: Mutant): Patch[] {

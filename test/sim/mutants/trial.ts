@@ -12,6 +12,9 @@ import type { Mutant } from './mutant.ts'
 
 const DURATION_MS = 15_000
 
+/** The verdicts on the real build, by job. The first few seeds catch most mutants. */
+const plainVerdicts = new Map<string, Promise<Verdict>>()
+
 export type Outcome =
   | {
       readonly type: 'caught'
@@ -69,10 +72,14 @@ function seedsOf({ from, knownSeed, schedulesMax }: TrialOptions): number[] {
 
 /** Returns whether the schedule fails in the same way without the mutant. */
 async function failsAnyway(job: Job, { kind }: Problem): Promise<boolean> {
-  const plain = new Runner(WORKER, runJob)
-  const { problems } = await runIn(plain, job)
-  plain.close()
-  return problems.some((problem) => problem.kind === kind)
+  const name = JSON.stringify(job)
+  let verdict = plainVerdicts.get(name)
+  if (verdict === undefined) {
+    const plain = new Runner(WORKER, runJob)
+    verdict = runIn(plain, job).finally(() => plain.close())
+    plainVerdicts.set(name, verdict)
+  }
+  return (await verdict).problems.some((problem) => problem.kind === kind)
 }
 
 interface Verdict {
