@@ -1,0 +1,88 @@
+/** Upgrades a cluster of the last release one member at a time, and downgrades it the same way. */
+
+import { rmSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, it, type TestContext } from 'vitest'
+import { CheckedLoad } from '../chaos/checked-load.ts'
+import { contentsBy, type Call } from '../fixtures/data.ts'
+import { addUsers, usersBy } from '../fixtures/users.ts'
+import { fill } from '../fixtures/writing.ts'
+import type { ProcessCluster } from '../support/cluster.ts'
+import type { ClusterMember } from '../support/cluster-member.ts'
+import { isMissing, programOf, serverCommand, suiteName } from '../support/programs.ts'
+import { builtRelease, findRelease } from '../support/releases.ts'
+import { TestBed } from '../support/test-bed.ts'
+
+const SHORT_LOG = ['--snapshot-count', '10', '--snapshot-catchup-entries', '5']
+const INSTALLED = /applied snapshot/
+
+const release = findRelease()
+
+describe.skipIf(isMissing(release))(suiteName('a rolling upgrade and back', release), () => {
+  const bed = new TestBed()
+  beforeAll(() => void builtRelease())
+  afterAll(() => bed.cleanUp())
+
+  /** Each member runs a link to its program, so a restart with the same command can change it. */
+  async function startRelease(test: TestContext, args: readonly string[]) {
+    const links = bed.temporaryDirectory()
+    const install = (name: string, program: string): string => {
+      rmSync(join(links, name), { force: true })
+      symlinkSync(program, join(links, name))
+      return join(links, name)
+    }
+    const old = programOf(release).path
+    const cluster = await bed.startCluster({
+      test,
+      args,
+      commandOf: (name) => [process.execPath, install(name, old)],
+    })
+    const steps = [serverCommand()[1]!, old].flatMap((program) =>
+      cluster.members.map((member) => ({ member, replace: () => install(member.name, program) })),
+    )
+    return { cluster, steps }
+  }
+
+  it('keeps keys, leases and users when members catch up from snapshots', async (test) => {
+    const { cluster, steps } = await startRelease(test, SHORT_LOG)
+    await addUsers(callOf(cluster.member(0)))
+    for (const { member, replace } of steps) {
+      await member.terminate()
+      await fill(callOf(await cluster.leader()))
+      replace()
+      await restartAsLeader(cluster, member)
+      expect(member.output).toMatch(INSTALLED)
+      await fill(callOf(cluster.other(member)))
+      const [first, ...others] = await Promise.all(cluster.members.map(stateOf))
+      expect(others).toEqual([first, first])
+    }
+  })
+
+  it('keeps the history of clients and watches correct under load', async (test) => {
+    const { cluster, steps } = await startRelease(test, [])
+    const load = await CheckedLoad.start(cluster)
+    for (const { member, replace } of steps) {
+      await member.terminate()
+      await load.more()
+      replace()
+      await restartAsLeader(cluster, member)
+      await load.more()
+    }
+    await load.check()
+  })
+})
+
+/** The next member then catches up from this one, so each version leads the other. */
+async function restartAsLeader(cluster: ProcessCluster, member: ClusterMember): Promise<void> {
+  member.relaunch()
+  await cluster.ready()
+  await cluster.moveLeaderTo(member)
+}
+
+async function stateOf(member: ClusterMember): Promise<unknown> {
+  return [await contentsBy(callOf(member)), await usersBy(callOf(member))]
+}
+
+function callOf(member: ClusterMember): Call {
+  return (method, request) => member.ok(method, request)
+}
