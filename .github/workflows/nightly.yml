@@ -1,0 +1,65 @@
+# Runs the checks that take too long for a pull request. See docs/development/testing.md.
+name: Nightly
+
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  check:
+    name: ${{ matrix.name }}
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          # Both simulator runs fail if their schedules miss a rare event.
+          - name: simulator profiles
+            run: QUORATE_TEST_FACTOR=6 npm run test:slow -- test/sim/profiles
+          # Each night has new seeds. Those above 100,000 include standbys and reverts.
+          - name: simulator
+            run: >-
+              npm run sim -- --seeds 5000 --from $((100001 + GITHUB_RUN_NUMBER * 5000))
+              --failures dist-bench/failures
+          - name: mutants
+            run: npm run sim:mutants -- --keep-page
+          - name: robustness of schedules
+            run: npm run prove -- robustness schedules changed bugs
+          - name: robustness of processes
+            run: npm run prove -- robustness processes --count 64
+          - name: TLA+
+            run: npm run prove -- tla
+          - name: Kubernetes
+            run: npm run prove -- kubernetes
+          - name: etcd
+            run: npm run prove -- etcd
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: '24'
+          cache: npm
+      - if: contains(matrix.run, 'prove')
+        uses: actions/setup-go@v5
+        with:
+          go-version: stable
+          cache: false
+      # The suites of Kubernetes and etcd run in user namespaces, which Ubuntu restricts.
+      - if: matrix.name == 'Kubernetes' || matrix.name == 'etcd'
+        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - run: ${{ matrix.run }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.name }}
+          path: |
+            dist-bench/failures
+            dist-bench/proofs
+          if-no-files-found: ignore
