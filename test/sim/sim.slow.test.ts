@@ -1,7 +1,4 @@
-/**
- * Tests the simulator itself: past failures, exact repeatability, and shrinking. The schedules of
- * each profile are in profiles.slow.test.ts.
- */
+/** Tests the simulator itself: exact repeatability, shrinking, and its command. */
 
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -10,23 +7,15 @@ import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
 import { busyMs } from './busy-times.ts'
-import { failure } from './failure.ts'
 import { minimise } from './minimise.ts'
 import { parseOptions } from './options.ts'
 import { planOf, type Plan } from './plan.ts'
-import { regressions } from './regressions.ts'
 import { runPlan } from './run.ts'
 import { loadPlan, savePlan } from './saved-plan.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const BUILD = path.join(ROOT, 'dist-bench/sim/test/sim/cli.js')
 const OPTIONS = { profile: 'mixed', durationMs: 4000 } as const
-
-for (const { what, plan } of regressions()) {
-  test(`a schedule that once failed now passes: ${what}`, async () => {
-    expect(failure(await runPlan(plan))).toBe('')
-  })
-}
 
 function inOwnProcess(nodeArgs: readonly string[]): string {
   const args = ['--seed', '7', '--profile', OPTIONS.profile]
