@@ -16,15 +16,28 @@ const CALL_TIMEOUT_MS = 10_000
 const TOMBSTONE = 'tombstone'
 
 /** Returns the whole history, once every member and watch has caught up. Throws on failure. */
-export async function finalHistory(cluster: ProcessCluster, recorder: Recorder, watches: WatchRecorder): Promise<History> {
+export async function finalHistory(
+  cluster: ProcessCluster,
+  recorder: Recorder,
+  watches: WatchRecorder,
+): Promise<History> {
   await finishWrites(cluster, recorder)
   const finals = await finalStates(cluster, recorder)
   await watches.reach(cluster.members, Math.max(...finals.map(({ revision }) => revision)))
   return { ...historySoFar(recorder, watches), finals }
 }
 
-export function historySoFar({ operations, unanswered }: Recorder, { watches }: WatchRecorder): History {
-  return { operations: [...operations, ...unanswered], watches, observations: [], finals: [], logs: [] }
+export function historySoFar(
+  { operations, unanswered }: Recorder,
+  { watches }: WatchRecorder,
+): History {
+  return {
+    operations: [...operations, ...unanswered],
+    watches,
+    observations: [],
+    finals: [],
+    logs: [],
+  }
 }
 
 /** Revokes all leases, writes once more, and reads that write on every member. */
@@ -56,10 +69,7 @@ export async function complaints({ members }: ProcessCluster): Promise<string[]>
 }
 
 /** Returns each member's state, once all have applied the same entries. */
-async function finalStates(
-  cluster: ProcessCluster,
-  recorder: Recorder,
-): Promise<FinalState[]> {
+async function finalStates(cluster: ProcessCluster, recorder: Recorder): Promise<FinalState[]> {
   await cluster.settled()
   const revision = Math.min(...(await cluster.hashes()).map((hash) => hash.revision))
   return await Promise.all(cluster.members.map((member) => finalState(member, recorder, revision)))

@@ -19,7 +19,10 @@ export function keep(result: RunResult, parent: string): string {
   return folder
 }
 
-export function sentences({ history, judgement }: Pick<RunResult, 'history' | 'judgement'>): string {
+export function sentences({
+  history,
+  judgement,
+}: Pick<RunResult, 'history' | 'judgement'>): string {
   const { checked, problems } = judgement
   const { violations, unknowns } = checked
   const parts = [...problems, ...unknowns.map((unknown) => `not decided: ${unknown}`)]

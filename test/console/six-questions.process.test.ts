@@ -46,7 +46,6 @@ describe.skipIf(isSkipped)(suiteName('a tour of the console', chromium), () => {
   let browser: TestBrowser
   let person: TestPage
   let writer: NodeJS.Timeout
-  let clicks = 0
 
   beforeAll(async () => {
     const starting = builtEmbed().startCluster(3, { bcryptCost: 4 })
@@ -83,18 +82,22 @@ describe.skipIf(isSkipped)(suiteName('a tour of the console', chromium), () => {
   const menu = (name: string): Locator =>
     person.page.getByRole('navigation').getByRole('link', { name })
 
+  async function openFirstPage(): Promise<void> {
+    await person.page.setViewportSize(WIDE)
+    await person.goTo('#')
+  }
+
+  /** Clicks what a person sees without scrolling. Playwright alone would scroll to anything. */
   async function click(target: Locator): Promise<void> {
-    clicks++
+    await expectOnScreen(target)
     await target.click()
   }
 
-  /** Returns the number of clicks that `steps` takes from the first page. */
-  async function clicksOf(steps: () => Promise<void>): Promise<number> {
-    await person.page.setViewportSize(WIDE)
-    await person.goTo('#')
-    clicks = 0
-    await steps()
-    return clicks
+  async function expectOnScreen(target: Locator): Promise<void> {
+    await target.waitFor()
+    const box = await target.boundingBox()
+    expect(box?.y).toBeGreaterThanOrEqual(0)
+    expect(box?.y).toBeLessThan(WIDE.height)
   }
 
   test.each(PAGES)('the %s page is accessible, and fits a phone', async (name, query, text) => {
@@ -112,61 +115,51 @@ describe.skipIf(isSkipped)(suiteName('a tour of the console', chromium), () => {
   })
 
   test('shows the changes of the last ten minutes after one click', async () => {
-    const count = await clicksOf(async () => {
-      await click(menu('History'))
-      await person.page.locator('[aria-current]').getByText('Last 10 minutes').waitFor()
-      await expect.poll(() => line('log-level').textContent()).toMatch(/debug\s*→\s*warn.*root/)
-    })
-    expect(count).toBe(1)
+    await openFirstPage()
+    await click(menu('History'))
+    await person.page.locator('[aria-current]').getByText('Last 10 minutes').waitFor()
+    await expect.poll(() => line('log-level').textContent()).toMatch(/debug\s*→\s*warn.*root/)
   })
 
   test("names a lock's holder on the first page", async () => {
-    const count = await clicksOf(async () => {
-      await line('/locks/deploy').getByText('worker-a').waitFor()
-      expect(await line('/locks/deploy').textContent()).toMatch(/127\.0\.0\.1.*root.*1 waiting/)
-    })
-    expect(count).toBe(0)
+    await openFirstPage()
+    await expectOnScreen(line('/locks/deploy').getByText('worker-a'))
+    expect(await line('/locks/deploy').textContent()).toMatch(/127\.0\.0\.1.*root.*1 waiting/)
   })
 
   test('restores a deleted folder after two clicks', async () => {
-    const count = await clicksOf(async () => {
-      await click(line('98 keys deleted').getByRole('button', { name: 'Undo' }))
-      await click(person.button('Revert 98 keys'))
-      await person.sees('Reverted 98 keys.')
-    })
+    await openFirstPage()
+    await click(line('98 keys deleted').getByRole('button', { name: 'Undo' }))
+    await click(person.button('Revert 98 keys'))
+    await person.sees('Reverted 98 keys.')
     await person.page.keyboard.press('Escape')
-    expect(count).toBe(2)
     expect(await root.call('v3/kv/range', { ...STAGING, count_only: true })).toMatchObject({
       count: '98',
     })
   })
 
   test('shows whether a user may write a key after two clicks', async () => {
-    const count = await clicksOf(async () => {
-      await click(menu('Access'))
-      await click(person.page.locator('#checked-key'))
-      await person.page.keyboard.type('/config/log-level')
-      const verdicts = person.page.locator('table.access tr', { hasText: 'ann' })
-      await expect.poll(() => verdicts.first().textContent()).toMatch(/^annyes.*reader.*no/i)
-    })
-    expect(count).toBe(2)
+    await openFirstPage()
+    await click(menu('Access'))
+    await click(person.page.locator('#checked-key'))
+    await person.page.keyboard.type('/config/log-level')
+    const verdicts = person.page.locator('table.access tr', { hasText: 'ann' })
+    await expect.poll(() => verdicts.first().textContent()).toMatch(/^annyes.*reader.*no/i)
   })
 
   test("shows how far a member is behind on a follower's first page", async () => {
     cluster.partition([other])
-    const count = await clicksOf(async () => {
-      const card = person.page.locator('.member', { hasText: other.name })
-      await card.getByText(/^\d{2,} entries behind/).waitFor()
-    })
+    await openFirstPage()
+    const card = person.page.locator('.member', { hasText: other.name })
+    await expectOnScreen(card.getByText(/^\d{2,} entries behind/))
     await person.page.screenshot({ path: join(SCREENSHOTS, 'behind.png') })
-    expect(count).toBe(0)
   })
 
   test('explains on the first page why writes wait', async () => {
     cluster.partition([leader], [served], [other])
-    const count = await clicksOf(() => person.sees(/No leader: writes are blocked. 1 of 3 members/))
+    await openFirstPage()
+    await person.sees(/No leader: writes are blocked. 1 of 3 members/)
     await person.page.screenshot({ path: join(SCREENSHOTS, 'no-leader.png') })
-    expect(count).toBe(0)
     await person.isAccessible()
   })
 })

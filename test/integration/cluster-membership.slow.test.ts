@@ -92,10 +92,7 @@ describe.concurrent('under load', () => {
   })
 })
 
-async function removeWhileItRuns(
-  cluster: ProcessCluster,
-  member: ClusterMember,
-): Promise<void> {
+async function removeWhileItRuns(cluster: ProcessCluster, member: ClusterMember): Promise<void> {
   const { id } = await member.status()
   await cluster.remove(id, member)
   await expectExitAsRemoved(member)

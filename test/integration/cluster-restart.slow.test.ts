@@ -82,7 +82,9 @@ it('a leader that was paused and replaced answers pending reads with the new val
     const reads = Array.from({ length: 20 }, () => old.call('KV.Range', { key: key('read') }))
     await elapse(100)
     old.resume()
-    const answers = (await Promise.all(reads)).map((answer) => answer.ok ? String(answer.response['kvs'][0].value) : answer.message)
+    const answers = (await Promise.all(reads)).map((answer) =>
+      answer.ok ? String(answer.response['kvs'][0].value) : answer.message,
+    )
     expect(new Set(answers)).toEqual(new Set([`new ${round}`]))
   }
 })

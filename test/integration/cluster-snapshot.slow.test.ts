@@ -86,9 +86,12 @@ describe('a follower behind the log', () => {
     test.onTestFinished(() => recorded.end())
     const watched = [leader, follower]
     recorded.follow(watched)
-    const watchesOf = ({ name }: ClusterMember) => recorded.watches.filter(({ member }) => member === name)
-    const responsesOf = (member: ClusterMember) => watchesOf(member).flatMap(({ responses }) => responses)
-    const eventsOf = (member: ClusterMember) => responsesOf(member).flatMap(({ events = [] }) => events)
+    const watchesOf = ({ name }: ClusterMember) =>
+      recorded.watches.filter(({ member }) => member === name)
+    const responsesOf = (member: ClusterMember) =>
+      watchesOf(member).flatMap(({ responses }) => responses)
+    const eventsOf = (member: ClusterMember) =>
+      responsesOf(member).flatMap(({ events = [] }) => events)
     await recorded.reach(watched, first)
 
     // Pausing it keeps its watches open while it gets the snapshot.
@@ -127,8 +130,14 @@ describe('a follower behind the log', () => {
     await recorded.reach(watched, fourth)
     const canceled = responsesOf(follower).filter(({ type }) => type === 'canceled')
     expect(canceled).toMatchObject([{ compactRevision: third }])
-    const recent = eventsOf(follower).slice(seen).map(({ kv }) => kv)
-    expect(recent).toEqual(eventsOf(leader).slice(-101).map(({ kv }) => kv))
+    const recent = eventsOf(follower)
+      .slice(seen)
+      .map(({ kv }) => kv)
+    expect(recent).toEqual(
+      eventsOf(leader)
+        .slice(-101)
+        .map(({ kv }) => kv),
+    )
     expect(await leasesOf(follower)).toEqual(await leasesOf(leader))
 
     // The same lease still holds the lock, and its queue works on every member.

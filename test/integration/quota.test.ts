@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Etcdctl } from '../support/etcdctl.ts'
 import { GrpcClient } from '../support/grpc-client.ts'
 import type { CallResult, Message } from '../support/grpc-client.ts'
-import { findEtcdctl, programOf } from '../support/programs.ts'
+import { findEtcdctl, isMissing, programOf, suiteName } from '../support/programs.ts'
 import type { RunningServer } from '../support/test-bed.ts'
 import { DEFAULT_MEMBER_ID } from '../support/default-ids.ts'
 import { TestBed } from '../support/test-bed.ts'
@@ -73,13 +73,15 @@ describe('a member whose quota is used up', () => {
     expect((await client.ok('KV.Range', { key }))['header'].revision).toBe(before)
   })
 
-  it('Status, the health check and etcdctl report the alarm', async () => {
+  it('Status and the health check report the alarm', async () => {
     const { errors } = await client.ok('Maintenance.Status', {})
     expect(errors).toContain(`memberID:${MEMBER_ID} alarm:NOSPACE `)
     expect(await health()).toEqual([503, { health: 'false', reason: 'ALARM NOSPACE' }])
     expect(await health('?exclude=NOSPACE')).toEqual([200, { health: 'true', reason: '' }])
     expect(await client.ok('Maintenance.Alarm', { alarm: 'CORRUPT' })).toMatchObject({ alarms: [] })
-    if (!etcdctl.ok) return
+  })
+
+  it.skipIf(isMissing(etcdctl))(suiteName('etcdctl lists the alarm', etcdctl), async () => {
     const { stdout } = await new Etcdctl(programOf(etcdctl), node.endpoint).run(['alarm', 'list'])
     expect(stdout.toString().trim()).toBe(`memberID:${MEMBER_ID} alarm:NOSPACE`)
   })

@@ -51,9 +51,13 @@ describe.skipIf(isMissing(etcd))(suiteName('side by side with etcd', etcd), () =
 
   it('the history hash equals etcd’s at each of the last hundred readable revisions', async () => {
     await pair.ensureAligned()
-    const { current, compacted } = pair.revisions
-    const first = Math.max(compacted + 1, current - 100)
-    for (let revision = first; revision <= current; revision += 7) {
+    // The random requests compact often, so they may have left only a few readable revisions.
+    const writes = operation.filter(({ method }) => method !== 'KV.Compact')
+    const operations = fc.sample(writes, { seed: TEST_SEED, numRuns: 3000 }).values()
+    const start = pair.revisions.current
+    while (pair.revisions.current < start + 100) await pair.send(operations.next().value!)
+    const { current } = pair.revisions
+    for (let revision = current - 99; revision <= current; revision++) {
       await pair.send(hashAt(revision))
     }
     await pair.send(hashAt(0))

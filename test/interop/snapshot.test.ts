@@ -141,6 +141,8 @@ async function play(client: GrpcClient): Promise<void> {
     revisions.current = Number(result.response['header'].revision)
     if (method === 'KV.Compact') revisions.compacted = Number(request['revision'])
   }
+  // Random requests may be refused, but two empty stores would prove nothing.
+  expect(revisions.current).toBeGreaterThan(30)
 }
 
 async function contentsOf({ endpoint }: RunningServer, revision = 0): Promise<Contents> {

@@ -78,7 +78,16 @@ function* rsaKeys(): Generator<forge.pki.rsa.PrivateKey, never> {
     for (const q of primes) {
       const [p1, q1] = [p.subtract(ONE), q.subtract(ONE)]
       const d = e.modInverse(p1.multiply(q1))
-      yield forge.pki.setRsaPrivateKey(p.multiply(q), e, d, p, q, d.mod(p1), d.mod(q1), q.modInverse(p))
+      yield forge.pki.setRsaPrivateKey(
+        p.multiply(q),
+        e,
+        d,
+        p,
+        q,
+        d.mod(p1),
+        d.mod(q1),
+        q.modInverse(p),
+      )
     }
     primes.push(p)
   }
@@ -90,7 +99,9 @@ function newCertificate(
   extensions: unknown[],
 ): Certificate {
   const privateKey = keys.next().value
-  const key = forge.pki.privateKeyInfoToPem(forge.pki.wrapRsaPrivateKey(forge.pki.privateKeyToAsn1(privateKey))).replaceAll('\r', '')
+  const key = forge.pki
+    .privateKeyInfoToPem(forge.pki.wrapRsaPrivateKey(forge.pki.privateKeyToAsn1(privateKey)))
+    .replaceAll('\r', '')
   const certificate = forge.pki.createCertificate()
   certificate.publicKey = forge.pki.setRsaPublicKey(privateKey.n, privateKey.e)
   certificate.serialNumber = (++serial).toString(16).padStart(4, '0')

@@ -161,6 +161,8 @@ describe('a peer call without a response', () => {
   })
 
   test('rejects a request from a newer version', async () => {
-    await expect(handlePeerCall(encodePeerRequest({}), NOBODY)).rejects.toThrow()
+    await expect(handlePeerCall(encodePeerRequest({}), NOBODY)).rejects.toThrow(
+      'this version does not know',
+    )
   })
 })
