@@ -9,7 +9,7 @@ export const PURE = ['base', 'raft', 'mvcc', 'lease', 'auth', 'bbolt']
 /** Every folder of src, lowest layer first. A folder may import from lower layers only. */
 export const LAYERS = [
   ['base'],
-  ['raft', 'mvcc', 'lease', 'auth', 'bbolt', 'codec', 'tls'],
+  ['raft', 'mvcc', 'lease', 'auth', 'bbolt', 'codec', 'tls', 'transfer'],
   ['storage', 'peer', 'rpc'],
   ['client'],
   ['config'],
@@ -43,7 +43,8 @@ const ENTRY_POINTS = ['**/embed.ts', '**/vitest.ts']
 const draw = (layers) => layers.map((layer) => layer.join(' | ')).join(' <- ')
 const ORDER = `Imports run one way: ${draw(LAYERS)}.`
 const SERVER_ORDER = `${ORDER} Inside src/server: ${draw(SERVER_LAYERS)}.`
-const BROWSER = 'src/console/page runs in a browser: it calls the server and imports none of it.'
+const BROWSER =
+  'src/console/page runs in a browser: it calls the server and imports only src/transfer.'
 
 /** Globals that pure code must not use, grouped by reason. */
 const IMPURE_GLOBALS = {
@@ -193,7 +194,10 @@ export default {
     },
     {
       files: ['src/console/page/**/*.{ts,tsx}'],
-      rules: restrictImports(patternsOf([...LAYERS.flat(), ...OUTSIDE]), BROWSER),
+      rules: restrictImports(
+        [...patternsOf([...LAYERS.flat(), ...OUTSIDE]), '!**/transfer/*.ts'],
+        BROWSER,
+      ),
     },
     {
       // Every member applies the same entries and must reach the same state.

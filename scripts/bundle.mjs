@@ -87,7 +87,13 @@ async function bundle() {
     platform: 'node',
     external: ['yaml', '@node-rs/crc32'],
     // msgpackr's Node entry point would search for native code at every start.
-    resolve: { alias: { msgpackr: join(ROOT, 'node_modules', 'msgpackr', 'index.js') } },
+    resolve: {
+      alias: {
+        msgpackr: join(ROOT, 'node_modules', 'msgpackr', 'index.js'),
+        // Its main file is a UMD module, whose imports the bundler cannot follow.
+        'jsonc-parser': 'jsonc-parser/lib/esm/main.js',
+      },
+    },
     plugins: [
       { name: 'native-code', resolveId: nativeCode },
       { name: 'aws-modules', resolveId: awsModules },

@@ -30,8 +30,12 @@ export function runClientCommand(
   })
 }
 
-/** Returns the result of `run`. If it throws, returns 2 for wrong usage and 1 for anything else. */
-export async function exitCodeOf(command: Command, run: () => Promise<number>): Promise<number> {
+/** Returns the result of `run`. If it throws, returns 2 for wrong usage and else `failureCode`. */
+export async function exitCodeOf(
+  command: Command,
+  run: () => Promise<number>,
+  failureCode = 1,
+): Promise<number> {
   if (!process.stdout.listeners('error').includes(exitQuietly)) {
     // A reader that closes the pipe, as `| head` does, has seen enough.
     process.stdout.on('error', exitQuietly)
@@ -41,7 +45,7 @@ export async function exitCodeOf(command: Command, run: () => Promise<number>): 
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 2
     warn(`Error: ${visible(withHint(reasonOf(error), command))}`)
-    return error instanceof UsageError ? 2 : 1
+    return error instanceof UsageError ? 2 : failureCode
   }
 }
 

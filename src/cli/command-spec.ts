@@ -59,6 +59,8 @@ export interface CommandSpec extends Described {
   readonly ignoresExtraArgs?: boolean
   /** The command calls no server: it accepts the connection flags and ignores them. */
   readonly isOffline?: boolean
+  /** The exit code of a failure, for a command whose 1 is a result. */
+  readonly failureCode?: number
   readonly load: () => Promise<Action>
 }
 

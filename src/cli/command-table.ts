@@ -6,10 +6,12 @@ import { CLUSTER_COMMANDS } from './tables/cluster.ts'
 import { COORDINATION_COMMANDS } from './tables/coordination.ts'
 import { DATA_COMMANDS } from './tables/data.ts'
 import { KEY_COMMANDS } from './tables/keys.ts'
+import { SETTINGS_COMMANDS } from './tables/settings.ts'
 import { TOOL_COMMANDS } from './tables/tools.ts'
 
 export const SECTIONS: Readonly<Record<string, CommandTable>> = {
   Keys: KEY_COMMANDS,
+  Settings: SETTINGS_COMMANDS,
   Coordination: COORDINATION_COMMANDS,
   Cluster: CLUSTER_COMMANDS,
   Access: AUTH_COMMANDS,

@@ -60,7 +60,7 @@ async function runGroup(name: string, group: GroupSpec, words: readonly string[]
 
 function runAction(name: string, spec: CommandSpec, words: readonly string[]): Promise<number> {
   const command = commandOf(name, spec)
-  return exitCodeOf(command, async () => {
+  const run = async (): Promise<number> => {
     const rejectsConflicts = !spec.isExtension && !spec.flagBeatsVariable
     const afterDashes = parseFlags(command, words, { rejectsConflicts })
     const { args = [] } = spec
@@ -76,7 +76,8 @@ function runAction(name: string, spec: CommandSpec, words: readonly string[]): P
     } finally {
       await client.close()
     }
-  })
+  }
+  return exitCodeOf(command, run, spec.failureCode)
 }
 
 function hintFor(name: string): string {

@@ -3,6 +3,7 @@
 import type { Key } from '../../base/key.ts'
 import type { Difference } from '../../client/revert/differences.ts'
 import type { Preview } from '../../client/revert/revert.ts'
+import { MASK } from '../../transfer/secret-names.ts'
 import { quote } from '../formats/go-text.ts'
 import { grouped, keysText } from '../output.ts'
 import { bytesOfText, textOfBytes, textOfKey } from '../raw-text.ts'
@@ -14,14 +15,26 @@ const CONTEXT_BYTES = 12
 
 const SIGNS = { restore: '+', change: '~', delete: '-' } as const
 
-export function previewLines({ counts, samples }: Preview): string[] {
+export interface PreviewStyle {
+  /** The verb for a key that does not exist now. */
+  readonly create?: 'restore' | 'add'
+  readonly isMasked?: (key: Key) => boolean
+}
+
+export function previewLines(
+  { counts, samples }: Preview,
+  { create = 'restore', isMasked }: PreviewStyle = {},
+): string[] {
+  const values = (one: Difference): string => (isMasked?.(one.key) ? MASK : valuesText(one))
   const kinds = (['restore', 'change', 'delete'] as const).filter((kind) => counts[kind] > 0)
   const lines = kinds.flatMap((kind) => {
     const shown = samples.filter((one) => one.kind === kind)
-    const rows = shown.map((one) => `${SIGNS[kind]} ${keyText(one.key)}  ${valuesText(one)}`)
+    const rows = shown.map((one) => `${SIGNS[kind]} ${keyText(one.key)}  ${values(one)}`)
     return [...rows, ...moreLine(counts[kind] - shown.length)]
   })
-  const totals = kinds.map((kind) => `${keysText(counts[kind])} to ${kind}`)
+  const totals = kinds.map(
+    (kind) => `${keysText(counts[kind])} to ${kind === 'restore' ? create : kind}`,
+  )
   return kinds.length === 0 ? [] : [...lines, `${totals.join(', ')}.`]
 }
 

@@ -1,11 +1,8 @@
-/**
- * Keys and values are bytes, though usually text. The page holds them as strings with one character
- * per byte, so that they survive the round trip from the server to the user and back.
- */
+/** Encodes keys and values for the API, and formats them for the page. */
 
-declare const bytesBrand: unique symbol
+import { fromText, toText, type Bytes } from '../../transfer/byte-text.ts'
 
-export type Bytes = string & { readonly [bytesBrand]: true }
+export { fromShown, fromText, toText, type Bytes } from '../../transfer/byte-text.ts'
 
 export const NO_BYTES = '' as Bytes
 
@@ -13,7 +10,6 @@ export const NO_BYTES = '' as Bytes
 const INVISIBLE = /[\p{Cc}\p{Cf}\p{Co}\p{Cn}\u2028\u2029]/u
 /** A blank at the start or the end of a key, or of one of its folders. */
 const OUTER_BLANK = /(?<=^|\/)\s|\s(?=\/|$)/gu
-const ESCAPED = /\\x([0-9a-f]{2})/gi
 
 export function fromBase64(text: string | undefined): Bytes {
   return atob(text ?? '') as Bytes
@@ -21,28 +17,6 @@ export function fromBase64(text: string | undefined): Bytes {
 
 export function toBase64(bytes: Bytes): string {
   return btoa(bytes)
-}
-
-export function fromText(text: string): Bytes {
-  const chunks: string[] = []
-  const bytes = new TextEncoder().encode(text)
-  for (let at = 0; at < bytes.length; at += 8192) {
-    chunks.push(String.fromCharCode(...bytes.subarray(at, at + 8192)))
-  }
-  return chunks.join('') as Bytes
-}
-
-/** Returns undefined if the bytes are not valid UTF-8. */
-export function toText(bytes: Bytes): string | undefined {
-  // ASCII needs no decoding.
-  if (/^[\0-\x7f]*$/.test(bytes)) return bytes
-  try {
-    const units = new Uint8Array(bytes.length)
-    for (let at = 0; at < bytes.length; at++) units[at] = bytes.charCodeAt(at)
-    return new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(units)
-  } catch {
-    return undefined
-  }
 }
 
 /** Like `escaped`, and also reveals a blank at either end of a name. `fromShown` reverses it. */
@@ -65,13 +39,6 @@ export function escaped(bytes: Bytes): string {
 
 function hexEscape(unit: string): string {
   return `\\x${unit.charCodeAt(0).toString(16).padStart(2, '0')}`
-}
-
-export function fromShown(text: string): Bytes {
-  const parts = text.split(ESCAPED)
-  return parts
-    .map((part, i) => (i % 2 === 0 ? fromText(part) : String.fromCharCode(parseInt(part, 16))))
-    .join('') as Bytes
 }
 
 /** Formats offsets, bytes and characters, sixteen bytes per line. */

@@ -1,0 +1,131 @@
+/** Reads and writes the file or directory that `export`, `diff` and `apply` name. */
+
+import {
+  createReadStream,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
+import { UsageError } from '../../base/usage-error.ts'
+import { fromArray, toArray, type Bytes } from '../../transfer/byte-text.ts'
+import {
+  BYTES_MAX,
+  cannotHold,
+  DEPTH_MAX,
+  FileError,
+  FileKeys,
+  KEYS_MAX,
+  nameOf,
+  tooDeep,
+  tooLarge,
+  type Entry,
+} from '../../transfer/file-keys.ts'
+import { formatOfName, readKeys, writeKeys, type FileFormat } from '../../transfer/formats.ts'
+import { warn } from '../output.ts'
+import { keyOfText } from '../raw-text.ts'
+
+export type LocalFormat = FileFormat | 'dir'
+
+const NAME_MAX = 255
+/** The values may be secrets. */
+const PRIVATE = { mode: 0o600 }
+
+/** `-` is standard input. */
+export async function readLocal(path: string, format?: LocalFormat): Promise<FileKeys> {
+  const isDirectory = path !== '-' && statSync(path).isDirectory()
+  const chosen = format ?? (isDirectory ? 'dir' : formatOf(path))
+  if (chosen === 'dir') return readDirectory(keyOfText(path))
+  const chunks: Buffer[] = []
+  let bytes = 0
+  for await (const chunk of (path === '-'
+    ? process.stdin
+    : createReadStream(path)) as AsyncIterable<Buffer>) {
+    if ((bytes += chunk.length) > BYTES_MAX) throw tooLarge()
+    chunks.push(chunk)
+  }
+  return readKeys(Buffer.concat(chunks), chosen)
+}
+
+/** Without a path, it writes to standard output. */
+export function writeLocal(entries: readonly Entry[], path?: string, format?: LocalFormat): void {
+  const chosen =
+    format ?? (path === undefined ? 'yaml' : path.endsWith('/') ? 'dir' : formatOf(path))
+  if (chosen !== 'dir') {
+    const file = writeKeys(entries, chosen)
+    if (path === undefined) process.stdout.write(file)
+    else writeFileSync(path, file, PRIVATE)
+  } else if (path === undefined) throw new UsageError('name the directory with --output')
+  else writeDirectory(entries, path)
+}
+
+function formatOf(path: string): FileFormat {
+  const format = formatOfName(path)
+  if (format !== undefined) return format
+  throw new UsageError(`the name ${path} does not tell the format; add --format`)
+}
+
+/** Skips names that start with a dot, such as `.git`. Paths hold one character per byte. */
+function readDirectory(path: string): FileKeys {
+  const resolve = (one: string): string => realpathSync.native(bytesOf(one), 'latin1')
+  const root = `${resolve(path)}/`
+  const keys = new FileKeys()
+  const hidden: Bytes[] = []
+  let visits = 0
+  const visit = (folder: string, depth: number): void => {
+    if (depth === DEPTH_MAX) throw tooDeep()
+    for (const name of readdirSync(bytesOf(root + folder), 'latin1')) {
+      if (++visits > 2 * KEYS_MAX) throw tooLarge()
+      const key = (folder + name) as Bytes
+      if (name.startsWith('.')) {
+        hidden.push(key)
+        continue
+      }
+      // A link in a pull request must not publish a file of the machine that applies it.
+      const target = resolve(root + key)
+      if (!target.startsWith(root))
+        throw new FileError(`the link ${nameOf(key)} leads out of the directory`)
+      const stats = statSync(bytesOf(target))
+      if (stats.isDirectory()) visit(`${key}/`, depth + 1)
+      else if (!stats.isFile()) throw new FileError(`${nameOf(key)} is not a regular file`)
+      else if (stats.size > BYTES_MAX) throw tooLarge()
+      else keys.add(key, fromArray(readFileSync(bytesOf(target))))
+    }
+  }
+  visit('', 0)
+  if (hidden.length > 0)
+    warn(`skipping names that start with a dot: ${hidden.slice(0, 5).map(nameOf).join(', ')}`)
+  return keys
+}
+
+/** Checks every name before it writes anything. */
+function writeDirectory(entries: readonly Entry[], path: string): void {
+  const files = new Set<string>(entries.map(({ key }) => key))
+  for (const { key } of entries) {
+    const names = key.split('/')
+    if (
+      names.length > DEPTH_MAX ||
+      names.some((name) => !/^[^.\0][^\0]*$/.test(name) || name.length > NAME_MAX)
+    ) {
+      throw cannotHold('a directory', key, 'a part of its name is empty, hidden or too long')
+    }
+    if (names.some((_, at) => at > 0 && files.has(names.slice(0, at).join('/')))) {
+      throw cannotHold('a directory', key, 'its folder is a key too')
+    }
+  }
+  mkdirSync(path, { recursive: true })
+  if (readdirSync(path).some((name) => !name.startsWith('.'))) {
+    throw new FileError('the directory is not empty, so its old files would count as keys')
+  }
+  for (const { key, value } of entries) {
+    const file = `${keyOfText(path)}/${key}`
+    mkdirSync(bytesOf(file.slice(0, file.lastIndexOf('/'))), { recursive: true })
+    writeFileSync(bytesOf(file), toArray(value), { ...PRIVATE, flag: 'wx' })
+  }
+}
+
+function bytesOf(path: string): Buffer {
+  return Buffer.from(path, 'latin1')
+}

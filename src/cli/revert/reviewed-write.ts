@@ -1,0 +1,181 @@
+/** The steps that `revert` and `apply` share: compare, ask, write, and print how to undo it. */
+
+import type { Key } from '../../base/key.ts'
+import { grouped, keysText } from '../../base/amounts.ts'
+import { reasonOf } from '../../base/reason.ts'
+import { UsageError } from '../../base/usage-error.ts'
+import type { KeyPages, WireRange } from '../../client/key-pages.ts'
+import { isTemporary } from '../../client/retry-policy.ts'
+import {
+  differencesOf,
+  type DifferencePages,
+  type States,
+} from '../../client/revert/differences.ts'
+import { RemoteKeys } from '../../client/revert/remote-keys.ts'
+import { previewOf, revert, type Outcome, type Preview } from '../../client/revert/revert.ts'
+import { withInterruption } from '../actions/interruption.ts'
+import type { Invocation } from '../command-spec.ts'
+import { print } from '../output.ts'
+import { Progress } from '../progress.ts'
+import { listLines, shellWord } from './revert-text.ts'
+
+/** The most keys that one list names. */
+export const SHOWN = 20
+export const EXIT_KEYS_LEFT = 3
+
+/** The state that a range of keys should get. */
+export interface Goal {
+  readonly range: WireRange
+  /** The number of keys in that state. */
+  readonly count: number
+  /** Reads the state from its start; may be called more than once. */
+  pages(keys: RemoteKeys): KeyPages
+  /** Defaults to `differencesOf`. */
+  readonly compare?: (states: States) => DifferencePages
+}
+
+export interface Review extends Preview {
+  /** The revision that the preview compared with. Keys that change after it are left. */
+  readonly base: number
+  /** The number of keys in the range at that revision. */
+  readonly keyCount: number
+  /** The number of keys to write. */
+  readonly total: number
+}
+
+export interface Wording {
+  /** As in "reverting" and "Reverted". */
+  readonly doing: string
+  readonly done: string
+  /** Returns the command that goes back to a revision. */
+  readonly undo: (revision: number) => string
+  /** Says how to continue after an interruption. */
+  readonly finish: string
+  readonly explain: (error: unknown) => unknown
+}
+
+export async function review(
+  { client }: Invocation<unknown>,
+  goal: Goal,
+  shown = SHOWN,
+): Promise<Review> {
+  const { range, compare = differencesOf } = goal
+  const keys = new RemoteKeys(client)
+  const { header, count: keyCount } = await keys.range({ ...range, countOnly: true })
+  const base = header?.revision ?? 0
+  const preview = await new Progress().during((progress) => {
+    async function* counted(pages: KeyPages): KeyPages {
+      for await (const page of pages) {
+        progress.add('comparing', page.length, goal.count + keyCount, 'keys')
+        yield page
+      }
+    }
+    const states = { past: counted(goal.pages(keys)), base: counted(keys.pages(range, base)) }
+    return previewOf(compare(states), shown)
+  })
+  const { restore, change, delete: deleted } = preview.counts
+  return { ...preview, base, keyCount, total: restore + change + deleted }
+}
+
+export async function confirm({ input }: Invocation<unknown>, question: string): Promise<void> {
+  if (!process.stdin.isTTY) {
+    throw new UsageError('nothing was changed; without a terminal, confirm with --yes')
+  }
+  // Standard output may be redirected.
+  process.stderr.write(`${question} [y/N] `)
+  if (!/^y(es)?$/i.test((await input.line()).trim())) throw new Error('nothing was changed')
+}
+
+/** Returns the exit code. */
+export async function writeReviewed(
+  { client }: Invocation<unknown>,
+  goal: Goal,
+  { base, total }: Review,
+  wording: Wording,
+): Promise<number> {
+  const { range, compare = differencesOf } = goal
+  const stop = new AbortController()
+  const keys = new RemoteKeys(client, stop.signal)
+  const start = (await keys.range({ key: range.key, countOnly: true })).header?.revision ?? 0
+  const pages = compare({
+    past: goal.pages(keys),
+    base: keys.pages(range, base),
+    now: start === base ? undefined : keys.pages(range, start),
+  })
+  const tally = new Tally()
+  const undo = `To undo this: ${wording.undo(start)}`
+  try {
+    await withInterruption((interrupted) => {
+      void interrupted.then(() => stop.abort(new Error('interrupted')))
+      return new Progress().during((progress) => {
+        const onOutcome = (key: Key, outcome: Outcome): void => {
+          tally.add(key, outcome)
+          if (outcome !== 'leased') progress.add(wording.doing, 1, total, 'keys')
+        }
+        return revert(pages, keys, { onOutcome })
+      })
+    })
+  } catch (error) {
+    const isInDoubt = isTemporary(error) || stop.signal.aborted
+    print(tally.leftLines())
+    if (isInDoubt || tally.written > 0) print([undo])
+    if (isInDoubt) print([`To finish: ${wording.finish}`])
+    const done = `${isInDoubt ? 'at least ' : ''}${grouped(tally.written)} of ${keysText(total)}`
+    throw new Error(
+      `stopped after ${wording.doing} ${done}: ${reasonOf(await wording.explain(error))}`,
+    )
+  }
+  const left = tally.leftLines()
+  print([
+    `${wording.done} ${keysText(tally.written)}.`,
+    ...left,
+    ...(tally.written > 0 ? [undo] : []),
+  ])
+  return left.length > 0 ? EXIT_KEYS_LEFT : 0
+}
+
+/** Repeats --endpoints, or the command would go to another cluster. It never repeats a password. */
+export function revertLine(
+  { command, options }: Invocation<unknown>,
+  key: string,
+  flags: readonly string[],
+): string {
+  const isGiven = (name: string): boolean => command.getOptionValueSource(name) === 'cli'
+  const words = [
+    ...flags,
+    ...(isGiven('endpoints') || isGiven('discoverySrv')
+      ? ['--endpoints', options.endpoints.join()]
+      : []),
+    ...['cacert', 'cert', 'key'].flatMap((name) => {
+      return isGiven(name) ? [`--${name}`, String(command.getOptionValue(name))] : []
+    }),
+    ...(isGiven('user') && options.user ? ['--user', options.user.name] : []),
+  ]
+  const all = key.startsWith('-') ? [...words, '--', key] : [key, ...words]
+  return `quorate revert ${all.map(shellWord).join(' ')}`
+}
+
+/** Counts outcomes, and remembers the first keys that were left. */
+class Tally {
+  readonly #counts = { reverted: 0, conflict: 0, 'too-large': 0, leased: 0 }
+  readonly #keys: Readonly<Partial<Record<Outcome, Key[]>>> = { conflict: [], 'too-large': [] }
+
+  get written(): number {
+    return this.#counts.reverted
+  }
+
+  add(key: Key, outcome: Outcome): void {
+    if (++this.#counts[outcome] <= SHOWN) this.#keys[outcome]?.push(key)
+  }
+
+  leftLines(): string[] {
+    const lines = (outcome: Outcome, reason: string): string[] => {
+      const [count, keys = []] = [this.#counts[outcome], this.#keys[outcome]]
+      return listLines(`Left ${keysText(count)} ${reason}`, count, keys.toSorted())
+    }
+    return [
+      ...lines('conflict', 'that somebody changed in the meantime'),
+      ...lines('too-large', 'too large for a guarded write under --max-request-bytes'),
+    ]
+  }
+}

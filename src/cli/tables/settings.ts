@@ -1,0 +1,78 @@
+/** The commands for applications' settings. */
+
+import type { CommandSpec, FlagSpec, ValueSpec } from '../command-spec.ts'
+import type * as Files from '../files/file-commands.ts'
+
+const files = (): Promise<typeof Files> => import('../files/file-commands.ts')
+
+const FOLDER: ValueSpec = {
+  syntax: '<folder>',
+  help: 'a key prefix; a missing final / is added',
+  kind: 'key',
+}
+const FORMAT: FlagSpec = {
+  syntax: '--format <format>',
+  help: "the file's format, if its name does not tell",
+  choices: ['yaml', 'json', 'env', 'properties', 'dir'],
+}
+const SOURCE = {
+  args: [
+    FOLDER,
+    { syntax: '[file]', help: 'a file, a directory, or - for standard input', kind: 'file' },
+  ],
+  flags: [
+    {
+      syntax: '--from-prefix <folder>',
+      help: 'take the keys of this folder, in the cluster or in the file',
+      kind: 'key',
+    },
+    FORMAT,
+    { syntax: '--show-secrets', help: 'show values whose names look like secrets' },
+  ],
+} as const
+
+export const SETTINGS_COMMANDS = {
+  export: {
+    summary: 'Write a folder of keys as a file',
+    details: 'Prints YAML by default. It skips keys with a lease.',
+    args: [FOLDER],
+    flags: [
+      {
+        syntax: '-o, --output <path>',
+        help: 'write this file, or a directory if it ends in /',
+        kind: 'file',
+      },
+      FORMAT,
+    ],
+    formats: ['simple'],
+    isExtension: true,
+    load: async () => (await files()).exportFolder,
+  },
+  diff: {
+    summary: 'Compare a folder of keys with a file',
+    details:
+      'Shows what "apply --prune" would do. Exits with 0 if they are equal, 1 if not, and 2 on an error.',
+    ...SOURCE,
+    formats: ['simple'],
+    isExtension: true,
+    failureCode: 2,
+    load: async () => (await files()).diffFolder,
+  },
+  apply: {
+    summary: 'Make a folder of keys equal to a file',
+    details:
+      'Shows the difference, asks, writes it, and prints the command that undoes it. ' +
+      'It leaves keys that have a lease or that somebody changes in the meantime, and then exits with 3.',
+    args: SOURCE.args,
+    flags: [
+      ...SOURCE.flags,
+      { syntax: '--prune', help: 'also delete the keys that the file lacks' },
+      { syntax: '--force', help: 'let --prune shrink the folder by more than half' },
+      { syntax: '--dry-run', help: 'only show the difference' },
+      { syntax: '-y, --yes', help: 'do not ask; required without a terminal' },
+    ],
+    formats: ['simple'],
+    isExtension: true,
+    load: async () => (await files()).applyToFolder,
+  },
+} satisfies Record<string, CommandSpec>

@@ -1,0 +1,65 @@
+/**
+ * `.env` files. Variables are not expanded. The usual libraries skip a broken line without a word,
+ * keep the last of two equal names, and cut a password at `#`, so this module has its own reader.
+ */
+
+import { bytesOf, cannotHold, FileError, FileKeys, textsOf, type Entry } from './file-keys.ts'
+import { lineFinder } from './file-text.ts'
+
+const NAME = /^[\p{L}\p{N}_.-]+$/u
+const ASSIGNMENT = /^\s*(?:export\s+)?([^\s=]+)\s*=([ \t]*)/
+const COMMENT = /^\s*(?:#|$)/
+const UNQUOTED = /^[\w@%+=:,./-]*$/
+const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' }
+
+export function readEnv(text: string): FileKeys {
+  const keys = new FileKeys()
+  const lineAt = lineFinder(text)
+  const restOfLine = (from: number): string => {
+    const end = text.indexOf('\n', from)
+    return text.slice(from, end === -1 ? undefined : end)
+  }
+  for (let at = 0; at < text.length; at += restOfLine(at).length + 1) {
+    const [row, line] = [restOfLine(at), lineAt(at)]
+    if (COMMENT.test(row)) continue
+    const [start = '', name = '', blanks = ''] = ASSIGNMENT.exec(row) ?? []
+    if (!NAME.test(name)) throw new FileError('expected NAME=value', line)
+    let value = `${blanks}${row.slice(start.length)}`.split(/[ \t]#/, 1)[0]?.trim() ?? ''
+    if (/^["'`]/.test(value)) {
+      const open = at + start.length
+      at = closingQuote(text, open, line) + 1
+      if (!COMMENT.test(restOfLine(at))) throw new FileError('text follows the quotes', lineAt(at))
+      value = text.slice(open + 1, at - 1)
+      if (text[open] === '"')
+        value = value.replace(/\\([nrt"\\$`])/g, (_, one: string) => ESCAPES[one] ?? one)
+    }
+    keys.add(bytesOf(name, line), bytesOf(value, line), line)
+  }
+  return keys
+}
+
+export function writeEnv(entries: readonly Entry[]): string {
+  const lines = entries.map((entry) => {
+    const [name, text] = textsOf(entry, '.env')
+    if (!NAME.test(name)) throw cannotHold('.env', entry.key, "it is not a variable's name")
+    if (text.includes('\0')) throw cannotHold('.env', entry.key, 'its value has a zero byte')
+    return `${name}=${quoted(text)}\n`
+  })
+  return lines.join('')
+}
+
+function closingQuote(text: string, open: number, line: number): number {
+  const quote = text[open]
+  for (let at = open + 1; at < text.length; at++) {
+    if (text[at] === quote) return at
+    if (text[at] === '\\' && quote === '"') at++
+  }
+  throw new FileError('the quote is not closed', line)
+}
+
+/** Prefers single quotes, which shells and libraries all read in the same way. */
+function quoted(text: string): string {
+  if (UNQUOTED.test(text)) return text
+  if (!/['\r]/.test(text)) return `'${text}'`
+  return `"${text.replace(/["\\$`]/g, '\\$&').replaceAll('\r', '\\r')}"`
+}

@@ -1,0 +1,83 @@
+/** The keys of a file, and the limits that every format shares. */
+
+import { fromText, toText, type Bytes } from './byte-text.ts'
+
+/** Limits a file, and also its keys and values once aliases are expanded. */
+export const BYTES_MAX = 64 * 1024 * 1024
+export const KEYS_MAX = 1_000_000
+export const DEPTH_MAX = 64
+
+const NAME_SHOWN = 200
+
+export interface Entry {
+  readonly key: Bytes
+  readonly value: Bytes
+}
+
+/** A file cannot be read or written. The message names the line or the key. */
+export class FileError extends Error {
+  override readonly name = 'FileError'
+
+  constructor(problem: string, line?: number) {
+    super(line === undefined ? problem : `line ${line}: ${problem}`)
+  }
+}
+
+export class FileKeys {
+  /** The keys are full names, as in a dump of another store, and not names below a folder. */
+  isAbsolute = false
+  /** The keys that are left out because they belong to a lease. */
+  readonly leased: Bytes[] = []
+  readonly entries: Entry[] = []
+  readonly #lines = new Map<Bytes, number | undefined>()
+  #bytes = 0
+
+  add(key: Bytes, value: Bytes, line?: number): void {
+    if (this.#lines.has(key)) throw duplicateKey(key, this.#lines.get(key), line)
+    this.#bytes += key.length + value.length
+    if (this.#lines.size === KEYS_MAX || this.#bytes > BYTES_MAX) throw tooLarge()
+    this.#lines.set(key, line)
+    this.entries.push({ key, value })
+  }
+}
+
+export function duplicateKey(key: Bytes, firstLine?: number, line?: number): FileError {
+  return new FileError(`the key ${nameOf(key)} is already on line ${firstLine}`, line)
+}
+
+export function tooLarge(): FileError {
+  return new FileError('the limit is 64 MiB and a million keys; split the folder')
+}
+
+export function tooDeep(line?: number): FileError {
+  return new FileError(`the limit is ${DEPTH_MAX} levels of nesting`, line)
+}
+
+export function cannotHold(format: string, key: Bytes, reason: string): FileError {
+  return new FileError(`${format} cannot hold the key ${nameOf(key)}: ${reason}; use YAML`)
+}
+
+/** Encodes parsed text. An escape may name half a character, which UTF-8 would silently replace. */
+export function bytesOf(text: string, line: number): Bytes {
+  if (/\p{Cs}/u.test(text)) throw new FileError('an escape names half of a character', line)
+  return fromText(text)
+}
+
+export function binaryOf(base64: string, line: number): Bytes {
+  try {
+    return atob(base64) as Bytes
+  } catch {
+    throw new FileError('this is not base64', line)
+  }
+}
+
+/** Returns an entry as text, for a format that holds nothing else. */
+export function textsOf({ key, value }: Entry, format: string): [name: string, text: string] {
+  const [name, text] = [toText(key), toText(value)]
+  if (name === undefined || text === undefined) throw cannotHold(format, key, 'it is not UTF-8')
+  return [name, text]
+}
+
+export function nameOf(key: Bytes): string {
+  return JSON.stringify((toText(key) ?? key).slice(0, NAME_SHOWN))
+}

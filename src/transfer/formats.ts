@@ -1,0 +1,76 @@
+/**
+ * Converts between a folder of keys and a file. The commands and the console's page share this
+ * folder, so it uses nothing of Node.
+ */
+
+import type { Bytes } from './byte-text.ts'
+import { readEnv, writeEnv } from './env-format.ts'
+import { BYTES_MAX, FileError, nameOf, tooLarge, type Entry, type FileKeys } from './file-keys.ts'
+import { textOfFile } from './file-text.ts'
+import { readJson, writeJson } from './json-format.ts'
+import { readProperties, writeProperties } from './properties-format.ts'
+import { readYaml, writeYaml } from './yaml-format.ts'
+
+const FORMATS = {
+  yaml: { name: /\.ya?ml$/i, read: readYaml, write: writeYaml },
+  json: { name: /\.jsonc?$/i, read: readJson, write: writeJson },
+  properties: { name: /\.properties$/i, read: readProperties, write: writeProperties },
+  env: { name: /\.env(?:\.[\w.-]+)?$/i, read: readEnv, write: writeEnv },
+} as const
+
+export type FileFormat = keyof typeof FORMATS
+
+/** Goes by the extension alone: the text `a=1` is valid in three formats. */
+export function formatOfName(fileName: string): FileFormat | undefined {
+  return (Object.keys(FORMATS) as FileFormat[]).find((one) => FORMATS[one].name.test(fileName))
+}
+
+/** Throws a FileError. */
+export function readKeys(file: Uint8Array, format: FileFormat): FileKeys {
+  if (file.length > BYTES_MAX) throw tooLarge()
+  return FORMATS[format].read(textOfFile(file, format === 'properties'))
+}
+
+/**
+ * Writes entries, in key order and by their names below the folder. It reads the file back, so that
+ * a limit or a library's quirk shows now, and not on the day that the file is needed.
+ */
+export function writeKeys(entries: readonly Entry[], format: FileFormat): Uint8Array<ArrayBuffer> {
+  const file = new TextEncoder().encode(FORMATS[format].write(entries))
+  const read = new Map(readKeys(file, format).entries.map(({ key, value }) => [key, value]))
+  const lost = entries.find(({ key, value }) => read.get(key) !== value)
+  if (lost) throw new FileError(`this format cannot hold the key ${nameOf(lost.key)}`)
+  return file
+}
+
+export interface PlacedKeys {
+  /** In key order, by their full names. */
+  readonly entries: readonly Entry[]
+  /** The number of the file's keys that are outside `source`. */
+  readonly outside: number
+}
+
+/**
+ * Puts a file's keys below `folder`. With `source`, it takes only the keys below that prefix.
+ * Without it, full names must all be below `folder`. Consul's names lack the leading slash.
+ */
+export function placeKeys(file: FileKeys, folder: Bytes, source?: Bytes): PlacedKeys {
+  const prefix = source ?? (file.isAbsolute ? folder : '')
+  const hasSlash = file.entries.some(({ key }) => key.startsWith('/'))
+  const start = hasSlash ? prefix : prefix.replace(/^\//, '')
+  const entries: Entry[] = []
+  for (const { key, value } of file.entries) {
+    const placed = (folder + key.slice(start.length)) as Bytes
+    if (placed === '') throw new FileError('a key needs a name')
+    if (key.startsWith(start)) entries.push({ key: placed, value })
+    else if (source === undefined) throw new OutsideError(key, folder)
+  }
+  entries.sort((a, b) => (a.key < b.key ? -1 : 1))
+  return { entries, outside: file.entries.length - entries.length }
+}
+
+export class OutsideError extends FileError {
+  constructor(key: Bytes, folder: Bytes) {
+    super(`the key ${nameOf(key)} is outside the folder ${nameOf(folder)}`)
+  }
+}

@@ -1,0 +1,48 @@
+/** JSON, with the comments and trailing commas that editors allow. Numbers keep their digits. */
+
+import { printParseErrorCode, visit } from 'jsonc-parser'
+import { toText, type Bytes } from './byte-text.ts'
+import { bytesOf, FileError, textsOf, type Entry, type FileKeys } from './file-keys.ts'
+import { keysOfDump } from './key-dumps.ts'
+import { keysOfTree, nested, TreeBuilder, type Nested } from './value-tree.ts'
+
+export function readJson(text: string): FileKeys {
+  const builder = new TreeBuilder()
+  const scalar = (value: unknown, offset: number, length: number, row: number): void => {
+    const isPlain = typeof value !== 'string'
+    const typed = isPlain ? text.slice(offset, offset + length) : value
+    builder.add({ type: 'scalar', value: bytesOf(typed, row + 1), isPlain, line: row + 1 })
+  }
+  visit(
+    text,
+    {
+      onObjectBegin: (_offset, _length, row) => void builder.open('map', row + 1),
+      onArrayBegin: (_offset, _length, row) => void builder.open('list', row + 1),
+      onObjectEnd: () => builder.close(),
+      onArrayEnd: () => builder.close(),
+      onObjectProperty: scalar,
+      onLiteralValue: scalar,
+      onError: (code, _offset, _length, row) => {
+        const words = printParseErrorCode(code).replace(/\B[A-Z]/g, ' $&')
+        throw new FileError(`invalid JSON: ${words.toLowerCase()}`, row + 1)
+      },
+    },
+    { allowTrailingComma: true, allowEmptyContent: true },
+  )
+  const [root] = builder.roots
+  return (root && keysOfDump(root)) ?? keysOfTree(root)
+}
+
+/** Writes every value as a string, so that no other reader rounds a number. */
+export function writeJson(entries: readonly Entry[]): string {
+  for (const entry of entries) textsOf(entry, 'JSON')
+  const json = (node: Bytes | Nested, indent: string): string => {
+    if (typeof node === 'string') return JSON.stringify(toText(node))
+    const inner = `${indent}  `
+    const fields = [...node].map(
+      ([name, one]) => `\n${inner}${json(name, '')}: ${json(one, inner)}`,
+    )
+    return `{${fields.join()}\n${indent}}`
+  }
+  return `${json(nested(entries), '')}\n`
+}

@@ -1,0 +1,15 @@
+/** Recognizes keys whose values should not appear on a screen or in a log unasked. */
+
+const SECRET_WORD =
+  /(?:pass(?:word|wd|phrase)|secret|token|credential|(?:api|private|access|signing|encryption)[ _.-]?key)s?(?![a-z])|(?<![a-z])(?:pass|pwd|dsn)(?![a-z])/
+
+/** A setting about a secret, such as `token-ttl` or `password_file`, is not one. */
+const ABOUT_SECRET = /(?<![a-z])(?:ttl|timeout|expiry|lifetime|length|file|path|enabled)$/
+
+export const MASK = '••••••'
+
+/** Goes by the words of the whole name, so every key in a folder `secrets/` counts. */
+export function looksSecret(key: string): boolean {
+  const words = key.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase()
+  return SECRET_WORD.test(words) && !ABOUT_SECRET.test(words)
+}

@@ -1,0 +1,160 @@
+/**
+ * The nested values of a YAML or JSON file, with each scalar as it was typed. Nesting becomes `/`
+ * in a key. A list is one key that holds JSON, so that a shorter list leaves no old items behind.
+ */
+
+import { toText, type Bytes } from './byte-text.ts'
+import {
+  BYTES_MAX,
+  DEPTH_MAX,
+  duplicateKey,
+  FileError,
+  FileKeys,
+  KEYS_MAX,
+  tooDeep,
+  tooLarge,
+  type Entry,
+} from './file-keys.ts'
+
+export type Tree = Scalar | Branch
+
+export interface Scalar {
+  readonly type: 'scalar'
+  readonly value: Bytes
+  /** It has no quotes, so in a list it may be a number, a boolean or null. */
+  readonly isPlain: boolean
+  readonly line: number
+}
+
+/** A map's items alternate between names and values. */
+export interface Branch {
+  readonly type: 'map' | 'list'
+  readonly items: Tree[]
+  readonly line: number
+}
+
+/** The keys of a folder by name, as a writer needs them. */
+export type Nested = Map<Bytes, Bytes | Nested>
+
+/** Limits the parts of a file, and the work that aliases can cause. */
+export const NODES_MAX = 8 * KEYS_MAX
+const JSON_LITERAL = /^(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?)$/
+
+/** Assembles a tree from a parser's events. */
+export class TreeBuilder {
+  readonly roots: Tree[] = []
+  readonly #open: Branch[] = []
+  #nodes = 0
+
+  add(node: Tree): void {
+    if (++this.#nodes > NODES_MAX) throw tooLarge()
+    ;(this.#open.at(-1)?.items ?? this.roots).push(node)
+  }
+
+  open(type: Branch['type'], line: number): Branch {
+    if (this.#open.length === DEPTH_MAX) throw tooDeep(line)
+    const branch = { type, items: [], line }
+    this.add(branch)
+    this.#open.push(branch)
+    return branch
+  }
+
+  close(): void {
+    this.#open.pop()
+  }
+}
+
+export function keysOfTree(root: Tree | undefined): FileKeys {
+  if (root !== undefined && root.type !== 'map') {
+    throw new FileError('the top level must be a map of names to values', root.line)
+  }
+  return new TreeWalk().keysOf(root)
+}
+
+/** Walks a tree in which aliases may repeat a branch, or make a cycle. */
+export class TreeWalk {
+  #steps = 0
+  #listBytes = 0
+
+  keysOf(root: Branch | undefined): FileKeys {
+    const keys = new FileKeys()
+    const visit = (map: Branch, folder: string, depth: number): void => {
+      for (const [name, [value, line]] of this.fieldsOf(map, depth)) {
+        const key = (folder + name) as Bytes
+        if (value.type === 'map') visit(value, `${key}/`, depth + 1)
+        else keys.add(key, value.type === 'scalar' ? value.value : this.#json(value, depth), line)
+      }
+    }
+    if (root !== undefined) visit(root, '', 0)
+    return keys
+  }
+
+  /** Returns a map's values with their lines. Its own names beat those of YAML's merge key. */
+  fieldsOf(map: Branch, depth = 0): Map<Bytes, readonly [Tree, number]> {
+    this.#step(map, depth)
+    const own = new Map<Bytes, readonly [Tree, number]>()
+    const merged: Tree[] = []
+    for (let at = 0; at < map.items.length; at += 2) {
+      const [name, value] = map.items.slice(at, at + 2) as [Tree, Tree]
+      if (name.type !== 'scalar') throw new FileError('a name must be text; quote it', name.line)
+      const first = own.get(name.value)
+      if (first !== undefined) throw duplicateKey(name.value, first[1], name.line)
+      if (name.value !== '<<' || !name.isPlain) own.set(name.value, [value, name.line])
+      else for (const source of value.type === 'list' ? value.items : [value]) merged.push(source)
+    }
+    for (const source of merged) {
+      if (source.type !== 'map') throw new FileError('only a map can be merged', source.line)
+      for (const [name, field] of this.fieldsOf(source, depth + 1)) {
+        if (++this.#steps > NODES_MAX) throw tooLarge()
+        if (!own.has(name)) own.set(name, field)
+      }
+    }
+    return own
+  }
+
+  #json(node: Tree, depth: number): Bytes {
+    if (node.type === 'scalar') {
+      const { value, isPlain, line } = node
+      if ((this.#listBytes += value.length) > BYTES_MAX) throw tooLarge()
+      if (toText(value) === undefined) throw new FileError('a list can hold only text', line)
+      // JSON escapes only ASCII, so the bytes of other characters pass through.
+      return isPlain && JSON_LITERAL.test(value) ? value : (JSON.stringify(value) as Bytes)
+    }
+    if (node.type === 'list') {
+      this.#step(node, depth)
+      return `[${node.items.map((item) => this.#json(item, depth + 1)).join()}]` as Bytes
+    }
+    const fields = [...this.fieldsOf(node, depth)].map(([name, [value, line]]) => {
+      const quoted = this.#json({ type: 'scalar', value: name, isPlain: false, line }, depth)
+      return `${quoted}:${this.#json(value, depth + 1)}`
+    })
+    return `{${fields.join()}}` as Bytes
+  }
+
+  #step({ items, line }: Branch, depth: number): void {
+    if (depth >= DEPTH_MAX) throw tooDeep(line)
+    if ((this.#steps += items.length + 1) > NODES_MAX) throw tooLarge()
+  }
+}
+
+/**
+ * Nests entries, which must be in key order. A name cannot be both a value and a map, so the keys
+ * below such a name keep their slash: `db: on` and `db/host: a`.
+ */
+export function nested(entries: readonly Entry[]): Nested {
+  const root: Nested = new Map()
+  for (const { key, value } of entries) {
+    let [map, start] = [root, 0]
+    for (let end = key.indexOf('/', 1), depth = 2; end !== -1 && depth < DEPTH_MAX; depth++) {
+      const name = key.slice(start, end) as Bytes
+      const inner = map.get(name) ?? new Map<Bytes, Bytes | Nested>()
+      if (typeof inner !== 'string') {
+        map.set(name, inner)
+        ;[map, start] = [inner, end + 1]
+      }
+      end = key.indexOf('/', end + 1)
+    }
+    map.set(key.slice(start) as Bytes, value)
+  }
+  return root
+}

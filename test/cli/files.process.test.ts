@@ -1,0 +1,217 @@
+/** Runs `export`, `diff` and `apply` against a server in this process, and against etcd. */
+
+import { execFileSync } from 'node:child_process'
+import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
+import { RemoteKeys } from '../../src/client/revert/remote-keys.ts'
+import { startServer, type Server } from '../../src/embed.ts'
+import { GrpcClient, type Message } from '../support/grpc-client.ts'
+import { findEtcd, findEtcdctl, isMissing, programOf, suiteName } from '../support/programs.ts'
+import { TestBed } from '../support/test-bed.ts'
+import { runInProcess } from './in-process.ts'
+
+const bed = new TestBed()
+const scratch = bed.temporaryDirectory()
+let endpoint: string
+let client: GrpcClient
+afterAll(() => bed.cleanUp())
+
+async function quorate(...words: string[]): Promise<{ code: unknown; out: string; err: string }> {
+  const { code, stdout, stderr } = await runInProcess(words, '', { ETCDCTL_ENDPOINTS: endpoint })
+  return { code, out: stdout.toString(), err: stderr }
+}
+
+function file(name: string, text: string | Buffer): string {
+  writeFileSync(join(scratch, name), text)
+  return join(scratch, name)
+}
+
+async function put(key: string, value: string, lease = 0): Promise<void> {
+  await client.ok('KV.Put', {
+    key: Buffer.from(key, 'latin1'),
+    value: Buffer.from(value, 'latin1'),
+    lease,
+  })
+}
+
+async function records(folder: string): Promise<Message[]> {
+  const range = { key: Buffer.from(folder), range_end: Buffer.from(folder.replace(/\/$/, '0')) }
+  return (await client.ok('KV.Range', range))['kvs']
+}
+
+async function contents(folder: string): Promise<Record<string, string>> {
+  const pairs = (await records(folder)).map(({ key, value }) => [
+    key.toString('latin1', folder.length),
+    value.toString('latin1'),
+  ])
+  return Object.fromEntries(pairs)
+}
+
+function commonTests(): void {
+  test('apply writes only the difference, in one revision, and its printed command undoes it', async () => {
+    await client.ok('Lease.LeaseGrant', { ID: 7, TTL: 600 })
+    for (const key of ['same', 'port', 'old']) await put(`/shop/${key}`, '1')
+    await put('/shop/lock/7', '', 7)
+    await put('/shop2/port', '1')
+    const [before, path] = [
+      await contents('/shop/'),
+      file('shop.yaml', 'same: 1\nport: 010\ndb:\n  password: hunter2\n'),
+    ]
+    const sameRevision = (await records('/shop/')).at(-1)?.['mod_revision']
+    expect(await quorate('diff', '/shop', path)).toEqual({
+      code: 1,
+      out: '+ /shop/db/password  ••••••\n~ /shop/port  "1" → "010"\n- /shop/old  "1"\n1 key to add, 1 key to change, 1 key to delete.\n',
+      err: 'leaving 1 key with a lease\n',
+    })
+    expect((await quorate('diff', '/shop', path, '--show-secrets')).out).toContain('hunter2')
+    expect(await quorate('apply', '/shop', path)).toMatchObject({
+      code: 2,
+      err: expect.stringContaining('--yes'),
+    })
+
+    const { code, out } = await quorate('apply', '/shop', path, '--prune', '--yes')
+    expect(code).toBe(0)
+    expect(await contents('/shop/')).toEqual({
+      'db/password': 'hunter2',
+      'lock/7': '',
+      port: '010',
+      same: '1',
+    })
+    const [password, , port, same] = (await records('/shop/')).map((kv) => kv['mod_revision'])
+    expect([port, same]).toEqual([password, sameRevision])
+    expect(await contents('/shop2/')).toEqual({ port: '1' })
+    expect(await quorate('diff', '/shop/', path)).toMatchObject({
+      code: 0,
+      out: 'Nothing to change.\n',
+    })
+
+    const [, undo = ''] = /To undo this: quorate (.*)/.exec(out) ?? []
+    expect((await quorate(...undo.split(' '), '--yes')).code).toBe(0)
+    expect(await contents('/shop/')).toEqual(before)
+  })
+
+  test('an export of any bytes applies to another folder as a copy without the leased keys', async () => {
+    const values = { '': 'folder', a: '\xff\0', 'a/b': ' two\nlines\n', '\xfe': '', 'c//d': 'no' }
+    for (const [key, value] of Object.entries(values)) await put(`/from/${key}`, value)
+    await put('/from/session', '', 7)
+    const { out, err } = await quorate('export', '/from/')
+    expect(err).toBe('skipping 1 key with a lease\n')
+    await quorate('apply', '/file/', file('bytes.yml', out), '--yes')
+    await quorate('apply', '/copy/', '--from-prefix', '/from/', '--yes')
+    expect([await contents('/file/'), await contents('/copy/')]).toEqual([values, values])
+    expect((await quorate('export', '/from/', '--format', 'json')).err).toContain(
+      'JSON cannot hold the key "a"',
+    )
+  })
+}
+
+describe('with Quorate', () => {
+  let server: Server
+  beforeAll(async () => {
+    server = await startServer()
+    ;[endpoint = ''] = server.endpoints
+    client = new GrpcClient(endpoint.replace('http://', ''))
+  })
+  afterAll(async () => {
+    client.close()
+    await server.stop()
+  })
+
+  commonTests()
+
+  test('apply deletes only with --prune, and more than half of a folder only with --force', async () => {
+    await quorate('apply', '/p/', file('all.env', 'a=1\nb=2\nc=3\nd=4\n'), '--yes')
+    const [empty, cut] = [file('empty.yaml', ''), file('cut.env', 'a=1\n')]
+    expect(await quorate('apply', '/p/', cut, '--yes')).toMatchObject({
+      code: 0,
+      out: 'Nothing to change.\n',
+    })
+    for (const source of [[empty], [cut], ['--from-prefix', '/typo/']]) {
+      const { code, err } = await quorate('apply', '/p/', ...source, '--prune', '--yes')
+      expect([code, err]).toEqual([
+        1,
+        expect.stringMatching(/would delete \d of the folder's 4 keys.*--force/),
+      ])
+    }
+    await quorate('apply', '/p/', file('half.env', 'a=1\nb=2\n'), '--prune', '--yes')
+    expect(await contents('/p/')).toEqual({ a: '1', b: '2' })
+    await quorate('apply', '/p/', empty, '--prune', '--force', '--yes')
+    expect(await contents('/p/')).toEqual({})
+  })
+
+  test('apply leaves a leased key, and one that changes after the preview, and exits with 3', async () => {
+    await put('/l/held', 'theirs', 7)
+    const leased = await quorate('apply', '/l/', file('l.env', 'held=mine'), '--yes')
+    expect(leased).toMatchObject({ code: 3, out: 'Cannot write 1 key with a lease:\n  /l/held\n' })
+    const txn = vi.spyOn(RemoteKeys.prototype, 'txn')
+    onTestFinished(() => txn.mockRestore())
+    txn.mockImplementationOnce(async function (this: RemoteKeys, request) {
+      await put('/l/raced', 'theirs')
+      return this.txn(request)
+    })
+    expect((await quorate('apply', '/l/', file('r.env', 'raced=mine'), '--yes')).code).toBe(3)
+    expect(await contents('/l/')).toEqual({ held: 'theirs', raced: 'theirs' })
+  })
+
+  test('a faulty file changes nothing, and diff exits with 2 on every error', async () => {
+    const twice = file('twice.yaml', 'a: 1\na: 2\n')
+    expect(await quorate('apply', '/e/', twice, '--yes')).toEqual({
+      code: 1,
+      out: '',
+      err: `Error: ${twice}: line 2: the key "a" is already on line 1\n`,
+    })
+    const good = file('good.yaml', 'a: 1')
+    for (const words of [
+      [twice],
+      [join(scratch, 'absent.yaml')],
+      [file('a.txt', '')],
+      [good, '--cacert', join(scratch, 'absent.pem')],
+    ]) {
+      expect((await quorate('diff', '/e/', ...words)).code).toBe(2)
+    }
+    expect(await contents('/e/')).toEqual({})
+  })
+
+  test('a directory holds each value as a file, and a link may not leave it', async () => {
+    const values = { 'a/b.bin': '\xff\0', 'caf\xe9': 'text\r\n' }
+    for (const [key, value] of Object.entries(values)) await put(`/d/${key}`, value)
+    const folder = join(scratch, 'tree/')
+    expect((await quorate('export', '/d/', '-o', folder)).code).toBe(0)
+    expect((await quorate('export', '/d/', '-o', folder)).err).toContain('is not empty')
+    mkdirSync(join(folder, '.git'))
+    symlinkSync('a/b.bin', join(folder, 'inside'))
+    await quorate('apply', '/d2/', folder, '--yes')
+    expect(await contents('/d2/')).toEqual({ ...values, inside: '\xff\0' })
+    symlinkSync(file('private', 'secret'), join(folder, 'outside'))
+    expect((await quorate('apply', '/d2/', folder, '--yes')).err).toContain(
+      'the link "outside" leads out',
+    )
+
+    await put('/d/../escaped', 'x')
+    const refused = await quorate('export', '/d/', '-o', join(scratch, 'other/'))
+    expect(refused.err).toContain('a directory cannot hold the key "../escaped"')
+    expect(readdirSync(scratch).filter((name) => /other|escaped/.test(name))).toEqual([])
+  })
+})
+
+const [etcd, etcdctl] = [findEtcd(), findEtcdctl()]
+
+describe.skipIf(isMissing(etcd, etcdctl))(suiteName('with etcd', etcd, etcdctl), () => {
+  beforeAll(async () => {
+    endpoint = (await bed.startEtcd(programOf(etcd))).clientUrl
+    client = new GrpcClient(endpoint.replace('http://', ''))
+  })
+  afterAll(() => client.close())
+
+  commonTests()
+
+  test("apply reads etcdctl's JSON, without the leased keys", async () => {
+    const args = ['--endpoints', endpoint, 'get', '--prefix', '/from/', '-w', 'json']
+    const dump = file('dump.json', execFileSync(programOf(etcdctl).path, args))
+    expect((await quorate('apply', '/dump/', dump)).err).toContain('--from-prefix')
+    const { err } = await quorate('apply', '/dump/', dump, '--from-prefix', '/from/', '--yes')
+    expect(err).toContain('/from/session')
+    expect(await contents('/dump/')).toEqual(await contents('/copy/'))
+  })
+})

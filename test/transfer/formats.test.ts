@@ -1,0 +1,249 @@
+import dotenv from 'dotenv'
+import fc from 'fast-check'
+import { describe, expect, test } from 'vitest'
+import { parse as parseYaml } from 'yaml'
+import { fromText, toText, type Bytes } from '../../src/transfer/byte-text.ts'
+import type { Entry } from '../../src/transfer/file-keys.ts'
+import {
+  formatOfName,
+  placeKeys,
+  readKeys,
+  writeKeys,
+  type FileFormat,
+} from '../../src/transfer/formats.ts'
+import { looksSecret } from '../../src/transfer/secret-names.ts'
+
+const textsOf = (entries: readonly Entry[]): Record<string, string | undefined> =>
+  Object.fromEntries(entries.map(({ key, value }) => [toText(key), toText(value)]))
+
+function read(format: FileFormat, file: string | Buffer): Record<string, string | undefined> {
+  return textsOf(readKeys(Buffer.from(file), format).entries)
+}
+
+const pieces = (...units: string[]): fc.Arbitrary<string> =>
+  fc.string({ unit: fc.constantFrom(...units), maxLength: 6 })
+const text = fc.oneof(
+  fc.string({ unit: 'binary', maxLength: 5 }),
+  pieces(...'a/ \n\r\t#:=\'"`\\$!-{[,', '<<', '---', '\ufeff', '\u2028', '\x85', 'é'),
+  fc.constantFrom('010', 'no', 'null', '~', '__proto__', '<<', 'a', 'a/b', 'a/'),
+)
+const utf8 = text.map(fromText)
+const anyBytes = fc.oneof(utf8, pieces('/', '\xff', '\0', 'a') as fc.Arbitrary<Bytes>)
+const variable = fc.stringMatching(/^[A-Z_][A-Z\d_]{0,4}$/).map(fromText)
+
+function folders(key: fc.Arbitrary<Bytes>, value: fc.Arbitrary<Bytes>): fc.Arbitrary<Entry[]> {
+  return fc
+    .uniqueArray(fc.record({ key, value }, { noNullPrototype: true }), {
+      selector: (entry) => entry.key,
+    })
+    .map((entries) => entries.toSorted((a, b) => (a.key < b.key ? -1 : 1)))
+}
+
+describe('an export reads back as the same keys', () => {
+  test.each([
+    ['yaml', folders(anyBytes, anyBytes)],
+    ['json', folders(utf8, utf8)],
+    ['properties', folders(utf8, utf8)],
+    [
+      'env',
+      folders(
+        variable,
+        utf8.filter((value) => !value.includes('\0')),
+      ),
+    ],
+  ] as const)('in %s', (format, arbitrary) => {
+    const law = fc.property(arbitrary, (entries) => {
+      const file = readKeys(writeKeys(entries, format), format)
+      expect(file.entries.toSorted((a, b) => (a.key < b.key ? -1 : 1))).toEqual(entries)
+    })
+    fc.assert(law, { numRuns: 400 })
+  })
+
+  test('for a key that is deeper than the limit', () => {
+    const entries = [{ key: fromText('a/'.repeat(500)), value: fromText('v') }]
+    for (const format of ['yaml', 'json'] as const) {
+      expect(readKeys(writeKeys(entries, format), format).entries).toEqual(entries)
+    }
+  })
+
+  test('in the libraries that programs use', () => {
+    const values = { A: 'two words', B: 'a#b', C: 'one\ntwo', D: '$HOME', E: '', F: '010' }
+    const entries = Object.entries(values).map(([key, value]) => ({
+      key: fromText(key),
+      value: fromText(value),
+    }))
+    const written = (format: FileFormat): string =>
+      Buffer.from(writeKeys(entries, format)).toString()
+    expect(dotenv.parse(written('env'))).toEqual(values)
+    expect(parseYaml(written('yaml'), { schema: 'failsafe' })).toEqual(values)
+    expect(JSON.parse(written('json'))).toEqual(values)
+  })
+
+  test.each([
+    ['json', 'k', '\xff', 'JSON cannot hold the key "k": it is not UTF-8'],
+    ['properties', '\xff', '', 'it is not UTF-8'],
+    ['env', 'db/host', '', '.env cannot hold the key "db/host"'],
+  ] as const)('or %s refuses the key %j', (format, key, value, message) => {
+    expect(() => writeKeys([{ key, value } as Entry], format)).toThrow(message)
+  })
+})
+
+describe('reading', () => {
+  const TYPED = ['010', '1.10', 'no', '12345678901234567890', '2025-01-31', '1e3', 'null']
+
+  test.each([
+    ['yaml', (value: string) => `k: ${value}`],
+    ['env', (value: string) => `k=${value}`],
+    ['properties', (value: string) => `k = ${value}`],
+  ] as const)('keeps each value of %s as it was typed', (format, line) => {
+    expect(TYPED.map((value) => read(format, line(value))['k'])).toEqual(TYPED)
+  })
+
+  test('nests JSON, and keeps the digits of its numbers', () => {
+    const file =
+      '{"a": {"b": 1.10, "c": [12345678901234567890, "é", {"d": null}]}, // note\n"e": {},}'
+    expect(read('json', file)).toEqual({
+      'a/b': '1.10',
+      'a/c': '[12345678901234567890,"é",{"d":null}]',
+    })
+  })
+
+  test("follows YAML's anchors and merge keys", () => {
+    const file =
+      '---\nbase: &b {x: 1, y: 2}\nown:\n  y: 3\n  <<: *b\nlist: [010, 10, "10"]\nnone:\n'
+    expect(read('yaml', file)).toEqual({
+      ...{ 'base/x': '1', 'base/y': '2', 'own/x': '1', 'own/y': '3' },
+      ...{ list: '["010",10,"10"]', none: '' },
+    })
+  })
+
+  test('agrees with dotenv on an ordinary .env file, and keeps a # inside a password', () => {
+    const file = `# note\nexport A=1\n  B = two words  # why\nC='$x \\n'\nD="one\\ntwo"\nE="a\nb" # c\nF=\nG= # none\nH=\`it's\`\n`
+    expect(read('env', file)).toEqual(dotenv.parse(file))
+    expect(read('env', 'P=a#b\nCOLOR=#fff')).toEqual({ P: 'a#b', COLOR: '#fff' })
+  })
+
+  test.each([
+    ['yaml', 'a: é€\nb: |-\n  x\n  y\n'],
+    ['json', '{"a": "é€",\n"b": "x\\ny"}\n'],
+    ['env', 'a=é€\nb="x\ny"\n'],
+    ['properties', 'a=é€\nb=x\\n\\\n  y\n'],
+  ] as const)('takes %s in every encoding and line ending', (format, file) => {
+    for (const ending of ['\n', '\r\n', '\r']) {
+      for (const mark of ['', '\ufeff']) {
+        const saved = mark + file.replaceAll('\n', ending)
+        const utf16 = (): Buffer => Buffer.from(saved, 'utf16le')
+        for (const bytes of [Buffer.from(saved), utf16(), utf16().swap16()]) {
+          expect(read(format, bytes)).toEqual({ a: 'é€', b: 'x\ny' })
+        }
+      }
+    }
+  })
+
+  test('takes Latin-1 only in a .properties file', () => {
+    expect(read('properties', Buffer.from('a=caf\xe9 \x80', 'latin1'))).toEqual({ a: 'café €' })
+    expect(() => read('env', Buffer.from('a=1\nb=\xe9', 'latin1'))).toThrow(
+      'line 2: this is not UTF-8',
+    )
+  })
+
+  const laughs = Array.from({ length: 30 }, (_, i) => `l${i + 1}: &l${i + 1} [*l${i}, *l${i}]`)
+
+  test.each([
+    ['yaml', 'a: 1\nb: 2\na: 3', 'line 3: the key "a" is already on line 1'],
+    ['yaml', 'a:\n  b: 1\na/b: 2', 'line 3: the key "a/b" is already on line 2'],
+    ['yaml', 'a: 1\n b: 2', /^line 2: /],
+    ['yaml', 'a: 1\n---\nb: 2', 'line 3: the file must have one document'],
+    ['yaml', 'a: 1\nb: !vault x', 'line 2: the tag !vault is unknown'],
+    ['yaml', 'a: {{ name }}', 'line 1: a name must be text'],
+    ['yaml', 'a=1', 'line 1: the top level must be a map'],
+    ['yaml', 'a: &a {b: *a}', 'the limit is 64 levels'],
+    ['yaml', `l0: &l0 ${'x'.repeat(100_000)}\n${laughs.join('\n')}`, 'the limit is 64 MiB'],
+    ['yaml', 'a: 1\n\0\0', 'line 2: this is not text'],
+    ['json', '{"a": 1,\n"a": 2}', 'line 2: the key "a" is already on line 1'],
+    ['json', '{"a": 1,\n"b": {"c": 2', 'line 2: invalid JSON: close brace expected'],
+    ['json', '{"a": "\\ud800"}', 'line 1: an escape names half of a character'],
+    ['json', '['.repeat(100_000), 'line 1: the limit is 64 levels'],
+    [
+      'json',
+      '[\n{"key": "/port", "value": 80}]',
+      'line 2: each item of a list of keys needs a string "value"',
+    ],
+    ['env', 'A=1\nB\n', 'line 2: expected NAME=value'],
+    ['env', 'A=1\nB="x\nC=2', 'line 2: the quote is not closed'],
+    ['env', 'A="x\ny"z', 'line 2: text follows the quotes'],
+    ['env', 'A=1\n\nexport A=2', 'line 3: the key "A" is already on line 1'],
+    ['properties', 'a=1\na:2', 'line 2: the key "a" is already on line 1'],
+    ['properties', '# C:\\users\nb=C:\\\\users\na=C:\\users', 'line 3: \\u needs four hex digits'],
+  ] as const)('names the fault in a %s file (%#)', (format, file, message) => {
+    expect(() => read(format, file)).toThrow(message)
+  })
+
+  test('chooses the format by the name', () => {
+    const names = ['a.YML', 'a.json', '.env', 'dir/.env.local', 'prod.env', 'a.properties', 'a.txt']
+    expect(names.map(formatOfName)).toEqual([
+      'yaml',
+      'json',
+      'env',
+      'env',
+      'env',
+      'properties',
+      undefined,
+    ])
+  })
+})
+
+describe("another tool's dump", () => {
+  const placed = (dump: object, folder: string, source?: string): object => {
+    const keys = readKeys(Buffer.from(JSON.stringify(dump)), 'json')
+    const { entries } = placeKeys(
+      keys,
+      fromText(folder),
+      source === undefined ? source : fromText(source),
+    )
+    return { ...textsOf(entries), ...(keys.leased.length > 0 && { leased: keys.leased }) }
+  }
+  const consul = [
+    { key: 'apps/shop/', flags: 0, value: '' },
+    { key: 'apps/shop/port', flags: 0, value: btoa('80') },
+    { key: 'apps/mail/port', flags: 0, value: btoa('25') },
+  ]
+
+  test("decodes Consul's values, and takes its names with or without a slash", () => {
+    expect(placed(consul, '/apps/')).toEqual({ '/apps/shop/port': '80', '/apps/mail/port': '25' })
+    expect(placed(consul, '/config/', 'apps/shop/')).toEqual({ '/config/port': '80' })
+  })
+
+  test('refuses a key outside the folder', () => {
+    expect(() => placed(consul, '/apps/shop/')).toThrow('"apps/mail/port" is outside the folder')
+  })
+
+  test("leaves out the locks in the console's old export", () => {
+    const lock = '/a/lock/694d81417acd4756'
+    const old = [
+      { key: '/a/\\x41', base64: btoa('x') },
+      { key: lock, value: '' },
+      { key: '/a/17', value: 'é' },
+    ]
+    expect(placed(old, '/a/')).toEqual({ '/a/A': 'x', '/a/17': 'é', leased: [lock] })
+  })
+
+  test('refuses a page of a longer response', () => {
+    const page = { header: { cluster_id: 1, revision: 2 }, kvs: [], more: true }
+    expect(() => placed(page, '')).toThrow('only some of the keys')
+  })
+})
+
+test.each([
+  ['/db/password', true],
+  ['/app/STRIPE_API_KEY', true],
+  ['/app/clientSecret', true],
+  ['/app/db.pass', true],
+  ['/secrets/mail', true],
+  ['/app/token-ttl', false],
+  ['/app/tokenizer', false],
+  ['/app/bypass', false],
+  ['/app/key-prefix', false],
+])('the name %s looks like a secret: %s', (name, isSecret) => {
+  expect(looksSecret(name)).toBe(isSecret)
+})
