@@ -37,6 +37,10 @@ export function isMissingFile(error: unknown): boolean {
   return error instanceof Error && error.name === 'NoSuchKey'
 }
 
+export function isDenied(error: unknown): boolean {
+  return error instanceof Error && ['AccessDenied', 'MethodNotAllowed'].includes(error.name)
+}
+
 /** Whether the server refused only this kind of request, and may well accept others. */
 export function isUnavailable(error: unknown): boolean {
   if (!(error instanceof S3ServiceException)) return false

@@ -17,12 +17,14 @@ import { FreeSpaceCheck } from '../storage/free-space.ts'
 import { UsageError } from '../base/usage-error.ts'
 import type { BackupStore, FileUser, StoredFile } from './backup-store.ts'
 import { connectS3, type S3Connection, type S3Options } from './s3-client.ts'
-import { isMissingFile, isUnavailable, NotS3Error, s3Failure } from './s3-errors.ts'
+import { isDenied, isMissingFile, isUnavailable, NotS3Error, s3Failure } from './s3-errors.ts'
 import { removeAbandonedTemporaryFiles, withTemporaryFile } from './temporary-file.ts'
 
 const LOCATION = /^s3:\/\/([\w.-]+)(?:\/(.*))?$/is
 /** S3 reports only when an upload began, so allow for a very slow one. */
 const ABANDONED_MS = 24 * 3_600_000
+/** A removal that was denied is tried again this often. */
+const DENIAL_MS = 24 * 3_600_000
 /** A download fails after this many responses in a row that break off before their first byte. */
 const FRUITLESS_RESPONSES = 3
 
@@ -35,6 +37,7 @@ export class S3Store implements BackupStore {
   readonly #bucket: string
   /** Empty, or ends in "/". */
   readonly #prefix: string
+  #denied = { names: new Set<string>(), sinceMs: 0 }
 
   static async open(location: string, options: S3Options = {}): Promise<S3Store> {
     return new S3Store(location, await connectS3(options))
@@ -110,13 +113,19 @@ export class S3Store implements BackupStore {
     })
   }
 
+  /** A policy or Object Lock may forbid it. Pruning runs every minute, so a denial is remembered. */
   async remove(name: string): Promise<boolean> {
+    if (Date.now() - this.#denied.sinceMs > DENIAL_MS) {
+      this.#denied = { names: new Set(), sinceMs: Date.now() }
+    }
+    if (this.#denied.names.has(name)) return false
     try {
       await this.#client.send(new DeleteObjectCommand(this.#object(name)))
     } catch (error) {
-      if (!isMissingFile(error)) throw this.#failure('remove', name, error)
+      if (isDenied(error)) this.#denied.names.add(name)
+      else if (!isMissingFile(error)) throw this.#failure('remove', name, error)
     }
-    return true
+    return !this.#denied.names.has(name)
   }
 
   /** Handles one page of unfinished uploads; a later call takes the next. */

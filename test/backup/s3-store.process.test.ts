@@ -260,6 +260,18 @@ describe('an S3 store', () => {
     await expect(store.write('d', TEXT)).rejects.toThrow('the bucket is in another region')
   })
 
+  test('keeps a file whose removal is denied, and does not ask again', async () => {
+    const { requests } = await serve((response, { url = '' }) => {
+      if (url.includes('/free')) return response.writeHead(204).end()
+      return refuse(response, 403, url.includes('/locked') ? 'AccessDenied' : 'ExpiredToken')
+    })
+    const store = await openBackupStore(LOCATION)
+    const results = []
+    for (const name of ['locked', 'free', 'locked']) results.push(await store.remove(name))
+    expect([results, requests.length]).toEqual([[false, true, false], 2])
+    await expect(store.remove('other')).rejects.toThrow('renew AWS_SESSION_TOKEN')
+  })
+
   test('aborts an upload when a part is refused', async () => {
     const { requests } = await serve((response, { method, url = '' }) => {
       if (method === 'POST') return response.end('<Result><UploadId>u1</UploadId></Result>')

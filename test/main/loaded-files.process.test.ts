@@ -43,6 +43,6 @@ test('a get loads only its own files, and a server loads no commands', async () 
   ])
 
   await server.stop()
-  const watched = ['running-server', 'cli', 'aws-sdk']
+  const watched = ['running-server', 'cli', 'aws-sdk', 'jobs', 'backup-jobs', 'backup-start']
   expect(filesOf(server).filter((name) => watched.includes(name))).toEqual(['running-server'])
 })
