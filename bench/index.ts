@@ -17,6 +17,7 @@ import { benchKubernetes, kubernetesTable } from './kubernetes.ts'
 import { benchLease, leaseCases } from './lease.ts'
 import { describeMachine, machineLines } from './machine.ts'
 import { parseOptions, usage } from './options.ts'
+import { benchOwnBackup, ownBackupTable } from './own-backup.ts'
 import type { Options } from './options.ts'
 import { printProfiles } from './profile-summary.ts'
 import { benchList, listTable } from './list.ts'
@@ -78,8 +79,12 @@ const benchmarks: Readonly<
     return { samples, text: backupTable(targets, samples) }
   },
   async continuous(targets, options) {
+    const rounds = options.isShort ? Math.min(options.rounds, 3) : options.rounds
+    const own = await benchOwnBackup(targets[0]!, { ...options, rounds })
+    const text = ownBackupTable(options, own)
+    if (options.isShort) return { samples: own, text }
     const result = await benchContinuous(targets, options)
-    return { samples: [result], text: continuousTable(options, result) }
+    return { samples: [{ ...result, own }], text: `${text}\n\n${continuousTable(options, result)}` }
   },
   async lease(targets, options) {
     const samples = await benchLease(targets, options)

@@ -49,6 +49,7 @@ export interface Options {
   readonly json: string | undefined
   readonly report: boolean
   readonly tls: boolean
+  readonly isShort: boolean
   readonly profileDir: string | undefined
 }
 
@@ -65,6 +66,7 @@ npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fa
   --rounds 3             runs per server, alternating (fail-over: 50 fail-overs each)
   --nodes 1              members of each cluster (put, range, lease, idle; fail-over: 3)
   --tls                  clients use TLS (put, range, txn, lease)
+  --short                (continuous) measure only --backup-to, in three rounds: about a minute
   --seconds 5            length of one measurement (soak: 1500)
   --warm-up 3            unmeasured seconds before it (four times as long for a single client)
   --value-bytes 256      size of a value
@@ -108,6 +110,7 @@ export function parseOptions(args: readonly string[]): Options {
       json: { type: 'string' },
       report: { type: 'boolean', default: false },
       profile: { type: 'string' },
+      short: { type: 'boolean', default: false },
       tls: { type: 'boolean', default: false },
     },
   })
@@ -133,6 +136,7 @@ export function parseOptions(args: readonly string[]): Options {
     json: values.json,
     report: values.report,
     tls: values.tls,
+    isShort: values.short,
     profileDir: values.profile,
   }
 }

@@ -244,7 +244,8 @@ export async function freePort(): Promise<number> {
   }
 }
 
-export function readUsage(pid: number): Usage {
+/** `PID/task/TID` gives the CPU time of one thread. */
+export function readUsage(pid: number | string): Usage {
   const stat = readFileSync(`/proc/${pid}/stat`, 'latin1')
   // The name in parentheses may hold spaces; utime and stime are fields 14 and 15 of the line.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
