@@ -45,7 +45,7 @@ const CHUNKS = [
   { name: 'flags', test: /\/src\/(cli\/commands|config\/help-layout)\.ts$/ },
   {
     name: 'codec',
-    test: /\/src\/(codec\/(etcdserverpb|json-types)|rpc\/status)\.ts$/,
+    test: /\/src\/(codec\/etcdserverpb|rpc\/status)\.ts$/,
   },
   { name: 'client', test: /\/src\/client\/etcd-client\.ts$/ },
   { name: 'cli', test: /\/src\/cli\/(dispatch|actions\/keys)\.ts$/ },

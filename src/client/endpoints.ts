@@ -1,10 +1,5 @@
 /** Calls each server separately, as `quorate status` and `quorate health` do. */
 
-import {
-  ClusterService,
-  decodeMemberListResponse,
-  encodeMemberListRequest,
-} from '../codec/etcdserverpb.ts'
 import { connectionReason, DialError } from './dial.ts'
 import { EtcdClient, type ClientOptions } from './etcd-client.ts'
 
@@ -42,10 +37,10 @@ export async function endpointsOf(
 ): Promise<readonly string[]> {
   if (!isWholeCluster) return options.endpoints
   // A serializable read works without a leader, which is when these commands matter most.
-  const request = encodeMemberListRequest({ linearizable: false })
-  const { path } = ClusterService.memberList
-  const response = await withClient(options, (client) => client.call(path, request))
-  return decodeMemberListResponse(response).members.flatMap(({ clientUrls }) => clientUrls)
+  const { members } = await withClient(options, ({ cluster }) =>
+    cluster.memberList({ linearizable: false }),
+  )
+  return members.flatMap(({ clientUrls }) => clientUrls)
 }
 
 /** Lends `use` a client, and closes it afterwards. */

@@ -2,38 +2,35 @@
 
 import * as pb from '../codec/historypb.ts'
 import { STATUS } from '../rpc/status.ts'
-import { CallError } from './client-call.ts'
+import { hasCode } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'
 import { localTime } from './local-time.ts'
-
-type Client = Pick<EtcdClient, 'call'>
 
 const { FOUND, COMPACTED, AMBIGUOUS, FUTURE } = pb.RevisionAtResponse_Result
 
 /** Returns the revision that was the newest at a time. Throws unless that is certain. */
-export async function revisionAt(client: Client, timeMs: number): Promise<number> {
+export async function revisionAt(client: EtcdClient, timeMs: number): Promise<number> {
   const found = await revisionsAround(client, timeMs)
   if (found.result === FOUND) return found.latestRevision
   throw new Error(problemWith(found, timeMs))
 }
 
 /** Like `revisionAt`, but returns the bounds of an uncertain revision instead of throwing. */
-export async function revisionsAround(
-  client: Client,
+export function revisionsAround(
+  client: EtcdClient,
   timeMs: number,
 ): Promise<pb.RevisionAtResponse> {
-  const request = pb.encodeRevisionAtRequest({ timeMs: Math.floor(timeMs) })
-  return pb.decodeRevisionAtResponse(await call(client, pb.HistoryService.revisionAt, request))
+  const request = { timeMs: Math.floor(timeMs) }
+  return client.service(pb.HistoryService).revisionAt(request).catch(explainAbsence)
 }
 
 /** Yields pages of changes, newest first. `limit` applies to all pages together. */
 export async function* changePages(
-  client: Client,
+  client: EtcdClient,
   query: Omit<pb.ChangesRequestInput, 'beforeRevision' | 'beforeSubRevision'>,
 ): AsyncGenerator<pb.ChangesResponse, void> {
   for (let next: pb.ChangesRequestInput = query; ;) {
-    const request = pb.encodeChangesRequest(next)
-    const page = pb.decodeChangesResponse(await call(client, pb.HistoryService.changes, request))
+    const page = await client.service(pb.HistoryService).changes(next).catch(explainAbsence)
     yield page
     const last = page.changes.at(-1)
     if (!page.more || last === undefined || next.limit === page.changes.length) return
@@ -62,18 +59,10 @@ export function problemWith(found: pb.RevisionAtResponse, timeMs: number): strin
   return `the revisions around ${time} have no recorded time; use ${choice}${later}`
 }
 
-async function call(
-  client: Client,
-  { path }: { readonly path: string },
-  request: Uint8Array,
-): Promise<Uint8Array> {
-  try {
-    return await client.call(path, request)
-  } catch (error) {
-    if (!(error instanceof CallError) || error.code !== STATUS.UNIMPLEMENTED) throw error
-    const message =
-      'this server records no times of changes, because it is etcd or Quorate 0.2.0 or older; ' +
-      'use --rev with get or watch instead'
-    throw new Error(message, { cause: error })
-  }
+function explainAbsence(error: unknown): never {
+  if (!hasCode(error, STATUS.UNIMPLEMENTED)) throw error
+  const message =
+    'this server records no times of changes, because it is etcd or Quorate 0.2.0 or older; ' +
+    'use --rev with get or watch instead'
+  throw new Error(message, { cause: error })
 }

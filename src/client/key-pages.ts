@@ -50,3 +50,37 @@ function nextLimit(kvs: readonly Uint8Array[]): number {
   const fitting = Math.floor((kvs.length * PAGE_BYTES) / Math.max(bytes, 1))
   return Math.max(1, Math.min(fitting, kvs.length * 2, KEYS_MAX))
 }
+
+/** Steps through pages key by key. Call `fill` whenever `key` is undefined. */
+export class PageCursor {
+  readonly #pages: AsyncIterator<readonly KeyValue[]>
+  #page: readonly KeyValue[] = []
+  #at = 0
+  isDone = false
+
+  constructor(pages: KeyPages) {
+    this.#pages = pages[Symbol.asyncIterator]()
+  }
+
+  get key(): Key | undefined {
+    return this.#page[this.#at]?.key
+  }
+
+  async fill(): Promise<void> {
+    while (this.key === undefined && !this.isDone) {
+      const next = await this.#pages.next()
+      this.isDone = next.done === true
+      this.#page = next.done === true ? [] : next.value
+      this.#at = 0
+    }
+  }
+
+  /** Consumes the next record if it has this key. */
+  take(key: Key): KeyValue | undefined {
+    return this.key === key ? this.#page[this.#at++] : undefined
+  }
+
+  async close(): Promise<void> {
+    await this.#pages.return?.()
+  }
+}

@@ -1,12 +1,5 @@
 /** Asks a cluster about its leases, of which a watch carries only the ids. */
 
-import {
-  decodeLeaseLeasesResponse,
-  decodeLeaseTimeToLiveResponse,
-  encodeLeaseLeasesRequest,
-  encodeLeaseTimeToLiveRequest,
-  LeaseService,
-} from '../codec/etcdserverpb.ts'
 import type { EtcdClient } from './etcd-client.ts'
 
 /** The TTL in seconds for a lease that had ended before its TTL could be asked for. */
@@ -16,8 +9,7 @@ const CALLS_AT_ONCE = 32
 
 /** Includes leases without keys. A member that lags may omit new leases and list ended ones. */
 export async function listLeases(client: EtcdClient): Promise<readonly bigint[]> {
-  const response = await client.call(LeaseService.leaseLeases.path, encodeLeaseLeasesRequest({}))
-  return decodeLeaseLeasesResponse(response).leases.map(({ id }) => id)
+  return (await client.lease.leaseLeases({})).leases.map(({ id }) => id)
 }
 
 /**
@@ -32,9 +24,7 @@ export async function grantedTtls(
   const pending = [...ids]
   const ask = async (): Promise<void> => {
     for (let id = pending.pop(); id !== undefined; id = pending.pop()) {
-      const request = encodeLeaseTimeToLiveRequest({ id })
-      const response = await client.call(LeaseService.leaseTimeToLive.path, request)
-      const { grantedTtl } = decodeLeaseTimeToLiveResponse(response)
+      const { grantedTtl } = await client.lease.leaseTimeToLive({ id })
       if (grantedTtl > 0) ttls.set(id, grantedTtl)
     }
   }

@@ -3,15 +3,13 @@
  * times as much. Responses arrive in the order of the requests.
  */
 
-import {
-  decodeLeaseKeepAliveResponse,
-  encodeLeaseKeepAliveRequest,
-  LeaseService,
-  type LeaseKeepAliveResponse,
-} from '../codec/etcdserverpb.ts'
+import type { LeaseKeepAliveRequestInput, LeaseKeepAliveResponse } from '../codec/etcdserverpb.ts'
 import { STATUS } from '../rpc/status.ts'
-import { CallError, type ClientCall } from './client-call.ts'
+import { CallError } from './client-call.ts'
 import type { EtcdClient } from './etcd-client.ts'
+import type { Duplex } from './stubs.ts'
+
+type RenewalCall = Duplex<LeaseKeepAliveRequestInput, LeaseKeepAliveResponse>
 
 interface Renewal {
   readonly resolve: (response: LeaseKeepAliveResponse) => void
@@ -21,7 +19,7 @@ interface Renewal {
 export class LeaseRenewals {
   readonly #client: EtcdClient
   readonly #timeoutMs: number
-  #call: Promise<ClientCall> | undefined
+  #call: Promise<RenewalCall> | undefined
   #pending: Renewal[] = []
 
   /** If a response takes longer than `timeoutMs`, the stream fails and the next uses another member. */
@@ -43,16 +41,16 @@ export class LeaseRenewals {
     try {
       return await new Promise<LeaseKeepAliveResponse>((resolve, reject) => {
         this.#pending.push({ resolve, reject })
-        call.send(encodeLeaseKeepAliveRequest({ id }))
+        call.send({ id })
       })
     } finally {
       clearTimeout(timer)
     }
   }
 
-  async #open(): Promise<ClientCall> {
+  async #open(): Promise<RenewalCall> {
     try {
-      const call = await this.#client.open(LeaseService.leaseKeepAlive.path)
+      const call = await this.#client.lease.leaseKeepAlive()
       void this.#listen(call)
       return call
     } catch (error) {
@@ -61,12 +59,10 @@ export class LeaseRenewals {
     }
   }
 
-  async #listen(call: ClientCall): Promise<void> {
+  async #listen(call: RenewalCall): Promise<void> {
     let reason: unknown = new CallError(STATUS.UNAVAILABLE, 'the server closed the renewal stream')
     try {
-      for await (const answer of call.answers()) {
-        this.#pending.shift()?.resolve(decodeLeaseKeepAliveResponse(answer))
-      }
+      for await (const answer of call.answers()) this.#pending.shift()?.resolve(answer)
     } catch (error) {
       reason = error
     }

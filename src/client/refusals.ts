@@ -18,6 +18,7 @@ export const REFUSAL_TEXTS = {
   'request-too-large': 'etcdserver: request is too large',
   'role-already-exists': 'etcdserver: role name already exists',
   'root-role-not-exist': 'etcdserver: root user does not have root role',
+  'too-many-ops': 'etcdserver: too many operations in txn request',
   'too-many-requests': 'etcdserver: too many requests',
   'user-already-exists': 'etcdserver: user name already exists',
   'user-empty': 'etcdserver: user name is empty',
@@ -25,6 +26,8 @@ export const REFUSAL_TEXTS = {
 
 /** These come from etcd's libraries, or vary between its versions. */
 const REFUSAL_PATTERNS = {
+  /** Tells a server's own error from a failure of the connection or of a proxy. */
+  'from-server': /^etcdserver:/,
   'message-too-large': /larger than max|the request has \d+ bytes/,
   'no-password-user': /no password user/,
 } as const

@@ -117,9 +117,9 @@ export function followRevisions(
   return resuming(client, attempt, { signal, onFailure })
 }
 
-/** Reads the cluster's revision linearizably. */
-export async function currentRevision(client: EtcdClient): Promise<number> {
-  return (await client.kv.range({ key: ZERO_KEY, countOnly: true })).header?.revision ?? 0
+/** Reads the cluster's revision linearizably. The user must be allowed to read `key`. */
+export async function currentRevision(client: EtcdClient, key = ZERO_KEY): Promise<number> {
+  return (await client.kv.range({ key, countOnly: true })).header?.revision ?? 0
 }
 
 /** Turns watch responses into batches, and checks that they continue one history. */

@@ -29,8 +29,7 @@ export class WaitQueue {
   /** Joins the queue and waits to own it. Returns the response to a read of the owner's key. */
   async acquire(lease: bigint, value?: Uint8Array): Promise<pb.RangeResponse> {
     const key = (this.#range.key + lease.toString(16)) as Key
-    const put = pb.encodePutRequest({ key, value, lease })
-    const { header } = pb.decodePutResponse(await this.#client.call(pb.KVService.put.path, put))
+    const { header } = await this.#client.kv.put({ key, value, lease })
     const maxCreateRevision = (header?.revision ?? 0) - 1
     for (;;) {
       const ahead = await this.#first({ sortOrder: DESCEND, maxCreateRevision })

@@ -2,13 +2,12 @@
 
 import { withClient, withEndpoint } from '../../client/endpoints.ts'
 import { readPage } from '../../client/page.ts'
-import * as pb from '../../codec/etcdserverpb.ts'
 import type { Invocation } from '../command-spec.ts'
 import { quote } from '../formats/go-text.ts'
 import { print, warn } from '../output.ts'
 import { keyOfText } from '../raw-text.ts'
 import { withInterruption } from './interruption.ts'
-import { EMPTY_REQUEST, rangeOf } from './request.ts'
+import { rangeOf } from './request.ts'
 import { runLoad, type Load, type LoadResult } from './write-load.ts'
 
 type CheckInvocation = Invocation<
@@ -84,8 +83,7 @@ function sizeOf({ flags }: CheckInvocation): (typeof SIZES)['s'] {
 
 /** The check deletes everything under its prefix afterwards. */
 async function requireEmptyPrefix({ client, flags: { prefix } }: CheckInvocation): Promise<void> {
-  const request = pb.encodeRangeRequest({ ...rangeOf([prefix], { prefix: true }), limit: 1 })
-  const { kvs } = pb.decodeRangeResponse(await client.call(pb.KVService.range.path, request))
+  const { kvs } = await client.kv.range({ ...rangeOf([prefix], { prefix: true }), limit: 1 })
   if (kvs.length === 0) return
   throw new Error(`there are keys under ${quote(prefix)}; delete them, or choose another --prefix`)
 }
@@ -109,21 +107,16 @@ function measure<Result>(
 async function cleanUp({ options: given, flags }: CheckInvocation): Promise<void> {
   const options = { ...given, callTimeoutMs: Math.max(given.callTimeoutMs, MIN_CLEANUP_TIMEOUT_MS) }
   await withClient(options, async (client) => {
-    const request = pb.encodeDeleteRangeRequest(rangeOf([flags.prefix], { prefix: true }))
-    const deleted = await client.call(pb.KVService.deleteRange.path, request)
+    const { header } = await client.kv.deleteRange(rangeOf([flags.prefix], { prefix: true }))
     if (!flags.autoCompact) return
-    const revision = pb.decodeDeleteRangeResponse(deleted).header?.revision
+    const revision = header?.revision
     print([`Compacting with revision ${revision}`])
-    await client.call(
-      pb.KVService.compact.path,
-      pb.encodeCompactionRequest({ revision, physical: true }),
-    )
+    await client.kv.compact({ revision, physical: true })
     print([`Compacted with revision ${revision}`])
   })
   for (const endpoint of flags.autoDefrag ? options.endpoints : []) {
     print([`Defragmenting ${quote(endpoint)}`])
-    const { path } = pb.MaintenanceService.defragment
-    await withEndpoint(options, endpoint, (client) => client.call(path, EMPTY_REQUEST))
+    await withEndpoint(options, endpoint, (client) => client.maintenance.defragment({}))
     print([`Defragmented ${quote(endpoint)}`])
   }
 }

@@ -1,10 +1,12 @@
 /** The commands that call each server separately: `endpoint …`, `status` and `defrag`. */
 
-import { reasonOf } from '../../base/reason.ts'
 import { keyFromText } from '../../base/key.ts'
+import { hasCode } from '../../client/client-call.ts'
 import { askEach, askOne, endpointsOf, withEndpoint } from '../../client/endpoints.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
+import type { ClientMethod } from '../../client/stubs.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
+import { STATUS } from '../../rpc/status.ts'
 import { errorText } from '../../server/errors.ts'
 import { shortId } from '../../server/short-id.ts'
 import { withHint } from '../client-command.ts'
@@ -13,26 +15,24 @@ import { fieldLines } from '../formats/fields.ts'
 import { durationText } from '../formats/go-text.ts'
 import { withoutZeros } from '../formats/json.ts'
 import { decodeMessage } from '../formats/message.ts'
-import { printReport, type Method } from '../formats/report.ts'
+import { printReport } from '../formats/report.ts'
 import { print, sizeText, warn } from '../output.ts'
 import { activeAlarms, alarmName } from './maintenance.ts'
-import { EMPTY_REQUEST } from './request.ts'
+import { receive } from './request.ts'
 
 type EndpointInvocation<Flags = object> = Invocation<[], Flags & { readonly cluster?: boolean }>
 
 /** A call that yields one row for each endpoint. */
-interface Survey<Response> {
+interface Survey<Request, Response> {
   /** The key of each response in JSON; with "Response", its message type. */
   readonly name: 'Status' | 'HashKV'
-  readonly method: Method
-  readonly decode: (bytes: Uint8Array) => Response
+  readonly method: ClientMethod<Request, Response>
   readonly columns: Readonly<Record<string, (response: Response) => string | number | boolean>>
 }
 
-const STATUS: Survey<pb.StatusResponse> = {
+const STATUS_SURVEY: Survey<pb.StatusRequestInput, pb.StatusResponse> = {
   name: 'Status',
   method: pb.MaintenanceService.status,
-  decode: pb.decodeStatusResponse,
   columns: {
     ID: ({ header }) => shortId(header?.memberId ?? ''),
     VERSION: ({ version }) => version,
@@ -53,40 +53,34 @@ const STATUS: Survey<pb.StatusResponse> = {
   },
 }
 
-const HASH: Survey<pb.HashKVResponse> = {
+const HASH_SURVEY: Survey<pb.HashKVRequestInput, pb.HashKVResponse> = {
   name: 'HashKV',
   method: pb.MaintenanceService.hashKV,
-  decode: pb.decodeHashKVResponse,
   columns: { HASH: ({ hash }) => hash, 'HASH REVISION': ({ hashRevision }) => hashRevision },
 }
 
 export function status(invocation: EndpointInvocation): Promise<number> {
-  return survey(invocation, STATUS, EMPTY_REQUEST, 'status')
+  return survey(invocation, STATUS_SURVEY, {}, 'status')
 }
 
 export function hashKv(invocation: EndpointInvocation<{ rev?: number }>): Promise<number> {
-  const request = pb.encodeHashKVRequest({ revision: invocation.flags.rev })
-  return survey(invocation, HASH, request, 'hash')
+  return survey(invocation, HASH_SURVEY, { revision: invocation.flags.rev }, 'hash')
 }
 
-async function survey<Response>(
+async function survey<Request, Response>(
   { options, flags, command }: EndpointInvocation,
-  { name, method, decode, columns }: Survey<Response>,
-  request: Uint8Array,
+  { name, method, columns }: Survey<Request, Response>,
+  request: Request,
   noun: string,
 ): Promise<number> {
   const { cluster = false, hex = false } = flags
   const results = await askEach(options, cluster, (endpoint) =>
-    withEndpoint(options, endpoint, (client) => client.call(method.path, request)),
+    withEndpoint(options, endpoint, (client) => receive(client, method, request)),
   )
   const found = results
     .filter((one) => one.ok)
-    .map(({ endpoint, answer }) => {
-      return {
-        endpoint,
-        response: decode(answer),
-        message: decodeMessage(`etcdserverpb.${name}Response`, answer),
-      }
+    .map(({ endpoint, answer: { response, bytes } }) => {
+      return { endpoint, response, message: decodeMessage(`etcdserverpb.${name}Response`, bytes) }
     })
   const rows = found.map(({ endpoint, response }) => [
     endpoint,
@@ -141,25 +135,23 @@ export async function health({ options, flags }: EndpointInvocation): Promise<nu
 
 /** Throws unless the server answers a linearizable read and the cluster has no alarm. */
 async function checkHealth(client: EtcdClient): Promise<'standby' | undefined> {
-  const request = pb.encodeRangeRequest({ key: keyFromText('health') })
-  await client.call(pb.KVService.range.path, request).catch((error: unknown) => {
+  await client.kv.range({ key: keyFromText('health') }).catch((error: unknown) => {
     // A refusal comes from a working server too.
-    if (reasonOf(error) !== 'etcdserver: permission denied') throw error
+    if (!hasCode(error, STATUS.PERMISSION_DENIED)) throw error
   })
   const names = (await activeAlarms(client)).map((one) => `${alarmName(one)} `)
   if (names.length > 0) throw new Error(`Active Alarm(s): ${names.join('')}`)
-  const response = await client.call(STATUS.method.path, EMPTY_REQUEST).catch(() => EMPTY_REQUEST)
-  return STATUS.decode(response).errors.includes(errorText('standby')) ? 'standby' : undefined
+  const response = await client.maintenance.status({}).catch(() => undefined)
+  return response?.errors.includes(errorText('standby')) ? 'standby' : undefined
 }
 
 /** Defragments one server at a time, because etcd serves nothing in the meantime. */
 export async function defrag({ options, flags, command }: EndpointInvocation): Promise<number> {
-  const { path } = pb.MaintenanceService.defragment
   let exitCode = 0
   for (const endpoint of await endpointsOf(options, flags.cluster === true)) {
     const startMs = performance.now()
     const result = await askOne(endpoint, () =>
-      withEndpoint(options, endpoint, (client) => client.call(path, EMPTY_REQUEST)),
+      withEndpoint(options, endpoint, (client) => client.maintenance.defragment({})),
     )
     const took = durationText(performance.now() - startMs)
     if (result.ok) print([`Finished defragmenting etcd member[${endpoint}]. took ${took}`])

@@ -4,12 +4,11 @@ import { keyToBytes } from '../../base/key.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
 import type { Invocation, OutputFlags } from '../command-spec.ts'
-import { printResponse } from '../formats/report.ts'
 import { print, type Line } from '../output.ts'
 import { bytesOfText, keyOfText } from '../raw-text.ts'
 import { showTime, warnIfBeforeFirstWrite } from '../time-argument.ts'
 import { UsageError } from '../usage-error.ts'
-import { callAndPrint, rangeOf, type RangeArgs, type RangeFlags } from './request.ts'
+import { callAndPrint, printLazily, type RangeArgs, type RangeFlags, rangeOf } from './request.ts'
 
 export type PutArgs = readonly [key: string, value?: string | undefined]
 export type PutFlags = Pick<pb.PutRequestInput, 'lease' | 'prevKv' | 'ignoreValue' | 'ignoreLease'>
@@ -39,10 +38,8 @@ export interface DelFlags extends RangeFlags {
 export async function put(invocation: Invocation<PutArgs, PutFlags>): Promise<void> {
   const { args, flags, input } = invocation
   const piped = args[1] === undefined && !flags.ignoreValue ? await input.rest() : undefined
-  const request = pb.encodePutRequest(putRequest(args, flags, piped))
-  await callAndPrint(invocation, pb.KVService.put, request, (response) =>
-    putLines(pb.decodePutResponse(response), flags),
-  )
+  const request = putRequest(args, flags, piped)
+  await callAndPrint(invocation, pb.KVService.put, request, (response) => putLines(response, flags))
 }
 
 export function putRequest(
@@ -79,27 +76,23 @@ export async function get(invocation: Invocation<RangeArgs, GetFlags>): Promise<
       ? range.revision
       : await (await import('../../client/history.ts')).revisionAt(client, at)
   if (at !== undefined) warnIfBeforeFirstWrite(revision ?? 0)
-  const request = pb.encodeRangeRequest({ ...range, revision })
-  const response = flags.stream
-    ? await readStream(invocation, request)
-    : await client.call(pb.KVService.range.path, request)
-  const simple = (): Line[] => {
-    const { kvs, count } = pb.decodeRangeResponse(response)
+  const request = { ...range, revision }
+  const simple = ({ kvs, count }: pb.RangeResponse): Line[] => {
     if (flags.countOnly) return [String(count)]
     return pairLines(kvs, flags).filter((_, index) => !flags.printValueOnly || index % 2 === 1)
   }
-  printResponse(flags, pb.KVService.range, response, { simple })
+  if (!flags.stream) return callAndPrint(invocation, pb.KVService.range, request, simple)
+  const bytes = await readStream(invocation, request)
+  await printLazily(flags, pb.KVService.range, bytes, () => simple(pb.decodeRangeResponse(bytes)))
 }
 
 /** Joins the pieces of a RangeStream call into one encoded RangeResponse. */
 async function readStream(
-  { client, options }: Invocation<unknown>,
-  request: Uint8Array,
+  { client, options: { callTimeoutMs: timeoutMs } }: Invocation<unknown>,
+  request: pb.RangeRequestInput,
 ): Promise<Uint8Array> {
   const pieces: pb.RangeResponse[] = []
-  const { path } = pb.KVService.rangeStream
-  for await (const message of client.stream(path, request, options.callTimeoutMs)) {
-    const { rangeResponse } = pb.decodeRangeStreamResponse(message)
+  for await (const { rangeResponse } of client.kv.rangeStream(request, { timeoutMs })) {
     if (rangeResponse !== undefined) pieces.push(rangeResponse)
   }
   return pb.encodeRangeResponse({ ...pieces.at(-1), kvs: pieces.flatMap(({ kvs }) => kvs) })
@@ -136,9 +129,8 @@ function bounds(name: string, min = 0, max = 0): [min: number, max: number] {
 
 export async function del(invocation: Invocation<RangeArgs, DelFlags>): Promise<void> {
   const { args, flags } = invocation
-  const request = pb.encodeDeleteRangeRequest(delRequest(args, flags))
-  await callAndPrint(invocation, pb.KVService.deleteRange, request, (response) =>
-    delLines(pb.decodeDeleteRangeResponse(response), flags),
+  await callAndPrint(invocation, pb.KVService.deleteRange, delRequest(args, flags), (response) =>
+    delLines(response, flags),
   )
 }
 
@@ -155,7 +147,7 @@ export async function compaction({
   flags: { physical },
   client,
 }: Invocation<[number], { physical?: boolean }>): Promise<void> {
-  await client.call(pb.KVService.compact.path, pb.encodeCompactionRequest({ revision, physical }))
+  await client.kv.compact({ revision, physical })
   print([`compacted revision ${revision}`])
 }
 

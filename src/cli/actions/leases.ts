@@ -8,31 +8,27 @@ import { leaseText } from '../formats/go-text.ts'
 import { printResponse } from '../formats/report.ts'
 import { print } from '../output.ts'
 import { textOfKey } from '../raw-text.ts'
-import { callAndPrint, EMPTY_REQUEST } from './request.ts'
+import { callAndPrint } from './request.ts'
 
 const { leaseGrant, leaseRevoke, leaseTimeToLive, leaseLeases, leaseKeepAlive } = pb.LeaseService
 
 export function grant(invocation: Invocation<[ttl: number]>): Promise<void> {
-  const request = pb.encodeLeaseGrantRequest({ ttl: invocation.args[0] })
-  return callAndPrint(invocation, leaseGrant, request, (response) => {
-    const { id, ttl } = pb.decodeLeaseGrantResponse(response)
+  return callAndPrint(invocation, leaseGrant, { ttl: invocation.args[0] }, ({ id, ttl }) => {
     return [`lease ${leaseText(id)} granted with TTL(${ttl}s)`]
   })
 }
 
 export function revoke(invocation: Invocation<[id: bigint]>): Promise<void> {
   const [id] = invocation.args
-  const request = pb.encodeLeaseRevokeRequest({ id })
-  return callAndPrint(invocation, leaseRevoke, request, `lease ${leaseText(id)} revoked`)
+  return callAndPrint(invocation, leaseRevoke, { id }, `lease ${leaseText(id)} revoked`)
 }
 
 export function timeToLive(
   invocation: Invocation<[id: bigint], { keys?: boolean }>,
 ): Promise<void> {
   const { args, flags } = invocation
-  const request = pb.encodeLeaseTimeToLiveRequest({ id: args[0], keys: flags.keys })
-  return callAndPrint(invocation, leaseTimeToLive, request, (response) => {
-    const { id, ttl, grantedTtl, keys } = pb.decodeLeaseTimeToLiveResponse(response)
+  const request = { id: args[0], keys: flags.keys }
+  return callAndPrint(invocation, leaseTimeToLive, request, ({ id, ttl, grantedTtl, keys }) => {
     if (grantedTtl === 0 && ttl === -1) return [`lease ${leaseText(id)} already expired`]
     const attached = flags.keys ? `, attached keys([${keys.map(textOfKey).join(' ')}])` : ''
     return [
@@ -42,8 +38,7 @@ export function timeToLive(
 }
 
 export function list(invocation: Invocation): Promise<void> {
-  return callAndPrint(invocation, leaseLeases, EMPTY_REQUEST, (response) => {
-    const { leases } = pb.decodeLeaseLeasesResponse(response)
+  return callAndPrint(invocation, leaseLeases, {}, ({ leases }) => {
     return [`found ${leases.length} leases`, ...leases.map(({ id }) => leaseText(id))]
   })
 }

@@ -56,9 +56,7 @@ export async function elect(
 
 async function hold(invocation: Invocation<unknown>, claim: Claim): Promise<number> {
   const { client, flags, options } = invocation
-  const { leaseGrant, leaseRevoke } = pb.LeaseService
-  const granted = await client.call(leaseGrant.path, pb.encodeLeaseGrantRequest({ ttl: claim.ttl }))
-  const { id, ttl } = pb.decodeLeaseGrantResponse(granted)
+  const { id, ttl } = await client.lease.leaseGrant({ ttl: claim.ttl })
   const renewing = new AbortController()
   const { signal } = renewing
   const lost = keepLeaseAlive(client, id, { timeoutMs: options.callTimeoutMs, ttl, signal }).then(
@@ -82,9 +80,7 @@ async function hold(invocation: Invocation<unknown>, claim: Claim): Promise<numb
     } finally {
       renewing.abort()
       // This deletes the key. If it fails, the key expires with the lease.
-      await client
-        .call(leaseRevoke.path, pb.encodeLeaseRevokeRequest({ id }))
-        .catch(() => undefined)
+      await client.lease.leaseRevoke({ id }).catch(() => undefined)
     }
   })
 }

@@ -4,22 +4,19 @@ import type { EtcdClient } from '../../client/etcd-client.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import type { Action, Invocation } from '../command-spec.ts'
 import { printResponse } from '../formats/report.ts'
-import { callAndPrint, EMPTY_REQUEST } from './request.ts'
+import { callAndPrint } from './request.ts'
 
 const { alarm } = pb.MaintenanceService
 
 export function listAlarms(invocation: Invocation): Promise<void> {
-  return callAndPrint(invocation, alarm, EMPTY_REQUEST, (response) =>
-    pb.decodeAlarmResponse(response).alarms.map(alarmText),
-  )
+  return callAndPrint(invocation, alarm, {}, ({ alarms }) => alarms.map(alarmText))
 }
 
 export async function disarmAlarms({ client, flags }: Invocation): Promise<void> {
   const action = pb.AlarmRequest_AlarmAction.DEACTIVATE
   const alarms: pb.AlarmMember[] = []
   for (const active of await activeAlarms(client)) {
-    const response = await client.call(alarm.path, pb.encodeAlarmRequest({ ...active, action }))
-    alarms.push(...pb.decodeAlarmResponse(response).alarms)
+    alarms.push(...(await client.maintenance.alarm({ ...active, action })).alarms)
   }
   printResponse(flags, alarm, pb.encodeAlarmResponse({ alarms }), {
     simple: () => alarms.map(alarmText),
@@ -27,7 +24,7 @@ export async function disarmAlarms({ client, flags }: Invocation): Promise<void>
 }
 
 export async function activeAlarms(client: EtcdClient): Promise<readonly pb.AlarmMember[]> {
-  return pb.decodeAlarmResponse(await client.call(alarm.path, EMPTY_REQUEST)).alarms
+  return (await client.maintenance.alarm({})).alarms
 }
 
 export function alarmName(member: pb.AlarmMember): string {
@@ -44,9 +41,9 @@ export function downgrade(step: 'validate' | 'enable' | 'cancel'): Action {
   const { VALIDATE, ENABLE, CANCEL } = pb.DowngradeRequest_DowngradeAction
   const action = { validate: VALIDATE, enable: ENABLE, cancel: CANCEL }[step]
   return (invocation: Invocation<[version?: string]>) => {
-    const request = pb.encodeDowngradeRequest({ action, version: invocation.args[0] })
-    return callAndPrint(invocation, pb.MaintenanceService.downgrade, request, (response) => [
-      `Downgrade ${step} success, cluster version ${pb.decodeDowngradeResponse(response).version}`,
+    const request = { action, version: invocation.args[0] }
+    return callAndPrint(invocation, pb.MaintenanceService.downgrade, request, ({ version }) => [
+      `Downgrade ${step} success, cluster version ${version}`,
     ])
   }
 }

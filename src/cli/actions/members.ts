@@ -1,12 +1,13 @@
 /** The `member` commands and `move-leader`. */
 
 import { askEach, withEndpoint } from '../../client/endpoints.ts'
+import type { ClientMethod } from '../../client/stubs.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { shortId } from '../../server/short-id.ts'
 import type { Invocation } from '../command-spec.ts'
 import { quote } from '../formats/go-text.ts'
-import { printResponse, type Method } from '../formats/report.ts'
-import { callAndPrint, EMPTY_REQUEST } from './request.ts'
+import { printResponse } from '../formats/report.ts'
+import { callAndPrint, receive } from './request.ts'
 
 const { memberList, memberAdd, memberRemove, memberUpdate, memberPromote } = pb.ClusterService
 const HEADINGS = ['ID', 'STATUS', 'NAME', 'PEER ADDRS', 'CLIENT ADDRS', 'IS LEARNER']
@@ -15,14 +16,14 @@ export async function list({
   client,
   flags,
 }: Invocation<[], { consistency: string }>): Promise<void> {
-  const request = pb.encodeMemberListRequest({ linearizable: flags.consistency === 'l' })
-  const response = await client.call(memberList.path, request)
-  const rows = pb.decodeMemberListResponse(response).members.map((member) => {
+  const linearizable = flags.consistency === 'l'
+  const { response, bytes } = await receive(client, memberList, { linearizable })
+  const rows = response.members.map((member) => {
     const { id, name, peerUrls, clientUrls, isLearner } = member
     const status = name === '' ? 'unstarted' : 'started'
     return [shortId(id), status, name, peerUrls.join(), clientUrls.join(), String(isLearner)]
   })
-  printResponse(flags, memberList, response, { table: { headings: HEADINGS, rows } })
+  printResponse(flags, memberList, bytes, { table: { headings: HEADINGS, rows } })
 }
 
 export function add(
@@ -30,9 +31,8 @@ export function add(
 ): Promise<void> {
   const [name] = invocation.args
   const { peerUrls, learner } = invocation.flags
-  const request = pb.encodeMemberAddRequest({ peerUrls: peerUrls.split(','), isLearner: learner })
-  return callAndPrint(invocation, memberAdd, request, (response) => {
-    const { header, member, members } = pb.decodeMemberAddResponse(response)
+  const request = { peerUrls: peerUrls.split(','), isLearner: learner }
+  return callAndPrint(invocation, memberAdd, request, ({ header, member, members }) => {
     const cluster = members.flatMap((one) =>
       one.peerUrls.map((url) => `${one.id === member?.id ? name : one.name}=${url}`),
     )
@@ -48,30 +48,27 @@ export function add(
 }
 
 export function remove(invocation: Invocation<[id: string]>): Promise<void> {
-  const request = pb.encodeMemberRemoveRequest({ id: invocation.args[0] })
-  return change(invocation, memberRemove, request, 'removed from')
+  return change(invocation, memberRemove, { id: invocation.args[0] }, 'removed from')
 }
 
 export function update(invocation: Invocation<[id: string], { peerUrls: string }>): Promise<void> {
   const { args, flags } = invocation
-  const request = pb.encodeMemberUpdateRequest({ id: args[0], peerUrls: flags.peerUrls.split(',') })
+  const request = { id: args[0], peerUrls: flags.peerUrls.split(',') }
   return change(invocation, memberUpdate, request, 'updated in')
 }
 
 export function promote(invocation: Invocation<[id: string]>): Promise<void> {
-  const request = pb.encodeMemberPromoteRequest({ id: invocation.args[0] })
-  return change(invocation, memberPromote, request, 'promoted in')
+  return change(invocation, memberPromote, { id: invocation.args[0] }, 'promoted in')
 }
 
-/** The responses of all three changes have the fields of a member list. */
-function change(
+function change<Request>(
   invocation: Invocation<[id: string]>,
-  method: Method,
-  request: Uint8Array,
+  method: ClientMethod<Request, { readonly header: pb.ResponseHeader | undefined }>,
+  request: NoInfer<Request>,
   verb: string,
 ): Promise<void> {
-  return callAndPrint(invocation, method, request, (response) => [
-    changeText(invocation.args[0], verb, pb.decodeMemberListResponse(response).header),
+  return callAndPrint(invocation, method, request, ({ header }) => [
+    changeText(invocation.args[0], verb, header),
   ])
 }
 
@@ -85,13 +82,9 @@ export async function moveLeader(invocation: Invocation<[id: string]>): Promise<
     args: [targetId],
     options,
   } = invocation
-  const { status, moveLeader: method } = pb.MaintenanceService
-  const results = await askEach(options, false, async (endpoint) => {
-    const response = await withEndpoint(options, endpoint, (one) =>
-      one.call(status.path, EMPTY_REQUEST),
-    )
-    return pb.decodeStatusResponse(response)
-  })
+  const results = await askEach(options, false, (endpoint) =>
+    withEndpoint(options, endpoint, (client) => client.maintenance.status({})),
+  )
   const found = results.find((one) => one.ok && one.answer.leader === one.answer.header?.memberId)
   if (!found?.ok) {
     const reasons = results.map(
@@ -100,8 +93,8 @@ export async function moveLeader(invocation: Invocation<[id: string]>): Promise<
     throw new Error(`the leader must be among --endpoints (${reasons.join('; ')})`)
   }
   const text = `Leadership transferred from ${shortId(found.answer.leader)} to ${shortId(targetId)}`
-  const request = pb.encodeMoveLeaderRequest({ targetId })
+  const request = { targetId }
   await withEndpoint(options, found.endpoint, (client) =>
-    callAndPrint({ ...invocation, client }, method, request, text),
+    callAndPrint({ ...invocation, client }, pb.MaintenanceService.moveLeader, request, text),
   )
 }

@@ -3,8 +3,10 @@
 import type { Key } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { EtcdClient } from '../../client/etcd-client.ts'
+import { keyPages } from '../../client/key-pages.ts'
+import { currentRevision } from '../../client/revision-feed.ts'
 import { cancelReasonOf, untilAnswered, watchAndResume } from '../../client/watch.ts'
-import * as pb from '../../codec/etcdserverpb.ts'
+import type * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue, Event_EventType, type Event } from '../../codec/mvccpb.ts'
 import { clientOptions, type ClientFlags } from '../client-options.ts'
 import type { Invocation } from '../command-spec.ts'
@@ -12,7 +14,7 @@ import { print, warn } from '../output.ts'
 import { keyOfText } from '../raw-text.ts'
 import { UsageError } from '../usage-error.ts'
 import { reportBreak } from '../watch-break.ts'
-import { rangeOf, type Range } from './request.ts'
+import { rangeOf } from './request.ts'
 
 interface MirrorFlags extends ClientFlags {
   readonly prefix?: string
@@ -28,7 +30,6 @@ interface MirrorFlags extends ClientFlags {
   readonly destPassword?: string
 }
 
-const PAGE_KEYS = 1000
 const REPORT_EVERY_MS = 30_000
 
 export async function makeMirror(
@@ -51,9 +52,16 @@ export async function makeMirror(
       await (copied === 0 ? call() : untilAnswered(destination, call, reportFailedWrite))
       copied += count
     }
-    const copy = (key: Key, value: Uint8Array): Promise<void> =>
-      write(1, () => destination.kv.put({ key: renamed(key), value }))
-    const startRevision = rev > 1 ? rev : (await forEachKey(source, range, copy)) + 1
+    const copyAll = async (): Promise<number> => {
+      const revision = await currentRevision(source, range.key)
+      for await (const page of keyPages(source.kv, range, revision)) {
+        for (const { key, value } of page) {
+          await write(1, () => destination.kv.put({ key: renamed(key), value }))
+        }
+      }
+      return revision
+    }
+    const startRevision = rev > 1 ? rev : (await copyAll()) + 1
     for await (const { response } of watchAndResume(
       source,
       [{ ...range, startRevision }],
@@ -94,25 +102,6 @@ async function destinationOf({
   const { endpoints, tls, user } = await clientOptions(own, input, 'Destination Password: ')
   // The source's token must not reach another cluster.
   return new EtcdClient({ ...options, endpoints, tls, user, token: undefined })
-}
-
-/** Reads all pages at one revision, and returns that revision. */
-async function forEachKey(
-  client: EtcdClient,
-  range: Range,
-  visit: (key: Key, value: Uint8Array) => Promise<void>,
-): Promise<number> {
-  for (let key = range.key, revision = 0; ;) {
-    const request = pb.encodeRangeRequest({ ...range, key, revision, limit: PAGE_KEYS })
-    const page = pb.decodeRangeResponse(await client.call(pb.KVService.range.path, request))
-    revision ||= page.header?.revision ?? 0
-    for (const record of page.kvs) {
-      const pair = decodeKeyValue(record)
-      await visit(pair.key, pair.value)
-      key = `${pair.key}\0` as Key
-    }
-    if (!page.more) return revision
-  }
 }
 
 /** Groups events into one transaction for each revision, split after `maxOps` operations. */

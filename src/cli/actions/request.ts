@@ -1,27 +1,56 @@
 /** Helpers that most actions share: sending one request, and reading a range of keys. */
 
 import { endOfPrefix } from '../../base/key-range.ts'
-import { ZERO_KEY, type Key } from '../../base/key.ts'
-import type { Invocation } from '../command-spec.ts'
-import { printResponse, type Method } from '../formats/report.ts'
-import type { Line } from '../output.ts'
+import { ZERO_KEY } from '../../base/key.ts'
+import type { EtcdClient } from '../../client/etcd-client.ts'
+import type { WireRange } from '../../client/key-pages.ts'
+import type { ClientMethod } from '../../client/stubs.ts'
+import type { Invocation, OutputFlags } from '../command-spec.ts'
+import { type Line, print } from '../output.ts'
 import { keyOfText } from '../raw-text.ts'
 import { UsageError } from '../usage-error.ts'
 
 /** The encoding of any request without fields. */
 export const EMPTY_REQUEST = new Uint8Array(0)
 
+/** A decoded response with its bytes, which keep the 64-bit numbers that the formats print. */
+export interface Received<Response> {
+  readonly response: Response
+  readonly bytes: Uint8Array
+}
+
+export async function receive<Request, Response>(
+  client: EtcdClient,
+  { path, client: codec }: ClientMethod<Request, Response>,
+  request: NoInfer<Request>,
+): Promise<Received<Response>> {
+  const bytes = await client.call(path, codec.encode(request))
+  return { response: codec.decode(bytes), bytes }
+}
+
 /** Calls `method` and prints the response. `simple` gives the lines of the default format. */
-export async function callAndPrint(
+export async function callAndPrint<Request, Response>(
   { client, flags }: Invocation<unknown>,
-  method: Method,
-  request: Uint8Array,
-  simple: string | ((response: Uint8Array) => readonly Line[]),
+  method: ClientMethod<Request, Response>,
+  request: NoInfer<Request>,
+  simple: string | ((response: Response) => readonly Line[]),
 ): Promise<void> {
-  const response = await client.call(method.path, request)
-  printResponse(flags, method, response, {
-    simple: () => (typeof simple === 'string' ? [simple] : simple(response)),
-  })
+  const { response, bytes } = await receive(client, method, request)
+  await printLazily(flags, method, bytes, () =>
+    typeof simple === 'string' ? [simple] : simple(response),
+  )
+}
+
+/** Like `printResponse`, but loads the schema of the messages only for a format that needs it. */
+export async function printLazily(
+  flags: OutputFlags,
+  method: ClientMethod,
+  bytes: Uint8Array,
+  simple: () => readonly Line[],
+): Promise<void> {
+  if (flags.writeOut === 'simple') return print(simple())
+  const { printResponse } = await import('../formats/report.ts')
+  printResponse(flags, method, bytes, { simple })
 }
 
 export type RangeArgs = readonly [key: string, end?: string | undefined]
@@ -31,12 +60,7 @@ export interface RangeFlags {
   readonly fromKey?: boolean
 }
 
-export interface Range {
-  readonly key: Key
-  readonly rangeEnd: Key
-}
-
-export function rangeOf([first, end]: RangeArgs, { prefix, fromKey }: RangeFlags): Range {
+export function rangeOf([first, end]: RangeArgs, { prefix, fromKey }: RangeFlags): WireRange {
   const key = keyOfText(first)
   if (prefix && fromKey) throw new UsageError('--prefix and --from-key cannot be used together')
   if (!prefix && !fromKey) return { key, rangeEnd: keyOfText(end ?? '') }

@@ -2,19 +2,13 @@
 
 import { endOfPrefix } from '../../base/key-range.ts'
 import { EMPTY_KEY, ZERO_KEY } from '../../base/key.ts'
+import type { WireRange } from '../../client/key-pages.ts'
 import { Permission_Type, type Permission } from '../../codec/authpb.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import type { Invocation } from '../command-spec.ts'
 import { textOfKey } from '../raw-text.ts'
 import { UsageError } from '../usage-error.ts'
-import {
-  callAndPrint,
-  EMPTY_REQUEST,
-  rangeOf,
-  type Range,
-  type RangeArgs,
-  type RangeFlags,
-} from './request.ts'
+import { callAndPrint, rangeOf, type RangeArgs, type RangeFlags } from './request.ts'
 
 const auth = pb.AuthService
 const { READ, WRITE, READWRITE } = Permission_Type
@@ -23,41 +17,28 @@ const EVERYTHING: Permission = { permType: READWRITE, key: EMPTY_KEY, rangeEnd: 
 
 export function add(invocation: Invocation<[role: string]>): Promise<void> {
   const [name] = invocation.args
-  const request = pb.encodeAuthRoleAddRequest({ name })
-  return callAndPrint(invocation, auth.roleAdd, request, `Role ${name} created`)
+  return callAndPrint(invocation, auth.roleAdd, { name }, `Role ${name} created`)
 }
 
 export function remove(invocation: Invocation<[role: string]>): Promise<void> {
   const [role] = invocation.args
-  const request = pb.encodeAuthRoleDeleteRequest({ role })
-  return callAndPrint(invocation, auth.roleDelete, request, `Role ${role} deleted`)
+  return callAndPrint(invocation, auth.roleDelete, { role }, `Role ${role} deleted`)
 }
 
 export function list(invocation: Invocation): Promise<void> {
-  return callAndPrint(
-    invocation,
-    auth.roleList,
-    EMPTY_REQUEST,
-    (response) => pb.decodeAuthRoleListResponse(response).roles,
-  )
+  return callAndPrint(invocation, auth.roleList, {}, ({ roles }) => roles)
 }
 
 export function get(invocation: Invocation<[role: string]>): Promise<void> {
   const [role] = invocation.args
-  return callAndPrint(
-    invocation,
-    auth.roleGet,
-    pb.encodeAuthRoleGetRequest({ role }),
-    (response) => {
-      const { perm } = pb.decodeAuthRoleGetResponse(response)
-      const permissions = role === 'root' && perm.length === 0 ? [EVERYTHING] : perm
-      const allowing = (type: Permission_Type): string[] =>
-        permissions
-          .filter(({ permType }) => permType === type || permType === READWRITE)
-          .map(permissionLine)
-      return [`Role ${role}`, 'KV Read:', ...allowing(READ), 'KV Write:', ...allowing(WRITE)]
-    },
-  )
+  return callAndPrint(invocation, auth.roleGet, { role }, ({ perm }) => {
+    const permissions = role === 'root' && perm.length === 0 ? [EVERYTHING] : perm
+    const allowing = (type: Permission_Type): string[] =>
+      permissions
+        .filter(({ permType }) => permType === type || permType === READWRITE)
+        .map(permissionLine)
+    return [`Role ${role}`, 'KV Read:', ...allowing(READ), 'KV Write:', ...allowing(WRITE)]
+  })
 }
 
 function permissionLine({ key, rangeEnd }: Permission): string {
@@ -67,7 +48,7 @@ function permissionLine({ key, rangeEnd }: Permission): string {
   return `\t${rangeText(start, rangeEnd)}${isPrefix ? ` (prefix ${start})` : ''}`
 }
 
-function rangeText(start: string, end: Range['rangeEnd']): string {
+function rangeText(start: string, end: WireRange['rangeEnd']): string {
   return `[${start}, ${end === ZERO_KEY ? '<open ended>' : `${textOfKey(end)})`}`
 }
 
@@ -79,8 +60,7 @@ export function grantPermission(
   if (permType === undefined)
     throw new UsageError('the permission must be read, write or readwrite')
   const perm = { permType, ...permissionRange(range, invocation.flags) }
-  const request = pb.encodeAuthRoleGrantPermissionRequest({ name, perm })
-  return callAndPrint(invocation, auth.roleGrantPermission, request, `Role ${name} updated`)
+  return callAndPrint(invocation, auth.roleGrantPermission, { name, perm }, `Role ${name} updated`)
 }
 
 export function revokePermission(
@@ -88,7 +68,7 @@ export function revokePermission(
 ): Promise<void> {
   const [role, start, end] = invocation.args
   const range = permissionRange([start, end], invocation.flags)
-  const request = pb.encodeAuthRoleRevokePermissionRequest({ role, ...range })
+  const request = { role, ...range }
   const keys = range.rangeEnd === '' ? `key ${start}` : `range ${rangeText(start, range.rangeEnd)}`
   return callAndPrint(
     invocation,
@@ -99,7 +79,7 @@ export function revokePermission(
 }
 
 /** As in etcdctl, an empty key stands for the key 0x00, and a range end after it is ignored. */
-function permissionRange(args: RangeArgs, flags: RangeFlags): Range {
+function permissionRange(args: RangeArgs, flags: RangeFlags): WireRange {
   if (args[0] !== '') return rangeOf(args, flags)
   return { ...rangeOf([''], flags), key: ZERO_KEY }
 }

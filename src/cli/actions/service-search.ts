@@ -13,13 +13,13 @@ import {
 import type { Invocation } from '../command-spec.ts'
 import { print } from '../output.ts'
 import { isOwnDatacenter } from '../../discovery/client/own-datacenter.ts'
-import { readerOf, serviceChanges } from '../../discovery/client/service-changes.ts'
+import { serviceChanges } from '../../discovery/client/service-changes.ts'
 
 type Search = Invocation<[name?: string], { readonly zone: string; readonly dc?: string }>
 
 export async function list(search: Search): Promise<void> {
   const found = await scopesOf(search)
-  const { instances, failing } = await listServices(readerOf(search.client), found)
+  const { instances, failing } = await listServices(search.client.kv.range, found)
   if (search.flags.writeOut === 'json') print([JSON.stringify(instances)])
   else print(instances.map((one) => lineOf(one) + checkText(one)))
   reportLag(found)
@@ -34,7 +34,7 @@ export async function watch(search: Search): Promise<never> {
     else print([`${type === 'added' ? '+' : '-'} ${lineOf(instance)}`])
   }
   const found = await scopesOf(search)
-  const { instances, revision } = await listServices(readerOf(client), found)
+  const { instances, revision } = await listServices(client.kv.range, found)
   reportLag(found)
   for (const instance of instances) show('added', instance)
   for await (const change of serviceChanges(client, found.scopes, revision, reportBreak)) {
@@ -45,7 +45,7 @@ export async function watch(search: Search): Promise<never> {
 
 function scopesOf({ args: [service = ''], flags, options, client }: Search): Promise<FoundScopes> {
   const scope = { service, zone: flags.zone, datacenter: flags.dc }
-  return findScopes(readerOf(client), scope, Date.now(), (name) => isOwnDatacenter(options, name))
+  return findScopes(client.kv.range, scope, Date.now(), (name) => isOwnDatacenter(options, name))
 }
 
 /** Writes to stderr, to keep stdout readable for scripts. */

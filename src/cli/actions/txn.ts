@@ -39,13 +39,12 @@ export async function txn(invocation: Invocation<[], { interactive?: boolean }>)
       items.push(parse(line.trim()))
     }
   }
-  const request = pb.encodeTxnRequest({
+  const request = {
     compare: await readSection('compares:', parseComparison),
     success: await readSection('success requests (get, put, del):', parseRequest),
     failure: await readSection('failure requests (get, put, del):', parseRequest),
-  })
-  await callAndPrint(invocation, pb.KVService.txn, request, (response) => {
-    const { succeeded, responses } = pb.decodeTxnResponse(response)
+  }
+  await callAndPrint(invocation, pb.KVService.txn, request, ({ succeeded, responses }) => {
     const results = responses.flatMap((one) => ['', ...resultLines(one, flags)])
     return [succeeded ? 'SUCCESS' : 'FAILURE', ...results]
   })

@@ -1,13 +1,12 @@
 /** The `auth` and `user` commands. */
 
-import { reasonOf } from '../../base/reason.ts'
+import { isRefusal } from '../../client/refusals.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { splitLogin } from '../client-options.ts'
 import type { Invocation } from '../command-spec.ts'
-import type { Method } from '../formats/report.ts'
 import { print } from '../output.ts'
 import { UsageError } from '../usage-error.ts'
-import { callAndPrint, EMPTY_REQUEST } from './request.ts'
+import { callAndPrint } from './request.ts'
 import { get as getRole } from './roles.ts'
 
 const auth = pb.AuthService
@@ -19,27 +18,25 @@ interface PasswordFlags {
 }
 
 export async function enableAuth({ client }: Invocation): Promise<void> {
-  const enable = (): Promise<unknown> => client.call(auth.authEnable.path, EMPTY_REQUEST)
-  await enable().catch(async (error: unknown) => {
-    if (reasonOf(error) !== 'etcdserver: root user does not have root role') throw error
-    await client.call(auth.roleAdd.path, pb.encodeAuthRoleAddRequest({ name: 'root' }))
-    const grant = pb.encodeAuthUserGrantRoleRequest({ user: 'root', role: 'root' })
-    await client.call(auth.userGrantRole.path, grant)
-    await enable()
+  await client.auth.authEnable({}).catch(async (error: unknown) => {
+    if (!isRefusal(error, 'root-role-not-exist')) throw error
+    await client.auth.roleAdd({ name: 'root' })
+    await client.auth.userGrantRole({ user: 'root', role: 'root' })
+    await client.auth.authEnable({})
   })
   print(['Authentication Enabled'])
 }
 
 export async function disableAuth({ client }: Invocation): Promise<void> {
-  await client.call(auth.authDisable.path, EMPTY_REQUEST)
+  await client.auth.authDisable({})
   print(['Authentication Disabled'])
 }
 
 export function authStatus(invocation: Invocation): Promise<void> {
-  return callAndPrint(invocation, auth.authStatus, EMPTY_REQUEST, (response) => {
-    const { enabled, authRevision } = pb.decodeAuthStatusResponse(response)
-    return [`Authentication Status: ${enabled}`, `AuthRevision: ${authRevision}`]
-  })
+  return callAndPrint(invocation, auth.authStatus, {}, ({ enabled, authRevision }) => [
+    `Authentication Status: ${enabled}`,
+    `AuthRevision: ${authRevision}`,
+  ])
 }
 
 export async function add(invocation: Invocation<[user: string], PasswordFlags>): Promise<void> {
@@ -51,7 +48,7 @@ export async function add(invocation: Invocation<[user: string], PasswordFlags>)
       ? splitLogin(user)
       : [user, newUserPassword]
   const password = given ?? (await readNewPassword(invocation))
-  const request = pb.encodeAuthUserAddRequest({ name, password, options: { noPassword } })
+  const request = { name, password, options: { noPassword } }
   await callAndPrint(invocation, auth.userAdd, request, `User ${name} created`)
 }
 
@@ -59,7 +56,7 @@ export async function changePassword(
   invocation: Invocation<[user: string], PasswordFlags>,
 ): Promise<void> {
   const password = await readNewPassword(invocation)
-  const request = pb.encodeAuthUserChangePasswordRequest({ name: invocation.args[0], password })
+  const request = { name: invocation.args[0], password }
   await callAndPrint(invocation, auth.userChangePassword, request, 'Password updated')
 }
 
@@ -79,8 +76,7 @@ async function readNewPassword({
 
 export function remove(invocation: Invocation<[user: string]>): Promise<void> {
   const [name] = invocation.args
-  const request = pb.encodeAuthUserDeleteRequest({ name })
-  return callAndPrint(invocation, auth.userDelete, request, `User ${name} deleted`)
+  return callAndPrint(invocation, auth.userDelete, { name }, `User ${name} deleted`)
 }
 
 export async function get(
@@ -91,17 +87,14 @@ export async function get(
     flags,
     client,
   } = invocation
-  const request = pb.encodeAuthUserGetRequest({ name })
-  const rolesIn = (response: Uint8Array): readonly string[] =>
-    pb.decodeAuthUserGetResponse(response).roles
   if (!flags.detail) {
     if (flags.writeOut === 'fields') throw new UsageError('--write-out=fields needs --detail')
-    return callAndPrint(invocation, auth.userGet, request, (response) => [
+    return callAndPrint(invocation, auth.userGet, { name }, ({ roles }) => [
       `User: ${name}`,
-      ['Roles:', ...rolesIn(response)].join(' '),
+      ['Roles:', ...roles].join(' '),
     ])
   }
-  const roles = rolesIn(await client.call(auth.userGet.path, request))
+  const { roles } = await client.auth.userGet({ name })
   print([`User: ${name}`])
   for (const role of roles) {
     print([''])
@@ -110,30 +103,17 @@ export async function get(
 }
 
 export function list(invocation: Invocation): Promise<void> {
-  return callAndPrint(
-    invocation,
-    auth.userList,
-    EMPTY_REQUEST,
-    (response) => pb.decodeAuthUserListResponse(response).users,
-  )
+  return callAndPrint(invocation, auth.userList, {}, ({ users }) => users)
 }
 
-export const grantRole = roleChange(auth.userGrantRole, 'granted to', (user, role) =>
-  pb.encodeAuthUserGrantRoleRequest({ user, role }),
-)
+export function grantRole(invocation: Invocation<[user: string, role: string]>): Promise<void> {
+  const [user, role] = invocation.args
+  const text = `Role ${role} is granted to user ${user}`
+  return callAndPrint(invocation, auth.userGrantRole, { user, role }, text)
+}
 
-export const revokeRole = roleChange(auth.userRevokeRole, 'revoked from', (name, role) =>
-  pb.encodeAuthUserRevokeRoleRequest({ name, role }),
-)
-
-function roleChange(
-  method: Method,
-  outcome: string,
-  encode: (user: string, role: string) => Uint8Array,
-): (invocation: Invocation<[user: string, role: string]>) => Promise<void> {
-  return (invocation) => {
-    const [user, role] = invocation.args
-    const text = `Role ${role} is ${outcome} user ${user}`
-    return callAndPrint(invocation, method, encode(user, role), text)
-  }
+export function revokeRole(invocation: Invocation<[user: string, role: string]>): Promise<void> {
+  const [name, role] = invocation.args
+  const text = `Role ${role} is revoked from user ${name}`
+  return callAndPrint(invocation, auth.userRevokeRole, { name, role }, text)
 }

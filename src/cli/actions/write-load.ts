@@ -6,7 +6,6 @@ import type { Key } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { withClient } from '../../client/endpoints.ts'
 import type { ClientOptions, EtcdClient } from '../../client/etcd-client.ts'
-import { encodePutRequest, KVService } from '../../codec/etcdserverpb.ts'
 
 /** The load stops after `seconds` or `count` writes. Without `perSecond` it is not paced. */
 export interface Load {
@@ -48,7 +47,7 @@ export async function runLoad(
       const key = (prefix + randomBytes(8).toString('hex').padEnd(load.keyBytes, '0')) as Key
       const sentMs = performance.now()
       try {
-        await client.call(KVService.put.path, encodePutRequest({ key, value }))
+        await client.kv.put({ key, value })
         latencies.push((performance.now() - sentMs) / 1000)
       } catch (error) {
         errors.set(reasonOf(error), (errors.get(reasonOf(error)) ?? 0) + 1)

@@ -4,10 +4,8 @@ import { endOfPrefix } from '../../base/key-range.ts'
 import { ZERO_KEY, type Key } from '../../base/key.ts'
 import { withClient } from '../../client/endpoints.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
-import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
 import { shortId } from '../../server/short-id.ts'
-import { EMPTY_REQUEST } from '../actions/request.ts'
 import { clientOptions, type ClientFlags } from '../client-options.ts'
 import { addConnectionFlags, clientCommand } from '../command-builder.ts'
 import type { ValueKind } from '../command-spec.ts'
@@ -27,21 +25,13 @@ const FETCHES: Partial<Record<ValueKind, Fetch>> = {
   key: async (client, typed) =>
     (await keysBelow(client, keyOfText(typed))).map((key) => ({ text: textOfKey(key) })),
   member: async (client) => {
-    const response = await client.call(pb.ClusterService.memberList.path, EMPTY_REQUEST)
-    const { members } = pb.decodeMemberListResponse(response)
+    const { members } = await client.cluster.memberList({})
     return members.map(({ id, name }) => ({ text: shortId(id), help: name }))
   },
-  user: async (client) => {
-    const response = await client.call(pb.AuthService.userList.path, EMPTY_REQUEST)
-    return pb.decodeAuthUserListResponse(response).users.map((text) => ({ text }))
-  },
-  role: async (client) => {
-    const response = await client.call(pb.AuthService.roleList.path, EMPTY_REQUEST)
-    return pb.decodeAuthRoleListResponse(response).roles.map((text) => ({ text }))
-  },
+  user: async (client) => (await client.auth.userList({})).users.map((text) => ({ text })),
+  role: async (client) => (await client.auth.roleList({})).roles.map((text) => ({ text })),
   lease: async (client) => {
-    const response = await client.call(pb.LeaseService.leaseLeases.path, EMPTY_REQUEST)
-    const { leases } = pb.decodeLeaseLeasesResponse(response)
+    const { leases } = await client.lease.leaseLeases({})
     return leases.map(({ id }) => ({ text: id.toString(16).padStart(16, '0') }))
   },
 }
@@ -85,8 +75,7 @@ async function keysBelow(client: EtcdClient, prefix: Key): Promise<readonly Key[
   for (let key: Key | undefined = prefix || ZERO_KEY; key?.startsWith(prefix);) {
     const limit = Math.max(MAX_KEYS - found.size, 1)
     const query = { key, rangeEnd, limit, keysOnly: true, serializable: true }
-    const response = await client.call(pb.KVService.range.path, pb.encodeRangeRequest(query))
-    const { kvs, more } = pb.decodeRangeResponse(response)
+    const { kvs, more } = await client.kv.range(query)
     const entries = kvs.map((kv) => entryOf(decodeKeyValue(kv).key, prefix))
     for (const entry of entries) found.add(entry)
     const last = entries.at(-1)

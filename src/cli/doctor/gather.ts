@@ -1,8 +1,7 @@
 /** Gathers the facts about a running cluster. It only reads, and a failure becomes a fact too. */
 
 import { keyFromText } from '../../base/key.ts'
-import { reasonOf } from '../../base/reason.ts'
-import { CallError } from '../../client/client-call.ts'
+import { hasCode } from '../../client/client-call.ts'
 import {
   TIMED_OUT,
   type ClusterFacts,
@@ -14,11 +13,11 @@ import { connectionReason, DialError } from '../../client/dial.ts'
 import { withClient, withEndpoint } from '../../client/endpoints.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
 import { readPage } from '../../client/page.ts'
-import * as pb from '../../codec/etcdserverpb.ts'
+import { isRefusal } from '../../client/refusals.ts'
+import type * as pb from '../../codec/etcdserverpb.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { errorText } from '../../server/errors.ts'
 import { activeAlarms, alarmName } from '../actions/maintenance.ts'
-import { EMPTY_REQUEST } from '../actions/request.ts'
 import { readCertificates, usesTls } from './certificates.ts'
 import { metricFacts } from './metric-facts.ts'
 
@@ -26,7 +25,6 @@ type Status = StatusFacts & { readonly memberId: string; readonly committedIndex
 type Server = ServerFacts & { readonly status: Seen<Status> }
 
 const NO_RESPONSE = { ok: false, reason: 'no response' } as const
-const NEEDS_LOGIN = /user name is empty|permission denied/
 
 export async function gatherFacts(options: ClientOptions): Promise<ClusterFacts> {
   const given = await Promise.all(
@@ -34,9 +32,7 @@ export async function gatherFacts(options: ClientOptions): Promise<ClusterFacts>
   )
   const members = await fromAny(given, options, async (reachable) => {
     // The empty request is serializable, so it needs no leader.
-    const { path } = pb.ClusterService.memberList
-    const response = await withClient(reachable, (client) => client.call(path, EMPTY_REQUEST))
-    return pb.decodeMemberListResponse(response).members
+    return (await withClient(reachable, (client) => client.cluster.memberList({}))).members
   })
   const listed = members.ok ? members.value : []
   const found = await Promise.all(
@@ -106,7 +102,10 @@ async function examine(endpoint: string, options: ClientOptions): Promise<Server
   const asked = readStatus(endpoint, options)
   const [status, isRefused, metrics, admitsAnyone] = await Promise.all([
     seen(asked),
-    asked.then(() => false, isRefusal),
+    asked.then(
+      () => false,
+      (error: unknown) => isRefusal(error, 'from-server'),
+    ),
     seen(readMetrics(endpoint, options), 'no metrics: '),
     seen(readAnonymously(endpoint, options)),
   ])
@@ -115,21 +114,13 @@ async function examine(endpoint: string, options: ClientOptions): Promise<Server
   return { endpoint, memberId, responds: true, status, metrics, admitsAnyone }
 }
 
-/** Tells a server's own error from a failure of the connection. */
-function isRefusal(error: unknown): boolean {
-  return error instanceof CallError && error.message.startsWith('etcdserver:')
-}
-
 async function withNewStatus(server: Server, options: ClientOptions): Promise<Server> {
   if (!server.status.ok) return server
   return { ...server, status: await seen(readStatus(server.endpoint, options)) }
 }
 
 async function readStatus(endpoint: string, options: ClientOptions): Promise<Status> {
-  const { path } = pb.MaintenanceService.status
-  const status = pb.decodeStatusResponse(
-    await withEndpoint(options, endpoint, (client) => client.call(path, EMPTY_REQUEST)),
-  )
+  const status = await withEndpoint(options, endpoint, (client) => client.maintenance.status({}))
   const { clusterId = '', memberId = '', revision = 0 } = status.header ?? {}
   return {
     ...{ clusterId, memberId, revision, version: status.version },
@@ -160,12 +151,10 @@ async function readAnonymously(endpoint: string, options: ClientOptions): Promis
   const anonymous = { ...options, tls, user: undefined, token: undefined }
   const query = { key: keyFromText('health'), countOnly: true, serializable: true }
   try {
-    await withEndpoint(anonymous, endpoint, (client) =>
-      client.call(pb.KVService.range.path, pb.encodeRangeRequest(query)),
-    )
+    await withEndpoint(anonymous, endpoint, (client) => client.kv.range(query))
     return true
   } catch (error) {
-    if (NEEDS_LOGIN.test(reasonOf(error))) return false
+    if (needsLogin(error)) return false
     if (error instanceof DialError && /certificate/.test(error.reason)) return false
     throw error
   }
@@ -202,8 +191,10 @@ async function seen<Value>(reading: Promise<Value>, lead = ''): Promise<Seen<Val
 
 function reasonFor(error: unknown): string {
   if (error instanceof DialError) return error.reason
-  const reason = connectionReason(error)
-  if (NEEDS_LOGIN.test(reason)) return 'permission denied; log in with --user root'
-  const isLate = error instanceof CallError && error.code === STATUS.DEADLINE_EXCEEDED
-  return isLate ? TIMED_OUT : reason
+  if (needsLogin(error)) return 'permission denied; log in with --user root'
+  return hasCode(error, STATUS.DEADLINE_EXCEEDED) ? TIMED_OUT : connectionReason(error)
+}
+
+function needsLogin(error: unknown): boolean {
+  return hasCode(error, STATUS.PERMISSION_DENIED) || isRefusal(error, 'user-empty')
 }

@@ -1,5 +1,6 @@
 /** Prints a command's result in the format that `--write-out` selects. */
 
+import type { ClientMethod } from '../../client/stubs.ts'
 import { methodTypes } from '../../codec/json-types.ts'
 import { decodeLeaseRevokeResponse, encodeResponseHeader } from '../../codec/etcdserverpb.ts'
 import type { OutputFlags } from '../command-spec.ts'
@@ -19,10 +20,6 @@ export interface Report {
   readonly protobuf?: () => Uint8Array
 }
 
-export interface Method {
-  readonly path: string
-}
-
 export function printReport({ writeOut }: OutputFlags, report: Report): void {
   const { table = { headings: [], rows: [] } } = report
   if (writeOut === 'protobuf') process.stdout.write(report.protobuf?.() ?? '')
@@ -35,7 +32,7 @@ export function printReport({ writeOut }: OutputFlags, report: Report): void {
 /** Prints a response of `method`. The schema yields every format but `simple` and `table`. */
 export function printResponse(
   flags: OutputFlags,
-  method: Method,
+  method: ClientMethod,
   response: Uint8Array,
   text: Pick<Report, 'simple' | 'table'>,
 ): void {

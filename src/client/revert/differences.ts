@@ -10,7 +10,7 @@
 
 import type { Key } from '../../base/key.ts'
 import type { KeyValue } from '../../codec/mvccpb.ts'
-import type { KeyPages } from '../key-pages.ts'
+import { type KeyPages, PageCursor } from '../key-pages.ts'
 
 export interface States {
   readonly past: KeyPages
@@ -43,9 +43,9 @@ export function isWritten({ kind }: Difference): boolean {
 
 /** Holds one page of each state at a time. */
 export async function* differencesOf(states: States): AsyncGenerator<readonly Difference[], void> {
-  const past = new Cursor(states.past)
-  const base = new Cursor(states.base)
-  const later = states.now && new Cursor(states.now)
+  const past = new PageCursor(states.past)
+  const base = new PageCursor(states.base)
+  const later = states.now && new PageCursor(states.now)
   const cursors = later === undefined ? [past, base] : [past, base, later]
   try {
     for (;;) {
@@ -89,44 +89,11 @@ function isSame(one: KeyValue | undefined, other: KeyValue | undefined): boolean
 }
 
 /** Returns the smallest key, or undefined at the end and when a cursor needs its next page. */
-function nextKey(cursors: readonly Cursor[]): Key | undefined {
+function nextKey(cursors: readonly PageCursor[]): Key | undefined {
   let smallest: Key | undefined
   for (const { key, isDone } of cursors) {
     if (key === undefined && !isDone) return undefined
     if (key !== undefined && (smallest === undefined || key < smallest)) smallest = key
   }
   return smallest
-}
-
-class Cursor {
-  readonly #pages: AsyncIterator<readonly KeyValue[]>
-  #page: readonly KeyValue[] = []
-  #at = 0
-  isDone = false
-
-  constructor(pages: KeyPages) {
-    this.#pages = pages[Symbol.asyncIterator]()
-  }
-
-  get key(): Key | undefined {
-    return this.#page[this.#at]?.key
-  }
-
-  async fill(): Promise<void> {
-    while (this.key === undefined && !this.isDone) {
-      const next = await this.#pages.next()
-      this.isDone = next.done === true
-      this.#page = next.done === true ? [] : next.value
-      this.#at = 0
-    }
-  }
-
-  /** Consumes the next record if it has this key. */
-  take(key: Key): KeyValue | undefined {
-    return this.key === key ? this.#page[this.#at++] : undefined
-  }
-
-  async close(): Promise<void> {
-    await this.#pages.return?.()
-  }
 }

@@ -12,6 +12,7 @@ import {
 } from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
 import type { RangeReader } from '../key-pages.ts'
+import { isRefusal } from '../refusals.ts'
 
 export interface WritePort extends RangeReader {
   txn(request: TxnRequestInput): Promise<TxnResponse>
@@ -45,9 +46,6 @@ const BATCH_KEYS = 127
 const BATCH_BYTES = 1024 * 1024
 /** The bytes of a change in a request, apart from its value and two copies of its key. */
 const CHANGE_OVERHEAD = 40
-
-const TOO_MANY = /too many operations/
-const TOO_LARGE = /request is too large|larger than max|the request has \d+ bytes/
 
 export class GuardedWriter {
   readonly #port: WritePort
@@ -96,12 +94,11 @@ export class GuardedWriter {
 
   /** Returns false unless the server refused the batch for its size. */
   #lowerLimits(error: unknown, batch: readonly Change[]): boolean {
-    const message = error instanceof Error ? error.message : ''
-    if (batch.length > 1 && TOO_MANY.test(message)) {
+    if (batch.length > 1 && isRefusal(error, 'too-many-ops')) {
       this.#maxKeys = Math.min(this.#maxKeys, batch.length >> 1)
       return true
     }
-    if (!TOO_LARGE.test(message)) return false
+    if (!isRefusal(error, 'request-too-large', 'message-too-large')) return false
     const bytes = batch.reduce((sum, change) => sum + sizeOf(change), 0)
     this.#maxBytes = Math.min(this.#maxBytes, bytes / 2)
     return true

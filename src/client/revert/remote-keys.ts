@@ -2,14 +2,13 @@
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import type { Key } from '../../base/key.ts'
-import * as pb from '../../codec/etcdserverpb.ts'
+import type * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
 import { STATUS } from '../../rpc/status.ts'
-import { CallError } from '../client-call.ts'
-import { DialError } from '../dial.ts'
+import { hasCode } from '../client-call.ts'
 import type { EtcdClient } from '../etcd-client.ts'
 import { keyPages, type KeyPages, type WireRange } from '../key-pages.ts'
-import { isMemberFailure, isStaleLogin, isUnclassified, retryPauseMs } from '../retry-policy.ts'
+import { isTemporary, retryPauseMs } from '../retry-policy.ts'
 import type { WritePort } from './guarded-writer.ts'
 
 /** The pauses between this many attempts add up to about 8 seconds, enough for an election. */
@@ -25,19 +24,17 @@ export class RemoteKeys implements WritePort {
     this.#signal = signal
   }
 
-  async range(request: pb.RangeRequestInput): Promise<pb.RangeResponse> {
-    const { path } = pb.KVService.range
-    return pb.decodeRangeResponse(await this.#client.call(path, pb.encodeRangeRequest(request)))
+  range(request: pb.RangeRequestInput): Promise<pb.RangeResponse> {
+    return this.#client.kv.range(request)
   }
 
   async txn(request: pb.TxnRequestInput): Promise<pb.TxnResponse> {
     this.#signal?.throwIfAborted()
-    const { path } = pb.KVService.txn
-    return pb.decodeTxnResponse(await this.#client.call(path, pb.encodeTxnRequest(request)))
+    return this.#client.kv.txn(request)
   }
 
   async shouldRetry(error: unknown, failures: number): Promise<boolean> {
-    if (failures >= ATTEMPTS || this.#signal?.aborted || !isTransient(error)) return false
+    if (failures >= ATTEMPTS || this.#signal?.aborted || !isTemporary(error)) return false
     await elapse(retryPauseMs(failures, 1))
     return true
   }
@@ -68,20 +65,8 @@ export class RemoteKeys implements WritePort {
 
   /** Beats paging, because etcd counts all the remaining keys for every page. */
   async *#stream(range: WireRange, revision: number): KeyPages {
-    const request = pb.encodeRangeRequest({ ...range, revision })
-    for await (const message of this.#client.stream(pb.KVService.rangeStream.path, request)) {
-      yield pb.decodeRangeStreamResponse(message).rangeResponse?.kvs.map(decodeKeyValue) ?? []
+    for await (const { rangeResponse } of this.#client.kv.rangeStream({ ...range, revision })) {
+      yield rangeResponse?.kvs.map(decodeKeyValue) ?? []
     }
   }
-}
-
-/** The request may succeed later. A write that failed this way may have taken effect. */
-export function isTransient(error: unknown): boolean {
-  const isBusy = error instanceof CallError && error.message === 'etcdserver: too many requests'
-  const isOutage = error instanceof DialError || isMemberFailure(error)
-  return isBusy || isOutage || isUnclassified(error) || isStaleLogin(error)
-}
-
-function hasCode(error: unknown, code: number): boolean {
-  return error instanceof CallError && error.code === code
 }

@@ -5,8 +5,6 @@ import { request as httpRequest } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { connect } from 'node:net'
 import {
-  decodeHealthCheckResponse,
-  encodeHealthCheckRequest,
   HealthCheckResponse_ServingStatus as ServingStatus,
   HealthService,
 } from '../../codec/health.ts'
@@ -122,10 +120,7 @@ async function checkGrpc(endpoint: string, service: string, timeoutMs: number): 
   const options = { endpoints: [endpoint], tls: undefined, user: undefined }
   const client = new EtcdClient({ ...options, dialTimeoutMs: timeoutMs, callTimeoutMs: timeoutMs })
   try {
-    const request = encodeHealthCheckRequest({ service })
-    const { status } = decodeHealthCheckResponse(
-      await client.call(HealthService.check.path, request),
-    )
+    const { status } = await client.service(HealthService).check({ service })
     if (status !== ServingStatus.SERVING) throw new Error('not serving')
     return 'serving'
   } finally {

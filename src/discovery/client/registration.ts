@@ -9,16 +9,8 @@
 import { setTimeout as elapse } from 'node:timers/promises'
 import { keyFromText } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
-import {
-  decodeLeaseGrantResponse,
-  encodeLeaseGrantRequest,
-  encodeLeaseRevokeRequest,
-  encodeTxnRequest,
-  KVService,
-  LeaseService,
-  type RequestOpInput,
-} from '../../codec/etcdserverpb.ts'
-import { CallError } from '../../client/client-call.ts'
+import type { RequestOpInput } from '../../codec/etcdserverpb.ts'
+import { hasCode } from '../../client/client-call.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { LeaseRenewals } from '../../client/lease-renewals.ts'
 import { STATUS } from '../../rpc/status.ts'
@@ -116,9 +108,8 @@ export class Registration {
     const id = this.#lease
     if (id === undefined) return
     this.#lease = undefined
-    const request = encodeLeaseRevokeRequest({ id })
     try {
-      await this.#client.call(LeaseService.leaseRevoke.path, request)
+      await this.#client.lease.leaseRevoke({ id })
       this.#setListed(false)
     } catch (error) {
       this.#report(`it will be removed when its lease expires: ${reasonOf(error)}`)
@@ -172,10 +163,9 @@ export class Registration {
     }
     if (hasResult) success.push(this.#put(checkKeyOf(key), valueOfCheck(fields, check)))
     try {
-      await this.#client.call(KVService.txn.path, encodeTxnRequest({ success }))
+      await this.#client.kv.txn({ success })
     } catch (error) {
-      const isDenied = error instanceof CallError && error.code === STATUS.PERMISSION_DENIED
-      if (!isDenied || !hasResult) throw error
+      if (!hasCode(error, STATUS.PERMISSION_DENIED) || !hasResult) throw error
       // A user who may write services but not checks can still list the instance.
       this.#mayWriteChecks = false
       await this.#write()
@@ -191,9 +181,7 @@ export class Registration {
   }
 
   async #grant(): Promise<bigint> {
-    const request = encodeLeaseGrantRequest({ ttl: this.#ttl })
-    const answer = await this.#client.call(LeaseService.leaseGrant.path, request)
-    return decodeLeaseGrantResponse(answer).id
+    return (await this.#client.lease.leaseGrant({ ttl: this.#ttl })).id
   }
 
   #report(problem: string): void {

@@ -1,6 +1,5 @@
 /** Streams additions and removals of service instances. */
 
-import { decodeRangeResponse, encodeRangeRequest, KVService } from '../../codec/etcdserverpb.ts'
 import { Event_EventType, type Event } from '../../codec/mvccpb.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { watchAndResume, watchOnce } from '../../client/watch.ts'
@@ -10,17 +9,10 @@ import {
   type ServiceInstance,
   type ServiceScope,
 } from '../service-instance.ts'
-import type { ReadRange } from '../service-listing.ts'
 
 export interface ServiceChange {
   readonly type: 'added' | 'removed'
   readonly instance: ServiceInstance
-}
-
-/** Reads with the permissions of the client's user. */
-export function readerOf(client: EtcdClient): ReadRange {
-  return async (request) =>
-    decodeRangeResponse(await client.call(KVService.range.path, encodeRangeRequest(request)))
 }
 
 /**

@@ -15,7 +15,7 @@ import { DEFAULT_ZONE } from '../../config/default-zone.ts'
 import { keyOfInstance, type ServiceInstance } from '../service-instance.ts'
 import { isHost, joinNames } from '../dns-name.ts'
 import { findScopes, listServices, UnknownDatacenterError } from '../service-listing.ts'
-import { readerOf, serviceChanges } from './service-changes.ts'
+import { serviceChanges } from './service-changes.ts'
 
 export type { ServiceInstance } from '../service-instance.ts'
 
@@ -145,7 +145,7 @@ export async function* watchService(
   try {
     for (;;) {
       try {
-        const read = readerOf(client)
+        const read = client.kv.range
         const isOwn = (name: string): Promise<boolean> => isOwnDatacenter(connection, name)
         const found = await findScopes(read, { service, zone, datacenter }, Date.now(), isOwn)
         const { revision, instances } = await listServices(read, found)

@@ -14,19 +14,11 @@ import { endOfPrefix } from '../../base/key-range.ts'
 import { keyFromText, type Key } from '../../base/key.ts'
 import type { Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
-import { CallError } from '../../client/client-call.ts'
+import { hasCode } from '../../client/client-call.ts'
 import { DialError } from '../../client/dial.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
-import {
-  decodeRangeResponse,
-  decodeWatchResponse,
-  encodePutRequest,
-  encodeRangeRequest,
-  encodeWatchRequest,
-  KVService,
-  WatchService,
-  type RangeRequestInput,
-} from '../../codec/etcdserverpb.ts'
+import { watchOnce } from '../../client/watch.ts'
+import type { RangeRequestInput } from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue, type KeyValue } from '../../codec/mvccpb.ts'
 import type { MemberId } from '../../raft/types.ts'
 import { STATUS } from '../../rpc/status.ts'
@@ -35,7 +27,7 @@ import { quoted } from '../../config/texts.ts'
 
 export interface RegistryPorts {
   /** Connects to the discovery cluster, starting with a different endpoint on each try. */
-  readonly connect: (tries: number) => Pick<EtcdClient, 'call' | 'stream' | 'close'>
+  readonly connect: (tries: number) => EtcdClient
   /** Resolves after `ms`, or immediately when startup is aborted. */
   readonly pause: (ms: number) => Promise<void>
   /** Aborts startup. */
@@ -47,8 +39,6 @@ export type FoundMembers =
   | { readonly ok: true; readonly members: readonly InitialMember[] }
   /** One sentence for the operator. */
   | { readonly ok: false; readonly message: string }
-
-type Client = ReturnType<RegistryPorts['connect']>
 
 interface Registration {
   readonly key: Key
@@ -90,16 +80,14 @@ export class MemberRegistry {
       try {
         return { ok: true, members: await this.#join(client, id, self) }
       } catch (error) {
-        const isRefused = error instanceof CallError && REFUSALS.includes(error.code)
+        const isRefused = hasCode(error, ...REFUSALS)
         if (error instanceof PermanentError || isRefused) {
           return { ok: false, message: `failed to join discovery cluster (${reasonOf(error)})` }
         }
         if (signal.aborted) break
         this.#failures++
         const pauseMs = 1000 * 2 ** Math.min(this.#failures, MAX_DOUBLINGS)
-        const cause = error instanceof DialError ? error.reason : reasonOf(error)
-        // The client's advice names the flags of the commands.
-        const reason = cause.replaceAll(/--(?=(?:cacert|cert|key)\b)/g, '--discovery-')
+        const reason = error instanceof DialError ? error.reason : reasonOf(error)
         logger.warn('discovery request failed; retrying', { reason, 'pause-ms': pauseMs })
         await pause(pauseMs)
       } finally {
@@ -110,7 +98,7 @@ export class MemberRegistry {
     return { ok: false, message: 'startup was aborted' }
   }
 
-  async #join(client: Client, id: MemberId, self: InitialMember): Promise<InitialMember[]> {
+  async #join(client: EtcdClient, id: MemberId, self: InitialMember): Promise<InitialMember[]> {
     const value = self.peerUrls.map((url) => `${self.name}=${url}`).join(',')
     if (memberIn(value)?.name !== self.name) {
       throw new PermanentError(`discovery: ${quoted(self.name)} is not a valid member name`)
@@ -119,7 +107,7 @@ export class MemberRegistry {
     const path = `${this.#folder}/members/${id}`
     const key = keyFromText(path)
     checkPlace((await this.#readMembers(client)).registrations, key, size)
-    await client.call(KVService.put.path, encodePutRequest({ key, value: Buffer.from(value) }))
+    await client.kv.put({ key, value: Buffer.from(value) })
     this.#failures = 0
     this.#ports.logger.info('registered in the discovery service', { key: path, value })
     for (;;) {
@@ -136,7 +124,7 @@ export class MemberRegistry {
     }
   }
 
-  async #readSize(client: Client): Promise<number> {
+  async #readSize(client: EtcdClient): Promise<number> {
     const key = `${this.#folder}/_config/size`
     const { records } = await read(client, { key: keyFromText(key) })
     const [found] = records
@@ -152,7 +140,7 @@ export class MemberRegistry {
 
   /** Returns the members in order of registration. */
   async #readMembers(
-    client: Client,
+    client: EtcdClient,
   ): Promise<{ readonly registrations: readonly Registration[]; readonly revision: number }> {
     const { records, revision } = await read(client, this.#range())
     const ordered = records.toSorted((a, b) => a.createRevision - b.createRevision)
@@ -171,15 +159,13 @@ export class MemberRegistry {
     return undefined
   }
 
-  async #waitForChange(client: Client, revision: number): Promise<void> {
-    const value = { ...this.#range(), startRevision: revision + 1 }
-    const request = encodeWatchRequest({ requestUnion: { case: 'createRequest', value } })
-    for await (const answer of client.stream(WatchService.watch.path, request)) {
-      const { events, canceled, cancelReason } = decodeWatchResponse(answer)
+  async #waitForChange(client: EtcdClient, revision: number): Promise<void> {
+    const watch = { ...this.#range(), startRevision: revision + 1 }
+    for await (const { response } of watchOnce(client, [watch])) {
+      const { events, canceled, cancelReason } = response
       if (canceled) throw new Error(`the watch was cancelled: ${cancelReason}`)
       if (events.length > 0) return
     }
-    throw new Error('the watch has ended')
   }
 
   #range(): Pick<RangeRequestInput, 'key' | 'rangeEnd'> {
@@ -193,9 +179,8 @@ interface Answer {
   readonly revision: number
 }
 
-async function read(client: Client, request: RangeRequestInput): Promise<Answer> {
-  const answer = await client.call(KVService.range.path, encodeRangeRequest(request))
-  const { kvs, header } = decodeRangeResponse(answer)
+async function read(client: EtcdClient, request: RangeRequestInput): Promise<Answer> {
+  const { kvs, header } = await client.kv.range(request)
   return { records: kvs.map((one) => decodeKeyValue(one)), revision: header?.revision ?? 0 }
 }
 

@@ -70,6 +70,7 @@ async function register(
         dialTimeoutMs,
         callTimeoutMs: requestTimeoutMs,
         keepalive,
+        flagNames: { endpoints: '--discovery-endpoints', prefix: '--discovery-' },
       })
     },
     pause: (ms) => wait(ms, undefined, { signal }).catch(() => undefined),

@@ -183,15 +183,9 @@ describe('registration', () => {
   })
 })
 
-function failing(error: Error): ReturnType<RegistryPorts['connect']> {
-  return {
-    call: () => Promise.reject(error),
-    // eslint-disable-next-line require-yield
-    stream: async function* () {
-      throw error
-    },
-    close: async () => undefined,
-  }
+/** Returns a client whose unary calls, or whose streams, fail with `error`. */
+function failing(error: Error, method: 'call' | 'open' = 'call'): EtcdClient {
+  return Object.assign(newClient(), { [method]: () => Promise.reject(error) })
 }
 
 test('an unavailable discovery service is retried with growing pauses', async () => {
@@ -205,12 +199,8 @@ test('an unavailable discovery service is retried with growing pauses', async ()
 
 test('a lost watch is reopened', async () => {
   await put('lost/_config/size', '2')
-  const connect = (tries: number): ReturnType<typeof failing> => {
-    const client = newClient()
-    if (tries > 0) return client
-    const { stream } = failing(new CallError(STATUS.UNAVAILABLE, 'the connection was lost'))
-    return { call: (...call) => client.call(...call), stream, close: () => client.close() }
-  }
+  const lost = new CallError(STATUS.UNAVAILABLE, 'the connection was lost')
+  const connect = (tries: number): EtcdClient => (tries > 0 ? newClient() : failing(lost, 'open'))
   const waiting = join('lost', 'a', { connect })
   await expect.poll(() => waiting.pausesMs).toEqual([2000])
   await put('lost/members/9', 'b=http://b:1')

@@ -6,8 +6,9 @@
 import { crc32c } from '../../../src/base/crc32c.ts'
 import { reasonOf } from '../../../src/base/reason.ts'
 import { decodeLog, encodeLog } from '../../../src/backup/chain/log-format.ts'
+import { isTemporary } from '../../../src/client/retry-policy.ts'
 import { differencesOf } from '../../../src/client/revert/differences.ts'
-import { isTransient, RemoteKeys } from '../../../src/client/revert/remote-keys.ts'
+import { RemoteKeys } from '../../../src/client/revert/remote-keys.ts'
 import { revert, type Outcome } from '../../../src/client/revert/revert.ts'
 import { currentRevision, followRevisions } from '../../../src/client/revision-feed.ts'
 import { emptyHash } from '../../../src/mvcc/hash.ts'
@@ -46,7 +47,7 @@ export class UndoScenario implements Scenario {
     const isOver = (): boolean => env.world.nowMs > env.plan.durationMs
     this.#reverting = repeat(context, 'reverts', 200, isOver, (draws) =>
       this.#revert(client, draws).catch((error: unknown) => {
-        const isExpected = isTransient(error) || /has been compacted/.test(reasonOf(error))
+        const isExpected = isTemporary(error) || /has been compacted/.test(reasonOf(error))
         if (!isExpected) env.report('revert-failed', reasonOf(error))
       }),
     )
