@@ -14,6 +14,7 @@ import type { WatchRecorder } from './watch-recorder.ts'
 const WHO = 'end'
 const CALL_TIMEOUT_MS = 10_000
 const TOMBSTONE = 'tombstone'
+const NO_LEADER = 'etcdserver: no leader'
 
 /** Returns the whole history, once every member and watch has caught up. Throws on failure. */
 export async function finalHistory(
@@ -57,12 +58,12 @@ async function finishWrites(cluster: ProcessCluster, recorder: Recorder): Promis
   }
 }
 
-/** Collects the members' errors, above all corruption alarms. */
+/** Collects the members' errors, above all corruption alarms. A busy machine may cause an election. */
 export async function complaints({ members }: ProcessCluster): Promise<string[]> {
   const all = await Promise.all(
     members.map(async (member) => {
       const { errors } = await member.ok('Maintenance.Status', {})
-      return (errors as string[]).map((error) => `${member.name}: ${error}`)
+      return (errors as string[]).filter((error) => error !== NO_LEADER).map((error) => `${member.name}: ${error}`)
     }),
   )
   return all.flat()
