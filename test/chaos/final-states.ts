@@ -63,7 +63,9 @@ export async function complaints({ members }: ProcessCluster): Promise<string[]>
   const all = await Promise.all(
     members.map(async (member) => {
       const { errors } = await member.ok('Maintenance.Status', {})
-      return (errors as string[]).filter((error) => error !== NO_LEADER).map((error) => `${member.name}: ${error}`)
+      return (errors as string[])
+        .filter((error) => error !== NO_LEADER)
+        .map((error) => `${member.name}: ${error}`)
     }),
   )
   return all.flat()

@@ -1,5 +1,5 @@
 /**
  * QUORATE_TEST_FACTOR multiplies the rounds of the heavy tests. The default is a short run with
- * fixed seeds. A nightly run uses 10 or more.
+ * fixed seeds. The nightly run of the simulator's profiles uses 6.
  */
 export const TEST_FACTOR = Number(process.env['QUORATE_TEST_FACTOR'] ?? 1)
