@@ -141,6 +141,8 @@ export interface MemberResponse {
   readonly term: number
   readonly version: string
   readonly revision: number
+  /** Undo reaches back to this revision. Null if nothing has been compacted. */
+  readonly oldest: { readonly revision: number; readonly time: number | null } | null
   readonly keyCount: number
   readonly diskBytes: number
   readonly usedBytes: number

@@ -8,7 +8,9 @@ export interface RevertRequest {
   readonly revisions?: readonly number[]
   /** Without `revisions`: goes back to this revision. */
   readonly to?: number
-  /** With `to`: keys that changed after this revision are left. Defaults to the current one. */
+  /** Without either: gives these keys, in order, these values. Null deletes a key. */
+  readonly entries?: readonly (readonly [key: string, value: string | null])[]
+  /** With `to` or `entries`: keys that changed after this revision are left. Defaults to the current one. */
   readonly base?: number
   /** The `next` of the previous step. */
   readonly after?: string
@@ -20,6 +22,9 @@ export interface RevertRequest {
  */
 export const KINDS = ['delete', 'change', 'restore', 'conflict', 'leased', 'denied'] as const
 export type Kind = (typeof KINDS)[number]
+
+/** The most keys that one step compares. */
+export const STEP_KEYS = 2000
 
 /** The most keys of one kind that a response names. */
 export const SAMPLES_MAX = 50

@@ -20,6 +20,7 @@ function answer(absent: string, fields: Partial<MemberResponse> = {}): MemberRes
   }))
   return {
     clusterName: 'test',
+    oldest: null,
     leader: 'a',
     time: 0,
     caller: { user: '', isAuthEnabled: false, isAdministrator: true, permissions: [] },

@@ -242,36 +242,119 @@ describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () =>
     expect(await client.get('/typos/timeout ')).toBe('5')
   })
 
-  test('exports a folder, imports it again, and explains a malformed file', async () => {
+  const choose = (name: string, text: string): Promise<void> =>
+    person.page
+      .locator('input[type=file]')
+      .setInputFiles({ name, mimeType: 'text/plain', buffer: Buffer.from(text) })
+
+  test('exports a folder without its lock, and imports only the difference after a preview', async () => {
+    const { ID: lease } = await client.call('v3/lease/grant', { TTL: 600 })
+    await client.put('/moved/lock/1', '', { lease })
     await client.putAll([
       ['/moved/1', '=cmd()'],
-      ['/moved/é', '{"a":1}'],
+      ['/moved/old', '1'],
+      ['/moved/é', '010'],
     ])
     await person.goTo('#keys?folder=/moved/')
     await person.link('é').waitFor()
     const started = person.page.waitForEvent('download')
     await person.button('Export').click()
     const download = await started
-    expect(download.suggestedFilename()).toMatch(/^moved-[\d-]{15}\.json$/)
+    expect(download.suggestedFilename()).toMatch(/^moved-[\d-]{15}\.yaml$/)
     const file = readFileSync(await download.path(), 'utf8')
-    expect(JSON.parse(file)).toEqual([
-      { key: '/moved/1', value: '=cmd()' },
-      { key: '/moved/é', value: '{"a":1}' },
+    expect(file).toBe('1: =cmd()\nold: 1\né: 010\n')
+    await person.sees('Left out 1 key with a lease.')
+
+    await choose('keys.yaml', `${file}old: 2`)
+    await person.sees('line 4: the key "old" is already on line 2')
+    await choose('keys.yaml', 'é: 010\n1: new\nadded: yes')
+    await person.sees('1 key will get a new value')
+    await person.field('Also delete the 1 key that keys.yaml lacks').click()
+    await person.sees('1 key will be deleted')
+    await person.isAccessible()
+    await inDialog('Write 3 keys').click()
+    await person.sees('Wrote 3 keys.')
+    await inDialog('Close').click()
+    const { kvs } = await client.call('v3/kv/range', {
+      key: base64('/moved/'),
+      range_end: base64('/moved0'),
+    })
+    expect(kvs).toMatchObject([
+      { value: base64('new'), version: '2' },
+      { value: base64('yes') },
+      { lease },
+      { value: base64('010'), version: '1' },
     ])
-    const choose = (text: string): Promise<void> =>
-      person.page.locator('input[type=file]').setInputFiles({
-        name: 'keys.json',
-        mimeType: 'application/json',
-        buffer: Buffer.from(text),
-      })
-    await choose('[{"key":"/port","value":80}]')
-    await person.sees('Entry 1 (/port) needs a "value" that is a string.')
-    await choose(file.replace('/moved/1', '/elsewhere'))
-    await person.sees('This overwrites 1 existing key.')
-    await person.sees('1 key in the file is outside /moved/.')
-    await inDialog('Import').click()
-    await person.sees('Wrote 2 keys.')
-    expect(await client.get('/elsewhere')).toBe('=cmd()')
+  })
+
+  test("imports Consul's export in several steps, and no lock from an old export", async () => {
+    await person.goTo('#keys?folder=/consul/')
+    await person.sees('This folder has no keys.')
+    const dump = Array.from({ length: 2100 }, (_, i) => ({
+      key: `consul/${i}`,
+      flags: 0,
+      value: base64('é'),
+    }))
+    await choose('consul.json', JSON.stringify(dump))
+    await inDialog('Write 2,100 keys').click()
+    await person.sees('Wrote 2,100 keys.')
+    await inDialog('Close').click()
+    expect([await client.get('/consul/0'), await client.get('/consul/999')]).toEqual(['é', 'é'])
+    const old = [
+      { key: '/consul/0', value: 'é' },
+      { key: '/consul/job/694d81417acd4756', value: '' },
+    ]
+    await choose('old.json', JSON.stringify(old))
+    await person.sees('The file has 1 key of leases or locks')
+    await person.sees('Nothing to do: every key already has its value.')
+    await inDialog('Close').click()
+  })
+
+  test('compares two folders, masks a password, and copies the chosen keys', async () => {
+    for (const [stage, value] of [
+      ['prod', 'old'],
+      ['staging', 'new'],
+    ] as const) {
+      await client.putAll(
+        ['color', 'db-password', 'limit'].map((name) => [
+          `/c/${stage}/${name}`,
+          `${value}-${name}`,
+        ]),
+      )
+    }
+    await person.goTo('#keys?folder=/c/prod/')
+    await person.sees('old-color')
+    await person.button('Compare').click()
+    await person.field('Other folder').fill('/c/staging')
+    await press('Enter')
+    await person.sees('3 keys differ.')
+    await person.field('limit').check()
+    await person.isAccessible()
+    expect(await person.page.content()).not.toMatch(/(old|new)-db-password/)
+    await inDialog('Copy 1 key to /c/prod/…').click()
+    await inDialog('Write 1 key').click()
+    await inDialog('Undo').waitFor()
+    await inDialog('Close').click()
+    expect([await client.get('/c/prod/limit'), await client.get('/c/prod/color')]).toEqual([
+      'new-limit',
+      'old-color',
+    ])
+
+    for (const hash of [
+      '#keys?key=/c/prod/db-password',
+      '#history?key=/c/prod/db-password',
+      '#history?folder=/c/prod/',
+    ]) {
+      await person.goTo(hash)
+      await person.button('Show the value').waitFor()
+      expect(await person.page.content()).not.toContain('old-db-password')
+      await person.button('Show the value').click()
+      await person.sees('old-db-password')
+    }
+    await person.sees('Undo reaches back to the first write.')
+    await client.call('v3/kv/compaction', { revision: 3 })
+    await person.sees(/Undo reaches back to \d.* \(.*\)\./)
+    await person.isAccessible()
   })
 
   test('warns before saving without a leader, and before losing a draft to a full storage', async () => {

@@ -10,6 +10,7 @@ import { Problem } from './ui/problem.tsx'
 import { ask } from './server.ts'
 import { t } from './history/texts.ts'
 import { Loading } from './ui/loading.tsx'
+import { Secret } from './ui/secret.tsx'
 import { Clock } from './ui/time.tsx'
 import { BackButton, revertCount, UndoButton } from './undo/undo-button.tsx'
 
@@ -112,13 +113,15 @@ function ChangeView(props: ChangeViewProps): JSX.Element {
           )}
           {isCurrent && !isDeletion && <span class="badge">{t('isCurrent')}</span>}
         </summary>
-        {value === null ? (
-          <p class="quiet">{t('unknownValue')}</p>
-        ) : isDeletion ? (
-          <Difference before={bytes(value)} after={undefined} />
-        ) : (
-          <Difference before={bytes(previous)} after={bytes(value)} />
-        )}
+        <Secret name={name}>
+          {value === null ? (
+            <p class="quiet">{t('unknownValue')}</p>
+          ) : isDeletion ? (
+            <Difference before={bytes(value)} after={undefined} />
+          ) : (
+            <Difference before={bytes(previous)} after={bytes(value)} />
+          )}
+        </Secret>
       </details>
       {lease === '0' && (
         <p class="actions">

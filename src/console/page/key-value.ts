@@ -2,6 +2,7 @@
 
 import { endOfPrefix, fromBase64, toBase64, type Bytes } from './bytes.ts'
 import { ask, stream } from './server.ts'
+import { t } from './texts.ts'
 
 export interface KeyValue {
   readonly key: Bytes
@@ -58,6 +59,7 @@ interface RangeResponse {
   readonly header: { readonly revision: string }
   readonly kvs?: readonly WireKeyValue[]
   readonly more?: boolean
+  readonly count?: string
 }
 
 interface DeleteResponse {
@@ -74,6 +76,8 @@ interface TxnResponse {
 }
 
 const KEYS_AT_ONCE = 500
+/** The browser holds a whole folder in memory. */
+const FOLDER_MAX = 100_000
 
 function fromWire(kv: WireKeyValue): KeyValue {
   return {
@@ -132,46 +136,9 @@ async function changeKey(key: Bytes, modRevision: number, change: object): Promi
   return { type: 'changed', current: kv && fromWire(kv) }
 }
 
-/**
- * Puts keys in one transaction, so their number must fit --max-txn-ops. Returns the new revision,
- * or undefined if any mod revision differs from `modRevisions` (0 for a new key). The keys keep
- * their leases.
- */
-export async function putKeys(
-  pairs: readonly { readonly key: Bytes; readonly value: Bytes }[],
-  modRevisions: readonly number[],
-): Promise<number | undefined> {
-  const response = await ask<TxnResponse>('v3/kv/txn', {
-    compare: pairs.map(({ key }, i) => ({
-      key: toBase64(key),
-      target: 'MOD',
-      mod_revision: modRevisions[i] ?? 0,
-    })),
-    success: pairs.map(({ key, value }, i) => ({
-      request_put: {
-        key: toBase64(key),
-        value: toBase64(value),
-        ignore_lease: (modRevisions[i] ?? 0) !== 0,
-      },
-    })),
-  })
-  return response.succeeded === true ? Number(response.header.revision) : undefined
-}
-
-/** Returns 0 for a key that does not exist. */
-export async function readModRevisions(keys: readonly Bytes[]): Promise<number[]> {
-  const success = keys.map((key) => ({
-    request_range: { key: toBase64(key), keys_only: true, serializable: true },
-  }))
-  const { responses = [] } = await ask<TxnResponse>('v3/kv/txn', { success })
-  return keys.map((_key, i) => {
-    const [kv] = responses[i]?.response_range?.kvs ?? []
-    return Number(kv?.mod_revision ?? 0)
-  })
-}
-
-/** Yields all keys below a prefix in pages, all read at the same revision. */
-export async function* readFolder(folder: Bytes): AsyncGenerator<readonly KeyValue[], void> {
+/** Returns all keys below a prefix, read at one revision. */
+export async function readFolder(folder: Bytes, isKeysOnly = false): Promise<KeyValue[]> {
+  const all: KeyValue[] = []
   const end = toBase64(endOfPrefix(folder))
   let [start, revision] = [folder === '' ? ('\0' as Bytes) : folder, 0]
   for (;;) {
@@ -180,12 +147,14 @@ export async function* readFolder(folder: Bytes): AsyncGenerator<readonly KeyVal
       range_end: end,
       limit: KEYS_AT_ONCE,
       revision,
+      keys_only: isKeysOnly,
       serializable: true,
     })
-    const keys = (response.kvs ?? []).map(fromWire)
-    yield keys
-    const last = keys.at(-1)
-    if (last === undefined || response.more !== true) return
+    if (Number(response.count) > FOLDER_MAX)
+      throw new Error(t('folderTooLarge', { count: FOLDER_MAX }))
+    all.push(...(response.kvs ?? []).map(fromWire))
+    const last = all.at(-1)
+    if (last === undefined || response.more !== true) return all
     start = `${last.key}\0` as Bytes
     if (revision === 0) revision = Number(response.header.revision)
   }

@@ -12,6 +12,11 @@ export const COMMON = {
   raft: ['Raft', 'Raft'],
   slow: ['Slow requests', '慢请求'],
   access: ['Access', '权限'],
+  folderTooLarge: [
+    'The console handles at most {count} keys at once. Choose a smaller folder, or use the commands.',
+    '控制台一次最多处理 {count} 个键。请选择较小的文件夹，或使用命令行。',
+  ],
+  showSecret: ['Show the value', '显示该值'],
   nothingFound: ['No matches.', '没有找到。'],
   stop: ['Stop', '停止'],
   keyCount: ['{count} {count|key|keys}', '{count} 个键'],

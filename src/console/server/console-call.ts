@@ -16,8 +16,8 @@ import { errorReply } from '../../gateway/gateway-errors.ts'
 
 type UnaryMethod = Extract<Method, { kind: 'unary' }>
 
-/** Requests contain only a key and a few short fields. */
-const BODY_MAX = 256 * 1024
+/** A step of an import holds about a megabyte, or one value, in base64. */
+const BODY_MAX = 3 * 1024 * 1024
 const HEADERS = {
   'content-type': 'application/json',
   'cache-control': 'no-store',

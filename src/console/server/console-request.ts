@@ -18,10 +18,23 @@ export class ConsoleRequest {
   /** Returns the empty key if the field is absent. */
   key(name: string): Key {
     const text = this.#fields[name]
-    if (text === undefined) return EMPTY_KEY
-    if (typeof text !== 'string' || !BASE64.test(text))
-      throw invalidArgument(`${name} must be base64`)
-    return keyFromBytes(Buffer.from(text, 'base64'))
+    return text === undefined ? EMPTY_KEY : keyFromBytes(bytesOf(text, name))
+  }
+
+  /** Returns pairs of a key and a value or null, in strict key order; undefined if absent. */
+  entries(name: string, max: number): (readonly [Key, Buffer | undefined])[] | undefined {
+    const pairs = this.#fields[name]
+    if (pairs === undefined) return undefined
+    if (!Array.isArray(pairs) || pairs.length > max || !pairs.every((one) => Array.isArray(one))) {
+      throw invalidArgument(`${name} must be a list of at most ${max} pairs`)
+    }
+    let last = EMPTY_KEY
+    return (pairs as unknown[][]).map(([text, value]) => {
+      const key = keyFromBytes(bytesOf(text, name))
+      if (key <= last) throw invalidArgument(`${name} must be in key order`)
+      last = key
+      return [key, value === null ? undefined : bytesOf(value, name)]
+    })
   }
 
   flag(name: string): boolean {
@@ -47,6 +60,11 @@ export class ConsoleRequest {
     if (Array.isArray(value) && value.every(isPositiveInteger)) return value
     throw invalidArgument(`${name} must be a list of positive integers`)
   }
+}
+
+function bytesOf(text: unknown, name: string): Buffer {
+  if (typeof text === 'string' && BASE64.test(text)) return Buffer.from(text, 'base64')
+  throw invalidArgument(`${name} must be base64`)
 }
 
 function isPositiveInteger(value: unknown): value is number {

@@ -26,6 +26,7 @@ export async function viewMember(
   const status = ports.raftNode.status()
   const { id: memberId, term } = status
   const time = ports.time.nowMs()
+  const oldest = store.compactedRevision
   return {
     time,
     caller: callerOf(applier.auth, identity),
@@ -35,6 +36,7 @@ export async function viewMember(
     term,
     version: ETCD_VERSION,
     revision: store.currentRevision,
+    oldest: oldest > 1 ? { revision: oldest, time: applier.stamps.timeOf(oldest) ?? null } : null,
     keyCount: store.keyCount,
     diskBytes,
     usedBytes: state.bytesInUse,

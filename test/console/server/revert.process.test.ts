@@ -229,3 +229,23 @@ test('a past folder is listed in pages, by default before its latest change', as
   await client.call('v3/kv/compaction', { revision: revision + 1 })
   expect(await at(1000)).toMatchObject({ type: 'compacted' })
 })
+
+test('an import leaves a key that changed after its preview, and needs its keys in order', async () => {
+  const base = await write({ a: '1', b: '1', c: '1' })
+  await write({ b: null })
+  const entries = ['a', 'b', 'c'].map((name) => [
+    base64(`/f/${name}`),
+    name === 'c' ? null : base64('2'),
+  ])
+  const step = (more: object): Promise<Message> =>
+    client.call('ui/api/revert', { ...FOLDER, base, entries, ...more })
+  await expect(step({ entries: entries.toReversed() })).rejects.toThrow(
+    'entries must be in key order',
+  )
+  expect(await step({})).toMatchObject({
+    reverted: 2,
+    conflict: { keys: [base64('/f/b')] },
+    next: null,
+  })
+  expect(await contents()).toEqual({ a: '2' })
+})

@@ -6,6 +6,7 @@ import type { Excerpt } from '../../revert-types.ts'
 import { fromBase64, NO_BYTES, shown, type Bytes } from '../bytes.ts'
 import { linkTo } from '../route.ts'
 import { KeyName } from '../ui/key-name.tsx'
+import { Secret } from '../ui/secret.tsx'
 import { Clock } from '../ui/time.tsx'
 import { excerptText } from '../undo/excerpt-text.ts'
 import { linkToPast, UndoButton } from '../undo/undo-button.tsx'
@@ -35,7 +36,9 @@ export function KeyLine({ change, folder = NO_BYTES }: KeyLineProps): JSX.Elemen
       note={count > 1 ? t('times', { count }) : ''}
       action={!isLeased && <UndoButton name={key} revisions={[revision]} />}
     >
-      <Values change={change} />
+      <Secret name={key}>
+        <Values change={change} />
+      </Secret>
     </Line>
   )
 }

@@ -12,6 +12,7 @@ import { ScopeNote } from '../ui/scope-note.tsx'
 import { ChangeGroups } from './change-groups.tsx'
 import { PeriodChoice, periodOf } from './period.tsx'
 import { t } from './texts.ts'
+import { UndoReach } from './undo-reach.tsx'
 
 export function HistoryPage(): JSX.Element {
   const key = parameter('key')
@@ -29,7 +30,7 @@ function FolderHistory(): JSX.Element {
     goTo('history', { folder: typed || undefined, since: period.name })
   }
   return (
-    <Page title={t('history')}>
+    <Page title={t('history')} controls={<UndoReach />}>
       <div class="change-filters">
         <PeriodChoice period={period} folder={folder} />
         <form onSubmit={submit}>

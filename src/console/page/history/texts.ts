@@ -38,6 +38,12 @@ export const t = translator({
     'The history starts at {time}. Earlier changes have been compacted.',
     '历史从 {time} 开始，更早的变更已被压缩清除。',
   ],
+  reachesStart: ['Undo reaches back to the first write.', '可以撤销到第一次写入。'],
+  reachesRevision: [
+    'Undo reaches back to revision {revision}.',
+    '最早可以撤销到修订版本 {revision}。',
+  ],
+  reachesTime: ['Undo reaches back to {time} ({ago}).', '最早可以撤销到 {time}（{ago}）。'],
   compactedStart: ['The oldest changes have been compacted.', '最早的变更已被压缩清除。'],
   unknownStart: [
     'Some of these changes may be older than this period, because their time is not certain.',

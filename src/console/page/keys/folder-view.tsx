@@ -13,6 +13,7 @@ import { Problem } from '../ui/problem.tsx'
 import { ScopeNote } from '../ui/scope-note.tsx'
 import { linkToPast } from '../undo/undo-button.tsx'
 import { folderLink, follow, newKeyLink, parentOf } from './address.ts'
+import { Comparison } from './comparison.tsx'
 import { FolderDeletion } from './folder-deletion.tsx'
 import { KeyTable } from './key-table.tsx'
 import { askFolder, rowsOf, storeRevision, useRefreshed } from './listing.ts'
@@ -115,7 +116,8 @@ function Toolbar({ folder, page: { count, isPartial }, mayAdd }: ToolbarProps): 
         </a>
       )}
       {mayAdd && <Import folder={folder} />}
-      {isWhole && <Export folder={folder} count={count} />}
+      {isWhole && <Export folder={folder} />}
+      {!isPartial && folder !== '' && <Comparison folder={folder} />}
       {isWhole && folder !== '' && mayAdd && <FolderDeletion folder={folder} count={count} />}
     </div>
   )

@@ -7,6 +7,7 @@ import type { Bytes } from '../bytes.ts'
 import { useCommands } from '../commands.ts'
 import { isAuthEnabled, mayWrite } from '../own-permissions.ts'
 import { keyCount } from '../texts.ts'
+import { Secret } from '../ui/secret.tsx'
 import { Ago } from '../ui/time.tsx'
 import { editorLink, folderLink, follow, keyLink, nameWithin, selected } from './address.ts'
 import { CellEditor, fitsInCell } from './cell-editor.tsx'
@@ -69,7 +70,11 @@ export function KeyTable({ rows, folder, onLeaveTop }: KeyTableProps): JSX.Eleme
     if (details === undefined) return <span class="quiet">{keyCount(count)}</span>
     if (editing.value !== key) {
       const onEdit = mayWrite(key) ? () => edit(row) : undefined
-      return <ValueCell details={details} isTabStop={index === tabStop} onEdit={onEdit} />
+      return (
+        <Secret name={key}>
+          <ValueCell details={details} isTabStop={index === tabStop} onEdit={onEdit} />
+        </Secret>
+      )
     }
     const onClose = (hasFocus: boolean): void => {
       if (editing.value !== key) return

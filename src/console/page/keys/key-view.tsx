@@ -12,6 +12,7 @@ import { mayWrite } from '../own-permissions.ts'
 import { linkTo, parameter, setParameters } from '../route.ts'
 import { Loading } from '../ui/loading.tsx'
 import { Problem } from '../ui/problem.tsx'
+import { Secret } from '../ui/secret.tsx'
 import { Ago } from '../ui/time.tsx'
 import { currentSearch, follow, newKeyLink } from './address.ts'
 import { drafts, StorageWarning } from './drafts.tsx'
@@ -80,7 +81,11 @@ export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
           {draft && <DraftNotice name={name} />}
           {kv === undefined && error.value === undefined && <Loading />}
           {kv === null && <Missing name={name} />}
-          {kv && <ValueView value={kv.value} />}
+          {kv && (
+            <Secret name={name}>
+              <ValueView value={kv.value} />
+            </Secret>
+          )}
           {kv && !isText && mayWrite(name) && <p class="quiet">{t('noText')}</p>}
         </>
       )}

@@ -136,53 +136,26 @@ export const t = translator({
   deletedKeys: ['Deleted {count} {count|key|keys}.', '已删除 {count} 个键。'],
 
   export: ['Export', '导出'],
-  exportTooLarge: [
-    'The console exports at most {count} keys. Export a smaller folder.',
-    '控制台最多导出 {count} 个键。请导出较小的文件夹。',
+  leasedSkipped: [
+    'Left out {count} {count|key|keys} with a lease.',
+    '已略过 {count} 个带租约的键。',
   ],
   import: ['Import', '导入'],
-  confirmImport: [
-    'Import {count} {count|key|keys} from {file}?',
-    '从 {file} 导入 {count} 个键吗？',
-  ],
-  importOverwrites: [
-    'This overwrites {known} existing {known|key|keys}.',
-    '这将覆盖 {known} 个已有的键。',
-  ],
-  importAllNew: ['No existing key is overwritten.', '不会覆盖任何已有的键。'],
-  importOutside: [
-    '{count} {count|key|keys} in the file {count|is|are} outside {folder}. Keys keep their full names.',
-    '文件中有 {count} 个键不在 {folder} 下。键会按完整名称写入。',
-  ],
-  imported: ['Wrote {count} {count|key|keys}.', '已写入 {count} 个键。'],
-  importStopped: [
-    'The import stopped after {count} {count|key|keys} because someone else changed one of the keys.',
-    '其他人已修改其中某个键。此前已写入 {count} 个键。',
-  ],
-  importForbidden: [
-    'The file contains {key}, which you may not write.',
-    '文件中含有您无权写入的 {key}。',
-  ],
-  importNotText: ['The file is not UTF-8 or UTF-16 text.', '此文件不是 UTF-8 或 UTF-16 文本。'],
-  importNotJson: ['The file is not valid JSON: {problem}', '此文件不是有效的 JSON：{problem}'],
-  importNotList: [
-    'The file must be a list of keys, as Export writes it: [{ "key": "/a", "value": "text" }]',
-    '文件必须是键的列表，与导出的格式相同：[{ "key": "/a", "value": "text" }]',
+  importFormats: [
+    'The file’s name must end in .yaml, .json, .env or .properties.',
+    '文件名必须以 .yaml、.json、.env 或 .properties 结尾。',
   ],
   importEmpty: ['The file contains no keys.', '文件中没有任何键。'],
-  importNoKey: [
-    'Entry {position} needs a "key" that is a non-empty string.',
-    '第 {position} 项需要非空的字符串 "key"。',
+  importLeased: [
+    'The file has {count} {count|key|keys} of leases or locks, such as {key}. {count|It is|They are} left out.',
+    '文件中有 {count} 个属于租约或锁的键（如 {key}），已略过。',
   ],
-  importNoValue: [
-    'Entry {position} ({key}) needs a "value" that is a string. Put numbers and JSON in quotes.',
-    '第 {position} 项（{key}）需要字符串 "value"。请给数字和 JSON 加上引号。',
-  ],
-  importBadBase64: [
-    'Entry {position} ({key}) has invalid "base64".',
-    '第 {position} 项（{key}）的 "base64" 无效。',
-  ],
-  importTwice: ['The file contains {key} more than once.', '文件中 {key} 出现了不止一次。'],
+  compareWith: ['Compare {folder} with another folder', '将 {folder} 与另一个文件夹比较'],
+  otherFolder: ['Other folder', '另一个文件夹'],
+  differing: ['{count} {count|key differs|keys differ}.', '有 {count} 个键不同。'],
+  allDiffering: ['All', '全部'],
+  absent: ['no such key', '没有这个键'],
+  copyChosen: ['Copy {count} {count|key|keys} to {folder}…', '将 {count} 个键复制到 {folder}……'],
 })
 
 /** CodeMirror's own texts, by their English wording. */

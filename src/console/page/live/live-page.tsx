@@ -14,6 +14,7 @@ import { goTo, linkTo, parameter, setParameters } from '../route.ts'
 import { isSilence } from '../server.ts'
 import { Page } from '../ui/page.tsx'
 import { ScopeNote } from '../ui/scope-note.tsx'
+import { Secret } from '../ui/secret.tsx'
 import { Clock } from '../ui/time.tsx'
 import { kubernetesLabel } from '../kubernetes-label.ts'
 import { t } from './texts.ts'
@@ -161,7 +162,9 @@ function Changes({
             {isDeletion ? (
               <span class="absent">{t('deleted')}</span>
             ) : (
-              <span class="text">{text}</span>
+              <span class="text">
+                <Secret name={fromShown(name)}>{text}</Secret>
+              </span>
             )}
           </li>
         ))}

@@ -11,6 +11,7 @@ import { dateText } from '../time-text.ts'
 import { Loading } from '../ui/loading.tsx'
 import { Page } from '../ui/page.tsx'
 import { Problem } from '../ui/problem.tsx'
+import { Secret } from '../ui/secret.tsx'
 import { excerptText } from './excerpt-text.ts'
 import { Preview, usePreview } from './preview.tsx'
 import { writtenCount } from './steps.ts'
@@ -179,7 +180,9 @@ function Entries({
                   <a href={linkTo('history', { key })}>{key}</a>{' '}
                   {entry.isLeased && <span class="badge plain">{t('withLease')}</span>}
                 </td>
-                <td class="code wide">{excerptText(entry, 160)}</td>
+                <td class="code wide">
+                  <Secret name={fromBase64(entry.key)}>{excerptText(entry, 160)}</Secret>
+                </td>
               </tr>
             )
           })}

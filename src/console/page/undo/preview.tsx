@@ -17,15 +17,17 @@ import { useLoaded } from '../loaded.ts'
 import { ask } from '../server.ts'
 import { Loading } from '../ui/loading.tsx'
 import { Problem } from '../ui/problem.tsx'
+import { maskedText, Secret } from '../ui/secret.tsx'
 import { excerptText } from './excerpt-text.ts'
 import { differentCount, previewSteps } from './steps.ts'
-import { t } from './texts.ts'
+import { t, textsOf } from './texts.ts'
 import type { RevertTarget } from './undo-button.tsx'
 
 /** A group shows this many keys until the user asks for more. */
 const FIRST_KEYS = 6
 
 export interface LoadedPreview {
+  readonly target: RevertTarget
   /** Incomplete while it has a `next`. */
   readonly preview: Signal<PreviewResponse | undefined>
   readonly error: Signal<unknown>
@@ -41,13 +43,18 @@ export function usePreview(target: RevertTarget): LoadedPreview {
     for await (const sum of previewSteps(target, abort.signal)) preview.value = sum
   }
   useLoaded(load, error, [])
-  return { preview, error }
+  return { target, preview, error }
 }
 
-export function Preview({ preview: { value: preview }, error }: LoadedPreview): JSX.Element {
+export function Preview({
+  target,
+  preview: { value: preview },
+  error,
+}: LoadedPreview): JSX.Element {
   if (error.value !== undefined) return <Problem error={error.value} />
   if (preview === undefined) return <Loading />
   const count = differentCount(preview)
+  const t = textsOf(target)
   if (preview.next !== null) return <p class="loading">{t('comparing', { count })}</p>
   return (
     <>
@@ -55,6 +62,7 @@ export function Preview({ preview: { value: preview }, error }: LoadedPreview): 
       {KINDS.filter((kind) => preview.counts[kind] > 0).map((kind) => (
         <Group
           key={kind}
+          target={target}
           kind={kind}
           count={preview.counts[kind]}
           samples={preview.samples.filter((one) => one.kind === kind)}
@@ -67,6 +75,7 @@ export function Preview({ preview: { value: preview }, error }: LoadedPreview): 
 }
 
 interface GroupProps {
+  readonly target: RevertTarget
   readonly kind: Kind
   readonly count: number
   readonly samples: readonly Sample[]
@@ -74,7 +83,8 @@ interface GroupProps {
   readonly isOpen: boolean
 }
 
-function Group({ kind, count, samples, isOpen }: GroupProps): JSX.Element {
+function Group({ target, kind, count, samples, isOpen }: GroupProps): JSX.Element {
+  const t = textsOf(target)
   const showsAll = useSignal(false)
   const rows = showsAll.value ? samples : samples.slice(0, FIRST_KEYS)
   const rest = t('andMore', { count: count - rows.length })
@@ -84,7 +94,12 @@ function Group({ kind, count, samples, isOpen }: GroupProps): JSX.Element {
       {kind === 'leased' && <p class="quiet">{t('leaseReason')}</p>}
       <ul>
         {rows.map((sample) => (
-          <Row key={sample.key} sample={sample} isOpen={isOpen && kind !== 'leased'} />
+          <Row
+            key={sample.key}
+            target={target}
+            sample={sample}
+            isOpen={isOpen && kind !== 'leased'}
+          />
         ))}
       </ul>
       {rows.length < samples.length ? (
@@ -98,14 +113,14 @@ function Group({ kind, count, samples, isOpen }: GroupProps): JSX.Element {
   )
 }
 
-function Row({
-  sample,
-  isOpen,
-}: {
+interface RowProps {
+  readonly target: RevertTarget
   readonly sample: Sample
-  readonly isOpen: boolean
-}): JSX.Element {
+}
+
+function Row({ target, sample, isOpen }: RowProps & { readonly isOpen: boolean }): JSX.Element {
   const { key, kind, past, now } = sample
+  const name = fromBase64(key)
   const wasOpened = useSignal(isOpen)
   // A key that is left keeps its current value, so an arrow would mislead.
   const values = kind === 'change' ? [now, past] : kind === 'conflict' ? [now] : [past ?? now]
@@ -113,26 +128,35 @@ function Row({
     <li>
       <details open={isOpen} onToggle={() => (wasOpened.value = true)}>
         <summary>
-          <code>{shown(fromBase64(key))}</code>
+          <code>{shown(name)}</code>
           <code class="quiet">
             {values
-              .map((value) => (value === null ? t('absentNow') : excerptText(value, 48)))
+              .map((value) =>
+                value === null ? t('absentNow') : maskedText(name, excerptText(value, 48)),
+              )
               .join(' → ')}
           </code>
         </summary>
-        {wasOpened.value && <Values sample={sample} />}
+        {wasOpened.value && (
+          <Secret name={name}>
+            <Values target={target} sample={sample} />
+          </Secret>
+        )}
       </details>
     </li>
   )
 }
 
-function Values({ sample }: { readonly sample: Sample }): JSX.Element {
+function Values({ target, sample }: RowProps): JSX.Element {
   const values = useSignal<readonly (Bytes | undefined)[] | undefined>(undefined)
   const error = useSignal<unknown>(undefined)
   const load = async (): Promise<void> => {
-    values.value = await Promise.all(
-      [sample.now, sample.past].map((one) => valueOf(sample.key, one)),
-    )
+    const name = fromBase64(sample.key)
+    const wanted =
+      'entries' in target
+        ? target.entries.find(({ key }) => key === name)?.value
+        : await valueOf(sample.key, sample.past)
+    values.value = [await valueOf(sample.key, sample.now), wanted]
   }
   useLoaded(load, error, [])
   if (error.value !== undefined) return <Problem error={error.value} />

@@ -13,8 +13,8 @@ import { Problem } from '../ui/problem.tsx'
 import { WriteWarning } from '../ui/write-warning.tsx'
 import { Preview, usePreview } from './preview.tsx'
 import { NO_PROGRESS, revertStep, writtenCount } from './steps.ts'
-import { t } from './texts.ts'
-import { openTarget, openUndo, revertCount, type RevertTarget } from './undo-button.tsx'
+import { t, textsOf } from './texts.ts'
+import { openTarget, openUndo, revertCount, type Apply, type RevertTarget } from './undo-button.tsx'
 
 export function RevertDialog(): JSX.Element | null {
   useEffect(() => close, [])
@@ -26,6 +26,7 @@ function close(): void {
 }
 
 function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
+  const t = textsOf(target)
   const loaded = usePreview(target)
   const progress = useSignal<RevertResponse | undefined>(undefined)
   const state = useSignal<'idle' | 'running' | 'stopping'>('idle')
@@ -73,10 +74,11 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
           <code>{target.name === '' ? t('allKeys') : shown(target.name)}</code> · {detail}
         </p>
       </div>
+      {sum === undefined && 'entries' in target && <ApplyOptions target={target} />}
       {sum === undefined ? (
         <Preview {...loaded} />
       ) : (
-        <Result sum={sum} count={count} isRunning={isRunning} />
+        <Result target={target} sum={sum} count={count} isRunning={isRunning} />
       )}
       <Problem error={error.value} />
       {canRun && <WriteWarning />}
@@ -120,7 +122,30 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
   )
 }
 
+/** Choosing to prune opens the dialog again, with a preview of those deletions. */
+function ApplyOptions({ target }: { readonly target: Apply }): JSX.Element {
+  const { entries, surplus, source, note } = target
+  const kept = entries.filter(({ value }) => value !== undefined)
+  const prunes = kept.length < entries.length
+  const toggle = (): void => {
+    const deleted = prunes ? [] : surplus.map((key) => ({ key, value: undefined }))
+    openUndo({ ...target, entries: [...kept, ...deleted].sort((a, b) => (a.key < b.key ? -1 : 1)) })
+  }
+  return (
+    <>
+      {note && <p class="caution">{note}</p>}
+      {surplus.length > 0 && (
+        <label class="check">
+          <input type="checkbox" checked={prunes} onChange={toggle} />
+          {t('prune', { count: surplus.length, source })}
+        </label>
+      )}
+    </>
+  )
+}
+
 function headingOf(target: RevertTarget): [title: string, detail: string] {
+  if ('entries' in target) return [t('applyTitle'), t('fromSource', { source: target.source })]
   if ('revision' in target) {
     const title = t(target.isFolder ? 'putFolderBack' : 'backToValue')
     return [title, t('asAtRevision', { revision: String(target.revision) })]
@@ -135,13 +160,15 @@ function headingOf(target: RevertTarget): [title: string, detail: string] {
 }
 
 interface ResultProps {
+  readonly target: RevertTarget
   readonly sum: RevertResponse
   /** The number of keys that the preview promised. */
   readonly count: number
   readonly isRunning: boolean
 }
 
-function Result({ sum, count, isRunning }: ResultProps): JSX.Element {
+function Result({ target, sum, count, isRunning }: ResultProps): JSX.Element {
+  const t = textsOf(target)
   const { reverted: done, next, revisions } = sum
   const isDone = next === null
   return (

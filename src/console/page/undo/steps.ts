@@ -3,15 +3,18 @@
 import {
   KINDS,
   SAMPLES_MAX,
+  STEP_KEYS,
   type Kind,
   type LeftKeys,
   type PreviewResponse,
   type RevertRequest,
   type RevertResponse,
 } from '../../revert-types.ts'
-import { toBase64 } from '../bytes.ts'
+import { fromBase64, toBase64 } from '../bytes.ts'
 import { ask } from '../server.ts'
 import type { RevertTarget } from './undo-button.tsx'
+
+const STEP_BYTES = 1024 * 1024
 
 export const NO_PROGRESS: RevertResponse = {
   reverted: 0,
@@ -27,11 +30,11 @@ export async function* previewSteps(
   target: RevertTarget,
   abort: AbortSignal,
 ): AsyncGenerator<PreviewResponse, void> {
-  let sum = await ask<PreviewResponse>('api/preview', requestOf(target), abort)
+  let sum = await askStep<PreviewResponse>('api/preview', target, {}, abort)
   yield sum
   while (sum.next !== null) {
-    const request: RevertRequest = { ...requestOf(target), base: sum.revision, after: sum.next }
-    sum = addPreview(sum, await ask<PreviewResponse>('api/preview', request, abort))
+    const place = { base: sum.revision, after: sum.next }
+    sum = addPreview(sum, await askStep<PreviewResponse>('api/preview', target, place, abort))
     yield sum
   }
 }
@@ -42,8 +45,7 @@ export async function revertStep(
   { revision: base }: PreviewResponse,
   sum: RevertResponse,
 ): Promise<RevertResponse> {
-  const request: RevertRequest = { ...requestOf(target), base, after: sum.next ?? '' }
-  const step = await ask<RevertResponse>('api/revert', request)
+  const step = await askStep<RevertResponse>('api/revert', target, { base, after: sum.next ?? '' })
   return {
     ...step,
     reverted: sum.reverted + step.reverted,
@@ -61,11 +63,27 @@ export function differentCount({ counts }: PreviewResponse): number {
   return KINDS.reduce((sum, kind) => sum + counts[kind], 0)
 }
 
-function requestOf(target: RevertTarget): RevertRequest {
-  const keys = { key: toBase64(target.name), isFolder: target.isFolder === true }
-  return 'revisions' in target
-    ? { ...keys, revisions: target.revisions }
-    : { ...keys, to: target.revision }
+async function askStep<Response extends { readonly next: string | null }>(
+  path: string,
+  target: RevertTarget,
+  place: Pick<RevertRequest, 'base' | 'after'>,
+  abort?: AbortSignal,
+): Promise<Response> {
+  const request = { ...place, key: toBase64(target.name), isFolder: target.isFolder === true }
+  if ('revisions' in target) return ask(path, { ...request, revisions: target.revisions }, abort)
+  if ('revision' in target) return ask(path, { ...request, to: target.revision }, abort)
+  const after = fromBase64(place.after)
+  const rest = target.entries.filter(({ key }) => key >= after)
+  let bytes = 0
+  const entries = rest
+    .slice(0, STEP_KEYS)
+    .filter(
+      ({ key, value }, i) => (bytes += key.length + (value?.length ?? 0)) <= STEP_BYTES || i === 0,
+    )
+    .map(({ key, value }) => [toBase64(key), value === undefined ? null : toBase64(value)])
+  const step = await ask<Response>(path, { ...request, entries }, abort)
+  const next = rest[entries.length]
+  return { ...step, next: step.next ?? (next ? toBase64(next.key) : null) }
 }
 
 function addPreview(sum: PreviewResponse, step: PreviewResponse): PreviewResponse {

@@ -2,8 +2,9 @@
 
 import { translator } from '../language.ts'
 import { COMMON } from '../texts.ts'
+import type { RevertTarget } from './undo-button.tsx'
 
-export const t = translator({
+const TEXTS = {
   ...COMMON,
   undoChange: ['Undo this change', '撤销此更改'],
   backToValue: ['Back to this value', '回到此值'],
@@ -61,6 +62,12 @@ export const t = translator({
   done: ['Reverted {count} {count|key|keys}.', '已还原 {count} 个键。'],
   resume: ['Continue', '继续'],
   redo: ['Undo this revert', '撤销这次还原'],
+  applyTitle: ['Import', '导入'],
+  fromSource: ['from {source}', '来自 {source}'],
+  prune: [
+    'Also delete the {count} {count|key|keys} that {source} lacks',
+    '同时删除 {source} 中没有的 {count} 个键',
+  ],
   pastOf: ['{name} as it was', '{name} 当时的状态'],
   folder: ['Folder', '文件夹'],
   moment: ['Time', '时间'],
@@ -79,4 +86,33 @@ export const t = translator({
     '该时间前后的修订版本没有确切的时间记录。',
   ],
   nearest: ['Show {time}', '显示 {time}'],
+} as const
+
+export const t = translator(TEXTS)
+
+/** An import runs like a revert, but its keys do not go back to anything. */
+const applying = translator({
+  ...TEXTS,
+  restore: ['{count} {count|key|keys} will be added', '将新增 {count} 个键'],
+  change: ['{count} {count|key|keys} will get a new value', '{count} 个键将获得新值'],
+  leaseReason: [
+    'A key with a lease belongs to the program that renews it.',
+    '带租约的键归续约它的程序所有。',
+  ],
+  nothingToDo: [
+    'Nothing to do: every key already has its value.',
+    '无需操作：所有键的值都已一致。',
+  ],
+  confirm: ['Write {count} {count|key|keys}', '写入 {count} 个键'],
+  progress: ['Wrote {done} of {count} {count|key|keys}…', '已写入 {done} / {count} 个键……'],
+  maybeMore: [
+    'A response was lost, so more keys may have been written.',
+    '有响应丢失，实际写入的键可能更多。',
+  ],
+  done: ['Wrote {count} {count|key|keys}.', '已写入 {count} 个键。'],
+  redo: ['Undo', '撤销'],
 })
+
+export function textsOf(target: RevertTarget): typeof t {
+  return 'entries' in target ? applying : t
+}

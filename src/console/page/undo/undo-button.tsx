@@ -23,7 +23,19 @@ export interface Back extends Keys {
   readonly revision: number
 }
 
-export type RevertTarget = Undo | Back
+/** Gives keys the values from a file or from another folder. Both lists are in key order. */
+export interface Apply extends Keys {
+  /** The name of that file or folder. */
+  readonly source: string
+  /** A key without a value is deleted. */
+  readonly entries: readonly { readonly key: Bytes; readonly value: Bytes | undefined }[]
+  /** The folder's keys that the source lacks. The user may choose to delete them too. */
+  readonly surplus: readonly Bytes[]
+  /** A sentence on the source's keys that are left out. */
+  readonly note?: string | undefined
+}
+
+export type RevertTarget = Undo | Back | Apply
 
 /** The subject of the dialog, while it is open. */
 export const openTarget = signal<RevertTarget | undefined>(undefined)

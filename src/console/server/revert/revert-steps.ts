@@ -1,5 +1,5 @@
 /**
- * Previews and runs a revert in steps of up to 2,000 keys. The page drives the steps, so the server
+ * Previews and runs a revert or an import in steps of up to 2,000 keys. The page drives the steps, so the server
  * keeps no state, and checks the user's permissions again for each.
  */
 
@@ -14,6 +14,7 @@ import { etcdError } from '../../../server/errors.ts'
 import type { MemberView } from '../../../server/member-view.ts'
 import {
   SAMPLES_MAX,
+  STEP_KEYS,
   type Kind,
   type PreviewResponse,
   type RevertResponse,
@@ -23,7 +24,7 @@ import type { ConsoleRequest } from '../console-request.ts'
 import { base64 } from '../prefix.ts'
 import { excerptOf } from './excerpt.ts'
 import { LocalWrites } from './local-writes.ts'
-import { readStep, targetOf, type Step } from './stored-differences.ts'
+import { readEntries, readStep, targetOf, type Step } from './stored-differences.ts'
 
 export interface RevertPorts extends Pick<MemberView, 'applier' | 'reads' | 'access'> {
   /** etcd's API, behind its interceptors. */
@@ -101,6 +102,13 @@ function readable(
     const intervals = allowed.within(range)
     if (intervals.length === 0) throw etcdError('permission-denied')
     const revision = store.currentRevision
+    const entries = request.entries('entries', STEP_KEYS)
+    if (entries !== undefined) {
+      const isReadable = entries.every(([one]) => allowed.holds({ type: 'point', key: one }))
+      if (!isReadable) throw etcdError('permission-denied')
+      const step = await readEntries(store, entries, request.integer('base') ?? revision, yieldTurn)
+      return { ...step, revision, isPartial: false }
+    }
     const target = targetOf(request, revision)
     const step = await readStep(store, target, intervals, request.key('after'), yieldTurn)
     return { ...step, revision, isPartial: !allowed.holds(range) }

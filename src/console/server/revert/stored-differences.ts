@@ -16,9 +16,9 @@ import { decodeKeyValue, type KeyValue } from '../../../mvcc/kv.ts'
 import type { Store } from '../../../mvcc/store.ts'
 import type { Yield } from '../../../server/consensus/sliced-reads.ts'
 import { etcdError } from '../../../server/errors.ts'
+import { STEP_KEYS } from '../../revert-types.ts'
 import { invalidArgument, type ConsoleRequest } from '../console-request.ts'
 
-const STEP_KEYS = 2000
 const STEP_BYTES = 4 * 1024 * 1024
 const SLICE_KEYS = 100
 const SLICE_BYTES = 256 * 1024
@@ -113,6 +113,29 @@ export async function readStep(
       })
       await yieldTurn()
     }
+  }
+  return { differences, next: undefined }
+}
+
+/** Compares the keys of an import with the values that they should get. */
+export async function readEntries(
+  store: Store,
+  entries: readonly (readonly [Key, Uint8Array | undefined])[],
+  base: number,
+  yieldTurn: Yield,
+): Promise<Step> {
+  const differences: Difference[] = []
+  let bytes = 0
+  for (const [at, [key, value]] of entries.entries()) {
+    const version = store.versionAt(key, store.currentRevision)
+    const now = version && decodeKeyValue(store.recordOnce(version.modRevision))
+    const wanted = value && { key, value, createRevision: 0, modRevision: 0, version: 0, lease: 0n }
+    const [latest] = store.newestChanges({ type: 'point', key }, 1)
+    const difference = differenceOf(key, wanted, now, (latest?.main ?? 0) > base)
+    if (difference !== undefined) differences.push(difference)
+    bytes += now?.value.length ?? 0
+    if (bytes >= STEP_BYTES) return { differences, next: entries[at + 1]?.[0] }
+    if (at % SLICE_KEYS === SLICE_KEYS - 1) await yieldTurn()
   }
   return { differences, next: undefined }
 }

@@ -1,0 +1,180 @@
+/** Compares a folder with another one, and copies the keys that the user chooses from there. */
+
+import { useSignal } from '@preact/signals'
+import type { JSX } from 'preact'
+import { fromShown, shown, toBase64, type Bytes } from '../bytes.ts'
+import { readFolder } from '../key-value.ts'
+import { mayWritePrefix } from '../own-permissions.ts'
+import { Dialog } from '../ui/dialog.tsx'
+import { focused } from '../ui/focused.ts'
+import { Problem } from '../ui/problem.tsx'
+import { maskedText } from '../ui/secret.tsx'
+import { excerptText } from '../undo/excerpt-text.ts'
+import { openUndo } from '../undo/undo-button.tsx'
+import { parentOf } from './address.ts'
+import { useTask } from './task.ts'
+import { t } from './texts.ts'
+
+const ROWS_SHOWN = 500
+const VALUE_BYTES = 60
+
+/** A name below both folders whose values differ. */
+interface Row {
+  readonly name: Bytes
+  readonly here: Bytes | undefined
+  readonly there: Bytes | undefined
+}
+
+interface Compared {
+  readonly other: Bytes
+  readonly rows: readonly Row[]
+  readonly leasedCount: number
+}
+
+export function Comparison({ folder }: { readonly folder: Bytes }): JSX.Element {
+  const isOpen = useSignal(false)
+  return (
+    <>
+      <button type="button" onClick={() => (isOpen.value = true)}>
+        {t('compare')}
+      </button>
+      {isOpen.value && <Chooser folder={folder} onClose={() => (isOpen.value = false)} />}
+    </>
+  )
+}
+
+function Chooser({
+  folder,
+  onClose,
+}: {
+  readonly folder: Bytes
+  readonly onClose: () => void
+}): JSX.Element {
+  const typed = useSignal(shown(parentOf(folder)))
+  const compared = useSignal<Compared | undefined>(undefined)
+  const chosen = useSignal<ReadonlySet<Row>>(new Set())
+  const { isBusy, error, start } = useTask()
+  const submit = (event: Event): void => {
+    event.preventDefault()
+    start(async () => {
+      compared.value = await compare(folder, fromShown(typed.value.replace(/[^/]$/, '$&/')))
+      chosen.value = new Set()
+    })
+  }
+  const { other = folder, rows = [], leasedCount = 0 } = compared.value ?? {}
+  const toggle = (row: Row): void => {
+    const next = new Set(chosen.value)
+    if (!next.delete(row)) next.add(row)
+    chosen.value = next
+  }
+  const copy = (): void => {
+    const entries = rows
+      .filter((row) => chosen.value.has(row))
+      .map(({ name, there }) => ({ key: (folder + name) as Bytes, value: there }))
+    onClose()
+    openUndo({ name: folder, isFolder: true, source: shown(other), entries, surplus: [] })
+  }
+  const cell = (from: Bytes, { name }: Row, value: Bytes | undefined): JSX.Element => {
+    if (value === undefined) return <td class="quiet">{t('absent')}</td>
+    const excerpt = {
+      value: toBase64(value.slice(0, VALUE_BYTES) as Bytes),
+      size: value.length,
+      revision: 0,
+    }
+    return (
+      <td class="code">{maskedText((from + name) as Bytes, excerptText(excerpt, VALUE_BYTES))}</td>
+    )
+  }
+  const isAll = chosen.value.size === rows.length
+  const title = t('compareWith', { folder: shown(folder) })
+  return (
+    <Dialog label={title} class="wide" onClose={onClose}>
+      <h2>{title}</h2>
+      <form class="comparison-form" onSubmit={submit}>
+        <input
+          class="code"
+          ref={focused}
+          aria-label={t('otherFolder')}
+          spellcheck={false}
+          value={typed.value}
+          onInput={(event) => (typed.value = event.currentTarget.value)}
+        />
+        <button aria-busy={isBusy}>{t('compare')}</button>
+      </form>
+      <Problem error={error} />
+      {compared.value && <p role="status">{t('differing', { count: rows.length })}</p>}
+      {leasedCount > 0 && <p class="quiet">{t('leasedSkipped', { count: leasedCount })}</p>}
+      {rows.length > 0 && (
+        <table class="comparison">
+          <thead>
+            <tr>
+              <th>
+                <label class="check">
+                  <input
+                    type="checkbox"
+                    checked={isAll}
+                    onChange={() => (chosen.value = new Set(isAll ? [] : rows))}
+                  />
+                  {t('allDiffering')}
+                </label>
+              </th>
+              <th class="code">{shown(folder)}</th>
+              <th class="code">{shown(other)}</th>
+            </tr>
+          </thead>
+          <tbody>
+            {rows.slice(0, ROWS_SHOWN).map((row) => (
+              <tr key={row.name}>
+                <td>
+                  <label class="check code">
+                    <input
+                      type="checkbox"
+                      checked={chosen.value.has(row)}
+                      onChange={() => toggle(row)}
+                    />
+                    {shown(row.name || folder)}
+                  </label>
+                </td>
+                {cell(folder, row, row.here)}
+                {cell(other, row, row.there)}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      )}
+      {rows.length > ROWS_SHOWN && (
+        <p class="quiet">{t('andMore', { count: rows.length - ROWS_SHOWN })}</p>
+      )}
+      <p class="actions end undo-actions">
+        <button type="button" onClick={onClose}>
+          {t('close')}
+        </button>
+        {rows.length > 0 && mayWritePrefix(folder) && (
+          <button type="button" class="primary" disabled={chosen.value.size === 0} onClick={copy}>
+            {t('copyChosen', { count: chosen.value.size, folder: shown(folder) })}
+          </button>
+        )}
+      </p>
+    </Dialog>
+  )
+}
+
+async function compare(folder: Bytes, other: Bytes): Promise<Compared> {
+  const leased = new Set<Bytes>()
+  const valuesOf = async (prefix: Bytes): Promise<Map<Bytes, Bytes>> => {
+    const values = new Map<Bytes, Bytes>()
+    for (const { key, value, lease } of await readFolder(prefix)) {
+      const name = key.slice(prefix.length) as Bytes
+      if (lease === '') values.set(name, value)
+      else leased.add(name)
+    }
+    return values
+  }
+  const [here, there] = await Promise.all([valuesOf(folder), valuesOf(other)])
+  if (there.size === 0) throw new Error(t('emptyFolder'))
+  const rows = [...new Set([...here.keys(), ...there.keys()])]
+    .sort()
+    .map((name) => ({ name, here: here.get(name), there: there.get(name) }))
+    .filter((row) => row.here !== row.there && !leased.has(row.name))
+  return { other, rows, leasedCount: leased.size }
+}

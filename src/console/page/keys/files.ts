@@ -1,0 +1,51 @@
+/** Converts a folder to a file and back. With the formats, it is a chunk that loads on first use. */
+
+import { BYTES_MAX, tooLarge } from '../../../transfer/file-keys.ts'
+import { formatOfName, placeKeys, readKeys, writeKeys } from '../../../transfer/formats.ts'
+import { shown, toText, type Bytes } from '../bytes.ts'
+import { readFolder } from '../key-value.ts'
+import { mayReadPrefix } from '../own-permissions.ts'
+import { showToast } from '../ui/toast.tsx'
+import { openUndo } from '../undo/undo-button.tsx'
+import { t } from './texts.ts'
+
+export async function exportFolder(folder: Bytes): Promise<void> {
+  const all = await readFolder(folder)
+  const entries = all
+    .filter(({ lease }) => lease === '')
+    .map(({ key, value }) => ({ key: key.slice(folder.length) as Bytes, value }))
+  const link = document.createElement('a')
+  link.href = URL.createObjectURL(new Blob([writeKeys(entries, 'yaml')]))
+  link.download = exportName(folder, new Date())
+  link.click()
+  URL.revokeObjectURL(link.href)
+  const count = all.length - entries.length
+  if (count > 0) showToast({ text: t('leasedSkipped', { count }) })
+}
+
+/** Opens the preview. Nothing is written until the user confirms it. */
+export async function importFile(file: File, folder: Bytes): Promise<void> {
+  const format = formatOfName(file.name)
+  if (format === undefined) throw new Error(t('importFormats'))
+  if (file.size > BYTES_MAX) throw tooLarge()
+  const keys = readKeys(new Uint8Array(await file.arrayBuffer()), format)
+  const { entries } = placeKeys(keys, folder)
+  if (entries.length === 0) throw new Error(t('importEmpty'))
+  const names = new Set(entries.map(({ key }) => key))
+  // Pruning needs the whole folder; an import into a huge one still works without it.
+  const present = mayReadPrefix(folder) ? await readFolder(folder, true).catch(() => []) : []
+  const surplus = present
+    .filter(({ key, lease }) => lease === '' && !names.has(key))
+    .map(({ key }) => key)
+  const [count, first] = [keys.leased.length, keys.leased[0]]
+  const note = first && t('importLeased', { count, key: shown(first) })
+  openUndo({ name: folder, isFolder: true, source: file.name, entries, surplus, note })
+}
+
+/** Names the file after the folder and the local time, as in `config-prod-2026-01-31-0941.yaml`. */
+function exportName(folder: Bytes, now: Date): string {
+  const words = (toText(folder) ?? '').match(/[\p{L}\p{N}_]+/gu) ?? ['keys']
+  const local = new Date(now.getTime() - now.getTimezoneOffset() * 60_000).toISOString()
+  const time = local.slice(0, 16).replace('T', '-').replace(':', '')
+  return `${Array.from(words.join('-')).slice(0, 60).join('')}-${time}.yaml`
+}
