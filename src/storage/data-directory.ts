@@ -71,6 +71,7 @@ interface Places {
   readonly home: string
   readonly root: string
   readonly member: string
+  /** The log's parent folder. It is `member` if the flag asks for no separate place. */
   readonly disk: string | undefined
 }
 
@@ -118,7 +119,8 @@ export async function buildDataDirectory(
   } catch (error) {
     return unwritable(resolve(path), error)
   }
-  const failure = await createMember(places.root, { logger, logDisk: places.disk, contents, owner })
+  const creation = { logger, logDisk: separateDisk(places), contents, owner }
+  const failure = await createMember(places.root, creation)
   const log = await linkTarget(places.member)
   if (log !== undefined) await linkLog(places.home, places.member, log, owner)
   return failure
@@ -132,7 +134,11 @@ async function placesOf(path: string, logDisk: string | undefined, home = path):
   const [usual, disk] = [await realPathOf(join(home, MEMBER)), await realPathOf(logDisk)]
   const device = (await statOf(disk))?.dev
   const isUsual = isWithin(usual, disk) && [undefined, (await statOf(usual))?.dev].includes(device)
-  return { ...places, disk: isUsual ? undefined : resolve(logDisk) }
+  return { ...places, disk: isUsual ? places.member : resolve(logDisk) }
+}
+
+function separateDisk({ member, disk }: Places): string | undefined {
+  return disk === member ? undefined : disk
 }
 
 async function otherNames({ root, disk }: Places): Promise<string[]> {
@@ -141,7 +147,7 @@ async function otherNames({ root, disk }: Places): Promise<string[]> {
 }
 
 async function createEmpty(places: Places, logger: Logger): Promise<StorageFailure | undefined> {
-  const { root, member, disk } = places
+  const { root, member } = places
   for (const parent of [root, member]) {
     if ((await statOf(join(parent, RESTORING))) === undefined) continue
     return notOurs(root, 'a restore into it was interrupted; repeat it')
@@ -156,7 +162,7 @@ async function createEmpty(places: Places, logger: Logger): Promise<StorageFailu
   }
   // Like etcd, allow other files: a mounted volume often has some.
   if (others.length > 0) logger.warn('data directory holds other files', { path: root, others })
-  return createMember(root, { logger, logDisk: disk })
+  return createMember(root, { logger, logDisk: separateDisk(places) })
 }
 
 function notOurs(root: string, why: string): StorageFailure {
@@ -208,17 +214,17 @@ async function probeWrite(member: string): Promise<StorageFailure | undefined> {
   }
 }
 
-async function locate(
-  { home, root, disk, ...places }: Places,
+async function locate(places: Places,
   logger: Logger,
   isNew: boolean,
 ): Promise<OpenedDataDirectory> {
+  const { home, root, disk } = places
   const member = await realPathOf(places.member)
   const directory = { path: await realPathOf(root), state: join(member, 'state'), isNew }
   const linked = await linkTarget(member)
   if (linked === undefined) {
     const log = join(member, LOG)
-    if (disk !== undefined) logger.warn(NOT_ON_DISK, { log, 'wal-dir': disk })
+    if (separateDisk(places) !== undefined) logger.warn(NOT_ON_DISK, { log, 'wal-dir': disk })
     return { ok: true, directory: { ...directory, log } }
   }
   const found = await findLog({ home, disk, member, linked, logger })

@@ -34,47 +34,53 @@ export type FoundLog = { readonly ok: true; readonly log: string } | StorageFail
 
 export async function findLog(search: LogSearch): Promise<FoundLog> {
   const { home, member, linked } = search
-  const wanted = await wantedPlace(search)
-  const isLinkedOurs = (await exists(linked)) && (await readPairing(member, linked)).isMatch
-  if (!(await exists(wanted))) {
-    if (isLinkedOurs) return copyLog(search, wanted)
-    if (await exists(linked)) return mismatch(search, linked)
-    const message =
-      `the log of data directory ${home} is not in ${linked}: is that disk mounted? ` +
-      `If ${basename(linked)} has moved, pass the folder that holds it as --wal-dir`
-    return { ok: false, error: 'unwritable', message }
-  }
-  const { isMatch, lastMember } = await readPairing(member, wanted)
-  if (!isMatch) return mismatch(search, wanted)
-  if (lastMember !== undefined && (await isUsedBy(lastMember, wanted, member))) {
+  const named = await namedPlace(search)
+  const isThere = named !== undefined && (await exists(named))
+  const found = isThere ? named : ((await copyInside(search)) ?? linked)
+  const wanted = named ?? found
+  if (!(await exists(found))) return missing(search)
+  const { isMatch, lastMember } = await readPairing(member, found)
+  if (!isMatch) return mismatch(search, found)
+  if (found === wanted && lastMember !== undefined && (await isUsedBy(lastMember, found, member))) {
     return foreign(
-      `data directory ${home} is a copy, and the original still uses the log in ${wanted}: give ` +
+      `data directory ${home} is a copy, and the original still uses the log in ${found}: give ` +
         `the copy a --wal-dir of its own, or move ${lastMember} away if the copy replaces it`,
     )
   }
-  if (!isLinkedOurs || (await endAlike(linked, wanted))) return { ok: true, log: wanted }
-  // Releases up to 0.3.0 always followed the link, and left the copy in `wanted` unused.
-  const isUnused = lastMember === undefined && isUniqueName(basename(wanted))
-  if (isUnused && (await wasLastToOpen(member, linked))) return copyLog(search, wanted)
+  if (!(await isRival(linked, found, member))) return copyLog(found, wanted, search.logger)
+  // Releases up to 0.3.0 always followed the link, and left the copy that we found unused.
+  const isUnused = lastMember === undefined && isUniqueName(basename(found))
+  if (isUnused && (await wasLastToOpen(member, linked))) return copyLog(linked, wanted, search.logger)
   return foreign(
-    `data directory ${home} has two logs that differ: remove ${wanted} to continue with ` +
-      `${linked}, or point the link ${join(member, LOG)} at ${wanted} to continue with that one`,
+    `data directory ${home} has two logs that differ: remove ${found} to continue with ` +
+      `${linked}, or point the link ${join(member, LOG)} at ${found} to continue with that one`,
   )
 }
 
-async function wantedPlace({ home, disk, member, linked }: LogSearch): Promise<string> {
-  if (disk !== undefined) {
-    const named = join(disk, basename(linked))
-    const isOnDisk = isWithin(await realPathOf(disk), await realPathOf(linked))
-    return isOnDisk && !(await exists(named)) ? linked : named
-  }
-  // Releases up to 0.3.0 made absolute links, so the link of a copy points into the original.
-  if (!isUniqueName(basename(linked)) || (await exists(join(member, MEMBER_PAIRING)))) return linked
+/** Returns the log's place in --wal-dir, whether or not it is there yet. */
+async function namedPlace({ disk, linked }: LogSearch): Promise<string | undefined> {
+  if (disk === undefined) return undefined
+  const named = join(disk, basename(linked))
+  const isOnDisk = isWithin(await realPathOf(disk), await realPathOf(linked))
+  return isOnDisk && !(await exists(named)) ? linked : named
+}
+
+/** Releases up to 0.3.0 made absolute links, so the link of a copy points into the original. */
+async function copyInside({ home, member, linked }: LogSearch): Promise<string | undefined> {
+  if (!isUniqueName(basename(linked))) return undefined
+  if (await exists(join(member, MEMBER_PAIRING))) return undefined
   const parts = linked.split(sep)
   for (const path of parts.map((_, i) => join(home, ...parts.slice(i)))) {
     if (await exists(path)) return path
   }
-  return linked
+  return undefined
+}
+
+function missing({ home, linked }: LogSearch): StorageFailure {
+  const message =
+    `the log of data directory ${home} is not in ${linked}: is that disk mounted? ` +
+    `If ${basename(linked)} has moved, pass the folder that holds it as --wal-dir`
+  return { ok: false, error: 'unwritable', message }
 }
 
 function mismatch({ home, member }: LogSearch, log: string): StorageFailure {
@@ -95,10 +101,11 @@ async function isUsedBy(other: string, log: string, member: string): Promise<boo
   }
 }
 
-async function endAlike(a: string, b: string): Promise<boolean> {
-  if (await isSameFolder(a, b)) return true
-  const markOf = (log: string) => readFile(join(log, MARKER_NAME), 'hex').catch(() => '')
-  return (await markOf(a)) === (await markOf(b))
+/** Whether `other` matches the member too, but ends differently from `log`. */
+async function isRival(other: string, log: string, member: string): Promise<boolean> {
+  if (!(await exists(other)) || (await isSameFolder(other, log))) return false
+  const endOf = (one: string) => readFile(join(one, MARKER_NAME), 'hex').catch(() => '')
+  return (await readPairing(member, other)).isMatch && (await endOf(other)) !== (await endOf(log))
 }
 
 /** A start opens the log and then the state, and LevelDB rewrites CURRENT whenever it opens. */
@@ -109,19 +116,20 @@ async function wasLastToOpen(member: string, log: string): Promise<boolean> {
   return ofLog !== undefined && ofState !== undefined && ofState.mtimeMs >= ofLog.mtimeMs
 }
 
-/** Leaves the linked log as it is, because another copy of the member may use it. */
-async function copyLog({ linked, logger }: LogSearch, to: string): Promise<FoundLog> {
-  for (const log of [linked, to]) if (await isLocked(log)) return inUse(log)
+/** Leaves the old log as it is, because another copy of the member may use it. */
+async function copyLog(from: string, to: string, logger: Logger): Promise<FoundLog> {
+  if (from === to) return { ok: true, log: to }
+  for (const log of [from, to]) if (await isLocked(log)) return inUse(log)
   const unfinished = `${to}.copying`
   await makeFolder(dirname(to))
   await rm(unfinished, { recursive: true, force: true })
-  await cp(await realPathOf(linked), unfinished, { recursive: true })
+  await cp(await realPathOf(from), unfinished, { recursive: true })
   await syncTree(unfinished)
   if (await exists(to)) await rename(to, `${to}.unused`)
   await rename(unfinished, to)
   await syncPath(dirname(to))
   await syncPath(dirname(dirname(to)))
-  logger.warn('copied the log; this member no longer uses the old one', { from: linked, to })
+  logger.warn('copied the log; this member no longer uses the old one', { from, to })
   return { ok: true, log: to }
 }
 
