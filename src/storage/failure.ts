@@ -23,8 +23,8 @@ export function foreign(message: string): StorageFailure {
   return { ok: false, error: 'foreign', message }
 }
 
-/** The system refused to read a file, which may well be intact. */
-const READ_REFUSED = /\b(EACCES|EPERM|EMFILE|ENFILE|ENOMEM): /
+/** The system refused to read a file, which may well be intact. LevelDB calls that missing. */
+const READ_REFUSED = /\b(EACCES|EPERM|EMFILE|ENFILE|ENOMEM): |create_if_missing is false/
 
 /** Reports damage and the way out. A refused read is not damage: nobody should drop data over it. */
 export function corrupt(directory: string, where: string): StorageFailure {

@@ -67,9 +67,9 @@ async function checkAndOpen(
     }
     const damage = await findDamage(directory, checkedFrom)
     if (damage !== undefined) return corrupt(directory, damage)
-    const db = newLevel(directory, options)
+    const db = newLevel(directory, options, names.length === 0)
     await removeLinks(directory)
-    await db.open({ createIfMissing: names.length === 0 })
+    await db.open()
     try {
       // LevelDB has renamed CURRENT without a sync. The old CURRENT points to log files whose tails
       // may be unsynced, so a power loss could undo what was just recovered.
@@ -86,12 +86,14 @@ async function checkAndOpen(
   }
 }
 
-function newLevel(directory: string, options: LevelOptions): LevelDatabase {
+/** The constructor starts to open the database, so it must get all options. */
+function newLevel(directory: string, options: LevelOptions, isNew: boolean): LevelDatabase {
   return new ClassicLevel<Uint8Array, Uint8Array>(directory, {
     keyEncoding: 'buffer',
     valueEncoding: 'buffer',
     // level-table.ts can read only uncompressed blocks.
     compression: false,
+    createIfMissing: isNew,
     ...options,
   })
 }
