@@ -214,7 +214,8 @@ async function probeWrite(member: string): Promise<StorageFailure | undefined> {
   }
 }
 
-async function locate(places: Places,
+async function locate(
+  places: Places,
   logger: Logger,
   isNew: boolean,
 ): Promise<OpenedDataDirectory> {

@@ -50,7 +50,8 @@ export async function findLog(search: LogSearch): Promise<FoundLog> {
   if (!(await isRival(linked, found, member))) return copyLog(found, wanted, search.logger)
   // Releases up to 0.3.0 always followed the link, and left the copy that we found unused.
   const isUnused = lastMember === undefined && isUniqueName(basename(found))
-  if (isUnused && (await wasLastToOpen(member, linked))) return copyLog(linked, wanted, search.logger)
+  if (isUnused && (await wasLastToOpen(member, linked)))
+    return copyLog(linked, wanted, search.logger)
   return foreign(
     `data directory ${home} has two logs that differ: remove ${found} to continue with ` +
       `${linked}, or point the link ${join(member, LOG)} at ${found} to continue with that one`,
