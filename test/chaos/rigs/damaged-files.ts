@@ -14,10 +14,10 @@ export interface DamagedFile {
 }
 
 /**
- * Nothing reads LevelDB's lock and info logs. The files in `links` are hard links to other files,
- * and a start removes them.
+ * Nothing reads LevelDB's lock and info logs, or the placeholders for etcd's scripts. The files in
+ * `links` are hard links to other files, and a start removes them.
  */
-const UNUSED_FILES = /\/(LOCK|LOG|LOG\.old|links\/[^/]+)$/
+const UNUSED_FILES = /\/(LOCK|LOG|LOG\.old|links\/[^/]+|README|quorate\.wal)$/
 
 /** Picks a random file, and flips a bit in it, truncates it, or removes it. */
 export async function damageOne(directory: string, draws: SeededRandom): Promise<DamagedFile> {

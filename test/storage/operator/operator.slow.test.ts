@@ -115,7 +115,7 @@ describe.skipIf(isMissing(etcd, etcdctl, release))(
         run('rm', '-rf', machine.folder)
       })
       const seed = TEST_SEED + CASES.indexOf(one)
-      await fc.assert(property, { seed, numRuns: TEST_FACTOR, endOnFailure: true, unbiased: true })
+      await fc.assert(property, { seed, numRuns: TEST_FACTOR, endOnFailure: true, plugins: [fc.unbiased()] })
     })
   },
 )
