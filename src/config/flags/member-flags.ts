@@ -29,7 +29,7 @@ export const MEMBER_FLAGS = {
     placeholder: 'folder',
     default: '',
     shownDefault: 'in the data directory',
-    description: "separate directory for a new member's Raft log, usually on another disk",
+    description: 'separate directory for the Raft log, usually on another disk',
     parse: anyText,
   },
   'listen-client-urls': {

@@ -115,7 +115,12 @@ describe.skipIf(isMissing(etcd, etcdctl, release))(
         run('rm', '-rf', machine.folder)
       })
       const seed = TEST_SEED + CASES.indexOf(one)
-      await fc.assert(property, { seed, numRuns: TEST_FACTOR, endOnFailure: true, plugins: [fc.unbiased()] })
+      await fc.assert(property, {
+        seed,
+        numRuns: TEST_FACTOR,
+        endOnFailure: true,
+        plugins: [fc.unbiased()],
+      })
     })
   },
 )
