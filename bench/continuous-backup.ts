@@ -142,7 +142,16 @@ async function generateBackup(folder: string, { keys, valueBytes }: Options): Pr
   const onWrite = (error: unknown): void => assert(error === undefined, 'the log is written')
   const { signal } = new AbortController()
   const log = new LogWriter(
-    { store, clock: SYSTEM_CLOCK, pollMs: 1000, chain, writer: randomId(), signal, onWrite },
+    {
+      store,
+      clock: SYSTEM_CLOCK,
+      pollMs: 1000,
+      writeIntervalMs: 500,
+      chain,
+      writer: randomId(),
+      signal,
+      onWrite,
+    },
     at,
     '',
   )

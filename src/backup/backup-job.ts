@@ -1,7 +1,7 @@
 /**
- * Makes backups, once or repeatedly:
+ * Makes plain backups, once or repeatedly. They form histories without a log.
  *
- *     snapshot ─► *.part ─► verify ─► rename ─► prune older backups
+ *     snapshot ─► *.part ─► verify ─► record its history ─► rename ─► prune older backups
  *
  * A failure at any step leaves the existing backups in place.
  */
@@ -9,20 +9,23 @@
 import { sizeText } from '../base/amounts.ts'
 import { NO_PROGRESS, readingProgress, type ProgressPort } from '../base/progress.ts'
 import { reasonOf } from '../base/reason.ts'
-import { checkSnapshot } from '../server/etcd-files/snapshot-check.ts'
-import { BackupFolder, type SourceCluster } from './backup-folder.ts'
-import type { BackupStore } from './backup-store.ts'
+import { headOf, readCatalog, type Catalog } from './chain/catalog.ts'
+import { checksumOf, summarize } from './chain/chain-check.ts'
+import { randomId } from './chain/chain-names.ts'
+import { parsePlainName, plainName, positionName, REASONS } from './chain/history-names.ts'
+import { adoptOldFiles, beginHistory, findRollback, tipOf, type Break } from './history-start.ts'
 import type { BackupClock, BackupSource, BackupStatus, SavedSnapshot } from './ports.ts'
-import type { Retention } from './retention.ts'
+import { Pruner, type PrunerParts } from './pruner.ts'
+import { isSnapshotOf } from './snapshot-members.ts'
 
-export interface BackupJobParts {
+export interface BackupJobParts extends PrunerParts {
   readonly source: BackupSource
-  readonly store: BackupStore
   readonly clock: BackupClock
-  readonly retention: Retention
   readonly progress?: ProgressPort
-  /** Prints a message for the operator. */
-  readonly report: (text: string) => void
+  /** Prints news that a script does not expect among the reports. */
+  readonly warn?: (text: string) => void
+  /** Returns 8 random hex digits. */
+  readonly newId?: () => string
 }
 
 /** The delay after a failure, unless the next backup is due sooner. */
@@ -32,12 +35,15 @@ const LONGEST_WAIT_MS = 60_000
 
 export class BackupJob {
   readonly #parts: BackupJobParts
+  readonly #pruner: Pruner
   #everyMs = 0
   #snapshot: SavedSnapshot | undefined
   #failures = 0
 
   constructor(parts: BackupJobParts) {
+    const { hourly, daily, weekly } = parts.retention
     this.#parts = parts
+    this.#pruner = new Pruner({ ...parts, retention: { hourly, daily, weekly } })
   }
 
   get status(): BackupStatus {
@@ -46,37 +52,32 @@ export class BackupJob {
 
   /** Makes one backup. Rejects if it could not be saved. */
   async run(): Promise<void> {
-    const { source, store, clock, retention, report, progress = NO_PROGRESS } = this.#parts
-    const folder = new BackupFolder(store)
-    const timeMs = clock.wallMs()
-    let cluster: SourceCluster
+    const { source, store } = this.#parts
+    let clusterId: string
     try {
-      cluster = await this.#findSource()
-      const { path, ...checked } = await folder.add(cluster, timeMs, async (to) => {
-        await source.saveSnapshot(to)
-        return progress.during((shown) => checkSnapshot(to, readingProgress(shown, 'verifying')))
-      })
-      this.#snapshot = { ...checked, timeMs }
-      report(`saved ${path}: revision ${checked.revision}, ${sizeText(checked.bytes)}`)
+      clusterId = (await source.position()).clusterId
+      await this.#save(clusterId)
     } catch (error) {
       this.#failures++
       throw error
     }
-    for (const path of await folder.prune(cluster, retention, timeMs)) report(`removed ${path}`)
+    const catalog = await readCatalog(store, async (name) => {
+      const members = await source.memberIds()
+      const isOwn = store.withFile(name, async (path) => isSnapshotOf(path, members))
+      return (await isOwn.catch(() => false)) ? clusterId : ''
+    })
+    await this.#pruner.prune(catalog, headOf(catalog, clusterId))
   }
 
-  /** Makes a backup every `everyMs`, counting from the newest one that is not in the future. */
+  /** Makes a backup every `everyMs`, counting from the cluster's last one. */
   async repeat(everyMs: number): Promise<never> {
-    const { store, clock, report } = this.#parts
+    const { clock, report } = this.#parts
     this.#everyMs = everyMs
-    const nowMs = clock.wallMs()
-    // The next backup reports why the folder cannot be read.
-    const backups = await new BackupFolder(store)
-      .list(await this.#findSource().catch(() => undefined))
-      .catch(() => [])
-    const newest = backups.find(({ timeMs }) => timeMs <= nowMs)?.timeMs ?? 0
-    this.#snapshot = { timeMs: newest, revision: 0, bytes: 0 }
-    for (let dueMs = newest + everyMs; ;) {
+    // The next backup reports why the source or the folder cannot be read.
+    const lastMs = await this.#lastTimeMs().catch(() => 0)
+    const timeMs = lastMs > clock.wallMs() ? 0 : lastMs
+    this.#snapshot = { timeMs, revision: 0, bytes: 0 }
+    for (let dueMs = timeMs + everyMs; ;) {
       await waitUntil(clock, dueMs, everyMs)
       const startMs = clock.wallMs()
       try {
@@ -89,10 +90,66 @@ export class BackupJob {
     }
   }
 
-  async #findSource(): Promise<SourceCluster> {
-    const { source } = this.#parts
-    return { id: (await source.position()).clusterId, memberIds: await source.memberIds() }
+  async #lastTimeMs(): Promise<number> {
+    const { source, store } = this.#parts
+    const head = headOf(await readCatalog(store), (await source.position()).clusterId)
+    const spans = head?.histories.flatMap((history) => history.spans)
+    return spans?.findLast(({ isPlain }) => isPlain === true)?.to.timeMs ?? 0
   }
+
+  async #save(clusterId: string): Promise<void> {
+    const { source, store, report, warn, progress = NO_PROGRESS, newId = randomId } = this.#parts
+    const timeMs = await this.#unusedSecond(clusterId)
+    const name = plainName({ clusterId, timeMs })
+    await store.withScratch(name, async (path) => {
+      await store.removeAbandoned((other) =>
+        [clusterId, ''].includes(parsePlainName(other)?.clusterId ?? '-'),
+      )
+      const catalog = await readCatalog(store)
+      const last = headOf(catalog, clusterId)?.last
+      const tip = last && (await tipOf(store, last))
+      await source.saveSnapshot(path)
+      const summary = await progress.during((shown) =>
+        summarize(path, { probe: tip?.revision, onRead: readingProgress(shown, 'verifying') }),
+      )
+      const { revision, bytes } = summary.state
+      if ((await source.position()).clusterId !== clusterId)
+        throw new Error('the source is now another cluster')
+      const rollback = tip && (await findRollback(source, tip, summary))
+      const cause = rollback ?? clockBreak(catalog, clusterId, timeMs)
+      await adoptOldFiles(store, catalog)
+      const { chainId } =
+        last !== undefined && cause === undefined
+          ? last
+          : await beginHistory(store, catalog, { clusterId, chainId: newId() }, revision, cause)
+      const checksum = checksumOf(summary.lastRecords)
+      await store.write(
+        positionName({ clusterId, timeMs, chainId, revision, checksum }),
+        Buffer.alloc(0),
+      )
+      await store.store(name, path)
+      this.#snapshot = { timeMs, revision, bytes }
+      if (rollback !== undefined)
+        warn?.(`warning: ${rollback.detail}; the backup starts a new history`)
+      report(`saved ${store.locationOf(name)}: revision ${revision}, ${sizeText(bytes)}`)
+    })
+  }
+
+  /** Names have whole seconds, and a snapshot must not replace that of another history. */
+  async #unusedSecond(clusterId: string): Promise<number> {
+    const { store, clock } = this.#parts
+    for (; ; await clock.sleep(1000)) {
+      const timeMs = Math.floor(clock.wallMs() / 1000) * 1000
+      const start = plainName({ clusterId, timeMs }).replace(/\.db$/, '')
+      if ((await store.list(start)).length === 0) return timeMs
+    }
+  }
+}
+
+/** Within a history, times only increase. */
+function clockBreak(catalog: Catalog, clusterId: string, timeMs: number): Break | undefined {
+  const isBack = headOf(catalog, clusterId)?.last.plain.some((one) => one.timeMs > timeMs) === true
+  return isBack ? { reason: 'clock', detail: REASONS.clock } : undefined
 }
 
 /** Returns early if `timeMs` is more than `longestMs` away, which means the clock was set back. */

@@ -1,9 +1,11 @@
-/** Reads the keys of a range from a backup, without restoring it. */
+/** Reads the keys of a range, or their changes, from a backup without restoring it. */
 
 import { rangeContains, type KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
 import { reasonOf } from '../base/reason.ts'
-import { isRevisionMark, isTombstoneRecord, keyOf } from '../mvcc/kv.ts'
+import { Change_Origin, type Change, type Value } from '../codec/historypb.ts'
+import { decodeKeyValue, isRevisionMark, isTombstoneRecord, keyOf } from '../mvcc/kv.ts'
+import { decodeRevision } from '../mvcc/revision.ts'
 import type { AddHistory, EtcdState } from '../server/etcd-files/etcd-state.ts'
 import { nextTurn } from '../server/turn.ts'
 import { kindOfBackup, MISSING, withSnapshotAt } from './backup-location.ts'
@@ -20,6 +22,14 @@ export interface BackupKeys {
   readonly records: readonly Uint8Array[]
 }
 
+export interface ChangesOptions extends BackupKeysOptions {
+  readonly limit?: number | undefined
+  /** 0 means whole values. */
+  readonly maxValueBytes: number
+}
+
+const { UNKNOWN, REQUEST, LEASE_EXPIRY } = Change_Origin
+
 /**
  * `location` is a folder, an `s3://` URL or a snapshot file. Without a revision or a time, it reads
  * the newest state. Only the range is held in memory. Rejects with one sentence.
@@ -30,22 +40,74 @@ export async function readBackupKeys(
   options: BackupKeysOptions = {},
 ): Promise<BackupKeys> {
   const live = new Map<Key, Uint8Array>()
-  const add: AddHistory = (records) => {
-    for (const { value } of records) {
+  const add = inRange(range, (key, record) => {
+    if (isTombstoneRecord(record)) live.delete(key)
+    // A view would keep a megabyte of the file alive.
+    else live.set(key, Buffer.from(record))
+  })
+  const { revision } = await readState(location, options, { ...options, add })
+  const sorted = [...live].sort(([a], [b]) => (a < b ? -1 : 1))
+  return { revision, records: sorted.map(([, record]) => record) }
+}
+
+/** Returns the changes that lead to the newest state without a break, newest first. */
+export async function readBackupChanges(
+  location: string,
+  range: KeyRange,
+  options: ChangesOptions,
+): Promise<{ readonly changes: readonly Change[]; readonly compactRevision: number }> {
+  const limit = options.limit || Infinity
+  const values = new Map<Key, Value | undefined>()
+  const stamps = new Map<number, Pick<Change, 'timeMs' | 'user' | 'origin'>>()
+  let changes: Change[] = []
+  let snapshotMs: number | undefined
+  const onRevision: PointSink['onRevision'] = (revision, receivedMs, stamp) => {
+    const [timeMs, user] = stamp ?? [receivedMs, '']
+    const origin = stamp === undefined ? UNKNOWN : user === null ? LEASE_EXPIRY : REQUEST
+    stamps.set(revision, { timeMs, user: user ?? '', origin })
+    snapshotMs ??= receivedMs
+  }
+  const collect = inRange(range, (key, record, revision, subRevision) => {
+    const { value: whole, version, lease } = decodeKeyValue(record)
+    const data = Buffer.from(whole.subarray(0, options.maxValueBytes || undefined))
+    const value = version === 0 ? undefined : { data, totalBytes: whole.length, lease }
+    const stamp = stamps.get(revision) ?? { timeMs: 0, user: '', origin: UNKNOWN }
+    changes.push({
+      key,
+      revision,
+      subRevision,
+      version,
+      value,
+      previous: values.get(key),
+      ...stamp,
+    })
+    values.set(key, value)
+    if (changes.length > 2 * limit) changes = changes.slice(-limit)
+  })
+  const add: AddHistory = async (records, compactedRevision) => {
+    await collect(records, compactedRevision)
+    // Only the last revision may go on in the next batch.
+    for (const revision of stamps.keys()) if (stamps.size > 1) stamps.delete(revision)
+  }
+  const state = await readState(location, options, { ...options, add, onRevision }, true)
+  const dated = changes
+    .slice(-limit)
+    .map((one) => ({ ...one, timeMs: one.timeMs || (snapshotMs ?? 0) }))
+  return { changes: dated.toReversed(), compactRevision: state.compactedRevision }
+}
+
+function inRange(
+  range: KeyRange,
+  visit: (key: Key, record: Uint8Array, revision: number, subRevision: number) => void,
+): AddHistory {
+  return (records) => {
+    for (const { key: position, value } of records) {
       const key = isRevisionMark(value) ? undefined : keyOf(value)
       if (key === undefined || !rangeContains(range, key)) continue
-      if (isTombstoneRecord(value)) live.delete(key)
-      // A view would keep a megabyte of the file alive.
-      else live.set(key, Buffer.from(value))
+      const { main, sub } = decodeRevision(position).revision
+      visit(key, value, main, sub)
     }
     return nextTurn()
-  }
-  try {
-    const { revision } = await readState(location, options, { ...options, add })
-    const sorted = [...live].sort(([a], [b]) => (a < b ? -1 : 1))
-    return { revision, records: sorted.map(([, record]) => record) }
-  } catch (error) {
-    throw new Error(`cannot read ${location}: ${reasonOf(error)}`, { cause: error })
   }
 }
 
@@ -53,12 +115,24 @@ async function readState(
   location: string,
   options: BackupKeysOptions,
   sink: PointSink,
+  isFromStart = false,
 ): Promise<EtcdState> {
-  const kind = await kindOfBackup(location)
-  if (kind === 'missing') throw new Error(MISSING)
-  if (kind === 'folder') {
-    return (await choosePoint(await openBackupStore(location, options), options)).read(sink)
+  try {
+    const kind = await kindOfBackup(location)
+    if (kind === 'missing') throw new Error(MISSING)
+    if (kind === 'file') return await readFile(location, options, sink)
+    const point = await choosePoint(await openBackupStore(location, options), options)
+    return await point.read(sink, isFromStart)
+  } catch (error) {
+    throw new Error(`cannot read ${location}: ${reasonOf(error)}`, { cause: error })
   }
+}
+
+async function readFile(
+  location: string,
+  options: BackupKeysOptions,
+  sink: PointSink,
+): Promise<EtcdState> {
   const { revision, timeMs } = options
   if (timeMs !== undefined) throw new Error('a snapshot file has no times; use --rev, or a folder')
   const state = await withSnapshotAt(location, options, (path) =>

@@ -39,6 +39,9 @@ export interface BackupStore {
   removeAbandoned(isOwn: (name: string) => boolean): Promise<void>
 }
 
+/** The part of a store that the log needs. */
+export type SmallFiles = Pick<BackupStore, 'list' | 'read' | 'write' | 'remove' | 'locationOf'>
+
 export interface StoreOptions {
   /** The URL of an S3-compatible server. It overrides the `AWS_*` variables. */
   readonly s3Endpoint?: string | undefined

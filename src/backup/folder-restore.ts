@@ -1,76 +1,145 @@
 /** `quorate restore FOLDER`: creates a data directory from any point of a backup. */
 
 import { createHash } from 'node:crypto'
+import { assert } from '../base/assert.ts'
 import type { Logger } from '../base/ports.ts'
 import { reasonOf } from '../base/reason.ts'
 import {
+  bump,
   restoreHistory,
   type HistoryOptions,
   type ReadHistory,
   type Restored,
   type RestoredIdentity,
 } from '../server/etcd-files/etcd-restore.ts'
-import type { EtcdState } from '../server/etcd-files/etcd-state.ts'
+import type { AddHistory } from '../server/etcd-files/etcd-state.ts'
 import type { BackupStore } from './backup-store.ts'
-import { choosePoint, type BackupTarget } from './chain/point-choice.ts'
+import { headOf } from './chain/catalog.ts'
+import { HistoryDigest } from './chain/history-digest.ts'
+import { noteName, type RestoreNote } from './chain/history-names.ts'
+import { usersEntry } from './chain/ledger.ts'
+import { choosePoint, type BackupTarget, type ChosenPoint } from './chain/point-choice.ts'
+import type { PointState } from './chain/point-reader.ts'
 
 export interface FolderRestoreOptions
-  extends BackupTarget, Pick<HistoryOptions, 'dataDirectory' | 'walDirectory' | 'onRead'> {
+  extends BackupTarget, Omit<HistoryOptions, 'file' | 'bumpRevision' | 'identityOf'> {
   /** By default, the revision is raised beyond any that clients can have seen. */
   readonly bumpRevision: number | undefined
   /** Derives the new cluster's ids from its token with this suffix. */
   readonly identityOf: (tokenSuffix: string) => RestoredIdentity
 }
 
+export interface RestoredState {
+  /** The source's revision, before the bump. */
+  readonly sourceRevision: number
+  readonly timeMs: number
+  /** The new cluster's id. */
+  readonly clusterId: string
+  /** Selects the same state again, whatever the place gains in the meantime. */
+  readonly exact: { history: number; revision: number; timeMs: number; bumpRevision: number }
+}
+
 export type RestoredPoint =
-  | Extract<Restored, { ok: false }>
-  | (Extract<Restored, { ok: true }> & {
-      /** The source's revision, before the bump. */
-      readonly sourceRevision: number
-      readonly clusterId: string
-    })
+  Extract<Restored, { ok: false }> | (Extract<Restored, { ok: true }> & RestoredState)
 
 /** Covers a week of lost writes at 1,500 a second. */
 const BUMP = 1_000_000_000
 
+/** `build` turns the records into a data directory. */
 export async function restoreFolder(
   store: BackupStore,
   options: FolderRestoreOptions,
   logger: Logger,
+  build = restoreHistory,
 ): Promise<RestoredPoint> {
   const file = store.location
   const point = await choosePoint(store, options).catch(reasonOf)
   if (typeof point === 'string') return { ok: false, message: `cannot restore ${file}: ${point}` }
-  // The folder may also hold the backups of an earlier restore, which had a bump of its own.
-  const bumpRevision = options.bumpRevision ?? BUMP * (1 + Math.round(point.revisionsAfter / BUMP))
-  const read: ReadHistory = (add, history) => {
-    const warn = (text: string): void => logger.warn(`warning: ${text}`)
-    return point.read({ add, warn, onRead: options.onRead, leasesInUse: () => history.leasesInUse })
+  const warn = (text: string): void => logger.warn(`warning: ${text}`)
+  let plan: ReturnType<typeof planOf> | undefined
+  const read: ReadHistory = async (pass, history) => {
+    const digest = new HistoryDigest()
+    const add: AddHistory = async (records, compactedRevision) => {
+      const compacted = options.bumpRevision === 0 ? compactedRevision : Infinity
+      await digest.add(records, compacted)
+      await pass(records, compacted)
+    }
+    const leasesInUse = () => history.leasesInUse
+    const found = await point.read({ add, warn, onRead: options.onRead, leasesInUse })
+    plan = planOf(point, found, digest.text, options)
+    const { revisionMs: _revisionMs, readUntilMs: _readUntilMs, ...state } = found
+    const by = plan.exact.bumpRevision
+    return by === 0 ? state : bump(state, by, (records) => pass(records, Infinity))
   }
-  let clusterId = ''
-  const identityOf = (state: EtcdState): RestoredIdentity => {
-    const identity = options.identityOf(fingerprintOf(point.clusterId, state, bumpRevision))
-    clusterId = identity.clusterId
-    return identity
-  }
-  const restored = await restoreHistory(
-    read,
-    { ...options, file, bumpRevision, identityOf },
-    logger,
-  )
+  const identityOf = (): RestoredIdentity => plan?.identity ?? options.identityOf('')
+  const restored = await build(read, { ...options, file, bumpRevision: 0, identityOf }, logger)
   if (!restored.ok) return restored
-  return { ...restored, sourceRevision: restored.revision - bumpRevision, clusterId }
+  assert(plan !== undefined, 'a restore reads its point')
+  const { clusterId, timeMs, sourceRevision: revision, exact } = plan
+  const earlier = headOf(point.catalog, clusterId)?.last.end.revision
+  if (earlier !== undefined) {
+    warn(
+      `this cluster has already run, up to revision ${earlier}; ` +
+        'unless this member is to join it, restore with another --initial-cluster-token',
+    )
+  }
+  if (options.isDryRun !== true && point.clusterId !== '') {
+    const parent = { ...point.history, revision, bump: exact.bumpRevision }
+    await leaveNote(store, { clusterId, timeMs, parent }).catch((error: unknown) => {
+      warn(`the new cluster's backups will not be linked to their origin: ${reasonOf(error)}`)
+    })
+  }
+  return { ...restored, ...plan }
+}
+
+function planOf(
+  { catalog, history, timeMs }: ChosenPoint,
+  state: PointState,
+  digest: string,
+  options: FolderRestoreOptions,
+): RestoredState & { readonly identity: RestoredIdentity } {
+  const { revision, readUntilMs, revisionMs } = state
+  const identityWith = (by: number): RestoredIdentity =>
+    options.identityOf(fingerprintOf(history.clusterId, state, digest, by))
+  // A member that is restored late takes the bump of the others, whose backups may have begun.
+  const shared = catalog.notes.find(({ clusterId, parent }) => {
+    if (parent.revision !== revision || parent.bump === 0) return false
+    const identity = identityWith(parent.bump)
+    return identity.clusterId === clusterId && identity.members.length > 1
+  })
+  // Clients may have seen the revisions of an earlier restore, which had a bump of its own.
+  const highest = Math.max(revision, ...catalog.timelines.map(({ last }) => last.end.revision))
+  const bumpRevision =
+    options.bumpRevision ??
+    shared?.parent.bump ??
+    BUMP * (1 + Math.round((highest - revision) / BUMP))
+  const identity = identityWith(bumpRevision)
+  const exact = { history: history.number, revision, timeMs: readUntilMs, bumpRevision }
+  const { clusterId } = identity
+  return { identity, clusterId, sourceRevision: revision, timeMs: timeMs ?? revisionMs, exact }
 }
 
 /**
- * The cluster id depends on the restored state. It therefore differs from the source's, whatever the
+ * The cluster id depends on the restored data. It therefore differs from the source's, whatever the
  * token, and members that were restored to different states refuse each other.
  */
-function fingerprintOf(sourceId: string, state: EtcdState, bumpRevision: number): string {
+function fingerprintOf(sourceId: string, state: PointState, digest: string, by: number): string {
   const { revision, compactedRevision, leases, auth } = state
-  const history = bumpRevision > 0 ? ['bumped', bumpRevision] : ['compacted', compactedRevision]
-  const parts = [sourceId, revision, history, auth.enabled, auth.revision]
-  const hash = createHash('sha256').update(parts.join(' '))
+  const history = by > 0 ? ['bumped', by] : ['compacted', compactedRevision]
+  const hash = createHash('sha256').update([sourceId, revision, history, digest].join(' '))
+  const { users, roles } = usersEntry(auth)
+  for (const record of [...users, ...roles]) hash.update(record)
+  hash.update(` ${auth.enabled} ${auth.revision}`)
   for (const { id, ttl } of leases) hash.update(` ${id}:${ttl}`)
   return hash.digest('hex')
+}
+
+/** Tells the new cluster's first backup where it comes from. Every member leaves the same note. */
+async function leaveNote(store: BackupStore, note: RestoreNote): Promise<void> {
+  const isThere = async (): Promise<boolean> => (await store.list(noteName(note))).length > 0
+  try {
+    if (!(await isThere())) await store.write(noteName(note), Buffer.alloc(0))
+  } catch (error) {
+    if (!(await isThere())) throw error
+  }
 }

@@ -56,6 +56,10 @@ function newJob(endpoint: string, folder: string): Tested {
   return { job, messages, metric }
 }
 
+function snapshotsIn(folder: string): string[] {
+  return readdirSync(folder).filter((name) => name.endsWith('.db'))
+}
+
 async function newServer(): Promise<string> {
   return (await newCluster('one')).endpoint
 }
@@ -112,9 +116,9 @@ describe('a backup', () => {
 
     const { job, messages, metric } = newJob(endpoint, folder)
     await job.run()
-    const left = readdirSync(folder).filter(
-      (name) => !['precious', 'quorate-2026.db'].includes(name),
-    )
+    expect(readdirSync(folder)).toEqual(expect.arrayContaining(['precious', 'quorate-2026.db']))
+    expect(existsSync(abandoned)).toBe(false)
+    const left = snapshotsIn(folder).filter((name) => name !== 'quorate-2026.db')
     expect(left).toEqual([
       names[1],
       expect.stringMatching(/^quorate-[0-9a-f]{16}-\d{8}T\d{6}Z\.db$/),
@@ -134,7 +138,7 @@ describe('a backup', () => {
     const clusters = [await newCluster('one'), await newCluster('two')]
     const [own = '', other = ''] = clusters.map(({ id }) => id)
     for (const { endpoint } of clusters) await newJob(endpoint, folder).job.run()
-    const made = readdirSync(folder)
+    const made = snapshotsIn(folder)
     expect(made).toEqual([own, other].toSorted().map((id) => expect.stringContaining(id)))
     const copy = (id: string, name: string): void => {
       const from = made.find((file) => file.includes(id)) ?? ''
@@ -150,7 +154,7 @@ describe('a backup', () => {
     const { job, messages } = newJob(clusters[0]?.endpoint ?? '', folder)
     await job.run()
     expect(messages.slice(1)).toContain(`removed ${join(folder, ofOwn[0] ?? '')}`)
-    const left = readdirSync(folder)
+    const left = snapshotsIn(folder)
     expect(left).toEqual(expect.arrayContaining([...ofOther, damaged]))
     expect(left.filter((name) => name.includes(other))).toHaveLength(1)
     expect(left).not.toContain(ofOwn[0])
@@ -168,7 +172,7 @@ describe('a backup', () => {
     const folder = await temporaryDirectory()
     writeFileSync(join(folder, 'quorate-20200101T000000Z.db'), '')
     const { job, metric } = newJob(await newImpostor(blob), folder)
-    await expect(job.run()).rejects.toThrow(/snapshot missing hash|expected sha256/)
+    await expect(job.run()).rejects.toThrow('the snapshot is damaged')
     expect(readdirSync(folder)).toEqual(['quorate-20200101T000000Z.db'])
     expect(await metric('failures_total')).toBe(1)
   })
@@ -180,7 +184,7 @@ describe('a backup', () => {
     const { job, messages, metric } = newJob(await newServer(), folder)
     await job.run()
     expect(messages).toEqual([expect.stringMatching(/^saved /)])
-    const [made = '', ...others] = readdirSync(folder)
+    const [made = '', ...others] = snapshotsIn(folder)
     expect(others).toEqual(names)
     rmSync(join(folder, made))
     void job.repeat(3_600_000)

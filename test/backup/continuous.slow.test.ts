@@ -119,7 +119,7 @@ describe('a continuous backup', () => {
   test('takes periods in days', async () => {
     const run = (period: string) => quorate('backup', 'none', '--keep-revisions', period)
     expect((await run('7d')).stderr).toContain('needs --continuous')
-    expect((await run('7w')).stderr).toContain('not a duration')
+    expect((await run('7x')).stderr).toContain('not a duration')
   })
 
   test('writes a backlog larger than one file in several', async () => {
@@ -221,8 +221,10 @@ describe('a continuous backup starts a new chain and shows the hole', () => {
     await until('a put', () => source.put('new'))
     await source.put('newer')
     await (await Recording.start(source, folder)).says(/hole .*written another revision 2/)
-    expect(await (await restore(folder)).contents()).toEqual(['new=', 'newer='])
-    expect(await (await restore(folder, '--rev', '2')).contents()).toEqual(['old='])
+    expect(await (await restore(folder, '--history', '2')).contents()).toEqual(['new=', 'newer='])
+    expect(await (await restore(folder, '--history', '1', '--rev', '2')).contents()).toEqual([
+      'old=',
+    ])
   })
 
   test('when the clock is set back', async () => {

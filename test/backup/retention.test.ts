@@ -1,9 +1,16 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { keptTimes } from '../../src/backup/retention.ts'
+import { keptSnapshots, type Retention } from '../../src/backup/retention.ts'
 
 const HOUR_MS = 3_600_000
 const START_MS = Date.UTC(2026, 0, 1, 0, 30)
+
+function keptTimes(times: readonly number[], retention: Retention): Set<number> {
+  const snapshots = times
+    .toSorted((a, b) => a - b)
+    .map((timeMs) => ({ name: '', at: { revision: 1, timeMs } }))
+  return new Set([...keptSnapshots(snapshots, retention)].map(({ at }) => at.timeMs))
+}
 
 describe('backup retention', () => {
   it('keeps the last backup of each hour, day and week', () => {

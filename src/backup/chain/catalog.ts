@@ -1,177 +1,171 @@
-/** Works out from the names in a folder which times and revisions can be restored. */
+/**
+ * Arranges the files in a place by their records. No clock takes part.
+ *
+ *     timeline   1 ────────── 2 ──────────✗        2: compacted, so it continues 1
+ *     timeline                   │         3 ──✗   3: rolled back, so it competes with 2
+ *     timeline                   └──────────────── 4 ────►   4: restored, so it closes the others
+ */
 
-import { parsePlainName, type Backup } from '../backup-folder.ts'
-import type { BackupStore } from '../backup-store.ts'
-import { parseChainName, type ChainId, type LogFile, type PointFile } from './chain-names.ts'
-import { furthest, isBeyond, type Position } from './position.ts'
+import type { BackupStore, SmallFiles } from '../backup-store.ts'
+import { parseChainName, type ChainId } from './chain-names.ts'
+import {
+  parseNote,
+  parsePlainName,
+  parsePosition,
+  parseRecord,
+  plainName,
+  type HistoryRecord,
+  type PlainPosition,
+  type RestoreNote,
+} from './history-names.ts'
+import { inferPositions, inferRecords, type PlainFile } from './old-backups.ts'
+import { isBeyond } from './position.ts'
+import { endOf, spansOf, type Chain, type SavedChain, type Span } from './spans.ts'
 
-/** Snapshots of one history, and the log that connects them. Each list is in order of time. */
-export interface Chain extends ChainId {
-  readonly snapshots: PointFile[]
-  readonly log: (LogFile & { readonly bytes: number })[]
-  readonly rejections: PointFile[]
+export interface History extends HistoryRecord, SavedChain {}
+
+/** Histories that continue one another, so that a revision means the same in all of them. */
+export interface Timeline {
+  /** The record with which it began. */
+  readonly root: HistoryRecord
+  /** In the order of their last revisions, and then of their numbers. */
+  readonly histories: readonly History[]
+  readonly last: History
+  /** The cluster from which its own descends through restores. */
+  readonly family: string
+  /** A restored cluster has replaced it, and it has not grown since. */
+  readonly isClosed: boolean
 }
 
-/** A stretch of a chain without a missing file. */
-export interface Span {
-  readonly chain: Chain
-  /** Empty if the log's first snapshot is missing. Nothing can be restored then. */
-  readonly snapshots: PointFile[]
-  readonly from: Position
-  readonly to: Position
-  /** The end of the files before the chain's next span. Beyond `to`, a file is missing. */
-  extent: Position
-  /** False for a snapshot whose log has expired. */
-  hasLog: boolean
-  readonly isRejected: boolean
+export interface Catalog {
+  /** In the order of their roots' numbers. */
+  readonly timelines: readonly Timeline[]
+  /** By number. Includes those of histories that have no files yet, or no longer. */
+  readonly records: readonly HistoryRecord[]
+  readonly notes: readonly RestoreNote[]
+  /** Includes those whose snapshots are gone. */
+  readonly positions: readonly PlainPosition[]
+  readonly names: ReadonlySet<string>
 }
 
-/** A time that the backup should cover, but does not. */
-export interface Hole {
-  readonly from: Position
-  readonly to: Position
+/** `clusterOf` may name the cluster of a plain snapshot whose own name does not. */
+export async function readCatalog(
+  store: BackupStore,
+  clusterOf?: (name: string) => Promise<string>,
+): Promise<Catalog> {
+  const files = await store.list('quorate-')
+  const names = files.map(({ name }) => name)
+  const plain: PlainFile[] = []
+  for (const file of files) {
+    const parts = parsePlainName(file.name)
+    if (parts === undefined) continue
+    const clusterId = parts.clusterId || ((await clusterOf?.(file.name)) ?? '')
+    plain.push({ ...file, ...parts, clusterId })
+  }
+  const recorded = names.flatMap((name) => parsePosition(name) ?? [])
+  const positions = [...recorded, ...(await inferPositions(store, plain, recorded))]
+  const chains = chainsOf(files)
+  const plainByName = new Map(plain.map((file) => [plainName(file), file]))
+  for (const position of positions) {
+    const file = plainByName.get(plainName(position))
+    if (file === undefined) continue
+    const chain = chainIn(chains, position)
+    chain.plain.push({ ...position, name: file.name })
+    chain.bytes += file.bytes
+  }
+  const saved = [...chains.values()].flatMap((chain) => {
+    const spans = spansOf(chain)
+    const newest = spans.at(-1)
+    return newest === undefined ? [] : [Object.assign(chain, { spans, newest, end: endOf(newest) })]
+  })
+  const records = names.flatMap((name) => parseRecord(name) ?? [])
+  records.sort((a, b) => a.number - b.number).push(...inferRecords(saved, records))
+  const notes = names.flatMap((name) => parseNote(name) ?? [])
+  return {
+    timelines: timelinesOf(records, saved),
+    records,
+    notes,
+    positions,
+    names: new Set(names),
+  }
 }
 
-export interface ClusterCatalog {
-  /** Empty for plain snapshots of a release that did not name the cluster. */
-  readonly clusterId: string
-  readonly chains: readonly Chain[]
-  /** In order of their starts. */
-  readonly spans: readonly Span[]
-  /** The snapshots of `quorate backup` without `--continuous`, oldest first. */
-  readonly plain: readonly Backup[]
+/** Lists the files of one continuous backup. */
+export async function readChain(store: SmallFiles, id: ChainId): Promise<Chain> {
+  return chainIn(chainsOf(await store.list(`quorate-${keyOf(id)}-`)), id)
 }
 
-export async function readCatalog(store: BackupStore): Promise<readonly ClusterCatalog[]> {
-  const clusters = new Map<string, { chains: Map<string, Chain>; plain: Backup[] }>()
-  const clusterOf = (id = '') => entryOf(clusters, id, { chains: new Map(), plain: [] })
-  // The listing is sorted by name, and so by time within a chain.
-  for (const { name, bytes } of await store.list('quorate-')) {
-    const plain = parsePlainName(name)
-    if (plain !== undefined) clusterOf(plain.clusterId).plain.push({ name, timeMs: plain.timeMs })
+/** Returns the timeline that a backup of this cluster continues. */
+export function headOf({ timelines }: Catalog, clusterId: string): Timeline | undefined {
+  return timelines.findLast(({ root }) => root.clusterId === clusterId)
+}
+
+export function spansOfCluster({ timelines }: Catalog, clusterId: string): Span[] {
+  const histories = timelines.flatMap((timeline) => timeline.histories)
+  return histories.flatMap((history) => (history.clusterId === clusterId ? history.spans : []))
+}
+
+export function keyOf({ clusterId, chainId }: ChainId): string {
+  return `${clusterId}-${chainId}`
+}
+
+/** The listing is sorted by name, and so by time within a chain. */
+function chainsOf(files: readonly { name: string; bytes: number }[]): Map<string, Chain> {
+  const chains = new Map<string, Chain>()
+  for (const { name, bytes } of files) {
     const file = parseChainName(name)
     if (file === undefined) continue
-    const { clusterId, chainId } = file
-    const empty = { clusterId, chainId, snapshots: [], log: [], rejections: [] }
-    const chain = entryOf<Chain>(clusterOf(clusterId).chains, chainId, empty)
+    const chain = chainIn(chains, file)
+    chain.bytes += bytes
     if ('from' in file) chain.log.push({ ...file, bytes })
-    else (file.kind === 'db' ? chain.snapshots : chain.rejections).push(file)
+    else (file.kind === 'db' ? chain.snapshots : chain.marks).push(file)
   }
-  return [...clusters].map(([clusterId, { chains: byId, plain }]) => {
-    const chains = [...byId.values()]
+  for (const { log, snapshots } of chains.values()) {
     // A merged file comes before its parts.
-    for (const { log } of chains) {
-      log.sort((a, b) => a.from.timeMs - b.from.timeMs || b.to.timeMs - a.to.timeMs)
+    log.sort((a, b) => a.from.timeMs - b.from.timeMs || b.to.timeMs - a.to.timeMs)
+    snapshots.sort((a, b) => a.at.revision - b.at.revision)
+  }
+  return chains
+}
+
+function chainIn(chains: Map<string, Chain>, id: ChainId): Chain {
+  const { clusterId, chainId } = id
+  const empty = { clusterId, chainId, snapshots: [], log: [], marks: [], plain: [], bytes: 0 }
+  const chain = chains.get(keyOf(id)) ?? empty
+  chains.set(keyOf(id), chain)
+  return chain
+}
+
+function timelinesOf(records: readonly HistoryRecord[], chains: readonly SavedChain[]): Timeline[] {
+  const chainsByKey = new Map(chains.map((chain) => [keyOf(chain), chain]))
+  const families = new Map<string, string>()
+  const groups = new Map<string, { root: HistoryRecord; histories: History[] }>()
+  const groupKeys = new Map<string, string>()
+  for (const record of records) {
+    const { clusterId, reason, parent } = record
+    const ancestor = parent?.clusterId ?? clusterId
+    families.set(clusterId, families.get(clusterId) ?? families.get(ancestor) ?? ancestor)
+    // Two writers may begin the same timeline at once, from the same parent.
+    const from = parent === undefined ? '' : keyOf(parent)
+    const branches = reason === 'rolled-back' || reason === 'restored'
+    const key = branches ? `${clusterId} ${from}` : (groupKeys.get(from) ?? (from || clusterId))
+    const group = groups.get(key) ?? { root: record, histories: [] }
+    const chain = chainsByKey.get(keyOf(record))
+    if (chain !== undefined && !groupKeys.has(keyOf(record))) {
+      group.histories.push(Object.assign(chain, record))
     }
-    const spans = chains.flatMap(spansOf).toSorted((a, b) => a.from.timeMs - b.from.timeMs)
-    return { clusterId, chains, spans, plain }
+    groupKeys.set(keyOf(record), key)
+    groups.set(key, group)
+  }
+  const timelines = [...groups.values()].flatMap(({ root, histories }) => {
+    const last = histories.sort((a, b) => a.end.revision - b.end.revision).at(-1)
+    const family = families.get(root.clusterId) ?? ''
+    return last === undefined ? [] : [{ root, histories, last, family }]
   })
-}
-
-export async function readClusterCatalog(
-  store: BackupStore,
-  clusterId: string,
-): Promise<ClusterCatalog> {
-  const found = (await readCatalog(store)).find((one) => one.clusterId === clusterId)
-  return found ?? { clusterId, chains: [], spans: [], plain: [] }
-}
-
-/** Returns the mark at which the log after a snapshot can no longer be trusted. */
-export function rejectionAfter({ rejections }: Chain, base: Position): PointFile | undefined {
-  return rejections.find(({ at }) => at.timeMs >= base.timeMs)
-}
-
-/** A clock that is ahead by more than this is wrong. */
-export const CLOCK_SKEW_MS = 60_000
-/** Two writers that stop within this time have stopped for the same reason. */
-const CONCURRENT_MS = 30_000
-
-/** Returns the span with the latest state. Spans dated in the future count only if all are. */
-export function newestSpan(spans: readonly Span[], nowMs: number): Span | undefined {
-  const endOf = (span: Span): Position => (span.isRejected ? span.to : span.extent)
-  const past = spans.filter((span) => endOf(span).timeMs <= nowMs + CLOCK_SKEW_MS)
-  const byEnd = (past.length > 0 ? past : spans).toSorted(
-    (a, b) => endOf(b).timeMs - endOf(a).timeMs,
-  )
-  const [last] = byEnd
-  if (last === undefined) return undefined
-  const sinceMs = Math.max(last.from.timeMs, endOf(last).timeMs - CONCURRENT_MS)
-  const concurrent = byEnd.filter((span) => endOf(span).timeMs >= sinceMs)
-  // A damaged chain is still written for a moment after the snapshot that replaces it.
-  return concurrent.toSorted(
-    (a, b) => endOf(b).revision - endOf(a).revision || Number(isSound(b)) - Number(isSound(a)),
-  )[0]
-}
-
-/** Whether a restore reaches the span's last file, as far as the names show. */
-export function isSound({ snapshots, to, extent, isRejected }: Span): boolean {
-  return snapshots.length > 0 && !isRejected && !isBeyond(extent, to)
-}
-
-export function holesOf({ spans }: ClusterCatalog): Hole[] {
-  const holes: Hole[] = []
-  let reach: Span | undefined
-  for (const span of spans) {
-    if (reach?.hasLog === true && isBeyond(span.from, reach.to)) {
-      holes.push({ from: reach.to, to: furthest(span.from, { ...reach.to, revision: 0 }) })
-    } else if (reach !== undefined && span.to.timeMs < reach.to.timeMs) continue
-    reach = span
-  }
-  if (reach !== undefined && isBeyond(reach.extent, reach.to)) {
-    holes.push({ from: reach.to, to: reach.extent })
-  }
-  return holes
-}
-
-/** Returns the times within a span at which no writer had contact to the source. */
-export function silencesOf({ chain: { log }, from, to }: Span): Hole[] {
-  const silences: Hole[] = []
-  let reached = from
-  for (const file of log) {
-    if (file.kind === 'silence' || file.from.timeMs >= to.timeMs) continue
-    if (file.from.timeMs > reached.timeMs) silences.push({ from: reached, to: file.from })
-    reached = furthest(reached, file.to)
-  }
-  return silences
-}
-
-function spansOf(chain: Chain): Span[] {
-  const spans: Span[] = []
-  for (const snapshot of chain.snapshots) {
-    const last = spans.at(-1)
-    if (last !== undefined && !isBeyond(snapshot.at, last.to)) last.snapshots.push(snapshot)
-    else spans.push(spanFrom(chain, snapshot))
-  }
-  for (const file of chain.log) {
-    let span = spans.findLast(({ from }) => isBeyond(file.to, from))
-    if (span === undefined) {
-      const { from } = file
-      span = { chain, snapshots: [], from, to: from, extent: from, hasLog: true, isRejected: false }
-      spans.unshift(span)
-    }
-    span.hasLog = true
-    if (file.kind === 'revisions') span.extent = furthest(span.extent, file.to)
-  }
-  return spans
-}
-
-function spanFrom(chain: Chain, snapshot: PointFile): Span {
-  const from = snapshot.at
-  let [reached, to] = [from, from]
-  for (const file of chain.log) {
-    if (isBeyond(file.from, reached)) continue
-    reached = furthest(reached, file.to)
-    // A silence at the end says nothing about the source.
-    if (file.kind === 'revisions') to = furthest(to, file.to)
-  }
-  const rejection = rejectionAfter(chain, from)
-  const isRejected = rejection !== undefined && !isBeyond(rejection.at, to)
-  if (isRejected) to = rejection.at
-  const hasLog = isBeyond(reached, from)
-  return { chain, snapshots: [snapshot], from, to, extent: to, hasLog, isRejected }
-}
-
-function entryOf<Value>(map: Map<string, Value>, key: string, initial: Value): Value {
-  if (!map.has(key)) map.set(key, initial)
-  return map.get(key) ?? initial
+  return timelines.map((timeline, index) => {
+    const { last, family } = timeline
+    const isMarked = last.marks.some(({ kind, at }) => kind === 'closed' && !isBeyond(last.end, at))
+    const hasSuccessor = timelines.slice(index + 1).some((later) => later.family === family)
+    return { ...timeline, isClosed: isMarked && hasSuccessor }
+  })
 }

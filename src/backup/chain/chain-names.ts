@@ -1,11 +1,11 @@
 /**
- * The names of a continuous backup's files. They say enough to plan a restore from one listing. A
- * plain backup, of any release, never prunes them, because its pattern does not match them.
+ * The names of a continuous backup's files. They say enough to plan a restore from one listing.
  *
  *     quorate-CLUSTER-CHAIN-POSITION.db                a snapshot
  *     quorate-CLUSTER-CHAIN-FROM-TO-WRITER.revisions   everything received between two positions
  *     quorate-CLUSTER-CHAIN-FROM-TO-WRITER.silence     a time without contact to the source
  *     quorate-CLUSTER-CHAIN-POSITION.rejected          the chain failed a check after this position
+ *     quorate-CLUSTER-CHAIN-POSITION.closed            a restore replaced the chain at this position
  */
 
 import { randomBytes } from 'node:crypto'
@@ -17,7 +17,7 @@ export interface ChainId {
 }
 
 export interface PointFile extends ChainId {
-  readonly kind: 'db' | 'rejected'
+  readonly kind: 'db' | 'rejected' | 'closed'
   readonly name: string
   readonly at: Position
 }
@@ -27,13 +27,13 @@ export interface LogFile extends ChainId {
   readonly name: string
   readonly from: Position
   readonly to: Position
-  /** Identifies the process that wrote it, since two may record one chain. */
+  /** Identifies the recorder that wrote it, since two may record one chain. */
   readonly writer: string
 }
 
 const CHAIN = '^quorate-([0-9a-f]{16})-([0-9a-f]{8})'
 const POSITION = String.raw`(\d{8}T\d{9}Z-r\d{1,16})`
-const POINT_NAME = new RegExp(String.raw`${CHAIN}-${POSITION}\.(db|rejected)$`)
+const POINT_NAME = new RegExp(String.raw`${CHAIN}-${POSITION}\.(db|rejected|closed)$`)
 const LOG_NAME = new RegExp(
   String.raw`${CHAIN}-${POSITION}-${POSITION}-([0-9a-f]{8})\.(revisions|silence)$`,
 )

@@ -13,7 +13,12 @@ export interface RevisionsEntry {
   readonly time: number
   readonly first: number
   readonly revisions: readonly (readonly Uint8Array[])[]
+  /** One for each revision, if the source has them. */
+  readonly stamps?: readonly (LogStamp | null)[] | undefined
 }
+
+/** The server's own time and user of a revision. The user is null for the expiry of a lease. */
+export type LogStamp = readonly [time: number, user: string | null]
 
 export interface LeasesEntry {
   readonly type: 'leases'

@@ -2,11 +2,12 @@
 
 import { crc32c } from '../../base/crc32c.ts'
 import { isNotFound } from '../../storage/failure.ts'
-import type { BackupStore } from '../backup-store.ts'
-import { readClusterCatalog, rejectionAfter, type Chain } from './catalog.ts'
+import type { SmallFiles } from '../backup-store.ts'
+import { readChain } from './catalog.ts'
 import { logFile, nameStart, type LogFile } from './chain-names.ts'
 import { decodeLog, LogFormatError, type LogEntry, type RevisionsEntry } from './log-format.ts'
 import { furthest, isBeyond, type Position } from './position.ts'
+import { rejectionAfter, type Chain } from './spans.ts'
 
 /** A file is damaged, missing or contradicts another. The message names it. */
 export class ChainDamage extends Error {
@@ -27,7 +28,7 @@ const AHEAD_BYTES = 32 * 1024 * 1024
 type Fetched = { readonly bytes: Buffer } | { readonly error: unknown }
 
 export class LogReader {
-  readonly #store: BackupStore
+  readonly #store: SmallFiles
   readonly #base: Position
   #chain: Chain
   #reached: Position
@@ -37,7 +38,7 @@ export class LogReader {
   readonly #checksums = new Map<number, number>()
   readonly #damaged: { readonly file: LogFile; readonly phrase: string }[] = []
 
-  constructor(store: BackupStore, chain: Chain, base: Position) {
+  constructor(store: SmallFiles, chain: Chain, base: Position) {
     this.#store = store
     this.#chain = chain
     this.#base = base
@@ -53,9 +54,7 @@ export class LogReader {
       if (!isBeyond(end, this.#reached)) return
       if (isListingFresh && !isBeyond(this.#reached, before)) throw this.#obstacle()
       // The files may have been merged since they were listed.
-      const { clusterId, chainId } = this.#chain
-      const { chains } = await readClusterCatalog(this.#store, clusterId)
-      this.#chain = chains.find((chain) => chain.chainId === chainId) ?? this.#chain
+      this.#chain = await readChain(this.#store, this.#chain)
     }
   }
 
@@ -130,8 +129,8 @@ export class LogReader {
       const revisions = fresh.length > trusted ? fresh.slice(0, trusted) : fresh
       const first = this.#reached.revision + 1
       this.#reached = { revision: first + revisions.length - 1, timeMs: this.#reached.timeMs }
-      if (revisions === entry.revisions) accepted.push(entry)
-      else if (revisions.length > 0) accepted.push({ ...entry, first, revisions })
+      const stamps = entry.stamps?.slice(first - entry.first)
+      if (revisions.length > 0) accepted.push({ ...entry, first, revisions, stamps })
       if (rejection !== undefined && revisions !== fresh) {
         const mark = this.#store.locationOf(rejection.name)
         throw new ChainDamage(`the later revisions failed a check, as ${mark} says`, rejection.at)

@@ -11,11 +11,12 @@ import {
 } from '../../server/etcd-files/etcd-state.ts'
 import { SnapshotFile, type OnRead } from '../../server/etcd-files/snapshot-file.ts'
 import { isNotFound } from '../../storage/failure.ts'
-import type { BackupStore } from '../backup-store.ts'
-import type { Chain } from './catalog.ts'
+import type { BackupStore, SmallFiles } from '../backup-store.ts'
 import { Ledger } from './ledger.ts'
-import type { LogEntry } from './log-format.ts'
+import type { LogEntry, LogStamp } from './log-format.ts'
 import { ChainDamage, LogReader } from './log-reader.ts'
+import type { Position } from './position.ts'
+import type { Chain, Snapshot } from './spans.ts'
 
 export interface Target {
   readonly revision?: number | undefined
@@ -25,14 +26,20 @@ export interface Target {
 /** Without a revision or a time, it is the end of the chain. */
 export interface Point extends Target {
   /** The snapshots to start from, best first. The next one stands in for a damaged one. */
-  readonly bases: readonly Base[]
+  readonly bases: readonly Snapshot[]
   /** Undefined to read the snapshot alone. */
   readonly chain?: Chain | undefined
 }
 
-interface Base {
-  readonly name: string
-  readonly timeMs: number
+export interface SnapshotState extends EtcdState {
+  readonly bytes: number
+}
+
+export interface PointState extends EtcdState {
+  /** The time of the last revision, or of the snapshot if that is later. */
+  readonly revisionMs: number
+  /** This time and the revision select the same state again, while the log grows. */
+  readonly readUntilMs: number
 }
 
 export interface PointSink {
@@ -40,6 +47,8 @@ export interface PointSink {
   /** Returns the leases of the live keys, once all records have been added. */
   readonly leasesInUse?: () => ReadonlySet<bigint>
   readonly onRead?: OnRead | undefined
+  /** Runs after the snapshot and before each revision, with the time at which the backup received it. */
+  readonly onRevision?: (revision: number, timeMs: number, stamp: LogStamp | undefined) => void
   readonly warn?: ((text: string) => void) | undefined
 }
 
@@ -52,12 +61,13 @@ export async function readPoint(
   store: BackupStore,
   point: Point,
   sink: PointSink,
-): Promise<EtcdState> {
+): Promise<PointState> {
   const { state, timeMs } = await readBase(store, point, sink)
+  sink.onRevision?.(state.revision, timeMs, undefined)
   const ledger = new Ledger(state, timeMs)
   const base = { revision: state.revision, timeMs }
   const log = point.chain && new LogReader(store, point.chain, base).entries()
-  const replay = new Replay(state, point, ledger, sink)
+  const replay = new Replay(base, state.compactedRevision, point, sink, ledger)
   let rest: readonly LogEntry[] = []
   try {
     while (log !== undefined && rest.length === 0) {
@@ -71,8 +81,37 @@ export async function readPoint(
   await replay.flush()
   const inUse = sink.leasesInUse?.() ?? new Set<bigint>()
   if (log !== undefined) await findTtls(ledger, inUse, rest, log, timeMs)
-  const { revision } = replay
-  return { ...state, revision, alarms: [], auth: ledger.auth, leases: ledger.leases(inUse) }
+  const { revision, revisionMs, readUntilMs } = replay
+  const { auth } = ledger
+  return {
+    ...state,
+    revision,
+    revisionMs,
+    readUntilMs,
+    alarms: [],
+    auth,
+    leases: ledger.leases(inUse),
+  }
+}
+
+/** Passes on the log's records between two revisions, and returns the last one that it has. */
+export async function readLog(
+  store: SmallFiles,
+  chain: Chain,
+  base: Position,
+  revision: number,
+  add: AddHistory,
+): Promise<number> {
+  const replay = new Replay(base, -1, { revision }, { add })
+  try {
+    for await (const entries of new LogReader(store, chain, base).entries()) {
+      if ((await replay.add(entries)).length > 0) break
+    }
+  } catch (error) {
+    if (!isAfterTarget(error, { revision })) throw error
+  }
+  await replay.flush()
+  return replay.revision
 }
 
 /** Passes on a snapshot's records up to a revision. Returns a phrase if its hash is wrong. */
@@ -80,7 +119,7 @@ export async function readSnapshot(
   path: string,
   { add, onRead }: PointSink,
   revision = Infinity,
-): Promise<EtcdState | string> {
+): Promise<SnapshotState | string> {
   const file = new SnapshotFile(path, onRead)
   try {
     if (!(await file.hasRightHash())) return 'is damaged: its checksum does not match'
@@ -92,7 +131,7 @@ export async function readSnapshot(
         compactedRevision,
       )
     })
-    return { ...state, revision: Math.min(state.revision, revision) }
+    return { ...state, revision: Math.min(state.revision, revision), bytes: file.size }
   } finally {
     file.close()
   }
@@ -104,8 +143,8 @@ async function readBase(
   sink: PointSink,
 ): Promise<{ readonly state: EtcdState; readonly timeMs: number }> {
   const problems: string[] = []
-  for (const { name, timeMs } of bases) {
-    if (problems.length > 0) sink.warn?.(`${problems.at(-1)}; using an earlier snapshot`)
+  for (const { name, at } of bases) {
+    if (problems.length > 0) sink.warn?.(`${problems.at(-1)}; using another snapshot`)
     let isOpen = false
     const read = (path: string): Promise<EtcdState | string> => {
       isOpen = true
@@ -115,7 +154,7 @@ async function readBase(
       if (isOpen || !isNotFound(error)) throw error
       return 'is missing'
     })
-    if (typeof state !== 'string') return { state, timeMs }
+    if (typeof state !== 'string') return { state, timeMs: at.timeMs }
     problems.push(`${store.locationOf(name)} ${state}`)
   }
   throw new ChainDamage(problems.join('; '), undefined)
@@ -154,31 +193,40 @@ async function findTtls(
 /** Applies the log up to a target: revisions become the store's records, and the rest goes to the ledger. */
 class Replay {
   revision: number
+  revisionMs: number
+  readUntilMs: number
   readonly #compactedRevision: number
   readonly #target: Target
-  readonly #ledger: Ledger
   readonly #sink: PointSink
+  readonly #ledger: Ledger | undefined
   #batch: BackendRecord[] = []
 
-  constructor(base: EtcdState, target: Target, ledger: Ledger, sink: PointSink) {
+  constructor(base: Position, compacted: number, target: Target, sink: PointSink, ledger?: Ledger) {
     this.revision = base.revision
-    this.#compactedRevision = base.compactedRevision
+    this.revisionMs = this.readUntilMs = base.timeMs
+    this.#compactedRevision = compacted
     this.#target = target
-    this.#ledger = ledger
     this.#sink = sink
+    this.#ledger = ledger
   }
 
   /** Returns the entries that go beyond the target. */
   async add(entries: readonly LogEntry[]): Promise<readonly LogEntry[]> {
     const { revision: last, timeMs = Infinity } = this.#target
     for (const [index, entry] of entries.entries()) {
-      if (entry.time > timeMs) return entries.slice(index)
       if (entry.type !== 'revisions') {
-        this.#ledger.apply(entry)
+        if (entry.time > timeMs) return entries.slice(index)
+        this.#ledger?.apply(entry)
+        this.readUntilMs = Math.max(this.readUntilMs, entry.time)
         continue
       }
-      for (const records of entry.revisions) {
-        if (this.revision === last) return entries.slice(index)
+      for (const [offset, records] of entry.revisions.entries()) {
+        const stamp = entry.stamps?.[offset] ?? undefined
+        const revisionMs = Math.min(entry.time, stamp?.[0] ?? Infinity)
+        if (this.revision === last || revisionMs > timeMs) return entries.slice(index)
+        this.revisionMs = revisionMs
+        this.readUntilMs = Math.max(this.readUntilMs, revisionMs)
+        this.#sink.onRevision?.(this.revision + 1, entry.time, stamp)
         this.revision++
         let sub = 0
         for (const value of records) {

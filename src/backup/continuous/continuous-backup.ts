@@ -1,87 +1,109 @@
 /**
- * `quorate backup --continuous`. A recorder logs the revisions, and never waits for the rest:
+ * A continuous backup. A recorder logs the revisions, and never waits for the rest:
  *
- *     snapshot ─► log has reached it ─► chain gives the same state ─► joins the chain
- *                        └─────────────────────┴─► otherwise it starts a new chain
+ *     snapshot ─► log has reached it ─► log gives the same state ─► joins the history
+ *                        └─────────────────────┴─► otherwise it begins a new history
  */
 
-import { stat } from 'node:fs/promises'
 import { sizeText } from '../../base/amounts.ts'
-import type { BackupStore } from '../backup-store.ts'
-import { holesOf, isSound, readClusterCatalog } from '../chain/catalog.ts'
+import type { SmallFiles } from '../backup-store.ts'
+import {
+  headOf,
+  keyOf,
+  readCatalog,
+  readChain,
+  spansOfCluster,
+  type Catalog,
+} from '../chain/catalog.ts'
+import { checkLog, summarize, type SnapshotSummary } from '../chain/chain-check.ts'
 import { parseChainName, pointFile, randomId, type ChainId } from '../chain/chain-names.ts'
+import { ChainDamage } from '../chain/log-reader.ts'
 import { timeText, type Position } from '../chain/position.ts'
+import { holesOf, isSound, type Snapshot } from '../chain/spans.ts'
+import {
+  adoptOldFiles,
+  beginHistory,
+  findRollback,
+  laggingMember,
+  tipOf,
+  type Break,
+} from '../history-start.ts'
 import type { BackupClock, BackupSource, BackupStatus, SavedSnapshot } from '../ports.ts'
-import { checkChain, summarize, type FailedCheck, type SnapshotSummary } from './chain-check.ts'
-import { expiredFiles, mergeLog, type ChainRetention } from './chain-upkeep.ts'
+import { Pruner, type PrunerParts } from '../pruner.ts'
+import type { Retention } from '../retention.ts'
 import { FailureLog } from './failure-log.ts'
-import { Recorder, type RecorderStart } from './recorder.ts'
-import { findResumption } from './resumption.ts'
+import { mergeLog } from './log-merging.ts'
+import { withRecentFiles } from './recent-files.ts'
+import { OTHER_CLUSTER, Recorder, type RecorderStart } from './recorder.ts'
+import { findResumption, lastSpanOf } from './resumption.ts'
+import { SnapshotSchedule, type LogState } from './snapshot-schedule.ts'
 
-export interface ContinuousParts {
+export interface ContinuousParts extends PrunerParts {
   readonly source: BackupSource
   readonly clock: BackupClock
-  readonly store: BackupStore
   /** The time between two snapshots. */
   readonly everyMs: number
-  readonly retention: ChainRetention
-  /** Prints a message for the operator. */
-  readonly report: (text: string) => void
+  readonly retention: Required<Retention>
   /** The pause between two polls of leases and users. Defaults to a second. */
   readonly pollMs?: number
   /** The pause between two rounds of merging and pruning. Defaults to a minute. */
   readonly upkeepMs?: number
+  /** Returns 8 random hex digits. */
+  readonly newId?: () => string
 }
 
-/** The pause after a failed snapshot doubles, up to this many polls. */
-const RETRY_POLLS = 60
+interface FailedCheck extends Break {
+  /** The log is wrong after this position. */
+  readonly trusted?: Position | undefined
+}
+
 /** etcd reads the whole backlog for every 1,000 revisions, and holds up its writers meanwhile. */
 const FAR_BEHIND_REVISIONS = 100_000
-/** A snapshot waits this long for the log to reach its revision. */
-const CATCH_UP_MS = 30_000
-/** Unscheduled snapshots take at most about one part in this many of the source's time. */
-const REST_FACTOR = 10
 
 export class ContinuousBackup {
   readonly #parts: ContinuousParts
-  readonly #startMs: number
-  #saved: SavedSnapshot | undefined
-  #holes = 0
+  readonly #files: SmallFiles
   readonly #failures: FailureLog
+  readonly #schedule: SnapshotSchedule
+  readonly #pruner: Pruner
   readonly #pollMs: number
-  readonly #writer = randomId()
-  #recorder: Recorder | undefined
-  #mayResume = true
-  #snapshotMs = 0
-  /** No unscheduled snapshot starts before this reading of `performance.now`. */
-  #restUntil = 0
-  /**
-   * Doubles with each chain that breaks before its first revision. Otherwise a source that compacts
-   * faster than a snapshot is saved would fill the store with snapshots, which retention keeps.
-   */
-  #restartPauseMs = 0
-  /** The reading of `performance.now` at which that pause ends. */
-  #restartAfter = 0
-  #hasAuthStatus = true
-  /** Upkeep has found that a file of the chain is missing or damaged. */
-  #isSuspect = false
+  readonly #newId: () => string
+  readonly #startMs: number
   /** The files that could not be merged because they are damaged. */
   readonly #damaged = new Set<string>()
+  #recorder: Recorder | undefined
+  #saved: (SavedSnapshot & { readonly name?: string; readonly keys?: number }) | undefined
+  #holes = 0
+  #reportsUsers = true
+  /** Upkeep has found that a file of the chain is missing or damaged. */
+  #isSuspect = false
 
   constructor(parts: ContinuousParts) {
     this.#parts = parts
-    this.#failures = new FailureLog(parts.report)
     this.#pollMs = parts.pollMs ?? 1000
+    this.#newId = parts.newId ?? randomId
+    this.#files = withRecentFiles(parts.store)
+    this.#failures = new FailureLog(parts.report)
+    this.#schedule = new SnapshotSchedule(parts.everyMs, this.#pollMs)
+    this.#pruner = new Pruner(parts)
     this.#startMs = parts.clock.wallMs()
   }
 
   get status(): BackupStatus {
+    const recorder = this.#recorder
+    const revision = recorder?.log.stored.revision ?? 0
+    const isRecording = recorder !== undefined && recorder.break === undefined
+    const isLosing =
+      (recorder?.log.received.revision ?? 0) > revision ||
+      (!isRecording && this.#failures.has('snapshot'))
+    const last = revision === 0 ? 'nothing was saved' : `the last saved revision is ${revision}`
+    const problems = this.#failures.current
     const log = {
-      safeUntilMs: this.#recorder?.safeUntilMs ?? this.#startMs,
-      revision: this.#recorder?.log.stored.revision ?? 0,
+      safeUntilMs: recorder?.safeUntilMs ?? this.#startMs,
+      revision,
       holes: this.#holes,
-      problems: this.#failures.current,
-      unsaved: undefined,
+      problems,
+      unsaved: isLosing ? [...problems, last].join('; ') : undefined,
     }
     const { everyMs } = this.#parts
     return { everyMs, snapshot: this.#saved, failures: this.#failures.count, log }
@@ -89,65 +111,49 @@ export class ContinuousBackup {
 
   /** Outlasts every failure. Once `signal` aborts, it writes the last revisions and resolves. */
   async run(signal: AbortSignal): Promise<void> {
-    const stop = async (): Promise<void> => {
-      await this.#recorder?.stop(false)
-    }
-    signal.addEventListener('abort', () => void stop(), { once: true })
+    signal.addEventListener('abort', () => void this.#recorder?.stop(false), { once: true })
     await Promise.all([this.#snapshotLoop(signal), this.#upkeepLoop(signal)])
-    await stop()
+    await this.#recorder?.stop(false)
   }
 
   async #snapshotLoop(signal: AbortSignal): Promise<void> {
-    for (let failures = 0; !signal.aborted;) {
-      try {
-        if (this.#mayResume) await this.#resume(signal)
-        const usersVersion = await this.#usersVersion()
-        if (!signal.aborted && this.#isSnapshotDue(usersVersion)) {
-          await this.#snapshot(usersVersion ?? '', signal)
-        }
-        failures = 0
-        this.#failures.set('snapshot', undefined)
-      } catch (error) {
-        failures++
-        if (!signal.aborted) this.#failures.set('snapshot', error)
-      }
-      await this.#parts.clock.sleep(
-        this.#pollMs * Math.min(2 ** Math.max(0, failures - 1), RETRY_POLLS),
-        signal,
-      )
+    const { clock } = this.#parts
+    while (!signal.aborted) {
+      const error: unknown = await this.#step(signal).catch((failure: unknown) => failure)
+      this.#schedule.onAttempt(error !== undefined)
+      if (!signal.aborted) this.#failures.set('snapshot', error)
+      await clock.sleep(this.#schedule.pauseMs, signal)
     }
   }
 
-  async #resume(signal: AbortSignal): Promise<void> {
-    const { store, report } = this.#parts
-    const catalog = await readClusterCatalog(store, (await this.#parts.source.position()).clusterId)
-    const start = await findResumption(store, catalog, this.#parts.clock.wallMs(), signal)
-    this.#mayResume = false
-    this.#holes = holesOf(catalog).length
-    if (start === undefined) return
-    this.#snapshotMs = start.snapshotMs
-    this.#saved = { timeMs: start.snapshotMs, revision: 0, bytes: 0 }
-    const { revision, timeMs } = start.position
-    report(`continuing after revision ${revision} of ${timeText(timeMs)}`)
-    this.#record(start)
-  }
-
-  #record(start: RecorderStart): void {
-    const parts = { ...this.#parts, writer: this.#writer }
-    const { clusterId, chainId } = start.chain
-    this.#recorder = new Recorder(
-      { ...parts, failures: this.#failures, pollMs: this.#pollMs },
-      { ...start, chain: { clusterId, chainId } },
-    )
+  async #step(signal: AbortSignal): Promise<void> {
+    const { source, clock } = this.#parts
+    const usersVersion = await this.#usersVersion()
+    const log = this.#logState(usersVersion)
+    if (signal.aborted || !this.#schedule.isDue(log, clock.nowMs())) return
+    const { clusterId, revision } = await source.position()
+    const recorder = this.#recorder
+    let cause: Break | undefined
+    if (recorder?.chain.clusterId !== clusterId || recorder.break !== undefined) {
+      cause = await this.#resume(clusterId, signal)
+      if (cause === undefined) return
+    } else if (this.#failures.has('follow') && revision <= recorder.tip.revision) {
+      // The snapshot would have nothing new, and the log could not confirm it.
+      throw laggingMember(revision, recorder.tip)
+    }
+    const startMs = clock.nowMs()
+    await this.#snapshot(clusterId, cause, usersVersion ?? '', signal)
+    this.#schedule.onSaved(log, startMs, clock.nowMs())
+    await this.#prune(clusterId)
   }
 
   /** Returns undefined if the source does not say. Password hashes are only in snapshots. */
   async #usersVersion(): Promise<string | undefined> {
-    if (!this.#hasAuthStatus) return undefined
+    if (!this.#reportsUsers) return undefined
     try {
       const version = await this.#parts.source.usersVersion()
       if (version !== undefined) return version
-      this.#hasAuthStatus = false
+      this.#reportsUsers = false
       this.#parts.report('the source does not report changes of users; each snapshot has them')
     } catch {
       // The recorder reports an outage.
@@ -155,89 +161,153 @@ export class ContinuousBackup {
     return undefined
   }
 
-  #isSnapshotDue(usersVersion: string | undefined): boolean {
+  #logState(usersVersion: string | undefined): LogState {
     const recorder = this.#recorder
-    if (recorder === undefined) return true
-    if (recorder.breakReason !== undefined) {
-      return recorder.hasFollowed || this.#parts.clock.nowMs() >= this.#restartAfter
-    }
-    // A snapshot would take the room that the log needs.
-    if (this.#failures.has('write')) return false
-    if (this.#parts.clock.wallMs() - this.#snapshotMs >= this.#parts.everyMs) return true
-    if (this.#parts.clock.nowMs() < this.#restUntil) return false
-    const haveUsersChanged =
-      usersVersion !== undefined && usersVersion !== recorder.log.usersVersion
-    return haveUsersChanged || this.#isSuspect || recorder.revisionsBehind > FAR_BEHIND_REVISIONS
+    if (recorder === undefined) return 'missing'
+    if (this.#failures.has('write')) return 'blocked'
+    if (recorder.break !== undefined) return recorder.hasFollowed ? 'missing' : 'false-start'
+    const hasOldUsers = usersVersion !== undefined && usersVersion !== recorder.log.usersVersion
+    const isFarBehind = recorder.revisionsBehind > FAR_BEHIND_REVISIONS
+    return hasOldUsers || isFarBehind || this.#isSuspect ? 'insufficient' : 'sufficient'
   }
 
-  async #snapshot(usersVersion: string, signal: AbortSignal): Promise<void> {
-    const { store, report } = this.#parts
+  /** Continues the cluster's last history, which another writer may have begun, or says why not. */
+  async #resume(clusterId: string, signal: AbortSignal): Promise<Break | undefined> {
+    const { store, clock, report } = this.#parts
     const old = this.#recorder
-    const { clusterId } = await this.#parts.source.position()
-    const fresh = { clusterId, chainId: randomId() }
-    const [startMs, started] = [this.#parts.clock.wallMs(), this.#parts.clock.nowMs()]
+    await old?.log.flush()
+    const catalog = await this.#catalog(clusterId)
+    const head = headOf(catalog, clusterId)
+    const span = head && lastSpanOf(head)
+    const isOwn = old !== undefined && span !== undefined && keyOf(span.chain) === keyOf(old.chain)
+    if (isOwn && old.break !== undefined && old.break.reason !== OTHER_CLUSTER.reason)
+      return old.break
+    if (head === undefined) return OTHER_CLUSTER
+    const start = await findResumption(store, span, clock.wallMs(), signal)
+    if ('reason' in start) return start
+    await adoptOldFiles(store, catalog)
+    await old?.stop(false)
+    signal.throwIfAborted()
+    this.#schedule.onResumed(clock.wallMs() - start.snapshotMs, clock.nowMs())
+    this.#saved = { timeMs: start.snapshotMs, revision: 0, bytes: 0 }
+    const { revision, timeMs } = start.position
+    report(`continuing after revision ${revision} of ${timeText(timeMs)}`)
+    this.#record(start)
+    return undefined
+  }
+
+  #record(start: RecorderStart): void {
+    const { source, clock, store } = this.#parts
+    const { clusterId, chainId } = start.chain
+    const pace = { pollMs: this.#pollMs, writeIntervalMs: store.writeIntervalMs }
+    this.#recorder = new Recorder(
+      {
+        source,
+        clock,
+        ...pace,
+        store: this.#files,
+        writer: this.#newId(),
+        failures: this.#failures,
+      },
+      { ...start, chain: { clusterId, chainId } },
+    )
+  }
+
+  /** Without a `cause`, the snapshot joins the recorder's history if it passes the check. */
+  async #snapshot(
+    clusterId: string,
+    cause: Break | undefined,
+    usersVersion: string,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { source, store, clock, report } = this.#parts
+    const old = this.#recorder
+    const running = cause === undefined ? old : undefined
+    const base = running && (await readChain(store, running.chain)).snapshots.at(-1)
+    const last = running ? undefined : headOf(await readCatalog(store), clusterId)?.last
+    const tip = running?.tip ?? (last && (await tipOf(store, last)))
+    const fresh = { clusterId, chainId: this.#newId() }
+    const [startMs, started] = [clock.wallMs(), clock.nowMs()]
     const scratch = pointFile(fresh, 'db', { revision: 0, timeMs: startMs })
     await store.withScratch(scratch.name, async (path) => {
-      await this.#parts.source.saveSnapshot(path)
-      const timeMs = this.#parts.clock.wallMs()
-      this.#restUntil =
-        this.#parts.clock.nowMs() + REST_FACTOR * (this.#parts.clock.nowMs() - started)
-      const summary = await summarize(path, signal)
-      const at = { revision: summary.state.revision, timeMs }
-      const failed = old && (await this.#check(old, clusterId, at, summary, usersVersion, signal))
+      await source.saveSnapshot(path)
+      const timeMs = clock.wallMs()
+      this.#schedule.onDownloaded(started, clock.nowMs())
+      if ((await source.position()).clusterId !== clusterId)
+        throw new Error('the source is now another cluster')
+      const summary = await summarize(path, {
+        after: base?.at.revision,
+        probe: tip?.revision,
+        signal,
+      })
+      const { revision, bytes } = summary.state
+      const at = { revision, timeMs }
+      const failed: FailedCheck | undefined =
+        (cause?.reason === 'rolled-back'
+          ? cause
+          : tip && (await findRollback(source, tip, summary))) ??
+        (running ? await this.#check(running, base, at, summary, usersVersion) : cause)
       signal.throwIfAborted()
-      const continues = old !== undefined && failed === undefined
-      const { name } = pointFile(continues ? old.chain : fresh, 'db', at)
-      const { size: bytes } = await stat(path)
+      const chain =
+        running && failed === undefined ? running.chain : await this.#begin(fresh, revision, failed)
+      const { name } = pointFile(chain, 'db', at)
       await store.store(name, path)
-      this.#snapshotMs = startMs
       this.#isSuspect = false
-      this.#delayRestart(!continues && old?.hasFollowed === false)
-      if (!continues) {
-        this.#record({ chain: fresh, position: at, records: summary.lastRecords, usersVersion })
-        if (old !== undefined && failed !== undefined) await this.#abandon(old, failed)
+      this.#saved = { timeMs: startMs, revision, bytes, name, keys: summary.keys }
+      if (failed !== undefined) {
+        this.#record({ chain, position: at, records: summary.lastRecords, usersVersion })
+        if (old !== undefined) await this.#abandon(old, failed)
       }
-      this.#saved = { timeMs: startMs, revision: at.revision, bytes }
-      const checked = continues ? ', matches the revisions before it' : ''
-      report(
-        `saved ${store.locationOf(name)}: revision ${at.revision}, ${sizeText(bytes)}${checked}`,
-      )
+      const checked = failed === undefined ? ', matches the revisions before it' : ''
+      report(`saved ${store.locationOf(name)}: revision ${revision}, ${sizeText(bytes)}${checked}`)
     })
-    await this.#prune(clusterId)
   }
 
-  #delayRestart(wasFalseStart: boolean): void {
-    const longerMs = Math.min(2 * this.#restartPauseMs + this.#pollMs, this.#parts.everyMs)
-    this.#restartPauseMs = wasFalseStart ? longerMs : 0
-    this.#restartAfter = this.#parts.clock.nowMs() + this.#restartPauseMs
+  async #begin(fresh: ChainId, revision: number, cause: Break | undefined): Promise<ChainId> {
+    const { store } = this.#parts
+    const catalog = await readCatalog(store)
+    await adoptOldFiles(store, catalog)
+    return beginHistory(store, catalog, fresh, revision, cause)
   }
 
   /** Returns undefined if the snapshot continues the recorder's chain. */
   async #check(
     recorder: Recorder,
-    clusterId: string,
+    base: Snapshot | undefined,
     at: Position,
     summary: SnapshotSummary,
     usersVersion: string,
-    signal: AbortSignal,
   ): Promise<FailedCheck | undefined> {
     const { store } = this.#parts
-    const cannotContinue = (reason: string) => ({
-      reason: recorder.breakReason ?? reason,
-      trusted: undefined,
-    })
-    if (clusterId !== recorder.chain.clusterId)
-      return cannotContinue('the source is another cluster')
-    if (!(await recorder.reach(at, CATCH_UP_MS))) return cannotContinue('it is too far behind')
+    if (base !== undefined && base.at.revision > at.revision)
+      throw laggingMember(at.revision, base.at)
+    if (!(await recorder.reach(at))) {
+      if (recorder.break !== undefined) return recorder.break
+      if (recorder.tip.revision < at.revision)
+        return { reason: 'behind', detail: 'it is too far behind' }
+      throw new Error('the log cannot confirm it, because the source or the store is out of reach')
+    }
     recorder.onSnapshot(summary.state.auth, usersVersion)
-    const { chains } = await readClusterCatalog(store, clusterId)
-    const chain = chains.find(({ chainId }) => chainId === recorder.chain.chainId)
-    const failed = await checkChain(store, chain, summary, signal)
-    // A snapshot of another history says nothing against the chain.
-    return recorder.breakReason === undefined ? failed : cannotContinue('')
+    if (base === undefined) return { reason: 'damaged', detail: 'it has no earlier snapshot' }
+    try {
+      // Only the first check after a takeover has to read the earlier snapshot.
+      const known = this.#saved?.name === base.name ? this.#saved.keys : undefined
+      const keys = known ?? (await store.withFile(base.name, summarize)).keys
+      await checkLog(
+        this.#files,
+        await readChain(store, recorder.chain),
+        { ...base, keys },
+        summary,
+      )
+      return undefined
+    } catch (error) {
+      if (!(error instanceof ChainDamage)) throw error
+      // A snapshot of another history says nothing against the log.
+      return recorder.break ?? { reason: 'damaged', detail: error.message, trusted: error.reached }
+    }
   }
 
-  async #abandon(recorder: Recorder, { reason, trusted }: FailedCheck): Promise<void> {
+  async #abandon(recorder: Recorder, { detail, trusted }: FailedCheck): Promise<void> {
     const { store, report } = this.#parts
     await recorder.stop(true)
     const { revision } = trusted ?? recorder.log.stored
@@ -245,10 +315,11 @@ export class ContinuousBackup {
       if (trusted === undefined) return
       const advice = 'Remove this file to restore the later revisions of this chain anyway.'
       const { name } = pointFile(recorder.chain, 'rejected', trusted)
-      await store.write(name, Buffer.from(`The chain failed a check: ${reason}.\n${advice}\n`))
+      await store.write(name, Buffer.from(`The chain failed a check: ${detail}.\n${advice}\n`))
     } finally {
       // Until the file is written, a restore may still choose the old chain.
-      report(`the backup has a hole after revision ${revision}, and starts a new chain: ${reason}`)
+      const why = recorder.break?.detail ?? detail
+      report(`the backup has a hole after revision ${revision}, and starts a new chain: ${why}`)
     }
   }
 
@@ -256,38 +327,44 @@ export class ContinuousBackup {
     for (;;) {
       await this.#parts.clock.sleep(this.#parts.upkeepMs ?? 60_000, signal)
       if (signal.aborted) return
-      const chain = this.#recorder?.chain
-      if (chain === undefined) continue
-      const error: unknown = await this.#upkeep(chain).catch((failure: unknown) => failure)
+      if (this.#recorder === undefined) continue
+      const error: unknown = await this.#upkeep(this.#recorder).catch((failure: unknown) => failure)
       this.#failures.set('upkeep', error)
     }
   }
 
-  async #upkeep({ clusterId, chainId }: ChainId): Promise<void> {
-    const { store } = this.#parts
-    await this.#prune(clusterId)
+  async #upkeep(recorder: Recorder): Promise<void> {
+    const { store, report } = this.#parts
+    const { clusterId, chainId } = recorder.chain
     await store.removeAbandoned((name) => parseChainName(name)?.clusterId === clusterId)
-    const { spans } = await readClusterCatalog(store, clusterId)
-    const span = spans.findLast(({ chain }) => chain.chainId === chainId)
-    if (span === undefined || !isSound(span)) this.#isSuspect = true
-    if (span === undefined) return
-    const files = span.chain.log.filter(
-      ({ name, writer }) => writer === this.#writer && !this.#damaged.has(name),
+    const spans = spansOfCluster(await this.#prune(clusterId), clusterId)
+    const span = spans.findLast(
+      ({ chain, isPlain }) => chain.chainId === chainId && isPlain !== true,
     )
-    await mergeLog(store, files, this.#parts.clock.wallMs(), (name, phrase) => {
-      this.#parts.report(`${store.locationOf(name)} ${phrase}`)
+    if (span === undefined || !isSound(span)) this.#isSuspect = true
+    if (span === undefined || this.#pruner.isForbidden) return
+    const files = (await readChain(store, recorder.chain)).log.filter(
+      ({ name, writer }) => writer === recorder.writer && !this.#damaged.has(name),
+    )
+    await mergeLog(this.#files, files, recorder.log.received.timeMs, (name, phrase) => {
+      report(`${store.locationOf(name)} ${phrase}`)
       this.#damaged.add(name)
       this.#isSuspect = true
     })
   }
 
-  async #prune(clusterId: string): Promise<void> {
-    const { store, retention, report } = this.#parts
-    const catalog = await readClusterCatalog(store, clusterId)
-    this.#holes = holesOf(catalog).length
-    for (const name of expiredFiles(catalog, retention, this.#parts.clock.wallMs())) {
-      await store.remove(name)
-      if (name.endsWith('.db')) report(`removed ${store.locationOf(name)}`)
-    }
+  async #prune(clusterId: string): Promise<Catalog> {
+    const catalog = await this.#catalog(clusterId)
+    await this.#pruner.prune(catalog, headOf(catalog, clusterId))
+    return catalog
+  }
+
+  async #catalog(clusterId: string): Promise<Catalog> {
+    const catalog = await readCatalog(this.#parts.store)
+    // The end of a history outlasts the period of the log, and then no longer counts as a hole.
+    const spans = spansOfCluster(catalog, clusterId)
+    const sinceMs = (spans.at(-1)?.to.timeMs ?? 0) - this.#parts.retention.revisionsMs
+    this.#holes = holesOf(spans).filter(({ to }) => to.timeMs >= sinceMs).length
+    return catalog
   }
 }

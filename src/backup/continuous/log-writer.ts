@@ -3,14 +3,21 @@
  * file always shows, even if it had no revisions.
  */
 
-import type { BackupStore } from '../backup-store.ts'
+import type { SmallFiles } from '../backup-store.ts'
 import { logFile, type ChainId, type LogFile } from '../chain/chain-names.ts'
-import { encodeLog, type LeasesEntry, type LogEntry, type UsersEntry } from '../chain/log-format.ts'
+import {
+  encodeLog,
+  type LeasesEntry,
+  type LogEntry,
+  type LogStamp,
+  type UsersEntry,
+} from '../chain/log-format.ts'
 import type { Position } from '../chain/position.ts'
 import type { BackupClock, StampedRevision } from '../ports.ts'
 
 export interface LogWriterParts {
-  readonly store: BackupStore
+  readonly store: SmallFiles
+  readonly writeIntervalMs: number
   readonly clock: BackupClock
   /** The pause between two polls of the source, which sets the pace of the log. */
   readonly pollMs: number
@@ -65,21 +72,27 @@ export class LogWriter {
 
   /** Records contact to the source, with any new revisions. Resolves when there is room for more. */
   async addRevisions(received: readonly StampedRevision[]): Promise<void> {
-    let time = this.#stamp()
+    let time = this.#entryTime()
     let revisions: Uint8Array[][] | undefined
-    for (const { revision, changes } of received) {
+    let stamps: (LogStamp | null)[] = []
+    const hasStamps = received.some(({ stamp }) => stamp !== undefined)
+    for (const { revision: first, changes, stamp } of received) {
       if (revisions === undefined || this.#entries.length === 0) {
-        time = this.#stamp()
+        time = this.#entryTime()
+        revisions = []
+        stamps = []
         this.#entries.push({
           type: 'revisions',
           time,
-          first: revision,
-          revisions: (revisions = []),
+          first,
+          revisions,
+          ...(hasStamps && { stamps }),
         })
       }
       revisions.push(changes.map(({ record }) => record))
+      stamps.push(stamp === undefined ? null : [stamp.timeMs, stamp.isExpiry ? null : stamp.user])
       for (const { record } of changes) this.#bytes += record.length + RECORD_OVERHEAD_BYTES
-      this.received = { revision, timeMs: time }
+      this.received = { revision: first, timeMs: time }
       if (!this.isFull) continue
       revisions = undefined
       await this.flush()
@@ -88,7 +101,7 @@ export class LogWriter {
   }
 
   add(entry: Omit<LeasesEntry, 'time'> | Omit<UsersEntry, 'time'>): void {
-    const time = this.#stamp()
+    const time = this.#entryTime()
     this.#entries.push({ ...entry, time })
     this.#bytes += RECORD_OVERHEAD_BYTES * (entry.type === 'leases' ? 1 + entry.granted.length : 1)
   }
@@ -114,7 +127,7 @@ export class LogWriter {
   }
 
   /** Returns the time for a new entry. It never goes back, and no file is without duration. */
-  #stamp(): number {
+  #entryTime(): number {
     const nowMs = this.#parts.clock.wallMs()
     if (nowMs - this.received.timeMs > SILENCE_POLLS * this.#paceMs) this.#addSilence(nowMs - 1)
     const timeMs = Math.max(nowMs, this.received.timeMs, this.#from.timeMs + 1)
@@ -140,7 +153,7 @@ export class LogWriter {
   }
 
   async #drain(): Promise<void> {
-    const { store, clock, signal, onWrite } = this.#parts
+    const { store, writeIntervalMs, clock, signal, onWrite } = this.#parts
     for (let next = this.#sealed[0]; next !== undefined; next = this.#sealed[0]) {
       try {
         await store.write(next.file.name, next.bytes)
@@ -150,7 +163,7 @@ export class LogWriter {
       } catch (error) {
         onWrite(error)
         if (signal.aborted) return
-        await clock.sleep(store.writeIntervalMs, signal)
+        await clock.sleep(writeIntervalMs, signal)
       }
     }
   }

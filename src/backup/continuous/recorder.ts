@@ -2,11 +2,12 @@
 
 import type { AuthState } from '../../auth/auth-state.ts'
 import { FeedBreak } from '../../client/revision-feed.ts'
-import type { BackupStore } from '../backup-store.ts'
-import { CLOCK_SKEW_MS } from '../chain/catalog.ts'
+import type { SmallFiles } from '../backup-store.ts'
+import { checksumOf } from '../chain/chain-check.ts'
 import type { ChainId } from '../chain/chain-names.ts'
 import { usersEntry } from '../chain/ledger.ts'
 import { isBeyond, type Position } from '../chain/position.ts'
+import type { Break, Tip } from '../history-start.ts'
 import type { BackupClock, BackupSource } from '../ports.ts'
 import type { FailureLog } from './failure-log.ts'
 import { LeaseTracker } from './lease-tracker.ts'
@@ -15,7 +16,8 @@ import { LogWriter } from './log-writer.ts'
 export interface RecorderParts {
   readonly source: BackupSource
   readonly clock: BackupClock
-  readonly store: BackupStore
+  readonly store: SmallFiles
+  readonly writeIntervalMs: number
   readonly writer: string
   readonly failures: FailureLog
   /** The pause between two polls of the leases. Half of it is the pause between progress requests. */
@@ -32,17 +34,40 @@ export interface RecorderStart {
 
 /** Listing this many leases costs the source enough to double the pause between polls. */
 const MANY_LEASES = 2000
+/** A snapshot waits for the log to reach it for this many polls, of at least a second each. */
+const CATCH_UP_POLLS = 30
+/** The log's times never go back: they stand still for a clock that is behind by up to this much. */
+const STANDSTILL_MS = 60_000
+
+/** It ends the recorder, but its history can go on if the cluster returns. */
+export const OTHER_CLUSTER = { reason: 'first', detail: 'the source is another cluster' } as const
+
+const BREAK_REASONS = {
+  compacted: 'compacted',
+  gap: 'compacted',
+  'rolled-back': 'rolled-back',
+  'other-cluster': OTHER_CLUSTER.reason,
+} as const
+
+/** Returns a break if continuing from `position` would give revisions a wrong time. */
+export function clockBreak(position: Position, wallMs: number): Break | undefined {
+  if (wallMs >= position.timeMs - STANDSTILL_MS) return undefined
+  return { reason: 'clock', detail: 'the clock has been set back' }
+}
 
 export class Recorder {
   readonly chain: ChainId
+  readonly writer: string
   readonly log: LogWriter
   /** Says why the source cannot continue this chain. */
-  breakReason: string | undefined
+  break: Break | undefined
   readonly #parts: RecorderParts
   readonly #leases: LeaseTracker
   readonly #stop = new AbortController()
   readonly #loops: Promise<unknown>
   #records: readonly Uint8Array[] | undefined
+  /** The revision of `#records`. The log is ahead of it while it takes a batch. */
+  #recordsAt: number
   #sourceRevision = 0
   /** The last time at which everything that the source had was received. */
   #inStepMs: number
@@ -56,7 +81,9 @@ export class Recorder {
     const onWrite = (error: unknown): void => failures.set('write', error)
     this.#parts = parts
     this.chain = chain
+    this.writer = parts.writer
     this.#records = records
+    this.#recordsAt = position.revision
     this.#inStepMs = position.timeMs
     this.log = new LogWriter({ ...parts, chain, signal, onWrite }, position, usersVersion)
     this.#leases = new LeaseTracker(source, this.log)
@@ -76,6 +103,11 @@ export class Recorder {
     return this.#hasFollowed
   }
 
+  /** The last revision received. */
+  get tip(): Tip {
+    return { revision: this.#recordsAt, checksum: checksumOf(this.#records) }
+  }
+
   get revisionsBehind(): number {
     return Math.max(0, this.#sourceRevision - this.log.received.revision)
   }
@@ -88,17 +120,19 @@ export class Recorder {
   }
 
   /** Resolves when the durable log includes `position`, or with false if it does not get there. */
-  async reach(position: Position, timeoutMs: number): Promise<boolean> {
+  async reach(position: Position): Promise<boolean> {
     const { signal } = this.#stop
-    const endMs = this.#parts.clock.nowMs() + timeoutMs
+    const { clock, pollMs } = this.#parts
+    const paceMs = Math.max(pollMs, 1000)
+    const endMs = clock.nowMs() + CATCH_UP_POLLS * paceMs
     let isFlushing = false
-    while (this.breakReason === undefined && !signal.aborted && this.#parts.clock.nowMs() < endMs) {
+    while (this.break === undefined && !signal.aborted && clock.nowMs() < endMs) {
       if (!isBeyond(position, this.log.stored)) return true
       if (!isFlushing && !isBeyond(position, this.log.received)) {
         isFlushing = true
         void this.log.flush()
       }
-      await this.#parts.clock.sleep(10, signal)
+      await clock.sleep(paceMs / 50, signal)
     }
     return false
   }
@@ -112,12 +146,13 @@ export class Recorder {
   }
 
   async #follow(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted && this.breakReason === undefined) {
+    while (!signal.aborted && this.break === undefined) {
       try {
         await this.#followOnce(signal)
       } catch (error) {
         this.#parts.failures.set('follow', error)
-        if (error instanceof FeedBreak) this.breakReason = error.message
+        if (error instanceof FeedBreak)
+          this.break = { reason: BREAK_REASONS[error.kind], detail: error.message }
         else await this.#parts.clock.sleep(this.#parts.pollMs, signal)
       }
     }
@@ -131,10 +166,8 @@ export class Recorder {
     const options = { signal, onOutage, progressMs: pollMs / 2 }
     for await (const batch of source.follow(from, options)) {
       const nowMs = this.#parts.clock.wallMs()
-      if (nowMs < this.log.received.timeMs - CLOCK_SKEW_MS) {
-        this.breakReason = 'the clock has been set back'
-        return
-      }
+      this.break = clockBreak(this.log.received, nowMs)
+      if (this.break !== undefined) return
       failures.set('follow', undefined)
       this.#sourceRevision = batch.sourceRevision
       this.#hasFollowed ||= batch.revisions.length > 0
@@ -143,19 +176,17 @@ export class Recorder {
       await this.log.addRevisions(batch.revisions)
       if (signal.aborted) return
       this.#records = batch.revisions.at(-1)?.changes.map(({ record }) => record) ?? this.#records
+      this.#recordsAt = batch.revision
       if (batch.revision >= batch.sourceRevision) this.#inStepMs = nowMs
     }
   }
 
   async #write(signal: AbortSignal): Promise<void> {
-    const { writeIntervalMs } = this.#parts.store
+    const { writeIntervalMs, clock } = this.#parts
     while (!signal.aborted) {
-      const startMs = this.#parts.clock.nowMs()
+      const startMs = clock.nowMs()
       await this.log.flushIfDue()
-      await this.#parts.clock.sleep(
-        Math.max(1, startMs + writeIntervalMs - this.#parts.clock.nowMs()),
-        signal,
-      )
+      await clock.sleep(Math.max(1, startMs + writeIntervalMs - clock.nowMs()), signal)
     }
   }
 
@@ -163,8 +194,8 @@ export class Recorder {
     const { pollMs, failures } = this.#parts
     for (;;) {
       await this.#parts.clock.sleep(pollMs * (1 + this.#leases.count / MANY_LEASES), signal)
-      if (signal.aborted || this.breakReason !== undefined) return
-      // An entry counts as contact, so none may be logged while the watch is down.
+      if (signal.aborted || this.break !== undefined) return
+      // A restore takes the time of any entry as proof that no revision was missing then.
       if (this.log.isFull || failures.has('follow')) continue
       const error: unknown = await this.#leases.poll().catch((failure: unknown) => failure)
       if (!signal.aborted && !failures.has('follow')) failures.set('leases', error)

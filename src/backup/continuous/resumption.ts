@@ -1,49 +1,48 @@
-/** Finds the place at which a restarted backup continues. */
+/** Finds the place at which a new writer continues a timeline. */
 
 import { isNotFound } from '../../storage/failure.ts'
 import type { BackupStore } from '../backup-store.ts'
-import { CLOCK_SKEW_MS, isSound, newestSpan, type ClusterCatalog } from '../chain/catalog.ts'
+import type { Timeline } from '../chain/catalog.ts'
+import { summarize } from '../chain/chain-check.ts'
+import { REASONS } from '../chain/history-names.ts'
 import { decodeLog, LogFormatError } from '../chain/log-format.ts'
 import { ChainDamage } from '../chain/log-reader.ts'
-import { summarize } from './chain-check.ts'
-import type { RecorderStart } from './recorder.ts'
+import { isSound, type Span } from '../chain/spans.ts'
+import { lastLogged, type Break } from '../history-start.ts'
+import { clockBreak, type RecorderStart } from './recorder.ts'
 
 export interface Resumption extends RecorderStart {
   /** The time of the chain's newest snapshot. */
   readonly snapshotMs: number
 }
 
-/** Returns undefined if the newest chain cannot be continued. */
+/** Returns the span that a continuous backup wrote last. */
+export function lastSpanOf({ histories }: Timeline): Span | undefined {
+  return histories.flatMap(({ spans }) => spans).findLast(({ isPlain }) => isPlain !== true)
+}
+
 export async function findResumption(
   store: BackupStore,
-  { spans }: ClusterCatalog,
-  nowMs: number,
+  span: Span | undefined,
+  wallMs: number,
   signal: AbortSignal,
-): Promise<Resumption | undefined> {
-  const span = newestSpan(spans, nowMs)
-  const snapshot = span?.snapshots.at(-1)
-  if (span === undefined || snapshot === undefined || !isSound(span)) return undefined
+): Promise<Resumption | Break> {
+  if (span === undefined) return { reason: 'continuous', detail: REASONS.continuous }
   const { chain, to: position } = span
-  if (position.timeMs > nowMs + CLOCK_SKEW_MS) return undefined
-  const { revision } = position
-  const read = async (name: string) => decodeLog(name, await store.read(name))
+  const snapshot = span.snapshots.at(-1)
+  const damaged = { reason: 'damaged', detail: 'a file is damaged or missing' } as const
+  if (snapshot === undefined || !isSound(span)) return damaged
   const last = chain.log.findLast(({ to }) => to.timeMs === position.timeMs)
-  const holder = chain.log.findLast(
-    ({ from, to }) => from.revision < revision && to.revision === revision,
-  )
   try {
-    const usersVersion = last === undefined ? '' : (await read(last.name)).usersVersion
-    const start = { chain, position, usersVersion, snapshotMs: snapshot.at.timeMs }
-    if (holder !== undefined) {
-      const { entries } = await read(holder.name)
-      const records = entries.findLast((entry) => entry.type === 'revisions')?.revisions.at(-1)
-      return { ...start, records }
-    }
-    const summary = await store.withFile(snapshot.name, (path) => summarize(path, signal))
-    return { ...start, records: summary.lastRecords }
+    const usersVersion = last ? decodeLog(last.name, await store.read(last.name)).usersVersion : ''
+    const records =
+      (await lastLogged(store, span)) ??
+      (await store.withFile(snapshot.name, (path) => summarize(path, { signal }))).lastRecords
+    const start = { chain, position, usersVersion, records, snapshotMs: snapshot.at.timeMs }
+    return clockBreak(position, wallMs) ?? start
   } catch (error) {
     const isDamage = error instanceof LogFormatError || error instanceof ChainDamage
-    if (isDamage || isNotFound(error)) return undefined
+    if (isDamage || isNotFound(error)) return damaged
     throw error
   }
 }

@@ -12,9 +12,9 @@ import { jsonText } from '../formats/json.ts'
 import { print, sizeText, warn } from '../output.ts'
 import { textOfKey } from '../raw-text.ts'
 import { showTime, warnIfBeforeFirstWrite } from '../time-argument.ts'
-import { rangeOf, type RangeArgs, type RangeFlags } from './request.ts'
+import { backupOf, rangeOf, type FromFlags, type RangeArgs, type RangeFlags } from './request.ts'
 
-interface HistoryFlags extends RangeFlags {
+interface HistoryFlags extends RangeFlags, FromFlags {
   readonly since?: number
   readonly limit?: number
 }
@@ -39,12 +39,17 @@ export async function history(invocation: HistoryInvocation): Promise<void> {
   const { args, flags, client } = invocation
   const isJson = flags.writeOut === 'json'
   const range = rangeOf(args, flags)
-  const afterRevision = await startOf(invocation)
+  const from = backupOf(flags)
+  if (flags.since !== undefined) showTime('--since', flags.since)
   const maxValueBytes = isJson ? 0 : PREVIEW_BYTES
   const widths = HEADINGS.map(() => 0)
   let [count, compacted] = [0, 0]
-  const query = { ...range, afterRevision, limit: flags.limit, maxValueBytes }
-  for await (const { changes, more, compactRevision } of changePages(client, query)) {
+  const query = { ...range, limit: flags.limit, maxValueBytes }
+  const pages =
+    from === undefined
+      ? changePages(client, { ...query, afterRevision: await startOf(invocation) })
+      : (await import('./from-backup.ts')).changesInBackup(from, query, flags)
+  for await (const { changes, more, compactRevision } of pages) {
     const headings = count === 0 && changes.length > 0 ? [HEADINGS] : []
     print(isJson ? changes.map(jsonOf) : aligned([...headings, ...changes.map(cellsOf)], widths))
     count += changes.length
@@ -61,7 +66,6 @@ export async function history(invocation: HistoryInvocation): Promise<void> {
 /** Returns the last revision that is certainly older than `--since`, and warns if it is a guess. */
 async function startOf({ flags: { since }, client }: HistoryInvocation): Promise<number> {
   if (since === undefined) return 0
-  showTime('--since', since)
   const found = await revisionsAround(client, since - 1)
   const { result, earliestRevision, latestRevision } = found
   if (result === FUTURE) throw new Error(problemWith(found, since))

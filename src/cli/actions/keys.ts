@@ -8,12 +8,20 @@ import { print, type Line } from '../output.ts'
 import { bytesOfText, keyOfText } from '../raw-text.ts'
 import { showTime, warnIfBeforeFirstWrite } from '../time-argument.ts'
 import { UsageError } from '../usage-error.ts'
-import { callAndPrint, printLazily, type RangeArgs, type RangeFlags, rangeOf } from './request.ts'
+import {
+  backupOf,
+  callAndPrint,
+  printLazily,
+  rangeOf,
+  type FromFlags,
+  type RangeArgs,
+  type RangeFlags,
+} from './request.ts'
 
 export type PutArgs = readonly [key: string, value?: string | undefined]
 export type PutFlags = Pick<pb.PutRequestInput, 'lease' | 'prevKv' | 'ignoreValue' | 'ignoreLease'>
 
-export interface GetFlags extends RangeFlags {
+export interface GetFlags extends RangeFlags, FromFlags {
   readonly limit?: number
   readonly rev?: number
   /** Unix milliseconds. */
@@ -65,25 +73,31 @@ export async function get(invocation: Invocation<RangeArgs, GetFlags>): Promise<
   if (flags.printValueOnly && flags.writeOut !== 'simple') {
     throw new UsageError('--print-value-only works only with --write-out=simple')
   }
-  const { at, ...others } = flags
-  const range = getRequest(args, others)
+  const from = backupOf(flags)
+  const { at, from: _from, ...others } = flags
+  const range = { ...getRequest(args, others), ...rangeOf(args, flags) }
   if (at !== undefined && flags.rev !== undefined) {
     throw new UsageError('--at and --rev cannot be used together')
   }
   if (at !== undefined) showTime('--at', at)
+  const simple = ({ kvs, count }: pb.RangeResponse): Line[] => {
+    if (flags.countOnly) return [String(count)]
+    return pairLines(kvs, flags).filter((_, index) => !flags.printValueOnly || index % 2 === 1)
+  }
+  const show = (bytes: Uint8Array) =>
+    printLazily(flags, pb.KVService.range, bytes, () => simple(pb.decodeRangeResponse(bytes)))
+  if (from !== undefined) {
+    const { rangeInBackup } = await import('./from-backup.ts')
+    return show(pb.encodeRangeResponse(await rangeInBackup(from, range, flags)))
+  }
   const revision =
     at === undefined
       ? range.revision
       : await (await import('../../client/history.ts')).revisionAt(client, at)
   if (at !== undefined) warnIfBeforeFirstWrite(revision ?? 0)
   const request = { ...range, revision }
-  const simple = ({ kvs, count }: pb.RangeResponse): Line[] => {
-    if (flags.countOnly) return [String(count)]
-    return pairLines(kvs, flags).filter((_, index) => !flags.printValueOnly || index % 2 === 1)
-  }
   if (!flags.stream) return callAndPrint(invocation, pb.KVService.range, request, simple)
-  const bytes = await readStream(invocation, request)
-  await printLazily(flags, pb.KVService.range, bytes, () => simple(pb.decodeRangeResponse(bytes)))
+  await show(await readStream(invocation, request))
 }
 
 /** Joins the pieces of a RangeStream call into one encoded RangeResponse. */
@@ -101,6 +115,7 @@ async function readStream(
 export function getRequest(args: RangeArgs, flags: GetFlags): pb.RangeRequestInput {
   const { limit, keysOnly, countOnly, order, sortBy = 'KEY' } = flags
   if (flags.at !== undefined) throw new UsageError('--at cannot be used in a transaction')
+  if (flags.from !== undefined) throw new UsageError('--from cannot be used in a transaction')
   if (keysOnly && countOnly) {
     throw new UsageError('--keys-only and --count-only cannot be used together')
   }

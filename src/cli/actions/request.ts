@@ -60,6 +60,21 @@ export interface RangeFlags {
   readonly fromKey?: boolean
 }
 
+export interface FromFlags {
+  readonly from?: string
+  readonly history?: number
+  readonly clusterId?: string
+  readonly s3Endpoint?: string
+}
+
+/** Returns the backup that a command reads in place of the cluster, if any. */
+export function backupOf({ from, history, clusterId, s3Endpoint }: FromFlags): string | undefined {
+  if (from !== undefined) return from
+  if (history !== undefined) throw new UsageError('--history needs --from')
+  if ((clusterId ?? s3Endpoint) === undefined) return undefined
+  throw new UsageError('--cluster-id and --s3-endpoint need --from')
+}
+
 export function rangeOf([first, end]: RangeArgs, { prefix, fromKey }: RangeFlags): WireRange {
   const key = keyOfText(first)
   if (prefix && fromKey) throw new UsageError('--prefix and --from-key cannot be used together')

@@ -1,9 +1,15 @@
 /** `restore` and `snapshot restore`: create a data directory from a snapshot or a backup folder. */
 
+import { stat } from 'node:fs/promises'
+import { basename } from 'node:path'
+import { counted } from '../../base/amounts.ts'
 import type { Logger } from '../../base/ports.ts'
+import { instantText } from '../../client/local-time.ts'
+import { parseChainName } from '../../backup/chain/chain-names.ts'
+import { parsePlainName } from '../../backup/chain/history-names.ts'
 import { founding } from '../../server/bootstrap/origin.ts'
 import { resolveToSameAddresses, lookUpHost } from '../../server/bootstrap/peer-places.ts'
-import { readInitialCluster } from '../../config/initial-cluster.ts'
+import { readInitialCluster, type InitialMember } from '../../config/initial-cluster.ts'
 import { parseUrls, PEER_SCHEMES } from '../../config/server-url.ts'
 import {
   restoreSnapshot,
@@ -14,8 +20,10 @@ import { visible } from '../../config/texts.ts'
 import { kindOfBackup, MISSING, withSnapshotAt } from '../../backup/backup-location.ts'
 import { openBackupStore, type StoreOptions } from '../../backup/backup-store.ts'
 import type { Action, Invocation } from '../command-spec.ts'
-import { counted, print, warn } from '../output.ts'
+import { print, warn } from '../output.ts'
 import { Progress } from '../progress.ts'
+import { shellWord } from '../revert/revert-text.ts'
+import { showTime, warnIfBeforeFirstWrite } from '../time-argument.ts'
 
 interface Flags extends StoreOptions {
   readonly name: string
@@ -30,6 +38,8 @@ interface Flags extends StoreOptions {
   readonly rev?: number
   readonly at?: number
   readonly clusterId?: string
+  readonly history?: number
+  readonly dryRun?: boolean
 }
 
 type Restore = Invocation<[location: string], Flags>
@@ -37,7 +47,8 @@ type Restore = Invocation<[location: string], Flags>
 interface Destination {
   readonly dataDirectory: string
   readonly walDirectory: string | undefined
-  readonly memberCount: number
+  readonly isDryRun: boolean
+  readonly others: readonly InitialMember[]
   readonly identityOf: (tokenSuffix: string) => RestoredIdentity
 }
 
@@ -45,7 +56,7 @@ const MARK_MISMATCH = '--mark-compacted is required with --bump-revision, and di
 
 /** `snapshot restore` prints nothing on standard output, like etcdutl. */
 export const snapshotRestore: Action = ({ args: [file], flags }: Restore) =>
-  restoreFile(file, flags, process.stderr)
+  restoreFile(file, file, flags, process.stderr)
 
 export const restore: Action = async ({ args: [location], flags }: Restore) => {
   const kind = await kindOfBackup(location)
@@ -54,10 +65,15 @@ export const restore: Action = async ({ args: [location], flags }: Restore) => {
   if ((flags.rev ?? flags.at ?? flags.clusterId) !== undefined) {
     return fail(`--rev, --at and --cluster-id need a folder, and ${location} is not one`, 2)
   }
-  return withSnapshotAt(location, flags, (file) => restoreFile(file, flags, process.stdout))
+  if (flags.history !== undefined)
+    return fail(`--history needs a folder, and ${location} is not one`, 2)
+  return withSnapshotAt(location, flags, (file) =>
+    restoreFile(location, file, flags, process.stdout),
+  )
 }
 
 async function restoreFile(
+  location: string,
   file: string,
   flags: Flags,
   report: NodeJS.WritableStream,
@@ -73,42 +89,106 @@ async function restoreFile(
   )
   if (!restored.ok) return fail(restored.message, 1)
   report.write(`${summaryOf(restored, destination)}\n`)
+  const savedMs = savedMsOf(basename(location))
+  const time = instantText(savedMs ?? (await stat(file)).mtimeMs, Date.now())
+  if (savedMs !== undefined) warn(`this is the state of ${time}`)
+  else if (file === location)
+    warn(`the file does not record its time; it was last modified ${time}`)
+  const bump = markCompacted ? ['--bump-revision', `${bumpRevision}`, '--mark-compacted'] : []
+  showOthers(
+    [location, ...bump, ...(skipHashCheck ? ['--skip-hash-check'] : [])],
+    destination,
+    flags,
+  )
   return 0
 }
 
 async function restorePoint(location: string, flags: Flags): Promise<number> {
-  const { rev: revision, at: timeMs, clusterId, bumpRevision } = flags
-  if (revision !== undefined && timeMs !== undefined) return fail('use --rev or --at, not both', 2)
+  const { rev: revision, at: timeMs, clusterId, history, bumpRevision } = flags
+  // The three together are the exact point that a restore prints for the other members.
+  if (revision !== undefined && timeMs !== undefined && history === undefined)
+    return fail('use --rev or --at, not both', 2)
   if (bumpRevision === 0 && flags.markCompacted === true) return fail(MARK_MISMATCH, 2)
   if (flags.skipHashCheck === true) return fail('--skip-hash-check needs a single file', 2)
   const destination = await destinationOf(flags)
   if (typeof destination === 'string') return fail(destination, 2)
   const { restoreFolder } = await import('../../backup/folder-restore.ts')
   const store = await openBackupStore(location, flags)
-  const options = { ...destination, revision, timeMs, clusterId, bumpRevision }
+  const options = { ...destination, revision, timeMs, clusterId, history, bumpRevision }
+  if (timeMs !== undefined && revision === undefined) showTime('--at', timeMs)
   const restored = await new Progress().during((progress) =>
     restoreFolder(store, { ...options, onRead: progress.reading('restoring') }, LOGGER),
   )
   if (!restored.ok) return fail(restored.message, 1)
   const lines = [summaryOf({ ...restored, revision: restored.sourceRevision }, destination)]
   if (restored.revision > restored.sourceRevision) {
-    lines.push(`raised the revision to ${restored.revision} and compacted, so that clients reload`)
+    const [raise, compact] = destination.isDryRun
+      ? ['would raise', 'compact']
+      : ['raised', 'compacted']
+    lines.push(
+      `${raise} the revision to ${restored.revision} and ${compact}, so that clients reload`,
+    )
   }
-  if (destination.memberCount > 1) {
+  if (destination.others.length > 0) {
     lines.push(
       `the cluster ID is ${restored.clusterId}; every member's restore must print the same`,
     )
   }
   print(lines)
+  const { exact } = restored
+  warn(
+    `this is the state of ${instantText(restored.timeMs, Date.now())}, in history ${exact.history}`,
+  )
+  if (timeMs !== undefined) warnIfBeforeFirstWrite(exact.revision)
+  const point = Object.entries({
+    '--cluster-id': clusterId,
+    '--history': exact.history,
+    '--rev': exact.revision,
+    '--at': new Date(exact.timeMs).toISOString(),
+    '--bump-revision': exact.bumpRevision,
+  })
+  showOthers([location, ...wordsOf(point)], destination, flags)
   return 0
+}
+
+/** Returns the time in the name that `quorate backup` has given a snapshot. */
+function savedMsOf(name: string): number | undefined {
+  const file = parseChainName(name)
+  return file !== undefined && 'at' in file ? file.at.timeMs : parsePlainName(name)?.timeMs
+}
+
+/** Prints the command that gives each other member the same state. */
+function showOthers(state: readonly string[], { others }: Destination, flags: Flags): void {
+  for (const { name, peerUrls } of others) {
+    // A folder that is named after this member, such as n1.etcd, gets the other's name.
+    const renamed = (path?: string): string | undefined =>
+      path?.replace(/[^/]+/g, (part) =>
+        part.split('.etcd')[0] === flags.name ? name + part.slice(flags.name.length) : part,
+      )
+    const own = Object.entries({
+      '--s3-endpoint': flags.s3Endpoint,
+      '--name': name,
+      '--data-dir': renamed(flags.dataDir),
+      '--wal-dir': renamed(flags.walDir),
+      '--initial-advertise-peer-urls': peerUrls.join(),
+      '--initial-cluster': flags.initialCluster,
+      '--initial-cluster-token': flags.initialClusterToken,
+    })
+    const words = ['quorate', 'restore', ...state, ...wordsOf(own)]
+    warn(`for ${visible(name)}, run:\n  ${words.map(shellWord).join(' ')}`)
+  }
+}
+
+function wordsOf(flags: readonly (readonly [string, string | number | undefined])[]): string[] {
+  return flags.flatMap(([flag, value]) => (value === undefined ? [] : [flag, `${value}`]))
 }
 
 function summaryOf(
   { revision, keys, leases }: Extract<Restored, { ok: true }>,
-  { dataDirectory }: Destination,
+  { dataDirectory, isDryRun }: Destination,
 ): string {
   const contents = `${counted(keys, 'key')} and ${counted(leases, 'lease')}`
-  return `restored revision ${revision} with ${contents} to ${dataDirectory}`
+  return `${isDryRun ? 'would restore' : 'restored'} revision ${revision} with ${contents} to ${dataDirectory}`
 }
 
 /** Returns a message if a flag is wrong. */
@@ -129,7 +209,8 @@ async function destinationOf(flags: Flags): Promise<Destination | string> {
   return {
     dataDirectory: flags.dataDir ?? `${name}.etcd`,
     walDirectory: flags.walDir,
-    memberCount: cluster.members.length,
+    isDryRun: flags.dryRun === true,
+    others: cluster.members.filter((member) => member.name !== name),
     identityOf: (suffix) => founding(name, cluster.members, initialClusterToken + suffix),
   }
 }

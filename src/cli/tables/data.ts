@@ -2,6 +2,7 @@
 
 import type { CommandTable } from '../command-spec.ts'
 import { parseInt64, parseWholeNumber } from '../value-parsers.ts'
+import { BACKUP } from './backup.ts'
 import { RESTORE, SNAPSHOT_FILE, SNAPSHOT_RESTORE } from './restore.ts'
 import { sourceFlags, TABULAR } from './shared.ts'
 
@@ -31,12 +32,7 @@ export const DATA_COMMANDS: CommandTable = {
       restore: SNAPSHOT_RESTORE,
     },
   },
-  backup: {
-    summary: 'Save verified snapshots, or every revision, to a folder',
-    isExtension: true,
-    loadStandalone: async () => (await import('../backup-command.ts')).runBackup,
-    loadDeclaration: async () => (await import('../backup-command.ts')).backupCommand(),
-  },
+  backup: BACKUP,
   restore: RESTORE,
   import: {
     summary: 'Move a running cluster here, with its leases and users',

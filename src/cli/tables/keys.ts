@@ -6,12 +6,11 @@ import {
   parseDecimal,
   parseInt64,
   parseLeaseId,
-  parseNonEmpty,
   parseRevision,
   parseWholeNumber,
 } from '../value-parsers.ts'
-import { CLUSTER_ID } from './restore.ts'
-import { CONSISTENCY, KEY, RANGE_END, RANGE_FLAGS, S3_ENDPOINT, WITH_FIELDS } from './shared.ts'
+import { fromFlags } from './restore.ts'
+import { CONSISTENCY, KEY, RANGE_END, RANGE_FLAGS, WITH_FIELDS } from './shared.ts'
 
 const keys = () => import('../actions/keys.ts')
 
@@ -67,6 +66,7 @@ export const KEY_COMMANDS = {
       { syntax: '--print-value-only', help: 'omit the keys' },
       ...REVISION_FILTERS,
       { syntax: '--stream', help: 'receive the result in pieces' },
+      ...fromFlags('the keys'),
     ],
     formats: WITH_FIELDS,
     ignoresExtraArgs: true,
@@ -137,6 +137,7 @@ A request is a put, get or del, with the flags of that command.`,
         help: 'print at most this many changes',
         parse: parseWholeNumber,
       },
+      ...fromFlags('the changes'),
     ],
     formats: ['simple', 'json'],
     isExtension: true,
@@ -152,14 +153,7 @@ A request is a put, get or del, with the flags of that command.`,
       { syntax: '--prefix', help: 'all keys that start with the key' },
       { syntax: '--rev <revision>', help: 'go back to this revision', parse: parseRevision },
       { syntax: '--at <time>', help: `go back to this time: ${TIME_FORMS}`, parse: parseTimeFlag },
-      {
-        syntax: '--from <backup>',
-        help: 'read the past from a backup folder, s3://bucket/prefix or a snapshot file',
-        kind: 'file',
-        parse: parseNonEmpty,
-      },
-      CLUSTER_ID,
-      S3_ENDPOINT,
+      ...fromFlags('the past'),
       { syntax: '--dry-run', help: 'only show the difference' },
       { syntax: '-y, --yes', help: 'do not ask; required without a terminal' },
     ],

@@ -2,7 +2,7 @@
 
 import type { CommandSpec, FlagSpec, ValueSpec } from '../command-spec.ts'
 import { parseTimeFlag, TIME_FORMS } from '../time-argument.ts'
-import { parseClusterId, parseRevision, parseWholeNumber } from '../value-parsers.ts'
+import { parseClusterId, parseNonEmpty, parseRevision, parseWholeNumber } from '../value-parsers.ts'
 import { S3_ENDPOINT } from './shared.ts'
 
 const actions = () => import('../actions/restore.ts')
@@ -12,11 +12,27 @@ export const SNAPSHOT_FILE: ValueSpec = {
   help: 'the snapshot file',
   kind: 'file',
 }
-export const CLUSTER_ID: FlagSpec = {
-  syntax: '--cluster-id <id>',
-  help: 'the cluster, if the folder has backups of several',
-  parse: parseClusterId,
+/** These say where in a backup folder to look. */
+export const PLACE_FLAGS: readonly FlagSpec[] = [
+  {
+    syntax: '--history <number>',
+    help: 'the history, if the folder has several that differ',
+    parse: parseWholeNumber,
+  },
+  {
+    syntax: '--cluster-id <id>',
+    help: 'the cluster, if the folder has backups of several',
+    parse: parseClusterId,
+  },
+  S3_ENDPOINT,
+]
+
+/** For the commands that read from a backup instead of the cluster. */
+export function fromFlags(what: string): readonly FlagSpec[] {
+  const help = `read ${what} from a backup folder, s3://bucket/prefix or a snapshot file`
+  return [{ syntax: '--from <backup>', help, kind: 'file', parse: parseNonEmpty }, ...PLACE_FLAGS]
 }
+
 const PEER_URL = 'http://localhost:2380'
 
 const MEMBER_FLAGS: readonly FlagSpec[] = [
@@ -77,8 +93,8 @@ export const RESTORE: CommandSpec = {
   summary: "Create a member's data directory from a backup",
   details:
     'The backup may come from Quorate or from etcd. A folder is restored to its newest revision, ' +
-    'unless you choose an earlier point. Run this once for each member of the new cluster, with ' +
-    'the same backup, point and --initial-cluster.',
+    'unless you choose an earlier point. For a cluster, restore one member; the command then ' +
+    'prints the command for each of the others.',
   args: [
     { syntax: '<backup>', help: 'a snapshot file, a folder, or s3://bucket/prefix', kind: 'file' },
   ],
@@ -89,8 +105,8 @@ export const RESTORE: CommandSpec = {
       help: `restore a folder to this time: ${TIME_FORMS}`,
       parse: parseTimeFlag,
     },
-    CLUSTER_ID,
-    S3_ENDPOINT,
+    ...PLACE_FLAGS,
+    { syntax: '--dry-run', help: 'read the backup and show the state, but create nothing' },
     ...MEMBER_FLAGS,
     { ...BUMP, help: `${BUMP.help} (default: 1000000000 for a folder, 0 for a file)` },
     ...FILE_FLAGS,

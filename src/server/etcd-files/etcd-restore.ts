@@ -53,6 +53,8 @@ export interface RestoreOptions {
   /** Raises the revision by this much and compacts everything before it. 0 does neither. */
   readonly bumpRevision: number
   readonly onRead?: OnRead
+  /** Reads and checks everything, and writes nothing. */
+  readonly isDryRun?: boolean
   /** Creates a standby of the cluster with this id. */
   readonly standbyOf?: string
 }
@@ -101,7 +103,8 @@ export async function restoreHistory(
     const history = new HistoryCheck()
     const place = { logger, logDisk: walDirectory, allowsOtherFiles: options.allowsOtherFiles }
     let result: Restored | undefined
-    const failure = await buildDataDirectory(dataDirectory, place, async (add) => {
+    const build = options.isDryRun === true ? buildNothing : buildDataDirectory
+    const failure = await build(dataDirectory, place, async (add) => {
       const found = await read((records, compactedRevision) => {
         const compacted = bumpRevision > 0 ? Infinity : compactedRevision
         for (const record of records) history.add(record, compacted)
@@ -120,6 +123,11 @@ export async function restoreHistory(
   }
 }
 
+const buildNothing: typeof buildDataDirectory = async (_directory, _place, fill) => {
+  await fill(() => Promise.resolve())
+  return undefined
+}
+
 function refused(file: string, phrase: string): Restored {
   return { ok: false, message: `cannot restore ${file}: ${phrase}` }
 }
@@ -133,7 +141,7 @@ function phraseOf(error: unknown): string {
 }
 
 /** Like etcdutl: adds an empty record at the new revision and compacts everything up to it. */
-async function bump(state: EtcdState, by: number, add: AddRecords): Promise<EtcdState> {
+export async function bump(state: EtcdState, by: number, add: AddRecords): Promise<EtcdState> {
   const revision = state.revision + by
   await add([{ key: encodeRevisionParts(revision, 0, false), value: new Uint8Array(0) }])
   return { ...state, revision, compactedRevision: revision }

@@ -1,17 +1,10 @@
-/** Keeps a continuous backup small: merges log files, and removes expired ones. */
+/** Joins the small files of a log, so that a quiet day takes a few hundred. */
 
-import type { BackupStore } from '../backup-store.ts'
-import { CLOCK_SKEW_MS, type Chain, type ClusterCatalog } from '../chain/catalog.ts'
-import { logFile, type PointFile } from '../chain/chain-names.ts'
+import type { SmallFiles } from '../backup-store.ts'
+import { logFile } from '../chain/chain-names.ts'
 import { decodeLog, encodeLog, LogFormatError, type LogBody } from '../chain/log-format.ts'
-import { isBeyond } from '../chain/position.ts'
-import { keptTimes, type Retention } from '../retention.ts'
+import type { Chain } from '../chain/spans.ts'
 import { FILE_BYTES } from './log-writer.ts'
-
-export interface ChainRetention extends Retention {
-  /** Every second of this period stays restorable. */
-  readonly revisionsMs: number
-}
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
@@ -25,7 +18,7 @@ type OnDamage = (name: string, phrase: string) => void
  * parts stay until the next call, so that a listing made in the meantime misses nothing.
  */
 export async function mergeLog(
-  store: BackupStore,
+  store: SmallFiles,
   files: Files,
   nowMs: number,
   onDamage: OnDamage,
@@ -35,7 +28,8 @@ export async function mergeLog(
   let lastPeriod: number | undefined
   for (const file of files) {
     if (file.to.timeMs <= untilMs) {
-      await store.remove(file.name)
+      // Merging only adds files in a place that keeps the parts.
+      if (!(await store.remove(file.name))) return
       continue
     }
     const period = file.kind === 'silence' ? undefined : periodOf(file.to.timeMs, nowMs)
@@ -61,7 +55,7 @@ function periodOf(timeMs: number, nowMs: number): number | undefined {
   return undefined
 }
 
-async function merge(store: BackupStore, files: Files, onDamage: OnDamage): Promise<void> {
+async function merge(store: SmallFiles, files: Files, onDamage: OnDamage): Promise<void> {
   const [first, last] = [files[0], files.at(-1)]
   if (first === undefined || last === undefined || first === last) return
   const bodies: LogBody[] = []
@@ -82,38 +76,4 @@ async function merge(store: BackupStore, files: Files, onDamage: OnDamage): Prom
   const usersVersion = bodies.at(-1)?.usersVersion ?? ''
   const entries = bodies.flatMap((body) => body.entries)
   await store.write(name, encodeLog({ name, usersVersion, entries }))
-}
-
-/**
- * Returns a cluster's expired files, in an order of removal that leaves no log without its snapshot.
- * The period ends at the newest file, so a pause in backups deletes nothing.
- */
-export function expiredFiles(
-  { chains, spans }: ClusterCatalog,
-  retention: ChainRetention,
-  nowMs: number,
-): readonly string[] {
-  const isPast = (timeMs: number): boolean => timeMs <= nowMs + CLOCK_SKEW_MS
-  const endMs = Math.max(...spans.map(({ extent }) => extent.timeMs).filter(isPast))
-  const startMs = endMs - retention.revisionsMs
-  // Each span in the period needs the snapshot that its part of the period starts from.
-  const anchors = spans.flatMap(({ snapshots, extent }) => {
-    if (extent.timeMs < startMs) return []
-    return snapshots.findLast(({ at }) => at.timeMs <= startMs) ?? snapshots[0] ?? []
-  })
-  const snapshots = chains.flatMap((chain) => chain.snapshots).filter(({ at }) => isPast(at.timeMs))
-  const kept = keptTimes(
-    snapshots.map(({ at }) => at.timeMs),
-    retention,
-  )
-  const isExpired = (file: PointFile): boolean =>
-    !kept.has(file.at.timeMs) && !anchors.includes(file)
-  const logs = chains.flatMap(({ chainId, log, rejections }) => {
-    const own = anchors.filter((anchor) => anchor.chainId === chainId)
-    const expired = log.filter(
-      ({ to }) => to.timeMs < startMs && !own.some(({ at }) => isBeyond(to, at)),
-    )
-    return [...expired.toReversed(), ...(expired.length === log.length ? rejections : [])]
-  })
-  return [...logs, ...snapshots.filter(isExpired)].map(({ name }) => name)
 }

@@ -1,0 +1,92 @@
+/**
+ * Checks that the log leads from one snapshot to the next, without reading the earlier one. The
+ * source may have compacted in between, so three things are compared: the live keys that the log
+ * wrote, all records since the compaction, and the number of keys, which exposes a lost deletion.
+ */
+
+import { crc32c } from '../../base/crc32c.ts'
+import { isRevisionMark, StoredFields } from '../../mvcc/kv.ts'
+import { decodeRevision } from '../../mvcc/revision.ts'
+import type { AddHistory } from '../../server/etcd-files/etcd-state.ts'
+import type { SmallFiles } from '../backup-store.ts'
+import { HistoryDigest } from './history-digest.ts'
+import { ChainDamage } from './log-reader.ts'
+import { readLog, readSnapshot, type PointSink, type SnapshotState } from './point-reader.ts'
+import type { Position } from './position.ts'
+import type { Chain } from './spans.ts'
+
+export interface SnapshotSummary {
+  readonly state: SnapshotState
+  readonly keys: number
+  readonly digest: string
+  /** The records of its last revision, unless a compaction may have removed some. */
+  readonly lastRecords: readonly Uint8Array[] | undefined
+  /** The `checksumOf` the records of the probed revision. */
+  readonly probed: number
+}
+
+export interface SummaryOptions extends Partial<Pick<PointSink, 'add' | 'onRead'>> {
+  /** The revision of the previous snapshot, after which the digest starts. */
+  readonly after?: number | undefined
+  readonly probe?: number | undefined
+  readonly signal?: AbortSignal | undefined
+}
+
+/** Identifies a revision by its last record. Returns 0 if the records are not known. */
+export function checksumOf(records: readonly Uint8Array[] | undefined): number {
+  const last = records?.at(-1)
+  return last === undefined ? 0 : crc32c(last) >>> 0
+}
+
+/** Reads a whole snapshot in slices. Throws a ChainDamage if it is damaged. */
+export async function summarize(
+  path: string,
+  { after = Infinity, probe = 0, signal, add: pass, onRead }: SummaryOptions = {},
+): Promise<SnapshotSummary> {
+  const digest = new HistoryDigest(after)
+  let last: Uint8Array[] = []
+  let probed = 0
+  const add: AddHistory = async (records, compactedRevision) => {
+    signal?.throwIfAborted()
+    for (const { key, value } of records) {
+      const { main, sub } = decodeRevision(key).revision
+      if (sub === 0) last = []
+      if (!isRevisionMark(value)) last.push(value)
+      if (main === probe && main > compactedRevision) probed = checksumOf(last)
+    }
+    await digest.add(records, compactedRevision)
+    await pass?.(records, compactedRevision)
+  }
+  const state = await readSnapshot(path, { add, onRead })
+  if (typeof state === 'string') throw new ChainDamage(`the snapshot ${state}`, undefined)
+  const isWhole = state.revision > state.compactedRevision
+  const lastRecords = isWhole ? last.map((record) => Buffer.from(record)) : undefined
+  return { state, keys: digest.keys, digest: digest.text, lastRecords, probed }
+}
+
+/** Throws a ChainDamage, unless the log leads from `base` to the snapshot that `next` describes. */
+export async function checkLog(
+  store: SmallFiles,
+  chain: Chain,
+  base: { readonly at: Position; readonly keys: number },
+  next: SnapshotSummary,
+): Promise<void> {
+  const { revision, compactedRevision } = next.state
+  const digest = new HistoryDigest()
+  const fields = new StoredFields()
+  let { keys } = base
+  const reached = await readLog(store, chain, base.at, revision, (records) => {
+    for (const { value } of records) {
+      fields.read(value)
+      // A deletion has version 0, and a new key has version 1.
+      if (fields.version <= 1) keys += fields.version === 0 ? -1 : 1
+    }
+    return digest.add(records, compactedRevision)
+  })
+  if (reached < revision) {
+    throw new ChainDamage(`its files after revision ${reached} are missing`, undefined)
+  }
+  if (keys === next.keys && digest.text === next.digest) return
+  const text = `its revisions do not lead to the source's state at revision ${revision}`
+  throw new ChainDamage(text, base.at)
+}

@@ -1,0 +1,133 @@
+/**
+ * The names that record how histories relate, and those of plain snapshots. The record is the name
+ * itself, so one listing shows it all. ORIGIN is `CLUSTER-CHAIN-rREVISION-plusBUMP`.
+ *
+ *     quorate-CLUSTER-NUMBER-CHAIN-REASON[-ORIGIN].history   the start of a history
+ *     quorate-CLUSTER-000000-TIME-ORIGIN.restored            a restore has created this cluster
+ *     quorate-CLUSTER-TIME.db                                a plain snapshot
+ *     quorate-CLUSTER-TIME-CHAIN-rREVISION-CHECKSUM.position its place in a history
+ */
+
+import type { ChainId } from './chain-names.ts'
+
+/** The reasons for which a history begins. */
+export const REASONS = {
+  first: 'the first backup of the cluster',
+  restored: 'the cluster was restored from this backup',
+  'rolled-back': 'the source went back or lost its data',
+  compacted: 'the source compacted revisions that the backup lacked',
+  behind: 'the backup fell too far behind',
+  damaged: 'files of the earlier history failed a check',
+  clock: 'the clock was set back',
+  continuous: 'a continuous backup followed plain ones',
+  unrecorded: 'an earlier release did not record the reason',
+} as const
+
+export type Reason = keyof typeof REASONS
+
+/** The point of an earlier history at which a history branched. */
+export interface Origin extends ChainId {
+  /** After a rollback, this is only an upper bound. */
+  readonly revision: number
+  /** A restore raised the revision by this much. */
+  readonly bump: number
+}
+
+export interface HistoryRecord extends ChainId {
+  /** Higher than that of every history that the place had when this one began. */
+  readonly number: number
+  readonly reason: Reason
+  readonly parent: Origin | undefined
+}
+
+export interface RestoreNote {
+  readonly clusterId: string
+  /** The time of the restored state, in whole seconds. */
+  readonly timeMs: number
+  readonly parent: Origin
+}
+
+export interface PlainName {
+  /** Empty in the names of release 0.1.0. */
+  readonly clusterId: string
+  /** In whole seconds. */
+  readonly timeMs: number
+}
+
+export interface PlainPosition extends PlainName, ChainId {
+  /** 0 if it is not known. */
+  readonly revision: number
+  /** The checksum of the revision's last record, or 0 if it is not known. */
+  readonly checksum: number
+}
+
+const [CLUSTER, CHAIN, TIME] = ['([0-9a-f]{16})', '([0-9a-f]{8})', String.raw`(\d{8}T\d{6}Z)`]
+const ORIGIN = String.raw`${CLUSTER}-${CHAIN}-r(\d{1,16})-plus(\d{1,16})`
+const named = (pattern: string): RegExp => new RegExp(`^quorate-${pattern}$`)
+const RECORD = named(String.raw`${CLUSTER}-(\d{6,15})-${CHAIN}-([a-z-]+?)(?:-${ORIGIN})?\.history`)
+const NOTE = named(String.raw`${CLUSTER}-000000-${TIME}-${ORIGIN}\.restored`)
+const PLAIN = named(String.raw`(?:${CLUSTER}-)?${TIME}\.db`)
+const POSITION = named(String.raw`${CLUSTER}-${TIME}-${CHAIN}-r(\d{1,16})-(\d{1,10})\.position`)
+
+export function recordName({ clusterId, number, chainId, reason, parent }: HistoryRecord): string {
+  const origin = parent === undefined ? '' : `-${originText(parent)}`
+  return `quorate-${clusterId}-${String(number).padStart(6, '0')}-${chainId}-${reason}${origin}.history`
+}
+
+export function noteName({ clusterId, timeMs, parent }: RestoreNote): string {
+  return `quorate-${clusterId}-000000-${secondText(timeMs)}-${originText(parent)}.restored`
+}
+
+export function plainName({ clusterId, timeMs }: PlainName): string {
+  return `quorate-${clusterId}-${secondText(timeMs)}.db`
+}
+
+export function positionName(position: PlainPosition): string {
+  const { chainId, revision, checksum } = position
+  return plainName(position).replace(/\.db$/, `-${chainId}-r${revision}-${checksum}.position`)
+}
+
+/** A reason of a later release counts as a rollback, which makes a restore ask. */
+export function parseRecord(name: string): HistoryRecord | undefined {
+  const [, clusterId, number, chainId = '', text = '', ...origin] = RECORD.exec(name) ?? []
+  if (clusterId === undefined) return undefined
+  const reason = Object.hasOwn(REASONS, text) ? (text as Reason) : 'rolled-back'
+  const parent = origin[0] === undefined ? undefined : originOf(origin)
+  return { clusterId, chainId, number: Number(number), reason, parent }
+}
+
+export function parseNote(name: string): RestoreNote | undefined {
+  const [, clusterId = '', time, ...origin] = NOTE.exec(name) ?? []
+  return withTime(time, { clusterId, parent: originOf(origin) })
+}
+
+export function parsePlainName(name: string): PlainName | undefined {
+  const [, clusterId = '', time] = PLAIN.exec(name) ?? []
+  return withTime(time, { clusterId })
+}
+
+export function parsePosition(name: string): PlainPosition | undefined {
+  const [, clusterId = '', time, chainId = '', revision, sum] = POSITION.exec(name) ?? []
+  return withTime(time, { clusterId, chainId, revision: Number(revision), checksum: Number(sum) })
+}
+
+function originText({ clusterId, chainId, revision, bump }: Origin): string {
+  return `${clusterId}-${chainId}-r${revision}-plus${bump}`
+}
+
+function originOf([clusterId = '', chainId = '', revision, bump]: readonly string[]): Origin {
+  return { clusterId, chainId, revision: Number(revision), bump: Number(bump) }
+}
+
+function secondText(timeMs: number): string {
+  return new Date(timeMs).toISOString().replaceAll(/[-:]|\.\d+/g, '')
+}
+
+function withTime<Fields>(
+  text: string | undefined,
+  fields: Fields,
+): (Fields & { timeMs: number }) | undefined {
+  if (text === undefined) return undefined
+  const timeMs = Date.parse(text.replace(/^(.{4})(..)(..)T(..)(..)/, '$1-$2-$3T$4:$5:'))
+  return Number.isNaN(timeMs) ? undefined : { ...fields, timeMs }
+}

@@ -1,0 +1,97 @@
+/**
+ * Works out the records that releases up to 0.3.0 did not write. Their files have no order but the
+ * times in their names, so every step back in revisions counts as a rollback, and a restore asks.
+ * The next writer stores the results, which fixes them.
+ */
+
+import { checkSnapshot } from '../../server/etcd-files/snapshot-check.ts'
+import type { BackupStore, StoredFile } from '../backup-store.ts'
+import {
+  plainName,
+  type HistoryRecord,
+  type PlainName,
+  type PlainPosition,
+} from './history-names.ts'
+import type { SavedChain } from './spans.ts'
+
+export interface PlainFile extends StoredFile, PlainName {}
+
+/** Reading stops after this many bytes. Empty snapshots are small, so it gets past those. */
+const READ_BYTES = 64 * 1024 * 1024
+
+/** Returns a position for each plain snapshot that has none, and reads the newest ones for it. */
+export async function inferPositions(
+  store: BackupStore,
+  files: readonly PlainFile[],
+  recorded: readonly PlainPosition[],
+): Promise<PlainPosition[]> {
+  const known = new Map(recorded.map((position) => [plainName(position), position]))
+  const inferred: PlainPosition[] = []
+  for (const clusterId of new Set(files.map((file) => file.clusterId))) {
+    const own = files.filter((file) => file.clusterId === clusterId)
+    own.sort((a, b) => a.timeMs - b.timeMs)
+    const revisions = new Map<PlainFile, number>()
+    let bytes = 0
+    for (const file of own.toReversed()) {
+      if (known.has(plainName(file)) || bytes > READ_BYTES) break
+      const found = await store.withFile(file.name, checkSnapshot).catch(() => undefined)
+      revisions.set(file, found?.revision ?? 0)
+      bytes += file.bytes
+    }
+    let last = { chainId: '00000000', revision: 0 }
+    for (const file of own) {
+      const { timeMs } = file
+      const revision = revisions.get(file) ?? 0
+      const hasGoneBack = revision > 0 && revision < last.revision
+      const chainId = hasGoneBack ? (timeMs / 1000).toString(16).slice(-8) : last.chainId
+      const position = {
+        clusterId,
+        timeMs,
+        chainId: chainId.padStart(8, '0'),
+        revision,
+        checksum: 0,
+      }
+      if (!known.has(plainName(file))) inferred.push(position)
+      last = known.get(plainName(file)) ?? { ...position, revision: revision || last.revision }
+    }
+  }
+  return inferred
+}
+
+/** Returns a record for each chain that has none. `recorded` is sorted by number. */
+export function inferRecords(
+  chains: readonly SavedChain[],
+  recorded: readonly HistoryRecord[],
+): HistoryRecord[] {
+  const records = [...recorded]
+  const chainOf = ({ clusterId, chainId }: HistoryRecord): SavedChain | undefined =>
+    chains.find((chain) => chain.chainId === chainId && chain.clusterId === clusterId)
+  const known = new Set(recorded.map(chainOf))
+  const unknown = chains.filter((chain) => !known.has(chain))
+  for (const chain of unknown.sort((a, b) => a.newest.to.timeMs - b.newest.to.timeMs)) {
+    const { clusterId, chainId } = chain
+    const number = (records.at(-1)?.number ?? 0) + 1
+    const own = records.filter((record) => record.clusterId === clusterId)
+    const before = own.flatMap((record) => chainOf(record) ?? []).at(-1)
+    if (before === undefined) {
+      records.push({ clusterId, chainId, number, reason: 'first', parent: undefined })
+      continue
+    }
+    // Plain and continuous backups may have run side by side, so only their ends compare.
+    const start = isPlain(chain) === isPlain(before) ? firstRevision(chain) : chain.end.revision
+    const reached = before.newest.to.revision
+    const reason = start > 0 && start < reached ? 'rolled-back' : 'unrecorded'
+    const revision = Math.min(start, reached)
+    const parent = { clusterId, chainId: before.chainId, revision, bump: 0 }
+    records.push({ clusterId, chainId, number, reason, parent })
+  }
+  return records.slice(recorded.length)
+}
+
+function isPlain({ newest }: SavedChain): boolean {
+  return newest.isPlain === true
+}
+
+function firstRevision({ spans }: SavedChain): number {
+  return spans.find(({ from }) => from.revision > 0)?.from.revision ?? 0
+}

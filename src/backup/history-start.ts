@@ -1,0 +1,128 @@
+/** Decides whether a new snapshot continues what is saved, and records the history that it begins. */
+
+import type { BackupStore } from './backup-store.ts'
+import { headOf, type Catalog, type History } from './chain/catalog.ts'
+import { checksumOf, type SnapshotSummary } from './chain/chain-check.ts'
+import { pointFile, type ChainId } from './chain/chain-names.ts'
+import { decodeLog } from './chain/log-format.ts'
+import {
+  positionName,
+  REASONS,
+  recordName,
+  type HistoryRecord,
+  type Reason,
+} from './chain/history-names.ts'
+import type { Span } from './chain/spans.ts'
+import type { BackupSource } from './ports.ts'
+
+/** The last revision that the backup has. */
+export interface Tip {
+  readonly revision: number
+  /** See `checksumOf`. */
+  readonly checksum: number
+}
+
+/** Says why a history cannot go on. */
+export interface Break {
+  readonly reason: Reason
+  readonly detail: string
+}
+
+export async function tipOf(store: BackupStore, { newest, plain, end }: History): Promise<Tip> {
+  const { revision } = newest.isPlain === true ? end : newest.to
+  const known = plain.findLast((one) => one.revision === revision)?.checksum
+  return {
+    revision,
+    checksum: known ?? checksumOf(await lastLogged(store, newest).catch(() => [])),
+  }
+}
+
+/** Returns the records of a span's last revision, if its log has them. */
+export async function lastLogged(
+  store: BackupStore,
+  { chain, to: { revision } }: Span,
+): Promise<readonly Uint8Array[] | undefined> {
+  const file = chain.log.findLast(
+    ({ from, to }) => from.revision < revision && to.revision === revision,
+  )
+  if (file === undefined) return undefined
+  const { entries } = decodeLog(file.name, await store.read(file.name))
+  return entries.findLast((entry) => entry.type === 'revisions')?.revisions.at(-1)
+}
+
+/**
+ * Returns a break if the snapshot, which was probed at the tip, has left the saved history. A member
+ * may lag or be cut off, so an older snapshot is refused unless the whole cluster has gone back.
+ */
+export async function findRollback(
+  source: BackupSource,
+  tip: Tip,
+  { state: { revision }, probed }: SnapshotSummary,
+): Promise<Break | undefined> {
+  const reason = 'rolled-back'
+  if (revision >= tip.revision) {
+    if (probed === tip.checksum || probed === 0 || tip.checksum === 0) return undefined
+    return {
+      reason,
+      detail: `the source has gone back and written another revision ${tip.revision}`,
+    }
+  }
+  const current = await source.currentRevision().catch(() => Infinity)
+  if (current >= tip.revision) throw laggingMember(revision, tip)
+  return { reason, detail: `the source has gone back from revision ${tip.revision} to ${current}` }
+}
+
+export function laggingMember(revision: number, tip: Pick<Tip, 'revision'>): Error {
+  const state = `it is at revision ${revision}, and the backup has ${tip.revision}`
+  return new Error(`the member lags behind or has no leader: ${state}`)
+}
+
+/** Stores what the catalog has inferred about the files of earlier releases. */
+export async function adoptOldFiles(store: BackupStore, catalog: Catalog): Promise<void> {
+  const { records, positions, names } = catalog
+  const missing = [...records, ...positions.filter(({ revision }) => revision > 0)]
+    .filter(({ clusterId }) => clusterId !== '')
+    .map((one) => ('number' in one ? recordName(one) : positionName(one)))
+    .filter((name) => !names.has(name))
+  for (const name of missing) await store.write(name, Buffer.alloc(0))
+}
+
+/**
+ * Records a history before its first snapshot, at `revision`, is stored. `cause` applies only if
+ * the cluster has an earlier history.
+ */
+export async function beginHistory(
+  store: BackupStore,
+  catalog: Catalog,
+  { clusterId, chainId }: ChainId,
+  revision: number,
+  cause: Break | undefined,
+): Promise<HistoryRecord> {
+  const last = headOf(catalog, clusterId)?.last
+  const restoredFrom = catalog.notes.find((note) => note.clusterId === clusterId)?.parent
+  const parent = last
+    ? { clusterId, chainId: last.chainId, revision: Math.min(revision, last.end.revision), bump: 0 }
+    : restoredFrom
+  const reason = last ? (cause?.reason ?? 'damaged') : parent ? 'restored' : 'first'
+  if (reason === 'restored') await closeFamily(store, catalog, parent?.clusterId)
+  // An attempt that failed after this step has left a record that serves again.
+  const newest = catalog.records.at(-1)
+  const isSame = newest?.clusterId === clusterId && newest.parent?.chainId === parent?.chainId
+  if (isSame && newest.reason === reason) return newest
+  const record = { clusterId, chainId, number: (newest?.number ?? 0) + 1, reason, parent }
+  const text = (last && cause?.detail) ?? REASONS[reason]
+  await store.write(recordName(record), Buffer.from(`${text}\n`))
+  return record
+}
+
+/** The operator has chosen among the earlier timelines. The marks say how far each had come. */
+async function closeFamily(
+  store: BackupStore,
+  { timelines }: Catalog,
+  clusterId: string | undefined,
+): Promise<void> {
+  const family = timelines.find(({ root }) => root.clusterId === clusterId)?.family
+  for (const { last } of timelines.filter((one) => one.family === family && !one.isClosed)) {
+    await store.write(pointFile(last, 'closed', last.end).name, Buffer.alloc(0))
+  }
+}

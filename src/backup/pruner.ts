@@ -1,0 +1,36 @@
+/** Removes the expired files of a backup. */
+
+import type { BackupStore } from './backup-store.ts'
+import type { Catalog, Timeline } from './chain/catalog.ts'
+import { expiredFiles, type Retention } from './retention.ts'
+
+export interface PrunerParts {
+  readonly store: BackupStore
+  readonly retention: Retention
+  /** Prints a message for the operator. */
+  readonly report: (text: string) => void
+}
+
+export class Pruner {
+  /** The place has refused a removal. */
+  isForbidden = false
+  readonly #parts: PrunerParts
+
+  constructor(parts: PrunerParts) {
+    this.#parts = parts
+  }
+
+  async prune(catalog: Catalog, own: Timeline | undefined): Promise<void> {
+    const { store, retention, report } = this.#parts
+    for (const name of own === undefined ? [] : expiredFiles(catalog, own, retention)) {
+      if (!(await store.remove(name))) {
+        const advice = 'expire old files with a lifecycle rule'
+        if (!this.isForbidden) report(`${store.location} forbids removals; ${advice}`)
+        this.isForbidden = true
+        return
+      }
+      this.isForbidden = false
+      if (name.endsWith('.db')) report(`removed ${store.locationOf(name)}`)
+    }
+  }
+}

@@ -1,0 +1,66 @@
+/** Reads every snapshot and the whole log of a history, with the checks of a restore. */
+
+import { reasonOf } from '../base/reason.ts'
+import { HistoryCheck } from '../server/etcd-files/history-check.ts'
+import type { AddHistory } from '../server/etcd-files/etcd-state.ts'
+import type { OnRead } from '../server/etcd-files/snapshot-file.ts'
+import type { BackupStore } from './backup-store.ts'
+import type { History } from './chain/catalog.ts'
+import { checkLog, summarize } from './chain/chain-check.ts'
+import { readLog } from './chain/point-reader.ts'
+import { endOf, type Span } from './chain/spans.ts'
+
+export interface Verified {
+  /** The newest state, unless there are problems. */
+  readonly revision: number
+  readonly keys: number
+  /** One sentence for each damaged or missing file. */
+  readonly problems: readonly string[]
+}
+
+export async function verifyHistory(
+  store: BackupStore,
+  history: History,
+  onRead?: OnRead,
+): Promise<Verified> {
+  let verified: Verified = { revision: 0, keys: 0, problems: [] }
+  for (const span of history.spans) {
+    const next = await verifySpan(store, span, onRead)
+    verified = { ...next, problems: [...verified.problems, ...next.problems] }
+  }
+  return verified
+}
+
+async function verifySpan(store: BackupStore, span: Span, onRead?: OnRead): Promise<Verified> {
+  const { chain, snapshots } = span
+  const problems =
+    snapshots.length > 0 ? [] : [`the log from revision ${span.from.revision} has no snapshot`]
+  const failed = (error: unknown): undefined => void problems.push(reasonOf(error))
+  let check = new HistoryCheck()
+  const add: AddHistory = async (records, compactedRevision) => {
+    for (const record of records) check.add(record, compactedRevision)
+  }
+  let base: Parameters<typeof checkLog>[2] | undefined
+  for (const { name, at } of snapshots) {
+    const earlier = check
+    check = new HistoryCheck()
+    try {
+      const options = { after: base?.at.revision, add, onRead }
+      const summary = await store.withFile(name, (path) => summarize(path, options))
+      if (base !== undefined) await checkLog(store, chain, base, summary).catch(failed)
+      base = { at: { ...at, revision: summary.state.revision }, keys: summary.keys }
+    } catch (error) {
+      check = earlier
+      // A running backup may have pruned it since the listing.
+      if ((await store.list(name)).length > 0)
+        problems.push(`${store.locationOf(name)}: ${reasonOf(error)}`)
+    }
+  }
+  let revision = base?.at.revision ?? 0
+  if (base !== undefined && span.hasLog) {
+    const log = chain.log.filter(({ to }) => to.timeMs <= span.extent.timeMs)
+    const last = span.isRejected === true ? endOf(span).revision : Infinity
+    revision = (await readLog(store, { ...chain, log }, base.at, last, add).catch(failed)) ?? 0
+  }
+  return { revision, keys: check.liveCount, problems }
+}

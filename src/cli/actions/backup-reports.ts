@@ -1,0 +1,149 @@
+/** `quorate backup FOLDER --list` and `--verify`. */
+
+import type { BackupStore } from '../../backup/backup-store.ts'
+import {
+  keyOf,
+  readCatalog,
+  spansOfCluster,
+  type Catalog,
+  type History,
+} from '../../backup/chain/catalog.ts'
+import { REASONS } from '../../backup/chain/history-names.ts'
+import { timeText, type Position } from '../../backup/chain/position.ts'
+import { holesOf, silencesOf, type Span } from '../../backup/chain/spans.ts'
+import { verifyHistory } from '../../backup/verification.ts'
+import { counted, keysText, sizeText } from '../../base/amounts.ts'
+import { readingProgress } from '../../base/progress.ts'
+import { instantText } from '../../client/local-time.ts'
+import { tableLines } from '../formats/table.ts'
+import { print, warn } from '../output.ts'
+import { Progress } from '../progress.ts'
+
+interface Row {
+  readonly fromMs: number
+  readonly toMs: number
+  readonly revisions: string
+  readonly restorable: string
+}
+
+const HEADINGS = ['FROM', 'TO', 'REVISIONS', 'CAN BE RESTORED']
+
+/** The tables go to standard output, and the histories to standard error. */
+export async function list(store: BackupStore, isJson: boolean): Promise<void> {
+  const catalog = await catalogOf(store)
+  const histories = historiesOf(catalog)
+  if (isJson)
+    return print([JSON.stringify({ histories: histories.map((one) => jsonOf(catalog, one)) })])
+  for (const id of [...new Set(histories.map(({ clusterId }) => clusterId))].toSorted()) {
+    const rows = rowsOf(spansOfCluster(catalog, id)).map(
+      ({ fromMs, toMs, revisions, restorable }) => {
+        // Rounds inwards, so that both times work with --at.
+        const from = Math.ceil(fromMs / 1000) * 1000
+        return [timeText(from), timeText(Math.max(from, toMs)), revisions, restorable]
+      },
+    )
+    print([`cluster ${id || 'unknown'}`, ...tableLines({ headings: HEADINGS, rows })])
+  }
+  for (const history of histories) {
+    const { number, reason, end, bytes } = history
+    const parent = parentOf(catalog, history)
+    const after =
+      parent === undefined ? '' : `, after revision ${parent.revision} of history ${parent.number}`
+    warn(`history ${number}: ${REASONS[reason]}${after}`)
+    warn(
+      `  ${sizeText(bytes)}, up to revision ${end.revision} of ${instantText(end.timeMs, Date.now())}`,
+    )
+  }
+}
+
+export async function verify(store: BackupStore): Promise<void> {
+  let failures = 0
+  for (const history of historiesOf(await catalogOf(store))) {
+    const { revision, keys, problems } = await new Progress().during((progress) =>
+      verifyHistory(store, history, readingProgress(progress, 'verifying')),
+    )
+    const state = `revision ${revision} with ${keysText(keys)}`
+    const time = instantText(history.end.timeMs, Date.now())
+    const results = problems.length > 0 ? problems : [`restores ${state}, as of ${time}`]
+    print(results.map((text) => `history ${history.number}: ${text}`))
+    failures += problems.length
+  }
+  if (failures > 0) throw new Error(`${store.location} has ${counted(failures, 'problem')}`)
+}
+
+async function catalogOf(store: BackupStore): Promise<Catalog> {
+  const catalog = await readCatalog(store)
+  if (catalog.timelines.length === 0) throw new Error(`there are no backups in ${store.location}`)
+  return catalog
+}
+
+function historiesOf({ timelines }: Catalog): History[] {
+  return timelines.flatMap(({ histories }) => histories).toSorted((a, b) => a.number - b.number)
+}
+
+/** Returns undefined once the parent has expired. */
+function parentOf(
+  { records }: Catalog,
+  { parent }: History,
+): { number: number; revision: number } | undefined {
+  const found = parent && records.find((record) => keyOf(record) === keyOf(parent))
+  return parent && found && { number: found.number, revision: parent.revision }
+}
+
+function jsonOf(catalog: Catalog, history: History): object {
+  const { number, clusterId, reason, bytes, spans } = history
+  const pointOf = ({ revision, timeMs }: Position) => ({
+    revision: revision || undefined,
+    time: new Date(timeMs),
+  })
+  return {
+    number,
+    cluster_id: clusterId,
+    reason,
+    parent: parentOf(catalog, history),
+    bytes,
+    restorable: spans
+      .filter(({ snapshots }) => snapshots.length > 0)
+      .map(({ from, to }) => ({ from: pointOf(from), to: pointOf(to) })),
+  }
+}
+
+function rowsOf(spans: readonly Span[]): Row[] {
+  const holes = holesOf(spans).map(({ from, to }) => {
+    const revisions = revisionsText(from.revision + 1, to.revision - 1)
+    return { fromMs: from.timeMs, toMs: to.timeMs, revisions, restorable: 'nothing: a hole' }
+  })
+  return [...spans.flatMap(spanRows), ...holes].toSorted((a, b) => a.fromMs - b.fromMs)
+}
+
+function spanRows(span: Span): Row[] {
+  if (span.snapshots.length === 0) return []
+  if (span.isPlain === true) return [{ ...stretch(span.from, span.to), revisions: '' }]
+  const rows: Row[] = []
+  let start = span.from
+  for (const { from, to } of silencesOf(span)) {
+    const restorable = 'only by revision'
+    rows.push(stretch(start, from), {
+      fromMs: from.timeMs,
+      toMs: to.timeMs,
+      revisions: '',
+      restorable,
+    })
+    start = to
+  }
+  return [...rows, stretch(start, span.to)]
+}
+
+function stretch(from: Position, to: Position): Row {
+  return {
+    fromMs: from.timeMs,
+    toMs: to.timeMs,
+    revisions: revisionsText(from.revision, to.revision),
+    restorable: to.timeMs > from.timeMs ? 'every second' : 'one snapshot',
+  }
+}
+
+function revisionsText(first: number, last: number): string {
+  if (first > last) return ''
+  return first === last ? `${first}` : `${first} to ${last}`
+}

@@ -1,0 +1,60 @@
+/** The command that makes, lists and verifies backups. */
+
+import type { CommandSpec, FlagSpec } from '../command-spec.ts'
+import { parsePeriod, parseWholeNumber } from '../value-parsers.ts'
+import { S3_ENDPOINT } from './shared.ts'
+
+function keepFlag(period: string, count: number): FlagSpec {
+  const help = `number of ${period} backups to keep`
+  return { syntax: `--keep-${period} <count>`, help, parse: parseWholeNumber, default: count }
+}
+
+export const BACKUP: CommandSpec = {
+  summary: 'Save verified snapshots, or every revision, to a folder',
+  description:
+    'Saves a snapshot of the running cluster in a folder, verifies it, ' +
+    'and prunes older backups. Restore one with "quorate restore".',
+  args: [{ syntax: '<folder>', help: 'a folder, or s3://bucket/prefix', kind: 'folder' }],
+  flags: [
+    {
+      syntax: '--continuous',
+      help: 'keep running and save every revision, to restore to any second',
+    },
+    {
+      syntax: '--list',
+      help: 'show the times that can be restored, and the histories',
+      conflicts: ['continuous', 'every'],
+    },
+    {
+      syntax: '--verify',
+      help: 'read every file, and check that each history restores',
+      conflicts: ['continuous', 'every', 'list'],
+    },
+    {
+      syntax: '--every <duration>',
+      help: 'keep running and save a snapshot at this interval: 30m, 6h (with --continuous: 1h)',
+      parse: parsePeriod,
+    },
+    keepFlag('hourly', 24),
+    keepFlag('daily', 7),
+    keepFlag('weekly', 4),
+    {
+      syntax: '--keep-revisions <duration>',
+      help: 'with --continuous, how far back every second can be restored: 6h, 7d (default: 24h)',
+      parse: parsePeriod,
+    },
+    S3_ENDPOINT,
+    {
+      syntax: '--listen-metrics-url <url>',
+      help: 'serve /metrics at this URL, including the last backup time',
+    },
+    {
+      syntax: '-w, --write-out <format>',
+      help: 'output format of --list',
+      choices: ['simple', 'json'],
+    },
+  ],
+  formats: [],
+  isExtension: true,
+  load: async () => (await import('../actions/backup.ts')).backup,
+}
