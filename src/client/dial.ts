@@ -81,29 +81,6 @@ export async function dialFirst(options: DialOptions): Promise<Dialled> {
   throw new DialError(reasons.join('; '), options.flagNames?.endpoints)
 }
 
-/**
- * Whether a server listens at the endpoint, even if the scheme or the certificates do not fit it. A
- * load balancer that only accepts the connection does not count. Sends no request and no credentials.
- */
-export async function isListening(endpoint: string, dialTimeoutMs: number): Promise<boolean> {
-  const { url, socketPath } = placeOf(endpoint, false)
-  if (!URL.canParse(url)) return false
-  const { protocol, hostname, port } = new URL(url)
-  const address = socketPath ?? `${hostname}:${port || (protocol === 'https:' ? 443 : 80)}`
-  const schemes = socketPath === undefined ? ['http', 'https'] : ['unix', 'unixs']
-  const options = { endpoints: [], tls: { rejectUnauthorized: false }, dialTimeoutMs }
-  const attempts = schemes.map(async (scheme) => {
-    try {
-      const session = await dial(`${scheme}://${address}`, options)
-      session.destroy()
-      return true
-    } catch (error) {
-      return /^ERR_SSL_.*ALERT/.test(String((error as NodeJS.ErrnoException).code))
-    }
-  })
-  return (await Promise.all(attempts)).includes(true)
-}
-
 function dial(endpoint: string, dialOptions: DialOptions): Promise<ClientHttp2Session> {
   const { tls, dialTimeoutMs, connection, flagNames = GLOBAL_FLAGS } = dialOptions
   const { url, socketPath } = placeOf(endpoint, tls !== undefined)

@@ -5,6 +5,7 @@
 
 /** Names and texts are those of `src/server/errors.ts`. */
 export const REFUSAL_TEXTS = {
+  'auth-failed': 'etcdserver: authentication failed, invalid user ID or password',
   'auth-not-enabled': 'etcdserver: authentication is not enabled',
   'auth-old-revision': 'etcdserver: revision of auth store is old',
   compacted: 'etcdserver: mvcc: required revision has been compacted',
@@ -14,10 +15,14 @@ export const REFUSAL_TEXTS = {
   'lease-exists': 'etcdserver: lease already exists',
   'lease-not-found': 'etcdserver: requested lease not found',
   'no-space': 'etcdserver: mvcc: database space exceeded',
+  'not-standby': 'etcdserver: this cluster is not a standby',
   'not-supported-for-learner': 'etcdserver: rpc not supported for learner',
   'request-too-large': 'etcdserver: request is too large',
   'role-already-exists': 'etcdserver: role name already exists',
   'root-role-not-exist': 'etcdserver: root user does not have root role',
+  'standby-broken': 'etcdserver: the standby is broken',
+  'standby-differs': "etcdserver: the revisions do not continue the standby's history",
+  'standby-moved': 'etcdserver: the standby is not in the expected state',
   'too-many-ops': 'etcdserver: too many operations in txn request',
   'too-many-requests': 'etcdserver: too many requests',
   'user-already-exists': 'etcdserver: user name already exists',

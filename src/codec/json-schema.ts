@@ -30,6 +30,7 @@ export const ENUMS: Readonly<Record<string, Readonly<Record<string, number>>>> =
     SERVICE_UNKNOWN: 3,
   },
   'standbypb.KeyChange.Kind': { PUT: 0, DELETE: 1, DELETE_RANGE: 2, REVOKE: 3 },
+  'standbypb.PromotionRequest.Action': { FENCED: 0, FORCED: 1, RELEASE_LEASES: 2, ABORT: 3 },
 }
 
 /** By full name. A field's type is one of protobuf's, or the name of an enum or a message. */
@@ -464,7 +465,10 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
   'grpc.health.v1.HealthCheckResponse': [
     [1, 'status', 'grpc.health.v1.HealthCheckResponse.ServingStatus'],
   ],
-  'standbypb.StatusRequest': [[1, 'with_leases', 'bool']],
+  'standbypb.StatusRequest': [
+    [1, 'with_leases', 'bool'],
+    [2, 'with_users', 'bool'],
+  ],
   'standbypb.StandbyStatus': [
     [1, 'cluster_id', 'uint64'],
     [2, 'source', 'string'],
@@ -475,16 +479,31 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [7, 'attempt', 'uint64'],
     [8, 'is_promoted', 'bool'],
     [9, 'leases', 'standbypb.LeaseTtl', 'repeated'],
+    [10, 'users_digest', 'uint32'],
+    [11, 'record', 'standbypb.SourceRecord'],
+    [12, 'now_ms', 'int64'],
   ],
   'standbypb.LeaseTtl': [
     [1, 'ID', 'int64'],
     [2, 'TTL', 'int64'],
+  ],
+  'standbypb.SourceRecord': [
+    [1, 'urls', 'string', 'repeated'],
+    [2, 'is_followed', 'bool'],
+    [3, 'in_step_at_ms', 'int64'],
+    [4, 'lag_revisions', 'int64'],
+    [5, 'margin_revisions', 'int64'],
+    [6, 'compared_at_ms', 'int64'],
+    [7, 'is_comparison_overdue', 'bool'],
+    [8, 'broken', 'string'],
   ],
   'standbypb.AppendRequest': [
     [1, 'after_revision', 'int64'],
     [2, 'leases', 'standbypb.LeaseTtl', 'repeated'],
     [3, 'revisions', 'standbypb.WholeRevision', 'repeated'],
     [4, 'ended_leases', 'standbypb.LeaseTtl', 'repeated'],
+    [5, 'record', 'standbypb.SourceRecord'],
+    [6, 'ends_break', 'bool'],
   ],
   'standbypb.WholeRevision': [[1, 'changes', 'standbypb.KeyChange', 'repeated']],
   'standbypb.KeyChange': [
@@ -527,6 +546,17 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [4, 'lease_digest', 'uint32'],
   ],
   'standbypb.ReleaseLeasesRequest': [],
+  'standbypb.PromotionRequest': [
+    [1, 'action', 'standbypb.PromotionRequest.Action'],
+    [2, 'fence_timeout_ms', 'int64'],
+    [3, 'lock_ttl_ms', 'int64'],
+    [4, 'bump', 'int64'],
+    [5, 'ignored_ports', 'string', 'repeated'],
+  ],
+  'standbypb.PromotionLine': [
+    [1, 'text', 'string'],
+    [2, 'is_warning', 'bool'],
+  ],
 }
 
 /** The request and the response of each method, by its path. */
@@ -699,4 +729,5 @@ export const METHOD_TYPES: Readonly<Record<string, readonly [string, string]>> =
   '/standbypb.Standby/Prepare': ['standbypb.PrepareRequest', 'standbypb.StandbyStatus'],
   '/standbypb.Standby/Promote': ['standbypb.PromoteRequest', 'standbypb.StandbyStatus'],
   '/standbypb.Standby/ReleaseLeases': ['standbypb.ReleaseLeasesRequest', 'standbypb.StandbyStatus'],
+  '/standbypb.Promotion/Run': ['standbypb.PromotionRequest', 'standbypb.PromotionLine'],
 }

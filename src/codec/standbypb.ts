@@ -64,6 +64,15 @@ export const StandbyService = {
   },
 } as const
 
+/** Paths of standbypb.Promotion, with the codecs of a server and of a client. */
+export const PromotionService = {
+  run: {
+    path: '/standbypb.Promotion/Run',
+    codec: { decode: decodePromotionRequest, encode: encodePromotionLine },
+    client: { encode: encodePromotionRequest, decode: decodePromotionLine, streams: 'both' },
+  },
+} as const
+
 export interface StandbyChange {
   readonly request:
     | { readonly case: 'append'; readonly value: AppendRequest }
@@ -226,31 +235,40 @@ export function encodeStandbyChange(message: StandbyChangeInput): Uint8Array {
 
 export interface StatusRequest {
   readonly withLeases: boolean
+  readonly withUsers: boolean
 }
 
 export interface StatusRequestInput {
   withLeases?: boolean | undefined
+  withUsers?: boolean | undefined
 }
 
 export function readStatusRequest(reader: Reader): StatusRequest {
   let withLeases = false
+  let withUsers = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
       case 0x08:
         withLeases = reader.bool()
         break
+      case 0x10:
+        withUsers = reader.bool()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { withLeases }
+  return { withLeases, withUsers }
 }
 
 export function sizeOfStatusRequest(message: StatusRequestInput): number {
-  const { withLeases } = message
+  const { withLeases, withUsers } = message
   let size = 0
   if (withLeases === true) {
+    size += 1 + 1
+  }
+  if (withUsers === true) {
     size += 1 + 1
   }
   return size
@@ -261,8 +279,12 @@ export function writeStatusRequest(
   end: number,
   message: StatusRequestInput,
 ): number {
-  const { withLeases } = message
+  const { withLeases, withUsers } = message
   let pos = end
+  if (withUsers === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x10
+  }
   if (withLeases === true) {
     buffer[--pos] = 1
     buffer[--pos] = 0x08
@@ -290,6 +312,9 @@ export interface StandbyStatus {
   readonly attempt: number
   readonly isPromoted: boolean
   readonly leases: readonly LeaseTtl[]
+  readonly usersDigest: number
+  readonly record: SourceRecord | undefined
+  readonly nowMs: number
 }
 
 export interface StandbyStatusInput {
@@ -302,6 +327,9 @@ export interface StandbyStatusInput {
   attempt?: number | undefined
   isPromoted?: boolean | undefined
   leases?: readonly LeaseTtlInput[] | undefined
+  usersDigest?: number | undefined
+  record?: SourceRecordInput | undefined
+  nowMs?: number | undefined
 }
 
 export function readStandbyStatus(reader: Reader): StandbyStatus {
@@ -314,6 +342,9 @@ export function readStandbyStatus(reader: Reader): StandbyStatus {
   let attempt = 0
   let isPromoted = false
   const leases: LeaseTtl[] = []
+  let usersDigest = 0
+  let record: SourceRecord | undefined
+  let nowMs = 0
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -347,6 +378,18 @@ export function readStandbyStatus(reader: Reader): StandbyStatus {
         reader.leave(outer)
         break
       }
+      case 0x50:
+        usersDigest = reader.uint32()
+        break
+      case 0x5a: {
+        const outer = reader.enter()
+        record = readSourceRecord(reader)
+        reader.leave(outer)
+        break
+      }
+      case 0x60:
+        nowMs = reader.int64()
+        break
       default:
         reader.skip(tag)
     }
@@ -361,6 +404,9 @@ export function readStandbyStatus(reader: Reader): StandbyStatus {
     attempt,
     isPromoted,
     leases,
+    usersDigest,
+    record,
+    nowMs,
   }
 }
 
@@ -375,6 +421,9 @@ export function sizeOfStandbyStatus(message: StandbyStatusInput): number {
     attempt,
     isPromoted,
     leases,
+    usersDigest,
+    record,
+    nowMs,
   } = message
   let size = 0
   if (clusterId !== undefined && !isNoId(clusterId)) {
@@ -404,6 +453,15 @@ export function sizeOfStandbyStatus(message: StandbyStatusInput): number {
   if (leases !== undefined) {
     for (const value of leases) size += 1 + sizeOfDelimited(sizeOfLeaseTtl(value))
   }
+  if (usersDigest !== undefined && usersDigest !== 0) {
+    size += 1 + sizeOfInt(usersDigest)
+  }
+  if (record !== undefined) {
+    size += 1 + sizeOfDelimited(sizeOfSourceRecord(record))
+  }
+  if (nowMs !== undefined && nowMs !== 0) {
+    size += 1 + sizeOfInt(nowMs)
+  }
   return size
 }
 
@@ -422,8 +480,26 @@ export function writeStandbyStatus(
     attempt,
     isPromoted,
     leases,
+    usersDigest,
+    record,
+    nowMs,
   } = message
   let pos = end
+  if (nowMs !== undefined && nowMs !== 0) {
+    pos = writeInt(buffer, pos, nowMs)
+    buffer[--pos] = 0x60
+  }
+  if (record !== undefined) {
+    {
+      const start = writeSourceRecord(buffer, pos, record)
+      pos = writeLength(buffer, start, pos - start)
+      buffer[--pos] = 0x5a
+    }
+  }
+  if (usersDigest !== undefined && usersDigest !== 0) {
+    pos = writeInt(buffer, pos, usersDigest)
+    buffer[--pos] = 0x50
+  }
   if (leases !== undefined) {
     for (let i = leases.length - 1; i >= 0; i--) {
       const value = leases[i]!
@@ -477,6 +553,179 @@ export function encodeStandbyStatus(message: StandbyStatusInput): Uint8Array {
   const size = sizeOfStandbyStatus(message)
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeStandbyStatus(buffer, size, message))
+}
+
+export interface SourceRecord {
+  readonly urls: readonly string[]
+  readonly isFollowed: boolean
+  readonly inStepAtMs: number
+  readonly lagRevisions: number
+  readonly marginRevisions: number
+  readonly comparedAtMs: number
+  readonly isComparisonOverdue: boolean
+  readonly broken: string
+}
+
+export interface SourceRecordInput {
+  urls?: readonly string[] | undefined
+  isFollowed?: boolean | undefined
+  inStepAtMs?: number | undefined
+  lagRevisions?: number | undefined
+  marginRevisions?: number | undefined
+  comparedAtMs?: number | undefined
+  isComparisonOverdue?: boolean | undefined
+  broken?: string | undefined
+}
+
+export function readSourceRecord(reader: Reader): SourceRecord {
+  const urls: string[] = []
+  let isFollowed = false
+  let inStepAtMs = 0
+  let lagRevisions = 0
+  let marginRevisions = 0
+  let comparedAtMs = 0
+  let isComparisonOverdue = false
+  let broken = ''
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        urls.push(reader.string())
+        break
+      case 0x10:
+        isFollowed = reader.bool()
+        break
+      case 0x18:
+        inStepAtMs = reader.int64()
+        break
+      case 0x20:
+        lagRevisions = reader.int64()
+        break
+      case 0x28:
+        marginRevisions = reader.int64()
+        break
+      case 0x30:
+        comparedAtMs = reader.int64()
+        break
+      case 0x38:
+        isComparisonOverdue = reader.bool()
+        break
+      case 0x42:
+        broken = reader.string()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return {
+    urls,
+    isFollowed,
+    inStepAtMs,
+    lagRevisions,
+    marginRevisions,
+    comparedAtMs,
+    isComparisonOverdue,
+    broken,
+  }
+}
+
+export function sizeOfSourceRecord(message: SourceRecordInput): number {
+  const {
+    urls,
+    isFollowed,
+    inStepAtMs,
+    lagRevisions,
+    marginRevisions,
+    comparedAtMs,
+    isComparisonOverdue,
+    broken,
+  } = message
+  let size = 0
+  if (urls !== undefined) {
+    for (const value of urls) size += 1 + sizeOfString(value)
+  }
+  if (isFollowed === true) {
+    size += 1 + 1
+  }
+  if (inStepAtMs !== undefined && inStepAtMs !== 0) {
+    size += 1 + sizeOfInt(inStepAtMs)
+  }
+  if (lagRevisions !== undefined && lagRevisions !== 0) {
+    size += 1 + sizeOfInt(lagRevisions)
+  }
+  if (marginRevisions !== undefined && marginRevisions !== 0) {
+    size += 1 + sizeOfInt(marginRevisions)
+  }
+  if (comparedAtMs !== undefined && comparedAtMs !== 0) {
+    size += 1 + sizeOfInt(comparedAtMs)
+  }
+  if (isComparisonOverdue === true) {
+    size += 1 + 1
+  }
+  if (broken !== undefined && broken.length !== 0) {
+    size += 1 + sizeOfString(broken)
+  }
+  return size
+}
+
+export function writeSourceRecord(buffer: Buffer, end: number, message: SourceRecordInput): number {
+  const {
+    urls,
+    isFollowed,
+    inStepAtMs,
+    lagRevisions,
+    marginRevisions,
+    comparedAtMs,
+    isComparisonOverdue,
+    broken,
+  } = message
+  let pos = end
+  if (broken !== undefined && broken.length !== 0) {
+    pos = writeString(buffer, pos, broken)
+    buffer[--pos] = 0x42
+  }
+  if (isComparisonOverdue === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x38
+  }
+  if (comparedAtMs !== undefined && comparedAtMs !== 0) {
+    pos = writeInt(buffer, pos, comparedAtMs)
+    buffer[--pos] = 0x30
+  }
+  if (marginRevisions !== undefined && marginRevisions !== 0) {
+    pos = writeInt(buffer, pos, marginRevisions)
+    buffer[--pos] = 0x28
+  }
+  if (lagRevisions !== undefined && lagRevisions !== 0) {
+    pos = writeInt(buffer, pos, lagRevisions)
+    buffer[--pos] = 0x20
+  }
+  if (inStepAtMs !== undefined && inStepAtMs !== 0) {
+    pos = writeInt(buffer, pos, inStepAtMs)
+    buffer[--pos] = 0x18
+  }
+  if (isFollowed === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x10
+  }
+  if (urls !== undefined) {
+    for (let i = urls.length - 1; i >= 0; i--) {
+      const value = urls[i]!
+      pos = writeString(buffer, pos, value)
+      buffer[--pos] = 0x0a
+    }
+  }
+  return pos
+}
+
+export function decodeSourceRecord(bytes: Uint8Array): SourceRecord {
+  return readSourceRecord(new Reader(bytes))
+}
+
+export function encodeSourceRecord(message: SourceRecordInput): Uint8Array {
+  const size = sizeOfSourceRecord(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeSourceRecord(buffer, size, message))
 }
 
 export interface LeaseTtl {
@@ -549,6 +798,8 @@ export interface AppendRequest {
   readonly leases: readonly LeaseTtl[]
   readonly revisions: readonly WholeRevision[]
   readonly endedLeases: readonly LeaseTtl[]
+  readonly record: SourceRecord | undefined
+  readonly endsBreak: boolean
 }
 
 export interface AppendRequestInput {
@@ -556,6 +807,8 @@ export interface AppendRequestInput {
   leases?: readonly LeaseTtlInput[] | undefined
   revisions?: readonly WholeRevisionInput[] | undefined
   endedLeases?: readonly LeaseTtlInput[] | undefined
+  record?: SourceRecordInput | undefined
+  endsBreak?: boolean | undefined
 }
 
 export function readAppendRequest(reader: Reader): AppendRequest {
@@ -563,6 +816,8 @@ export function readAppendRequest(reader: Reader): AppendRequest {
   const leases: LeaseTtl[] = []
   const revisions: WholeRevision[] = []
   const endedLeases: LeaseTtl[] = []
+  let record: SourceRecord | undefined
+  let endsBreak = false
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -587,15 +842,24 @@ export function readAppendRequest(reader: Reader): AppendRequest {
         reader.leave(outer)
         break
       }
+      case 0x2a: {
+        const outer = reader.enter()
+        record = readSourceRecord(reader)
+        reader.leave(outer)
+        break
+      }
+      case 0x30:
+        endsBreak = reader.bool()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { afterRevision, leases, revisions, endedLeases }
+  return { afterRevision, leases, revisions, endedLeases, record, endsBreak }
 }
 
 export function sizeOfAppendRequest(message: AppendRequestInput): number {
-  const { afterRevision, leases, revisions, endedLeases } = message
+  const { afterRevision, leases, revisions, endedLeases, record, endsBreak } = message
   let size = 0
   if (afterRevision !== undefined && afterRevision !== 0) {
     size += 1 + sizeOfInt(afterRevision)
@@ -609,6 +873,12 @@ export function sizeOfAppendRequest(message: AppendRequestInput): number {
   if (endedLeases !== undefined) {
     for (const value of endedLeases) size += 1 + sizeOfDelimited(sizeOfLeaseTtl(value))
   }
+  if (record !== undefined) {
+    size += 1 + sizeOfDelimited(sizeOfSourceRecord(record))
+  }
+  if (endsBreak === true) {
+    size += 1 + 1
+  }
   return size
 }
 
@@ -617,8 +887,19 @@ export function writeAppendRequest(
   end: number,
   message: AppendRequestInput,
 ): number {
-  const { afterRevision, leases, revisions, endedLeases } = message
+  const { afterRevision, leases, revisions, endedLeases, record, endsBreak } = message
   let pos = end
+  if (endsBreak === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x30
+  }
+  if (record !== undefined) {
+    {
+      const start = writeSourceRecord(buffer, pos, record)
+      pos = writeLength(buffer, start, pos - start)
+      buffer[--pos] = 0x2a
+    }
+  }
   if (endedLeases !== undefined) {
     for (let i = endedLeases.length - 1; i >= 0; i--) {
       const value = endedLeases[i]!
@@ -1468,5 +1749,194 @@ export function encodeReleaseLeasesRequest(message: ReleaseLeasesRequestInput): 
   return finish(buffer, writeReleaseLeasesRequest(buffer, size, message))
 }
 
+export interface PromotionRequest {
+  readonly action: PromotionRequest_Action
+  readonly fenceTimeoutMs: number
+  readonly lockTtlMs: number
+  readonly bump: number
+  readonly ignoredPorts: readonly string[]
+}
+
+export interface PromotionRequestInput {
+  action?: PromotionRequest_Action | undefined
+  fenceTimeoutMs?: number | undefined
+  lockTtlMs?: number | undefined
+  bump?: number | undefined
+  ignoredPorts?: readonly string[] | undefined
+}
+
+export function readPromotionRequest(reader: Reader): PromotionRequest {
+  let action: PromotionRequest_Action = 0
+  let fenceTimeoutMs = 0
+  let lockTtlMs = 0
+  let bump = 0
+  const ignoredPorts: string[] = []
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        action = reader.int32()
+        break
+      case 0x10:
+        fenceTimeoutMs = reader.int64()
+        break
+      case 0x18:
+        lockTtlMs = reader.int64()
+        break
+      case 0x20:
+        bump = reader.int64()
+        break
+      case 0x2a:
+        ignoredPorts.push(reader.string())
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { action, fenceTimeoutMs, lockTtlMs, bump, ignoredPorts }
+}
+
+export function sizeOfPromotionRequest(message: PromotionRequestInput): number {
+  const { action, fenceTimeoutMs, lockTtlMs, bump, ignoredPorts } = message
+  let size = 0
+  if (action !== undefined && action !== 0) {
+    size += 1 + sizeOfInt(action)
+  }
+  if (fenceTimeoutMs !== undefined && fenceTimeoutMs !== 0) {
+    size += 1 + sizeOfInt(fenceTimeoutMs)
+  }
+  if (lockTtlMs !== undefined && lockTtlMs !== 0) {
+    size += 1 + sizeOfInt(lockTtlMs)
+  }
+  if (bump !== undefined && bump !== 0) {
+    size += 1 + sizeOfInt(bump)
+  }
+  if (ignoredPorts !== undefined) {
+    for (const value of ignoredPorts) size += 1 + sizeOfString(value)
+  }
+  return size
+}
+
+export function writePromotionRequest(
+  buffer: Buffer,
+  end: number,
+  message: PromotionRequestInput,
+): number {
+  const { action, fenceTimeoutMs, lockTtlMs, bump, ignoredPorts } = message
+  let pos = end
+  if (ignoredPorts !== undefined) {
+    for (let i = ignoredPorts.length - 1; i >= 0; i--) {
+      const value = ignoredPorts[i]!
+      pos = writeString(buffer, pos, value)
+      buffer[--pos] = 0x2a
+    }
+  }
+  if (bump !== undefined && bump !== 0) {
+    pos = writeInt(buffer, pos, bump)
+    buffer[--pos] = 0x20
+  }
+  if (lockTtlMs !== undefined && lockTtlMs !== 0) {
+    pos = writeInt(buffer, pos, lockTtlMs)
+    buffer[--pos] = 0x18
+  }
+  if (fenceTimeoutMs !== undefined && fenceTimeoutMs !== 0) {
+    pos = writeInt(buffer, pos, fenceTimeoutMs)
+    buffer[--pos] = 0x10
+  }
+  if (action !== undefined && action !== 0) {
+    pos = writeInt(buffer, pos, action)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodePromotionRequest(bytes: Uint8Array): PromotionRequest {
+  return readPromotionRequest(new Reader(bytes))
+}
+
+export function encodePromotionRequest(message: PromotionRequestInput): Uint8Array {
+  const size = sizeOfPromotionRequest(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writePromotionRequest(buffer, size, message))
+}
+
+export const PromotionRequest_Action = {
+  FENCED: 0,
+  FORCED: 1,
+  RELEASE_LEASES: 2,
+  ABORT: 3,
+} as const
+/** One of the constants, or a number that this version does not know. */
+export type PromotionRequest_Action = number
+
+export interface PromotionLine {
+  readonly text: string
+  readonly isWarning: boolean
+}
+
+export interface PromotionLineInput {
+  text?: string | undefined
+  isWarning?: boolean | undefined
+}
+
+export function readPromotionLine(reader: Reader): PromotionLine {
+  let text = ''
+  let isWarning = false
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        text = reader.string()
+        break
+      case 0x10:
+        isWarning = reader.bool()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { text, isWarning }
+}
+
+export function sizeOfPromotionLine(message: PromotionLineInput): number {
+  const { text, isWarning } = message
+  let size = 0
+  if (text !== undefined && text.length !== 0) {
+    size += 1 + sizeOfString(text)
+  }
+  if (isWarning === true) {
+    size += 1 + 1
+  }
+  return size
+}
+
+export function writePromotionLine(
+  buffer: Buffer,
+  end: number,
+  message: PromotionLineInput,
+): number {
+  const { text, isWarning } = message
+  let pos = end
+  if (isWarning === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x10
+  }
+  if (text !== undefined && text.length !== 0) {
+    pos = writeString(buffer, pos, text)
+    buffer[--pos] = 0x0a
+  }
+  return pos
+}
+
+export function decodePromotionLine(bytes: Uint8Array): PromotionLine {
+  return readPromotionLine(new Reader(bytes))
+}
+
+export function encodePromotionLine(message: PromotionLineInput): Uint8Array {
+  const size = sizeOfPromotionLine(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writePromotionLine(buffer, size, message))
+}
+
 /** The names of the package's services. */
-export const SERVICES = ['standbypb.Standby'] as const
+export const SERVICES = ['standbypb.Standby', 'standbypb.Promotion'] as const

@@ -152,6 +152,11 @@ export interface MemberResponse {
   readonly alarms: readonly string[]
   /** The cluster follows another one, and rejects writes. */
   readonly isStandby: boolean
+  /** Absent unless a follower reports. The lag is null while it is unknown. */
+  readonly standby?: {
+    readonly health: 'good' | 'behind' | 'broken'
+    readonly lagMs: number | null
+  }
   /** `quorate promote` has raised the CORRUPT alarm to stop this cluster's writes. */
   readonly isFenced: boolean
   readonly members: readonly MemberState[]

@@ -6,7 +6,7 @@ import { errorText } from '../server/errors.ts'
 import type { MemberView } from '../server/member-view.ts'
 
 export type CheckName =
-  'serializable_read' | 'data_corruption' | 'linearizable_read' | 'non_learner'
+  'serializable_read' | 'data_corruption' | 'linearizable_read' | 'non_learner' | 'standby'
 
 /** /livez checks whether the process should keep running, /readyz whether it can serve. */
 export const LIVEZ_CHECKS: readonly CheckName[] = ['serializable_read']
@@ -15,6 +15,7 @@ export const READYZ_CHECKS: readonly CheckName[] = [
   'serializable_read',
   'linearizable_read',
   'non_learner',
+  'standby',
 ]
 
 const ALARM_NAMES = new Map<number, string>(
@@ -22,7 +23,7 @@ const ALARM_NAMES = new Map<number, string>(
 )
 
 export interface HealthQuery {
-  /** Names of alarms to ignore. An alarm of an unknown type goes by its number. */
+  /** Names of alarms to ignore, or `standby`. An alarm of an unknown type goes by its number. */
   readonly exclude: readonly string[]
   /** Checks only this member, without a quorum. */
   readonly serializable: boolean
@@ -32,14 +33,15 @@ export class Health {
   readonly #applier: MemberView['applier']
   readonly #raftNode: MemberView['raftNode']
   readonly #readIndex: MemberView['readIndex']
+  readonly #standby: MemberView['standbyHealth']
 
-  constructor({ applier, raftNode, readIndex }: MemberView) {
+  constructor({ applier, raftNode, readIndex, standbyHealth }: MemberView) {
+    this.#standby = standbyHealth
     this.#applier = applier
     this.#raftNode = raftNode
     this.#readIndex = readIndex
   }
 
-  /** A standby is healthy while it serves reads. */
   get isStandby(): boolean {
     return this.#applier.standby.isFollowing
   }
@@ -51,6 +53,8 @@ export class Health {
       if (!exclude.includes(name ?? String(type))) return `ALARM ${name ?? 'UNKNOWN'}`
     }
     if (!serializable && this.#raftNode.leader === NO_MEMBER) return 'RAFT NO LEADER'
+    const problem = this.#standby.figures?.problem
+    if (problem !== undefined && !serializable && !exclude.includes('standby')) return problem
     const failure = await this.check(serializable ? 'serializable_read' : 'linearizable_read')
     return failure === undefined ? '' : `RANGE ERROR:${failure}`
   }
@@ -67,6 +71,8 @@ export class Health {
         const outcome = await this.#readIndex.wait()
         return outcome === 'ready' ? undefined : errorText(outcome)
       }
+      case 'standby':
+        return this.#standby.figures?.problem
       case 'non_learner':
         return this.#applier.isLearner ? 'not supported for learner' : undefined
     }

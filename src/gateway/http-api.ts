@@ -125,6 +125,8 @@ export class HttpApi {
     const lines: string[] = []
     let failed = false
     for (const name of names) {
+      // An ordinary cluster lists the same checks as etcd.
+      if (name === 'standby' && !this.#health.isStandby) continue
       const failure = await this.#health.check(name)
       failed ||= failure !== undefined
       this.#metrics.onCheck(path, name, failure === undefined)

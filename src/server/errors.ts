@@ -131,6 +131,7 @@ const TABLE = {
   'standby-malformed': [STATUS.INVALID_ARGUMENT, 'etcdserver: malformed request for a standby'],
   'standby-moved': [STATUS.ABORTED, 'etcdserver: the standby is not in the expected state'],
   'standby-superseded': [STATUS.ABORTED, 'etcdserver: another promotion has started'],
+  'standby-broken': [STATUS.FAILED_PRECONDITION, 'etcdserver: the standby is broken'],
   'standby-differs': [
     STATUS.FAILED_PRECONDITION,
     "etcdserver: the revisions do not continue the standby's history",

@@ -14,6 +14,7 @@ import type { ElectionLog } from './monitoring/election-log.ts'
 import type { Metrics } from './monitoring/metrics.ts'
 import type { RecentFigures } from './monitoring/recent-figures.ts'
 import type { SlowRequests } from './monitoring/slow-requests.ts'
+import type { StandbyHealth } from './monitoring/standby-health.ts'
 import type { KeyAccess } from './services/auth/key-access.ts'
 import type { LeaseLoop } from './upkeep/lease-loop.ts'
 
@@ -46,6 +47,7 @@ export interface MemberView {
   readonly figures: RecentFigures
   readonly elections: ElectionLog
   readonly slowRequests: SlowRequests
+  readonly standbyHealth: Pick<StandbyHealth, 'figures'>
   readonly clock: Clock
   /** Milliseconds since 1970. */
   readonly wallMs: () => number

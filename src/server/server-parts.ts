@@ -31,6 +31,7 @@ import { Metrics } from './monitoring/metrics.ts'
 import { OperationCounter } from './monitoring/operation-counter.ts'
 import { RecentFigures } from './monitoring/recent-figures.ts'
 import { SlowRequests } from './monitoring/slow-requests.ts'
+import { registerStandbyGauges, StandbyHealth } from './monitoring/standby-health.ts'
 import { CallGuard } from './services/call-guard.ts'
 import { ClientServices } from './services/client-services.ts'
 import { Readmission } from './services/readmission.ts'
@@ -66,6 +67,7 @@ interface Core extends Pick<Consensus, 'raftNode' | 'proposer' | 'readIndex' | '
   readonly figures: RecentFigures
   readonly elections: ElectionLog
   readonly slowRequests: SlowRequests
+  readonly standbyHealth: StandbyHealth
 }
 
 /** The core, and the parts that work without a client asking. */
@@ -138,7 +140,8 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
   })
   const slowRequests = new SlowRequests(options, clock, logger)
   state.observeWrites((seconds) => metrics.disk.backendCommit.observe(seconds))
-  const instruments = { metrics, operations, figures, elections, slowRequests }
+  const standbyHealth = new StandbyHealth(applier.standby, clock, time)
+  const instruments = { metrics, operations, figures, elections, slowRequests, standbyHealth }
   return {
     applier,
     state,
@@ -308,6 +311,7 @@ export function buildParts(input: PartsInput): ServerParts {
     onCall: () => operations.calls++,
   })
   guard.register(metrics.registry)
+  registerStandbyGauges(metrics.registry, parts.standbyHealth)
   const putBytes = (): number => operations.putBytes
   const settings = { quotaBackendBytes, peerLocalAddress: options.peerLocalAddress }
   metrics.observe({ ...parts, ...settings, identity: consensus.headers, putBytes, watch })

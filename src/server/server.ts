@@ -180,6 +180,7 @@ export class Server {
         leadership.onChange()
         leaseLoop.onAdvanced()
         stateGuard.onApplied()
+        this.#parts.standbyHealth.onApplied()
         readIndex.onApplied()
         upkeep.onAdvanced()
         startup.onAdvanced()

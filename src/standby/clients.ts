@@ -1,43 +1,60 @@
 /** The source and the standby, over gRPC. */
 
-import { EMPTY_KEY, ZERO_KEY, type Key } from '../base/key.ts'
+import { createHash } from 'node:crypto'
+import { connect } from 'node:net'
+import { setTimeout as elapse } from 'node:timers/promises'
+import { downloadSnapshot } from '../backup/snapshot-download.ts'
+import { withTemporaryFile } from '../backup/temporary-file.ts'
+import { ZERO_KEY, type Key } from '../base/key.ts'
+import { NO_PROGRESS, type ProgressPort } from '../base/progress.ts'
 import { reasonOf } from '../base/reason.ts'
-import { CallError } from '../client/client-call.ts'
-import { DialError, isListening } from '../client/dial.ts'
+import { CallError, hasCode } from '../client/client-call.ts'
+import { DialError, placeOf } from '../client/dial.ts'
 import { withEndpoint } from '../client/endpoints.ts'
 import type { ClientOptions, EtcdClient } from '../client/etcd-client.ts'
+import { keyPages } from '../client/key-pages.ts'
 import { grantedTtls, listLeases } from '../client/lease-queries.ts'
-import { isMemberFailure, isStaleLogin, isUnclassified } from '../client/retry-policy.ts'
-import { currentRevision, FeedBreak, followRevisions } from '../client/revision-feed.ts'
+import { isRefusal } from '../client/refusals.ts'
+import { isStaleLogin } from '../client/retry-policy.ts'
+import { currentRevision, followRevisions } from '../client/revision-feed.ts'
 import { watchOnce } from '../client/watch.ts'
-import * as pb from '../codec/etcdserverpb.ts'
-import { decodeKeyValue } from '../codec/mvccpb.ts'
-import * as standbypb from '../codec/standbypb.ts'
+import { AlarmRequest_AlarmAction, AlarmType } from '../codec/etcdserverpb.ts'
+import { decodeKeyValue, encodeKeyValue } from '../codec/mvccpb.ts'
+import { StandbyService } from '../codec/standbypb.ts'
 import type { HistoryHash } from '../mvcc/recent-hashes.ts'
 import { STATUS } from '../rpc/status.ts'
-import { wirePermission } from '../server/apply/apply-auth.ts'
 import { errorText } from '../server/errors.ts'
-import { EMPTY_REQUEST } from '../cli/actions/request.ts'
-import type { Cluster } from '../mirror/cluster.ts'
-import { downloadUsers } from '../mirror/users.ts'
-import { withSourceFlagNames } from '../cli/source-flags.ts'
-import { CallFailure, isRefusal, type Source, type StandbyCluster } from './ports.ts'
+import { usersIn } from '../server/etcd-files/snapshot-users.ts'
+import {
+  CallFailure,
+  type Probe,
+  type Source,
+  type StandbyCluster,
+  type StandbyPorts,
+} from './ports.ts'
 
-const { GET, ACTIVATE, DEACTIVATE } = pb.AlarmRequest_AlarmAction
+const { GET, ACTIVATE, DEACTIVATE } = AlarmRequest_AlarmAction
+const alarm = AlarmType.CORRUPT
 
-export function sourceOver(client: Cluster, options: ClientOptions): Source {
-  const alarm = async (request: pb.AlarmRequestInput): Promise<pb.AlarmResponse> => {
-    const encoded = pb.encodeAlarmRequest({ alarm: pb.AlarmType.CORRUPT, ...request })
-    return pb.decodeAlarmResponse(await client.call(pb.MaintenanceService.alarm.path, encoded))
+export const REAL_TIME: Pick<StandbyPorts, 'sleep' | 'nowMs'> = {
+  sleep: (ms, signal) => elapse(ms, undefined, { signal }).catch(() => undefined),
+  nowMs: () => performance.now(),
+}
+
+/** Snapshots pass through `folder`, which defaults to the system's temporary one. */
+export function sourceOver(client: EtcdClient, options: ClientOptions, folder?: string): Source {
+  const { endpoints, callTimeoutMs: timeoutMs } = options
+  const position: Source['position'] = async () => {
+    const { alarms, header } = await client.maintenance.alarm({ alarm, action: GET })
+    const { clusterId, revision } = header ?? (await headerOf(client))
+    return { clusterId, revision, fences: alarms.map(({ memberId }) => memberId) }
   }
-  const calls = withFailures('source', options, {
-    position: async () => {
-      const { alarms, header } = await alarm({ action: GET })
-      const { clusterId, revision } = header ?? (await headerOf(client))
-      return { clusterId, revision, fences: alarms.map(({ memberId }) => memberId) }
-    },
+  const calls = withFailures<Omit<Source, 'follow' | 'endpoints'>>('source', {
+    position,
+    urls: () => sourceUrls(client, options),
     hasOwnSource: async () => {
-      const { errors } = await statusOf(client)
+      // etcd's status has no field for this, so Quorate lists it among the errors.
+      const { errors } = await client.maintenance.status({})
       return errors.includes(errorText('standby')) || errors.includes(errorText('leases-held'))
     },
     revision: () => currentRevision(client),
@@ -45,54 +62,63 @@ export function sourceOver(client: Cluster, options: ClientOptions): Source {
     leaseIds: () => listLeases(client),
     grantedTtls: (ids) => grantedTtls(client, ids),
     authMark: () => authMarkOf(client),
-    users: async () => {
-      const { enabled, revision: authRevision, users, roles } = await downloadUsers(client)
-      const wireRoles = roles.map(({ name, permissions }) => {
-        return { name, permissions: permissions.map(wirePermission) }
-      })
-      return { enabled, authRevision, users, roles: wireRoles }
-    },
-    hash: () => hashOf(client, 0),
+    users: (signal) =>
+      withTemporaryFile(async (file) => {
+        // A member that lags would send outdated users.
+        await position()
+        await downloadSnapshot(client, file, abortingOn(signal))
+        return usersIn(file)
+      }, folder),
+    hash: (revision) => hashOf(client, revision),
+    keysDigest: (revision) => keysDigestOf(client, revision),
     setFence: async (memberId, isRaised) => {
-      await alarm({ action: isRaised ? ACTIVATE : DEACTIVATE, memberId })
+      const action = isRaised ? ACTIVATE : DEACTIVATE
+      await client.maintenance.alarm({ alarm, action, memberId }, { timeoutMs })
     },
-    runningEndpoints: (clusterId) => runningEndpoints(options, clusterId),
-  } satisfies Omit<Source, 'follow'>)
+    probe: (url) => probe(options, url),
+  })
+  const onOutage = (error: unknown): never => {
+    throw error
+  }
   async function* follow(...[from, signal]: Parameters<Source['follow']>) {
     try {
-      yield* followRevisions(client, from, { signal })
+      yield* followRevisions(client, from, { signal, onOutage })
     } catch (error) {
-      throw failureOf('source', options, error)
+      throw failureOf('source', error)
     }
   }
-  return { ...calls, follow }
+  return { ...calls, endpoints, follow }
 }
 
-export function standbyOver(client: Cluster, options: ClientOptions): StandbyCluster {
-  const rpc = standbypb.StandbyService
-  const call = async ({ path }: { readonly path: string }, request: Uint8Array = EMPTY_REQUEST) =>
-    standbypb.decodeStandbyStatus(await client.call(path, request))
-  return withFailures<StandbyCluster>('standby', options, {
-    status: (withLeases) => call(rpc.status, standbypb.encodeStatusRequest({ withLeases })),
-    append: (request) => call(rpc.append, standbypb.encodeAppendRequest(request)),
-    setUsers: (request) => call(rpc.setUsers, standbypb.encodeSetUsersRequest(request)),
-    compact: (revision) => call(rpc.compact, standbypb.encodeCompactRequest({ revision })),
-    prepare: () => call(rpc.prepare),
-    promote: (request) => call(rpc.promote, standbypb.encodePromoteRequest(request)),
-    releaseLeases: () => call(rpc.releaseLeases),
+/** `spare` has another login, and replaces `client` once the standby refuses its password. */
+export function standbyOver(client: EtcdClient, spare?: EtcdClient): StandbyCluster {
+  const rpc = () => client.service(StandbyService)
+  const calls: StandbyCluster = {
+    status: (request = {}) => rpc().status(request),
+    append: (request) => rpc().append(request),
+    setUsers: (request) => rpc().setUsers(request),
+    compact: (revision) => rpc().compact({ revision }),
+    prepare: () => rpc().prepare({}),
+    promote: (request) => rpc().promote(request),
+    releaseLeases: () => rpc().releaseLeases({}),
     clusterId: async () => (await headerOf(client)).clusterId,
     hash: (revision) => hashOf(client, revision),
-    recordsAt: (revision) => recordsAt(client, revision),
-    count: async (key, rangeEnd) => (await client.range({ key, rangeEnd, countOnly: true })).count,
+    keysDigest: (revision) => keysDigestOf(client, revision),
+    count: async (key, rangeEnd) => (await client.kv.range({ key, rangeEnd, countOnly: true })).count,
     leaseOf: (key) => leaseOf(client, key),
+  }
+  return withFailures('standby', calls, (error) => {
+    if (spare === undefined || !isRefusal(error, 'auth-failed')) return false
+    client = spare
+    return true
   })
 }
 
-/** Makes every call name its cluster when it fails. */
+/** Makes every call name its cluster when it fails. A call runs again if `recovers` returns true. */
 function withFailures<Calls extends object>(
   side: 'source' | 'standby',
-  options: ClientOptions,
   calls: Calls,
+  recovers: (error: unknown) => boolean = () => false,
 ): Calls {
   const entries = Object.entries(calls) as [string, (...args: unknown[]) => Promise<unknown>][]
   const wrapped = entries.map(([name, call]) => [
@@ -101,49 +127,42 @@ function withFailures<Calls extends object>(
       call(...args)
         .catch((error: unknown) => {
           // A certificate does not identify a call that arrived before authentication was enabled.
-          if (isStaleLogin(error) && options.user === undefined) return call(...args)
+          if (isStaleLogin(error) || recovers(error)) return call(...args)
           throw error
         })
         .catch((error: unknown) => {
-          throw failureOf(side, options, error)
+          throw failureOf(side, error)
         }),
   ])
   return Object.fromEntries(wrapped) as Calls
 }
 
-function failureOf(side: 'source' | 'standby', { user }: ClientOptions, error: unknown): unknown {
-  if (error instanceof DialError) {
-    return new CallFailure(
-      side,
-      side === 'source' ? withSourceFlagNames(error.reason) : error.reason,
-      true,
-    )
-  }
+function failureOf(side: 'source' | 'standby', error: unknown): unknown {
+  if (error instanceof DialError) return new CallFailure(side, error.reason)
   if (!(error instanceof CallError)) return error
-  const isTemporary =
-    isMemberFailure(error) ||
-    isUnclassified(error) ||
-    (isStaleLogin(error) && user !== undefined) ||
-    isRefusal(error, 'corrupt', 'no-space', 'too-many-requests', 'standby-moved') ||
-    isRefusal(error, 'compacted', 'future', 'lease-not-found')
-  return new CallFailure(side, error.message, isTemporary)
+  const { message, code, renewsLogin } = error
+  return Object.assign(new CallFailure(side, message, code), { renewsLogin })
 }
 
-async function statusOf(client: EtcdClient): Promise<pb.StatusResponse> {
-  return pb.decodeStatusResponse(
-    await client.call(pb.MaintenanceService.status.path, EMPTY_REQUEST),
-  )
+export async function sourceUrls(client: EtcdClient, options: ClientOptions): Promise<string[]> {
+  const { members } = await client.cluster.memberList({})
+  return [...new Set([...options.endpoints, ...members.flatMap(({ clientUrls }) => clientUrls)])]
 }
 
-export async function headerOf(client: EtcdClient): Promise<pb.ResponseHeader> {
-  return (await statusOf(client)).header ?? pb.decodeResponseHeader(EMPTY_REQUEST)
+/** Ends a download at its next piece once `signal` aborts. */
+export function abortingOn(signal: AbortSignal): ProgressPort {
+  return { ...NO_PROGRESS, add: () => signal.throwIfAborted() }
+}
+
+async function headerOf(client: EtcdClient): Promise<{ clusterId: string; revision: number }> {
+  return (await client.maintenance.status({})).header ?? { clusterId: '', revision: 0 }
 }
 
 /** Reads first, because etcd blocks its writers while a watch scans old revisions. */
-async function compactedRevisionOf(client: Cluster, known: number): Promise<number> {
+async function compactedRevisionOf(client: EtcdClient, known: number): Promise<number> {
   const revision = Math.max(known, 1)
   try {
-    await client.range({ key: ZERO_KEY, revision, countOnly: true, serializable: true })
+    await client.kv.range({ key: ZERO_KEY, revision, countOnly: true, serializable: true })
     return known
   } catch (error) {
     if (!isRefusal(error, 'compacted')) throw error
@@ -156,70 +175,55 @@ async function compactedRevisionOf(client: Cluster, known: number): Promise<numb
   return known
 }
 
-async function authMarkOf(client: Cluster): ReturnType<Source['authMark']> {
+async function authMarkOf(client: EtcdClient): ReturnType<Source['authMark']> {
   try {
-    const response = await client.call(pb.AuthService.authStatus.path, EMPTY_REQUEST)
-    const { enabled, authRevision } = pb.decodeAuthStatusResponse(response)
-    return { enabled, authRevision: Math.max(authRevision, 1) }
+    const { enabled, authRevision } = await client.auth.authStatus({})
+    return { enabled, revision: Math.max(authRevision, 1) }
   } catch (error) {
-    if (error instanceof CallError && error.code === STATUS.UNIMPLEMENTED) return undefined
+    if (hasCode(error, STATUS.UNIMPLEMENTED)) return undefined
     throw error
   }
 }
 
 /** Has no time limit, because it reads the whole store. */
-async function hashOf(client: Cluster, revision: number): Promise<HistoryHash> {
-  const request = pb.encodeHashKVRequest({ revision })
-  let encoded: Uint8Array = EMPTY_REQUEST
-  for await (const message of client.stream(pb.MaintenanceService.hashKV.path, request)) {
-    encoded = message
-  }
-  const { hash, compactRevision, hashRevision, header } = pb.decodeHashKVResponse(encoded)
+async function hashOf(client: EtcdClient, revision: number): Promise<HistoryHash> {
+  const { header, ...found } = await client.maintenance.hashKV({ revision }, {})
   // Before 3.6, etcd reports only the current revision.
-  return { hash, compactRevision, hashRevision: hashRevision || (header?.revision ?? 0) }
+  return { ...found, hashRevision: found.hashRevision || revision || (header?.revision ?? 0) }
 }
 
-async function recordsAt(client: Cluster, revision: number): Promise<Uint8Array[] | undefined> {
-  if (revision <= 1) return undefined
-  const onOutage = (error: unknown): never => {
-    throw error
+async function keysDigestOf(client: EtcdClient, revision: number): Promise<string> {
+  const digest = createHash('sha256')
+  for await (const page of keyPages(client.kv, { key: ZERO_KEY, rangeEnd: ZERO_KEY }, revision)) {
+    for (const kv of page) digest.update(encodeKeyValue(kv))
   }
-  try {
-    for await (const batch of followRevisions(client, { revision: revision - 1 }, { onOutage })) {
-      const [first] = batch.revisions
-      if (first !== undefined) return first.changes.map(({ record }) => record)
-    }
-  } catch (error) {
-    if (!(error instanceof FeedBreak)) throw error
-  }
-  return undefined
+  return digest.digest('hex')
 }
 
-async function leaseOf(client: Cluster, key: Key): ReturnType<StandbyCluster['leaseOf']> {
-  const [kv] = (await client.range({ key, rangeEnd: EMPTY_KEY, keysOnly: true })).kvs
+async function leaseOf(client: EtcdClient, key: Key): ReturnType<StandbyCluster['leaseOf']> {
+  const [kv] = (await client.kv.range({ key, keysOnly: true })).kvs
   const id = kv === undefined ? 0n : decodeKeyValue(kv).lease
   if (id === 0n) return undefined
-  const request = pb.encodeLeaseTimeToLiveRequest({ id, keys: true })
-  const response = await client.call(pb.LeaseService.leaseTimeToLive.path, request)
-  return { id, keys: pb.decodeLeaseTimeToLiveResponse(response).keys }
+  return { id, keys: (await client.lease.leaseTimeToLive({ id, keys: true })).keys }
 }
 
-async function runningEndpoints(options: ClientOptions, clusterId: string): Promise<string[]> {
-  const found = options.endpoints.map(async (endpoint) => {
-    const isUp = isListening(endpoint, options.dialTimeoutMs)
-    try {
-      const header = await withEndpoint(options, endpoint, headerOf)
-      return header.clusterId === clusterId ? [endpoint] : []
-    } catch (error) {
-      const isDialError = error instanceof DialError
-      if (!(isDialError ? await isUp : isFromMember(error))) return []
-      return [`${endpoint} (${isDialError ? withSourceFlagNames(error.reason) : reasonOf(error)})`]
-    }
-  })
-  return (await Promise.all(found)).flat()
+async function probe(options: ClientOptions, url: string): Promise<Probe> {
+  if (!(await acceptsConnections(url, options.dialTimeoutMs))) return { port: 'closed' }
+  try {
+    return { port: 'serving', clusterId: (await withEndpoint(options, url, headerOf)).clusterId }
+  } catch (error) {
+    return { port: 'open', reason: error instanceof DialError ? error.reason : reasonOf(error) }
+  }
 }
 
-/** A proxy without a member behind it fails in its own words. A login without a leader times out. */
-function isFromMember(error: unknown): boolean {
-  return /^(etcdserver|auth|raft)\b|context deadline exceeded/.test(reasonOf(error))
+function acceptsConnections(endpoint: string, timeout: number): Promise<boolean> {
+  const { url, socketPath: path } = placeOf(endpoint, false)
+  const { protocol, hostname, port } = new URL(url)
+  const host = hostname.replace(/^\[|\]$/g, '')
+  const tcp = { host, port: Number(port || (protocol === 'https:' ? 443 : 80)) }
+  const socket = connect({ ...(path === undefined ? tcp : { path }), timeout })
+  return new Promise<boolean>((resolve) => {
+    socket.on('connect', () => resolve(true))
+    for (const event of ['error', 'timeout']) socket.on(event, () => resolve(false))
+  }).finally(() => socket.destroy())
 }

@@ -1,164 +1,230 @@
-/** Keeps a standby at its source's state, until it is promoted. Each job retries on its own. */
+/**
+ * Keeps a standby at its source's state, until it is promoted. It works in sessions, each of which
+ * lasts as long as one watch of the source:
+ *
+ *     open the watch ─► show that both sides are equal ─► copy, compare and record, each on its own
+ */
 
+import { counted } from '../base/amounts.ts'
 import { reasonOf } from '../base/reason.ts'
+import { isRefusal } from '../client/refusals.ts'
+import type { StandbyStatus } from '../codec/standbypb.ts'
 import { Lag } from '../mirror/lag.ts'
-import { counted } from '../cli/output.ts'
-import { isRefusal, isTemporary, type StandbyPorts } from './ports.ts'
-import { BrokenStandby, Replicator } from './replicator.ts'
+import { problemOf, type StandbyFigures } from '../server/monitoring/standby-health.ts'
+import { BrokenStandby } from './comparison.ts'
+import { isFenced, isRace, mayRetry, statusIfStandby, type StandbyPorts } from './ports.ts'
+import { Replicator } from './replicator.ts'
 
+export const COMPARE_EVERY_MS = 600_000
 const POLL_MS = 1000
+const RECORD_MS = 2000
 const SAMPLE_MS = 250
 const RETRY_MS = 250
-const REPORT_MS = 60_000
-/** While etcd removes compacted records, its hash may be wrong for a moment. */
-const DIFFERENCES_MAX = 3
+const MINUTE_MS = 60_000
+
+/** Returns the pause before its next run, in milliseconds. */
+type Job = () => Promise<number>
 
 export class Follower {
-  readonly lag: Lag
-  /** When the hashes were last found equal, by `nowMs`. */
-  comparedAtMs: number | undefined
-  failures = 0
+  outages = 0
+  /** Gets the reason when an outage begins, and undefined when it ends. */
+  onOutage: (reason: string | undefined) => void = () => undefined
   readonly #ports: StandbyPorts
-  readonly #replicator: Replicator
   readonly #compareEveryMs: number
-  readonly #ended = new AbortController()
   /** The jobs whose last run failed. */
-  readonly #failing = new Set<unknown>()
+  readonly #failing = new Set<Job>()
+  #replicator: Replicator
+  #lag: Lag
+  /** The standby's id, once it has responded as a standby. */
+  #clusterId: string | undefined
   #sourceCompacted = 0
+  #inStepAtMs: number
+  #comparedAtMs: number
   #reportedAtMs = -Infinity
-  #differences = 0
+  /** Grows while sessions fail early, so that their comparisons do not overload the source. */
+  #restMs = 0
 
-  constructor(ports: StandbyPorts, compareEveryMs: number, replicator = new Replicator(ports)) {
+  constructor(ports: StandbyPorts, compareEveryMs = COMPARE_EVERY_MS) {
     this.#ports = ports
-    this.#replicator = replicator
     this.#compareEveryMs = compareEveryMs
-    this.lag = new Lag(ports.nowMs)
+    this.#replicator = new Replicator(ports, AbortSignal.abort())
+    this.#lag = new Lag(ports.nowMs)
+    this.#inStepAtMs = this.#comparedAtMs = ports.nowMs()
   }
 
-  /** The revisions by which the standby is ahead of the source's compaction. Below 0 it is lost. */
-  get margin(): number {
-    return this.#replicator.revision - this.#sourceCompacted
-  }
-
-  /** Resolves when the standby is promoted, or after `stop`. Rejects if it cannot be followed. */
-  async run(): Promise<'promoted' | 'stopped'> {
-    const replicator = this.#replicator
-    const { signal } = this.#ended
-    // A cluster that is no standby at the start may be the wrong one.
-    let hasStarted = false
-    try {
-      await this.#repeat(async () => {
-        await this.#check()
-        hasStarted = true
-        // The first report needs the margin.
-        await this.#copyCompaction()
-        return 'done'
-      })
-      await Promise.all([
-        this.#repeat(async () => {
-          await this.#check()
-          await replicator.copyRevisions(Infinity, signal)
-          return 0
-        }),
-        this.#repeat(() => this.#sample()),
-        this.#repeat(() => this.#poll()),
-        this.#repeat(() => this.#compare()),
-      ])
-      return 'stopped'
-    } catch (error) {
-      if (error instanceof Promoted || (hasStarted && isRefusal(error, 'not-standby'))) {
-        return 'promoted'
-      }
-      throw error
-    } finally {
-      this.stop()
+  get figures(): StandbyFigures {
+    const { revision, sourceRevision } = this.#replicator
+    const nowMs = this.#ports.nowMs()
+    const lagMs = nowMs - this.#inStepAtMs
+    return {
+      lagMs,
+      lagRevisions: Math.max(0, sourceRevision - revision),
+      marginRevisions: revision - this.#sourceCompacted,
+      comparisonAgeMs: nowMs - this.#comparedAtMs,
+      isBroken: false,
+      problem: problemOf({ broken: '', isComparisonOverdue: this.#isComparisonOverdue }, lagMs),
     }
   }
 
-  stop(): void {
-    this.#ended.abort()
+  /** Resolves when the standby is promoted or `signal` aborts. Rejects if it cannot follow. */
+  async run(signal: AbortSignal): Promise<void> {
+    await this.#repeat(() => this.#session(signal), signal).catch((error: unknown) => {
+      if (!(error instanceof Promoted)) throw error
+    })
   }
 
-  /** Runs `job` again after the milliseconds that it returns, or soon after a temporary failure. */
-  async #repeat(job: () => Promise<number | 'done'>): Promise<void> {
-    const { signal } = this.#ended
+  get #isComparisonOverdue(): boolean {
+    return this.#ports.nowMs() - this.#comparedAtMs > 2 * this.#compareEveryMs + 10 * MINUTE_MS
+  }
+
+  async #repeat(job: Job, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const pauseMs = await job().then(
-        (result) => {
-          this.#failing.delete(job)
-          return result
-        },
-        (error: unknown) => this.#onFailure(job, error),
-      )
-      if (pauseMs === 'done') return
+      let pauseMs = RETRY_MS + this.#restMs
+      try {
+        pauseMs = await job()
+        if (this.#failing.delete(job) && this.#failing.size === 0) this.onOutage(undefined)
+      } catch (error) {
+        if (signal.aborted) return
+        if (!mayRetry(error)) throw error
+        this.#noteFailure(job, error)
+      }
       await this.#ports.sleep(pauseMs, signal)
     }
   }
 
-  #onFailure(job: unknown, error: unknown): number {
-    if (this.#ended.signal.aborted) return 0
-    if (!isTemporary(error)) throw error
-    if (this.#failing.size === 0 && !isRefusal(error, 'standby-moved', 'compacted', 'future')) {
-      this.failures++
-      const hint = isRefusal(error, 'corrupt') ? ' ("quorate promote" may have fenced it)' : ''
+  #noteFailure(job: Job, error: unknown): void {
+    if (isRace(error)) return
+    if (this.#failing.size === 0) {
+      const hint = isFenced(error) ? ' ("quorate promote" may have fenced it)' : ''
       this.#ports.report(`waiting for ${reasonOf(error)}${hint}`)
+      this.onOutage(reasonOf(error) + hint)
+      this.outages++
       this.#reportedAtMs = -Infinity
     }
     this.#failing.add(job)
-    return RETRY_MS
   }
 
-  async #check(): Promise<void> {
-    await this.#checkFollowing()
-    await this.#replicator.checkSource()
+  async #session(stopped: AbortSignal): Promise<number> {
+    const ended = new AbortController()
+    const end = (): void => ended.abort()
+    stopped.addEventListener('abort', end)
+    const replicator = new Replicator(this.#ports, ended.signal)
+    try {
+      await this.#checkStandby()
+      await new Promise<void>((resolve, reject) => {
+        const start = (job: Job): void => void this.#repeat(job, ended.signal).catch(reject)
+        ended.signal.addEventListener('abort', () => resolve())
+        this.#follow(replicator, start).then(resolve, reject)
+      }).finally(end)
+    } catch (error) {
+      await this.#onEnded(replicator, error)
+    } finally {
+      stopped.removeEventListener('abort', end)
+    }
+    return 0
   }
 
-  async #checkFollowing(): Promise<void> {
-    if ((await this.#ports.standby.status()).isPromoted) throw new Promoted()
+  async #follow(replicator: Replicator, start: (job: Job) => void): Promise<void> {
+    const { nowMs } = this.#ports
+    await replicator.checkSource()
+    this.#replicator = replicator
+    const startMs = nowMs()
+    await replicator.copyRevisions(Infinity, async () => {
+      await replicator.verify()
+      const verifiedAtMs = nowMs()
+      this.#restMs = Math.min(this.#restMs + verifiedAtMs - startMs, MINUTE_MS)
+      this.#lag = new Lag(nowMs)
+      this.#failing.clear()
+      this.onOutage(undefined)
+      let isSampling = false
+      start(async () => {
+        this.#sourceCompacted = Math.max(await replicator.copyCompaction(), 0)
+        // The first report needs the margin.
+        if (!isSampling) start(() => this.#sample(replicator))
+        isSampling = true
+        await replicator.copyUsers(false)
+        await replicator.copyLeases(false)
+        if (nowMs() - verifiedAtMs > MINUTE_MS) this.#restMs = 0
+        return POLL_MS
+      })
+      let verified: number | undefined = replicator.revision
+      start(async () => {
+        const revision = verified ?? (await replicator.compareKeys())
+        verified = undefined
+        return this.#finishComparison(replicator, revision)
+      })
+      start(() => this.#record(replicator))
+    })
   }
 
-  async #sample(): Promise<number> {
-    const { source, nowMs, report } = this.#ports
-    const askedMs = nowMs()
-    this.lag.reach(this.#replicator.revision)
-    this.lag.sample(await source.revision(), askedMs)
-    if (this.#failing.size === 0 && askedMs - this.#reportedAtMs >= REPORT_MS) {
+  /** Records why a session has failed, and throws. */
+  async #onEnded(replicator: Replicator, error: unknown): Promise<never> {
+    if (isRefusal(error, 'not-standby')) await this.#checkStandby()
+    if (isRefusal(error, 'standby-broken')) {
+      throw new BrokenStandby((await this.#ports.standby.status()).record?.broken ?? '')
+    }
+    await replicator.recordBreak(error)
+    throw error
+  }
+
+  /** Throws unless the cluster still follows. An ordinary one with another id was not promoted. */
+  async #checkStandby(): Promise<void> {
+    const { standby, nowMs } = this.#ports
+    const isFirst = this.#clusterId === undefined
+    const status = await (isFirst ? standby.status() : statusIfStandby(standby))
+    if (status?.isPromoted ?? (await standby.clusterId()) === this.#clusterId) throw new Promoted()
+    if (status === undefined) {
+      throw new Error(
+        'the standby has lost its data, and an empty cluster that accepts writes has replaced it: ' +
+          'stop that, remove its data directories, and start it with --standby-of',
+      )
+    }
+    if (isFirst) {
+      const { inStepAtMs = 0, isFollowed = false } = status.record ?? {}
+      if (inStepAtMs > 0) this.#inStepAtMs = nowMs() - Math.abs(status.nowMs - inStepAtMs)
+      // From now on, the standby's members expect reports.
+      if (!isFollowed) await this.#replicator.record(() => ({ isFollowed: true }))
+    }
+    this.#clusterId = status.clusterId
+  }
+
+  async #sample(replicator: Replicator): Promise<number> {
+    const { nowMs, report } = this.#ports
+    const [lag, askedMs] = [this.#lag, nowMs()]
+    lag.reach(replicator.revision)
+    lag.sample(await replicator.sampleSource(), askedMs)
+    this.#inStepAtMs = lag.pulse(nowMs()).inStepAt ?? this.#inStepAtMs
+    if (this.#failing.size === 0 && askedMs - this.#reportedAtMs >= MINUTE_MS) {
       this.#reportedAtMs = askedMs
-      const { revisions, seconds } = this.lag
+      const { lagMs, lagRevisions, marginRevisions } = this.figures
+      const seconds = Math.max(lagMs / 1000, lagRevisions > 0 ? 0.1 : 0).toFixed(1)
       report(
-        `at revision ${this.#replicator.revision}; lag: ${seconds.toFixed(1)} s, ${counted(revisions, 'revision')}; ` +
-          `margin to the source's compaction: ${counted(this.margin, 'revision')}`,
+        `at revision ${replicator.revision}; lag: ${seconds} s, ${counted(lagRevisions, 'revision')}; ` +
+          `margin to the source's compaction: ${counted(marginRevisions, 'revision')}`,
       )
     }
     return SAMPLE_MS
   }
 
-  async #poll(): Promise<number> {
-    await this.#checkFollowing()
-    await this.#copyCompaction()
-    await this.#replicator.copyUsers(false)
-    await this.#replicator.copyLeases(false)
-    return POLL_MS
-  }
-
-  async #copyCompaction(): Promise<void> {
-    this.#sourceCompacted = Math.max(await this.#replicator.copyCompaction(), 0)
-  }
-
-  async #compare(): Promise<number> {
-    const { nowMs, report } = this.#ports
-    const comparison = await this.#replicator.compare(this.#ended.signal)
-    if (comparison.verdict === 'unknown') return POLL_MS
-    const { verdict, revision } = comparison
-    if (verdict === 'different') {
-      if (++this.#differences < DIFFERENCES_MAX) return POLL_MS
-      throw new BrokenStandby(`the hashes of source and standby differ at revision ${revision}`)
-    }
-    await this.#replicator.copyUsers(true)
-    this.#differences = 0
-    this.comparedAtMs = nowMs()
-    report(`the hashes are equal at revision ${revision}`)
+  async #finishComparison(replicator: Replicator, revision: number): Promise<number> {
+    await replicator.copyUsers(true)
+    await replicator.record(({ nowMs }) => ({ comparedAtMs: nowMs, isComparisonOverdue: false }))
+    this.#comparedAtMs = this.#ports.nowMs()
+    this.#ports.report(`the hashes are equal at revision ${revision}`)
     return this.#compareEveryMs
+  }
+
+  async #record(replicator: Replicator): Promise<number> {
+    const urls = await this.#ports.source.urls()
+    const lag = this.#lag
+    await replicator.record(({ nowMs, record }: StandbyStatus) => ({
+      urls,
+      isFollowed: true,
+      inStepAtMs: lag.pulse(nowMs).inStepAt ?? record?.inStepAtMs,
+      marginRevisions: this.figures.marginRevisions,
+      isComparisonOverdue: this.#isComparisonOverdue,
+    }))
+    return lag.pulse(0).inStepAt === undefined ? SAMPLE_MS : RECORD_MS
   }
 }
 

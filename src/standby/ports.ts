@@ -1,24 +1,33 @@
 /** The two clusters, as the follower and a promotion see them. Calls reject with a CallFailure. */
 
+import type { AuthState } from '../auth/auth-state.ts'
 import type { Key } from '../base/key.ts'
+import { CallError, hasCode } from '../client/client-call.ts'
+import { isRefusal } from '../client/refusals.ts'
+import { isTemporary } from '../client/retry-policy.ts'
 import type { FeedBatch, FeedPosition } from '../client/revision-feed.ts'
 import type {
   AppendRequestInput,
   PromoteRequestInput,
   SetUsersRequestInput,
   StandbyStatus,
+  StatusRequestInput,
 } from '../codec/standbypb.ts'
 import type { HistoryHash } from '../mvcc/recent-hashes.ts'
-import { errorText, type ErrorName } from '../server/errors.ts'
+import { STATUS } from '../rpc/status.ts'
 
 export interface StandbyPorts {
   readonly source: Source
   readonly standby: StandbyCluster
   /** Resolves early once `signal` aborts. */
   readonly sleep: (ms: number, signal?: AbortSignal) => Promise<void>
+  /** A monotonic clock. */
   readonly nowMs: () => number
   /** Prints a line for the operator. */
   readonly report: (text: string) => void
+  readonly warn: (text: string) => void
+  /** The most that one request appends. Tests lower it. */
+  readonly limits?: { readonly changes: number; readonly bytes: number }
 }
 
 export interface SourcePosition {
@@ -29,21 +38,37 @@ export interface SourcePosition {
 }
 
 export interface AuthMark {
-  readonly authRevision: number
+  readonly revision: number
   readonly enabled: boolean
 }
 
-/** All calls except `revision` and `compactedRevision` work behind a fence. */
-export interface Source {
+export type Probe =
+  | { readonly port: 'closed' }
+  /** Something accepts connections, but does not name its cluster. */
+  | { readonly port: 'open'; readonly reason: string }
+  | { readonly port: 'serving'; readonly clusterId: string }
+
+interface Comparable {
+  /** Hashes the history up to a revision; 0 means the current one. */
+  hash(revision: number): Promise<HistoryHash>
+  /** Hashes the keys as they were at a revision. Slower than `hash`, but ignores compactions. */
+  keysDigest(revision: number): Promise<string>
+}
+
+/** Behind a fence, Quorate refuses `revision`, `compactedRevision` and `keysDigest`. */
+export interface Source extends Comparable {
+  readonly endpoints: readonly string[]
   /** Passes through the source's log, so the member that responds is up to date afterwards. */
   position(): Promise<SourcePosition>
+  /** Returns the endpoints and the client URLs of all members. */
+  urls(): Promise<readonly string[]>
   /** Whether the source is a standby too, or still holds the leases of its own source. */
   hasOwnSource(): Promise<boolean>
   /** Cheaper than `position`, and linearizable too. */
   revision(): Promise<number>
   /** Returns `known` unless the source has compacted beyond it. */
   compactedRevision(known: number): Promise<number>
-  /** Outlasts outages, and ends when `signal` aborts. Throws a FeedBreak if the history breaks. */
+  /** Ends when `signal` aborts. Throws at the first outage, or a FeedBreak. */
   follow(from: FeedPosition, signal: AbortSignal): AsyncIterable<FeedBatch>
   leaseIds(): Promise<readonly bigint[]>
   /** Omits leases that have ended. */
@@ -51,21 +76,15 @@ export interface Source {
   /** Undefined for etcd 3.4, which does not report it. */
   authMark(): Promise<AuthMark | undefined>
   /** Slow, because password hashes are only in a snapshot. */
-  users(): Promise<AuthMark & SetUsersRequestInput>
-  /** Hashes the history up to the current revision. */
-  hash(): Promise<HistoryHash>
-  /** Raises or disarms a CORRUPT alarm with this member id. */
+  users(signal: AbortSignal): Promise<AuthState>
+  /** Raises or disarms a CORRUPT alarm with this member id. The request is sent only once. */
   setFence(id: string, isRaised: boolean): Promise<void>
-  /**
-   * Returns the endpoints at which a member of this cluster runs, with or without a leader. A server
-   * that does not reveal its cluster counts too, and is followed by the reason.
-   */
-  runningEndpoints(clusterId: string): Promise<readonly string[]>
+  probe(url: string): Promise<Probe>
 }
 
 /** The calls of `proto/standby.proto`, and some reads. */
-export interface StandbyCluster {
-  status(withLeases?: boolean): Promise<StandbyStatus>
+export interface StandbyCluster extends Comparable {
+  status(request?: StatusRequestInput): Promise<StandbyStatus>
   append(request: AppendRequestInput): Promise<StandbyStatus>
   setUsers(request: SetUsersRequestInput): Promise<StandbyStatus>
   compact(revision: number): Promise<StandbyStatus>
@@ -74,32 +93,37 @@ export interface StandbyCluster {
   releaseLeases(): Promise<StandbyStatus>
   /** Works on an ordinary cluster too. */
   clusterId(): Promise<string>
-  /** 0 means the current revision. */
-  hash(revision: number): Promise<HistoryHash>
-  /** Returns the stored records of a revision; undefined if the one before it is compacted. */
-  recordsAt(revision: number): Promise<readonly Uint8Array[] | undefined>
   /** Counts the keys in [key, rangeEnd). */
   count(key: Key, rangeEnd: Key): Promise<number>
   /** Returns the key's lease with all its keys in byte order, or undefined if it has none. */
   leaseOf(key: Key): Promise<{ readonly id: bigint; readonly keys: readonly Key[] } | undefined>
 }
 
-export class CallFailure extends Error {
-  override readonly name = 'CallFailure'
-  /** The same call may succeed later. */
-  readonly isTemporary: boolean
-
-  constructor(side: 'source' | 'standby', reason: string, isTemporary: boolean) {
-    super(`the ${side}: ${reason}`)
-    this.isTemporary = isTemporary
+/** A failed call that names its cluster. */
+export class CallFailure extends CallError {
+  constructor(side: 'source' | 'standby', reason: string, code: number = STATUS.UNAVAILABLE) {
+    super(code, `the ${side}: ${reason}`)
   }
 }
 
-export function isTemporary(error: unknown): boolean {
-  return error instanceof CallFailure && error.isTemporary
+/** A CORRUPT alarm has refused the call. */
+export function isFenced(error: unknown): boolean {
+  return hasCode(error, STATUS.DATA_LOSS)
 }
 
-/** Whether a server refused the call with one of these errors. */
-export function isRefusal(error: unknown, ...names: readonly ErrorName[]): boolean {
-  return error instanceof Error && names.some((name) => error.message.endsWith(errorText(name)))
+/** Another process has changed one side between two calls. */
+export function isRace(error: unknown): boolean {
+  return isRefusal(error, 'standby-moved', 'compacted', 'future', 'lease-not-found')
+}
+
+export function mayRetry(error: unknown): boolean {
+  return isTemporary(error) || isRace(error) || isFenced(error) || isRefusal(error, 'no-space')
+}
+
+/** Resolves with undefined for an ordinary cluster. */
+export function statusIfStandby(standby: StandbyCluster): Promise<StandbyStatus | undefined> {
+  return standby.status().catch((error: unknown) => {
+    if (!isRefusal(error, 'not-standby')) throw error
+    return undefined
+  })
 }

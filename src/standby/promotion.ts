@@ -11,15 +11,23 @@
 
 import { reasonOf } from '../base/reason.ts'
 import { FENCE_START } from '../client/fence.ts'
-import type { FencedSource } from '../codec/standbypb.ts'
+import { isRefusal } from '../client/refusals.ts'
+import type { FencedSource, StandbyStatus } from '../codec/standbypb.ts'
 import { leaseDigest } from '../lease/lease-digest.ts'
-import { isRefusal, isTemporary, type StandbyPorts } from './ports.ts'
+import { isFenced, mayRetry, statusIfStandby, type StandbyPorts } from './ports.ts'
 import { Replicator } from './replicator.ts'
+import { runningMembers } from './stopped-source.ts'
 
 const TRIES_MAX = 8
 const RETRY_MS = 250
-/** The default TTL of a session in etcd's clients. */
-const LOCK_TTL_MAX_MS = 60_000
+
+export const INTERRUPTED = new Error('the promotion was interrupted')
+
+export interface FencedOptions {
+  /** The promotion gives up when writes have paused for this long. */
+  readonly fenceTimeoutMs: number
+  readonly ignoredPorts: readonly string[]
+}
 
 export interface Promoted {
   /** Undefined if an earlier or concurrent run promoted the standby. */
@@ -32,23 +40,50 @@ export interface Promoted {
 class Difference extends Error {}
 
 /**
- * Promotes a standby whose source is reachable. If that fails, takes longer than `fenceLimitMs`
- * behind the fence, or `signal` aborts, it lifts the fence and rejects.
+ * Promotes a standby whose source is reachable. If that fails, takes too long, or `signal` aborts,
+ * it lifts the fence and rejects.
  */
 export async function promote(
   ports: StandbyPorts,
-  fenceLimitMs: number,
+  { fenceTimeoutMs, ignoredPorts }: FencedOptions,
   signal: AbortSignal,
-  replicator = new Replicator(ports),
 ): Promise<Promoted> {
-  const { source, standby } = ports
-  const status = await standby.status().catch(async (error: unknown) => {
-    if (!isRefusal(error, 'not-standby')) throw error
-    const own = fencePrefix(await standby.clusterId())
-    if (!(await source.position()).fences.some((id) => id.startsWith(own))) throw error
-  })
-  if (status === undefined || status.isPromoted) return {}
-  return new Attempt(ports, replicator, signal).run(fenceLimitMs)
+  const status = await statusIfStandby(ports.standby)
+  if (status?.isPromoted === false) return new Attempt(ports, signal).run(fenceTimeoutMs)
+  await (status ? keepFenced(ports, status, ignoredPorts) : checkFormerStandby(ports))
+  return {}
+}
+
+/** Makes every attempt so far fail, and lifts their fences. Returns how many there were. */
+export function abortPromotion(ports: StandbyPorts): Promise<number> {
+  return new Attempt(ports, new AbortController().signal).abort()
+}
+
+/** Fences a source again whose alarm was disarmed after the promotion. */
+async function keepFenced(
+  ports: StandbyPorts,
+  status: StandbyStatus,
+  ignoredPorts: readonly string[],
+): Promise<void> {
+  if ((await runningMembers(ports, status, ignoredPorts)).length === 0) return
+  const { clusterId, fences, revision } = await ports.source.position()
+  const fence = fenceOf(status.clusterId, status.attempt)
+  if (clusterId !== status.source || fences.includes(fence)) return
+  await ports.source.setFence(fence, true)
+  throw new Error(
+    'the fence was lifted after the promotion, so both clusters have accepted writes; the source ' +
+      `is fenced again near revision ${revision}: stop it, and check it for writes that are missing here`,
+  )
+}
+
+/** An ordinary cluster has forgotten its source, so only its fence shows that it was promoted. */
+async function checkFormerStandby({ source, standby, warn }: StandbyPorts): Promise<void> {
+  const own = fencePrefix(await standby.clusterId())
+  const position = await source.position().catch(() => undefined)
+  if (position?.fences.some((id) => id.startsWith(own))) return
+  if (position) warn('the source is not fenced: if this cluster was promoted from it, stop it now')
+  // Fails with "not a standby".
+  await standby.status()
 }
 
 class Attempt {
@@ -56,29 +91,30 @@ class Attempt {
   readonly #replicator: Replicator
   readonly #ended = new AbortController()
   readonly #signal: AbortSignal
-  #prefix = ''
+  #clusterId = ''
   #number = 0
   #hasAskedForFence = false
+  /** A request for the fence got no response, and may still arrive. */
+  #isFenceInFlight = false
   #hasAskedForPromotion = false
 
-  constructor(ports: StandbyPorts, replicator: Replicator, interrupted: AbortSignal) {
+  constructor(ports: StandbyPorts, interrupted: AbortSignal) {
     this.#ports = ports
-    this.#replicator = replicator
     this.#signal = AbortSignal.any([interrupted, this.#ended.signal])
+    this.#replicator = new Replicator(ports, this.#signal)
   }
 
   get #fence(): string {
-    return this.#prefix + this.#number.toString(16).padStart(8, '0')
+    return fenceOf(this.#clusterId, this.#number)
   }
 
   async run(fenceLimitMs: number): Promise<Promoted> {
-    const { source, nowMs, sleep } = this.#ports
+    const { nowMs, sleep } = this.#ports
     await this.#prepare()
     try {
       await this.#unlessAborted(this.#retry(() => this.#catchUp()))
       const fencedAtMs = nowMs()
-      this.#hasAskedForFence = true
-      await this.#retry(() => source.setFence(this.#fence, true))
+      await this.#retry(() => this.#raiseFence())
       void sleep(fenceLimitMs, this.#signal).then(() =>
         this.#ended.abort(new Error('the promotion took longer than --fence-timeout')),
       )
@@ -86,15 +122,23 @@ class Attempt {
       return { revision, fencedMs: nowMs() - fencedAtMs }
     } catch (error) {
       this.#ended.abort()
+      await this.#replicator.recordBreak(error).catch(() => undefined)
       return await this.#giveUp(error)
     } finally {
       this.#ended.abort()
     }
   }
 
+  async abort(): Promise<number> {
+    await this.#retry(() => this.#prepare())
+    // Another cluster has none of these fences, which would look like success.
+    await this.#retry(() => this.#replicator.checkIdentity())
+    return this.#retry(() => this.#liftFences())
+  }
+
   async #prepare(): Promise<void> {
     const { clusterId, attempt } = await this.#ports.standby.prepare()
-    this.#prefix = fencePrefix(clusterId)
+    this.#clusterId = clusterId
     this.#number = attempt
   }
 
@@ -106,18 +150,26 @@ class Attempt {
     if (await this.#ports.source.hasOwnSource()) {
       throw new Error('the source is a standby too: promote it and release its leases first')
     }
-    await replicator.copyUsers(false)
-    await replicator.copyRevisions(await this.#sourceRevision(), this.#signal)
+    await replicator.verify()
+    await replicator.copyUsers(true)
+    await replicator.copyRevisions(await this.#sourceRevision())
     await replicator.copyCompaction().catch((error: unknown) => {
       // A killed attempt has left its fence. The comparison finds the compaction too.
-      if (!isRefusal(error, 'corrupt')) throw error
+      if (!isFenced(error)) throw error
     })
+  }
+
+  async #raiseFence(): Promise<void> {
+    const wasInFlight = this.#isFenceInFlight
+    this.#hasAskedForFence = this.#isFenceInFlight = true
+    await this.#ports.source.setFence(this.#fence, true)
+    this.#isFenceInFlight = wasInFlight
   }
 
   /** Throws if the source has an alarm that this standby did not raise. */
   async #sourceRevision(mustBeFenced = false): Promise<number> {
     const { revision, fences } = await this.#ports.source.position()
-    if (fences.some((id) => !id.startsWith(this.#prefix))) {
+    if (fences.some((id) => !id.startsWith(fencePrefix(this.#clusterId)))) {
       throw new Error(
         'the source has a CORRUPT alarm: it is damaged, or another standby has fenced it',
       )
@@ -136,17 +188,20 @@ class Attempt {
 
   /** Copies the rest, and returns the source's state if the hashes are equal. */
   async #finalState(): Promise<FencedSource> {
+    const { source, standby } = this.#ports
     const replicator = this.#replicator
     const revision = await this.#sourceRevision(true)
-    await replicator.copyRevisions(revision, this.#signal)
+    await replicator.copyRevisions(revision)
     const leases = await replicator.copyLeases(true)
-    const { verdict } = await replicator.compareNow()
-    if (verdict !== 'equal') {
-      const what = verdict === 'different' ? 'hashes' : 'compactions'
+    const [theirs, ours] = await Promise.all([source.hash(0), standby.hash(0)])
+    const hasEqualCompactions = theirs.compactRevision === ours.compactRevision
+    if (!hasEqualCompactions || theirs.hash !== ours.hash) {
+      await replicator.copyCompaction(theirs.compactRevision)
+      const what = hasEqualCompactions ? 'hashes' : 'compactions'
       throw new Difference(`the ${what} of source and standby differ at revision ${revision}`)
     }
     // A fence does not stop changes to users, so they come last.
-    const { authRevision = 0, enabled = false } = (await replicator.copyUsers(true)) ?? {}
+    const { revision: authRevision = 0, enabled = false } = (await replicator.copyUsers(true)) ?? {}
     if ((await this.#sourceRevision(true)) !== revision) {
       throw new Error('the source accepted a write behind its fence')
     }
@@ -163,26 +218,26 @@ class Attempt {
     } catch (failure) {
       if (isRefusal(failure, 'not-standby')) return {}
       if (!this.#hasAskedForFence) {
-        const advice = isTemporary(failure)
-          ? '; name all its members in --from, and only if the source is lost, use --force'
+        const advice = mayRetry(failure)
+          ? '; name all its members, and only if the source is lost, use --force'
           : ''
         throw new Error(reasonOf(error) + advice)
       }
-      throw new Error(
-        `${reasonOf(error)}; the source may still be fenced (${reasonOf(failure)}): ` +
-          'run "quorate promote" again, which finishes the promotion or lifts the fence',
-      )
+      throw stillFenced(error, reasonOf(failure))
     }
+    if (this.#isFenceInFlight) throw stillFenced(error, 'a request for the fence may arrive late')
     if (this.#hasAskedForFence) this.#ports.report('lifted the fence; nothing was promoted')
     throw error
   }
 
   /** Includes the fences of earlier attempts, which may have been killed. */
-  async #liftFences(): Promise<void> {
+  async #liftFences(): Promise<number> {
     const { source } = this.#ports
-    for (const id of (await source.position()).fences) {
-      if (id.startsWith(this.#prefix) && id <= this.#fence) await source.setFence(id, false)
-    }
+    const own = (await source.position()).fences.filter(
+      (id) => id.startsWith(fencePrefix(this.#clusterId)) && id <= this.#fence,
+    )
+    for (const id of own) await source.setFence(id, false)
+    return own.length
   }
 
   async #retry<Result>(step: () => Promise<Result>, mayAbort = true): Promise<Result> {
@@ -191,7 +246,7 @@ class Attempt {
       try {
         return await step()
       } catch (error) {
-        if (tries === TRIES_MAX || !(isTemporary(error) || error instanceof Difference)) throw error
+        if (tries === TRIES_MAX || !(mayRetry(error) || error instanceof Difference)) throw error
       }
       await this.#ports.sleep(RETRY_MS)
     }
@@ -206,57 +261,18 @@ class Attempt {
   }
 }
 
+export function stillFenced(error: unknown, why: string): Error {
+  return new Error(
+    `${reasonOf(error)}; the source may still be fenced (${why}): run "quorate promote" again to ` +
+      'finish the promotion, or with --abort to lift the fence',
+  )
+}
+
 /** A fence names a member that does not exist: a fixed start, part of the standby's id, and the attempt. */
+function fenceOf(clusterId: string, attempt: number): string {
+  return fencePrefix(clusterId) + attempt.toString(16).padStart(8, '0')
+}
+
 function fencePrefix(clusterId: string): string {
   return `${FENCE_START}${clusterId.slice(0, 6)}`
-}
-
-export interface ForceOptions {
-  readonly bump: number
-  /** Defaults to the longest TTL of the standby's leases, up to a minute. */
-  readonly lockTtlMs: number | undefined
-}
-
-/**
- * Promotes a standby whose source is lost. The standby may lack the newest locks, so it first waits
- * until their holders have given up: it confirms no keep-alive in that time.
- */
-export async function forcePromotion(
-  ports: StandbyPorts,
-  options: ForceOptions,
-): Promise<Promoted> {
-  const { standby, sleep, report } = ports
-  const { source, isPromoted, leases } = await standby.status(true)
-  if (isPromoted) return {}
-  const advice = 'stop all its members first, or promote without --force'
-  await checkStopped(ports, source, advice)
-  const longestMs = leases.reduce((longest, { ttl }) => Math.max(longest, ttl * 1000), 0)
-  const { bump, lockTtlMs = Math.min(longestMs, LOCK_TTL_MAX_MS) } = options
-  if (lockTtlMs > 0) {
-    report(`waiting ${lockTtlMs / 1000} s, until the source's clients have given up their locks`)
-    await sleep(lockTtlMs)
-    await checkStopped(ports, source, advice)
-  }
-  const { attempt } = await standby.prepare()
-  const { revision } = await standby.promote({ attempt, proof: { case: 'bump', value: bump } })
-  return { revision }
-}
-
-/** Lets the source's leases expire. Returns false if none were held. */
-export async function releaseLeases(ports: StandbyPorts): Promise<boolean> {
-  const status = await ports.standby.status().catch((error: unknown) => {
-    if (!isRefusal(error, 'not-standby')) throw error
-  })
-  if (status === undefined) return false
-  if (!status.isPromoted)
-    throw new Error('this cluster is still a standby: run "quorate promote" first')
-  await checkStopped(ports, status.source, 'it confirms keep-alives, so stop all its members first')
-  await ports.standby.releaseLeases()
-  return true
-}
-
-async function checkStopped({ source }: StandbyPorts, id: string, advice: string): Promise<void> {
-  const running = await source.runningEndpoints(id)
-  if (running.length === 0) return
-  throw new Error(`the source is still running at ${running.join(', ')}: ${advice}`)
 }

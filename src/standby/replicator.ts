@@ -1,125 +1,136 @@
 /**
  * Brings a standby's revisions, leases, users and compactions up to its source's. It keeps no
  * position of its own, and the standby checks every request, so several may run at once.
+ *
+ * A restored source may have the same id and another history. So the caller uses `verify` before it
+ * copies anything, and uses a new replicator after an outage of the watch.
  */
 
 import { UNKNOWN_LEASE_TTL } from '../client/lease-queries.ts'
+import { isRefusal, REFUSAL_TEXTS } from '../client/refusals.ts'
 import { FeedBreak, type WholeRevision } from '../client/revision-feed.ts'
-import type { AppendRequestInput, LeaseTtl, StandbyStatus } from '../codec/standbypb.ts'
-import type { HistoryHash } from '../mvcc/recent-hashes.ts'
+import type {
+  AppendRequestInput,
+  LeaseTtl,
+  SourceRecordInput,
+  StandbyStatus,
+  StatusRequestInput,
+} from '../codec/standbypb.ts'
+import { STATUS } from '../rpc/status.ts'
+import { wirePermission } from '../server/apply/apply-auth.ts'
 import { MANY_KEYS } from '../server/apply/many-keys.ts'
-import { errorText } from '../server/errors.ts'
+import { usersDigest } from '../server/apply/source-users.ts'
+import { BrokenStandby, confirmEqual, differenceOfKeys } from './comparison.ts'
 import { condensedChanges, keyChangeOf } from './key-changes.ts'
-import { CallFailure, isRefusal, type AuthMark, type StandbyPorts } from './ports.ts'
+import { CallFailure, type AuthMark, type StandbyPorts } from './ports.ts'
 
 /** One request takes a few milliseconds to apply, and fits under any --max-request-bytes. */
 const REQUEST_LIMITS = { changes: MANY_KEYS, bytes: 256 * 1024 }
 const LEASES_PER_REQUEST = 5000
 /** The source is read this far ahead while the standby writes. */
 const READ_AHEAD_BYTES = 16 * 1024 * 1024
-const CATCH_UP_POLL_MS = 100
-
-export type Comparison =
-  | { readonly verdict: 'equal' | 'different'; readonly revision: number }
-  /** One side has compacted in the meantime. */
-  | { readonly verdict: 'unknown' }
-
-/** The standby cannot continue its source's history. */
-export class BrokenStandby extends Error {
-  override readonly name = 'BrokenStandby'
-
-  constructor(reason: string) {
-    super(
-      `${reason}. The standby cannot follow this source. If you no longer need its data, stop ` +
-        'all its members, remove their data directories, and start over with "quorate standby --create"',
-    )
-  }
-}
 
 export class Replicator {
-  readonly #ports: StandbyPorts
-  readonly #limits: typeof REQUEST_LIMITS
   /** The standby's revision, as far as it is known. */
-  #revision = 0
-  /** The last revision that the source has sent to this process. */
-  #fedRevision = 0
+  revision = 0
+  /** The source has reached at least this revision. */
+  sourceRevision = 0
+  readonly #ports: StandbyPorts
+  readonly #signal: AbortSignal
+  #hasComparedUsers = false
   /** Leases that the standby probably has. */
   #leases = new Set<bigint>()
   /** Appends run one at a time, because each names the revision that the last one left. */
   #lastAppend: Promise<unknown> = Promise.resolve()
 
-  constructor(ports: StandbyPorts, limits = REQUEST_LIMITS) {
+  /** Nothing is copied after `signal` has aborted. */
+  constructor(ports: StandbyPorts, signal: AbortSignal) {
     this.#ports = ports
-    this.#limits = limits
+    this.#signal = signal
   }
 
-  get revision(): number {
-    return this.#revision
+  /** Throws unless the source is the standby's own. Returns the source's revision. */
+  async checkIdentity(): Promise<number> {
+    const { source: expected } = await this.#status()
+    const { source } = this.#ports
+    const { clusterId, revision } = await source.position()
+    if (clusterId === expected) return revision
+    const name = source.endpoints.join()
+    throw new Error(`${name} is cluster ${clusterId}, but this standby follows ${expected}`)
   }
 
-  /** Throws unless the source is the standby's own, and has not gone back in time. */
-  async checkSource(): Promise<StandbyStatus> {
-    const status = await this.#status()
-    const { clusterId, revision } = await this.#ports.source.position()
-    if (clusterId !== status.source) {
-      throw new Error(
-        `--from names cluster ${clusterId}, but this standby follows ${status.source}`,
-      )
-    }
-    if (revision < status.revision) {
-      throw new BrokenStandby(
-        `the source has gone back from revision ${status.revision} to ${revision}`,
-      )
-    }
-    return status
+  /** Also throws if the source has gone back in time. */
+  async checkSource(): Promise<void> {
+    const { revision } = await this.#status()
+    this.#noteSource(await this.checkIdentity(), revision)
   }
 
-  /** Copies revisions until the standby has reached `last`, or `signal` aborts. */
-  async copyRevisions(last: number, signal: AbortSignal): Promise<void> {
-    for (;;) {
-      try {
-        return await this.#follow(last, signal)
-      } catch (error) {
-        if (!(error instanceof FeedBreak)) throw error
-        // Another follower may have taken the standby past the compaction.
-        const hasMoved =
-          error.kind === 'compacted' && (await this.#status()).revision > this.#fedRevision
-        if (!hasMoved) throw new BrokenStandby(error.message)
-      }
-    }
+  /** Returns the source's revision, which may show that it has gone back. */
+  async sampleSource(): Promise<number> {
+    const { revision } = this
+    return this.#noteSource(await this.#ports.source.revision(), revision)
   }
 
-  async #follow(last: number, signal: AbortSignal): Promise<void> {
-    const { source, standby } = this.#ports
-    const { revision, source: clusterId } = await this.#status(true)
-    this.#revision = this.#fedRevision = revision
+  /** Throws unless the source continues the standby's history. If it does, that ends a break. */
+  async verify(): Promise<void> {
+    const { revision, record } = await this.#status()
+    await this.compareKeys().catch(async (error: unknown) => {
+      throw isRefusal(error, 'compacted') ? await this.#overtaken(revision) : error
+    })
+    if (!record?.broken) return
+    await this.copyUsers(true)
+    await this.record(({ nowMs }) => ({ broken: '', comparedAtMs: nowMs }), true)
+  }
+
+  /** Returns the revision at which both sides are equal. */
+  async compareKeys(): Promise<number> {
+    let revision = 0
+    await confirmEqual(this.#ports, this.#signal, async () => {
+      const status = await this.#status()
+      revision = status.revision
+      return differenceOfKeys(this.#ports, status)
+    })
+    return revision
+  }
+
+  /** Copies revisions up to `last`. `onWatching` runs once the watch is open, before any write. */
+  async copyRevisions(last: number, onWatching?: () => Promise<void>): Promise<void> {
+    const { revision, source: clusterId } = await this.#status({ withLeases: true })
     if (revision >= last) return
-    const from = { revision, clusterId, records: await standby.recordsAt(revision) }
     const failed = new AbortController()
+    const signal = AbortSignal.any([this.#signal, failed.signal])
     const queue: WholeRevision[] = []
-    let queuedBytes = 0
-    let writing: Promise<void> | undefined
-    const write = async (): Promise<void> => {
-      while (queue.length > 0) {
-        queuedBytes = 0
-        await this.#write(queue.splice(0))
-      }
-      writing = undefined
+    let [queuedBytes, fedRevision] = [0, revision]
+    const writeQueue = (): Promise<void> => {
+      queuedBytes = 0
+      return this.#write(queue.splice(0))
     }
+    let written = Promise.resolve()
     try {
-      for await (const batch of source.follow(from, AbortSignal.any([signal, failed.signal]))) {
-        this.#fedRevision = batch.revision
+      for await (const batch of this.#ports.source.follow({ revision, clusterId }, signal)) {
+        await onWatching?.()
+        onWatching = undefined
+        fedRevision = batch.revision
+        this.sourceRevision = Math.max(this.sourceRevision, batch.sourceRevision)
+        // The revisions that arrive during one write all go into the next.
+        if (queue.length === 0 && batch.revisions.length > 0) {
+          written = written.then(writeQueue)
+          written.catch(() => failed.abort())
+        }
         for (const whole of batch.revisions) {
           queue.push(whole)
           queuedBytes += bytesOf(whole)
         }
-        if (writing === undefined && queue.length > 0)
-          (writing = write()).catch(() => failed.abort())
         if (batch.revision >= last) break
-        if (queuedBytes > READ_AHEAD_BYTES) await writing
+        if (queuedBytes > READ_AHEAD_BYTES) await written
       }
+    } catch (error) {
+      if (!(error instanceof FeedBreak)) throw error
+      await written
+      if (error.kind === 'compacted') throw await this.#overtaken(fedRevision)
+      throw new BrokenStandby(error.message)
     } finally {
-      await writing
+      await written
     }
   }
 
@@ -129,7 +140,7 @@ export class Replicator {
    */
   async copyLeases(checksTtls: boolean): Promise<LeaseTtl[]> {
     const { source } = this.#ports
-    const { leases } = await this.#status(true)
+    const { leases } = await this.#status({ withLeases: true })
     const own = new Map(leases.map(({ id, ttl }) => [id, ttl]))
     const ids = new Set(await source.leaseIds())
     const ttls = await source.grantedTtls([...ids].filter((id) => checksTtls || !own.has(id)))
@@ -144,78 +155,108 @@ export class Replicator {
   }
 
   /**
-   * Copies users and roles if they have changed. If the source does not report that, `isThorough`
-   * copies them anyway. Returns the source's mark, if it is known.
+   * Copies users and roles if their revision has changed, and returns the source's mark if it is
+   * known. `isThorough` also compares them in full: once, or always if the source has no mark.
    */
   async copyUsers(isThorough: boolean): Promise<AuthMark | undefined> {
     const { source, standby } = this.#ports
-    const { authRevision, authEnabled } = await this.#status()
-    const mark = await source.authMark()
-    const isNewer = (one: AuthMark): boolean =>
-      one.authRevision > authRevision ||
-      (one.authRevision === authRevision && one.enabled && !authEnabled)
-    if (mark === undefined ? !isThorough : !isNewer(mark)) return mark
-    const users = await source.users()
-    if (isNewer(users)) await standby.setUsers(users)
-    return users
+    let mark: AuthMark | undefined
+    await confirmEqual(this.#ports, this.#signal, async () => {
+      const own = await this.#status({ withUsers: isThorough })
+      // Enabling authentication is the only change that keeps the revision.
+      const leadOf = ({ revision, enabled }: AuthMark): number =>
+        revision - own.authRevision || Number(enabled) - Number(own.authEnabled)
+      mark = await source.authMark()
+      const isSettled = this.#hasComparedUsers || mark?.revision === 1
+      const isEqual = mark !== undefined && leadOf(mark) === 0 && isSettled
+      if (isThorough ? isEqual : mark === undefined || leadOf(mark) <= 0) return undefined
+      const users = (mark = await source.users(this.#signal))
+      this.#signal.throwIfAborted()
+      if (leadOf(users) > 0) {
+        const roles = users.roles.map(({ name, permissions }) => {
+          return { name, permissions: permissions.map(wirePermission) }
+        })
+        await standby.setUsers({ ...users, roles, authRevision: users.revision })
+      } else if (own.usersDigest !== 0 && own.usersDigest !== usersDigest(users)) {
+        return 'the users and roles of source and standby differ'
+      }
+      this.#hasComparedUsers ||= isThorough
+      return undefined
+    })
+    return mark
   }
 
   /** Compacts where the source has, once the standby has come that far. Returns that revision. */
-  async copyCompaction(): Promise<number> {
-    const status = await this.#status()
-    const compacted = await this.#ports.source.compactedRevision(status.compactRevision)
-    await this.#compact(status, compacted)
+  async copyCompaction(known?: number): Promise<number> {
+    const { source, standby } = this.#ports
+    const { revision, compactRevision } = await this.#status()
+    const compacted = known ?? (await source.compactedRevision(compactRevision))
+    this.#signal.throwIfAborted()
+    if (compacted > compactRevision && compacted <= revision) {
+      await standby.compact(compacted).catch((error: unknown) => {
+        if (!isRefusal(error, 'compacted')) throw error
+      })
+    }
     return compacted
   }
 
-  /** Hashes the source, waits until the standby has that revision, and hashes it there. */
-  async compare(signal: AbortSignal): Promise<Comparison> {
-    const { source, standby, sleep } = this.#ports
-    const theirs = await source.hash()
-    const { hashRevision: revision, compactRevision } = theirs
-    let status = await this.#status()
-    while (status.revision < revision) {
-      await sleep(CATCH_UP_POLL_MS, signal)
-      if (signal.aborted) return { verdict: 'unknown' }
-      status = await this.#status()
-    }
-    await this.#compact(status, compactRevision)
-    // At the compacted revision, a server may repeat a hash from before the compaction.
-    return comparisonOf(theirs, await standby.hash(revision === compactRevision ? 0 : revision))
+  /** Updates the standby's record of its source. This works after the signal has aborted too. */
+  record(changesOf: (status: StandbyStatus) => SourceRecordInput, endsBreak = false): Promise<void> {
+    return this.#exclusively(async () => {
+      const status = await this.#status()
+      // Version 0.3.0 keeps no record.
+      if (status.nowMs === 0) return
+      const lagRevisions = Math.max(0, this.sourceRevision - status.revision)
+      const record = {
+        ...status.record,
+        ...(this.sourceRevision > 0 && { lagRevisions }),
+        ...changesOf(status),
+      }
+      await this.#ports.standby.append({ afterRevision: status.revision, record, endsBreak })
+    })
   }
 
-  /** Like `compare`, in half the time, for a fenced source that the standby has caught up with. */
-  async compareNow(): Promise<Comparison> {
-    const { source, standby } = this.#ports
-    const status = await this.#status()
-    const [theirs, ours] = await Promise.all([source.hash(), standby.hash(0)])
-    await this.#compact(status, theirs.compactRevision)
-    return comparisonOf(theirs, ours)
+  /** Stores the reason if `error` is a break. */
+  async recordBreak(error: unknown): Promise<void> {
+    if (!(error instanceof BrokenStandby)) return
+    await this.record(() => ({ isFollowed: true, broken: error.reason }))
   }
 
-  async #status(withLeases = false): Promise<StandbyStatus> {
-    const status = await this.#ports.standby.status(withLeases)
+  async #status(request: StatusRequestInput = {}): Promise<StandbyStatus> {
+    const status = await this.#ports.standby.status(request)
     // Its revisions are its own now, so they say nothing about the source.
-    if (status.isPromoted) throw new CallFailure('standby', errorText('not-standby'), false)
-    this.#revision = Math.max(this.#revision, status.revision)
-    if (withLeases) this.#leases = new Set(status.leases.map(({ id }) => id))
+    if (status.isPromoted) {
+      throw new CallFailure('standby', REFUSAL_TEXTS['not-standby'], STATUS.FAILED_PRECONDITION)
+    }
+    this.revision = Math.max(this.revision, status.revision)
+    if (request.withLeases) this.#leases = new Set(status.leases.map(({ id }) => id))
     return status
   }
 
-  async #compact({ revision, compactRevision }: StandbyStatus, target: number): Promise<void> {
-    if (target <= compactRevision || target > revision) return
-    await this.#ports.standby.compact(target).catch((error: unknown) => {
-      if (!isRefusal(error, 'compacted')) throw error
-    })
+  /** `own` is the standby's revision from before the source was asked. */
+  #noteSource(revision: number, own: number): number {
+    this.sourceRevision = Math.max(this.sourceRevision, revision)
+    if (revision >= own) return revision
+    throw new BrokenStandby(`the source has gone back from revision ${own} to ${revision}`)
+  }
+
+  /** Another follower may have taken the standby past the compaction, which is no break. */
+  async #overtaken(revision: number): Promise<Error> {
+    if ((await this.#status()).revision > revision) {
+      return new CallFailure('source', REFUSAL_TEXTS.compacted, STATUS.OUT_OF_RANGE)
+    }
+    return new BrokenStandby(
+      `the source has compacted its history beyond revision ${revision}, where the standby ends`,
+    )
   }
 
   /** Skips the revisions that another process has written in the meantime. */
   async #write(revisions: readonly WholeRevision[]): Promise<void> {
     const first = revisions[0]?.revision ?? 0
-    while (this.#revision < first + revisions.length - 1) {
-      const before = this.#revision
+    while (this.revision < first + revisions.length - 1) {
+      const before = this.revision
       try {
-        await this.#exclusively(() => this.#writeNext(revisions, this.#revision + 1 - first))
+        await this.#exclusively(() => this.#writeNext(revisions, this.revision + 1 - first))
       } catch (error) {
         if (isRefusal(error, 'standby-differs')) {
           throw new BrokenStandby(
@@ -224,17 +265,17 @@ export class Replicator {
         }
         if (!isRefusal(error, 'standby-moved', 'lease-not-found')) throw error
         // A standby that was created again may be further back.
-        if ((await this.#status(true)).revision < before) throw error
+        if ((await this.#status({ withLeases: true })).revision < before) throw error
       }
     }
   }
 
   /** Sends as many revisions from `start` as fit in a request. */
   async #writeNext(revisions: readonly WholeRevision[], start: number): Promise<void> {
-    const { source, standby } = this.#ports
+    const { source, standby, limits = REQUEST_LIMITS } = this.#ports
     const first = revisions[start]
     if (first === undefined) return
-    const count = countThatFits(revisions, start, this.#limits)
+    const count = countThatFits(revisions, start, limits)
     const taken = revisions.slice(start, start + Math.max(count, 1))
     const unknown = new Set<bigint>()
     for (const { changes } of taken) {
@@ -250,16 +291,17 @@ export class Replicator {
           ? [{ changes: await condensedChanges(standby, first.changes) }]
           : taken.map(({ changes }) => ({ changes: changes.map(keyChangeOf) })),
     }
-    await this.#append(request).catch((error: unknown) => {
-      if (!(error instanceof Error) || !/larger than max/.test(error.message)) throw error
+    await this.#append(request).catch((error: Error) => {
+      if (!isRefusal(error, 'message-too-large')) throw error
       const advice = "raise the standby's --max-request-bytes"
       throw new Error(`revision ${first.revision} is too large (${error.message}); ${advice}`)
     })
   }
 
   async #append(request: AppendRequestInput): Promise<void> {
-    const status = await this.#ports.standby.append({ afterRevision: this.#revision, ...request })
-    this.#revision = Math.max(this.#revision, status.revision)
+    this.#signal.throwIfAborted()
+    const status = await this.#ports.standby.append({ afterRevision: this.revision, ...request })
+    this.revision = Math.max(this.revision, status.revision)
     for (const { id = 0n } of request.leases ?? []) this.#leases.add(id)
     for (const { id = 0n } of request.endedLeases ?? []) this.#leases.delete(id)
   }
@@ -269,14 +311,6 @@ export class Replicator {
     this.#lastAppend = done.catch(() => undefined)
     return done
   }
-}
-
-function comparisonOf(theirs: HistoryHash, ours: HistoryHash): Comparison {
-  const { hashRevision: revision, compactRevision } = theirs
-  if (ours.hashRevision !== revision || ours.compactRevision !== compactRevision) {
-    return { verdict: 'unknown' }
-  }
-  return { verdict: ours.hash === theirs.hash ? 'equal' : 'different', revision }
 }
 
 /** Returns 0 if even the revision at `start` is too large. */

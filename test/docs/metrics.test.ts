@@ -28,7 +28,7 @@ const registries = [
   registry,
   backupMetrics(backup, { wallMs: () => 0 }),
   new ImportMetrics(new Lag(() => 0)).registry,
-  standbyMetrics({ lag: new Lag(() => 0), margin: 0, comparedAtMs: 0, failures: 0 }, () => 0),
+  standbyMetrics({ figures: undefined as never, outages: 0 }),
 ]
 const metrics = await Promise.all(registries.map((one) => one.getMetricsAsJSON()))
 const names = metrics.flat().flatMap(({ name }) => (isOwn(name) ? [name] : []))

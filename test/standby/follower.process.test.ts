@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Follower } from '../../src/standby/follower.ts'
-import type { StandbyPorts } from '../../src/standby/ports.ts'
+import type { Source, StandbyPorts } from '../../src/standby/ports.ts'
 import { promote } from '../../src/standby/promotion.ts'
 import { Replicator } from '../../src/standby/replicator.ts'
 import { standbyMetrics } from '../../src/standby/standby-metrics.ts'
@@ -14,15 +14,22 @@ import { PasswordThreads } from '../../src/server/services/auth/password-threads
 import { PATIENCE_MS } from '../support/patience.ts'
 import { until } from '../support/until.ts'
 import { runInProcess } from '../cli/in-process.ts'
-import { clientOf, hashOf, portsOf, put, startStandby, stoppedWithTest } from './sides.ts'
-
-const NEVER = new AbortController().signal
-const NO_LIMIT_MS = 100 * PATIENCE_MS
+import {
+  clientOf,
+  hashOf,
+  NEVER,
+  portsOf,
+  put,
+  startStandby,
+  stoppedWithTest,
+  UNHURRIED,
+} from './sides.ts'
 
 function follow(ports: StandbyPorts): { follower: Follower; ended: Promise<string> } {
   const follower = new Follower(ports, 1000)
-  onTestFinished(() => follower.stop())
-  return { follower, ended: follower.run().catch(String) }
+  const abort = new AbortController()
+  onTestFinished(() => abort.abort())
+  return { follower, ended: follower.run(abort.signal).then(() => 'promoted', String) }
 }
 
 async function pair() {
@@ -60,7 +67,7 @@ test('two followers keep three members up to date while both sides lose their le
   for (const client of members.map(clientOf)) {
     await expect.poll(() => hashOf(client), { timeout: PATIENCE_MS }).toEqual(expected)
   }
-  await promote(portsOf(source, standby), NO_LIMIT_MS, NEVER)
+  await promote(portsOf(source, standby), UNHURRIED, NEVER)
   expect(await Promise.all(followers.map(({ ended }) => ended))).toEqual(['promoted', 'promoted'])
 })
 
@@ -74,13 +81,12 @@ test('copies leases without keys and compactions, and reports its lag and margin
   await from.ok('Lease.LeaseRevoke', { ID: 5 })
   await until('the lease ends', async () => (await leases()) === 0)
   for (const key of 'bcd') await put(from, key)
-  await until('it has caught up', () => follower.margin === 5)
+  await until('it has caught up', () => follower.figures.marginRevisions === 5)
   await from.ok('KV.Compact', { revision: 3 })
-  await until('it knows the compaction', () => follower.margin === 2)
+  await until('it knows the compaction', () => follower.figures.marginRevisions === 2)
   expect(await hashOf(to)).toEqual(await hashOf(from))
   await until('it compares', () => ports.reports.includes('the hashes are equal at revision 5'))
-  await until('it is in step', () => follower.lag.isInStep)
-  const page = await standbyMetrics(follower, ports.nowMs).metrics()
+  const page = await standbyMetrics(follower).metrics()
   expect(page).toContain('quorate_standby_compaction_margin_revisions 2\n')
   expect(page).toContain('quorate_standby_lag_revisions 0\n')
   expect(ports.reports.join()).toMatch(/at revision \d; lag: .* margin to the source/)
@@ -113,7 +119,7 @@ test("follows when the source turns authentication on, with the source's login",
   await to.ok('Auth.Authenticate', { name: 'root', password: 'secret' })
   const flags = ['--endpoints', source.endpoints.join(), '--user', 'root:secret']
   await runInProcess(['put', 'b', 'c', ...flags])
-  await until('the put arrives', () => follower.margin === 3)
+  await until('the put arrives', () => follower.figures.marginRevisions === 3)
 })
 
 test('outlasts a proposal that etcd drops, but not a missing permission', async () => {
@@ -143,37 +149,46 @@ test('says what to do when a compaction has overtaken the standby', async () => 
 
 test('a follower is not overtaken by a compaction that another follower has passed', async () => {
   const { from, to, ports } = await pair()
-  const recordsAt = async (revision: number) => {
-    if (revision > 2) return undefined
-    await put(from, 'b')
-    await new Replicator(ports).copyRevisions(3, NEVER)
-    await from.ok('KV.Compact', { revision: 3 })
-    await put(from, 'c')
-    return undefined
+  async function* watch(...args: Parameters<Source['follow']>) {
+    if (args[0].revision === 2) {
+      await put(from, 'b')
+      await new Replicator(ports, NEVER).copyRevisions(3)
+      await from.ok('KV.Compact', { revision: 3 })
+      await put(from, 'c')
+    }
+    yield* ports.source.follow(...args)
   }
-  await new Replicator({ ...ports, standby: { ...ports.standby, recordsAt } }).copyRevisions(
-    4,
-    NEVER,
-  )
-  expect(await hashOf(to)).toMatchObject({ revision: '4' })
+  follow({ ...ports, source: { ...ports.source, follow: watch } })
+  await expect.poll(() => hashOf(to), { timeout: PATIENCE_MS }).toMatchObject({ revision: '4' })
 })
 
-test('copies nothing from another cluster, or from a source that has gone back', async () => {
+test('copies nothing from another history, and goes on once it is shown the same one', async () => {
   const { source, standby, from, to, ports } = await pair()
   await put(from, 'b')
-  await new Replicator(ports).copyRevisions(3, NEVER)
+  await new Replicator(ports, NEVER).copyRevisions(3)
   const before = await hashOf(to)
-  expect(await follow(portsOf(standby, standby)).ended).toMatch(/--from names cluster/)
-  await source.clear()
-  expect(await follow(portsOf(source, standby)).ended).toMatch(/gone back from revision 3 to 1/)
-  for (const key of 'axy') await until('a put', () => put(from, key))
-  expect(await follow(portsOf(source, standby)).ended).toMatch(/written another revision 3/)
+  const rewrite = async (keys: string): Promise<string> => {
+    await source.clear()
+    for (const key of keys) await until('a put', () => put(from, key))
+    return follow(portsOf(source, standby)).ended
+  }
+  const isReady = async (): Promise<boolean> => (await fetch(`${standby.endpoints[0]}/readyz`)).ok
+  expect(await follow(portsOf(standby, standby)).ended).toMatch(/but this standby follows/)
+  expect(await isReady()).toBe(true)
+  expect(await rewrite('')).toMatch(/gone back from revision 3 to 1/)
+  // Only revision 2 differs, so the last revision and the next one both fit.
+  expect(await rewrite('xbc')).toMatch(/hashes of source and standby differ at revision 3/)
   expect(await hashOf(to)).toEqual(before)
+  expect(await isReady()).toBe(false)
+  await expect(ports.standby.append({ afterRevision: 3 })).rejects.toThrow('standby is broken')
+  void rewrite('abc')
+  await expect.poll(() => hashOf(to), { timeout: PATIENCE_MS }).toMatchObject({ revision: '4' })
+  expect(await isReady()).toBe(true)
 })
 
 test('stops when the hashes keep differing', async () => {
   const { ports } = await pair()
-  const hash = async () => ({ ...(await ports.source.hash()), hash: 1 })
+  const hash = async (revision: number) => ({ ...(await ports.source.hash(revision)), hash: 1 })
   const { ended } = follow({ ...ports, source: { ...ports.source, hash } })
   expect(await ended).toMatch(/hashes of source and standby differ at revision 2/)
 })
@@ -191,6 +206,6 @@ test('the commands say that a cluster is a standby, or that it is none', async (
   }
   for (const name of ['standby', 'promote']) {
     const line = `${name} --from ${standby.endpoints.join()}`
-    expect(await run(line, source)).toMatch(/^1 Error: the cluster at .* is not a standby/)
+    expect(await run(line, source)).toMatch(/^1 .*Error: the cluster at .* is not a standby/s)
   }
 })

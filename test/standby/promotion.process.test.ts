@@ -4,27 +4,29 @@ import { createSecureServer, createServer } from 'node:http2'
 import { createServer as createTcpServer, type AddressInfo, type Server } from 'node:net'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { sourceOver } from '../../src/standby/clients.ts'
-import { Cluster } from '../../src/mirror/cluster.ts'
-import { CallFailure, type Source, type StandbyCluster } from '../../src/standby/ports.ts'
-import { forcePromotion, promote, releaseLeases } from '../../src/standby/promotion.ts'
+import { EtcdClient } from '../../src/client/etcd-client.ts'
+import { CallFailure, type Source, type StandbyCluster, type StandbyPorts } from '../../src/standby/ports.ts'
+import { abortPromotion, promote } from '../../src/standby/promotion.ts'
+import { forcePromotion, releaseLeases, runningMembers } from '../../src/standby/stopped-source.ts'
 import { Replicator } from '../../src/standby/replicator.ts'
 import { startServer } from '../../src/embed.ts'
 import { CertificateFolder } from '../support/certificates.ts'
 import type { GrpcClient, Message } from '../support/grpc-client.ts'
-import { PATIENCE_MS } from '../support/patience.ts'
+import { decodeStandbyStatus } from '../../src/codec/standbypb.ts'
+import { NO_BYTES } from '../../src/codec/wire.ts'
 import { runInProcess } from '../cli/in-process.ts'
 import {
   clientOf,
   hashOf,
+  NEVER,
   optionsOf,
   portsOf,
   put,
   startStandby,
   stoppedWithTest,
+  UNHURRIED,
 } from './sides.ts'
 
-const NEVER = new AbortController().signal
-const NO_LIMIT_MS = 100 * PATIENCE_MS
 const HOUR_MS = 3_600_000
 const LOCK = { name: Buffer.from('lock') }
 
@@ -44,12 +46,12 @@ async function pair() {
   const to = clientOf(standby)
   await from.ok('/v3lockpb.Lock/Lock', { ...LOCK, lease: 1 })
   const ports = portsOf(source, standby)
-  const run = ({ signal = NEVER, limitMs = NO_LIMIT_MS, ...faults }: Faults = {}) => {
+  const run = ({ signal = NEVER, limitMs = UNHURRIED.fenceTimeoutMs, ...faults }: Faults = {}) => {
     const sides = {
       source: { ...ports.source, ...faults.source },
       standby: { ...ports.standby, ...faults.standby },
     }
-    return promote({ ...ports, ...sides }, limitMs, signal)
+    return promote({ ...ports, ...sides }, { ...UNHURRIED, fenceTimeoutMs: limitMs }, signal)
   }
   /** Returns the sides that accept a write. */
   const writable = async (): Promise<string[]> => {
@@ -68,7 +70,7 @@ async function keepAlive(client: GrpcClient): Promise<Message> {
 }
 
 function lost(): Promise<never> {
-  return Promise.reject(new CallFailure('standby', 'the connection was lost', true))
+  return Promise.reject(new CallFailure('standby', 'the connection was lost'))
 }
 
 /** Returns a call that never ends, like that of a killed process, and a promise of its start. */
@@ -99,16 +101,17 @@ describe('a promotion', () => {
   test('lifts the fence after a difference, an interruption, a timeout or a lost request', async () => {
     const { ports, run, writable } = await pair()
     const abort = new AbortController()
-    const differing = async () => ({ ...(await ports.source.hash()), hash: 1 })
+    // Only the comparison behind the fence asks for revision 0.
+    const last = (hash: Source['hash']): Faults['source'] & object => ({
+      hash: (revision) => (revision === 0 ? hash : ports.source.hash)(revision),
+    })
+    const differing = async () => ({ ...(await ports.source.hash(0)), hash: 1 })
     const interrupting = () => new Promise<never>(() => abort.abort(new Error('interrupted')))
     const faults: [Faults, RegExp][] = [
-      [{ source: { hash: differing } }, /hashes of source and standby differ at revision 2/],
-      [{ source: { hash: interrupting }, signal: abort.signal }, /interrupted/],
-      [{ source: { hash: hanging().call }, limitMs: 1 }, /longer than --fence-timeout/],
-      [
-        { source: { authMark: async () => ({ authRevision: 0, enabled: false }) } },
-        /expected state/,
-      ],
+      [{ source: last(differing) }, /hashes of source and standby differ at revision 2/],
+      [{ source: last(interrupting), signal: abort.signal }, /interrupted/],
+      [{ source: last(hanging().call), limitMs: 1 }, /longer than --fence-timeout/],
+      [{ source: { leaseIds: async () => [] } }, /expected state/],
       [{ standby: { promote: lost } }, /connection was lost/],
     ]
     for (const [fault, message] of faults) {
@@ -120,7 +123,7 @@ describe('a promotion', () => {
   test('waits, in a standby of a standby, until the first cluster is out of use', async () => {
     const { standby: middle, ports, run } = await pair()
     const last = portsOf(middle, (await startStandby(middle))[0]!)
-    const promoteLast = () => promote(last, NO_LIMIT_MS, NEVER)
+    const promoteLast = () => promote(last, UNHURRIED, NEVER)
     await expect(promoteLast()).rejects.toThrow('the source is a standby too')
     await run()
     await expect(promoteLast()).rejects.toThrow('the source is a standby too')
@@ -179,6 +182,27 @@ describe('a promotion', () => {
     expect(await writable()).toEqual(['standby'])
   })
 
+  test('admits that a fence may arrive late, and --abort lifts it', async () => {
+    const { ports, run, writable } = await pair()
+    const abort = new AbortController()
+    let deliver = (): Promise<void> => lost()
+    const setFence: Source['setFence'] = (...args) => {
+      deliver = () => ports.source.setFence(...args)
+      abort.abort(new Error('interrupted'))
+      return lost()
+    }
+    await expect(run({ source: { setFence }, signal: abort.signal })).rejects.toThrow(
+      /^interrupted; the source may still be fenced .* --abort/,
+    )
+    await deliver()
+    expect(await writable()).toEqual([])
+    expect(await abortPromotion(ports)).toBe(1)
+    expect(await writable()).toEqual(['source'])
+    await run()
+    await expect(abortPromotion(ports)).rejects.toThrow('not a standby')
+    expect(await writable()).toEqual(['standby'])
+  })
+
   test('refuses a source that another standby has fenced, and leaves that fence', async () => {
     const { ports, run, writable } = await pair()
     await ports.source.setFence('0000000000000009', true)
@@ -195,46 +219,58 @@ function once<Result>(call: () => Promise<Result>): () => Promise<Result> {
 describe('a lock never has two holders', () => {
   test('after a promotion: its lease is held while the source confirms keep-alives', async () => {
     const { source, standby, from, to, ports, run } = await pair()
-    await expect(releaseLeases(ports)).rejects.toThrow(/still a standby/)
+    await expect(releaseLeases(ports, [])).rejects.toThrow(/still a standby/)
     await run()
     await to.ok('Lease.LeaseGrant', { ID: 2, TTL: 1_000_000 })
     const second = to.ok('/v3lockpb.Lock/Lock', { ...LOCK, lease: 2 })
     await standby.advance(HOUR_MS)
     expect(await keepAlive(from)).toMatchObject({ TTL: '600' })
-    await expect(releaseLeases(ports)).rejects.toThrow(/source is still running/)
+    await expect(releaseLeases(ports, [])).rejects.toThrow(/source is still running/)
     const doctor = await runInProcess(['doctor', '--endpoints', standby.endpoints.join()])
     expect(doctor.stdout.toString()).toContain('--release-leases')
     await source.stop()
-    expect(await releaseLeases(ports)).toBe(true)
+    expect(await releaseLeases(ports, [])).toBe(true)
     // The first holder's last keep-alive is good for 600 s.
     await standby.advance(400_000)
     expect(await to.ok('KV.Range', { key: Buffer.from('lock/1') })).toMatchObject({ count: '1' })
     await standby.advance(201_000)
     expect(String((await second)['key'])).toBe('lock/2')
-    expect(await releaseLeases(ports)).toBe(false)
+    expect(await releaseLeases(ports, [])).toBe(false)
   })
 
   test('after --force: it waits for the holders, and confirms no keep-alive until then', async () => {
     const { source, to, ports } = await pair()
-    const options = { bump: 1000, lockTtlMs: undefined }
-    await expect(forcePromotion(ports, options)).rejects.toThrow(/source is still running/)
-    await new Replicator(ports).copyLeases(false)
+    const options = { bump: 1000, lockTtlMs: 2000, ignoredPorts: [] }
+    await expect(forcePromotion(ports, options, NEVER)).rejects.toThrow(/source is still running/)
+    await new Replicator(ports, NEVER).copyLeases(false)
     await source.stop()
-    await expect(promote(ports, NO_LIMIT_MS, NEVER)).rejects.toThrow(
+    await expect(promote(ports, UNHURRIED, NEVER)).rejects.toThrow(
       /if the source is lost, use --force/,
     )
-    const waits: unknown[] = []
-    const sleep = async (ms: number) => void waits.push(ms, await keepAlive(to))
-    expect(await forcePromotion({ ...ports, sleep }, options)).toEqual({ revision: 1001 })
-    expect(JSON.stringify(waits)).toMatch(/^\[60000,.*read-only standby/)
+    let waitedMs = 0
+    const sleep = async (ms: number): Promise<void> => {
+      waitedMs += ms
+      expect(JSON.stringify(await keepAlive(to))).toContain('read-only standby')
+    }
+    const timed = { ...ports, sleep, nowMs: () => waitedMs }
+    const flickering: Source['probe'] = async () =>
+      waitedMs === 1000 ? { port: 'open', reason: 'it is starting' } : { port: 'closed' }
+    await expect(
+      forcePromotion({ ...timed, source: { ...ports.source, probe: flickering } }, options, NEVER),
+    ).rejects.toThrow(/it is starting/)
+    expect(await forcePromotion(timed, options, NEVER)).toBe(1001)
+    expect(waitedMs).toBe(3000)
     expect(await keepAlive(to)).toMatchObject({ TTL: '600' })
   })
 })
 
 describe('the check that the source has stopped', () => {
-  function running(endpoint: string, callTimeoutMs = PATIENCE_MS): Promise<readonly string[]> {
-    const options = { ...optionsOf({ endpoints: [endpoint] }), callTimeoutMs }
-    return sourceOver(new Cluster(options), options).runningEndpoints('0000000000000001')
+  const STATUS = { ...decodeStandbyStatus(NO_BYTES), source: '0000000000000001' }
+
+  async function running(endpoint: string, status = STATUS, ignored: string[] = []) {
+    const options = optionsOf({ endpoints: [endpoint] })
+    const ports = { source: sourceOver(new EtcdClient(options), options) } as StandbyPorts
+    return runningMembers(ports, status, ignored)
   }
 
   async function addressOf(server: Server): Promise<string> {
@@ -243,34 +279,29 @@ describe('the check that the source has stopped', () => {
     return `127.0.0.1:${(server.address() as AddressInfo).port}`
   }
 
-  test('counts a server that the scheme or the certificates do not fit', async () => {
+  test('counts every open port, unless it is ignored', async () => {
     const files = new CertificateFolder()
     onTestFinished(() => files.remove())
-    const { cert, key } = files.server
     const servers = [
-      createSecureServer({ cert, key }),
-      createSecureServer({ cert, key, requestCert: true }),
-      createSecureServer({ cert, key, requestCert: true, maxVersion: 'TLSv1.2' }),
+      createSecureServer({ ...files.server, requestCert: true }),
+      createTcpServer((socket) => socket.destroy()),
+      createServer((_, response) => response.writeHead(404).end()),
     ]
     for (const address of await Promise.all(servers.map(addressOf))) {
-      expect(await running(address)).toEqual([expect.stringContaining('and --from-cacert')])
+      expect(await running(address)).toHaveLength(1)
       expect(await running(`https://${address}`)).toHaveLength(1)
+      expect(await running(address, STATUS, [`http://${address}`])).toEqual([])
     }
-    expect(await running(`https://${await addressOf(createServer())}`)).toHaveLength(1)
   })
 
-  test('counts a server that lets the call time out', async () => {
-    expect(await running(await addressOf(createServer()), 1)).toHaveLength(1)
-  })
-
-  test('ignores another cluster, and a load balancer without members', async () => {
-    const { endpoints } = await stoppedWithTest(startServer())
-    const balancers = [
-      createTcpServer((socket) => socket.destroy()),
-      createServer((_, response) => response.writeHead(503).end()),
-    ]
-    for (const endpoint of [...endpoints, ...(await Promise.all(balancers.map(addressOf)))]) {
-      expect(await running(endpoint)).toEqual([])
-    }
+  test('counts the source even if it is ignored, but neither the standby nor a closed port', async () => {
+    const server = await stoppedWithTest(startServer())
+    const [url = ''] = server.endpoints
+    const id = await portsOf(server, server).standby.clusterId()
+    expect(await running(url)).toEqual([{ url, doubt: `as cluster ${id}` }])
+    expect(await running(url, { ...STATUS, source: id }, [url])).toEqual([{ url }])
+    expect(await running(url, { ...STATUS, clusterId: id })).toEqual([])
+    await server.stop()
+    expect(await running(url)).toEqual([])
   })
 })

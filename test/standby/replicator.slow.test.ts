@@ -12,6 +12,7 @@ import { TEST_FACTOR } from '../support/test-factor.ts'
 import {
   clientOf,
   hashOf,
+  NEVER,
   portsOf,
   put,
   startStandby,
@@ -19,7 +20,6 @@ import {
   type Reachable,
 } from './sides.ts'
 
-const NEVER = new AbortController().signal
 const etcd = findEtcd()
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
@@ -82,14 +82,17 @@ async function checkHistories(source: Reachable): Promise<void> {
     for (const [method, request] of calls) await from.call(method, request)
     // etcd loses a record if it compacts at a revision that has a key twice.
     const revision = Number((await put(from, 'last'))['header'].revision)
-    const replicator = new Replicator(observed, { changes, bytes: 10_000 })
-    await replicator.copyRevisions(revision, NEVER)
+    const replicator = new Replicator({ ...observed, limits: { changes, bytes: 10_000 } }, NEVER)
+    // The source has gone on, so it is compared at a past revision.
+    await replicator.verify()
+    await replicator.copyRevisions(revision)
     await replicator.copyLeases(true)
     if (compacts) await from.ok('KV.Compact', { revision, physical: true })
+    await replicator.verify()
     await replicator.copyCompaction()
     expect(await hashOf(to)).toEqual(await hashOf(from))
     expect(await leasesOf(to)).toEqual(await leasesOf(from))
-    expect(await replicator.compare(NEVER)).toEqual({ verdict: 'equal', revision })
+    expect(await replicator.compareKeys()).toBe(revision)
   })
   await fc.assert(property, { numRuns: 10 * TEST_FACTOR, endOnFailure: true })
   expect(kinds).toContain(Kind.DELETE_RANGE)
@@ -128,7 +131,7 @@ test('copies deletions that are larger than any request, and watchers get previo
   ].map((bounds) => bounds.map((one) => Buffer.from(one)))
   const success = ranges.map(([key, range_end]) => ({ request_delete_range: { key, range_end } }))
   const { header } = await from.ok('KV.Txn', { success })
-  await new Replicator(portsOf(source, standby!)).copyRevisions(Number(header.revision), NEVER)
+  await new Replicator(portsOf(source, standby!), NEVER).copyRevisions(Number(header.revision))
   expect(await hashOf(to)).toEqual(await hashOf(from))
   const events: Message[] = []
   while (events.length < 2) events.push(...((await watch.next()) as Message)['events'])
@@ -140,7 +143,7 @@ test('names a revision that fits in no request', async () => {
   const source = await stoppedWithTest(startServer({ maxRequestBytes: 4_000_000 }))
   const [standby] = await startStandby(source)
   await clientOf(source).ok('KV.Put', { key: Buffer.of(1), value: Buffer.alloc(3_000_000) })
-  await expect(new Replicator(portsOf(source, standby!)).copyRevisions(2, NEVER)).rejects.toThrow(
+  await expect(new Replicator(portsOf(source, standby!), NEVER).copyRevisions(2)).rejects.toThrow(
     /^revision 2 is too large .* raise the standby's --max-request-bytes$/,
   )
 })

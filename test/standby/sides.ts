@@ -1,19 +1,25 @@
 /** Sources and standbys in this process, and the ports between them. */
 
+import { randomUUID } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
-import { withPorts } from '../../src/cli/standby-commands.ts'
+import { withPorts } from '../../src/cli/actions/standby.ts'
 import { createStandby } from '../../src/standby/creation.ts'
 import type { StandbyPorts } from '../../src/standby/ports.ts'
-import { withClient } from '../../src/client/endpoints.ts'
+import { NO_PROGRESS } from '../../src/base/progress.ts'
+import { founding } from '../../src/server/bootstrap/origin.ts'
+import { recordingLogger } from '../server/support/doubles.ts'
 import type { ClientOptions } from '../../src/client/etcd-client.ts'
 import { startServer, type Server, type ServerOptions } from '../../src/embed.ts'
 import { deferred } from '../support/deferred.ts'
 import { freePort } from '../support/free-port.ts'
 import { GrpcClient, type Message } from '../support/grpc-client.ts'
 import { PATIENCE_MS } from '../support/patience.ts'
+
+export const NEVER = new AbortController().signal
+export const UNHURRIED = { fenceTimeoutMs: 100 * PATIENCE_MS, ignoredPorts: [] }
 
 export interface Reachable {
   readonly endpoints: readonly string[]
@@ -44,8 +50,11 @@ export async function startStandby(source: Reachable, size = 1): Promise<Server[
   const urls: string[] = []
   while (urls.length < size) urls.push(`http://127.0.0.1:${await freePort()}`)
   const initialCluster = urls.map((url, i) => `s${i}=${url}`).join()
-  const creation = { dataDirectory: join(folder, 's0'), name: 's0', initialCluster }
-  await withClient(optionsOf(source), (client) => createStandby(client, creation))
+  const members = urls.map((url, i) => ({ name: `s${i}`, peerUrls: [url] }))
+  const place = { dataDirectory: join(folder, 's0'), folder }
+  const quiet = { progress: NO_PROGRESS, logger: recordingLogger() }
+  const identity = founding('s0', members, randomUUID())
+  await createStandby(optionsOf(source), { ...place, ...quiet, identity, isFollowed: false })
   const start = async (url: string, i: number): Promise<Server> => {
     const options: ServerOptions = {
       ...{ name: `s${i}`, dataDir: join(folder, `s${i}`), initialCluster },
@@ -73,11 +82,12 @@ export function portsOf(
   source: Reachable,
   standby: Reachable,
   user?: ClientOptions['user'],
+  standbyUser?: ClientOptions['user'],
 ): TestPorts {
   const reports: string[] = []
   const { promise, resolve } = deferred<void>()
   let real!: StandbyPorts
-  const closed = withPorts(optionsOf(source, user), optionsOf(standby), (ports) => {
+  const closed = withPorts(optionsOf(source, user), optionsOf(standby, standbyUser), (ports) => {
     real = ports
     return promise
   })
@@ -86,7 +96,8 @@ export function portsOf(
     return closed
   })
   const sleep: StandbyPorts['sleep'] = (ms, signal) => real.sleep(ms / 10, signal)
-  return { ...real, sleep, reports, report: (text) => void reports.push(text) }
+  const report = (text: string): void => void reports.push(text)
+  return { ...real, sleep, reports, report, warn: report }
 }
 
 export function put(client: GrpcClient, key: string, lease = 0): Promise<Message> {

@@ -4,6 +4,7 @@ import { keyFromText } from '../../base/key.ts'
 import { hasCode } from '../../client/client-call.ts'
 import { askEach, askOne, endpointsOf, withEndpoint } from '../../client/endpoints.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
+import { standbyProblemIn } from '../../client/fence.ts'
 import type { ClientMethod } from '../../client/stubs.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { STATUS } from '../../rpc/status.ts'
@@ -141,8 +142,10 @@ async function checkHealth(client: EtcdClient): Promise<'standby' | undefined> {
   })
   const names = (await activeAlarms(client)).map((one) => `${alarmName(one)} `)
   if (names.length > 0) throw new Error(`Active Alarm(s): ${names.join('')}`)
-  const response = await client.maintenance.status({}).catch(() => undefined)
-  return response?.errors.includes(errorText('standby')) ? 'standby' : undefined
+  const { errors = [] } = (await client.maintenance.status({}).catch(() => undefined)) ?? {}
+  const problem = standbyProblemIn(errors)
+  if (problem !== undefined) throw new Error(problem)
+  return errors.includes(errorText('standby')) ? 'standby' : undefined
 }
 
 /** Defragments one server at a time, because etcd serves nothing in the meantime. */

@@ -5,13 +5,15 @@ const SIGNALS = ['SIGINT', 'SIGTERM'] as const
 /** While `run` runs, a signal resolves `interrupted` instead of ending the process. */
 export async function withInterruption<Result>(
   run: (interrupted: Promise<void>) => Promise<Result>,
+  ...more: readonly NodeJS.Signals[]
 ): Promise<Result> {
+  const signals = [...SIGNALS, ...more]
   let onSignal = (): void => undefined
   const interrupted = new Promise<void>((resolve) => (onSignal = () => resolve()))
-  for (const signal of SIGNALS) process.on(signal, onSignal)
+  for (const signal of signals) process.on(signal, onSignal)
   try {
     return await run(interrupted)
   } finally {
-    for (const signal of SIGNALS) process.off(signal, onSignal)
+    for (const signal of signals) process.off(signal, onSignal)
   }
 }

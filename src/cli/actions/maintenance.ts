@@ -1,12 +1,17 @@
 /** The `alarm` and `downgrade` commands. */
 
 import type { EtcdClient } from '../../client/etcd-client.ts'
+import { isFence } from '../../client/fence.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import type { Action, Invocation } from '../command-spec.ts'
 import { printResponse } from '../formats/report.ts'
+import { warn } from '../output.ts'
 import { callAndPrint } from './request.ts'
 
 const { alarm } = pb.MaintenanceService
+const FENCE_WARNING =
+  'Warning: this lifted the fence of "quorate promote". If the standby was promoted, both clusters ' +
+  'accept writes now: stop this one, or run "quorate promote" again'
 
 export function listAlarms(invocation: Invocation): Promise<void> {
   return callAndPrint(invocation, alarm, {}, ({ alarms }) => alarms.map(alarmText))
@@ -17,6 +22,7 @@ export async function disarmAlarms({ client, flags }: Invocation): Promise<void>
   const alarms: pb.AlarmMember[] = []
   for (const active of await activeAlarms(client)) {
     alarms.push(...(await client.maintenance.alarm({ ...active, action })).alarms)
+    if (isFence(active.memberId, active.alarm)) warn(FENCE_WARNING)
   }
   printResponse(flags, alarm, pb.encodeAlarmResponse({ alarms }), {
     simple: () => alarms.map(alarmText),

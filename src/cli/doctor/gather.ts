@@ -13,6 +13,7 @@ import { connectionReason, DialError } from '../../client/dial.ts'
 import { withClient, withEndpoint } from '../../client/endpoints.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
 import { readPage } from '../../client/page.ts'
+import { standbyProblemIn } from '../../client/fence.ts'
 import { isRefusal } from '../../client/refusals.ts'
 import type * as pb from '../../codec/etcdserverpb.ts'
 import { STATUS } from '../../rpc/status.ts'
@@ -131,6 +132,7 @@ async function readStatus(endpoint: string, options: ClientOptions): Promise<Sta
     usedBytes: status.dbSizeInUse,
     quotaBytes: status.dbSizeQuota,
     standby: standbyIn(status.errors),
+    standbyProblem: standbyProblemIn(status.errors),
   }
 }
 

@@ -23,6 +23,7 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
     hasLeader: hasLeader === 1,
     quotaBytes: valueOf('etcd_server_quota_backend_bytes'),
     compactedRevision: valueOf('etcd_debugging_mvcc_compact_revision'),
+    standbyLagSeconds: valueOf('quorate_standby_lag_seconds'),
     syncs: count === undefined || fast === undefined ? undefined : { count, slow: count - fast },
     jobs: [...page.matchAll(JOBS)].map(([, name = '', seconds]) => {
       return { name, failingMs: 1000 * Number(seconds) }

@@ -5,6 +5,7 @@ import { parseInt64, parseWholeNumber } from '../value-parsers.ts'
 import { BACKUP } from './backup.ts'
 import { RESTORE, SNAPSHOT_FILE, SNAPSHOT_RESTORE } from './restore.ts'
 import { sourceFlags, TABULAR } from './shared.ts'
+import { PROMOTE, STANDBY } from './standby.ts'
 
 const snapshots = () => import('../actions/snapshots.ts')
 
@@ -72,18 +73,8 @@ export const DATA_COMMANDS: CommandTable = {
     isExtension: true,
     load: async () => (await import('../actions/import.ts')).importKeys,
   },
-  standby: {
-    summary: 'Keep a standby cluster at the revisions of another cluster',
-    isExtension: true,
-    loadStandalone: async () => (await import('../standby-commands.ts')).runStandby,
-    loadDeclaration: async () => (await import('../standby-commands.ts')).standbyCommand(),
-  },
-  promote: {
-    summary: 'Make a standby take over from its source',
-    isExtension: true,
-    loadStandalone: async () => (await import('../standby-commands.ts')).runPromote,
-    loadDeclaration: async () => (await import('../standby-commands.ts')).promoteCommand(),
-  },
+  standby: STANDBY,
+  promote: PROMOTE,
   'make-mirror': {
     summary: 'Copy keys to another cluster, and then every change',
     details: 'Prints the number of copied changes every 30 seconds.',

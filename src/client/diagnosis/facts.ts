@@ -49,6 +49,8 @@ export interface StatusFacts {
   readonly quotaBytes: number
   /** Undefined in an ordinary cluster. */
   readonly standby?: 'following' | 'holding-leases' | undefined
+  /** A phrase that starts with "the standby". */
+  readonly standbyProblem?: string | undefined
 }
 
 /** A field is undefined if the server lacks its metric. */
@@ -60,6 +62,8 @@ export interface MetricFacts {
   readonly quotaBytes: number | undefined
   /** 0 or less before the first compaction. */
   readonly compactedRevision: number | undefined
+  /** Undefined unless it is a standby whose follower reports. */
+  readonly standbyLagSeconds?: number | undefined
   /** The log's syncs since the server started, and how many took longer than SLOW_SYNC_MS. */
   readonly syncs: { readonly count: number; readonly slow: number } | undefined
   readonly jobs?: readonly JobFacts[]

@@ -18,7 +18,7 @@ import { exposedUrls } from '../../config/exposure.ts'
 import { isSecure, type ServerUrl } from '../../config/server-url.ts'
 import { ETCD_VERSION } from '../../config/version.ts'
 import type { Member } from '../../server/apply/membership.ts'
-import type { AppliedState, MemberView } from '../../server/member-view.ts'
+import type { MemberView } from '../../server/member-view.ts'
 import { pemBlocks } from '../../tls/pem.ts'
 import type { TlsSettings } from '../../tls/tls-settings.ts'
 
@@ -65,10 +65,11 @@ export async function viewDiagnosis(
 }
 
 async function serverFacts(
-  { applier, raftNode, reports, peers }: MemberView,
+  view: MemberView,
   { id, clientUrls }: Member,
   listening: Listening,
 ): Promise<ServerFacts> {
+  const { applier, raftNode, reports, peers } = view
   const { enabled } = applier.auth
   const isOwn = id === raftNode.status().id
   const [exposed] = isOwn ? exposedUrls({ ...listening, listenPeerUrls: [] }, enabled) : []
@@ -79,7 +80,7 @@ async function serverFacts(
   }
   const report = await reports.of(id)
   if (report !== undefined)
-    return { ...common, responds: true, ...reportedFacts(report, applier.standby) }
+    return { ...common, responds: true, ...reportedFacts(report, view) }
   if (await reports.isOlder(id)) {
     const unknown = { hasLeader: undefined, quotaBytes: undefined, compactedRevision: undefined }
     const metrics = seen({ ...unknown, isQuorate: true, syncs: undefined })
@@ -91,8 +92,9 @@ async function serverFacts(
 
 function reportedFacts(
   report: MemberReport,
-  { state, isFollowing }: AppliedState['standby'],
+  { applier, standbyHealth: { figures } }: MemberView,
 ): Pick<ServerFacts, 'status' | 'metrics'> {
+  const { state, isFollowing } = applier.standby
   const syncs = { count: report.syncs, slow: report.slowSyncs }
   // Members talk only to their own cluster, and Quorate's quota counts only the bytes in use.
   const given = { clusterId: '', version: ETCD_VERSION, fileBytes: report.usedBytes }
@@ -101,8 +103,9 @@ function reportedFacts(
       ...report,
       ...given,
       standby: state && (isFollowing ? 'following' : 'holding-leases'),
+      standbyProblem: figures?.problem,
     }),
-    metrics: seen({ ...report, isQuorate: true, syncs }),
+    metrics: seen({ ...report, isQuorate: true, syncs, standbyLagSeconds: figures && figures.lagMs / 1000 }),
   }
 }
 

@@ -3,7 +3,7 @@
 import type { CallerState, MemberResponse, MemberState } from '../api-types.ts'
 import type { AuthStore } from '../../auth/auth-store.ts'
 import type { Identity } from '../../auth/identity.ts'
-import { FENCE_START } from '../../client/fence.ts'
+import { isFence } from '../../client/fence.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
 import type { MemberReport } from '../../codec/quoratepb.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
@@ -45,12 +45,8 @@ export async function viewMember(
       type !== AlarmType.NONE && alarms.isActive(type) ? [name] : [],
     ),
     isStandby: applier.standby.isFollowing,
-    isFenced: alarms
-      .list(AlarmType.CORRUPT)
-      .some(
-        ({ memberId: id }) =>
-          id.startsWith(FENCE_START) && !membership.members.some((one) => one.id === id),
-      ),
+    ...standbyOf(ports),
+    isFenced: alarms.list().some(({ memberId: id, type }) => isFence(id, type)),
     members: membership.members.toSorted(byName).map(({ id, name, clientUrls, isLearner }) => ({
       id,
       name,
@@ -71,6 +67,12 @@ export async function viewMember(
     },
     seconds: figures.seconds.slice(-seconds),
   }
+}
+
+function standbyOf({ standbyHealth: { figures } }: MemberView): Pick<MemberResponse, 'standby'> {
+  if (figures === undefined) return {}
+  const health = figures.isBroken ? 'broken' : figures.problem === undefined ? 'good' : 'behind'
+  return { standby: { health, lagMs: Number.isFinite(figures.lagMs) ? figures.lagMs : null } }
 }
 
 function callerOf(auth: AuthStore, identity: Identity): CallerState {

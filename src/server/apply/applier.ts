@@ -73,7 +73,7 @@ export class Applier {
     this.membership = new Membership(checkpoint.clusterId, checkpoint.membership)
     this.alarms = new Alarms(checkpoint.alarms)
     this.auth = new AuthStore(checkpoint.auth)
-    this.standby = new Standby(checkpoint.standby)
+    this.standby = new Standby(checkpoint.standby, checkpoint.wasStandby)
     this.stamps.adopt(checkpoint.stamps ?? [], checkpoint.revision)
     this.#memberId = checkpoint.memberId
     this.#appliedIndex = checkpoint.appliedIndex
@@ -182,6 +182,7 @@ export class Applier {
     this.alarms.adopt(checkpoint.alarms)
     this.auth.adopt(checkpoint.auth)
     this.standby.state = checkpoint.standby
+    this.standby.hasEnded = checkpoint.wasStandby === true
     this.stamps.adopt(checkpoint.stamps ?? [], checkpoint.revision)
   }
 
@@ -234,6 +235,7 @@ export class Applier {
       leases: this.leases.state(),
       auth: this.auth.state(),
       installed: false,
+      ...(this.standby.hasEnded && { wasStandby: true }),
     } as const
     const { state: standby } = this.standby
     let stateHash: number | undefined

@@ -43,13 +43,18 @@ export function applyStandbyChange(
   if (state === undefined) return 'not-standby'
   if (request.case === 'releaseLeases') {
     if (standby.isFollowing) return 'standby'
-    standby.state = undefined
+    standby.end()
     return undefined
   }
   if (!standby.isFollowing) return 'not-standby'
   switch (request.case) {
-    case 'append':
-      return problemWithAppend(parts, request.value) ?? append(parts, request.value, index)
+    case 'append': {
+      const problem = problemWithAppend(parts, request.value)
+      if (problem !== undefined) return problem
+      const { record } = request.value
+      if (record && !ignoresBreak(state, request.value)) standby.state = { ...state, record }
+      return append(parts, request.value, index)
+    }
     case 'setUsers':
       return setUsers(parts.auth, request.value)
     case 'compact': {
@@ -62,6 +67,11 @@ export function applyStandbyChange(
     case 'promote':
       return promote(parts, state, request.value, index)
   }
+}
+
+/** Whether the standby is broken, and the request neither records that nor ends it. */
+export function ignoresBreak(state: StandbyState, { record, endsBreak }: AppendRequest): boolean {
+  return Boolean(state.record?.broken) && !record?.broken && !endsBreak
 }
 
 function append(kv: KvState, request: AppendRequest, index: number): undefined {
@@ -120,13 +130,14 @@ function promote(
   if (attempt !== state.attempt) return 'standby-superseded'
   if (proof.case === 'fenced') {
     if (!equals(parts, proof.value)) return 'standby-moved'
-    standby.state = leases.size === 0 ? undefined : { ...state, promotedIndex: index }
+    if (leases.size === 0) standby.end()
+    else standby.state = { ...state, promotedIndex: index }
     return undefined
   }
   const revision = store.currentRevision + proof.value
   if (proof.value < 1 || revision > BUMPED_REVISION_MAX) return 'standby-malformed'
   store.bump(revision)
-  standby.state = undefined
+  standby.end()
   return undefined
 }
 

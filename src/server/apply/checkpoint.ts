@@ -6,6 +6,7 @@
 import { pack, unpack } from 'msgpackr'
 import { assert } from '../../base/assert.ts'
 import { INITIAL_AUTH_STATE, isAuthState, type AuthState } from '../../auth/auth-state.ts'
+import type { SourceRecord } from '../../codec/standbypb.ts'
 import type { LeaseState } from '../../lease/lease-table.ts'
 import { isCount, isFlag, isHexId, isId } from '../../base/field.ts'
 import type { Peer } from '../../peer/ports.ts'
@@ -39,6 +40,8 @@ export interface Checkpoint {
   readonly joinedPeers?: readonly Peer[]
   /** Absent in an ordinary cluster. */
   readonly standby?: StandbyState
+  /** Set in a promoted standby, which may keep its --standby-of. */
+  readonly wasStandby?: boolean
   /** The times of the revisions. Only a snapshot carries them; a member saves its own in files. */
   readonly stamps?: readonly StampBlock[]
 }
@@ -146,7 +149,7 @@ function isCheckpoint(value: Fields<Checkpoint>): boolean {
     isListOf<Alarm>(value.alarms, isAlarm) &&
     isListOf<LeaseState>(value.leases, isLease) &&
     isAuthState(value.auth) &&
-    isFlag(value.installed) &&
+    [value.installed, value.wasStandby ?? false].every(isFlag) &&
     (value.stamps === undefined || isListOf(value.stamps, isStampBlock)) &&
     (value.joinedPeers === undefined ||
       isListOf<Peer>(value.joinedPeers, ({ id, urls }) => isId(id) && isTexts(urls)))
@@ -193,8 +196,20 @@ function isLease({ id, ttl, grantIndex, remainingTtl }: Fields<LeaseState>): boo
   return typeof id === 'bigint' && [ttl, grantIndex, remainingTtl].every(isCount)
 }
 
-function isStandby({ source, attempt, promotedIndex }: Fields<StandbyState>): boolean {
-  return isHexId(source) && isCount(attempt) && isCount(promotedIndex)
+function isStandby({ source, attempt, promotedIndex, record }: Fields<StandbyState>): boolean {
+  const hasValidRecord = record === undefined || isObject(record, isSourceRecord)
+  return isHexId(source) && isCount(attempt) && isCount(promotedIndex) && hasValidRecord
+}
+
+/** Admits any number, because the applier stores a follower's figures unchecked. */
+function isSourceRecord(record: Fields<SourceRecord>): boolean {
+  const { inStepAtMs, lagRevisions, marginRevisions, comparedAtMs } = record
+  return (
+    isTexts(record.urls) &&
+    typeof record.broken === 'string' &&
+    [record.isFollowed, record.isComparisonOverdue].every(isFlag) &&
+    [inStepAtMs, lagRevisions, marginRevisions, comparedAtMs].every(Number.isFinite)
+  )
 }
 
 function isListOf<Item>(value: unknown, fits: (item: Fields<Item>) => boolean): boolean {

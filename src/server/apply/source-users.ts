@@ -2,6 +2,8 @@
 
 import type { AuthState, RoleState, UserState } from '../../auth/auth-state.ts'
 import { ROOT_ROLE, ROOT_USER, type AuthStore } from '../../auth/auth-store.ts'
+import { crc32c } from '../../base/crc32c.ts'
+import { keyFromText, keyToBytes } from '../../base/key.ts'
 import type { SetUsersRequest, SourceRole, SourceUser } from '../../codec/standbypb.ts'
 import { permissionOf } from './apply-auth.ts'
 
@@ -20,6 +22,18 @@ export function authStateOf(auth: AuthStore, request: SetUsersRequest): AuthStat
     [users, roles].every(haveOwnNames) &&
     (!enabled || root?.roles.includes(ROOT_ROLE) === true)
   return isValid ? { enabled, revision, users, roles } : undefined
+}
+
+/** Summarizes users and roles in any order, without their revisions. Never 0. */
+export function usersDigest({ enabled, users, roles }: AuthState): number {
+  const texts = [
+    ...users.map((user) => [user.name, user.passwordHash, user.noPassword, user.roles.toSorted()]),
+    ...roles.map(({ name, permissions }) => [
+      name,
+      permissions.map(({ type, key, rangeEnd }) => JSON.stringify([type, key, rangeEnd])).toSorted(),
+    ]),
+  ].map((item) => JSON.stringify(item))
+  return crc32c(keyToBytes(keyFromText(`${enabled}${texts.toSorted().join()}`))) || 1
 }
 
 /** Tokens stay valid unless the password has changed. */

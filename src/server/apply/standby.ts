@@ -8,6 +8,8 @@
  * as the source runs. Its lease must not expire here until then.
  */
 
+import type { SourceRecord } from '../../codec/standbypb.ts'
+
 export interface StandbyState {
   /** The source's cluster id. */
   readonly source: string
@@ -15,14 +17,24 @@ export interface StandbyState {
   readonly attempt: number
   /** The index of the promotion's entry; 0 while the cluster follows its source. */
   readonly promotedIndex: number
+  /** Members of version 0.3.0 do not update it, so it must not decide the outcome of an entry. */
+  readonly record?: SourceRecord
 }
 
 export class Standby {
   /** Undefined in an ordinary cluster. */
   state: StandbyState | undefined
+  /** Whether the cluster has been promoted from a standby to an ordinary one. */
+  hasEnded: boolean
 
-  constructor(state: StandbyState | undefined) {
+  constructor(state: StandbyState | undefined, hasEnded = false) {
     this.state = state
+    this.hasEnded = hasEnded
+  }
+
+  end(): void {
+    this.state = undefined
+    this.hasEnded = true
   }
 
   /** Whether keys, leases and users change only as they do in the source. */

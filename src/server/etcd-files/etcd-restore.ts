@@ -13,6 +13,7 @@ import { AssertionError } from '../../base/assert.ts'
 import type { Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { DamagedDatabaseError, DatabaseReader } from '../../bbolt/database-reader.ts'
+import { isFence } from '../../client/fence.ts'
 import { encodeRevisionParts } from '../../mvcc/revision.ts'
 import { buildDataDirectory, type AddRecords } from '../../storage/data-directory.ts'
 import {
@@ -24,6 +25,7 @@ import {
   withStandby,
 } from '../apply/checkpoint.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
+import type { StandbyState } from '../apply/standby.ts'
 import { EtcdStateError, readEtcdState, type AddHistory, type EtcdState } from './etcd-state.ts'
 import { HistoryCheck } from './history-check.ts'
 import { SnapshotFile, type OnRead } from './snapshot-file.ts'
@@ -55,8 +57,8 @@ export interface RestoreOptions {
   readonly onRead?: OnRead
   /** Reads and checks everything, and writes nothing. */
   readonly isDryRun?: boolean
-  /** Creates a standby of the cluster with this id. */
-  readonly standbyOf?: string
+  /** Creates a standby of this cluster. */
+  readonly standbyOf?: Pick<StandbyState, 'source' | 'record'>
 }
 
 export type Restored =
@@ -148,10 +150,10 @@ export async function bump(state: EtcdState, by: number, add: AddRecords): Promi
 }
 
 /** The source's alarms are not the standby's, and its leases will start with their whole TTL. */
-function asStandby(checkpoint: Checkpoint, source: string | undefined): Checkpoint {
-  if (source === undefined) return checkpoint
+function asStandby(checkpoint: Checkpoint, of: RestoreOptions['standbyOf']): Checkpoint {
+  if (of === undefined) return checkpoint
   const leases = checkpoint.leases.map((lease) => ({ ...lease, remainingTtl: 0 }))
-  const standby = { source, attempt: 0, promotedIndex: 0 }
+  const standby = { ...of, attempt: 0, promotedIndex: 0 }
   return withStandby({ ...checkpoint, alarms: [], leases }, standby)
 }
 
@@ -169,6 +171,8 @@ export function newCheckpoint(
     appliedTerm: FIRST_TERM,
     confState: { ...EMPTY_CONF_STATE, voters: ordered.map(({ id }) => id) },
     ...state,
+    // A promotion's fence stopped the cluster of the snapshot, and says nothing about its data.
+    alarms: state.alarms.filter((alarm) => !isFence(alarm.memberId, alarm.type)),
     membership: {
       members: ordered.map(({ id, name, peerUrls }) => {
         return { id, name, peerUrls, clientUrls: [], isLearner: false }

@@ -37,6 +37,7 @@ import { StandbyService } from './standby-service.ts'
 import { WatchService } from './watch/watch-service.ts'
 import type { SlicedReads } from '../consensus/sliced-reads.ts'
 import type { SpaceGuard } from './space-guard.ts'
+import type { StandbyHealth } from '../monitoring/standby-health.ts'
 import { delay } from '../turn.ts'
 import type { ServiceMethod } from './rpc.ts'
 
@@ -62,6 +63,7 @@ export interface ServiceParts {
   readonly headers: ResponseHeaders
   readonly metrics: Metrics
   readonly slowRequests: SlowRequests
+  readonly standbyHealth: StandbyHealth
   readonly operations: OperationCounts
   /** The log's last index when this process started. */
   readonly replayTo: number

@@ -26,6 +26,7 @@ import { MEMBER_ZERO, type Alarm } from '../apply/alarms.ts'
 import type { Applier } from '../apply/applier.ts'
 import { errorText, etcdError } from '../errors.ts'
 import type { Measure } from '../monitoring/measure.ts'
+import type { StandbyHealth } from '../monitoring/standby-health.ts'
 import type { Proposer } from '../consensus/proposer.ts'
 import type { ReadIndex } from '../consensus/read-index.ts'
 import type { RaftNode } from '../consensus/raft-node.ts'
@@ -53,6 +54,7 @@ export interface MaintenanceParts {
   readonly logger: Logger
   readonly quotaBackendBytes: number
   readonly reads: SlicedReads
+  readonly standbyHealth: Pick<StandbyHealth, 'figures'>
   readonly measureHash: Measure
   readonly measureHashRevision: Measure
   readonly measureSnapshot: Measure
@@ -91,6 +93,8 @@ export class MaintenanceService {
     const errors = applier.alarms.list().map(describeAlarm)
     const { state: standby, isFollowing } = applier.standby
     if (standby !== undefined) errors.push(errorText(isFollowing ? 'standby' : 'leases-held'))
+    const problem = this.#parts.standbyHealth.figures?.problem
+    if (problem !== undefined) errors.push(problem)
     if (raftNode.leader === NO_MEMBER) errors.unshift(errorText('no-leader'))
     return {
       header: headers.at(applier.store.currentRevision),

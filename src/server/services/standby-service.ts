@@ -14,8 +14,12 @@ import {
   type StatusRequest,
 } from '../../codec/standbypb.ts'
 import type { Applier } from '../apply/applier.ts'
+import { ignoresBreak } from '../apply/apply-standby.ts'
 import { appendCost } from '../apply/quota.ts'
+import { usersDigest } from '../apply/source-users.ts'
+import type { StandbyState } from '../apply/standby.ts'
 import type { Caller } from '../caller.ts'
+import type { ClusterTime } from '../cluster/cluster-time.ts'
 import type { Proposer } from '../consensus/proposer.ts'
 import type { ReadIndex } from '../consensus/read-index.ts'
 import { etcdError } from '../errors.ts'
@@ -28,6 +32,7 @@ export interface StandbyServiceParts {
   readonly proposer: Proposer
   readonly readIndex: Pick<ReadIndex, 'wait'>
   readonly spaceGuard: SpaceGuard
+  readonly time: Pick<ClusterTime, 'nowMs'>
 }
 
 type Change = NonNullable<StandbyChange['request']>
@@ -53,17 +58,22 @@ export class StandbyService {
     ]
   }
 
-  async #status({ withLeases }: StatusRequest): Promise<StandbyStatusInput> {
-    const { applier, readIndex } = this.#parts
+  async #status({ withLeases, withUsers }: StatusRequest): Promise<StandbyStatusInput> {
+    const { applier, readIndex, time } = this.#parts
     const read = await readIndex.wait()
     if (read !== 'ready') throw etcdError(read)
-    this.#checkStandby()
-    return { ...applier.standbyStatus, leases: withLeases ? applier.leases.state() : [] }
+    return {
+      ...applier.standbyStatus,
+      record: this.#checkStandby().record,
+      nowMs: time.nowMs(),
+      leases: withLeases ? applier.leases.state() : [],
+      usersDigest: withUsers ? usersDigest(applier.auth.state()) : 0,
+    }
   }
 
   async #append(value: AppendRequest, caller: Caller): Promise<StandbyStatusInput> {
     const { spaceGuard } = this.#parts
-    this.#checkStandby()
+    if (ignoresBreak(this.#checkStandby(), value)) throw etcdError('standby-broken')
     if (!spaceGuard.hasRoomFor(appendCost(value))) return spaceGuard.refuse()
     return this.#change({ case: 'append', value }, caller)
   }
@@ -88,7 +98,9 @@ export class StandbyService {
   }
 
   /** A cluster never becomes a standby, so even a member that lags is right to refuse. */
-  #checkStandby(): void {
-    if (this.#parts.applier.standby.state === undefined) throw etcdError('not-standby')
+  #checkStandby(): StandbyState {
+    const { state } = this.#parts.applier.standby
+    if (state === undefined) throw etcdError('not-standby')
+    return state
   }
 }

@@ -2,7 +2,6 @@
 
 import { sourceOver } from '../../../src/standby/clients.ts'
 import { CallFailure, type Source } from '../../../src/standby/ports.ts'
-import { wirePermission } from '../../../src/server/apply/apply-auth.ts'
 import { k } from '../../server/support/requests.ts'
 import type { SeededRandom } from '../../support/seeded-random.ts'
 import { ask } from '../client.ts'
@@ -53,15 +52,13 @@ export class SimSource {
     const port = sourceOver(client, OPTIONS)
     return {
       ...port,
-      runningEndpoints: async () => (this.member.state === 'gone' ? [] : [this.member.name]),
+      probe: async () =>
+        this.member.state === 'gone' ? { port: 'closed' } : { port: 'open', reason: 'it runs' },
       users: async () => {
         await port.position()
         const state = this.member.applier?.auth.state()
-        if (state === undefined) throw new CallFailure('source', 'it is down', true)
-        const roles = state.roles.map(({ name, permissions }) => {
-          return { name, permissions: permissions.map(wirePermission) }
-        })
-        return { enabled: state.enabled, authRevision: state.revision, users: state.users, roles }
+        if (state === undefined) throw new CallFailure('source', 'it is down')
+        return state
       },
     }
   }

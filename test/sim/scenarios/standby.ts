@@ -6,24 +6,20 @@
  *             └─► lose the source ─► promote with a bump ─► clients move
  */
 
-import { setTimeout as elapse } from 'node:timers/promises'
 import { reasonOf } from '../../../src/base/reason.ts'
-import { standbyOver } from '../../../src/standby/clients.ts'
+import { isRefusal } from '../../../src/client/refusals.ts'
+import { REAL_TIME, standbyOver } from '../../../src/standby/clients.ts'
+import { BrokenStandby } from '../../../src/standby/comparison.ts'
 import { Follower } from '../../../src/standby/follower.ts'
-import { isRefusal, isTemporary, type StandbyPorts } from '../../../src/standby/ports.ts'
-import {
-  forcePromotion,
-  promote,
-  releaseLeases,
-  type Promoted,
-} from '../../../src/standby/promotion.ts'
-import { BrokenStandby, Replicator } from '../../../src/standby/replicator.ts'
+import { mayRetry, type StandbyPorts } from '../../../src/standby/ports.ts'
+import { promote } from '../../../src/standby/promotion.ts'
+import { forcePromotion, releaseLeases } from '../../../src/standby/stopped-source.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
 import type { FinalState, History, Operation, Outcome, Request } from '../check/history.ts'
 import type { SimMember } from '../member.ts'
 import { RequestMaker } from '../request-maker.ts'
 import type { ClientContext } from '../workload.ts'
-import { OPTIONS, ProductClient } from './product-client.ts'
+import { ProductClient } from './product-client.ts'
 import { compactBehind, newestRevision, repeat, TIMEOUT_MS, waitFor } from './scenario.ts'
 import type { Scenario } from './scenario.ts'
 import { SimSource } from './source.ts'
@@ -34,7 +30,6 @@ const HELD_LEASE = 9n
 const WRITES = ['put', 'leased-put', 'big-txn', 'revoke'] as const
 
 interface Process extends StandbyPorts {
-  readonly replicator: Replicator
   kill(): void
 }
 
@@ -129,19 +124,18 @@ export class StandbyScenario implements Scenario {
 
   /** Runs `quorate standby`, and now and then kills and restarts it. */
   async #follow(name: string): Promise<void> {
-    const { world, plan, census } = this.#context.env
+    const { world, plan } = this.#context.env
     const draws = new SeededRandom(plan.seed, name)
     this.#followers++
     for (let life = 1; ; life++) {
       const process = this.#newProcess(`${name} life ${life}`, draws)
-      const follower = new Follower(process, draws.pick([500, 5000]), process.replicator)
-      const ended = follower.run().catch((error: unknown) => {
+      const follower = new Follower(process, draws.pick([500, 5000]))
+      const ended = follower.run(new AbortController().signal).catch((error: unknown) => {
         // A follower that starts after the promotion finds an ordinary cluster.
         if (!isRefusal(error, 'not-standby')) this.#report('follower', reasonOf(error))
       })
       const killed = world.sleep(draws.exponential(10_000)).then(() => 'killed')
       const how = await Promise.race([ended, killed])
-      if (follower.comparedAtMs !== undefined) census.count('standby with the hash of its source')
       if (how !== 'killed') break
       process.kill()
     }
@@ -172,7 +166,7 @@ export class StandbyScenario implements Scenario {
     this.#users = usersOf(member)
     member.dispose()
     const process = this.#newProcess('release', draws)
-    const release = (): Promise<unknown> => releaseLeases(process)
+    const release = (): Promise<unknown> => releaseLeases(process, [])
     while (await release().then(() => false, this.#mayRetry)) await world.sleep(200)
     this.#phase = 'released'
   }
@@ -180,7 +174,7 @@ export class StandbyScenario implements Scenario {
   readonly #mayRetry = (error: unknown): boolean => {
     // A release whose response was lost has taken effect in the meantime.
     if (isRefusal(error, 'not-standby')) return false
-    if (!isTemporary(error)) this.#report('release', reasonOf(error))
+    if (!mayRetry(error)) this.#report('release', reasonOf(error))
     return true
   }
 
@@ -191,14 +185,18 @@ export class StandbyScenario implements Scenario {
     for (let life = 1; !this.#isPromoted; life++) {
       const process = this.#newProcess(`${name} life ${life}`, draws)
       const interrupt = new AbortController()
+      const { signal } = interrupt
+      const ignoredPorts: string[] = []
+      const lockTtlMs = draws.pick([0, 2000])
+      const fenceTimeoutMs = draws.pick([100, 5000, 60_000])
       const run = this.#isForced
-        ? forcePromotion(process, { bump: BUMP, lockTtlMs: draws.pick([0, 2000]) })
-        : promote(process, draws.pick([100, 5000, 60_000]), interrupt.signal, process.replicator)
+        ? forcePromotion(process, { bump: BUMP, lockTtlMs, ignoredPorts }, signal)
+        : promote(process, { fenceTimeoutMs, ignoredPorts }, signal).then((one) => one.revision)
       const ended = run.then(
-        (promoted) => this.#onPromoted(promoted),
+        (revision) => this.#onPromoted(revision),
         (error: unknown) => {
           timeline.add('world', `${name}: ${reasonOf(error)}`)
-          if (this.#isForced && isRefusal(error, 'not-standby')) this.#onPromoted({})
+          if (this.#isForced && isRefusal(error, 'not-standby')) this.#onPromoted(undefined)
           else if (error instanceof BrokenStandby) this.#report('promotion', error.message)
           else census.count('promotion that failed')
         },
@@ -212,7 +210,7 @@ export class StandbyScenario implements Scenario {
     }
   }
 
-  #onPromoted({ revision }: Promoted): void {
+  #onPromoted(revision: number | undefined): void {
     if (this.#phase === 'promoting') this.#phase = 'promoted'
     if (revision !== undefined && ++this.#promotions > 1) {
       this.#report('promoted-twice', `a second promotion succeeded, at revision ${revision}`)
@@ -268,17 +266,23 @@ export class StandbyScenario implements Scenario {
     const { env, members } = this.#context
     const from = new ProductClient(env, [this.#source.member], `${name} to the source`)
     const to = new ProductClient(env, members, `${name} to the standby`)
-    const ports: StandbyPorts = {
-      source: this.#source.portOver(from),
-      standby: standbyOver(to, OPTIONS),
-      sleep: (ms, signal) => elapse(ms, undefined, { signal }).catch(() => undefined),
-      nowMs: () => env.world.nowMs,
-      report: (text) => env.timeline.add('world', `${name}: ${text}`),
+    const report = (text: string): void => {
+      if (text.startsWith('the hashes are equal')) {
+        env.census.count('standby with the hash of its source')
+      }
+      env.timeline.add('world', `${name}: ${text}`)
     }
-    // With a small limit, a deletion of a few keys is sent as a large one.
-    const limits = { changes: draws.pick([2, 3, 1000]), bytes: draws.pick([100, 256 * 1024]) }
-    const kill = (): void => void (from.isKilled = to.isKilled = true)
-    return { ...ports, replicator: new Replicator(ports, limits), kill }
+    return {
+      source: this.#source.portOver(from),
+      standby: standbyOver(to),
+      sleep: REAL_TIME.sleep,
+      nowMs: () => env.world.nowMs,
+      report,
+      warn: report,
+      // With a small limit, a deletion of a few keys is sent as a large one.
+      limits: { changes: draws.pick([2, 3, 1000]), bytes: draws.pick([100, 256 * 1024]) },
+      kill: () => void (from.isKilled = to.isKilled = true),
+    }
   }
 
   #perform(draws: SeededRandom, member: SimMember, request: Request): Promise<Outcome> {

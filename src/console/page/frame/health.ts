@@ -22,6 +22,7 @@ const MINUTE = 60
 export function healthOf(response: MemberResponse): Health {
   return (
     refusalOf(response) ??
+    standbyFaultOf(response) ??
     absenceOf(response) ??
     lagOf(response) ??
     slownessOf(response.seconds.slice(-MINUTE)) ??
@@ -47,6 +48,11 @@ function refusalOf({ leader, alarms, members, isFenced }: MemberResponse): Healt
     return { level: 'bad', text: 'noLeader', values: { reachable, count: voters.length, needed } }
   }
   return alarms.includes('NOSPACE') ? { level: 'bad', text: 'noSpace' } : undefined
+}
+
+function standbyFaultOf({ standby }: MemberResponse): Health | undefined {
+  if (standby === undefined || standby.health === 'good') return undefined
+  return { level: 'bad', text: standby.health === 'broken' ? 'standbyBroken' : 'standbyBehind' }
 }
 
 function absenceOf(response: MemberResponse): Health | undefined {
@@ -84,6 +90,10 @@ function fullnessOf({ usedBytes, quotaBytes }: MemberResponse): Health | undefin
 
 function healthySummary(response: MemberResponse): Health {
   const count = response.members.length
+  const lagMs = response.standby?.lagMs
+  if (typeof lagMs === 'number') {
+    return { level: 'good', text: 'standbyInStep', values: { seconds: Math.ceil(lagMs / 1000) } }
+  }
   if (response.isStandby) return { level: 'good', text: 'standby' }
   if (count === 1) return { level: 'good', text: 'healthyAlone' }
   const leader = nameOf(response, response.leader)

@@ -75,6 +75,18 @@ export const t = translator({
     'Standby: this cluster follows another, and rejects writes.',
     '备用集群：正在跟随另一个集群，不接受写入。',
   ],
+  standbyInStep: [
+    'Standby: at most {seconds} s behind its source. It rejects writes.',
+    '备用集群：落后源集群至多 {seconds} 秒，不接受写入。',
+  ],
+  standbyBehind: [
+    'The standby is not known to be up to date with its source.',
+    '无法确认备用集群已跟上源集群。',
+  ],
+  standbyBroken: [
+    'The standby is broken: it cannot continue its source’s history.',
+    '备用集群已中断：无法接续源集群的历史。',
+  ],
   find: ['Search', '搜索'],
   findHelp: ['Find a key, a page, a member or an action', '查找键、页面、成员或操作'],
   searchAll: ['Search names and values for “{text}”', '在键名和值中搜索“{text}”'],

@@ -73,7 +73,7 @@ export const t = translator({
     '无需登录或证书即可读写全部数据。请开启登录或要求客户端证书。',
   ],
   standbyFinding: [
-    'The leases of the source are held.',
-    '集群已提升，但来自源集群的租约尚不会过期。',
+    'The standby needs attention.',
+    '备用集群需要处理：已中断、落后，或提升后来自源集群的租约尚不会过期。',
   ],
 })

@@ -12,7 +12,7 @@ import type {
   WatchService,
 } from '../../../codec/etcdserverpb.ts'
 import type { HealthService } from '../../../codec/health.ts'
-import type { StandbyService } from '../../../codec/standbypb.ts'
+import type { PromotionService, StandbyService } from '../../../codec/standbypb.ts'
 import type { HistoryService } from '../../../codec/historypb.ts'
 import type { ElectionService } from '../../../codec/v3electionpb.ts'
 import type { LockService } from '../../../codec/v3lockpb.ts'
@@ -58,6 +58,7 @@ export type CallPath =
   | PathsOf<typeof LeaseService>
   | PathsOf<typeof LockService>
   | PathsOf<typeof MaintenanceService>
+  | PathsOf<typeof PromotionService>
   | PathsOf<typeof StandbyService>
   | PathsOf<typeof WatchService>
 
@@ -105,6 +106,7 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/etcdserverpb.Auth/RoleDelete': 'administrator',
   '/etcdserverpb.Auth/RoleGrantPermission': 'administrator',
   '/etcdserverpb.Auth/RoleRevokePermission': 'administrator',
+  '/standbypb.Promotion/Run': 'administrator',
   '/standbypb.Standby/Status': 'administrator',
   '/standbypb.Standby/Append': 'administrator',
   '/standbypb.Standby/SetUsers': 'administrator',
