@@ -134,6 +134,9 @@ export async function startServer(options: ServerOptions = {}): Promise<Server> 
   if (isInMemory && options.restoreIfEmpty === true) {
     throw new StartError('ERR_OPTION', 'restoreIfEmpty restores into a folder: set dataDir')
   }
+  if (isInMemory && config.standbyOf !== undefined) {
+    throw new StartError('ERR_OPTION', 'standbyOf copies the source into a folder: set dataDir')
+  }
   const world = new World()
   const settings = { ...parsed, isInMemory, hasPeerPort, isSilent: isSilent(options) }
   const member = new EmbeddedMember(settings, world)
@@ -203,6 +206,9 @@ function memberSettings(index: number, size: number, options: ClusterOptions): M
   })
   if (parsed.config.backup?.restoresIfEmpty === true) {
     throw new StartError('ERR_OPTION', 'restoreIfEmpty needs startServer, once for each member')
+  }
+  if (parsed.config.standbyOf !== undefined) {
+    throw new StartError('ERR_OPTION', 'standbyOf needs startServer, once for each member')
   }
   const isInMemory = dataDir === undefined
   return { ...parsed, isInMemory, hasPeerPort: false, isSilent: isSilent(options) }

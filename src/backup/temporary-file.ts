@@ -48,12 +48,15 @@ function onSignal(signal: NodeJS.Signals): void {
 }
 
 /** Removes the files of killed processes. Those of other users are unreadable, and stay. */
-export async function removeAbandonedTemporaryFiles(): Promise<void> {
-  for (const name of await readdir(tmpdir()).catch(() => [])) {
+export async function removeAbandonedTemporaryFiles(
+  parent = tmpdir(),
+  ageMs = ABANDONED_MS,
+): Promise<void> {
+  for (const name of await readdir(parent).catch(() => [])) {
     if (!name.startsWith(FOLDER_PREFIX)) continue
-    const folder = join(tmpdir(), name)
+    const folder = join(parent, name)
     const found = await stat(join(folder, FILE)).catch(() => undefined)
-    if (found === undefined || Date.now() - found.mtimeMs < ABANDONED_MS) continue
+    if (found === undefined || Date.now() - found.mtimeMs < ageMs) continue
     await rm(folder, { recursive: true }).catch(() => undefined)
   }
 }

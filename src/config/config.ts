@@ -40,6 +40,7 @@ import {
 import { peerTlsOf } from './peer-tls.ts'
 import { parseRetention } from './retention.ts'
 import { withShortAddress } from './short-address.ts'
+import { standbySettingsOf, type StandbySettings } from './standby-settings.ts'
 import { quoted, visible } from './texts.ts'
 import type { ServerUrl } from './server-url.ts'
 import {
@@ -97,6 +98,7 @@ export interface Config {
   /** A member without data asks to be replaced, and to be promoted once it has caught up. */
   readonly rejoinAfterLoss: boolean
   readonly backup: BackupSettings | undefined
+  readonly standbyOf: StandbySettings | undefined
   readonly heartbeatIntervalMs: number
   readonly electionTimeoutMs: number
   /** Applied log entries between two checkpoints. */
@@ -283,7 +285,11 @@ function toConfig(
     initialClusterToken: settings['initial-cluster-token'],
     initialClusterState: settings['initial-cluster-state'],
     forceNewCluster: settings['force-new-cluster'],
-    rejoinAfterLoss: settings['rejoin-after-loss'] || settings['restore-if-empty'],
+    rejoinAfterLoss:
+      settings['rejoin-after-loss'] ||
+      settings['restore-if-empty'] ||
+      settings['standby-of'].length > 0,
+    standbyOf: standbySettingsOf(settings, readFile),
     backup: backupSettingsOf(settings),
     heartbeatIntervalMs: settings['heartbeat-interval'],
     electionTimeoutMs: settings['election-timeout'],

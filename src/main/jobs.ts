@@ -14,6 +14,12 @@ export async function startJobs(server: Server, config: Config, log: Log): Promi
     const { backupJobs } = await import('./backup-jobs.ts')
     jobs.push(...backupJobs(server, config.backup, log.logger('backup')))
   }
+  if (config.standbyOf !== undefined) {
+    const { MemberStandby } = await import('./member-standby.ts')
+    const standby = new MemberStandby(config, config.standbyOf, log.logger('standby'))
+    jobs.push(standby.job(server))
+    server.promoteWith(standby.promoter(server))
+  }
   const logger = log.logger('server')
   server.jobs.push(...jobs.map((job) => new Supervisor(job, server.view.clock, logger)))
   const gauge = (name: string, help: string, valueOf: (report: JobReport) => number): void => {

@@ -41,6 +41,8 @@ export class OriginSearch {
     if (!found.ok) return found
     const { config } = found
     const origin = await this.#resolve(addresses, config)
+    // A standby's seed has checked the backup before it filled the directory.
+    if (config.standbyOf !== undefined) return origin
     if (!origin.ok || origin.type === 'joined' || config.backup?.restoresIfEmpty !== false) {
       return origin
     }
@@ -70,7 +72,12 @@ export class OriginSearch {
   }
 
   /** Returns the data that a new cluster starts with, if the settings name any. */
-  async #seedOf(_config: Config): Promise<Seed | undefined> {
+  async #seedOf(config: Config): Promise<Seed | undefined> {
+    if (config.standbyOf !== undefined) {
+      const { MemberStandby } = await import('./member-standby.ts')
+      const standby = new MemberStandby(config, config.standbyOf, this.#logger)
+      return standby.seed(this.#abort.signal, this.#surroundings.query)
+    }
     return undefined
   }
 

@@ -79,6 +79,9 @@ const FOREIGN_FOUNDERS =
   'the other members have founded another cluster: --initial-cluster-token and the URLs in ' +
   '--initial-cluster must be identical on all members; correct them, remove the new data ' +
   'directory of this member, and start it again'
+const NO_STANDBY =
+  'this member belongs to a cluster that accepts writes, and cannot become a standby: remove ' +
+  '--standby-of, or start all members with empty data directories'
 
 export class RunningServer {
   /** The settings, with the ports that were bound. */
@@ -197,7 +200,7 @@ class StartAttempt {
     }
     this.#closers = [release, () => this.#search.close()]
     // A seed needs a vacant directory, and so does a restore by hand after a refusal.
-    if (config.backup !== undefined && (await this.#surroundings.prepareIfVacant?.())) {
+    if (hasJobs(config) && (await this.#surroundings.prepareIfVacant?.())) {
       const origin = await this.#search.find(addresses)
       if (!origin.ok) return { ...origin, code: 'ERR_CLUSTER' }
       if (this.#isOver) return this.#interrupted
@@ -259,7 +262,11 @@ class StartAttempt {
       this.#closers.push(() => opened.dns.close())
     }
     await server.start()
-    if (config.backup !== undefined) {
+    const { state, hasEnded } = server.view.applier.standby
+    if (config.standbyOf !== undefined && state === undefined && !hasEnded) {
+      return { ok: false, code: 'ERR_CLUSTER', message: NO_STANDBY }
+    }
+    if (hasJobs(config)) {
       await (await import('./jobs.ts')).startJobs(server, config, log)
       // An interrupted start has already closed everything else.
       if (this.#isOver) await stopJobs(server)
@@ -316,6 +323,10 @@ class StartAttempt {
       },
     }
   }
+}
+
+function hasJobs({ backup, standbyOf }: Config): boolean {
+  return (backup ?? standbyOf) !== undefined
 }
 
 function logConsoleUrl(config: Config, log: Log): void {

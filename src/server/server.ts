@@ -15,6 +15,7 @@ import { Pulse } from './pulse.ts'
 import { buildParts, type ServerParts } from './server-parts.ts'
 import { intercept, type Interceptors } from './services/interceptors.ts'
 import type { ServiceMethod } from './services/rpc.ts'
+import type { Promoter } from './services/standby-service.ts'
 import type { Supervisor } from './supervisor.ts'
 
 /** How long a stopping leader waits for its successor. */
@@ -123,6 +124,11 @@ export class Server {
   /** This member leads, and has applied everything that earlier leaders committed. */
   get isLeading(): boolean {
     return this.#parts.consensus.leadingTerm !== undefined
+  }
+
+  /** Lets `quorate promote` run inside this member. */
+  promoteWith(promoter: Promoter): void {
+    this.#parts.services.standby.promoter = promoter
   }
 
   /** Some leases have expired, and their revocation is not applied yet. */

@@ -104,7 +104,8 @@ export function standbyOver(client: EtcdClient, spare?: EtcdClient): StandbyClus
     clusterId: async () => (await headerOf(client)).clusterId,
     hash: (revision) => hashOf(client, revision),
     keysDigest: (revision) => keysDigestOf(client, revision),
-    count: async (key, rangeEnd) => (await client.kv.range({ key, rangeEnd, countOnly: true })).count,
+    count: async (key, rangeEnd) =>
+      (await client.kv.range({ key, rangeEnd, countOnly: true })).count,
     leaseOf: (key) => leaseOf(client, key),
   }
   return withFailures('standby', calls, (error) => {

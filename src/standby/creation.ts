@@ -48,7 +48,9 @@ export function createStandby(from: ClientOptions, options: CreationOptions): Pr
       const onRead = readingProgress(progress, 'restoring')
       const exact = { skipHashCheck: false, bumpRevision: 0 }
       const made = await restoreSnapshot({ ...options, ...exact, file, onRead, standbyOf }, logger)
-      return made.ok ? made : { ...made, message: made.message.replace(file, "the source's snapshot") }
+      return made.ok
+        ? made
+        : { ...made, message: made.message.replace(file, "the source's snapshot") }
     }, folder)
   })
 }

@@ -16,7 +16,9 @@ type Step = (
 const STEPS: Readonly<Record<number, Step>> = {
   [Action.FENCED]: async (ports, request, signal) => {
     const { revision, fencedMs = 0 } = await promote(ports, request, signal)
-    ports.warn('stop the source before you move the clients: a fenced etcd still serves stale reads')
+    ports.warn(
+      'stop the source before you move the clients: a fenced etcd still serves stale reads',
+    )
     return [
       revision === undefined
         ? 'the standby has been promoted'
@@ -42,7 +44,8 @@ const STEPS: Readonly<Record<number, Step>> = {
       if (!isRefusal(error, 'not-standby')) throw error
       throw new Error('this cluster accepts writes, so its source must stay fenced')
     })
-    const lifted = count === 0 ? 'the source has no fence of this standby' : `lifted ${counted(count, 'fence')}`
+    const lifted =
+      count === 0 ? 'the source has no fence of this standby' : `lifted ${counted(count, 'fence')}`
     return [`${lifted}; nothing was promoted`]
   },
 }

@@ -21,8 +21,6 @@ import { runningMembers } from './stopped-source.ts'
 const TRIES_MAX = 8
 const RETRY_MS = 250
 
-export const INTERRUPTED = new Error('the promotion was interrupted')
-
 export interface FencedOptions {
   /** The promotion gives up when writes have paused for this long. */
   readonly fenceTimeoutMs: number

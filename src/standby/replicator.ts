@@ -201,7 +201,10 @@ export class Replicator {
   }
 
   /** Updates the standby's record of its source. This works after the signal has aborted too. */
-  record(changesOf: (status: StandbyStatus) => SourceRecordInput, endsBreak = false): Promise<void> {
+  record(
+    changesOf: (status: StandbyStatus) => SourceRecordInput,
+    endsBreak = false,
+  ): Promise<void> {
     return this.#exclusively(async () => {
       const status = await this.#status()
       // Version 0.3.0 keeps no record.

@@ -99,14 +99,17 @@ export async function runningMembers(
   ignoredPorts: readonly string[],
 ): Promise<{ readonly url: string; readonly doubt?: string }[]> {
   const urls = [...(status.record?.urls ?? []), ...source.endpoints]
-  const found = Array.from(new Map(urls.map((url) => [addressOf(url), url])), async ([address, url]) => {
-    const probe = await source.probe(url)
-    const clusterId = probe.port === 'serving' ? probe.clusterId : undefined
-    if (clusterId === status.source) return [{ url }]
-    if (probe.port === 'closed' || clusterId === status.clusterId) return []
-    if (ignoredPorts.map(addressOf).includes(address)) return []
-    return [{ url, doubt: probe.port === 'open' ? probe.reason : `as cluster ${clusterId}` }]
-  })
+  const found = Array.from(
+    new Map(urls.map((url) => [addressOf(url), url])),
+    async ([address, url]) => {
+      const probe = await source.probe(url)
+      const clusterId = probe.port === 'serving' ? probe.clusterId : undefined
+      if (clusterId === status.source) return [{ url }]
+      if (probe.port === 'closed' || clusterId === status.clusterId) return []
+      if (ignoredPorts.map(addressOf).includes(address)) return []
+      return [{ url, doubt: probe.port === 'open' ? probe.reason : `as cluster ${clusterId}` }]
+    },
+  )
   return (await Promise.all(found)).flat()
 }
 

@@ -41,7 +41,13 @@ class FakeMember {
       this.reads++
       return this.read
     }
-    const member = { applier, raftNode, readIndex: { wait }, metrics: this.metrics }
+    const member = {
+      applier,
+      raftNode,
+      readIndex: { wait },
+      metrics: this.metrics,
+      standbyHealth: {},
+    }
     this.#api = new HttpApi(member as unknown as MemberView, this.logger)
   }
 

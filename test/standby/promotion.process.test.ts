@@ -5,7 +5,12 @@ import { createServer as createTcpServer, type AddressInfo, type Server } from '
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { sourceOver } from '../../src/standby/clients.ts'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
-import { CallFailure, type Source, type StandbyCluster, type StandbyPorts } from '../../src/standby/ports.ts'
+import {
+  CallFailure,
+  type Source,
+  type StandbyCluster,
+  type StandbyPorts,
+} from '../../src/standby/ports.ts'
 import { abortPromotion, promote } from '../../src/standby/promotion.ts'
 import { forcePromotion, releaseLeases, runningMembers } from '../../src/standby/stopped-source.ts'
 import { Replicator } from '../../src/standby/replicator.ts'

@@ -21,7 +21,7 @@ import { REAL_TIME, sourceOver, standbyOver } from '../../standby/clients.ts'
 import { Follower } from '../../standby/follower.ts'
 import { statusIfStandby, type StandbyPorts } from '../../standby/ports.ts'
 import { runPromotionStep } from '../../standby/promotion-steps.ts'
-import { INTERRUPTED, stillFenced } from '../../standby/promotion.ts'
+import { stillFenced } from '../../standby/promotion.ts'
 import { exitOnSignal } from '../client-command.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
@@ -104,7 +104,9 @@ export async function promote(invocation: Invocation<[], PromoteFlags>): Promise
   await withPorts(from, options, (ports) => {
     const abort = new AbortController()
     const run = (): Promise<void> => runPromotionStep(ports, request, abort.signal)
-    return interruptible(request, run, () => abort.abort(INTERRUPTED))
+    return interruptible(request, run, () =>
+      abort.abort(new Error('the promotion was interrupted')),
+    )
   })
 }
 

@@ -155,13 +155,20 @@ export function standby({ servers }: ClusterFacts): Verdict[] {
     ]
   }
   if (!states.includes('following')) return []
-  const [problem] = servers.flatMap(({ status }) => (status.ok && status.value.standbyProblem) || [])
+  const [problem] = servers.flatMap(
+    ({ status }) => (status.ok && status.value.standbyProblem) || [],
+  )
   if (problem !== undefined) {
     const advice =
       'Read the log of its leader, or of "quorate standby". Set a broken standby up again, unless you must promote it with --force.'
     return [critical(`T${problem.slice(1)}.`, advice)]
   }
-  const lags = servers.flatMap(({ metrics }) => (metrics.ok ? (metrics.value.standbyLagSeconds ?? []) : []))
-  const lag = lags.length === 0 ? 'only "quorate standby" knows its lag' : `at most ${Math.ceil(Math.min(...lags))} s behind its source`
+  const lags = servers.flatMap(({ metrics }) =>
+    metrics.ok ? (metrics.value.standbyLagSeconds ?? []) : [],
+  )
+  const lag =
+    lags.length === 0
+      ? 'only "quorate standby" knows its lag'
+      : `at most ${Math.ceil(Math.min(...lags))} s behind its source`
   return [{ reason: `this cluster is a read-only standby, and ${lag}` }]
 }

@@ -1,8 +1,8 @@
-/** Flags for the backup that a cluster keeps of itself. */
+/** Flags for the backup that a cluster keeps of itself, and for a standby. */
 
 import { daysAsHours } from '../durations.ts'
-import { anyText, duration, wholeNumber, type Parsed } from '../flag-values.ts'
-import { BOOLEAN, type Flag } from './flag.ts'
+import { anyText, duration, endpoints, wholeNumber, type Parsed } from '../flag-values.ts'
+import { BOOLEAN, FILE, type Flag } from './flag.ts'
 
 const PERIOD = { placeholder: 'duration', parse: period } as const
 const COUNT = { placeholder: 'count', parse: wholeNumber(0) } as const
@@ -36,6 +36,29 @@ export const RECOVERY_FLAGS = {
   'backup-keep-hourly': { ...COUNT, default: '24', description: 'hourly snapshots to keep' },
   'backup-keep-daily': { ...COUNT, default: '7', description: 'daily snapshots to keep' },
   'backup-keep-weekly': { ...COUNT, default: '4', description: 'weekly snapshots to keep' },
+  'standby-of': {
+    placeholder: 'endpoints',
+    default: '',
+    shownDefault: 'none',
+    description:
+      'client URLs of the cluster that this one follows as a read-only standby; implies --rejoin-after-loss',
+    parse: endpoints,
+  },
+  'standby-cacert': { ...FILE, description: 'CA certificates that verify --standby-of' },
+  'standby-cert': { ...FILE, description: 'client certificate for --standby-of' },
+  'standby-key': { ...FILE, description: 'private key for --standby-cert' },
+  'standby-user': {
+    placeholder: 'name',
+    default: '',
+    description: 'user with the root role for --standby-of, as name or name:password',
+    parse: anyText,
+  },
+  'standby-password': {
+    placeholder: 'text',
+    default: '',
+    description: 'password for --standby-user, unless that flag includes it',
+    parse: anyText,
+  },
 } as const satisfies Readonly<Record<string, Flag<unknown>>>
 
 function place(text: string): Parsed<string> {

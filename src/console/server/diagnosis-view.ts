@@ -79,8 +79,7 @@ async function serverFacts(
     admitsAnyone: isOwn || enabled ? seen(exposed !== undefined) : unseen(OWN_ONLY),
   }
   const report = await reports.of(id)
-  if (report !== undefined)
-    return { ...common, responds: true, ...reportedFacts(report, view) }
+  if (report !== undefined) return { ...common, responds: true, ...reportedFacts(report, view) }
   if (await reports.isOlder(id)) {
     const unknown = { hasLeader: undefined, quotaBytes: undefined, compactedRevision: undefined }
     const metrics = seen({ ...unknown, isQuorate: true, syncs: undefined })
@@ -105,7 +104,12 @@ function reportedFacts(
       standby: state && (isFollowing ? 'following' : 'holding-leases'),
       standbyProblem: figures?.problem,
     }),
-    metrics: seen({ ...report, isQuorate: true, syncs, standbyLagSeconds: figures && figures.lagMs / 1000 }),
+    metrics: seen({
+      ...report,
+      isQuorate: true,
+      syncs,
+      standbyLagSeconds: figures && figures.lagMs / 1000,
+    }),
   }
 }
 

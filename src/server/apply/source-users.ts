@@ -30,7 +30,9 @@ export function usersDigest({ enabled, users, roles }: AuthState): number {
     ...users.map((user) => [user.name, user.passwordHash, user.noPassword, user.roles.toSorted()]),
     ...roles.map(({ name, permissions }) => [
       name,
-      permissions.map(({ type, key, rangeEnd }) => JSON.stringify([type, key, rangeEnd])).toSorted(),
+      permissions
+        .map(({ type, key, rangeEnd }) => JSON.stringify([type, key, rangeEnd]))
+        .toSorted(),
     ]),
   ].map((item) => JSON.stringify(item))
   return crc32c(keyToBytes(keyFromText(`${enabled}${texts.toSorted().join()}`))) || 1

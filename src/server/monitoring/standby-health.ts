@@ -57,7 +57,10 @@ export class StandbyHealth {
   }
 }
 
-export function problemOf(record: Pick<SourceRecord, 'broken' | 'isComparisonOverdue'>, lagMs: number): string | undefined {
+export function problemOf(
+  record: Pick<SourceRecord, 'broken' | 'isComparisonOverdue'>,
+  lagMs: number,
+): string | undefined {
   if (record.broken !== '') return `the standby is broken: ${record.broken}`
   if (lagMs === Infinity) return 'the standby has not caught up with its source yet'
   if (lagMs > LAG_MAX_MS) return `the standby is ${roughDurationText(lagMs)} behind its source`
@@ -65,7 +68,11 @@ export function problemOf(record: Pick<SourceRecord, 'broken' | 'isComparisonOve
 }
 
 const GAUGES: readonly [name: string, help: string, valueOf: (of: StandbyFigures) => number][] = [
-  ['healthy', 'Whether the standby is equal to its source, and close behind.', (of) => +!of.problem],
+  [
+    'healthy',
+    'Whether the standby is equal to its source, and close behind.',
+    (of) => +!of.problem,
+  ],
   ['broken', "Whether the standby cannot continue its source's history.", (of) => +of.isBroken],
   [
     'lag_seconds',

@@ -75,11 +75,11 @@ export class ClientServices {
   readonly watch: WatchService
   readonly authentication: Authentication
   readonly access: KeyAccess
+  readonly standby: StandbyService
   readonly #kv: KvService
   readonly #lease: LeaseService
   readonly #recipes: Recipes
   readonly #maintenance: MaintenanceService
-  readonly #standby: StandbyService
   readonly #history: HistoryService
 
   constructor(parts: ServiceParts, options: ServerOptions, requestTimeoutMs: number) {
@@ -96,7 +96,7 @@ export class ClientServices {
     this.#recipes = newRecipes(parts, this.#kv, this.#lease, access)
     this.cluster = newCluster(parts, options, requestTimeoutMs)
     this.#maintenance = newMaintenance(parts, options)
-    this.#standby = new StandbyService(parts)
+    this.standby = new StandbyService(parts)
     this.#history = new HistoryService({ ...parts, access })
   }
 
@@ -109,7 +109,7 @@ export class ClientServices {
       ...this.watch.methods(),
       ...this.#recipes.methods(),
       ...this.authentication.methods(),
-      ...this.#standby.methods(),
+      ...this.standby.methods(),
       ...this.#history.methods(),
       ...healthMethods(),
     ]

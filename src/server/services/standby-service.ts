@@ -5,7 +5,10 @@
  * a checkpoint, and a release that does not know the entries refuses that checkpoint's format.
  */
 
+import { reasonOf } from '../../base/reason.ts'
 import {
+  PromotionService,
+  type PromotionRequest,
   StandbyService as Rpc,
   type AppendRequest,
   type SetUsersRequest,
@@ -13,6 +16,7 @@ import {
   type StandbyStatusInput,
   type StatusRequest,
 } from '../../codec/standbypb.ts'
+import { STATUS, StatusError } from '../../rpc/status.ts'
 import type { Applier } from '../apply/applier.ts'
 import { ignoresBreak } from '../apply/apply-standby.ts'
 import { appendCost } from '../apply/quota.ts'
@@ -24,7 +28,7 @@ import type { Proposer } from '../consensus/proposer.ts'
 import type { ReadIndex } from '../consensus/read-index.ts'
 import { etcdError } from '../errors.ts'
 import { HASH_FORM } from './auth/auth-service.ts'
-import { unary, type ServiceMethod } from './rpc.ts'
+import { bidi, unary, type ServiceMethod } from './rpc.ts'
 import type { SpaceGuard } from './space-guard.ts'
 
 export interface StandbyServiceParts {
@@ -35,9 +39,18 @@ export interface StandbyServiceParts {
   readonly time: Pick<ClusterTime, 'nowMs'>
 }
 
+/** Runs a step of `quorate promote`. It rejects with a sentence for the operator. */
+export type Promoter = (
+  request: PromotionRequest,
+  output: Readonly<Record<'report' | 'warn', (text: string) => void>>,
+  signal: AbortSignal,
+) => Promise<void>
+
 type Change = NonNullable<StandbyChange['request']>
 
 export class StandbyService {
+  /** Undefined without --standby-of. */
+  promoter: Promoter | undefined
   readonly #parts: StandbyServiceParts
 
   constructor(parts: StandbyServiceParts) {
@@ -55,7 +68,32 @@ export class StandbyService {
       unary(Rpc.releaseLeases, (value, call) =>
         this.#change({ case: 'releaseLeases', value }, call),
       ),
+      this.#promotion(),
     ]
+  }
+
+  #promotion(): ServiceMethod {
+    return bidi(PromotionService.run, (requests, responses, call) => {
+      const { promoter } = this
+      if (promoter === undefined) {
+        return responses.fail(
+          new StatusError(STATUS.UNIMPLEMENTED, 'this member has no --standby-of'),
+        )
+      }
+      const abort = new AbortController()
+      const interrupt = (): void => abort.abort(new Error('the promotion was interrupted'))
+      const send = (isWarning: boolean) => (text: string) =>
+        void responses.send({ text, isWarning })
+      let running: Promise<void> | undefined
+      requests.onMessage((request) => {
+        running ??= promoter(request, { report: send(false), warn: send(true) }, abort.signal).then(
+          () => responses.end(),
+          (error) => responses.fail(new StatusError(STATUS.FAILED_PRECONDITION, reasonOf(error))),
+        )
+      })
+      requests.onEnd(() => (running === undefined ? responses.end() : interrupt()))
+      call.onCancel(interrupt)
+    })
   }
 
   async #status({ withLeases, withUsers }: StatusRequest): Promise<StandbyStatusInput> {

@@ -52,6 +52,7 @@ beforeEach(async () => {
     raftNode: raftNode as unknown as RaftNode,
     headers: new ResponseHeaders(CLUSTER_ID, MEMBER_ID, () => 1),
     quotaBackendBytes: Infinity,
+    standbyHealth: { figures: undefined },
     transferLeadership: async (to) => {
       transfers.push(to)
       return outcome

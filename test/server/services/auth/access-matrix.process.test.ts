@@ -119,6 +119,7 @@ const ROWS: readonly Row[] = [
   ['standbypb.Standby/Prepare', {}, ROOT],
   ['standbypb.Standby/Promote', {}, ROOT],
   ['standbypb.Standby/ReleaseLeases', {}, ROOT],
+  ['standbypb.Promotion/Run', {}, ROOT],
   ['historypb.History/RevisionAt', {}, ANY_USER],
   ['historypb.History/Changes', one, READ_ONE],
   ['historypb.History/Changes', all, READ_ALL],

@@ -1,0 +1,47 @@
+/** The settings of --standby-of. */
+
+import { readTlsFiles, type ReadFile } from '../tls/tls-files.ts'
+import type { Settings } from './flags.ts'
+import { Refusal } from './given-settings.ts'
+
+export interface StandbySettings {
+  readonly endpoints: readonly string[]
+  /** An empty name means no file. */
+  readonly tls: Readonly<Record<'caFile' | 'certFile' | 'keyFile', string>> | undefined
+  readonly user: { readonly name: string; readonly password: string } | undefined
+}
+
+const FILES = ['standby-cacert', 'standby-cert', 'standby-key'] as const
+
+export function standbySettingsOf(
+  settings: Settings,
+  readFile: ReadFile,
+): StandbySettings | undefined {
+  const { 'standby-of': endpoints, 'standby-user': login, 'standby-password': given } = settings
+  // The other flags may stay when this one is removed after a promotion.
+  if (endpoints.length === 0) return undefined
+  if (settings['restore-if-empty']) {
+    throw new Refusal('--standby-of and --restore-if-empty both fill an empty cluster: choose one')
+  }
+  if (!settings['pre-vote']) throw new Refusal('--standby-of needs --pre-vote')
+  const [caFile = '', certFile = '', keyFile = ''] = FILES.map((flag) => settings[flag])
+  if ((certFile === '') !== (keyFile === '')) {
+    throw new Refusal('--standby-cert and --standby-key must be used together')
+  }
+  const files = { trustedCaFile: caFile, certFile, keyFile }
+  const tls = caFile + certFile === '' ? undefined : { caFile, certFile, keyFile }
+  const read = tls && readTlsFiles({ ...CLIENT_TLS, ...files }, readFile)
+  if (read?.ok === false) throw new Refusal(`cannot connect to --standby-of: ${read.message}`)
+  const [, name = login, password = given] = (given === '' && /^([^:]*):([^]*)$/.exec(login)) || []
+  if ((name === '') !== (password === '')) {
+    throw new Refusal(
+      'the login needs both parts: --standby-user name:password, or --standby-password',
+    )
+  }
+  return { endpoints, tls, user: name === '' ? undefined : { name, password } }
+}
+
+const CLIENT_TLS = {
+  ...({ minVersion: 'TLSv1.2', maxVersion: 'TLSv1.3' } as const),
+  ...{ crlFile: '', clientCertAuth: false, cipherSuites: [] },
+}
