@@ -6,7 +6,7 @@ import type { Cluster } from './cluster.ts'
 import { compareKeys } from './differences.ts'
 import { isMarkKey, type Position } from './mark.ts'
 import { prefixRange, renamed, type Section } from './sections.ts'
-import type { Target } from './target.ts'
+import type { Target } from './target-writer.ts'
 
 export interface CopyParts {
   readonly source: Cluster

@@ -5,7 +5,7 @@ import { CallError } from '../client/client-call.ts'
 import { carryLeases } from './leases.ts'
 import type { CarriedUsers, Proof, SessionParts } from './options.ts'
 import type { Section } from './sections.ts'
-import type { Target } from './target.ts'
+import type { Target } from './target-writer.ts'
 import { addUsers, enableAuth, readUsers } from './users.ts'
 
 /** The result of a comparison that found no difference. */

@@ -13,7 +13,7 @@ import {
 import { STATUS } from '../rpc/status.ts'
 import { CallError } from '../client/client-call.ts'
 import type { Cluster } from './cluster.ts'
-import type { Target } from './target.ts'
+import type { Target } from './target-writer.ts'
 
 const CALLS_AT_ONCE = 32
 

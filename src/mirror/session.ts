@@ -11,7 +11,7 @@ import type { Position } from './mark.ts'
 import type { CarriedUsers, Proof, SessionParts } from './options.ts'
 import { prefixRange } from './sections.ts'
 import { SourceWatch } from './source-watch.ts'
-import type { Target } from './target.ts'
+import type { Target } from './target-writer.ts'
 
 /** How often to poll the source's revision. */
 const POLL_MS = 1000
