@@ -5,15 +5,15 @@
  */
 
 import type { Key } from '../base/key.ts'
-import type { Change } from './differences.ts'
+import type { TargetChange } from './differences.ts'
 
-export interface Step {
-  readonly changes: readonly Change[]
+export interface SourceStep {
+  readonly changes: readonly TargetChange[]
   /** The source revision after these changes. */
   readonly revision: number
 }
 
-export interface Taken extends Step {
+export interface MergedStep extends SourceStep {
   /**
    * The revision of the last change. The reported revision is not safe to resume from: etcd before
    * 3.4.25 and 3.5.8 may report a revision just before sending the last changes up to it.
@@ -25,7 +25,7 @@ export interface Taken extends Step {
 const WAITING_BYTES_MAX = 8 * 1024 * 1024
 
 export class Backlog {
-  #changes = new Map<Key, Change>()
+  #changes = new Map<Key, TargetChange>()
   #bytes = 0
   #revision = 0
   #changedAt = 0
@@ -33,7 +33,7 @@ export class Backlog {
   #wake: () => void = () => undefined
 
   /** Resolves when the backlog has room for more. */
-  async add(changes: readonly Change[], revision: number): Promise<void> {
+  async add(changes: readonly TargetChange[], revision: number): Promise<void> {
     for (const change of changes) {
       this.#changes.set(change.key, change)
       this.#bytes += change.key.length + (change.value?.length ?? 0)
@@ -46,7 +46,7 @@ export class Backlog {
   }
 
   /** Takes the whole backlog, waiting if it is empty. The step may only advance the revision. */
-  async take(): Promise<Taken> {
+  async take(): Promise<MergedStep> {
     while (!this.#hasUpdate) await this.#nextWake()
     const changes = [...this.#changes.values()]
     const step = { changes, revision: this.#revision, changedAt: this.#changedAt }

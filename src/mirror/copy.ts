@@ -2,18 +2,11 @@
 
 import type { Key } from '../base/key.ts'
 import { keyPages, type KeyPages } from '../client/key-pages.ts'
-import type { Cluster } from './cluster.ts'
 import { compareKeys } from './differences.ts'
-import { isMarkKey, type Position } from './mark.ts'
-import { prefixRange, renamed, type Section } from './sections.ts'
-import type { Target } from './target-writer.ts'
-
-export interface CopyParts {
-  readonly source: Cluster
-  readonly to: Cluster
-  readonly target: Target
-  readonly sections: readonly Section[]
-}
+import { isMarkKey, type CopyPosition } from './mark.ts'
+import type { SessionParts } from './options.ts'
+import { rangeUnder, renamed } from './sections.ts'
+import type { TargetWriter } from './target-writer.ts'
 
 /** A page of the source that has been written to the target. */
 export interface CopiedPage {
@@ -25,23 +18,24 @@ export interface CopiedPage {
 
 /** Copies the source as of `revision`. Records progress in the mark, but not completion. */
 export async function* copySections(
-  { source, to, target, sections }: CopyParts,
-  { revision, copied }: Position,
+  { source, to, sections }: SessionParts,
+  writer: TargetWriter,
+  { revision, copied }: CopyPosition,
 ): AsyncGenerator<CopiedPage, void> {
   const first = copied?.section ?? 0
   for (const [i, section] of sections.entries()) {
     if (i < first) continue
     let last = i === copied?.section ? copied.key : undefined
     const pages = compareKeys(
-      withoutMarks(keyPages(source, prefixRange(section.from, last), revision)),
-      withoutMarks(keyPages(to, prefixRange(section.to, last && renamed(section, last)), 0)),
+      withoutMarks(keyPages(source.kv, rangeUnder(section.from, last), revision)),
+      withoutMarks(keyPages(to.kv, rangeUnder(section.to, last && renamed(section, last)), 0)),
       (key) => renamed(section, key),
     )
     for await (const { page, changes } of pages) {
       last = page.at(-1)?.key ?? last
       const position =
         last === undefined ? { revision: 0 } : { revision, copied: { section: i, key: last } }
-      if (changes.length > 0) await target.write(changes, position)
+      if (changes.length > 0) await writer.write(changes, position)
       const leases = page.flatMap(({ key, lease }) => {
         return lease === 0n ? [] : [[renamed(section, key), lease] as const]
       })

@@ -2,14 +2,15 @@
 
 import type { Key } from '../base/key.ts'
 import { CallError } from '../client/client-call.ts'
+import { isTemporary } from '../client/retry-policy.ts'
 import { carryLeases } from './leases.ts'
-import type { CarriedUsers, Proof, SessionParts } from './options.ts'
+import type { CarriedUsers, CutoverSummary, SessionParts } from './options.ts'
 import type { Section } from './sections.ts'
-import type { Target } from './target-writer.ts'
-import { addUsers, enableAuth, readUsers } from './users.ts'
+import type { TargetWriter } from './target-writer.ts'
+import { addUsers, hasUsersOrRoles } from './users.ts'
 
 /** The result of a comparison that found no difference. */
-export interface Equal {
+export interface EqualState {
   /** The source's revision. */
   readonly revision: number
   readonly keys: number
@@ -26,23 +27,23 @@ const NO_USERS: CarriedUsers = { users: 0, roles: 0, isAuthEnabled: false }
 
 /** Returns undefined if the source changed in the meantime. */
 export async function cutOver(
-  { source, to, sections, onEnding }: SessionParts,
-  target: Target,
-  { revision, keys, leaseOfKey }: Equal,
+  { source, to, sections, onCutOver }: SessionParts,
+  writer: TargetWriter,
+  { revision, keys, leaseOfKey }: EqualState,
   carried: CarriedUsers | string,
-): Promise<Proof | undefined> {
-  const leases = await carryLeases({ source, to, target }, leaseOfKey, isWhole(sections))
+): Promise<CutoverSummary | undefined> {
+  const leases = await carryLeases({ source, to, writer }, leaseOfKey, isWhole(sections))
   if (leases === undefined) return undefined
   const users =
     typeof carried === 'string'
       ? { ...NO_USERS, losses: [REVISIONS, carried] }
       : { ...carried, losses: [REVISIONS] }
-  const proof = { revision, keys, leases, ...users }
-  onEnding(proof)
-  await target.end()
+  const summary = { revision, keys, leases, ...users }
+  onCutOver(summary)
+  await writer.end()
   // This comes last, because the import may have no user on the target.
-  if (proof.isAuthEnabled) await enableAuth(to)
-  return proof
+  if (summary.isAuthEnabled) await to.auth.authEnable({})
+  return summary
 }
 
 /** Whether all keys are copied unrenamed. Permissions name keys, and some leases have no keys. */
@@ -58,16 +59,17 @@ export async function carryUsers({
   source,
   to,
   sections,
+  downloadUsers,
 }: SessionParts): Promise<CarriedUsers | string> {
   if (!isWhole(sections)) return USERS_OF_ALL
   try {
-    const found = await readUsers(source)
-    if (found === undefined) return NO_USERS
+    if (!(await hasUsersOrRoles(source))) return NO_USERS
+    const found = await downloadUsers()
     if (!(await addUsers(to, found))) return NO_HASHES
     const { users, roles, enabled } = found
     return { users: users.length, roles: roles.length, isAuthEnabled: enabled }
   } catch (error) {
-    if (!(error instanceof CallError)) throw error
+    if (!(error instanceof CallError) || isTemporary(error)) throw error
     return `users and roles: ${error.message}`
   }
 }

@@ -9,10 +9,11 @@
  */
 
 import type { Key } from '../base/key.ts'
+import { type KeyPages, PageCursor } from '../client/key-pages.ts'
 import type { KeyValue } from '../codec/mvccpb.ts'
 
 /** A change without a value is a deletion. */
-export interface Change {
+export interface TargetChange {
   readonly key: Key
   readonly value: Uint8Array | undefined
 }
@@ -20,40 +21,35 @@ export interface Change {
 /** A source page and the changes up to its last key. Past the source's end the page is empty. */
 export interface ComparedPage {
   readonly page: readonly KeyValue[]
-  readonly changes: readonly Change[]
+  readonly changes: readonly TargetChange[]
 }
 
 /** The batch size for deleting target keys that follow the source's last key. */
 const SURPLUS_KEYS = 1000
 
-type Pages = AsyncIterable<readonly KeyValue[]>
-
 /** `rename` maps a source key to its name in the target. */
 export async function* compareKeys(
-  source: Pages,
-  target: Pages,
+  source: KeyPages,
+  target: KeyPages,
   rename: (key: Key) => Key,
 ): AsyncGenerator<ComparedPage, void> {
-  const there = new Cursor(target)
+  const there = new PageCursor(target)
   for await (const page of source) {
-    const changes: Change[] = []
+    const changes: TargetChange[] = []
     for (const { key: sourceKey, value } of page) {
       const key = rename(sourceKey)
-      let found = await there.current()
-      for (; found !== undefined && found.key < key; found = await there.current()) {
-        changes.push({ key: found.key, value: undefined })
-        there.skip()
+      for (await there.fill(); there.key !== undefined && there.key < key; await there.fill()) {
+        changes.push({ key: there.key, value: undefined })
+        there.take(there.key)
       }
-      const isThere = found?.key === key
-      if (!isThere || !isCopy(found, value)) changes.push({ key, value })
-      if (isThere) there.skip()
+      if (!isCopy(there.take(key), value)) changes.push({ key, value })
     }
     yield { page, changes }
   }
-  let surplus: Change[] = []
-  for (let rest = await there.current(); rest !== undefined; rest = await there.current()) {
-    surplus.push({ key: rest.key, value: undefined })
-    there.skip()
+  let surplus: TargetChange[] = []
+  for (await there.fill(); there.key !== undefined; await there.fill()) {
+    surplus.push({ key: there.key, value: undefined })
+    there.take(there.key)
     if (surplus.length < SURPLUS_KEYS) continue
     yield { page: [], changes: surplus }
     surplus = []
@@ -64,29 +60,4 @@ export async function* compareKeys(
 /** Copies have no lease until the cutover: it would expire while the source's is being renewed. */
 function isCopy(found: KeyValue | undefined, value: Uint8Array): boolean {
   return found?.lease === 0n && Buffer.compare(found.value, value) === 0
-}
-
-class Cursor {
-  readonly #pages: AsyncIterator<readonly KeyValue[]>
-  #page: readonly KeyValue[] = []
-  #at = 0
-
-  constructor(pages: Pages) {
-    this.#pages = pages[Symbol.asyncIterator]()
-  }
-
-  /** Returns undefined at the end. */
-  async current(): Promise<KeyValue | undefined> {
-    while (this.#at === this.#page.length) {
-      const next = await this.#pages.next()
-      if (next.done === true) return undefined
-      this.#page = next.value
-      this.#at = 0
-    }
-    return this.#page[this.#at]
-  }
-
-  skip(): void {
-    this.#at++
-  }
 }

@@ -1,7 +1,7 @@
 /**
  * Mirrors keys from one cluster to another until it is stopped or cuts over:
  *
- *   copy at one revision ─► follow the changes after it ─► in step ─► proof ─► leases ─► over
+ *   copy at one revision ─► follow the changes after it ─► in sync ─► compare ─► leases ─► over
  *            ▲                        │ history is compacted
  *            └────────────────────────┘
  *
@@ -10,17 +10,14 @@
 
 import { randomUUID } from 'node:crypto'
 import { reasonOf } from '../base/reason.ts'
-import { STATUS } from '../rpc/status.ts'
-import { delay } from '../server/turn.ts'
-import { CallError } from '../client/client-call.ts'
-import { DialError } from '../client/dial.ts'
-import { beginImport, ImportOverError, type Past } from './start-checks.ts'
-import { Cluster } from './cluster.ts'
-import type { ImportOptions, ImportParts, Proof, SessionParts } from './options.ts'
-import { Session } from './session.ts'
+import { isRefusal } from '../client/refusals.ts'
+import { isTemporary } from '../client/retry-policy.ts'
+import { readMark } from './mark.ts'
+import { ImportOverError, type ImportRun, takeMark } from './start-checks.ts'
+import type { CutoverSummary, ImportOptions, ImportPorts, SessionParts } from './options.ts'
+import { ImportSession } from './session.ts'
 import { CompactedError } from './source-watch.ts'
-import { MarkChangedError, Target } from './target-writer.ts'
-import { enableAuth } from './users.ts'
+import { MarkChangedError } from './target-writer.ts'
 
 const FIRST_PAUSE_MS = 200
 const LONGEST_PAUSE_MS = 10_000
@@ -31,37 +28,33 @@ const LONGEST_PAUSE_MS = 10_000
  */
 export async function runImport(
   options: ImportOptions,
-  parts: ImportParts,
-): Promise<Proof | undefined> {
-  const past = { owner: randomUUID(), hasBegun: false, isForgotten: false }
-  let ending: Proof | undefined
-  const onEnding = (proof: Proof): void => void (ending = proof)
-  // The clients outlive a session so that they remember which member failed.
-  const clusters = { source: new Cluster(options.from), to: new Cluster(options.to) }
+  ports: ImportPorts,
+): Promise<CutoverSummary | undefined> {
+  const run: ImportRun = { owner: randomUUID(), stage: 'new', mustRecopy: false }
+  let summary: CutoverSummary | undefined
+  const onCutOver = (one: CutoverSummary): void => void (summary = one)
+  const parts = { ...ports, ...options, onCutOver }
   for (let pauseMs = FIRST_PAUSE_MS; ;) {
-    const startMs = parts.nowMs()
-    const sessionParts = { ...parts, ...options, ...clusters, onEnding }
+    const startMs = ports.nowMs()
     try {
-      if (ending !== undefined && (await finishEnding(sessionParts, past, ending))) return ending
-      const target = await beginImport(sessionParts, past)
-      Object.assign(past, { hasBegun: true, isForgotten: false })
-      return await new Session(sessionParts, target).run()
+      if (summary !== undefined && (await finishCutover(parts, run, summary))) return summary
+      return await new ImportSession(parts, await takeMark(parts, run)).run()
     } catch (error) {
-      if (isCompaction(error)) {
-        past.isForgotten = true
-        parts.report('the source compacted changes that were not copied yet: comparing all keys')
+      if (error instanceof CompactedError || isRefusal(error, 'compacted')) {
+        run.mustRecopy = true
+        ports.report('the source compacted changes that were not copied yet: comparing all keys')
         continue
       }
-      if (past.hasBegun && error instanceof ImportOverError) return undefined
-      if (!past.hasBegun || !isTransient(error)) throw error
-      parts.metrics.countBreak()
-      parts.report(`interrupted: ${reasonOf(error)}; resuming from the last saved position`)
+      if (run.stage === 'started' && error instanceof ImportOverError) return undefined
+      if (!mayResume(run, error)) throw error
+      ports.metrics.countBreak()
+      ports.report(`interrupted: ${reasonOf(error)}; resuming from the last saved position`)
     } finally {
-      await Promise.all([clusters.source.close(), clusters.to.close()])
+      await Promise.all([ports.source.close(), ports.to.close()])
     }
-    const hasLasted = parts.nowMs() - startMs > LONGEST_PAUSE_MS
+    const hasLasted = ports.nowMs() - startMs > LONGEST_PAUSE_MS
     pauseMs = hasLasted ? FIRST_PAUSE_MS : Math.min(pauseMs * 2, LONGEST_PAUSE_MS)
-    await delay(pauseMs)
+    await ports.sleep(pauseMs)
   }
 }
 
@@ -69,30 +62,20 @@ export async function runImport(
  * Completes a cutover that was interrupted after marking the import as over but before enabling
  * authentication. Returns false if the mark does not say that the import is over.
  */
-async function finishEnding(
+async function finishCutover(
   { to, sections }: SessionParts,
-  { owner }: Past,
-  { isAuthEnabled }: Proof,
+  { owner }: ImportRun,
+  { isAuthEnabled }: CutoverSummary,
 ): Promise<boolean> {
-  const mark = await Target.find(to, sections)
+  const mark = await readMark(to, sections)
   if (mark?.isOver !== true || mark.owner !== owner) return false
-  if (isAuthEnabled) await enableAuth(to)
+  if (isAuthEnabled) await to.auth.authEnable({})
   return true
 }
 
-function isCompaction(error: unknown): boolean {
-  if (error instanceof CompactedError) return true
-  return error instanceof CallError && error.message.includes('has been compacted')
-}
-
-const TRANSIENT: ReadonlySet<number> = new Set([
-  ...[STATUS.UNAVAILABLE, STATUS.DEADLINE_EXCEEDED, STATUS.CANCELLED],
-  // An operator can free space on a full target, and an expired login is renewed.
-  ...[STATUS.RESOURCE_EXHAUSTED, STATUS.UNAUTHENTICATED],
-])
-
-function isTransient(error: unknown): boolean {
-  if (error instanceof DialError || error instanceof MarkChangedError) return true
-  if (!(error instanceof CallError)) return false
-  return TRANSIENT.has(error.code) || error.message.includes('auth store is old')
+/** Until both clusters have answered, a failure may be a wrong address, and stops the import. */
+function mayResume({ stage }: ImportRun, error: unknown): boolean {
+  if (stage !== 'started') return stage === 'checked' && isTemporary(error)
+  // An operator can free space on a full target.
+  return isTemporary(error) || error instanceof MarkChangedError || isRefusal(error, 'no-space')
 }

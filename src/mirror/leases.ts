@@ -1,26 +1,18 @@
 /** Recreates the source's leases on the target at the cutover, when their clients move over. */
 
 import type { Key } from '../base/key.ts'
-import {
-  decodeLeaseLeasesResponse,
-  decodeLeaseTimeToLiveResponse,
-  encodeLeaseGrantRequest,
-  encodeLeaseKeepAliveRequest,
-  encodeLeaseLeasesRequest,
-  encodeLeaseTimeToLiveRequest,
-  LeaseService,
-} from '../codec/etcdserverpb.ts'
-import { STATUS } from '../rpc/status.ts'
-import { CallError } from '../client/client-call.ts'
-import type { Cluster } from './cluster.ts'
-import type { Target } from './target-writer.ts'
+import type { EtcdClient } from '../client/etcd-client.ts'
+import { listLeases } from '../client/lease-queries.ts'
+import { isRefusal } from '../client/refusals.ts'
+import { onlyAnswer } from '../client/client-call.ts'
+import type { TargetWriter } from './target-writer.ts'
 
 const CALLS_AT_ONCE = 32
 
-export interface LeaseParts {
-  readonly source: Cluster
-  readonly to: Cluster
-  readonly target: Target
+export interface LeaseCopyParts {
+  readonly source: EtcdClient
+  readonly to: EtcdClient
+  readonly writer: TargetWriter
 }
 
 /**
@@ -29,7 +21,7 @@ export interface LeaseParts {
  * expired, the source has deleted that key, so this attaches nothing and returns undefined.
  */
 export async function carryLeases(
-  { source, to, target }: LeaseParts,
+  { source, to, writer }: LeaseCopyParts,
   leaseOfKey: ReadonlyMap<Key, bigint>,
   all: boolean,
 ): Promise<number | undefined> {
@@ -44,26 +36,19 @@ export async function carryLeases(
   }
   await Promise.all(Array.from({ length: CALLS_AT_ONCE }, carry))
   if ([...leaseOfKey.values()].some((id) => !alive.has(id))) return undefined
-  await target.attach(leaseOfKey)
+  await writer.attach(leaseOfKey)
   return alive.size
 }
 
-async function listLeases(cluster: Cluster): Promise<readonly bigint[]> {
-  const answer = await cluster.call(LeaseService.leaseLeases.path, encodeLeaseLeasesRequest({}))
-  return decodeLeaseLeasesResponse(answer).leases.map(({ id }) => id)
-}
-
 /** Returns false if the lease has expired in the meantime. */
-async function carryLease(source: Cluster, to: Cluster, id: bigint): Promise<boolean> {
-  const { leaseTimeToLive, leaseGrant } = LeaseService
-  const answer = await source.call(leaseTimeToLive.path, encodeLeaseTimeToLiveRequest({ id }))
-  const { grantedTtl } = decodeLeaseTimeToLiveResponse(answer)
+async function carryLease(source: EtcdClient, to: EtcdClient, id: bigint): Promise<boolean> {
+  const { grantedTtl } = await source.lease.leaseTimeToLive({ id })
   // An overdue lease has a negative TTL too, but keeps its keys until etcd revokes it.
   if (grantedTtl === 0) return false
   try {
-    await to.call(leaseGrant.path, encodeLeaseGrantRequest({ id, ttl: grantedTtl }))
+    await to.lease.leaseGrant({ id, ttl: grantedTtl })
   } catch (error) {
-    if (!(error instanceof CallError) || error.code !== STATUS.FAILED_PRECONDITION) throw error
+    if (!isRefusal(error, 'lease-exists')) throw error
     // The lease already exists, from a restored snapshot or an interrupted import.
     await renewLease(to, id)
   }
@@ -71,9 +56,9 @@ async function carryLease(source: Cluster, to: Cluster, id: bigint): Promise<boo
 }
 
 /** Resets the TTL, since part of it may have elapsed and the clients need time to move. */
-async function renewLease(to: Cluster, id: bigint): Promise<void> {
-  const call = await to.open(LeaseService.leaseKeepAlive.path)
-  call.send(encodeLeaseKeepAliveRequest({ id }))
+async function renewLease(to: EtcdClient, id: bigint): Promise<void> {
+  const call = await to.lease.leaseKeepAlive()
+  call.send({ id })
   call.end()
-  for await (const _answer of call.answers()) continue
+  await onlyAnswer(call.answers())
 }

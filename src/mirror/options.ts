@@ -1,15 +1,13 @@
 /** The options of an import and the types that its parts share. */
 
-import type { ClientOptions } from '../client/etcd-client.ts'
-import type { Cluster } from './cluster.ts'
+import type { AuthState } from '../auth/auth-state.ts'
+import type { ProgressPort } from '../base/progress.ts'
+import type { EtcdClient } from '../client/etcd-client.ts'
 import type { ImportMetrics } from './import-metrics.ts'
 import type { Lag } from './lag.ts'
-import type { ProgressOutput } from '../cli/progress.ts'
 import type { Section } from './sections.ts'
 
 export interface ImportOptions {
-  readonly from: ClientOptions
-  readonly to: ClientOptions
   readonly sections: readonly Section[]
   readonly maxTxnOps: number
   /** Allows changing and deleting keys that already exist in the target. */
@@ -18,21 +16,27 @@ export interface ImportOptions {
   readonly cutsOver: boolean
 }
 
-export interface ImportParts {
+export interface ImportPorts {
+  /** Both clients outlive a session, so that they remember which member failed. */
+  readonly source: EtcdClient
+  readonly to: EtcdClient
+  /** Returns the source's users with their password hashes, which only a snapshot contains. */
+  readonly downloadUsers: () => Promise<AuthState>
+  /** Unix milliseconds, for readers of the mark on other machines. */
+  readonly wallMs: () => number
+  readonly sleep: (ms: number) => Promise<void>
   readonly metrics: ImportMetrics
   readonly lag: Lag
-  readonly progress: ProgressOutput
+  readonly progress: ProgressPort
   readonly nowMs: () => number
   /** Prints a message for the operator. */
   readonly report: (text: string) => void
 }
 
 /** The parts of one session, which lasts until a connection fails. */
-export interface SessionParts extends Omit<ImportOptions, 'from' | 'to'>, ImportParts {
-  readonly source: Cluster
-  readonly to: Cluster
+export interface SessionParts extends ImportOptions, ImportPorts {
   /** Called just before the import is marked as over. */
-  readonly onEnding: (proof: Proof) => void
+  readonly onCutOver: (summary: CutoverSummary) => void
 }
 
 export interface CarriedUsers {
@@ -43,7 +47,7 @@ export interface CarriedUsers {
 }
 
 /** A summary of the state that both sides share after the cutover. */
-export interface Proof extends CarriedUsers {
+export interface CutoverSummary extends CarriedUsers {
   /** The source's revision. */
   readonly revision: number
   readonly keys: number

@@ -5,11 +5,11 @@
 
 import { endOfPrefix } from '../base/key-range.ts'
 import { ZERO_KEY, type Key } from '../base/key.ts'
+import { UsageError } from '../base/usage-error.ts'
 import type { WireRange } from '../client/key-pages.ts'
 import { ALL_DATACENTERS, datacenterOfPrefix } from '../discovery/datacenters.ts'
 import { SERVICE_PREFIX } from '../discovery/dns-name.ts'
 import { CHECKS, COPIED_CHECKS, COPIES } from '../discovery/service-keys.ts'
-import { UsageError } from '../cli/client-command.ts'
 
 /** Pairs of a prefix in another data centre and the prefix of its local copies. */
 const COPIED = [
@@ -76,15 +76,20 @@ export function haveTargetsInCommon(some: readonly Section[], others: readonly S
 }
 
 /** Returns the range of keys under `prefix` that follow `after`, or all of them. */
-export function prefixRange(prefix: Key, after?: Key): WireRange {
+export function rangeUnder(prefix: Key, after?: Key): WireRange {
   const rangeEnd = endOfPrefix(prefix) ?? ZERO_KEY
   const first = prefix === '' ? ZERO_KEY : prefix
   return { key: after === undefined ? first : ((after + ZERO_KEY) as Key), rangeEnd }
 }
 
+/** Returns a key that the source's user may read, to ask for the source's revision. */
+export function readableKey(sections: readonly Section[]): Key {
+  return sections[0]?.from || ZERO_KEY
+}
+
 /** Returns one range that covers all sections, including the gaps between them. */
 export function sourceRange(sections: readonly Section[]): WireRange {
-  const ranges = sections.map(({ from }) => prefixRange(from))
+  const ranges = sections.map(({ from }) => rangeUnder(from))
   const keys = ranges.map(({ key }) => key).toSorted()
   const ends = ranges.map(({ rangeEnd }) => rangeEnd).toSorted()
   const isOpen = ends[0] === ZERO_KEY

@@ -1,17 +1,17 @@
 /** Runs an import until a connection fails: the initial copy, then every change. */
 
-import { EMPTY_KEY, type Key } from '../base/key.ts'
-import { delay } from '../server/turn.ts'
-import { keysText } from '../cli/output.ts'
-import { Progress } from '../cli/progress.ts'
+import { keysText } from '../base/amounts.ts'
+import type { Key } from '../base/key.ts'
+import { currentRevision } from '../client/revision-feed.ts'
+import { watchOnce } from '../client/watch.ts'
 import { Backlog } from './backlog.ts'
 import { copySections, type CopiedPage } from './copy.ts'
-import { carryUsers, cutOver, type Equal } from './cut-over.ts'
-import type { Position } from './mark.ts'
-import type { CarriedUsers, Proof, SessionParts } from './options.ts'
-import { prefixRange } from './sections.ts'
-import { SourceWatch } from './source-watch.ts'
-import type { Target } from './target-writer.ts'
+import { carryUsers, cutOver, type EqualState } from './cut-over.ts'
+import type { CopyPosition } from './mark.ts'
+import type { CarriedUsers, CutoverSummary, SessionParts } from './options.ts'
+import { rangeUnder, readableKey, sourceRange } from './sections.ts'
+import { stepOf } from './source-watch.ts'
+import type { TargetWriter } from './target-writer.ts'
 
 /** How often to poll the source's revision. */
 const POLL_MS = 1000
@@ -22,27 +22,27 @@ const RENEWAL_MS = 10_000
 /** This long after reporting a revision, the source has sent every change up to it. */
 const SETTLING_MS = 60_000
 
-export class Session {
+export class ImportSession {
   readonly #parts: SessionParts
-  readonly #target: Target
+  readonly #writer: TargetWriter
   #isOver = false
 
-  constructor(parts: SessionParts, target: Target) {
+  constructor(parts: SessionParts, writer: TargetWriter) {
     this.#parts = parts
-    this.#target = target
+    this.#writer = writer
   }
 
   /** Resolves when the import has cut over. */
-  async run(): Promise<Proof> {
-    const { revision, copied } = this.#target.position
+  async run(): Promise<CutoverSummary> {
+    const { revision, copied } = this.#writer.position
     if (revision === 0 || copied !== undefined) await this.#copy()
-    const { source, sections } = this.#parts
-    const watch = await SourceWatch.open(source, sections, this.#target.position.revision)
     const backlog = new Backlog()
+    let onCreated: (askProgress: () => void) => void = () => undefined
+    const created = new Promise<() => void>((resolve) => (onCreated = resolve))
     try {
       return await Promise.race([
-        this.#listen(watch, backlog),
-        this.#poll(watch),
+        this.#listen(backlog, onCreated),
+        created.then((askProgress) => this.#poll(askProgress)),
         this.#follow(backlog),
       ])
     } finally {
@@ -52,26 +52,25 @@ export class Session {
 
   async #copy(): Promise<void> {
     const { metrics, report } = this.#parts
-    const { position } = this.#target
+    const { position } = this.#writer
     const revision = position.copied === undefined ? await this.#revision() : position.revision
     const total = await this.#count(revision)
     await this.#walk('copying', { ...position, revision }, total, ({ changes }) =>
       metrics.countChanges(changes),
     )
-    await this.#target.write([], { revision })
+    await this.#writer.write([], { revision })
     report(`copied ${keysText(total)}, as of revision ${revision}`)
   }
 
   /** Makes the target match the source, and shows the progress. */
   #walk(
     label: string,
-    from: Position,
+    from: CopyPosition,
     total: number,
     onPage: (page: CopiedPage) => void,
   ): Promise<void> {
-    const { progress: output, nowMs } = this.#parts
-    return new Progress(output, nowMs).during(async (progress) => {
-      for await (const page of copySections({ ...this.#parts, target: this.#target }, from)) {
+    return this.#parts.progress.during(async (progress) => {
+      for await (const page of copySections(this.#parts, this.#writer, from)) {
         progress.add(label, page.keys, total, 'keys')
         onPage(page)
       }
@@ -80,74 +79,85 @@ export class Session {
 
   #revision(): Promise<number> {
     const { source, sections } = this.#parts
-    return source.revision(sections[0]?.from ?? EMPTY_KEY)
+    return currentRevision(source, readableKey(sections))
   }
 
   async #count(revision: number): Promise<number> {
     let total = 0
     for (const { from } of this.#parts.sections) {
-      const range = { ...prefixRange(from), revision, countOnly: true }
-      total += (await this.#parts.source.range(range)).count
+      const range = { ...rangeUnder(from), revision, countOnly: true }
+      total += (await this.#parts.source.kv.range(range)).count
     }
     return total
   }
 
-  async #listen(watch: SourceWatch, backlog: Backlog): Promise<never> {
-    for await (const { changes, revision } of watch.steps()) await backlog.add(changes, revision)
-    throw new Error('the watch ended unexpectedly')
+  /**
+   * Watches from the copied revision itself instead of the next one, because a source reports
+   * progress only after it has reached the watch's start revision.
+   */
+  async #listen(backlog: Backlog, onCreated: (askProgress: () => void) => void): Promise<never> {
+    const { source, sections } = this.#parts
+    const watch = { ...sourceRange(sections), startRevision: this.#writer.position.revision }
+    const answers = watchOnce(source, [watch])
+    for (;;) {
+      const { response, askProgress } = (await answers.next()).value
+      const { changes, revision } = stepOf(response, sections)
+      if (response.created) onCreated(askProgress)
+      else await backlog.add(changes, revision)
+    }
   }
 
-  async #poll(watch: SourceWatch): Promise<never> {
-    const { lag, nowMs, cutsOver } = this.#parts
+  async #poll(askProgress: () => void): Promise<never> {
+    const { lag, nowMs, sleep, cutsOver } = this.#parts
     while (!this.#isOver) {
       const atMs = nowMs()
       lag.sample(await this.#revision(), atMs)
-      watch.askProgress()
-      await delay(cutsOver ? CUT_OVER_POLL_MS : POLL_MS)
+      askProgress()
+      await sleep(cutsOver ? CUT_OVER_POLL_MS : POLL_MS)
     }
     throw new Error('the session is over')
   }
 
   /** Applies incoming changes. Cuts over once both sides are equal and no change follows. */
-  async #follow(backlog: Backlog): Promise<Proof> {
+  async #follow(backlog: Backlog): Promise<CutoverSummary> {
     const { lag, metrics, cutsOver, report } = this.#parts
-    const marker = new QuietMarker(this.#target, this.#parts.nowMs)
-    let equal: Equal | undefined
+    const renewal = new IdleMarkRenewal(this.#writer, this.#parts.nowMs)
+    let equal: EqualState | undefined
     let carried: CarriedUsers | string | undefined
-    let wasInStep = false
+    let wasInSync = false
     for (;;) {
       const { changes, revision, changedAt } = await backlog.take()
       if (changes.length > 0) {
         if (equal !== undefined)
           report('the source is still receiving writes: waiting for them to stop')
         equal = carried = undefined
-        await this.#target.write(changes, { revision: changedAt })
+        await this.#writer.write(changes, { revision: changedAt })
         metrics.countChanges(changes.length)
       }
       lag.reach(revision)
-      await marker.reach(revision)
+      await renewal.reach(revision)
       if (!lag.isInStep) continue
       if (!cutsOver) {
-        if (!wasInStep) {
+        if (!wasInSync) {
           report('in sync: now copying changes as they happen')
-          await marker.renew(revision)
+          await renewal.renew(revision)
         }
-        wasInStep = true
+        wasInSync = true
         continue
       }
-      if (equal === undefined) equal = await this.#prove(revision)
+      if (equal === undefined) equal = await this.#compare(revision)
       else if (carried === undefined) carried = await carryUsers(this.#parts)
       else {
-        const proof = await cutOver(this.#parts, this.#target, equal, carried)
-        if (proof !== undefined) return proof
+        const summary = await cutOver(this.#parts, this.#writer, equal, carried)
+        if (summary !== undefined) return summary
       }
     }
   }
 
   /** Compares all keys and recopies those that differ, until none does. */
-  async #prove(revision: number): Promise<Equal> {
+  async #compare(revision: number): Promise<EqualState> {
     // Clients are waiting, so count only if someone sees the progress.
-    const total = this.#parts.progress.isTTY === true ? await this.#count(revision) : 0
+    const total = this.#parts.progress.isShown ? await this.#count(revision) : 0
     for (;;) {
       const leaseOfKey = new Map<Key, bigint>()
       let [keyCount, differences] = [0, 0]
@@ -157,7 +167,7 @@ export class Session {
         for (const [key, lease] of leases) leaseOfKey.set(key, lease)
       })
       if (differences === 0) return { revision, keys: keyCount, leaseOfKey }
-      await this.#target.write([], { revision })
+      await this.#writer.write([], { revision })
       this.#parts.report(`${keysText(differences)} differed, copied again`)
     }
   }
@@ -167,17 +177,18 @@ export class Session {
  * Renews the mark while nothing is being copied. This shows others that the copy is in sync, and
  * keeps an idle import's position ahead of the source's compactions.
  *
- * It records only a revision that was reported a while ago; see `Taken.changedAt`.
+ * It records only a revision that was reported a while ago, because an older etcd may report a
+ * revision before it has sent all changes up to it.
  */
-class QuietMarker {
-  readonly #target: Target
+class IdleMarkRenewal {
+  readonly #writer: TargetWriter
   readonly #nowMs: () => number
   #settled = 0
   #settledAtMs: number
   #renewedAtMs: number
 
-  constructor(target: Target, nowMs: () => number) {
-    this.#target = target
+  constructor(writer: TargetWriter, nowMs: () => number) {
+    this.#writer = writer
     this.#nowMs = nowMs
     this.#settledAtMs = this.#renewedAtMs = nowMs()
   }
@@ -189,12 +200,12 @@ class QuietMarker {
   async renew(revision: number): Promise<void> {
     const nowMs = this.#nowMs()
     this.#renewedAtMs = nowMs
-    let { position } = this.#target
+    let { position } = this.#writer
     if (nowMs - this.#settledAtMs >= SETTLING_MS) {
       if (this.#settled > position.revision) position = { revision: this.#settled }
       this.#settled = revision
       this.#settledAtMs = nowMs
     }
-    await this.#target.write([], position)
+    await this.#writer.write([], position)
   }
 }

@@ -1,17 +1,22 @@
 /** Checks that an import may start or resume, before anything is written. */
 
-import { EMPTY_KEY, keyFromText } from '../base/key.ts'
+import { keysText } from '../base/amounts.ts'
+import { keyFromText } from '../base/key.ts'
+import { UsageError } from '../base/usage-error.ts'
+import type { EtcdClient } from '../client/etcd-client.ts'
 import { decodeKeyValue } from '../codec/mvccpb.ts'
-import type { Cluster, Present } from './cluster.ts'
 import { MARKS } from '../discovery/datacenters.ts'
-import { decodeMark, markKey, type Mark, type Position } from './mark.ts'
+import { type CopyPosition, decodeMark, type ImportMark, markKey, readMark } from './mark.ts'
 import type { SessionParts } from './options.ts'
-import { keysText } from '../cli/output.ts'
-import { feedsItself, haveTargetsInCommon, prefixRange, type Section } from './sections.ts'
-import { Target } from './target-writer.ts'
-import { UsageError } from '../cli/client-command.ts'
-import { CallError } from '../client/client-call.ts'
-import { blameSource } from '../cli/source-flags.ts'
+import {
+  feedsItself,
+  haveTargetsInCommon,
+  rangeUnder,
+  readableKey,
+  type Section,
+} from './sections.ts'
+import { TargetWriter } from './target-writer.ts'
+import { hasCode } from '../client/client-call.ts'
 import { STATUS } from '../rpc/status.ts'
 
 /** The clients have moved, or are about to. Copying again would undo their writes since the cutover. */
@@ -19,25 +24,27 @@ export class ImportOverError extends Error {
   override readonly name = 'ImportOverError'
 }
 
-export interface Past {
+/** The state of an import that lasts from one session to the next. */
+export interface ImportRun {
   /** This process's id in the mark. */
   readonly owner: string
-  /** This process has held the mark before. */
-  readonly hasBegun: boolean
-  /** The source has compacted the mark's revision. */
-  readonly isForgotten: boolean
+  /** `checked`: the first checks have passed. `started`: this process has held the mark. */
+  stage: 'new' | 'checked' | 'started'
+  /** The source has compacted the mark's revision, so all keys must be compared again. */
+  mustRecopy: boolean
 }
 
-/** Takes over the mark, or rejects with a message for the operator. */
-export async function beginImport(
-  { source, to, sections, maxTxnOps, overwrites, cutsOver, lag }: SessionParts,
-  { owner, hasBegun, isForgotten }: Past,
-): Promise<Target> {
-  const found = await Target.find(to, sections).catch(needsMark('--endpoints'))
+/** Takes over the mark and advances `run`, or rejects with a message for the operator. */
+export async function takeMark(parts: SessionParts, run: ImportRun): Promise<TargetWriter> {
+  const { source, to, sections, overwrites, cutsOver } = parts
+  const { owner } = run
+  const hasStarted = run.stage === 'started'
+  const found = await readMark(to, sections).catch(needsMark('--endpoints'))
   // Read the source after the mark, because another process may still be advancing the mark.
-  const present = await source.present(sections[0]?.from ?? EMPTY_KEY).catch(blameSource)
+  const { header } = await source.kv.range({ key: readableKey(sections), countOnly: true })
+  const { clusterId = '', revision = 0 } = header ?? {}
   if (found?.isOver === true) throw new ImportOverError(overText(sections))
-  if (hasBegun && found?.owner !== owner) {
+  if (hasStarted && found?.owner !== owner) {
     // A mirror that yields to the cutover has not failed. If it did, its supervisor would
     // restart it, and it would take the mark back.
     if (found?.cutsOver === true && !cutsOver) throw new ImportOverError('the cutover has begun')
@@ -47,18 +54,23 @@ export async function beginImport(
     await refuseOthers(to, sections)
     await refuseNonEmpty(to, sections)
   }
-  const isOther = found !== undefined && isOtherSource(found, present)
+  const isOther = found !== undefined && isOtherSource(found, clusterId, revision)
   if (isOther && !overwrites) throw new Error(OTHER_SOURCE)
-  const startsOver = isForgotten || isOther || found === undefined
-  const position: Position = startsOver ? { revision: 0 } : found.position
+  const startsOver = run.mustRecopy || isOther || found === undefined
+  const position: CopyPosition = startsOver ? { revision: 0 } : found.position
   const before = startsOver || found.inStepAt === undefined ? {} : { inStepAt: found.inStepAt }
   const mark = {
     ...before,
-    ...{ owner, source: present.clusterId, sections, position, cutsOver, isOver: false },
+    ...{ owner, source: clusterId, sections, position, cutsOver, isOver: false },
   }
-  const target = await Target.take(to, mark, maxTxnOps, lag)
-  if (found === undefined && feedsItself(sections)) await refuseItself(source, to, mark)
-  return target
+  // A first write that seemed to fail may have created the mark.
+  const isNew = found === undefined || (!hasStarted && found.owner === owner)
+  if (!hasStarted) run.stage = 'checked'
+  const writer = await TargetWriter.take(parts, mark)
+  if (isNew && feedsItself(sections)) await refuseItself(source, to, mark)
+  run.stage = 'started'
+  run.mustRecopy = false
+  return writer
 }
 
 function overText(sections: readonly Section[]): string {
@@ -76,15 +88,19 @@ const OTHER_SOURCE =
  * Whether the mark belongs to a different history. The revision is checked too, because identically
  * configured clusters have the same id.
  */
-function isOtherSource({ source, position }: Mark, present: Present): boolean {
-  const hasOtherId = source !== undefined && source !== present.clusterId
-  return hasOtherId || position.revision > present.revision
+function isOtherSource(
+  { source, position }: ImportMark,
+  clusterId: string,
+  revision: number,
+): boolean {
+  const hasOtherId = source !== undefined && source !== clusterId
+  return hasOtherId || position.revision > revision
 }
 
 /** Refuses overlapping imports: each would delete the other's keys, which its source lacks. */
-async function refuseOthers(to: Cluster, sections: readonly Section[]): Promise<void> {
-  const marks = prefixRange(keyFromText(MARKS))
-  const { kvs } = await to.range(marks).catch(needsMark('--endpoints'))
+async function refuseOthers(to: EtcdClient, sections: readonly Section[]): Promise<void> {
+  const marks = rangeUnder(keyFromText(MARKS))
+  const { kvs } = await to.kv.range(marks).catch(needsMark('--endpoints'))
   for (const { key, value } of kvs.map(decodeKeyValue)) {
     const mark = decodeMark(value)
     if (mark === undefined || mark.isOver || !haveTargetsInCommon(mark.sections, sections)) continue
@@ -95,9 +111,9 @@ async function refuseOthers(to: Cluster, sections: readonly Section[]): Promise<
   }
 }
 
-async function refuseNonEmpty(to: Cluster, sections: readonly Section[]): Promise<void> {
+async function refuseNonEmpty(to: EtcdClient, sections: readonly Section[]): Promise<void> {
   for (const section of sections) {
-    const { count } = await to.range({ ...prefixRange(section.to), countOnly: true })
+    const { count } = await to.kv.range({ ...rangeUnder(section.to), countOnly: true })
     if (count === 0) continue
     throw new Error(
       `the target has ${keysText(count)} where the copies go; with --overwrite they are made ` +
@@ -107,13 +123,13 @@ async function refuseNonEmpty(to: Cluster, sections: readonly Section[]): Promis
 }
 
 /** Refuses an import if the source returns the mark that was just written to the target. */
-async function refuseItself(source: Cluster, to: Cluster, mark: Mark): Promise<void> {
+async function refuseItself(source: EtcdClient, to: EtcdClient, mark: ImportMark): Promise<void> {
   try {
-    const found = await Target.find(source, mark.sections).catch(needsMark('--from'))
+    const found = await readMark(source, mark.sections).catch(needsMark('--from'))
     if (found?.owner !== mark.owner) return
     throw new UsageError('--from and --endpoints are the same cluster')
   } catch (error) {
-    await Target.forget(to, mark.sections)
+    await to.kv.deleteRange({ key: markKey(mark.sections) })
     throw error
   }
 }
@@ -121,8 +137,7 @@ async function refuseItself(source: Cluster, to: Cluster, mark: Mark): Promise<v
 /** Explains a permission error: the import needs the mark to resume and to tell clusters apart. */
 function needsMark(flag: string): (error: unknown) => never {
   return (error) => {
-    const isDenied = error instanceof CallError && error.code === STATUS.PERMISSION_DENIED
-    if (!isDenied) throw error
+    if (!hasCode(error, STATUS.PERMISSION_DENIED)) throw error
     throw new Error(`the user of ${flag} needs permission for the keys under ${MARKS}`)
   }
 }

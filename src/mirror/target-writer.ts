@@ -5,19 +5,16 @@
  */
 
 import type { Key } from '../base/key.ts'
+import { isRefusal } from '../client/refusals.ts'
 import {
   Compare_CompareTarget as CompareTarget,
   type CompareInput,
   type RequestOpInput,
 } from '../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../codec/mvccpb.ts'
-import { errorText } from '../server/errors.ts'
-import { CallError } from '../client/client-call.ts'
-import type { Cluster } from './cluster.ts'
-import type { Change } from './differences.ts'
-import type { Lag } from './lag.ts'
-import { decodeMark, encodeMark, markKey, type Mark, type Position } from './mark.ts'
-import type { Section } from './sections.ts'
+import type { TargetChange } from './differences.ts'
+import { decodeMark, encodeMark, markKey, type ImportMark, type CopyPosition } from './mark.ts'
+import type { SessionParts } from './options.ts'
 
 /** Stays below etcd's default request limit of 1.5 MiB. */
 const TXN_BYTES = 1024 * 1024
@@ -30,57 +27,36 @@ export class MarkChangedError extends Error {
   override readonly name = 'MarkChangedError'
 }
 
-export class Target {
-  readonly #cluster: Cluster
+export class TargetWriter {
+  readonly #session: SessionParts
   readonly #key: Key
-  readonly #maxTxnOps: number
-  readonly #lag: Lag
-  #mark: Mark
+  #mark: ImportMark
   #modRevision: number
 
-  private constructor(
-    cluster: Cluster,
-    mark: Mark,
-    modRevision: number,
-    maxTxnOps: number,
-    lag: Lag,
-  ) {
-    this.#cluster = cluster
+  private constructor(session: SessionParts, mark: ImportMark, modRevision: number) {
+    this.#session = session
     this.#key = markKey(mark.sections)
     this.#mark = mark
     this.#modRevision = modRevision
-    this.#maxTxnOps = maxTxnOps
-    this.#lag = lag
-  }
-
-  /** Reads the existing mark, if any. */
-  static async find(cluster: Cluster, sections: readonly Section[]): Promise<Mark | undefined> {
-    const { kvs } = await cluster.range({ key: markKey(sections) })
-    return kvs[0] && decodeMark(decodeKeyValue(kvs[0]).value)
-  }
-
-  static async forget(cluster: Cluster, sections: readonly Section[]): Promise<void> {
-    const value = { key: markKey(sections) }
-    await cluster.txn({ success: [{ request: { case: 'requestDeleteRange', value } }] })
   }
 
   /** Takes over from the current writer, unless it has cut over in the meantime. */
-  static async take(cluster: Cluster, mark: Mark, maxTxnOps: number, lag: Lag): Promise<Target> {
+  static async take(session: SessionParts, mark: ImportMark): Promise<TargetWriter> {
     for (;;) {
-      const { kvs } = await cluster.range({ key: markKey(mark.sections) })
+      const { kvs } = await session.to.kv.range({ key: markKey(mark.sections) })
       const before = kvs[0] && decodeKeyValue(kvs[0])
       if (before && decodeMark(before.value)?.isOver === true) throw new MarkChangedError(TAKEN)
-      const target = new Target(cluster, mark, before?.modRevision ?? 0, maxTxnOps, lag)
+      const writer = new TargetWriter(session, mark, before?.modRevision ?? 0)
       try {
-        await target.write([], mark.position)
-        return target
+        await writer.write([], mark.position)
+        return writer
       } catch (error) {
         if (!(error instanceof MarkChangedError)) throw error
       }
     }
   }
 
-  get position(): Position {
+  get position(): CopyPosition {
     return this.#mark.position
   }
 
@@ -88,8 +64,8 @@ export class Target {
    * Writes the changes and the new position, atomically if they fit in one transaction. Otherwise
    * the position is written last, so that an interrupted write is repeated.
    */
-  async write(changes: readonly Change[], position: Position): Promise<void> {
-    const parts = this.#parts(changes.map(requestOf))
+  async write(changes: readonly TargetChange[], position: CopyPosition): Promise<void> {
+    const parts = this.#split(changes.map(requestOf))
     const mark = { ...this.#mark, position }
     if (parts.length > 1) {
       await this.#commitAll(parts)
@@ -102,7 +78,7 @@ export class Target {
     const puts = [...leases].map(([key, lease]): RequestOpInput => {
       return { request: { case: 'requestPut', value: { key, lease, ignoreValue: true } } }
     })
-    await this.#commitAll(this.#parts(puts))
+    await this.#commitAll(this.#split(puts))
   }
 
   /** Marks the import as over, so that it does not restart. */
@@ -111,13 +87,17 @@ export class Target {
   }
 
   /** Splits operations into as few transactions as the limits allow, leaving room for the mark. */
-  #parts(operations: readonly RequestOpInput[]): RequestOpInput[][] {
+  #split(operations: readonly RequestOpInput[]): RequestOpInput[][] {
     const parts: RequestOpInput[][] = []
     let bytes = Infinity
     for (const operation of operations) {
       const size = sizeOf(operation)
       const last = parts.at(-1)
-      if (last === undefined || bytes + size > TXN_BYTES || last.length === this.#maxTxnOps - 1) {
+      if (
+        last === undefined ||
+        bytes + size > TXN_BYTES ||
+        last.length === this.#session.maxTxnOps - 1
+      ) {
         parts.push([operation])
         bytes = size
       } else {
@@ -134,8 +114,8 @@ export class Target {
     }
   }
 
-  async #commitMark(operations: readonly RequestOpInput[], next: Mark): Promise<void> {
-    const mark = { ...next, ...this.#lag.pulse(Date.now()) }
+  async #commitMark(operations: readonly RequestOpInput[], next: ImportMark): Promise<void> {
+    const mark = { ...next, ...this.#session.lag.pulse(this.#session.wallMs()) }
     const value = { key: this.#key, value: encodeMark(mark) }
     this.#modRevision = await this.#commit([
       ...operations,
@@ -148,16 +128,13 @@ export class Target {
     const targetUnion = { case: 'modRevision', value: this.#modRevision } as const
     const isUnchanged: CompareInput = { key: this.#key, target: CompareTarget.MOD, targetUnion }
     const request = { compare: [isUnchanged], success }
-    const { succeeded, header } = await this.#cluster.txn(request).catch((error: unknown) => {
-      throw isTooLarge(error) ? new Error(tooLargeText(success)) : error
+    const { succeeded, header } = await this.#session.to.kv.txn(request).catch((error: unknown) => {
+      const isTooLarge = isRefusal(error, 'request-too-large', 'message-too-large')
+      throw isTooLarge ? new Error(tooLargeText(success)) : error
     })
     if (!succeeded) throw new MarkChangedError(TAKEN)
     return header?.revision ?? 0
   }
-}
-
-function isTooLarge(error: unknown): boolean {
-  return error instanceof CallError && error.message === errorText('request-too-large')
 }
 
 function tooLargeText([first]: readonly RequestOpInput[]): string {
@@ -165,7 +142,7 @@ function tooLargeText([first]: readonly RequestOpInput[]): string {
   return `${JSON.stringify(key)} is too large for the target: raise its --max-request-bytes`
 }
 
-function requestOf({ key, value }: Change): RequestOpInput {
+function requestOf({ key, value }: TargetChange): RequestOpInput {
   if (value === undefined) return { request: { case: 'requestDeleteRange', value: { key } } }
   return { request: { case: 'requestPut', value: { key, value } } }
 }

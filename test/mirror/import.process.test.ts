@@ -4,6 +4,7 @@ import { performance } from 'node:perf_hooks'
 import { isDeepStrictEqual } from 'node:util'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { keyFromText } from '../../src/base/key.ts'
+import { NO_PROGRESS } from '../../src/base/progress.ts'
 import { startCluster, startServer, type Cluster, type Server } from '../../src/embed.ts'
 import { CallError } from '../../src/client/client-call.ts'
 import { EtcdClient, type ClientOptions } from '../../src/client/etcd-client.ts'
@@ -14,12 +15,14 @@ import {
   KVService,
   LeaseService,
 } from '../../src/codec/etcdserverpb.ts'
+import { downloadUsers } from '../../src/mirror/users.ts'
 import { STATUS } from '../../src/rpc/status.ts'
 import { ImportMetrics } from '../../src/mirror/import-metrics.ts'
 import { runImport } from '../../src/mirror/importer.ts'
 import { Lag } from '../../src/mirror/lag.ts'
-import type { ImportOptions, Proof } from '../../src/mirror/options.ts'
+import type { ImportOptions, CutoverSummary } from '../../src/mirror/options.ts'
 import { PasswordThreads } from '../../src/server/services/auth/password-threads.ts'
+import { delay } from '../../src/server/turn.ts'
 import { GrpcClient, type Message } from '../support/grpc-client.ts'
 import { until } from '../support/until.ts'
 
@@ -48,22 +51,32 @@ function clientOf({ endpoint }: Side): ClientOptions {
 }
 
 interface Started {
-  readonly end: Promise<Proof | undefined>
+  readonly end: Promise<CutoverSummary | undefined>
   readonly lag: Lag
   readonly messages: readonly string[]
 }
 
-function start(from: Side, to: Side, options: Partial<ImportOptions> = {}): Started {
+function start(
+  from: Side,
+  to: Side,
+  options: Partial<ImportOptions> = {},
+  user?: ClientOptions['user'],
+): Started {
   const messages: string[] = []
   const nowMs = (): number => performance.now()
   const lag = new Lag(nowMs)
-  const parts = { metrics: new ImportMetrics(lag), lag, nowMs, progress: { write: () => true } }
+  const source = new EtcdClient({ ...clientOf(from), user })
+  const ports = {
+    ...{ source, to: new EtcdClient(clientOf(to)), downloadUsers: () => downloadUsers(source) },
+    ...{ metrics: new ImportMetrics(lag), lag, progress: NO_PROGRESS },
+    ...{ nowMs, wallMs: Date.now, sleep: delay },
+    report: (text: string) => void messages.push(text),
+  }
   const defaults = {
     sections: [{ from: keyFromText(''), to: keyFromText('') }],
     ...{ maxTxnOps: 10, overwrites: false, cutsOver: false },
   }
-  const all = { from: clientOf(from), to: clientOf(to), ...defaults, ...options }
-  const end = runImport(all, { ...parts, report: (text) => void messages.push(text) })
+  const end = runImport({ ...defaults, ...options }, ports)
   end.catch((error: unknown) => void messages.push(String(error)))
   return { end, lag, messages }
 }
@@ -307,8 +320,7 @@ describe('an import', () => {
     beforeCall(AuthService.authEnable, 1, () => {
       throw new CallError(STATUS.UNAVAILABLE, 'the connection broke')
     })
-    const asRoot = { ...clientOf(from), user: { name: 'root', password: 'x' } }
-    const { end } = start(from, to, { cutsOver: true, from: asRoot })
+    const { end } = start(from, to, { cutsOver: true }, { name: 'root', password: 'x' })
     expect(await end).toMatchObject({ users: 1, isAuthEnabled: true })
     await expect(put(to, 'a', '')).rejects.toThrow('user name is empty')
   })
@@ -331,6 +343,24 @@ describe('an import', () => {
     await to.client.ok('Auth.AuthEnable', {})
     await to.client.ok('Auth.Authenticate', { name: 'root', password: 'x' })
     await to.client.ok('Auth.Authenticate', { name: 'own', password: 'y' })
+  })
+
+  test.each([
+    ['its first write', KVService.txn, 1],
+    ['the copy', KVService.txn, 2],
+    ['the users', AuthService.roleAdd, 1],
+    ['the leases', LeaseService.leaseGrant, 1],
+  ])('survives a proposal that etcd drops during %s', async (_when, method, number) => {
+    const [from, to] = [await open(startServer()), await open(startServer())]
+    await from.client.ok('Lease.LeaseGrant', { ID: 7, TTL: 1000 })
+    await from.client.ok('Auth.RoleAdd', { name: 'reader' })
+    await put(from, 'key', 'value', 7)
+    beforeCall(method, number, () => {
+      throw new CallError(STATUS.UNKNOWN, 'raft proposal dropped')
+    })
+    const { end, messages } = start(from, to, { cutsOver: true })
+    expect(await end).toMatchObject({ keys: 1, leases: 1, roles: 1 })
+    expect(messages.join()).toContain('interrupted: raft proposal dropped')
   })
 
   test('refuses to import a cluster into itself unless the prefixes are disjoint', async () => {

@@ -5,7 +5,7 @@ import {
   checkCopiesOfServices,
   orderedSections,
   feedsItself,
-  prefixRange,
+  rangeUnder,
   sourceRange,
   targetKey,
   type Section,
@@ -34,8 +34,8 @@ describe('sections', () => {
         }
       }
     }
-    expect(prefixRange('a\u00ff' as Key)).toEqual({ key: 'a\u00ff', rangeEnd: 'b' })
-    expect(prefixRange(EMPTY_KEY)).toEqual({ key: ZERO_KEY, rangeEnd: ZERO_KEY })
+    expect(rangeUnder('a\u00ff' as Key)).toEqual({ key: 'a\u00ff', rangeEnd: 'b' })
+    expect(rangeUnder(EMPTY_KEY)).toEqual({ key: ZERO_KEY, rangeEnd: ZERO_KEY })
   })
 
   it('must not overlap on either side', () => {

@@ -3,14 +3,18 @@
 import { grouped, keysText } from '../../base/amounts.ts'
 import { keyFromText } from '../../base/key.ts'
 import { UsageError } from '../../base/usage-error.ts'
+import { EtcdClient } from '../../client/etcd-client.ts'
 import { ImportMetrics } from '../../mirror/import-metrics.ts'
 import { runImport } from '../../mirror/importer.ts'
 import { Lag } from '../../mirror/lag.ts'
-import type { Proof } from '../../mirror/options.ts'
+import type { CutoverSummary } from '../../mirror/options.ts'
 import { checkCopiesOfServices, orderedSections, type Section } from '../../mirror/sections.ts'
+import { downloadUsers } from '../../mirror/users.ts'
+import { delay } from '../../server/turn.ts'
 import { exitOnSignal } from '../client-command.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print } from '../output.ts'
+import { Progress } from '../progress.ts'
 import { sourceOptions, type SourceFlags } from '../source-flags.ts'
 
 interface Flags extends SourceFlags {
@@ -22,8 +26,8 @@ interface Flags extends SourceFlags {
   readonly listenMetricsUrl?: string
 }
 
-export async function importKeys({ flags, options: to }: Invocation<[], Flags>): Promise<void> {
-  const from = await sourceOptions(flags)
+export async function importKeys({ flags, client: to }: Invocation<[], Flags>): Promise<void> {
+  const source = new EtcdClient(await sourceOptions(flags))
   const sections = sectionsOf(flags)
   const nowMs = (): number => performance.now()
   const lag = new Lag(nowMs)
@@ -33,19 +37,20 @@ export async function importKeys({ flags, options: to }: Invocation<[], Flags>):
     await serveMetrics(flags.listenMetricsUrl, metrics.registry)
   }
   exitOnSignal()
-  const report = (text: string): void => print([text])
-  const { maxTxnOps, overwrite = false, cutOver = false } = flags
-  const options = { from, to, sections, maxTxnOps, overwrites: overwrite, cutsOver: cutOver }
-  const proof = await runImport(options, {
-    metrics,
-    lag,
-    nowMs,
-    report,
-    progress: process.stderr,
-  })
-  if (proof === undefined)
+  const { maxTxnOps, overwrite: overwrites = false, cutOver: cutsOver = false } = flags
+  const progress = new Progress()
+  const summary = await runImport(
+    { sections, maxTxnOps, overwrites, cutsOver },
+    {
+      ...{ source, to, metrics, lag, progress },
+      ...{ nowMs, wallMs: Date.now, sleep: delay },
+      downloadUsers: () => downloadUsers(source, progress),
+      report: (text) => print([text]),
+    },
+  )
+  if (summary === undefined)
     print(['this import has stopped: another process has taken it over with --cut-over'])
-  else print(reportOf(proof))
+  else print(reportOf(summary))
 }
 
 function sectionsOf({ prefix = [], destPrefix = [] }: Flags): readonly Section[] {
@@ -60,8 +65,8 @@ function sectionsOf({ prefix = [], destPrefix = [] }: Flags): readonly Section[]
   return orderedSections(sections)
 }
 
-function reportOf(proof: Proof): readonly string[] {
-  const { revision, keys, leases, users, roles, isAuthEnabled, losses } = proof
+function reportOf(summary: CutoverSummary): readonly string[] {
+  const { revision, keys, leases, users, roles, isAuthEnabled, losses } = summary
   return [
     `equal: ${keysText(keys)} on both sides, at revision ${revision} of the source`,
     `leases, each with its full TTL: ${grouped(leases)}`,
