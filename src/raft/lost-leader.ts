@@ -12,10 +12,10 @@
  * still hear the leader ignore the pre-votes. So this is off when pre-vote is off.
  */
 
-import type { Raft } from './raft.ts'
+import type { RaftState } from './raft-state.ts'
 import { NO_MEMBER, type MemberId } from './types.ts'
 
-export function forgetLeader(raft: Raft, id: MemberId): void {
+export function forgetLeader(raft: RaftState, id: MemberId): void {
   if (!raft.config.preVote || raft.role !== 'follower' || raft.leader !== id) return
   raft.logger.info('leader process exited', { leader: id, term: raft.term })
   raft.leader = NO_MEMBER
@@ -26,17 +26,17 @@ export function forgetLeader(raft: Raft, id: MemberId): void {
 }
 
 /** The member that asked for a pre-vote has a shorter log and cannot win. */
-export function passTurn(raft: Raft, asker: MemberId): void {
+export function passTurn(raft: RaftState, asker: MemberId): void {
   if (raft.ticksToCampaign === Infinity) return
   if (asker < raft.id) raft.ticksToCampaign--
   campaignIfDue(raft)
 }
 
-function campaignIfDue(raft: Raft): void {
+function campaignIfDue(raft: RaftState): void {
   if (raft.ticksToCampaign <= 1) raft.campaign(false)
 }
 
 /** Counts the voters that campaign before this one. Taking turns avoids split votes. */
-function turnOf({ id, tracker }: Raft, leader: MemberId): number {
+function turnOf({ id, tracker }: RaftState, leader: MemberId): number {
   return tracker.members.filter((one) => one < id && one !== leader && tracker.isVoter(one)).length
 }

@@ -7,7 +7,7 @@
  * whether it has won, and then writes them together with the first entry of its term.
  */
 
-import type { Raft } from './raft.ts'
+import type { RaftState } from './raft-state.ts'
 import {
   NO_MEMBER,
   type EntryType,
@@ -39,17 +39,10 @@ export type ProposeResult =
   | { readonly ok: true; readonly index?: number; readonly forwardId?: number }
   | { readonly ok: false; readonly error: ProposeError }
 
-/** The MsgProp of this turn, in Raft.messages, while more entries may join it. */
-export interface OpenProposal {
-  readonly forwardId: number
-  readonly entries: ProposedEntry[]
-  bytes: number
-}
-
 /** The most MsgProps that may wait for the end of an election. */
 const EARLY_PROPOSALS_MAX = 64
 
-export function propose(raft: Raft, type: EntryType, data: Uint8Array): ProposeResult {
+export function propose(raft: RaftState, type: EntryType, data: Uint8Array): ProposeResult {
   if (raft.role === 'leader' && raft.successor === NO_MEMBER) {
     const confChange = type === 'EntryConfChange' ? data : undefined
     const error = reasonToRefuse(raft, data.length, confChange)
@@ -63,13 +56,13 @@ export function propose(raft: Raft, type: EntryType, data: Uint8Array): ProposeR
 }
 
 /** Returns the member that proposals go to, as far as this one knows. */
-export function proposalTarget({ leader, successor }: Raft): MemberId {
+export function proposalTarget({ leader, successor }: RaftState): MemberId {
   return successor === NO_MEMBER ? leader : successor
 }
 
 /** Checks `bytes` of entries, one of which may be a membership change. */
 function reasonToRefuse(
-  raft: Raft,
+  raft: RaftState,
   bytes: number,
   confChange: Uint8Array | undefined,
 ): ProposeError | undefined {
@@ -86,13 +79,16 @@ function reasonToRefuse(
  * Allows one unapplied membership change at a time, and none until this term's first entry is
  * applied (Ongaro, raft-dev, 2015).
  */
-function reasonToRefuseConfChange(raft: Raft, confChange: Uint8Array): ProposeError | undefined {
+function reasonToRefuseConfChange(
+  raft: RaftState,
+  confChange: Uint8Array,
+): ProposeError | undefined {
   if (raft.pendingConfIndex > raft.log.applied) return 'pending-conf-change'
   return confChange.length === 0 ? 'empty-conf-change' : undefined
 }
 
 /** Appends to the leader's log. The next Ready sends the entry to the followers. */
-function append(raft: Raft, type: EntryType, data: Uint8Array): number {
+function append(raft: RaftState, type: EntryType, data: Uint8Array): number {
   const index = raft.log.append(raft.term, type, data)
   raft.uncommittedBytes += data.length
   if (type === 'EntryConfChange') raft.pendingConfIndex = index
@@ -101,7 +97,7 @@ function append(raft: Raft, type: EntryType, data: Uint8Array): number {
 }
 
 /** All proposals of one turn travel in one message, as far as its size allows. */
-function forward(raft: Raft, to: MemberId, entry: ProposedEntry): number {
+function forward(raft: RaftState, to: MemberId, entry: ProposedEntry): number {
   const bytes = entry.data.length
   // A membership change may be refused when other proposals are not.
   const travelsAlone = entry.type === 'EntryConfChange'
@@ -121,7 +117,7 @@ function forward(raft: Raft, to: MemberId, entry: ProposedEntry): number {
 }
 
 /** Handles a MsgProp on the leader. */
-export function onProposal(raft: Raft, message: MsgProp): void {
+export function onProposal(raft: RaftState, message: MsgProp): void {
   const { entries } = message
   const bytes = entries.reduce((sum, { data }) => sum + data.length, 0)
   const confChange = entries.find(({ type }) => type === 'EntryConfChange')?.data
@@ -135,26 +131,26 @@ export function onProposal(raft: Raft, message: MsgProp): void {
 }
 
 /** Holds a proposal from a member that expects this one to lead next. */
-export function holdProposal(raft: Raft, message: MsgProp): void {
+export function holdProposal(raft: RaftState, message: MsgProp): void {
   if (raft.earlyProposals.length < EARLY_PROPOSALS_MAX) raft.earlyProposals.push(message)
   else refuseProposal(raft, message)
 }
 
 /** Refuses the held proposals, because this member will not lead soon. */
-export function refuseEarlyProposals(raft: Raft): void {
+export function refuseEarlyProposals(raft: RaftState): void {
   for (const message of raft.earlyProposals.splice(0)) refuseProposal(raft, message)
 }
 
 /** Never forwards again: two members that each think the other leads would loop forever. */
-export function refuseProposal(raft: Raft, message: MsgProp): void {
+export function refuseProposal(raft: RaftState, message: MsgProp): void {
   refuse(raft, message, 'not leader')
 }
 
-function refuse(raft: Raft, { from, forwardId }: MsgProp, reason: string): void {
+function refuse(raft: RaftState, { from, forwardId }: MsgProp, reason: string): void {
   raft.logger.debug('refused forwarded proposals', { from, reason })
   raft.send({ type: 'MsgPropRefused', from: raft.id, to: from, term: 0, forwardId })
 }
 
-export function onProposalRefused(raft: Raft, message: MsgPropRefused): void {
+export function onProposalRefused(raft: RaftState, message: MsgPropRefused): void {
   raft.refusedProposals.push(message.forwardId)
 }

@@ -21,26 +21,14 @@
 import { assert } from '../base/assert.ts'
 import { membersOf } from './conf-change.ts'
 import type { Progress } from './progress.ts'
-import type { Raft } from './raft.ts'
-import {
-  NO_MEMBER,
-  type MemberId,
-  type MsgHeartbeatResp,
-  type MsgSnap,
-  type SnapshotMetadata,
-} from './types.ts'
+import type { RaftState } from './raft-state.ts'
+import { NO_MEMBER, type MemberId, type MsgHeartbeatResp, type MsgSnap } from './types.ts'
 
 /** Election timeouts that the leader waits for news of an installation before it starts over. */
 const INSTALL_TIMEOUTS = 5
 
-export interface SnapshotOffer {
-  readonly snapshot: SnapshotMetadata
-  /** Ready.snapshot carried it. */
-  handedOut: boolean
-}
-
 /** Starts a snapshot for a member that needs compacted entries, unless it is inactive or busy. */
-export function startSnapshot(raft: Raft, to: MemberId, progress: Progress): void {
+export function startSnapshot(raft: RaftState, to: MemberId, progress: Progress): void {
   if (!progress.recentActive || progress.installing) {
     progress.pause()
     return
@@ -50,7 +38,7 @@ export function startSnapshot(raft: Raft, to: MemberId, progress: Progress): voi
   if (!raft.snapshotsToSend.includes(to)) raft.snapshotsToSend.push(to)
 }
 
-export function reportSnapshot(raft: Raft, id: MemberId, ok: boolean): void {
+export function reportSnapshot(raft: RaftState, id: MemberId, ok: boolean): void {
   const progress = raft.role === 'leader' ? raft.tracker.progress(id) : undefined
   if (progress?.state !== 'StateSnapshot') return
   if (ok && !progress.snapshotAnswered) {
@@ -64,7 +52,7 @@ export function reportSnapshot(raft: Raft, id: MemberId, ok: boolean): void {
 }
 
 /** Leaves StateSnapshot, if possible, after the member's log has grown. */
-export function endSnapshot(raft: Raft, progress: Progress): void {
+export function endSnapshot(raft: RaftState, progress: Progress): void {
   if (progress.match + 1 >= raft.log.firstIndex) progress.becomeReplicate()
   // The entries after the snapshot were compacted in the meantime, so it needs another one.
   else if (progress.snapshotSentTick !== undefined) progress.becomeProbe()
@@ -72,7 +60,7 @@ export function endSnapshot(raft: Raft, progress: Progress): void {
 
 /** Uses a heartbeat response to detect that the response to the snapshot was lost. */
 export function checkSnapshotProgress(
-  raft: Raft,
+  raft: RaftState,
   progress: Progress,
   message: MsgHeartbeatResp,
 ): void {
@@ -93,7 +81,7 @@ export function checkSnapshotProgress(
 }
 
 /** Decides on a follower whether to install a snapshot that has arrived. */
-export function onSnapshot(raft: Raft, message: MsgSnap): void {
+export function onSnapshot(raft: RaftState, message: MsgSnap): void {
   const { log } = raft
   const { snapshot } = message
   const { index, term } = snapshot
@@ -113,7 +101,7 @@ export function onSnapshot(raft: Raft, message: MsgSnap): void {
 }
 
 /** Continues after the snapshot is durably installed. */
-export function finishSnapshot(raft: Raft): void {
+export function finishSnapshot(raft: RaftState): void {
   const { offer } = raft
   assert(offer?.handedOut === true, 'no snapshot is being installed')
   const { index, term, confState } = offer.snapshot

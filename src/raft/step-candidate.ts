@@ -1,7 +1,7 @@
 /** Elections (Raft §5.2, pre-vote from thesis §9.6), and the message handlers of candidates. */
 
 import { holdProposal, onProposalRefused, refuseProposal } from './proposals.ts'
-import type { HandlerTable, Raft } from './raft.ts'
+import type { HandlerTable, RaftState } from './raft-state.ts'
 import { onSnapshot } from './snapshots.ts'
 import { onAppend, onHeartbeat } from './step-follower.ts'
 import { NO_MEMBER, type Message, type MsgVoteResp } from './types.ts'
@@ -12,7 +12,7 @@ import { onVoteRequest } from './votes.ts'
  * committed membership change to apply. `transfer` means that the leader asked for it, which skips
  * the pre-vote and leader stickiness.
  */
-export function campaign(raft: Raft, transfer: boolean): void {
+export function campaign(raft: RaftState, transfer: boolean): void {
   if (raft.role === 'leader') return
   const { log } = raft
   if (!raft.promotable || log.hasConfChange(log.applied + 1, log.committed)) {
@@ -24,7 +24,7 @@ export function campaign(raft: Raft, transfer: boolean): void {
   else startVote(raft, transfer)
 }
 
-function startPreVote(raft: Raft): void {
+function startPreVote(raft: RaftState): void {
   raft.becomePreCandidate()
   // A pre-vote promises nothing, so this member's own counts without being written.
   raft.tracker.recordVote(raft.id, true)
@@ -32,7 +32,7 @@ function startPreVote(raft: Raft): void {
 }
 
 /** The candidate's own vote counts when it is durable: it is a message to itself. */
-function startVote(raft: Raft, transfer: boolean): void {
+function startVote(raft: RaftState, transfer: boolean): void {
   raft.becomeCandidate()
   const { id, term } = raft
   const granted = { reject: false, commit: 0, commitTerm: 0 }
@@ -41,7 +41,7 @@ function startVote(raft: Raft, transfer: boolean): void {
 }
 
 function requestVotes(
-  raft: Raft,
+  raft: RaftState,
   type: 'MsgVote' | 'MsgPreVote',
   term: number,
   transfer: boolean,
@@ -59,7 +59,7 @@ function requestVotes(
  * Takes the commit index from a rejection. If that commits a membership change, this election uses
  * an outdated configuration: the member steps down and the function returns true.
  */
-function learnCommit(raft: Raft, { commit, commitTerm }: MsgVoteResp): boolean {
+function learnCommit(raft: RaftState, { commit, commitTerm }: MsgVoteResp): boolean {
   const { log } = raft
   if (commit <= log.committed || !log.matches(commit, commitTerm)) return false
   raft.commitTo(commit)
@@ -68,7 +68,7 @@ function learnCommit(raft: Raft, { commit, commitTerm }: MsgVoteResp): boolean {
   return true
 }
 
-function onPreVoteResp(raft: Raft, message: MsgVoteResp): void {
+function onPreVoteResp(raft: RaftState, message: MsgVoteResp): void {
   if (!message.reject && message.term !== raft.term + 1) return
   if (learnCommit(raft, message)) return
   const result = raft.tracker.recordVote(message.from, !message.reject)
@@ -76,7 +76,7 @@ function onPreVoteResp(raft: Raft, message: MsgVoteResp): void {
   else if (result === 'lost') raft.becomeFollower(raft.term, NO_MEMBER)
 }
 
-function onVoteResp(raft: Raft, message: MsgVoteResp): void {
+function onVoteResp(raft: RaftState, message: MsgVoteResp): void {
   if (learnCommit(raft, message)) return
   const result = raft.tracker.recordVote(message.from, !message.reject)
   // Wait for our own vote to be durable: a leader that forgot its term could lead twice in it.
@@ -85,7 +85,7 @@ function onVoteResp(raft: Raft, message: MsgVoteResp): void {
 }
 
 /** Somebody else won this term. */
-function followLeader(raft: Raft, message: Message): void {
+function followLeader(raft: RaftState, message: Message): void {
   raft.becomeFollower(message.term, message.from)
 }
 

@@ -1,14 +1,14 @@
 /** The follower: appends its leader's entries and forwards reads. */
 
 import { holdProposal, onProposalRefused, refuseProposal } from './proposals.ts'
-import type { HandlerTable, Raft } from './raft.ts'
+import type { HandlerTable, RaftState } from './raft-state.ts'
 import { onSnapshot } from './snapshots.ts'
 import { onTimeoutNow } from './transfer.ts'
 import { NO_MEMBER, type MsgApp, type MsgHeartbeat, type MsgReadIndexResp } from './types.ts'
 import { onVoteRequest } from './votes.ts'
 
 /** AppendEntries (Raft §5.3). */
-export function onAppend(raft: Raft, message: MsgApp): void {
+export function onAppend(raft: RaftState, message: MsgApp): void {
   const { log } = raft
   if (raft.offer !== undefined) return
   if (message.index < log.committed) {
@@ -33,7 +33,7 @@ export function onAppend(raft: Raft, message: MsgApp): void {
  *   leader  1 1 3 3 3 3     previous entry 6, term 3
  *   here    1 1 2 2 2       hint 5, term 2: the leader then knows that 2 is the last candidate
  */
-function reject(raft: Raft, message: MsgApp): void {
+function reject(raft: RaftState, message: MsgApp): void {
   const { log } = raft
   const from = Math.min(message.index, log.lastIndex)
   const rejectHint = log.findConflictByTerm(from, message.logTerm)
@@ -50,7 +50,7 @@ function reject(raft: Raft, message: MsgApp): void {
 }
 
 /** The commit index of a heartbeat is never beyond what the leader knows to match here. */
-export function onHeartbeat(raft: Raft, message: MsgHeartbeat): void {
+export function onHeartbeat(raft: RaftState, message: MsgHeartbeat): void {
   const { id, term, log } = raft
   const { from, round } = message
   if (message.commit > log.lastIndex) {
@@ -63,13 +63,13 @@ export function onHeartbeat(raft: Raft, message: MsgHeartbeat): void {
   raft.send({ type: 'MsgHeartbeatResp', from: id, to: from, term, round, commit, installing })
 }
 
-export function forwardReads(raft: Raft): void {
+export function forwardReads(raft: RaftState): void {
   if (!raft.forwardedReads.hasWaiting || raft.leader === NO_MEMBER) return
   const context = raft.forwardedReads.startAttempt(raft.ticks)
   raft.send({ type: 'MsgReadIndex', from: raft.id, to: raft.leader, term: 0, context })
 }
 
-function onReadIndexResp(raft: Raft, message: MsgReadIndexResp): void {
+function onReadIndexResp(raft: RaftState, message: MsgReadIndexResp): void {
   for (const context of raft.forwardedReads.takeAnswered(message.context)) {
     raft.readStates.push({ index: message.index, context })
   }

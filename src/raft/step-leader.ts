@@ -5,7 +5,7 @@
 
 import type { Progress } from './progress.ts'
 import { onProposal, onProposalRefused } from './proposals.ts'
-import type { HandlerTable, Raft } from './raft.ts'
+import type { HandlerTable, RaftState } from './raft-state.ts'
 import { entryBytes } from './raft-log.ts'
 import { endSnapshot, checkSnapshotProgress, startSnapshot } from './snapshots.ts'
 import { maybeHandOver } from './transfer.ts'
@@ -29,7 +29,7 @@ import { onVoteRequest } from './votes.ts'
  *   B               1 2       of B and itself, and overwrite it. Once B also has entry 3,
  *   C               1 3       C cannot win, and entries 2 and 3 are committed.
  */
-export function maybeCommit(raft: Raft): void {
+export function maybeCommit(raft: RaftState): void {
   const index = raft.tracker.committedIndex()
   const from = raft.log.committed + 1
   if (index < from || raft.log.term(index) !== raft.term) return
@@ -46,7 +46,7 @@ export function maybeCommit(raft: Raft): void {
  * Sends each follower its missing entries, up to its window. With `mayDelayCommit`, sends no bare
  * commit index unless the follower waits for it.
  */
-export function broadcastAppend(raft: Raft, mayDelayCommit: boolean): void {
+export function broadcastAppend(raft: RaftState, mayDelayCommit: boolean): void {
   if (!raft.appendsDue) return
   raft.appendsDue = false
   raft.hasDelayedCommit = false
@@ -66,7 +66,7 @@ export function broadcastAppend(raft: Raft, mayDelayCommit: boolean): void {
 
 /** Sends one MsgApp, an empty one only if `sendIfEmpty`. Returns whether it did. */
 function maybeSendAppend(
-  raft: Raft,
+  raft: RaftState,
   to: MemberId,
   progress: Progress,
   sendIfEmpty: boolean,
@@ -94,7 +94,7 @@ function sizeOf(entries: readonly Entry[]): number {
 }
 
 /** Returns no entries if the window has no room for the next one. */
-function nextEntries(raft: Raft, progress: Progress): Entry[] {
+function nextEntries(raft: RaftState, progress: Progress): Entry[] {
   const { log, config } = raft
   const { next, inflights } = progress
   if (next > log.lastIndex || (progress.state === 'StateReplicate' && inflights.full)) return []
@@ -106,7 +106,7 @@ function nextEntries(raft: Raft, progress: Progress): Entry[] {
   return sizeOf(entries) > inflights.room ? [] : entries
 }
 
-function onAppendResp(raft: Raft, message: MsgAppResp): void {
+function onAppendResp(raft: RaftState, message: MsgAppResp): void {
   const progress = raft.tracker.progress(message.from)
   if (progress === undefined) return
   progress.recentActive = true
@@ -116,12 +116,12 @@ function onAppendResp(raft: Raft, message: MsgAppResp): void {
 }
 
 /** Searches this log too, since the hint's term may be lower than the terms here. */
-function onRejected(raft: Raft, progress: Progress, message: MsgAppResp): void {
+function onRejected(raft: RaftState, progress: Progress, message: MsgAppResp): void {
   const hint = raft.log.findConflictByTerm(message.rejectHint, message.logTerm)
   if (progress.maybeDecrease(message.index, hint)) raft.appendsDue = true
 }
 
-function onAccepted(raft: Raft, progress: Progress, message: MsgAppResp): void {
+function onAccepted(raft: RaftState, progress: Progress, message: MsgAppResp): void {
   if (message.index > raft.log.lastIndex) {
     raft.logger.error('ignored a response for an index beyond the log', { from: message.from })
     return
@@ -138,7 +138,7 @@ function onAccepted(raft: Raft, progress: Progress, message: MsgAppResp): void {
 }
 
 /** A heartbeat's commit index never exceeds the follower's match. */
-export function broadcastHeartbeat(raft: Raft): void {
+export function broadcastHeartbeat(raft: RaftState): void {
   const { id, term } = raft
   const round = raft.readOnly.newestRound
   raft.tracker.eachPeer(id, (to, progress) => {
@@ -151,7 +151,7 @@ export function broadcastHeartbeat(raft: Raft): void {
  * The follower is alive, so another probe may go out, or an empty MsgApp if its window is full. If
  * everything in the window was lost, the rejection restarts the probing.
  */
-function onHeartbeatResp(raft: Raft, message: MsgHeartbeatResp): void {
+function onHeartbeatResp(raft: RaftState, message: MsgHeartbeatResp): void {
   const progress = raft.tracker.progress(message.from)
   if (progress === undefined) return
   progress.recentActive = true
@@ -174,7 +174,7 @@ function onHeartbeatResp(raft: Raft, message: MsgHeartbeatResp): void {
  * others knows that its whole log is committed (thesis §4.2.2). If it stepped down earlier, they
  * would still need its vote, but it would reject their shorter logs and could not campaign itself.
  */
-function maybeStepDown(raft: Raft): void {
+function maybeStepDown(raft: RaftState): void {
   const { tracker, log, term } = raft
   if (tracker.knownCommitIndex() < log.lastIndex) return
   raft.logger.info('stepped down: this member was removed', { term })
@@ -194,7 +194,7 @@ function maybeStepDown(raft: Raft): void {
  * Handles a follower's read. It needs no round if the two members are a majority: the follower
  * drops a response from an earlier term, so accepting it confirms this leader as a heartbeat would.
  */
-function onReadIndex(raft: Raft, { from, context }: MsgReadIndex): void {
+function onReadIndex(raft: RaftState, { from, context }: MsgReadIndex): void {
   if (from === NO_MEMBER || from === raft.id) return
   if (raft.committedInTerm && raft.tracker.isMajority(raft.id, from)) {
     answerRead(raft, from, raft.log.committed, context)
@@ -205,7 +205,7 @@ function onReadIndex(raft: Raft, { from, context }: MsgReadIndex): void {
  * Starts a round for the reads that wait, unless nothing of this term is committed yet: until
  * then the commit index may be behind what the last leader acknowledged.
  */
-export function startReads(raft: Raft): void {
+export function startReads(raft: RaftState): void {
   if (!raft.readOnly.hasWaiting || !raft.committedInTerm) return
   raft.readOnly.startRound(raft.log.committed)
   broadcastHeartbeat(raft)
@@ -213,7 +213,7 @@ export function startReads(raft: Raft): void {
 }
 
 /** Answers the rounds that a majority has confirmed. */
-export function completeReads(raft: Raft): void {
+export function completeReads(raft: RaftState): void {
   if (!raft.readOnly.hasRounds) return
   const confirmed = raft.tracker.confirmedRound(raft.id, raft.readOnly.newestRound)
   for (const { index, requests } of raft.readOnly.takeConfirmed(confirmed)) {
@@ -225,14 +225,14 @@ export function completeReads(raft: Raft): void {
 }
 
 /** A follower that reads at `index` waits until it knows that index to be committed. */
-function answerRead(raft: Raft, to: MemberId, index: number, context: string): void {
+function answerRead(raft: RaftState, to: MemberId, index: number, context: string): void {
   const { id, term } = raft
   raft.awaitCommit(to, index)
   raft.send({ type: 'MsgReadIndexResp', from: id, to, term, index, context })
 }
 
 /** A term has one leader, so a second one cannot belong to this cluster. */
-function onOtherLeader(raft: Raft, message: Message): void {
+function onOtherLeader(raft: RaftState, message: Message): void {
   raft.logger.error('ignored another leader of the same term', { from: message.from })
 }
 

@@ -4,7 +4,7 @@
  * its own. If that does not happen within an election timeout, the leader resumes.
  */
 
-import type { Raft } from './raft.ts'
+import type { RaftState } from './raft-state.ts'
 import { NO_MEMBER, type MemberId, type MsgTimeoutNow } from './types.ts'
 
 export type TransferResult =
@@ -15,7 +15,7 @@ export type TransferResult =
  * A new target replaces the previous one; repeating a target does not restart the timeout. With
  * `orAnyVoter`, the first voter that has the whole log replaces `to`.
  */
-export function startTransfer(raft: Raft, to: MemberId, orAnyVoter: boolean): TransferResult {
+export function startTransfer(raft: RaftState, to: MemberId, orAnyVoter: boolean): TransferResult {
   if (raft.role !== 'leader') return { ok: false, error: 'not-leader' }
   if (to === raft.id) return { ok: false, error: 'self' }
   if (!raft.tracker.isVoter(to)) return { ok: false, error: 'not-voter' }
@@ -36,7 +36,7 @@ export function startTransfer(raft: Raft, to: MemberId, orAnyVoter: boolean): Tr
 /**
  * Tells a member that has just responded to campaign, if it is the target and has the whole log.
  */
-export function maybeHandOver(raft: Raft, from: MemberId): void {
+export function maybeHandOver(raft: RaftState, from: MemberId): void {
   if (raft.leadTransferee === NO_MEMBER) return
   if (from !== raft.leadTransferee && !(raft.transferToAnyVoter && raft.tracker.isVoter(from)))
     return
@@ -48,20 +48,20 @@ export function maybeHandOver(raft: Raft, from: MemberId): void {
   raft.send({ type: 'MsgTimeoutNow', from: raft.id, to: from, term: raft.term })
 }
 
-export function tickTransfer(raft: Raft): void {
+export function tickTransfer(raft: RaftState): void {
   if (raft.leadTransferee === NO_MEMBER) return
   raft.transferTicks++
   if (raft.transferTicks >= raft.config.electionTicks) abortTransfer(raft, 'timed out')
 }
 
-export function abortTransfer(raft: Raft, reason: string): void {
+export function abortTransfer(raft: RaftState, reason: string): void {
   raft.logger.warn('leadership transfer aborted', { to: raft.leadTransferee, reason })
   raft.leadTransferee = NO_MEMBER
   raft.successor = NO_MEMBER
 }
 
 /** Handles MsgTimeoutNow on the target. Only the leader of this term may send it. */
-export function onTimeoutNow(raft: Raft, message: MsgTimeoutNow): void {
+export function onTimeoutNow(raft: RaftState, message: MsgTimeoutNow): void {
   if (raft.leader !== NO_MEMBER && raft.leader !== message.from) return
   const { log } = raft
   // It may be about to apply the very change that made the leader hand over.
@@ -70,7 +70,7 @@ export function onTimeoutNow(raft: Raft, message: MsgTimeoutNow): void {
 }
 
 /** Starts a deferred transfer election once the membership change is applied. */
-export function maybeTakeOver(raft: Raft): void {
+export function maybeTakeOver(raft: RaftState): void {
   const { log } = raft
   if (!raft.campaignDue || log.hasConfChange(log.applied + 1, log.committed)) return
   raft.campaignDue = false

@@ -1,11 +1,11 @@
 /** Answers requests for votes and pre-votes. */
 
 import { passTurn } from './lost-leader.ts'
-import type { Raft } from './raft.ts'
+import type { RaftState } from './raft-state.ts'
 import { NO_MEMBER, type MsgVote } from './types.ts'
 
 /** The voting rule (Raft §5.2, §5.4.1), the same in every role, and for learners too. */
-export function onVoteRequest(raft: Raft, message: MsgVote): void {
+export function onVoteRequest(raft: RaftState, message: MsgVote): void {
   const isPreVote = message.type === 'MsgPreVote'
   const free =
     raft.vote === message.from ||
@@ -21,7 +21,7 @@ export function onVoteRequest(raft: Raft, message: MsgVote): void {
   if (isPreVote && free && !granted) passTurn(raft, message.from)
 }
 
-export function answerVote(raft: Raft, message: MsgVote, granted: boolean): void {
+export function answerVote(raft: RaftState, message: MsgVote, granted: boolean): void {
   const { committed } = raft.log
   raft.send({
     type: message.type === 'MsgPreVote' ? 'MsgPreVoteResp' : 'MsgVoteResp',

@@ -53,7 +53,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'requests-before-log',
     bug: 'a candidate requests votes for a log that is not durable yet',
-    file: 'raft/raft.ts',
+    file: 'raft/raft-state.ts',
     was: `        if (this.log.hasUnstable()) this.messagesAfterAppend.push(message)
         else this.messages.push(message)`,
     is: '        this.messages.push(message)',
@@ -100,7 +100,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'old-votes-count',
     bug: 'votes of one election count in the next one (raft-rs #83, #84)',
-    file: 'raft/raft.ts',
+    file: 'raft/raft-state.ts',
     was: '    this.tracker.resetVotes()\n',
     is: '',
     profile: 'elections',
@@ -108,7 +108,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'learner-campaigns',
     bug: 'a learner becomes leader (etcd PR 10822)',
-    file: 'raft/raft.ts',
+    file: 'raft/raft-state.ts',
     was: 'return this.tracker.isVoter(this.id) && this.offer === undefined',
     is: 'return this.tracker.progress(this.id) !== undefined && this.offer === undefined',
     profile: 'churn',
@@ -189,7 +189,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'leaked-bytes',
     bug: 'committed entries still count as uncommitted, until all proposals are dropped (etcd-io/raft a370b6f)',
-    file: 'raft/raft.ts',
+    file: 'raft/raft-state.ts',
     was: 'this.uncommittedBytes -= log.payloadBytes(before + 1, index)',
     is: 'this.uncommittedBytes += log.payloadBytes(before + 1, index)',
   },

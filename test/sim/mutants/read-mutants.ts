@@ -22,7 +22,7 @@ export const READ_MUTANTS: readonly Mutant[] = [
   {
     name: 'read-id-of-earlier-life',
     bug: 'a restarted member reuses the read IDs of its previous process (etcd #20418)',
-    file: 'raft/raft.ts',
+    file: 'raft/raft-state.ts',
     was: 'new ForwardedReads(this.#random.below(2 ** 32).toString(16))',
     is: "new ForwardedReads('')",
     profile: 'hostile-network',
