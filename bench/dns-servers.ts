@@ -10,7 +10,7 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { DnsTransport } from '../src/discovery/dns/dns-responder.ts'
+import type { DnsTransport } from '../src/discovery/dns/forwarder.ts'
 import { readUsage } from './server-process.ts'
 
 export interface DnsServer {

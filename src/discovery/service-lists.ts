@@ -20,8 +20,9 @@ import {
   KVService,
   WatchService,
 } from '../codec/etcdserverpb.ts'
-import type { Method, RequestStream, ResponseStream } from '../rpc/engine.ts'
+import type { Method, ResponseStream } from '../rpc/engine.ts'
 import { sendReply, type HttpRequest, type HttpResponse } from '../rpc/http-exchange.ts'
+import type { RequestStream } from '../rpc/request-stream.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import { parseDurationMs } from '../config/durations.ts'
 import { DEFAULT_ZONE } from '../config/default-zone.ts'

@@ -4,8 +4,9 @@
  */
 
 import { promiseOf, type Pending } from '../base/pending.ts'
-import type { CallContext, Method, RequestStream, ResponseStream } from '../rpc/engine.ts'
+import type { CallContext, Method, ResponseStream } from '../rpc/engine.ts'
 import type { HttpHandler } from '../rpc/http-exchange.ts'
+import type { RequestStream } from '../rpc/request-stream.ts'
 
 export class Pause {
   /** The steps to run on resuming. Undefined while not paused. */

@@ -1,9 +1,8 @@
-/** The result of a write transaction, as the watch hub and the applier receive it. */
+/** One change of a write transaction, as the watch hub and the applier receive it. */
 
 import type { Key } from '../base/key.ts'
 import type { EncodedKeyValue } from './kv.ts'
 import type { Revision } from './revision.ts'
-import type { Sweep } from './sweep.ts'
 
 export type Change =
   | {
@@ -21,13 +20,3 @@ export type Change =
       /** The version deleted; absent only in changes read back from history. */
       readonly previous?: Revision
     }
-
-/** The end of a write transaction. */
-export interface Commit {
-  /** The store's new current revision; unchanged if nothing was written. */
-  readonly revision: number
-  /** Large deletions, in order. Their keys are reported later, and are not in `changes`. */
-  readonly sweeps?: readonly Sweep[]
-  /** All other changes, in the order they were made. */
-  readonly changes: readonly Change[]
-}

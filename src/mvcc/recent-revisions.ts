@@ -6,7 +6,8 @@
  */
 
 import { assert } from '../base/assert.ts'
-import type { Change, Commit } from './change.ts'
+import type { Change } from './change.ts'
+import type { Commit } from './commit.ts'
 import { WatchEvent } from './watch-event.ts'
 
 /** All changes of one main revision, in order. */

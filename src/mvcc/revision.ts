@@ -61,3 +61,7 @@ function readUint32(bytes: Uint8Array, at: number): number {
   const high = (bytes[at]! << 24) | (bytes[at + 1]! << 16)
   return (high | (bytes[at + 2]! << 8) | bytes[at + 3]!) >>> 0
 }
+
+export type RevisionCheck =
+  | { readonly ok: true; readonly revision: number }
+  | { readonly ok: false; readonly error: 'compacted' | 'future' }

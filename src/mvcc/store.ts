@@ -18,50 +18,33 @@ import type { KeyRange } from '../base/key-range.ts'
 import type { Key } from '../base/key.ts'
 import type { Backend } from '../base/ports.ts'
 import { Compaction, type CompactionHost } from './compaction.ts'
-import { hashEverything, hashHistory, emptyHash } from './hash.ts'
 import { historyOf, type HistoricChange } from './history.ts'
-import type { Change } from './change.ts'
 import { versionAt, type KeyVersion } from './key-index.ts'
 import type { EncodedKeyValue } from './kv.ts'
 import { newestChanges, type PastChange } from './newest-changes.ts'
+import { type Pin, Pins } from './pins.ts'
 import { RangeCursor } from './range-cursor.ts'
-import { RecentHashes, type HistoryHash } from './recent-hashes.ts'
+import { RecentHashes } from './recent-hashes.ts'
 import { RecordCache } from './record-cache.ts'
 import type { Leftovers } from './leftovers.ts'
 import { restoreIndex, type LeaseObserver, type SavedIndex, type StoreMarks } from './restore.ts'
-import { encodeRevision, type Revision } from './revision.ts'
+import { encodeRevision, type Revision, type RevisionCheck } from './revision.ts'
+import { hashAllRecords, type HashResult, hashStore } from './store-hash.ts'
+import { type OnSwept, SweepQueue } from './sweep-queue.ts'
 import type { Sweep } from './sweep.ts'
 import { TreeIndex } from './tree-index.ts'
 import { WriteTransaction } from './write-transaction.ts'
 
-export type { Change, Commit } from './change.ts'
+export type { Change } from './change.ts'
+export type { Commit } from './commit.ts'
 export type { KeyVersion } from './key-index.ts'
 export type { PastChange } from './newest-changes.ts'
+export type { Pin } from './pins.ts'
 export type { LeaseObserver, SavedIndex, StoreMarks } from './restore.ts'
-
-export type RevisionCheck =
-  | { readonly ok: true; readonly revision: number }
-  | { readonly ok: false; readonly error: 'compacted' | 'future' }
 
 export type MarkCompactedResult =
   { readonly ok: true } | { readonly ok: false; readonly error: 'compacted' | 'future' }
 
-export type HashResult =
-  | ({ readonly ok: true } & HistoryHash)
-  | { readonly ok: false; readonly error: 'compacted' | 'future' }
-
-/** Keeps history at and above a revision readable until released. */
-export interface Pin {
-  readonly revision: number
-  /** May be called more than once. */
-  release(): void
-}
-
-/** Called with a batch of the keys that a sweep deleted. */
-export type OnSwept = (sweep: Sweep, changes: readonly Change[]) => void
-
-/** Sweep records written per batch: about half a millisecond of work. */
-const SWEEP_BATCH = 200
 const RECORD_CACHE_BYTES = 128 * 1024 * 1024
 
 /** An empty store, as in etcd: the first write makes revision 2. */
@@ -71,12 +54,10 @@ export class Store {
   #backend: Backend
   #index: TreeIndex
   readonly #records: RecordCache
-  readonly #pins: Set<Pin>
+  readonly #pins = new Pins()
   readonly #hashes = new RecentHashes()
   readonly #onWriteEnd: (revision: number, sweeps: readonly Sweep[]) => void
-  /** Sweeps with unwritten records, oldest first. */
-  readonly #sweeps: Sweep[]
-  readonly #onSwept: OnSwept[]
+  readonly #sweeps = new SweepQueue()
   readonly #onBumped: (() => void)[] = []
   #currentRevision: number
   #compactedRevision: number
@@ -92,14 +73,11 @@ export class Store {
     this.#backend = backend
     this.#index = index
     this.#records = new RecordCache(RECORD_CACHE_BYTES)
-    this.#pins = new Set()
-    this.#sweeps = []
-    this.#onSwept = []
     this.#onWriteEnd = (revision, sweeps) => {
       assert(revision - this.#currentRevision <= 1, 'the revision grows by at most 1')
       this.#currentRevision = revision
       this.#isWriting = false
-      for (const sweep of sweeps) this.#sweeps.push(sweep)
+      for (const sweep of sweeps) this.#sweeps.pending.push(sweep)
     }
     this.#currentRevision = marks.revision
     this.#compactedRevision = marks.compactedRevision
@@ -146,7 +124,7 @@ export class Store {
     const { currentRevision, compactedRevision } = restored
     assert(restored !== this, 'a store does not adopt itself')
     assert(!this.#isWriting && !restored.#isWriting, 'no state is adopted inside a transaction')
-    assert(this.#pins.size === 0 && restored.#pins.size === 0, 'no pin outlives its state')
+    assert(this.#pins.isEmpty && restored.#pins.isEmpty, 'no pin outlives its state')
     if (currentRevision < this.#currentRevision || compactedRevision < this.#compactedRevision) {
       assert(false, 'an adopted state is not older', {
         currentRevision,
@@ -160,7 +138,7 @@ export class Store {
     this.#index = restored.#index
     this.#records.clear()
     this.#hashes.clear()
-    this.#sweeps.length = 0
+    this.#sweeps.pending.length = 0
     this.#currentRevision = currentRevision
     this.#compactedRevision = compactedRevision
     this.#finishedCompactRevision = restored.#finishedCompactRevision
@@ -276,10 +254,7 @@ export class Store {
     assert(revision >= this.#compactedRevision, 'a compacted revision cannot be pinned', {
       revision,
     })
-    const pins = this.#pins
-    const pin = { revision, release: () => void pins.delete(pin) }
-    pins.add(pin)
-    return pin
+    return this.#pins.add(revision)
   }
 
   /** Only one write transaction may be open at a time. */
@@ -296,25 +271,17 @@ export class Store {
 
   /** Calls `listener` with each sweep's deletions, in order, as their records are written. */
   observeSweeps(listener: OnSwept): void {
-    this.#onSwept.push(listener)
+    this.#sweeps.listeners.push(listener)
   }
 
   /** Whether any sweep has unwritten records. The state cannot be saved until they are written. */
   get hasPendingSweeps(): boolean {
-    return this.#sweeps.length > 0
+    return this.#sweeps.pending.length > 0
   }
 
   /** Writes the next `max` records of pending sweeps; by default, all of them. */
   writeSweeps(max = Infinity): void {
-    for (let left = max; left > 0;) {
-      const [sweep] = this.#sweeps
-      if (sweep === undefined) return
-      const changes = sweep.write(this.#backend, Math.min(left, SWEEP_BATCH))
-      left -= changes.length
-      if (sweep.isWritten) this.#sweeps.shift()
-      else if (changes.length === 0) assert(false, 'a sweep finds all the keys it deleted')
-      for (const listener of this.#onSwept) listener(sweep, changes)
-    }
+    this.#sweeps.write(this.#backend, max)
   }
 
   /** Makes history below `revision` unreadable. `compaction` deletes the records later. */
@@ -363,7 +330,8 @@ export class Store {
 
   #compactionHost(): CompactionHost {
     return {
-      isPinnedBelow: (revision) => this.#isPinnedBelow(revision),
+      isPinnedBelow: (revision) =>
+        this.#sweeps.readsBelow(revision) || this.#pins.hasBelow(revision),
       onCutBegun: (revision) => (this.#cutRevision = revision),
       onCutFinished: (revision) => {
         this.#finishedCompactRevision = revision
@@ -376,32 +344,13 @@ export class Store {
    * Computes HashKV at `revision`, or at the current one for 0. As in etcd, a negative revision is
    * not an error and gives the hash of no records. Awaits `onSlice` between batches.
    */
-  async hash(revision: number, onSlice: () => Promise<void>): Promise<HashResult> {
-    const compactRevision = this.#compactedRevision
-    if (revision < 0) {
-      return { ok: true, hash: emptyHash(), compactRevision, hashRevision: revision }
-    }
-    const kept = this.#hashes.atCompaction
-    if (kept?.hashRevision === revision) return { ok: true, ...kept }
-    const checked = this.checkRevision(revision)
-    if (!checked.ok) return checked
-    const bounds = { revision: checked.revision, compactedRevision: compactRevision }
-    const pin = this.pin(bounds.compactedRevision)
-    try {
-      await this.#finishSweeps(onSlice)
-      const hash = await hashHistory(this.#backend, this.#index, bounds, this.#guarded(onSlice))
-      const result = { hash, compactRevision, hashRevision: checked.revision }
-      if (compactRevision === this.#compactedRevision) this.#hashes.add(result)
-      return { ok: true, ...result }
-    } finally {
-      pin.release()
-    }
+  hash(revision: number, onSlice: () => Promise<void>): Promise<HashResult> {
+    return hashStore(this, this.#backend, this.#hashes, revision, this.#guarded(onSlice))
   }
 
   /** Hashes all stored records, including compacted ones that the cut has not deleted yet. */
-  async hashAll(onSlice: () => Promise<void>): Promise<number> {
-    await this.#finishSweeps(onSlice)
-    return hashEverything(this.#backend, this.#guarded(onSlice))
+  hashAll(onSlice: () => Promise<void>): Promise<number> {
+    return hashAllRecords(this, this.#backend, this.#guarded(onSlice))
   }
 
   /** The key index, for checks and tests. */
@@ -429,21 +378,6 @@ export class Store {
       await onSlice()
       check()
     }
-  }
-
-  async #finishSweeps(onSlice: () => Promise<void>): Promise<void> {
-    const yieldTurn = this.#guarded(onSlice)
-    while (this.hasPendingSweeps) {
-      this.writeSweeps(SWEEP_BATCH)
-      await yieldTurn()
-    }
-  }
-
-  #isPinnedBelow(revision: number): boolean {
-    const [sweep] = this.#sweeps
-    if (sweep !== undefined && sweep.revision <= revision) return true
-    for (const pin of this.#pins) if (pin.revision < revision) return true
-    return false
   }
 
   #checkNotCut(revision: number): void {

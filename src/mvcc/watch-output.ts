@@ -1,6 +1,7 @@
 /** The messages that a watch stream queues for its client. */
 
-import type { EncodedEvents, EventPack } from './watch-event.ts'
+import type { EventPack } from './event-pack.ts'
+import type { EncodedEvents } from './watch-event.ts'
 
 export type WatchRejection =
   | 'compacted'

@@ -1,9 +1,9 @@
 /** One watch on one stream: its options and its position. */
 
 import type { KeyRange } from '../base/key-range.ts'
+import type { Change } from './change.ts'
 import type { EventsOutput } from './watch-output.ts'
-import type { WatchEvent } from './watch-event.ts'
-import type { WatchStream } from './watch-stream.ts'
+import type { EncodedEvents, WatchEvent } from './watch-event.ts'
 
 export interface WatchOptions {
   readonly range: KeyRange
@@ -26,8 +26,18 @@ export interface WatchOptions {
  */
 export type WatcherState = 'synced' | 'deferred' | 'starving' | 'feeding' | 'stalled' | 'ended'
 
+/** The methods of a WatchStream that the hub calls for one of its watchers. */
+export interface WatcherStream {
+  readonly gathers: boolean
+  offer(watcher: Watcher, events: EncodedEvents, revision: number): boolean
+  pack(watcher: Watcher, changes: readonly Change[], revision: number): boolean
+  stall(watcher: Watcher): void
+  endCompacted(watcher: Watcher, compactRevision: number): void
+  onSynced(watcher: Watcher, revision: number): void
+}
+
 export class Watcher {
-  readonly stream: WatchStream
+  readonly stream: WatcherStream
   readonly id: bigint
   readonly options: WatchOptions
   /** Whether its events go into packs while it is synced. */
@@ -43,7 +53,7 @@ export class Watcher {
   /** Whether events were queued since the last progress notification was due. */
   hasRecentEvents: boolean
 
-  constructor(stream: WatchStream, id: bigint, options: WatchOptions, next: number) {
+  constructor(stream: WatcherStream, id: bigint, options: WatchOptions, next: number) {
     this.stream = stream
     this.id = id
     this.options = options

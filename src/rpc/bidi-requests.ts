@@ -3,7 +3,7 @@
  * are buffered here and the client gets no flow-control credit.
  */
 
-import type { RequestStream } from './engine.ts'
+import type { RequestStream } from './request-stream.ts'
 
 /** The call that the requests belong to. */
 export interface BidiHost {

@@ -9,6 +9,7 @@ import type { Logger } from '../base/ports.ts'
 import type { ClosedClients } from './connection-limits.ts'
 import type { HttpHandler } from './http-exchange.ts'
 import type { MessageParts } from './message-parts.ts'
+import type { RequestStream } from './request-stream.ts'
 import type { StatusError } from './status.ts'
 
 /** The context of one call, for every kind of method. */
@@ -40,15 +41,6 @@ export interface ResponseStream<Response> {
   end(): void
   /** Ends the call with an error status. */
   fail(error: StatusError): void
-}
-
-/** The receiving half of a client-streaming or bidirectional call. */
-export interface RequestStream<Request> {
-  onMessage(listener: (request: Request) => void): void
-  /** Runs when the client has finished sending (half-close). */
-  onEnd(listener: () => void): void
-  pause(): void
-  resume(): void
 }
 
 export interface Codec<Request, Response> {

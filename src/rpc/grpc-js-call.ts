@@ -10,7 +10,8 @@ import type {
 } from '@grpc/grpc-js'
 import { commonNameOf } from '../tls/certificate-name.ts'
 import { CallState } from './call-state.ts'
-import type { CallContext, EngineOptions, Method, RequestStream, ResponseStream } from './engine.ts'
+import type { CallContext, EngineOptions, Method, ResponseStream } from './engine.ts'
+import type { RequestStream } from './request-stream.ts'
 import { STATUS, type StatusError } from './status.ts'
 
 export type UnaryCall = ServerUnaryCall<Buffer, Buffer>

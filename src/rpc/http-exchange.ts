@@ -8,8 +8,8 @@
  *     HTTP/2 of the native engine ── native/http-call ────┴─► HttpHandler(request, body, response)
  */
 
-import type { RequestStream } from './engine.ts'
 import { GatheredBytes } from './gathered-bytes.ts'
+import type { RequestStream } from './request-stream.ts'
 
 export type HttpHeaders = Readonly<Record<string, string | undefined>>
 

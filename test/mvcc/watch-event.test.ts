@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
 import { keyFromText } from '../../src/base/key.ts'
 import { decodeWatchResponse, encodeWatchResponse } from '../../src/codec/etcdserverpb.ts'
+import { EventPack } from '../../src/mvcc/event-pack.ts'
 import { encodeFields } from '../../src/mvcc/kv.ts'
-import { EventPack } from '../../src/mvcc/watch-event.ts'
 
 test('a full pack has room for the longest head of a response', () => {
   const key = keyFromText('a')

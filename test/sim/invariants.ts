@@ -13,7 +13,8 @@
  */
 
 import { crc32c } from '../../src/base/crc32c.ts'
-import type { Change, Commit } from '../../src/mvcc/change.ts'
+import type { Change } from '../../src/mvcc/change.ts'
+import type { Commit } from '../../src/mvcc/commit.ts'
 import { decodeKeyValue } from '../../src/mvcc/kv.ts'
 import type { RawNode } from '../../src/raft/raw-node.ts'
 import type { Entry, MemberId, Message, Ready } from '../../src/raft/types.ts'

@@ -6,7 +6,8 @@ import {
   type WatchRequestInput,
   type WatchResponse,
 } from '../../src/codec/etcdserverpb.ts'
-import type { RequestStream, ResponseStream } from '../../src/rpc/engine.ts'
+import type { ResponseStream } from '../../src/rpc/engine.ts'
+import type { RequestStream } from '../../src/rpc/request-stream.ts'
 import { StatusError } from '../../src/rpc/status.ts'
 import { Caller } from '../server/support/recipe-bench.ts'
 import type { SimMember } from './member.ts'

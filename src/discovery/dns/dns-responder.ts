@@ -20,10 +20,8 @@ import {
 } from 'dns-packet'
 import { AnswerCache } from './answer-cache.ts'
 import { isBelow, readName, zoneOf } from '../dns-name.ts'
-import type { Forwarder } from './forwarder.ts'
+import type { DnsTransport, Forwarder } from './forwarder.ts'
 import type { ZoneAnswers } from './zone-answers.ts'
-
-export type DnsTransport = 'udp' | 'tcp'
 
 const HEADER_BYTES = 12
 const IS_RESPONSE = 0x80

@@ -11,8 +11,9 @@ import { createSocket } from 'node:dgram'
 import { connect } from 'node:net'
 import type { Logger } from '../../base/ports.ts'
 import type { Resolver } from '../../config/resolver.ts'
-import type { DnsTransport } from './dns-responder.ts'
 import { DnsFrames, framed } from './dns-frames.ts'
+
+export type DnsTransport = 'udp' | 'tcp'
 
 const TIMEOUT_MS = 2000
 /** Limits concurrent questions, each of which needs a file descriptor. */

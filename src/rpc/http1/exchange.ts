@@ -4,7 +4,6 @@ import { STATUS_CODES } from 'node:http'
 import { AssertionError } from '../../base/assert.ts'
 import type { Logger } from '../../base/ports.ts'
 import { BidiRequests, type BidiHost } from '../bidi-requests.ts'
-import type { RequestStream } from '../engine.ts'
 import type {
   HttpBody,
   HttpHandler,
@@ -12,6 +11,7 @@ import type {
   HttpReply,
   HttpResponse,
 } from '../http-exchange.ts'
+import type { RequestStream } from '../request-stream.ts'
 import { headerLines } from './header-lines.ts'
 import type { PlainRequest } from './plain-request.ts'
 

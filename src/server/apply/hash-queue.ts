@@ -6,7 +6,8 @@
  */
 
 import { assert } from '../../base/assert.ts'
-import type { Change, Commit } from '../../mvcc/change.ts'
+import type { Change } from '../../mvcc/change.ts'
+import type { Commit } from '../../mvcc/commit.ts'
 import { Sweep } from '../../mvcc/sweep.ts'
 import type { Entry } from '../../raft/types.ts'
 import type { StateHash } from './state-hash.ts'

@@ -16,7 +16,8 @@
 
 import { assert } from '../../base/assert.ts'
 import { crc32c } from '../../base/crc32c.ts'
-import type { Change, Commit } from '../../mvcc/change.ts'
+import type { Change } from '../../mvcc/change.ts'
+import type { Commit } from '../../mvcc/commit.ts'
 import type { Entry } from '../../raft/types.ts'
 
 /** The hash after the entry with this index and term was applied. */

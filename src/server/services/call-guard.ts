@@ -4,8 +4,9 @@
  */
 
 import type { Registry } from 'prom-client'
-import type { CallContext, Method, RequestStream, ResponseStream } from '../../rpc/engine.ts'
+import type { CallContext, Method, ResponseStream } from '../../rpc/engine.ts'
 import { awaitable } from '../../base/pending.ts'
+import type { RequestStream } from '../../rpc/request-stream.ts'
 import { StatusError } from '../../rpc/status.ts'
 import type { RangeRequest } from '../../codec/etcdserverpb.ts'
 import { etcdError, type ErrorName } from '../errors.ts'

@@ -11,9 +11,9 @@ import {
   defineUnary,
   type Codec,
   type Method,
-  type RequestStream,
   type ResponseStream,
 } from '../../rpc/engine.ts'
+import type { RequestStream } from '../../rpc/request-stream.ts'
 import type { ClientCall } from '../caller.ts'
 
 /** A method as the services declare it. */

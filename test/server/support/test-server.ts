@@ -1,7 +1,8 @@
 /** Boots a complete server as in production, and calls it without a network. */
 
 import { Pending } from '../../../src/base/pending.ts'
-import type { CallContext, Method, RequestStream, ResponseStream } from '../../../src/rpc/engine.ts'
+import type { CallContext, Method, ResponseStream } from '../../../src/rpc/engine.ts'
+import type { RequestStream } from '../../../src/rpc/request-stream.ts'
 import {
   bootstrap,
   type BootstrapOptions,

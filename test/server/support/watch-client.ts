@@ -6,7 +6,8 @@ import {
   encodeWatchRequest,
   type WatchCreateRequestInput,
 } from '../../../src/codec/etcdserverpb.ts'
-import type { RequestStream, ResponseStream } from '../../../src/rpc/engine.ts'
+import type { ResponseStream } from '../../../src/rpc/engine.ts'
+import type { RequestStream } from '../../../src/rpc/request-stream.ts'
 import type { StatusError } from '../../../src/rpc/status.ts'
 import { Caller } from './recipe-bench.ts'
 import { k, text } from './requests.ts'

@@ -4,7 +4,8 @@
  * not delay the others.
  */
 
-import type { RequestStream, ResponseStream } from '../../../rpc/engine.ts'
+import type { ResponseStream } from '../../../rpc/engine.ts'
+import type { RequestStream } from '../../../rpc/request-stream.ts'
 import { StatusError } from '../../../rpc/status.ts'
 import type {
   LeaseKeepAliveRequest,

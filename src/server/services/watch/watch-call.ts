@@ -16,8 +16,9 @@ import {
   type WatchCreateRequest,
   type WatchRequest,
 } from '../../../codec/etcdserverpb.ts'
-import type { RequestStream, ResponseStream } from '../../../rpc/engine.ts'
+import type { ResponseStream } from '../../../rpc/engine.ts'
 import { CodecError } from '../../../codec/wire.ts'
+import type { RequestStream } from '../../../rpc/request-stream.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
 import type { WatchOutput, WatchRejection } from '../../../mvcc/watch-output.ts'
 import type { ClientCall } from '../../caller.ts'

@@ -1,7 +1,8 @@
 import { describe, expect, test } from 'vitest'
 
+import type { RequestStream } from '../../../../src/rpc/request-stream.ts'
 import { ANONYMOUS } from '../../../../src/server/caller.ts'
-import type { CallContext, RequestStream, ResponseStream } from '../../../../src/rpc/engine.ts'
+import type { CallContext, ResponseStream } from '../../../../src/rpc/engine.ts'
 import type {
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponseInput,
