@@ -42,7 +42,10 @@ const UNUSED = {
 const CHUNKS = [
   // Worker threads need only these.
   { name: 'base', test: /\/src\/base\/(assert|key-range|reason)\.ts$/ },
-  { name: 'flags', test: /\/src\/(cli\/commands|config\/help-layout)\.ts$/ },
+  {
+    name: 'flags',
+    test: /\/src\/(cli\/commands|config\/(help-layout|default-zone)|base\/(amounts|usage-error))\.ts$/,
+  },
   {
     name: 'codec',
     test: /\/src\/(codec\/etcdserverpb|rpc\/status)\.ts$/,
