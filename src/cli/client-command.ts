@@ -36,10 +36,6 @@ export async function exitCodeOf(
   run: () => Promise<number>,
   failureCode = 1,
 ): Promise<number> {
-  if (!process.stdout.listeners('error').includes(exitQuietly)) {
-    // A reader that closes the pipe, as `| head` does, has seen enough.
-    process.stdout.on('error', exitQuietly)
-  }
   try {
     return await run()
   } catch (error) {

@@ -23,13 +23,13 @@ export const COMMANDS: CommandTable = Object.fromEntries(
   Object.values(SECTIONS).flatMap((table) => Object.entries(table)),
 )
 
-/** The end of `quorate --help`. */
+/** The list in `quorate --help`. */
 export function commandList(): string {
   const sections = Object.entries(SECTIONS).map(([title, table]) => {
     const rows = shownIn(table).map(([name, { summary }]) => `    ${name.padEnd(13)}${summary}`)
     return `  ${title}\n${rows.join('\n')}\n`
   })
-  return `\nAll commands (those of etcdctl have the same flags and output):\n${sections.join('')}`
+  return `Commands (those of etcdctl have the same flags and output):\n${sections.join('')}`
 }
 
 /** Lists every command and subcommand by its full name, such as `lease grant`. */

@@ -1,31 +1,30 @@
 /** Finds a command in the tables and runs it. */
 
-import { nearestWord } from '../base/nearest-word.ts'
 import { EtcdClient } from '../client/etcd-client.ts'
 import { visible } from '../config/texts.ts'
 import { exitCodeOf } from './client-command.ts'
 import { clientOptions, OFFLINE } from './client-options.ts'
 import { commandOf, groupHelp } from './command-builder.ts'
+import { hintFor } from './command-hints.ts'
 import { splitCommand } from './command-name.ts'
 import type { CommandEntry, CommandSpec, CommandTable, GroupSpec } from './command-spec.ts'
 import { COMMANDS } from './command-table.ts'
 import { parseFlags } from './flag-forms.ts'
 import { Input } from './input.ts'
+import { handleOutputErrors } from './output-errors.ts'
 import { warn } from './output.ts'
 import { withRawBytes } from './raw-text.ts'
-
-/** Other servers are started with these words. */
-const START_WORDS = 'agent daemon dev etcd listen run serve server start up'.split(' ')
 
 /** Returns the exit code, or undefined if `words` name no command. */
 export async function dispatch(words: readonly string[]): Promise<number | undefined> {
   const { name, rest } = splitCommand(withRawBytes(words), Object.keys(COMMANDS))
   if (name === undefined) return undefined
+  handleOutputErrors()
   // The completion scripts pass unfinished lines, whose flags must not be parsed.
   if (name === '__complete') return (await import('./completion/complete.ts')).complete(rest)
   const found = lookUp(COMMANDS, name)
   if (found !== undefined) return run(...found, rest)
-  warn(`there is no command ${visible(name)}; ${hintFor(name)}`)
+  warn(`there is no command ${visible(name)}; ${hintFor(name, Object.keys(COMMANDS))}`)
   return 2
 }
 
@@ -78,11 +77,4 @@ function runAction(name: string, spec: CommandSpec, words: readonly string[]): P
     }
   }
   return exitCodeOf(command, run, spec.failureCode)
-}
-
-function hintFor(name: string): string {
-  if (START_WORDS.includes(name.toLowerCase())) return '"quorate" alone starts the server'
-  if (/^\d+$/.test(name)) return `did you mean --port ${name}?`
-  const nearest = nearestWord(name, Object.keys(COMMANDS))
-  return nearest === undefined ? 'see --help' : `did you mean ${nearest}?`
 }

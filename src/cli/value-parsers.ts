@@ -8,7 +8,8 @@ export const DEFAULT_ENDPOINTS: readonly string[] = ['127.0.0.1:2379']
 
 /** As in etcdctl, a repeated flag adds to the list. */
 export function parseEndpoints(text: string, earlier: readonly string[] = []): readonly string[] {
-  const endpoints = listItems(text)
+  // etcdctl reads the list as CSV, and Docker's files of variables keep their quotes.
+  const endpoints = listItems(text.replaceAll('"', ''))
   const found = endpoints.map(invisibleIn).find((one) => one !== undefined)
   if (found !== undefined) throw new InvalidArgumentError(`An endpoint has ${found}.`)
   return earlier === DEFAULT_ENDPOINTS ? endpoints : [...earlier, ...endpoints]
@@ -19,6 +20,11 @@ export function parseDuration(text: string): number {
   const value = parseDurationMs(text)
   if (value !== undefined && value > 0) return Math.ceil(value)
   throw new InvalidArgumentError('It is not a duration, such as 5s.')
+}
+
+/** Returns seconds. A TTL may be a number of them, as in etcdctl, or a duration: `60`, `1m`. */
+export function parseTtl(text: string): number {
+  return Math.ceil(parsePeriod(/^\d+$/.test(text) ? `${text}s` : text) / 1000)
 }
 
 /** Like `parseDuration`, but it may have days and weeks: `7d`, `1d12h`, `2w`. */

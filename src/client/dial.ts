@@ -83,7 +83,7 @@ export async function dialFirst(options: DialOptions): Promise<Dialled> {
 
 function dial(endpoint: string, dialOptions: DialOptions): Promise<ClientHttp2Session> {
   const { tls, dialTimeoutMs, connection, flagNames = GLOBAL_FLAGS } = dialOptions
-  const { url, socketPath } = placeOf(endpoint, tls !== undefined)
+  const { url, socketPath, host } = placeOf(endpoint, tls !== undefined)
   return new Promise((resolve, reject) => {
     const settings = { initialWindowSize: WINDOW_BYTES }
     const isSecure = url.startsWith('https:')
@@ -96,6 +96,7 @@ function dial(endpoint: string, dialOptions: DialOptions): Promise<ClientHttp2Se
     const options = {
       ...handshake,
       settings,
+      ...(host !== undefined && { host }),
       ...(connection && { createConnection: connection }),
       ...(socketPath !== undefined && { createConnection }),
     }
@@ -131,16 +132,22 @@ function dial(endpoint: string, dialOptions: DialOptions): Promise<ClientHttp2Se
 export interface Place {
   readonly url: string
   readonly socketPath?: string
+  /** The host to connect to, if the URL cannot name it. */
+  readonly host?: string
 }
 
+/** Takes etcdctl's forms, among them `:2379`, `unix:file` and `http://[fe80::1%25eth0]:2379`. */
 export function placeOf(endpoint: string, isSecure: boolean): Place {
-  if (/^https?:\/\//.test(endpoint)) return { url: endpoint }
-  const [, secure, socketPath] = /^unix(s?):\/\/(.+)$/.exec(endpoint) ?? []
-  if (socketPath === undefined) {
-    const withPort = endpoint.replace(HOST_ALONE, `$&:${DEFAULT_PORT}`)
-    return { url: `${isSecure ? 'https' : 'http'}://${withPort}` }
-  }
-  return { url: secure === 's' ? 'https://localhost' : 'http://localhost', socketPath }
+  const [, secure, socketPath] = /^unix(s?):(?:\/\/)?(?!\d+$)(.+)$/.exec(endpoint) ?? []
+  if (socketPath !== undefined) return { url: `http${secure}://localhost`, socketPath }
+  const [, given, rest = ''] = /^(?:(https?):\/\/)?(.*)$/is.exec(endpoint) ?? []
+  const scheme = given?.toLowerCase() ?? (isSecure ? 'https' : 'http')
+  const address = (given ? rest : rest.replace(HOST_ALONE, `$&:${DEFAULT_PORT}`))
+    .replace(/^(?=:\d)/, 'localhost')
+  // Node's URLs cannot hold an IPv6 address with its interface.
+  const [, ip, zone, port] = /^\[(.+?)%(?:25)?(.+?)\](.*)/.exec(address) ?? []
+  if (ip === undefined) return { url: `${scheme}://${address}` }
+  return { url: `${scheme}://[${ip}]${port}`, host: `${ip}%${zone}` }
 }
 
 const UNKNOWN_AUTHORITY_CODES = [
@@ -160,6 +167,7 @@ export function connectionReason(error: unknown, flagNames = GLOBAL_FLAGS): stri
   const { code = '' }: NodeJS.ErrnoException = error
   const { prefix } = flagNames
   // Node gives this failure the code of any other reset.
+  if (code === 'ERR_INVALID_URL') return 'an endpoint is not an address such as 10.0.0.1:2379'
   if (error.message.includes('before secure TLS')) return 'it does not speak TLS; try http://'
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return otherNameReason(error as OtherNameError)
   if (code === 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED') {

@@ -17,8 +17,9 @@ export function readPage(
   path: string,
   { tls, callTimeoutMs }: ClientOptions,
 ): Promise<Page> {
-  const { url: base, ...socket } = placeOf(endpoint, tls !== undefined)
+  const { url: base, host, socketPath } = placeOf(endpoint, tls !== undefined)
   const url = new URL(path, base)
+  const socket = { socketPath, ...(host !== undefined && { hostname: host }) }
   const request = url.protocol === 'https:' ? httpsRequest : httpRequest
   return new Promise((resolve, reject) => {
     const signal = AbortSignal.timeout(callTimeoutMs)

@@ -85,7 +85,7 @@ export const SHORTHAND_HELP = {
 function newProgram(): Command {
   const program = new Command('quorate')
     .description('A key-value server for etcd v3 clients, replicated by Raft.')
-    .usage('[flags]\n       quorate <command> [flags]     (the commands are listed at the end)')
+    .usage('[flags]\n       quorate <command> [flags]')
     .helpOption(false)
     .configureHelp(HELP_LAYOUT)
   for (const [flags, description] of Object.entries(SHORTHAND_HELP)) {

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { decodeKeyValue } from '../codec/mvccpb.ts'
 import { keyFromText, keyToBytes, type Key } from '../base/key.ts'
-import { isBelow, joinNames, keyOfName, readHost, readHostName } from './dns-name.ts'
+import { isBelow, joinNames, keyOfName, readHost, readHostName, readName } from './dns-name.ts'
 import { readEntry } from './service-entry.ts'
 import { checkKeyOf, datacenterOfKey, homeKey, keyIn } from './service-keys.ts'
 
@@ -23,6 +23,8 @@ export interface ServiceInstance {
   readonly text?: string | undefined
   /** Set if the instance is in another data centre. */
   readonly datacenter?: string | undefined
+  /** Set if resolvers cannot ask for its service's name, such as `web:v1`. */
+  readonly notInDns?: true | undefined
 }
 
 /** Selects all instances below a name in a zone. */
@@ -57,8 +59,9 @@ function rangeBelow(key: string): { key: Key; rangeEnd: Key } {
 
 /** Throws if the parts do not form a valid DNS name. */
 export function keyOfInstance(service: string, id: string, zone: string): string {
-  const name = readHostName(joinNames(labelOf(id), service, zone))
-  if (name === undefined || id === '' || service === '') {
+  const text = joinNames(labelOf(id), service, zone)
+  const name = readHostName(text) ?? readName(text)
+  if (name === undefined || /\s/.test(name) || id === '' || service === '') {
     throw new Error(
       `"${service}", "${id}" and "${zone}" do not form a DNS name: use letters, digits, - and _, ` +
         'at most 63 between two dots',
@@ -99,9 +102,10 @@ export function instanceOf(record: Uint8Array, givenZone: string): ServiceInstan
     .filter((part) => part !== '')
     .slice(1)
     .toReversed()
-  const name = readHostName(labels.join('.'))
+  const name = readName(labels.join('.'))
+  if (name === undefined) return undefined
   // DNS never finds a key with capitals, spaces or dots in a path segment.
-  if (name === undefined || !text.startsWith(`${keyOfName(name)}/`)) return undefined
+  const isInDns = readHostName(name) === name && text.startsWith(`${keyOfName(name)}/`)
   if (entry === undefined || entry.host === '' || name === zone || !isBelow(name, zone))
     return undefined
   const { host, port, priority } = entry
@@ -112,5 +116,6 @@ export function instanceOf(record: Uint8Array, givenZone: string): ServiceInstan
     ...(entry.weight !== 0 && { weight: entry.weight }),
     ...(entry.text !== '' && { text: entry.text }),
     ...(datacenter !== undefined && { datacenter }),
+    ...(!isInDns && { notInDns: true }),
   }
 }

@@ -7,6 +7,7 @@
  */
 
 import { readFileSync } from 'node:fs'
+import { handleOutputErrors } from '../cli/output-errors.ts'
 import { parseCommandLine, type Config } from '../config/config.ts'
 import { EXPOSED, exposedUrls } from '../config/exposure.ts'
 import type { Log } from '../server/monitoring/logger.ts'
@@ -19,10 +20,8 @@ export async function runServerCommand(words: readonly string[]): Promise<void> 
   const parsed = parseCommandLine(words, process.env, (path) => readFileSync(path))
   switch (parsed.type) {
     case 'print':
-      process.stdout.write(parsed.text)
-      if (parsed.text.startsWith('Usage:')) {
-        process.stdout.write((await import('../cli/command-table.ts')).commandList())
-      }
+      handleOutputErrors()
+      process.stdout.write(await withCommands(parsed.text))
       return
     case 'fail':
       fail(parsed.message, parsed.exitCode)
@@ -34,6 +33,14 @@ export async function runServerCommand(words: readonly string[]): Promise<void> 
       await runServer(parsed.config, log)
     }
   }
+}
+
+/** Lists the commands in the help, after its usage and description, and before the server's flags. */
+async function withCommands(text: string): Promise<string> {
+  if (!text.startsWith('Usage:')) return text
+  const { commandList } = await import('../cli/command-table.ts')
+  const commands = `${commandList()}\nWithout a command, quorate runs a server with the flags below.`
+  return text.split('\n\n').toSpliced(2, 0, commands).join('\n\n')
 }
 
 function fail(message: string, exitCode: number): void {

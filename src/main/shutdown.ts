@@ -1,6 +1,5 @@
 /** The signals of a server process, and its orderly exit. */
 
-import { fstatSync, readSync } from 'node:fs'
 import { isatty } from 'node:tty'
 import type { Logger } from '../base/ports.ts'
 import type { Log } from '../server/monitoring/logger.ts'
@@ -12,7 +11,7 @@ import type { Log } from '../server/monitoring/logger.ts'
 const SECOND_SIGNAL_MS = 300
 /** A longer shutdown is cut short. The Raft log already holds every acknowledged write. */
 const STOP_LIMIT_MS = 1900
-const STDIN = 0
+const [STDIN, STDERR] = [0, 2]
 
 export class Shutdown {
   /** Set once the server has started. Until then it has acknowledged nothing, and can just exit. */
@@ -68,17 +67,6 @@ export class Shutdown {
  * unit. This decides at startup, because a closed terminal no longer looks like a terminal.
  */
 function stopsOnHangUp(outputs: readonly string[]): boolean {
-  if (isatty(STDIN)) return true
   const hasLogFile = outputs.some((output) => output !== 'stdout' && output !== 'stderr')
-  return !hasLogFile && process.env['NOTIFY_SOCKET'] === undefined && !runsUnderNohup()
-}
-
-/** Node resets the ignored SIGHUP that nohup passes on. But nohup also leaves stdin write-only. */
-function runsUnderNohup(): boolean {
-  try {
-    if (fstatSync(STDIN).isCharacterDevice()) readSync(STDIN, Buffer.alloc(1))
-    return false
-  } catch {
-    return true
-  }
+  return isatty(STDIN) || (isatty(STDERR) && !hasLogFile)
 }

@@ -87,7 +87,7 @@ describe("the system's zone", () => {
     expect(parsed('2025-07-01 09:41')).toBe('2025-07-01T07:41:00Z')
   })
 
-  it('is needed only for a local time', () => {
+  it('matters only for a local time', () => {
     vi.stubEnv('TZ', 'Mars/Olympus')
     expect(() => parsed('9:41')).toThrow('TZ or /etc/localtime names no known zone; add a zone')
     expect([parsed('9:41Z'), parsed('1h')]).toEqual([

@@ -48,7 +48,7 @@ describe('a rule in TZ', () => {
   })
 
   it.each(['Mars/Olympus', 'CET-1CEST', 'CET-1CEST,M13.1.0,M1.1.0', folder])(
-    'is unknown if it is "%s"',
+    'gives no zone if it is "%s"',
     (tz) => expect(systemZone(tz)).toBeUndefined(),
   )
 })
@@ -66,15 +66,15 @@ describe.skipIf(!existsSync(ZONES))('a zone file (needs tzdata)', () => {
   }
 
   it.each(['Asia/Tokyo', 'Europe/Berlin', 'America/Sao_Paulo', 'Australia/Sydney', 'Etc/UTC'])(
-    "of %s is read as the system's file, whatever its name",
+    "gives the offsets of %s as the system's file, whatever its name",
     (name) => expectSameAs(systemZone(undefined, copyOf(name)), name, 1980),
   )
 
-  it.each([':', ''])('is read from TZ=%sPATH', (colon) => {
+  it.each([':', ''])('may be named by TZ=%sPATH', (colon) => {
     expect(systemZone(colon + copyOf('Asia/Tokyo'))?.(JULY)).toBe(9 * HOUR_MS)
   })
 
-  it.each([0, 30, 100, -10])('is unknown if it is cut at byte %i', (length) => {
+  it.each([0, 30, 100, -10])('gives no zone if it is cut at byte %i', (length) => {
     expect(systemZone(undefined, copyOf('Europe/Berlin', length))).toBeUndefined()
   })
 })

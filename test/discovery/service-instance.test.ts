@@ -1,4 +1,4 @@
-/** A service is listed only under a name at which DNS finds it. */
+/** A service is listed under the name at which DNS finds it, or marked if DNS cannot. */
 
 import { expect, test } from 'vitest'
 import { keyFromText } from '../../src/base/key.ts'
@@ -27,9 +27,10 @@ test.each([
   expect(key).toBe(`${HOME}/${label}/a-b`)
   expect(rangeOfScope({ service, zone: ZONE }).key).toBe(keyFromText(`${HOME}/${label}/`))
   expect(listed(key)).toMatchObject({ service: label, id: 'a-b', host: '10.0.0.5' })
+  expect(listed(key)).not.toHaveProperty('notInDns')
 })
 
-test.each(['*', 'web:80', 'me@home', 'a..b', '', 'x'.repeat(64)])(
+test.each(['a b', 'a/b', 'a..b', '', 'x'.repeat(64)])(
   'refuses the name "%s"',
   (name) => {
     expect(() => keyOfInstance(name, '1', ZONE)).toThrow('do not form a DNS name: use letters')
@@ -43,12 +44,13 @@ test('turns any id into a label of its own', () => {
   expect(new Set(labels).size).toBe(ids.length)
 })
 
-test.each(['Web/1', 'büro/1', 'a b/1', 'a.b/1'])(
-  'does not list %s, which DNS cannot find',
-  (path) => {
-    expect(listed(`${HOME}/${path}`)).toBeUndefined()
-  },
-)
+test.each(['Web', 'büro', 'a b', 'a.b', 'web:v1'])('lists %s, marked as not in DNS', (name) => {
+  expect(listed(`${HOME}/${name}/1`)).toMatchObject({ service: name.toLowerCase(), notInDns: true })
+})
+
+test.each(['web:v1', 'me@home'])('registers %s under that name', (service) => {
+  expect(listed(keyOfInstance(service, '1', ZONE))).toMatchObject({ service, notInDns: true })
+})
 
 test('lists a key that ends in an address under its service', () => {
   expect(listed(`${HOME}/web/10.0.0.5`)).toMatchObject({ service: 'web', id: '10.0.0.5' })

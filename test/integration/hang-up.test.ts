@@ -1,4 +1,4 @@
-/** SIGHUP stops a server unless it can only mean "reopen the log files". */
+/** SIGHUP stops a server only if it runs in a terminal. Otherwise it reopens the log files. */
 
 import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
@@ -32,22 +32,23 @@ async function startInTerminal(
   return { terminal, log: () => read('log') }
 }
 
-test('SIGHUP stops a server that has no log file', async () => {
-  const { child } = await bed.startQuorate()
-  child.signal('SIGHUP')
-  expect((await child.waitForExit()).code).toBe(0)
-  expect(child.output).toContain('server stopped')
-})
-
-test('a reload by systemd does not stop a server that logs to the journal', async () => {
-  const { child } = await bed.startQuorate({ env: { NOTIFY_SOCKET: '/nonexistent/notify' } })
+test('SIGHUP does not stop a server that has no terminal and no log file', async () => {
+  const { child, clientUrl } = await bed.startQuorate()
   child.signal('SIGHUP')
   await child.waitForOutput(/received signal/)
   expect(child.output).toContain('reopened the log files')
+  expect((await fetch(`${clientUrl}/health`)).status).toBe(200)
 })
 
 test.skipIf(!hasScript)('closing its terminal stops a server (needs `script`)', async () => {
   const { terminal, log } = await startInTerminal('', (file) => `--log-outputs stderr,${file}`)
+  await terminal.kill9()
+  await expect.poll(log).toContain('server stopped')
+})
+
+test.skipIf(!hasScript)('a closed terminal also stops a server that only logs to it (needs `script`)', async () => {
+  const flags = (file: string): string => `--log-outputs stderr,stdout > ${file} 0<&-`
+  const { terminal, log } = await startInTerminal('', flags)
   await terminal.kill9()
   await expect.poll(log).toContain('server stopped')
 })

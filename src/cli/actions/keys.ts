@@ -56,11 +56,10 @@ export function putRequest(
   piped?: Uint8Array,
 ): pb.PutRequestInput {
   const { lease, prevKv, ignoreValue, ignoreLease } = flags
-  if (ignoreValue && text !== undefined) throw new UsageError('--ignore-value takes no value')
-  if (!ignoreValue && text === undefined && !piped?.length) {
+  const value = ignoreValue ? undefined : text === undefined ? piped : bytesOfText(text)
+  if (!ignoreValue && value === undefined) {
     throw new UsageError('the value is missing; write "" for an empty one')
   }
-  const value = text === undefined ? piped : bytesOfText(text)
   return { key: keyOfText(key), value, lease, prevKv, ignoreValue, ignoreLease }
 }
 
@@ -70,9 +69,6 @@ export function putLines({ prevKv }: pb.PutResponse, flags: OutputFlags): Line[]
 
 export async function get(invocation: Invocation<RangeArgs, GetFlags>): Promise<void> {
   const { args, flags, client } = invocation
-  if (flags.printValueOnly && flags.writeOut !== 'simple') {
-    throw new UsageError('--print-value-only works only with --write-out=simple')
-  }
   const from = backupOf(flags)
   const { at, from: _from, ...others } = flags
   const range = { ...getRequest(args, others), ...rangeOf(args, flags) }
@@ -116,9 +112,6 @@ export function getRequest(args: RangeArgs, flags: GetFlags): pb.RangeRequestInp
   const { limit, keysOnly, countOnly, order, sortBy = 'KEY' } = flags
   if (flags.at !== undefined) throw new UsageError('--at cannot be used in a transaction')
   if (flags.from !== undefined) throw new UsageError('--from cannot be used in a transaction')
-  if (keysOnly && countOnly) {
-    throw new UsageError('--keys-only and --count-only cannot be used together')
-  }
   const [minCreateRevision, maxCreateRevision] = bounds(
     'create',
     flags.minCreateRev,

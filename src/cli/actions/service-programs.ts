@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { constants, hostname } from 'node:os'
 import { UsageError } from '../../base/usage-error.ts'
 import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
-import { isHost } from '../../discovery/dns-name.ts'
+import { isHost, joinNames, readHostName } from '../../discovery/dns-name.ts'
 import { keyOfInstance } from '../../discovery/service-instance.ts'
 import { checkOfCommand, checkOfUrl, type Check } from '../../discovery/client/health-check.ts'
 import { HealthMonitor } from '../../discovery/client/health-monitor.ts'
@@ -90,6 +90,9 @@ function listedService(options: ClientOptions, flags: ServiceFlags): ListedServi
       host ||= await localAddress(options)
       return { host, port, weight }
     },
+  }
+  if (readHostName(joinNames(service, zone)) === undefined) {
+    report('cannot be found in DNS, where names have only letters, digits, - and _')
   }
   const registration = new Registration(new EtcdClient(options), instance, ttl, {
     onListed: (isListed) =>

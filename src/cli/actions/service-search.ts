@@ -1,6 +1,8 @@
 /** `quorate service list` and `watch`: print the instances of services and their changes. */
 
 import { reportBreak } from '../watch-break.ts'
+import { localTime } from '../../client/local-time.ts'
+import { visible } from '../../config/texts.ts'
 import { isBehind } from '../../discovery/datacenters.ts'
 import { joinNames } from '../../discovery/dns-name.ts'
 import { addressOf, type ServiceInstance } from '../../discovery/service-instance.ts'
@@ -11,7 +13,7 @@ import {
   type FoundScopes,
 } from '../../discovery/service-listing.ts'
 import type { Invocation } from '../command-spec.ts'
-import { print } from '../output.ts'
+import { print, warn } from '../output.ts'
 import { isOwnDatacenter } from '../../discovery/client/own-datacenter.ts'
 import { serviceChanges } from '../../discovery/client/service-changes.ts'
 
@@ -23,6 +25,7 @@ export async function list(search: Search): Promise<void> {
   if (search.flags.writeOut === 'json') print([JSON.stringify(instances)])
   else print(instances.map((one) => lineOf(one) + checkText(one)))
   reportLag(found)
+  reportHidden(instances)
   // Failing instances go to stderr, so that scripts do not send traffic to them.
   for (const one of failing) process.stderr.write(`${lineOf(one)}${checkText(one)}\n`)
 }
@@ -36,6 +39,7 @@ export async function watch(search: Search): Promise<never> {
   const found = await scopesOf(search)
   const { instances, revision } = await listServices(client.kv.range, found)
   reportLag(found)
+  reportHidden(instances)
   for (const instance of instances) show('added', instance)
   for await (const change of serviceChanges(client, found.scopes, revision, reportBreak)) {
     show(change.type, change.instance)
@@ -57,12 +61,18 @@ function reportLag({ datacenters = [] }: FoundScopes): void {
   }
 }
 
+function reportHidden(instances: readonly ServiceInstance[]): void {
+  const names = new Set(instances.flatMap(({ service, notInDns }) => (notInDns ? service : [])))
+  for (const name of names) {
+    warn(`quorate: DNS cannot find "${visible(name)}": its keys may have only a-z, 0-9, - and _`)
+  }
+}
+
 /** `  passing since 2026-01-31 12:00:00: HTTP status 200` */
 function checkText({ check }: CheckedInstance): string {
   if (check === undefined) return ''
   const { status, since, output } = check
-  // The Swedish locale formats local time as ISO 8601.
-  const time = new Date(since).toLocaleString('sv')
+  const time = localTime(Date.parse(since))
   // The output comes from another program, so strip control characters.
   const text = output.replaceAll(/\p{Cc}+/gu, ' ')
   return `  ${status} since ${time}${text === '' ? '' : `: ${text}`}`
@@ -70,5 +80,5 @@ function checkText({ check }: CheckedInstance): string {
 
 function lineOf(instance: ServiceInstance): string {
   const { service, id, datacenter } = instance
-  return `${joinNames(service, datacenter)}/${id} ${addressOf(instance)}`
+  return visible(`${joinNames(service, datacenter)}/${id} ${addressOf(instance)}`)
 }

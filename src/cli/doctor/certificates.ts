@@ -16,9 +16,9 @@ export async function readCertificates(
   endpoint: string,
   { tls, dialTimeoutMs }: ClientOptions,
 ): Promise<CertificateFacts[]> {
-  const { url, socketPath } = placeOf(endpoint, true)
+  const { url, socketPath, host: zoned } = placeOf(endpoint, true)
   const { hostname, port } = new URL(url)
-  const host = hostname.replace(/^\[(.*)\]$/, '$1')
+  const host = zoned ?? hostname.replace(/^\[(.*)\]$/, '$1')
   const socket = connect({
     ...(socketPath === undefined ? { host, port: Number(port || 443) } : { path: socketPath }),
     ...(isIP(host) === 0 && { servername: host }),

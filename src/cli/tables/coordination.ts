@@ -1,7 +1,7 @@
 /** The commands for leases, locks, elections and services. */
 
 import type { CommandTable, ValueSpec } from '../command-spec.ts'
-import { parseDecimal, parseInt64, parseLeaseId } from '../value-parsers.ts'
+import { parseDecimal, parseInt64, parseLeaseId, parseTtl } from '../value-parsers.ts'
 import { SERVICE } from './service.ts'
 import { WITH_FIELDS } from './shared.ts'
 
@@ -66,7 +66,7 @@ export const COORDINATION_COMMANDS: CommandTable = {
       {
         syntax: '--ttl <seconds>',
         help: 'how long the lock outlives a crash of this command',
-        parse: parseInt64,
+        parse: (text) => (/[smh]$/.test(text) ? parseTtl(text) : parseInt64(text)),
         default: 10,
       },
     ],

@@ -2,7 +2,7 @@
 
 import { DEFAULT_ZONE } from '../../config/default-zone.ts'
 import type { FlagSpec, GroupSpec } from '../command-spec.ts'
-import { parseDuration, parsePort, parseTimeout, parseWholeNumber } from '../value-parsers.ts'
+import { parseTtl, parsePort, parseTimeout, parseWholeNumber } from '../value-parsers.ts'
 
 const programs = () => import('../actions/service-programs.ts')
 const search = () => import('../actions/service-search.ts')
@@ -38,8 +38,8 @@ const INSTANCE_FLAGS: readonly FlagSpec[] = [
   },
   {
     syntax: '--ttl <duration>',
-    help: 'how long the instance stays listed if this machine dies',
-    parse: (text) => Math.ceil(parseDuration(text) / 1000),
+    help: 'how long the instance stays listed if this machine dies: 60, 1m',
+    parse: parseTtl,
     default: 15,
     shownDefault: '15s',
   },

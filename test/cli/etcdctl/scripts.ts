@@ -48,7 +48,6 @@ const KEYS: Step[] = [
   ...inFormats('put k2 % --prev-kv --hex'),
   ...[
     'put',
-    'put novalue',
     "put '' v",
     'put k 1 surplus',
     'put -- -k -v',
@@ -62,7 +61,6 @@ const KEYS: Step[] = [
   ],
   ...[
     'put leased --ignore-value --lease abc',
-    'put leased 3 --ignore-value',
     'put none --ignore-value',
   ],
   ...[
@@ -99,11 +97,9 @@ const KEYS: Step[] = [
     ...[
       'k --prefix --print-value-only',
       'k --prefix --print-value-only --hex',
-      'k1 --print-value-only -w json',
     ],
     ...[
       'k --prefix --count-only -w fields',
-      'k --count-only --keys-only -w fields',
       'k --prefix --from-key',
       'k l --prefix',
     ],

@@ -1,0 +1,113 @@
+/** The forms and the slips of people who come from other tools, and output that nobody reads. */
+
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, openSync, writeFileSync } from 'node:fs'
+import { networkInterfaces } from 'node:os'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { Child, cleanEnvironment } from '../support/child-process.ts'
+import { freePort } from '../support/free-port.ts'
+import { serverCommand } from '../support/programs.ts'
+import { TestBed } from '../support/test-bed.ts'
+import { runInProcess } from './in-process.ts'
+
+const HAS_IPV6 = networkInterfaces()['lo']?.some(({ address }) => address === '::1') === true
+const [NODE, ...PROGRAM] = serverCommand()
+
+const bed = new TestBed()
+const socket = join(bed.temporaryDirectory(), 'client.sock')
+let port: number
+
+beforeAll(async () => {
+  port = await freePort()
+  const hosts = ['127.0.0.1', ...(HAS_IPV6 ? ['[::1]'] : [])]
+  const urls = [...hosts.map((host) => `http://${host}:${port}`), `unix://${socket}`]
+  await bed.startQuorate({ args: ['--listen-client-urls', urls.join()] })
+  await run('put k v')
+})
+afterAll(() => bed.cleanUp())
+
+async function run(line: string, endpoint = `127.0.0.1:${port}`): Promise<string> {
+  const words = line.split(' ')
+  const { code, stdout, stderr } = await runInProcess(words, '', { ETCDCTL_ENDPOINTS: endpoint })
+  return `${String(stdout)}${stderr}${code === 0 ? '' : `exit ${code}`}`
+}
+
+describe('an endpoint', () => {
+  test.for([
+    ...[':PORT', 'http://:PORT', 'HTTP://127.0.0.1:PORT/', '"127.0.0.1:PORT"', 'unix:SOCKET'],
+    ...(HAS_IPV6 ? ['http://[::1%25lo]:PORT'] : []),
+  ])('may be %s, as in etcdctl', async (form) => {
+    const endpoint = form.replace('PORT', String(port)).replace('SOCKET', socket)
+    expect(await run('get k', endpoint)).toBe('k\nv\n')
+    expect(await run('health', endpoint)).toMatch(/ is healthy: took \S+\n$/)
+  })
+
+  test('gets an explanation if it is no address', async () => {
+    expect(await run('get k', '127.0.0.1:port')).toContain('is not an address such as')
+  })
+})
+
+test('empty input is an empty value, and --ignore-value ignores one', async () => {
+  expect([await run('put e'), await run('put e 1 --ignore-value')]).toEqual(['OK\n', 'OK\n'])
+  expect(await run('get e')).toBe('e\n\n')
+})
+
+test.for([
+  ['set', 'quorate put'],
+  ['ls', '--prefix --keys-only'],
+  ['rm', 'quorate del'],
+  ['undo', 'quorate revert'],
+  ['console', '/ui/'],
+])('the word %s points to %s', async ([word = '', hint = '']) => {
+  expect(await run(`${word} k`)).toMatch(new RegExp(`^there is no command ${word}; .*${hint}`))
+})
+
+test.for([
+  ['service register --name web --port 80 --ttl 61', /is listed/, 61],
+  ['lock job --ttl 2m', /job\//, 120],
+] as const)('%s takes a TTL in either form', async ([line, ready, seconds]) => {
+  const words = [...PROGRAM, ...line.split(' '), `--endpoints=127.0.0.1:${port}`]
+  const child = bed.track(new Child(NODE, words))
+  await child.waitForOutput(ready)
+  const [, id] = (await run('lease list')).split('\n')
+  expect(await run(`lease timetolive ${id}`)).toContain(`TTL(${seconds}s)`)
+  await child.stop()
+})
+
+test('a service that DNS cannot find is listed with a note, and as plain text', async () => {
+  await run('put /skydns/local/skydns/db:\u001b[2J/1 {"host":"10.0.0.1"}')
+  expect(await run('service list')).toMatch(
+    /^db:<U\+001B>\[2j\/1 10.0.0.1\nquorate: DNS cannot find "db:<U\+001B>\[2j"/,
+  )
+})
+
+describe('output', () => {
+  async function runTo(line: string, stdout: 'pipe' | number): Promise<[unknown, string]> {
+    const env = cleanEnvironment({ ETCDCTL_ENDPOINTS: `127.0.0.1:${port}` })
+    const words = [...PROGRAM, ...line.split(' ')]
+    const child = spawn(NODE, words, { env, stdio: ['ignore', stdout, 'pipe'] })
+    child.stdout?.destroy()
+    const [[code], stderr] = await Promise.all([once(child, 'close'), text(child.stderr!)])
+    return [code, stderr]
+  }
+
+  test.for(['--help', '--version', 'lease', 'get k'])('ends quietly if the reader of %s is gone', async (line) => {
+    expect(await runTo(line, 'pipe')).toEqual([0, ''])
+  })
+
+  test('fails the command if it cannot be written', async () => {
+    const path = join(bed.temporaryDirectory(), 'output')
+    writeFileSync(path, '')
+    const readOnly = openSync(path, 'r')
+    const result = await runTo('get k', readOnly).finally(() => closeSync(readOnly))
+    expect(result).toEqual([1, expect.stringMatching(/^Error: cannot write the output: .*\n$/)])
+  })
+
+  test("lists the commands before the server's flags in --help", async () => {
+    const { child } = await bed.runQuorate(['--help'])
+    expect(child.output.split('\n').slice(0, 10).join('\n')).toMatch(/^ +put +Write a key$/m)
+  })
+})
