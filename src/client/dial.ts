@@ -142,8 +142,10 @@ export function placeOf(endpoint: string, isSecure: boolean): Place {
   if (socketPath !== undefined) return { url: `http${secure}://localhost`, socketPath }
   const [, given, rest = ''] = /^(?:(https?):\/\/)?(.*)$/is.exec(endpoint) ?? []
   const scheme = given?.toLowerCase() ?? (isSecure ? 'https' : 'http')
-  const address = (given ? rest : rest.replace(HOST_ALONE, `$&:${DEFAULT_PORT}`))
-    .replace(/^(?=:\d)/, 'localhost')
+  const address = (given ? rest : rest.replace(HOST_ALONE, `$&:${DEFAULT_PORT}`)).replace(
+    /^(?=:\d)/,
+    'localhost',
+  )
   // Node's URLs cannot hold an IPv6 address with its interface.
   const [, ip, zone, port] = /^\[(.+?)%(?:25)?(.+?)\](.*)/.exec(address) ?? []
   if (ip === undefined) return { url: `${scheme}://${address}` }

@@ -94,9 +94,12 @@ describe('output', () => {
     return [code, stderr]
   }
 
-  test.for(['--help', '--version', 'lease', 'get k'])('ends quietly if the reader of %s is gone', async (line) => {
-    expect(await runTo(line, 'pipe')).toEqual([0, ''])
-  })
+  test.for(['--help', '--version', 'lease', 'get k'])(
+    'ends quietly if the reader of %s is gone',
+    async (line) => {
+      expect(await runTo(line, 'pipe')).toEqual([0, ''])
+    },
+  )
 
   test('fails the command if it cannot be written', async () => {
     const path = join(bed.temporaryDirectory(), 'output')

@@ -30,12 +30,9 @@ test.each([
   expect(listed(key)).not.toHaveProperty('notInDns')
 })
 
-test.each(['a b', 'a/b', 'a..b', '', 'x'.repeat(64)])(
-  'refuses the name "%s"',
-  (name) => {
-    expect(() => keyOfInstance(name, '1', ZONE)).toThrow('do not form a DNS name: use letters')
-  },
-)
+test.each(['a b', 'a/b', 'a..b', '', 'x'.repeat(64)])('refuses the name "%s"', (name) => {
+  expect(() => keyOfInstance(name, '1', ZONE)).toThrow('do not form a DNS name: use letters')
+})
 
 test('turns any id into a label of its own', () => {
   const ids = ['a:1', 'a/1', 'a-1', `${'pod'.repeat(21)}-80`, `${'pod'.repeat(21)}-81`]

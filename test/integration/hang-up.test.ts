@@ -46,12 +46,15 @@ test.skipIf(!hasScript)('closing its terminal stops a server (needs `script`)', 
   await expect.poll(log).toContain('server stopped')
 })
 
-test.skipIf(!hasScript)('a closed terminal also stops a server that only logs to it (needs `script`)', async () => {
-  const flags = (file: string): string => `--log-outputs stderr,stdout > ${file} 0<&-`
-  const { terminal, log } = await startInTerminal('', flags)
-  await terminal.kill9()
-  await expect.poll(log).toContain('server stopped')
-})
+test.skipIf(!hasScript)(
+  'a closed terminal also stops a server that only logs to it (needs `script`)',
+  async () => {
+    const flags = (file: string): string => `--log-outputs stderr,stdout > ${file} 0<&-`
+    const { terminal, log } = await startInTerminal('', flags)
+    await terminal.kill9()
+    await expect.poll(log).toContain('server stopped')
+  },
+)
 
 test.skipIf(!hasScript)('a server under nohup outlives its terminal (needs `script`)', async () => {
   const { terminal, log } = await startInTerminal('nohup', (file) => `> ${file} 2>&1`)

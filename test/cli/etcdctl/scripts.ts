@@ -46,23 +46,13 @@ const KEYS: Step[] = [
   ...inFormats('put p% 1'),
   ...inFormats('put k2 % --prev-kv'),
   ...inFormats('put k2 % --prev-kv --hex'),
-  ...[
-    'put',
-    "put '' v",
-    'put k 1 surplus',
-    'put -- -k -v',
-    'put k -- --v',
-    'put k -v',
-  ],
+  ...['put', "put '' v", 'put k 1 surplus', 'put -- -k -v', 'put k -- --v', 'put k -v'],
   ...[
     'put leased 1 --lease abc',
     'put leased 1 --lease=0ABC --prev-kv -w json',
     'put leased 2 --ignore-lease',
   ],
-  ...[
-    'put leased --ignore-value --lease abc',
-    'put none --ignore-value',
-  ],
+  ...['put leased --ignore-value --lease abc', 'put none --ignore-value'],
   ...[
     'put k 1 --lease 123',
     'put k 1 --lease xyz',
@@ -94,15 +84,8 @@ const KEYS: Step[] = [
       'k1 --rev=-1',
       'k1 --rev 999',
     ],
-    ...[
-      'k --prefix --print-value-only',
-      'k --prefix --print-value-only --hex',
-    ],
-    ...[
-      'k --prefix --count-only -w fields',
-      'k --prefix --from-key',
-      'k l --prefix',
-    ],
+    ...['k --prefix --print-value-only', 'k --prefix --print-value-only --hex'],
+    ...['k --prefix --count-only -w fields', 'k --prefix --from-key', 'k l --prefix'],
     ...[
       'k1 --consistency s',
       'k1 --consistency=x',
