@@ -55,10 +55,11 @@ spec:
     matchLabels: { app: quorate }
   template:
     metadata:
-      labels: { app: quorate }
+      labels:
+        app: quorate
       annotations:
-        prometheus.io/scrape: 'true'
-        prometheus.io/port: '2381'
+        prometheus.io/port: "2381"
+        prometheus.io/scrape: "true"
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -108,6 +109,10 @@ spec:
               value: http://$(ETCD_NAME).quorate-members:2380
             - name: ETCD_INITIAL_CLUSTER
               value: quorate-0=http://quorate-0.quorate-members:2380,quorate-1=http://quorate-1.quorate-members:2380,quorate-2=http://quorate-2.quorate-members:2380
+            # The peer URLs are the same in every namespace, so the token has to tell clusters apart.
+            # Only a new cluster derives its ID from it.
+            - name: ETCD_INITIAL_CLUSTER_TOKEN
+              value: $(POD_NAMESPACE)/quorate
             # A pod that has lost its volume replaces its member by itself.
             - name: ETCD_REJOIN_AFTER_LOSS
               value: 'true'

@@ -1,13 +1,14 @@
-// Preloaded into the pods of local-kubernetes.ts. Resolves the names in CLUSTER_HOSTS and no others.
+// Preloaded into the pods of local-kubernetes.ts. Resolves the names in the file CLUSTER_HOSTS, and no others.
 
 import dns from 'node:dns'
+import { readFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { isIP } from 'node:net'
 
-const hosts = JSON.parse(process.env.CLUSTER_HOSTS)
+const hosts = () => JSON.parse(readFileSync(process.env.CLUSTER_HOSTS, 'utf8'))
 
 dns.promises.lookup = async (name, options) => {
-  const address = isIP(name) === 0 ? hosts[name] : name
+  const address = isIP(name) === 0 ? hosts()[name] : name
   if (address === undefined) throw Object.assign(new Error(`no ${name}`), { code: 'ENOTFOUND' })
   return options?.all ? [{ address, family: 4 }] : { address, family: 4 }
 }

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { newAuthority, signedBy } from '../support/certificates.ts'
 import type { Child } from '../support/child-process.ts'
 import { configOf, membersOf, ROOT, yamlOf } from './files.ts'
-import { LocalKubernetes } from './local-kubernetes.ts'
+import { LocalKubernetes, succeeds } from './local-kubernetes.ts'
 import { CHART, NAMESPACE, only, render, variablesOf, type Manifest } from './manifests.ts'
 import { missingTool } from './tools.ts'
 
@@ -60,9 +60,38 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
 
   test("names members after the release, and passes large numbers on to the server's settings", () => {
     const settings = { ETCD_QUOTA_BACKEND_BYTES: 8 * 2 ** 30 }
-    const config = configOfMember(render({ members: 5, settings }, 'db'), 'db-quorate-4')
+    const config = configOfMember(render({ members: 5, settings }, { release: 'db' }), 'db-quorate-4')
     expect(Object.keys(membersOf(config))).toEqual([0, 1, 2, 3, 4].map((i) => `db-quorate-${i}`))
     expect(config.quotaBackendBytes).toBe(8 * 2 ** 30)
+  })
+
+  test('gives every pod the service account, the priority, the labels and the annotations', () => {
+    const spec = { serviceAccountName: 'store', priorityClassName: 'high' }
+    const extras = { podLabels: { 'cost.centre': 4711 }, podAnnotations: { 'mesh/inject': false } }
+    const manifests = render({ ...EVERYTHING, ...spec, ...extras }, { isUpgrade: true })
+    const workloads = manifests.filter((one) => one.spec.template !== undefined)
+    expect(workloads).toHaveLength(4)
+    for (const workload of workloads) {
+      const labels = { app: workload.metadata.name, 'cost.centre': '4711' }
+      const metadata = { labels, annotations: { 'mesh/inject': 'false' } }
+      expect(workload.spec.template).toMatchObject({ metadata, spec })
+    }
+  })
+
+  test.each([20250301, 1.5, 0, '1.10'])('takes the image tag %j', (tag) => {
+    const [{ image }] = only(render({ image: { tag } }), 'StatefulSet').spec.template.spec.containers
+    expect(image).toBe(`quorate:${tag}`)
+  })
+
+  test("keeps a token of the user's own, and sets it only once", () => {
+    const manifests = render({ settings: { ETCD_INITIAL_CLUSTER_TOKEN: 'mine' } })
+    const [{ env = [] }] = only(manifests, 'StatefulSet').spec.template.spec.containers
+    expect(env.filter(({ name }) => name.endsWith('_TOKEN'))).toMatchObject([{ value: 'mine' }])
+  })
+
+  test('omits the check before an upgrade when asked to', () => {
+    const manifests = render({ upgradeCheck: { enabled: false } }, { isUpgrade: true })
+    expect(manifests.map(({ kind }) => kind)).not.toContain('Job')
   })
 
   test('omits the disruption budget for a single member', () => {
@@ -86,6 +115,7 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
 
   test.each([
     [{ replicas: 5 }, /replicas/],
+    [{ podLabels: { app: 'mine' } }, /podLabels cannot set "app"/],
     [{ members: 0 }, /members/],
     [{ auth: { enabled: true } }, /auth.enabled needs auth.passwordSecret/],
     [{ auth: { roles: { config: [{ access: 'read' }] } } }, /roles/],
@@ -98,12 +128,6 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
 describe.skipIf(missing !== undefined)(`a release with TLS and users${missing ?? ''}`, () => {
   let manifests: Manifest[]
   let cluster: LocalKubernetes
-  let members: Child[]
-
-  async function succeeds(child: Child): Promise<string> {
-    expect((await child.waitForExit()).code, child.tail()).toBe(0)
-    return child.output
-  }
 
   /** Runs a command with the client certificate that the users job has mounted. */
   function client(endpoint: string, ...args: string[]): Child {
@@ -125,11 +149,8 @@ describe.skipIf(missing !== undefined)(`a release with TLS and users${missing ??
         const { cert, key } = signedBy(authority, commonName, dnsNames)
         return [secretName, { 'tls.crt': cert, 'tls.key': key, 'ca.crt': authority.cert }]
       })
-    cluster = new LocalKubernetes(manifests, {
-      passwords: PASSWORDS,
-      ...Object.fromEntries(issued),
-    })
-    members = await cluster.startMembers()
+    cluster = new LocalKubernetes({ secrets: { passwords: PASSWORDS, ...Object.fromEntries(issued) } })
+    await cluster.apply(manifests)
     await succeeds(cluster.start(only(manifests, 'Job'), 'users'))
   })
   afterAll(() => cluster.remove())
@@ -149,13 +170,13 @@ describe.skipIf(missing !== undefined)(`a release with TLS and users${missing ??
 
   test("refuses a client's certificate on the peer port", async () => {
     client('quorate-0.quorate-members:2380', 'health')
-    await members[0]!.waitForOutput(/on peer endpoint.*certificate authentication failed/)
+    await cluster.member('quorate-0').waitForOutput(/on peer endpoint.*certificate authentication failed/)
   })
 
   test('saves a backup and reports its time', async () => {
     const backup = cluster.start(only(manifests, 'Deployment'), 'backup')
     await backup.waitForOutput(/quorate-\w+-[\w-]+\.db/)
-    expect(readdirSync(cluster.pathOf('backup', '/backups'))).toEqual([
+    expect(readdirSync(cluster.pathOf('quorate-backup', '/backups'))).toEqual([
       expect.stringMatching(/\.db$/),
     ])
     const metrics = async () =>

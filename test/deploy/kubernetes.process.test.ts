@@ -56,9 +56,9 @@ test('the container and the services name the ports that the server listens on',
 })
 
 test('the pods form a cluster and pass their probes', async () => {
-  const cluster = new LocalKubernetes(manifests)
+  const cluster = new LocalKubernetes()
   onTestFinished(() => cluster.remove())
-  await cluster.startMembers()
+  await cluster.apply(manifests)
   for (const pod of pods) {
     for (const probe of ['startupProbe', 'livenessProbe', 'readinessProbe'] as const) {
       const { path, port } = container[probe].httpGet

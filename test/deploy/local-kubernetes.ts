@@ -1,92 +1,155 @@
 /**
- * Runs the pods of rendered manifests as local processes. Commands, variables and host names stay as
+ * Runs the pods of one namespace as local processes. Commands, variables and host names stay as
  * rendered. Each pod gets its own loopback address, ports become free ones, and volumes become folders.
  */
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { Child } from '../support/child-process.ts'
 import { freePort } from '../support/free-port.ts'
-import { READY } from '../support/test-bed.ts'
+import { until } from '../support/until.ts'
 import { ROOT } from './files.ts'
 import { expand, NAMESPACE, only, variablesOf, type Manifest, type Secrets } from './manifests.ts'
 
-const PORTS = /:(2379|2380|2381)\b/g
-/** Stands in for the image's entry point. */
-const PROGRAM = `#!/bin/sh
-exec "$NODE" --import "$ROOT/test/deploy/cluster-dns.mjs" "$ROOT/dist/server/index.js" "$@"
-`
+export interface NamespaceOptions {
+  readonly namespace?: string
+  /** The third number of the pods' addresses. */
+  readonly subnet?: number
+  readonly secrets?: Secrets
+  /** The built checkout behind each image. Any other image runs this checkout. */
+  readonly images?: Readonly<Record<string, string>>
+}
+
+/** All namespaces use the same ports, so their peer URLs are equal, as in Kubernetes. */
+const PORTS = new Map<string, number>()
+for (const port of ['2379', '2380', '2381']) PORTS.set(port, await freePort())
+
+/** The programs of the image. */
+const PROGRAMS = {
+  node: `exec "${process.execPath}" --import "${ROOT}/test/deploy/cluster-dns.mjs" "$@"`,
+  quorate: 'exec node "$IMAGE/dist/server/index.js" "$@"',
+}
 
 export class LocalKubernetes {
   readonly #folder = mkdtempSync(join(tmpdir(), 'quorate-pods-'))
-  readonly #members: Manifest
-  readonly #secrets: Secrets
-  readonly #ports = new Map<string, number>()
-  readonly #pods: string[]
+  readonly #options: Required<NamespaceOptions>
   readonly #hosts: Record<string, string> = {}
   readonly #children: Child[] = []
+  /** Each member's latest process, and the StatefulSet that it was started from. */
+  readonly #members = new Map<string, { readonly child: Child; readonly set: Manifest }>()
+  #set: Manifest | undefined
 
-  constructor(manifests: readonly Manifest[], secrets: Secrets = {}) {
-    this.#secrets = secrets
-    this.#members = only(manifests, 'StatefulSet')
-    const { metadata, spec } = this.#members
-    this.#pods = Array.from({ length: spec.replicas }, (_, i) => `${metadata.name}-${i}`)
-    const names = this.#pods.map((pod): [string, string] => [`${pod}.${spec.serviceName}`, pod])
-    const services = manifests.filter(({ kind }) => kind === 'Service')
-    for (const { metadata: service } of services) names.push([service.name, this.#pods[0]!])
-    for (const [name, pod] of names) {
-      for (const suffix of ['', `.${NAMESPACE}.svc`])
-        this.#hosts[name + suffix] = this.#addressOf(pod)
+  constructor(options: NamespaceOptions = {}) {
+    this.#options = { namespace: NAMESPACE, subnet: 0, secrets: {}, images: {}, ...options }
+    for (const [name, script] of Object.entries(PROGRAMS)) {
+      writeFileSync(join(this.#folder, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
     }
-    writeFileSync(join(this.#folder, 'quorate'), PROGRAM, { mode: 0o755 })
   }
 
-  /** Resolves when all members serve clients. */
-  async startMembers(): Promise<Child[]> {
-    for (const port of ['2379', '2380', '2381']) this.#ports.set(port, await freePort())
-    const members = this.#pods.map((pod) => this.start(this.#members, pod))
-    await Promise.all(members.map((member) => member.waitForOutput(READY)))
-    return members
+  /**
+   * Installs or upgrades as Helm and the StatefulSet controller do, and resolves when the new pods
+   * are ready. Throws with a pre-upgrade job's output if it fails.
+   */
+  async apply(manifests: readonly Manifest[]): Promise<void> {
+    for (const job of manifests.filter(isPreUpgradeJob)) await succeeds(this.start(job, 'hook'))
+    const set = (this.#set = only(manifests, 'StatefulSet'))
+    const { metadata, spec } = set
+    const pods = Array.from({ length: spec.replicas }, (_, i) => `${metadata.name}-${i}`)
+    for (const pod of pods) this.setAddress(`${pod}.${spec.serviceName}`, this.addressOf(pod))
+    this.setAddress(metadata.name, this.addressOf(pods[0]!))
+    for (const [pod, { child }] of this.#members) {
+      if (pods.includes(pod)) continue
+      this.#members.delete(pod)
+      await child.stop()
+    }
+    for (const pod of pods) if (!this.#members.has(pod)) await this.restart(pod)
+    // The controller does not look at the pods below the one that it replaces.
+    for (const pod of pods.toReversed()) {
+      const isCurrent = isDeepStrictEqual(this.#members.get(pod)?.set.spec.template, spec.template)
+      if (!isCurrent) await this.restart(pod)
+      await this.ready(pod)
+    }
+  }
+
+  member(pod: string): Child {
+    const member = this.#members.get(pod)
+    if (member === undefined) throw new Error(`no pod named ${pod}`)
+    return member.child
+  }
+
+  /** Replaces a member's pod. The new one has the same volume. */
+  async restart(pod: string): Promise<Child> {
+    await this.#members.get(pod)?.child.stop()
+    const child = this.start(this.#set!, pod)
+    this.#members.set(pod, { child, set: this.#set! })
+    return child
+  }
+
+  /** Resolves when the member passes its readiness probe, and throws if it exits. */
+  async ready(pod: string): Promise<void> {
+    const child = this.member(pod)
+    const { path } = this.#set!.spec.template.spec.containers[0].readinessProbe.httpGet
+    const url = this.urlOf(pod, `http://0.0.0.0:2381${path}`)
+    const isOver = async () => !child.running || (await fetch(url)).ok
+    const isReady = await until(pod, isOver).catch(() => false)
+    if (!isReady || !child.running) throw new Error(`${pod} is not ready\n${child.tail()}`)
   }
 
   /** Starts a pod of `workload`. */
   start(workload: Manifest, pod: string): Child {
-    const { spec } = workload.spec.template
-    const [container] = spec.containers
-    const mounts = container.volumeMounts ?? []
-    for (const { name, mountPath } of mounts) {
-      const volume = spec.volumes?.find((one) => one.name === name)
-      const isClaimed = workload.spec.volumeClaimTemplates?.some((t) => t.metadata.name === name)
-      if (volume === undefined && isClaimed !== true) throw new Error(`no volume named ${name}`)
-      this.#mount(this.pathOf(pod, mountPath), volume?.secret?.secretName)
+    const { namespace, secrets, images } = this.#options
+    const [container] = workload.spec.template.spec.containers
+    const mounts = (container.volumeMounts ?? []).map(({ name, mountPath }) => ({
+      mountPath,
+      folder: this.#mount(workload, pod, name, mountPath),
+    }))
+    const localize = (text: string): string => {
+      const mount = mounts.find(({ mountPath }) => `${text}/`.startsWith(`${mountPath}/`))
+      return mount ? mount.folder + text.slice(mount.mountPath.length) : this.urlOf(pod, text)
     }
-    const localize = (text: string): string =>
-      mounts.some(({ mountPath }) => `${text}/`.startsWith(`${mountPath}/`))
-        ? this.pathOf(pod, text)
-        : this.urlOf(pod, text)
-    const variables = variablesOf(container, pod, this.#secrets)
+    const variables = variablesOf(container, pod, secrets, namespace)
     const command = [...(container.command ?? ['quorate']), ...(container.args ?? [])]
+    const localized = Object.entries(variables).map(([name, text]) => [name, localize(text)])
     return this.run(
       command.map((word) => localize(expand(word, variables))),
-      Object.fromEntries(Object.entries(variables).map(([name, text]) => [name, localize(text)])),
+      { ...Object.fromEntries(localized), IMAGE: images[container.image] ?? ROOT },
     )
   }
 
-  /** Runs a command that can resolve the cluster's names. */
+  /** Runs a command that can resolve the namespace's names. */
   run([program = '', ...args]: readonly string[], variables = {}): Child {
     const env = {
-      ...variables,
-      CLUSTER_HOSTS: JSON.stringify(this.#hosts),
-      NODE: process.execPath,
-      ROOT,
-      PATH: `${this.#folder}:/usr/bin:/bin`,
+      IMAGE: ROOT,
       // A pod's root file system is read-only.
       TMPDIR: '/nonexistent',
+      ...variables,
+      CLUSTER_HOSTS: join(this.#folder, 'hosts.json'),
+      PATH: `${this.#folder}:/usr/bin:/bin`,
     }
     const child = new Child(program, args, { env, cwd: '/' })
     this.#children.push(child)
     return child
+  }
+
+  /** Runs `quorate` against a member, as `kubectl exec` would. Returns its output, or throws. */
+  exec(pod: string, ...args: string[]): Promise<string> {
+    const endpoint = this.urlOf(pod, '0.0.0.0:2379')
+    return succeeds(this.run(['quorate', ...args], { ETCDCTL_ENDPOINTS: endpoint }))
+  }
+
+  /** Changes a DNS record, also for the pods that are running. */
+  setAddress(name: string, address: string): void {
+    for (const suffix of ['', `.${this.#options.namespace}.svc`]) this.#hosts[name + suffix] = address
+    writeFileSync(join(this.#folder, 'hosts.new'), JSON.stringify(this.#hosts))
+    renameSync(join(this.#folder, 'hosts.new'), join(this.#folder, 'hosts.json'))
+  }
+
+  /** Pods other than members share one address. */
+  addressOf(pod: string): string {
+    const ordinal = /-(\d+)$/.exec(pod)?.[1] ?? -1
+    return `127.0.${this.#options.subnet}.${Number(ordinal) + 2}`
   }
 
   /** Translates a path inside `pod`. */
@@ -97,8 +160,8 @@ export class LocalKubernetes {
   /** Translates the ports in `text`, and 0.0.0.0 to the address of `pod`. */
   urlOf(pod: string, text: string): string {
     return text
-      .replace(PORTS, (_, port: string) => `:${this.#ports.get(port)}`)
-      .replace('0.0.0.0', this.#addressOf(pod))
+      .replace(/:(2379|2380|2381)\b/g, (_, port: string) => `:${PORTS.get(port)}`)
+      .replace('0.0.0.0', this.addressOf(pod))
   }
 
   async remove(): Promise<void> {
@@ -106,16 +169,28 @@ export class LocalKubernetes {
     rmSync(this.#folder, { recursive: true })
   }
 
-  /** Pods other than members share 127.0.0.1. */
-  #addressOf(pod: string): string {
-    return `127.0.0.${this.#pods.indexOf(pod) + 2}`
-  }
-
-  #mount(folder: string, secretName: string | undefined): void {
+  /** Returns the volume's folder. Pods that name the same claim share it. */
+  #mount({ spec }: Manifest, pod: string, name: string, mountPath: string): string {
+    const volume = spec.template.spec.volumes?.find((one) => one.name === name)
+    const isOwnClaim = spec.volumeClaimTemplates?.some(({ metadata }) => metadata.name === name)
+    if (volume === undefined && isOwnClaim !== true) throw new Error(`no volume named ${name}`)
+    const folder = this.pathOf(volume?.persistentVolumeClaim?.claimName ?? pod, mountPath)
     mkdirSync(folder, { recursive: true })
-    if (secretName === undefined) return
-    const secret = this.#secrets[secretName]
-    if (secret === undefined) throw new Error(`no secret named ${secretName}`)
+    if (volume?.secret === undefined) return folder
+    const secret = this.#options.secrets[volume.secret.secretName]
+    if (secret === undefined) throw new Error(`no secret named ${volume.secret.secretName}`)
     for (const [key, value] of Object.entries(secret)) writeFileSync(join(folder, key), value)
+    return folder
   }
+}
+
+function isPreUpgradeJob({ metadata }: Manifest): boolean {
+  return metadata.annotations?.['helm.sh/hook'] === 'pre-upgrade'
+}
+
+/** Returns the standard output, or throws with all output. */
+export async function succeeds(child: Child): Promise<string> {
+  const { code } = await child.waitForExit()
+  if (code !== 0) throw new Error(`exit code ${code}\n${child.output}`)
+  return child.stdout.toString()
 }

@@ -29,10 +29,11 @@ export interface Variable {
 }
 
 export interface Container {
+  readonly image: string
   readonly command?: readonly string[]
   readonly args?: readonly string[]
   readonly ports: readonly Port[]
-  readonly env: readonly Variable[]
+  readonly env?: readonly Variable[]
   readonly startupProbe: Probe
   readonly livenessProbe: Probe
   readonly readinessProbe: Probe
@@ -41,7 +42,7 @@ export interface Container {
 
 export interface Manifest {
   readonly kind: string
-  readonly metadata: { readonly name: string }
+  readonly metadata: { readonly name: string; readonly annotations?: Labels }
   readonly spec: {
     readonly selector: Labels & { readonly matchLabels?: Labels }
     readonly ports: readonly Port[]
@@ -56,6 +57,7 @@ export interface Manifest {
         readonly containers: readonly [Container]
         readonly volumes?: readonly {
           readonly name: string
+          readonly persistentVolumeClaim?: { readonly claimName: string }
           readonly secret?: { readonly secretName: string }
         }[]
       }
@@ -70,9 +72,18 @@ export interface Manifest {
   }
 }
 
+interface Rendering {
+  readonly release?: string
+  readonly namespace?: string
+  readonly chart?: string
+  readonly isUpgrade?: boolean
+}
+
 /** Throws with Helm's message when the chart rejects the values. */
-export function render(values: object, release = 'quorate'): Manifest[] {
-  const args = ['template', release, CHART, '--namespace', NAMESPACE, '--values', '-']
+export function render(values: object, rendering: Rendering = {}): Manifest[] {
+  const { release = 'quorate', namespace = NAMESPACE, chart = CHART, isUpgrade = false } = rendering
+  const flags = [`--namespace=${namespace}`, `--is-upgrade=${isUpgrade}`, '--values=-']
+  const args = ['template', release, chart, ...flags]
   const input = JSON.stringify(values)
   return parseDocuments(execFileSync('helm', args, { input, encoding: 'utf8', stdio: 'pipe' }))
 }
@@ -91,10 +102,11 @@ export function variablesOf(
   container: Container,
   pod: string,
   secrets: Secrets = {},
+  namespace = NAMESPACE,
 ): Record<string, string> {
-  const fields: Labels = { 'metadata.name': pod, 'metadata.namespace': NAMESPACE }
+  const fields: Labels = { 'metadata.name': pod, 'metadata.namespace': namespace }
   const variables: Record<string, string> = {}
-  for (const { name, value, valueFrom: { fieldRef, secretKeyRef } = {} } of container.env) {
+  for (const { name, value, valueFrom: { fieldRef, secretKeyRef } = {} } of container.env ?? []) {
     const resolved = fieldRef
       ? fields[fieldRef.fieldPath]
       : secretKeyRef

@@ -4,7 +4,7 @@ members: 3
 # Build the image from deploy/docker/Dockerfile and push it to a registry of yours.
 image:
   repository: quorate
-  # Defaults to the chart's appVersion.
+  # Defaults to the chart's appVersion. Quote a tag such as '1.10', which YAML would read as 1.1.
   tag: ''
   pullSecrets: []
 
@@ -16,10 +16,16 @@ storage:
 resources:
   requests: { cpu: 500m, memory: 512Mi }
 
+# These apply to all pods. The service account has to exist.
+serviceAccountName: ''
+priorityClassName: ''
+podLabels: {}
+podAnnotations: {}
 nodeSelector: {}
 tolerations: []
 # Replaces the default, which prefers a separate node for each member.
 affinity: {}
+topologySpreadConstraints: []
 
 # More server settings, as variables: --quota-backend-bytes is ETCD_QUOTA_BACKEND_BYTES.
 settings:
@@ -27,6 +33,10 @@ settings:
 
 # Lets a drain evict only one member at a time. Needs at least three members.
 disruptionBudget:
+  enabled: true
+
+# Holds back "helm upgrade" while a member is down, because a restart would take the majority.
+upgradeCheck:
   enabled: true
 
 # TLS for clients and between members. Choose before the first start: members keep their peer URLs.

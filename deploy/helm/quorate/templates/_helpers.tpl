@@ -27,6 +27,30 @@
 '{{ replace "'" "'\\''" . }}'
 {{- end }}
 
+{{/* Prints a value as text. Helm would print a large number with an exponent, and JSON does not. */}}
+{{- define "quorate.text" -}}
+{{ kindIs "string" . | ternary . (toJson .) }}
+{{- end }}
+
+{{/* A pod's labels and annotations. Takes a list: the context, its label "app", whether it has metrics. */}}
+{{- define "quorate.podMetadata" -}}
+{{- $values := (first .).Values -}}
+labels:
+  app: {{ index . 1 }}
+  {{- range $key, $value := $values.podLabels }}
+  {{- if eq $key "app" }}{{ fail "podLabels cannot set \"app\": the chart selects its pods by it" }}{{ end }}
+  {{ quote $key }}: {{ include "quorate.text" $value | quote }}
+  {{- end }}
+{{- $annotations := last . | ternary (dict "prometheus.io/scrape" true "prometheus.io/port" 2381) dict }}
+{{- range $key, $value := $values.podAnnotations }}{{ $_ := set $annotations $key $value }}{{ end }}
+{{- with $annotations }}
+annotations:
+  {{- range $key, $value := . }}
+  {{ $key }}: {{ include "quorate.text" $value | quote }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
 {{/* The fields that every pod has. */}}
 {{- define "quorate.pod" -}}
 automountServiceAccountToken: false
@@ -36,6 +60,12 @@ securityContext:
   runAsUser: 1000
   fsGroup: 1000
   seccompProfile: { type: RuntimeDefault }
+{{- with .Values.serviceAccountName }}
+serviceAccountName: {{ quote . }}
+{{- end }}
+{{- with .Values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
 {{- with .Values.image.pullSecrets }}
 imagePullSecrets: {{ toJson . }}
 {{- end }}
@@ -49,7 +79,8 @@ tolerations: {{ toJson . }}
 
 {{/* The fields that every container has. */}}
 {{- define "quorate.container" -}}
-image: {{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}
+{{- $tag := kindIs "invalid" .Values.image.tag | ternary "" .Values.image.tag -}}
+image: {{ .Values.image.repository }}:{{ include "quorate.text" $tag | default .Chart.AppVersion }}
 securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true

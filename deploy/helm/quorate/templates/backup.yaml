@@ -23,10 +23,7 @@ spec:
     matchLabels: { app: {{ $name }} }
   template:
     metadata:
-      labels: { app: {{ $name }} }
-      annotations:
-        prometheus.io/scrape: 'true'
-        prometheus.io/port: '2381'
+      {{- include "quorate.podMetadata" (list . $name true) | nindent 6 }}
     spec:
       {{- include "quorate.pod" . | nindent 6 }}
       containers:

@@ -18,10 +18,7 @@ spec:
     matchLabels: { app: {{ $name }} }
   template:
     metadata:
-      labels: { app: {{ $name }} }
-      annotations:
-        prometheus.io/scrape: 'true'
-        prometheus.io/port: '2381'
+      {{- include "quorate.podMetadata" (list . $name true) | nindent 6 }}
     spec:
       {{- include "quorate.pod" . | nindent 6 }}
       terminationGracePeriodSeconds: 10
@@ -37,6 +34,9 @@ spec:
                 labelSelector:
                   matchLabels: { app: {{ $name }} }
         {{- end }}
+      {{- with .Values.topologySpreadConstraints }}
+      topologySpreadConstraints: {{ toJson . }}
+      {{- end }}
       containers:
         - name: quorate
           {{- include "quorate.container" . | nindent 10 }}
@@ -65,6 +65,12 @@ spec:
               value: {{ $scheme }}://$(ETCD_NAME).{{ $name }}-members:2380
             - name: ETCD_INITIAL_CLUSTER
               value: {{ join "," $cluster }}
+            {{- if not (hasKey (.Values.settings | default dict) "ETCD_INITIAL_CLUSTER_TOKEN") }}
+            # The peer URLs are the same in every namespace, so the token has to tell clusters apart.
+            # Only a new cluster derives its ID from it.
+            - name: ETCD_INITIAL_CLUSTER_TOKEN
+              value: $(POD_NAMESPACE)/{{ $name }}
+            {{- end }}
             # A pod that has lost its volume replaces its member by itself.
             - name: ETCD_REJOIN_AFTER_LOSS
               value: 'true'
@@ -86,8 +92,7 @@ spec:
             {{- end }}
             {{- range $variable, $value := .Values.settings }}
             - name: {{ $variable }}
-              {{- /* Helm would print a large number with an exponent, and JSON does not. */}}
-              value: {{ kindIs "string" $value | ternary $value (toJson $value) | quote }}
+              value: {{ include "quorate.text" $value | quote }}
             {{- end }}
           # Allows five minutes for the start before the liveness probe takes over.
           startupProbe:

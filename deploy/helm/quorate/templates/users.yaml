@@ -37,7 +37,7 @@ spec:
   activeDeadlineSeconds: 900
   template:
     metadata:
-      labels: { app: {{ $name }} }
+      {{- include "quorate.podMetadata" (list . $name false) | nindent 6 }}
     spec:
       {{- include "quorate.pod" . | nindent 6 }}
       restartPolicy: Never
