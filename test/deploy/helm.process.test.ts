@@ -106,13 +106,6 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
     ])
   })
 
-  test("limits every alert to the release's own members", () => {
-    const { groups } = only(render(EVERYTHING), 'PrometheusRule').spec
-    const expressions = groups.flatMap(({ rules }) => rules.map(({ expr }) => expr)).join('\n')
-    const selectors = expressions.match(/(?<=\b(?:up|(?:etcd|nodejs|os)_\w+))\b(\{.*?\})?/g)
-    expect(new Set(selectors)).toEqual(new Set([`{job="${NAMESPACE}/quorate"}`]))
-  })
-
   test.each([
     [{ replicas: 5 }, /replicas/],
     [{ podLabels: { app: 'mine' } }, /podLabels cannot set "app"/],

@@ -68,7 +68,7 @@ export interface Manifest {
     readonly commonName: string
     readonly dnsNames?: readonly string[]
     /** The field of a PrometheusRule. */
-    readonly groups: readonly { readonly rules: readonly { readonly expr: string }[] }[]
+    readonly groups: readonly { readonly rules: readonly { readonly alert: string }[] }[]
   }
 }
 

@@ -10,8 +10,31 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} is not responding'
 
+      # A pod that is pending or gone is no target, so it has no "up" at all.
+      - alert: QuorateMemberMissing
+        expr: >-
+          count by (job) (up{job=~".*quorate.*"})
+          < max by (job) (count by (job, instance) (etcd_network_known_peers))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.job }} has more members than the {{ $value }} that Prometheus finds'
+
+      - alert: QuorateClusterGone
+        expr: >-
+          count by (job) (last_over_time(up{job=~".*quorate.*"}[1d])) unless count by (job) (up{job=~".*quorate.*"})
+          or on () absent(up{job=~".*quorate.*"})
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Prometheus finds nothing to scrape for {{ or $labels.job "Quorate" }}'
+
       - alert: QuorateMajorityAtRisk
-        expr: sum by (job) (up{job=~".*quorate.*"}) < floor(count by (job) (up{job=~".*quorate.*"}) / 2) + 1
+        expr: >-
+          2 * sum by (job) (up{job=~".*quorate.*"}) <= count by (job) (up{job=~".*quorate.*"})
+          or 2 * sum by (job) (up{job=~".*quorate.*"})
+          <= max by (job) (count by (job, instance) (etcd_network_known_peers))
+          unless on (job) etcd_server_has_leader == 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -52,6 +75,12 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its quota'
 
+      - alert: QuorateAlarm
+        expr: max by (job, alarm_type) (etcd_debugging_server_alarms) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.job }} has a {{ $labels.alarm_type }} alarm and refuses writes'
+
       - alert: QuorateOverloaded
         expr: nodejs_eventloop_lag_p99_seconds > 0.1 and on (job, instance) etcd_server_id
         for: 5m
@@ -73,11 +102,45 @@ groups:
           summary: 'the continuous backup at {{ $labels.instance }} has a period that cannot be restored'
 
       - alert: QuorateBackupBehind
-        expr: quorate_backup_lag_seconds > 60 or (up == 0 and on (job, instance) max_over_time(quorate_backup_lag_seconds[1d]))
+        # A member that is down hands its backup to the next leader.
+        expr: >-
+          quorate_backup_lag_seconds > 60
+          or (up == 0 and on (job, instance) last_over_time(quorate_backup_lag_seconds[1d])
+          unless on (job, instance) last_over_time(etcd_server_id[1d]))
         for: 2m
         labels: { severity: critical }
         annotations:
           summary: 'the continuous backup at {{ $labels.instance }} is behind or not running'
+
+      - alert: QuorateBackupFailing
+        expr: >-
+          max by (job, instance) (quorate_job_failing_seconds{name=~"backup|backup-check"}) > 0
+          or on (job, instance) (increase(quorate_backup_failures_total[10m]) > 0
+          unless changes(quorate_backup_last_success_timestamp_seconds[10m]) > 0)
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the backups of {{ $labels.instance }} keep failing'
+
+      - alert: QuorateBackupStale
+        # Release 0.3.0 does not report its interval, so it is allowed a day.
+        expr: >-
+          time() - quorate_backup_last_success_timestamp_seconds
+          > (2 * quorate_backup_interval_seconds or 0 * quorate_backup_last_success_timestamp_seconds + 86400)
+        for: 30m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.instance }} has no recent snapshot'
+
+      - alert: QuorateBackupStopped
+        expr: >-
+          max by (job) (quorate_job_running{name="backup"}) == 0
+          or max by (job) (last_over_time(quorate_backup_last_success_timestamp_seconds[1d]))
+          unless max by (job) (quorate_backup_last_success_timestamp_seconds)
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: 'no process of {{ $labels.job }} is making backups'
 
       - alert: QuorateStandbyBehind
         expr: quorate_standby_lag_seconds > 60 or quorate_standby_lag_revisions > quorate_standby_compaction_margin_revisions + 1000
@@ -86,8 +149,24 @@ groups:
         annotations:
           summary: "the standby of {{ $labels.instance }} is behind, and the source's compaction may overtake it"
 
+      - alert: QuorateStandbyBroken
+        expr: quorate_standby_broken == 1
+        labels: { severity: critical }
+        annotations:
+          summary: 'the standby {{ $labels.instance }} can no longer follow its source'
+
+      - alert: QuorateStandbyUnverified
+        expr: quorate_standby_comparison_age_seconds > 3600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'the standby of {{ $labels.instance }} has not been shown equal to its source for {{ $value | humanizeDuration }}'
+
       - alert: QuorateStandbyStopped
-        expr: up == 0 and on (job, instance) max_over_time(quorate_standby_lag_seconds[1d])
+        # Only the command counts outages. The second line is for a target that is gone.
+        expr: >-
+          up == 0 and on (job, instance) last_over_time(quorate_standby_outages_total[1d])
+          or last_over_time(quorate_standby_outages_total[1d]) unless on (job) up
         for: 2m
         labels: { severity: critical }
         annotations:

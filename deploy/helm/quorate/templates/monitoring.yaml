@@ -17,10 +17,23 @@ spec:
 {{- end }}
 {{- if .Values.monitoring.alerts }}
 {{- if not .Values.monitoring.podMonitor }}{{ fail "monitoring.alerts needs monitoring.podMonitor" }}{{ end }}
-{{- /* The operator names a PodMonitor's job NAMESPACE/NAME. Each alert is limited to that job. */}}
+{{- /* The operator names a PodMonitor's job NAMESPACE/NAME. The members' alerts are limited to that job. */}}
 {{- $job := printf "job=\"%s/%s\"" .Release.Namespace $name }}
-{{- $rules := .Files.Get "files/alerts.yaml" | replace "job=~\".*quorate.*\"" $job }}
-{{- $rules = regexReplaceAll "\\b(etcd|nodejs|os)_\\w+" $rules (printf "${0}{%s}" $job) }}
+{{- /* Commands may also run outside the chart, in jobs without a slash in their names. */}}
+{{- $commandJobs := printf "job=~\"%s/%s(-backup)?|[^/]*\"" .Release.Namespace $name }}
+{{- $text := .Files.Get "files/alerts.yaml" | replace "job=~\".*quorate.*\"" $job }}
+{{- /* The chart knows which pods should exist, also those that have never run. */}}
+{{- $text = replace "max by (job) (count by (job, instance) (etcd_network_known_peers))" (toString .Values.members) $text }}
+{{- $text = regexReplaceAll "\\b(etcd|nodejs|os)_\\w+" $text (printf "${0}{%s}" $job) }}
+{{- $text = regexReplaceAll "\\bquorate_job_\\w+\\{" $text (printf "${0}%s, " $job) }}
+{{- $text = regexReplaceAll "\\bquorate_(backup|standby)_\\w+" $text (printf "${0}{%s}" $commandJobs) }}
+{{- $spec := fromYaml $text }}
+{{- range (first $spec.groups).rules }}
+{{- if and $.Values.backup.enabled (eq .alert "QuorateBackupStopped") }}
+{{- $up := printf "up{job=\"%s/%s-backup\"}" $.Release.Namespace $name }}
+{{- $_ := set . "expr" (printf "%s or absent(%s) or max by (job) (%s) == 0" .expr $up $up) }}
+{{- end }}
+{{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
@@ -28,5 +41,5 @@ metadata:
   name: {{ $name }}
   labels: {{ toJson $labels }}
 spec:
-  {{- fromYaml $rules | toYaml | nindent 2 }}
+  {{- toYaml $spec | nindent 2 }}
 {{- end }}

@@ -1,0 +1,227 @@
+/** Failures and their lookalikes as Prometheus sees them, each with exactly the alerts that fire. */
+
+/** Values by series, in promtool's notation, with one sample a minute. */
+export type Series = Readonly<Record<string, string>>
+
+export interface AlertCase {
+  readonly name: string
+  /** Added to the series of a healthy cluster, or in their place. */
+  readonly series: Series
+  /** Without the prefix "Quorate". */
+  readonly fires: readonly string[]
+  /** When the alerts are read. Defaults to an hour. */
+  readonly minutes?: number
+}
+
+const JOB = 'shop/quorate'
+const BACKUP_JOB = 'shop/quorate-backup'
+const PODS = [0, 1, 2]
+/** Stands for the length of the case. */
+export const LONG = 'MINUTES'
+
+const steady = (value: number): string => `${value}x${LONG}`
+const rising = (step: number, from = 0): string => `${from}+${step}x${LONG}`
+/** The target exists for half an hour. */
+const vanishing = (value: number): string => `${value}x30 stale`
+const dying = `1x30 0x${LONG}`
+
+const ofPod = (metric: string, pod = 0, labels = ''): string =>
+  `${metric}{job="${JOB}", instance="quorate-${pod}"${labels}}`
+const ofBackup = (metric: string): string => `${metric}{job="${BACKUP_JOB}", instance="backup"}`
+const ofStandby = (metric: string): string => `${metric}{job="follower", instance="follower"}`
+
+function member(pod: number, valuesOf = steady): Series {
+  const peers = PODS.map((peer) => ofPod('etcd_network_known_peers', pod, `, Remote="${peer}"`))
+  const own = ['up', 'etcd_server_has_leader', 'etcd_server_id'].map((name) => ofPod(name, pod))
+  return Object.fromEntries([...own, ...peers].map((series) => [series, valuesOf(1)]))
+}
+
+const gone = (...pods: number[]): Series =>
+  Object.assign({}, ...pods.map((pod) => member(pod, vanishing)))
+const neverScheduled = (...pods: number[]): Series =>
+  Object.assign({}, ...pods.map((pod) => member(pod, () => '_')))
+const down = (pod: number): Series => ({ ...gone(pod), [ofPod('up', pod)]: dying })
+const noLeader = (pod: number): Series => ({ [ofPod('etcd_server_has_leader', pod)]: dying })
+
+/** All observations lie between the two bounds. */
+function histogram(name: string, low: number, high: number): Series {
+  const bucket = (bound: number | string): string => ofPod(`${name}_bucket`, 0, `, le="${bound}"`)
+  return { [bucket(low)]: steady(0), [bucket(high)]: rising(60), [bucket('+Inf')]: rising(60) }
+}
+
+const LAST_SUCCESS = 'quorate_backup_last_success_timestamp_seconds'
+const FAILURES = 'quorate_backup_failures_total'
+const INTERVAL = 'quorate_backup_interval_seconds'
+const LAG = 'quorate_backup_lag_seconds'
+const running = (pod: number): string => ofPod('quorate_job_running', pod, ', name="backup"')
+const failing = (name: string): string => ofPod('quorate_job_failing_seconds', 1, `, name="${name}"`)
+
+/** Three members, and a `quorate backup` that saves a snapshot every minute. */
+export const HEALTHY: Series = {
+  ...Object.assign({}, ...PODS.map((pod) => member(pod))),
+  [ofBackup('up')]: steady(1),
+  [ofBackup(LAST_SUCCESS)]: rising(60),
+  [ofBackup(FAILURES)]: steady(0),
+}
+
+const SERVER_BACKUP: Series = {
+  [running(0)]: steady(1),
+  [running(1)]: steady(0),
+  [failing('backup')]: steady(0),
+  [ofPod(LAST_SUCCESS)]: rising(60),
+  [ofPod(LAG)]: steady(1),
+}
+
+const STANDBY_COMMAND: Series = {
+  [ofStandby('up')]: steady(1),
+  [ofStandby('quorate_standby_outages_total')]: steady(0),
+  [ofStandby('quorate_standby_lag_seconds')]: steady(1),
+}
+
+function when(name: string, series: Series, ...fires: string[]): AlertCase {
+  return { name, series, fires }
+}
+
+/** A case for each side of a limit. */
+function limit(alert: string, bad: number, good: number, of: (n: number) => Series): AlertCase[] {
+  return [when(`${alert} at ${bad}`, of(bad), alert), when(`${alert} at ${good}`, of(good))]
+}
+
+const gauge = (name: string) => (value: number) => ({ [ofPod(name)]: steady(value) })
+
+const MEMBER_CASES: readonly AlertCase[] = [
+  when('a healthy cluster', {}),
+  when('a member that is down', down(0), 'MemberDown'),
+  when('a member that restarts', { [ofPod('up')]: '1x58 0 0 1' }),
+  when('a pod that is gone', gone(0), 'MemberMissing'),
+  when('a pod that was never scheduled', neverScheduled(2), 'MemberMissing'),
+  when('a pod that moves', { [ofPod('up')]: '1x57 stale _ _ 1' }),
+  when(
+    'two members that are down',
+    { ...down(0), ...down(1), ...noLeader(2) },
+    ...['MemberDown', 'MajorityAtRisk', 'NoLeader'],
+  ),
+  when(
+    'two pods that are gone',
+    { ...gone(0, 1), ...noLeader(2) },
+    ...['MemberMissing', 'MajorityAtRisk', 'NoLeader'],
+  ),
+  when('two members that run but are not scraped', neverScheduled(0, 1), 'MemberMissing'),
+  when('all pods are gone', gone(...PODS), 'ClusterGone'),
+  when('a member that is cut off', noLeader(0), 'NoLeader'),
+  when('an election', { [ofPod('etcd_server_has_leader')]: '1x59 0 1' }),
+  ...limit('LeaderChanges', 1, 0.1, (step) => ({
+    [ofPod('etcd_server_leader_changes_seen_total')]: rising(step),
+  })),
+  ...limit('SlowDisk', 0.2, 0.02, (s) => histogram('etcd_disk_wal_fsync_duration_seconds', s, 2 * s)),
+  ...limit('SlowNetwork', 0.2, 0.02, (s) =>
+    histogram('etcd_network_peer_round_trip_time_seconds', s, 2 * s),
+  ),
+  ...limit('SpaceLow', 100, -1, (quota) => ({
+    [ofPod('etcd_mvcc_db_total_size_in_use_in_bytes')]: steady(95),
+    [ofPod('etcd_server_quota_backend_bytes')]: steady(quota),
+  })),
+  ...limit('Alarm', 1, 0, (value) => ({
+    [ofPod('etcd_debugging_server_alarms', 0, ', alarm_type="CORRUPT"')]: steady(value),
+  })),
+  ...limit('Overloaded', 0.2, 0.02, gauge('nodejs_eventloop_lag_p99_seconds')),
+  ...limit('OpenFiles', 90, 50, (used) => ({
+    ...gauge('os_fd_used')(used),
+    ...gauge('os_fd_limit')(100),
+  })),
+]
+
+const BACKUP_CASES: readonly AlertCase[] = [
+  when('a server that backs itself up', SERVER_BACKUP),
+  ...limit('BackupHole', 1, 0, gauge('quorate_backup_holes')),
+  ...limit('BackupBehind', 120, 5, gauge(LAG)),
+  when(
+    'a continuous backup command that has exited',
+    { [ofStandby('up')]: dying, [ofStandby(LAG)]: vanishing(1) },
+    'BackupBehind',
+  ),
+  when(
+    'a backup that the next leader continues',
+    {
+      ...down(0),
+      [running(0)]: vanishing(1),
+      [ofPod(LAG)]: vanishing(1),
+      [ofPod(LAST_SUCCESS)]: vanishing(0),
+      [running(1)]: `0x30 ${steady(1)}`,
+      [ofPod(LAST_SUCCESS, 1)]: `_x31 ${rising(60, 1860)}`,
+    },
+    'MemberDown',
+  ),
+  when('a backup that no member runs', { [running(0)]: steady(0) }, 'BackupStopped'),
+  ...['backup', 'backup-check'].map((name) =>
+    when(`a failing ${name}`, { ...SERVER_BACKUP, [failing(name)]: rising(60) }, 'BackupFailing'),
+  ),
+  when('one failed backup', { [ofBackup(FAILURES)]: '0x45 1x20', [ofBackup(LAST_SUCCESS)]: steady(0) }),
+  when(
+    'an hour of failed backups',
+    { [ofBackup(FAILURES)]: rising(1), [ofBackup(LAST_SUCCESS)]: steady(0) },
+    'BackupFailing',
+  ),
+  {
+    ...when(
+      '25 hours of failed backups',
+      { [ofBackup(FAILURES)]: rising(1), [ofBackup(LAST_SUCCESS)]: steady(0) },
+      ...['BackupFailing', 'BackupStale'],
+    ),
+    minutes: 25 * 60,
+  },
+  ...limit('BackupStale', 600, 3600, (seconds) => ({
+    [ofBackup(LAST_SUCCESS)]: steady(0),
+    [ofBackup(INTERVAL)]: steady(seconds),
+  })),
+]
+
+const STANDBY_CASES: readonly AlertCase[] = [
+  when('a standby command that follows', STANDBY_COMMAND),
+  ...limit('StandbyBehind', 120, 5, gauge('quorate_standby_lag_seconds')),
+  ...limit('StandbyBehind', 5000, 500, (lag) => ({
+    ...gauge('quorate_standby_lag_revisions')(lag),
+    ...gauge('quorate_standby_compaction_margin_revisions')(100),
+  })),
+  ...limit('StandbyBroken', 1, 0, gauge('quorate_standby_broken')),
+  ...limit('StandbyUnverified', 7200, 600, gauge('quorate_standby_comparison_age_seconds')),
+  ...[dying, vanishing(1)].map((up) =>
+    when(
+      `a standby command that is ${up === dying ? 'down' : 'gone'}`,
+      { [ofStandby('up')]: up, [ofStandby('quorate_standby_outages_total')]: vanishing(0) },
+      'StandbyStopped',
+    ),
+  ),
+  when(
+    'a member of a standby that is down',
+    { ...down(0), [ofPod('quorate_standby_lag_seconds')]: vanishing(1) },
+    'MemberDown',
+  ),
+]
+
+export const CASES = [...MEMBER_CASES, ...BACKUP_CASES, ...STANDBY_CASES]
+
+const BACKUP_GONE = { [ofBackup('up')]: vanishing(1), [ofBackup(LAST_SUCCESS)]: vanishing(0) }
+
+/** The plain rules know only the targets that they have seen. */
+export const PLAIN_CASES: readonly AlertCase[] = [
+  when('a backup pod that is gone', BACKUP_GONE, 'BackupStopped', 'ClusterGone'),
+  when('no target at all', { ...neverScheduled(...PODS), [ofBackup('up')]: '_' }, 'ClusterGone'),
+]
+
+export const CHART_CASES: readonly AlertCase[] = [
+  when('a backup pod that is gone', BACKUP_GONE, 'BackupStopped'),
+  when(
+    'a backup pod that was never scheduled',
+    { [ofBackup('up')]: '_', [ofBackup(LAST_SUCCESS)]: '_' },
+    'BackupStopped',
+  ),
+  when('no pod was ever scheduled', neverScheduled(...PODS), 'ClusterGone'),
+  // Every failure of a release in another namespace, beside a healthy one.
+  ...CASES.filter(({ fires, series }) => fires.length > 0 && !/follower/.test(JSON.stringify(series))).map(
+    ({ name, series }) => {
+      const moved = Object.entries(series).map(([key, values]) => [key.replace('shop/', 'staging/'), values])
+      return when(`${name}, in another namespace`, Object.fromEntries(moved))
+    },
+  ),
+]

@@ -1,0 +1,60 @@
+/** Runs the alerts in promtool, as the plain file has them and as the chart renders them. */
+
+import { spawnSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { temporaryDirectory } from '../support/storage.ts'
+import { CASES, CHART_CASES, HEALTHY, LONG, PLAIN_CASES, type AlertCase } from './alert-cases.ts'
+import { readDeployed, yamlOf } from './files.ts'
+import { only, render, type Manifest } from './manifests.ts'
+import { missingTool } from './tools.ts'
+
+type Rules = Pick<Manifest['spec'], 'groups'>
+
+const [plain] = yamlOf<Rules>('prometheus/alerts.yaml') as [Rules]
+const names = plain.groups.flatMap(({ rules }) => rules.map(({ alert }) => alert))
+
+function promtoolTestOf({ name, series, fires, minutes = 60 }: AlertCase): object {
+  const inputs = Object.entries({ ...HEALTHY, ...series })
+  const firing = fires.map((alert) => ({ labels: `{alertname="Quorate${alert}"}`, value: 1 }))
+  const expr = 'group by (alertname) (ALERTS{alertstate="firing"})'
+  return {
+    name,
+    interval: '1m',
+    input_series: inputs.map(([labels, values]) => ({ series: labels, values: values.replace(LONG, String(minutes)) })),
+    promql_expr_test: [{ expr, eval_time: `${minutes}m`, exp_samples: firing }],
+  }
+}
+
+async function expectCases(rules: Rules, cases: readonly AlertCase[]): Promise<void> {
+  const cwd = await temporaryDirectory()
+  writeFileSync(join(cwd, 'rules.yaml'), JSON.stringify(rules))
+  // A file for each case, because promtool reports the names of files and not those of tests.
+  const files = cases.map((one, i) => {
+    const file = `${i} ${one.name}.yaml`
+    const content = { rule_files: ['rules.yaml'], evaluation_interval: '5m', tests: [promtoolTestOf(one)] }
+    writeFileSync(join(cwd, file), JSON.stringify(content))
+    return file
+  })
+  const { status, output } = spawnSync('sh', ['-c', 'promtool test rules "$@" 2>&1', '', ...files], { cwd })
+  expect(status, output.join('').replaceAll(/.*\n +SUCCESS\n+/g, '')).toBe(0)
+}
+
+test('every alert has a case in which it fires, and a row in the docs', () => {
+  const fired = CASES.flatMap(({ fires }) => fires.map((alert) => `Quorate${alert}`))
+  expect(new Set(fired)).toEqual(new Set(names))
+  expect(readDeployed('../docs/deployment.md').match(/(?<=^\| `)Quorate\w+/gm)).toEqual(names)
+})
+
+const noPromtool = missingTool('promtool', '--version')
+const missing = noPromtool ?? missingTool('helm', 'version')
+
+test.skipIf(noPromtool !== undefined)(`the plain alerts fire as expected${noPromtool ?? ''}`, () =>
+  expectCases(plain, [...CASES, ...PLAIN_CASES]),
+)
+
+test.skipIf(missing !== undefined)(`the chart's alerts fire as expected${missing ?? ''}`, () => {
+  const values = { backup: { enabled: true }, monitoring: { podMonitor: true, alerts: true } }
+  return expectCases(only(render(values), 'PrometheusRule').spec, [...CASES, ...CHART_CASES])
+})
