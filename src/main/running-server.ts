@@ -100,13 +100,20 @@ export class RunningServer {
    * Resolves when clients are served. A failed start closes what it opened, and can be retried. Nothing
    * here exits the process.
    */
-  static start(
+  static async start(
     config: Config,
     log: Log,
     events: ServerEvents,
     surroundings: Surroundings = realSurroundings(config, log),
   ): Promise<StartedServer> {
-    return new StartAttempt(log, events, surroundings).run(config)
+    const attempt = new StartAttempt(log, events, surroundings)
+    const started = await attempt.run(config)
+    const checkpoint = attempt.recoveredCheckpoint
+    if (started.ok || started.code !== 'ERR_CLUSTER' || checkpoint === undefined) return started
+    if (!config.rejoinAfterLoss || surroundings.newcomers === undefined) return started
+    const { setAsideIfReplaced } = await import('./replaced-member.ts')
+    const isEmpty = await setAsideIfReplaced(config, checkpoint, surroundings, log.logger('server'))
+    return isEmpty ? new StartAttempt(log, events, surroundings).run(config) : started
   }
 
   /**
@@ -154,6 +161,8 @@ export class RunningServer {
 }
 
 class StartAttempt {
+  /** Undefined unless the data directory was opened and had a member. */
+  recoveredCheckpoint: Uint8Array | undefined
   readonly #log: Log
   readonly #events: ServerEvents
   readonly #surroundings: Surroundings
@@ -208,6 +217,7 @@ class StartAttempt {
     const opened = await this.#surroundings.openStorage((error) => this.#onFatal(error))
     if (!opened.ok) return { ...opened, code: DATA_CODES[opened.error] }
     const { storage } = opened
+    this.recoveredCheckpoint = storage.recoveredCheckpoint
     this.#closers.push(() => closeStorage(storage))
     const booted = await this.#bootstrap(addresses, storage)
     if (!booted.ok) return { ...booted, code: 'ERR_CLUSTER' }
@@ -287,7 +297,8 @@ class StartAttempt {
     const { config } = addresses
     return bootstrap(storage, {
       origin: () => this.#search.find(addresses),
-      expected: identityBySettings(config),
+      // A member that may rejoin need not have the ids that its settings derive.
+      expected: config.rejoinAfterLoss ? undefined : identityBySettings(config),
       discovers: config.discovery !== undefined,
       forceNewCluster: config.forceNewCluster,
       query,

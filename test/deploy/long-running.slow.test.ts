@@ -253,7 +253,7 @@ async function startStandby(): Promise<void> {
   const flags = [`--create=${dataDirectory}`, `--name=${name}`, members, ...fromSource()]
   const creation = run(['standby', ...flags], [standby])
   expect(await creation.waitForExit(), creation.tail()).toMatchObject({ code: 0 })
-  // Of two flags with one name, the later wins.
+  // The later --initial-cluster wins.
   standby.launch([...target.member(0).arguments, members])
   await until('the standby serves', () => standby.status())
 }
