@@ -8,7 +8,9 @@ import { ROOT } from '../setup.mjs'
 import { copy, write } from './program-folder.mjs'
 import { MANIFEST, output } from './tools.mjs'
 
+/** A change to one of these makes dpkg stop and ask every user who has edited that file. */
 const SETTINGS = 'etc/quorate/quorate.env'
+const SECRETS = 'etc/quorate/recovery.env'
 const DOCS = 'usr/share/doc/quorate'
 const SCRIPTS = ['postinst', 'prerm', 'postrm']
 /** Debian sorts a pre-release before its release only with a tilde. */
@@ -22,6 +24,7 @@ const FROM_ARCHIVE = {
   'sbom.cdx.json': `${DOCS}/sbom.cdx.json`,
   'licenses.txt': `${DOCS}/licenses.txt`,
   'deploy/systemd/quorate.service': 'usr/lib/systemd/system/quorate.service',
+  'deploy/systemd/quorate.sysusers': 'usr/lib/sysusers.d/quorate.conf',
   'share/bash-completion': 'usr/share/bash-completion',
   'share/zsh/site-functions': 'usr/share/zsh/vendor-completions',
   'share/fish': 'usr/share/fish',
@@ -32,6 +35,7 @@ const COMPRESSED = {
 }
 const FROM_DEPLOY = {
   'quorate.env': SETTINGS,
+  'recovery.env': SECRETS,
   copyright: `${DOCS}/copyright`,
   'lintian-overrides': 'usr/share/lintian/overrides/quorate',
   ...Object.fromEntries(SCRIPTS.map((name) => [name, `DEBIAN/${name}`])),
@@ -49,11 +53,12 @@ export function buildDebianPackage(folder, root, out, { node, maintainer, time, 
   }
   writeCompressed(`${DOCS}/changelog.gz`, changelogOf(maintainer, time))
   const files = normalizeModes(root).filter((path) => !path.startsWith('DEBIAN/'))
+  chmodSync(join(root, SECRETS), 0o600)
   mkdirSync(join(root, 'usr/bin'))
   symlinkSync('../lib/quorate/bin/quorate', join(root, 'usr/bin/quorate'))
 
   const contents = new Map(files.map((path) => [path, readFileSync(join(root, path))]))
-  write(join(root, 'DEBIAN/conffiles'), `/${SETTINGS}\n`)
+  write(join(root, 'DEBIAN/conffiles'), `/${SETTINGS}\n/${SECRETS}\n`)
   write(join(root, 'DEBIAN/md5sums'), checksumsOf(contents))
   write(join(root, 'DEBIAN/control'), controlOf(contents, node, maintainer))
   const args = ['--root-owner-group', quick ? '-Znone' : '-Zxz', '--build', root, out]
@@ -74,7 +79,7 @@ function normalizeModes(root) {
 
 function checksumsOf(contents) {
   return [...contents]
-    .filter(([path]) => path !== SETTINGS)
+    .filter(([path]) => !path.startsWith('etc/'))
     .map(([path, bytes]) => `${createHash('md5').update(bytes).digest('hex')}  ${path}\n`)
     .join('')
 }

@@ -31,7 +31,8 @@ export async function setAsideIfReplaced(
   // With a separate log or etcd's files, one rename would leave a part of the member behind.
   const isWhole =
     config.walDirectory === undefined && (await statOf(join(member, FORMAT_FILE))) !== undefined
-  if (identity === undefined || !isWhole || !(await isReplaced(identity, config, peers))) return false
+  if (identity === undefined || !isWhole || !(await isReplaced(identity, config, peers)))
+    return false
   const path = `${member}.removed-${identity.memberId}`
   await rename(member, path)
   await syncPath(config.dataDirectory)

@@ -54,7 +54,8 @@ const FAILURES = 'quorate_backup_failures_total'
 const INTERVAL = 'quorate_backup_interval_seconds'
 const LAG = 'quorate_backup_lag_seconds'
 const running = (pod: number): string => ofPod('quorate_job_running', pod, ', name="backup"')
-const failing = (name: string): string => ofPod('quorate_job_failing_seconds', 1, `, name="${name}"`)
+const failing = (name: string): string =>
+  ofPod('quorate_job_failing_seconds', 1, `, name="${name}"`)
 
 /** Three members, and a `quorate backup` that saves a snapshot every minute. */
 export const HEALTHY: Series = {
@@ -113,7 +114,9 @@ const MEMBER_CASES: readonly AlertCase[] = [
   ...limit('LeaderChanges', 1, 0.1, (step) => ({
     [ofPod('etcd_server_leader_changes_seen_total')]: rising(step),
   })),
-  ...limit('SlowDisk', 0.2, 0.02, (s) => histogram('etcd_disk_wal_fsync_duration_seconds', s, 2 * s)),
+  ...limit('SlowDisk', 0.2, 0.02, (s) =>
+    histogram('etcd_disk_wal_fsync_duration_seconds', s, 2 * s),
+  ),
   ...limit('SlowNetwork', 0.2, 0.02, (s) =>
     histogram('etcd_network_peer_round_trip_time_seconds', s, 2 * s),
   ),
@@ -156,7 +159,10 @@ const BACKUP_CASES: readonly AlertCase[] = [
   ...['backup', 'backup-check'].map((name) =>
     when(`a failing ${name}`, { ...SERVER_BACKUP, [failing(name)]: rising(60) }, 'BackupFailing'),
   ),
-  when('one failed backup', { [ofBackup(FAILURES)]: '0x45 1x20', [ofBackup(LAST_SUCCESS)]: steady(0) }),
+  when('one failed backup', {
+    [ofBackup(FAILURES)]: '0x45 1x20',
+    [ofBackup(LAST_SUCCESS)]: steady(0),
+  }),
   when(
     'an hour of failed backups',
     { [ofBackup(FAILURES)]: rising(1), [ofBackup(LAST_SUCCESS)]: steady(0) },
@@ -218,10 +224,13 @@ export const CHART_CASES: readonly AlertCase[] = [
   ),
   when('no pod was ever scheduled', neverScheduled(...PODS), 'ClusterGone'),
   // Every failure of a release in another namespace, beside a healthy one.
-  ...CASES.filter(({ fires, series }) => fires.length > 0 && !/follower/.test(JSON.stringify(series))).map(
-    ({ name, series }) => {
-      const moved = Object.entries(series).map(([key, values]) => [key.replace('shop/', 'staging/'), values])
-      return when(`${name}, in another namespace`, Object.fromEntries(moved))
-    },
-  ),
+  ...CASES.filter(
+    ({ fires, series }) => fires.length > 0 && !/follower/.test(JSON.stringify(series)),
+  ).map(({ name, series }) => {
+    const moved = Object.entries(series).map(([key, values]) => [
+      key.replace('shop/', 'staging/'),
+      values,
+    ])
+    return when(`${name}, in another namespace`, Object.fromEntries(moved))
+  }),
 ]

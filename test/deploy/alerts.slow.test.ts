@@ -22,7 +22,10 @@ function promtoolTestOf({ name, series, fires, minutes = 60 }: AlertCase): objec
   return {
     name,
     interval: '1m',
-    input_series: inputs.map(([labels, values]) => ({ series: labels, values: values.replace(LONG, String(minutes)) })),
+    input_series: inputs.map(([labels, values]) => ({
+      series: labels,
+      values: values.replace(LONG, String(minutes)),
+    })),
     promql_expr_test: [{ expr, eval_time: `${minutes}m`, exp_samples: firing }],
   }
 }
@@ -33,11 +36,19 @@ async function expectCases(rules: Rules, cases: readonly AlertCase[]): Promise<v
   // A file for each case, because promtool reports the names of files and not those of tests.
   const files = cases.map((one, i) => {
     const file = `${i} ${one.name}.yaml`
-    const content = { rule_files: ['rules.yaml'], evaluation_interval: '5m', tests: [promtoolTestOf(one)] }
+    const content = {
+      rule_files: ['rules.yaml'],
+      evaluation_interval: '5m',
+      tests: [promtoolTestOf(one)],
+    }
     writeFileSync(join(cwd, file), JSON.stringify(content))
     return file
   })
-  const { status, output } = spawnSync('sh', ['-c', 'promtool test rules "$@" 2>&1', '', ...files], { cwd })
+  const { status, output } = spawnSync(
+    'sh',
+    ['-c', 'promtool test rules "$@" 2>&1', '', ...files],
+    { cwd },
+  )
   expect(status, output.join('').replaceAll(/.*\n +SUCCESS\n+/g, '')).toBe(0)
 }
 

@@ -95,7 +95,7 @@ describe.skipIf(missing !== undefined)(`an installation${missing ?? ''}`, () => 
     await change('add', 'quorate-2', '--learner', `--peer-urls=${url}`)
     await shop.apply(render({ members: 3 }, UPGRADE))
     const voters = (await membersIn(shop)).members.filter(({ isLearner }) => !isLearner)
-    expect(voters.map(({ name }) => name).toSorted()).toEqual(PODS)
+    expect(new Set(voters.map(({ name }) => name))).toEqual(new Set(PODS))
     expect(await colorIn(shop, 'quorate-2')).toBe('green\n')
     expect(readdirSync(shop.pathOf('quorate-2', '/data/quorate'))).toEqual([
       'member',

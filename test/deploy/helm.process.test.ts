@@ -60,7 +60,10 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
 
   test("names members after the release, and passes large numbers on to the server's settings", () => {
     const settings = { ETCD_QUOTA_BACKEND_BYTES: 8 * 2 ** 30 }
-    const config = configOfMember(render({ members: 5, settings }, { release: 'db' }), 'db-quorate-4')
+    const config = configOfMember(
+      render({ members: 5, settings }, { release: 'db' }),
+      'db-quorate-4',
+    )
     expect(Object.keys(membersOf(config))).toEqual([0, 1, 2, 3, 4].map((i) => `db-quorate-${i}`))
     expect(config.quotaBackendBytes).toBe(8 * 2 ** 30)
   })
@@ -79,7 +82,8 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
   })
 
   test.each([20250301, 1.5, 0, '1.10'])('takes the image tag %j', (tag) => {
-    const [{ image }] = only(render({ image: { tag } }), 'StatefulSet').spec.template.spec.containers
+    const [{ image }] = only(render({ image: { tag } }), 'StatefulSet').spec.template.spec
+      .containers
     expect(image).toBe(`quorate:${tag}`)
   })
 
@@ -142,7 +146,9 @@ describe.skipIf(missing !== undefined)(`a release with TLS and users${missing ??
         const { cert, key } = signedBy(authority, commonName, dnsNames)
         return [secretName, { 'tls.crt': cert, 'tls.key': key, 'ca.crt': authority.cert }]
       })
-    cluster = new LocalKubernetes({ secrets: { passwords: PASSWORDS, ...Object.fromEntries(issued) } })
+    cluster = new LocalKubernetes({
+      secrets: { passwords: PASSWORDS, ...Object.fromEntries(issued) },
+    })
     await cluster.apply(manifests)
     await succeeds(cluster.start(only(manifests, 'Job'), 'users'))
   })
@@ -163,7 +169,9 @@ describe.skipIf(missing !== undefined)(`a release with TLS and users${missing ??
 
   test("refuses a client's certificate on the peer port", async () => {
     client('quorate-0.quorate-members:2380', 'health')
-    await cluster.member('quorate-0').waitForOutput(/on peer endpoint.*certificate authentication failed/)
+    await cluster
+      .member('quorate-0')
+      .waitForOutput(/on peer endpoint.*certificate authentication failed/)
   })
 
   test('saves a backup and reports its time', async () => {

@@ -141,7 +141,8 @@ export class LocalKubernetes {
 
   /** Changes a DNS record, also for the pods that are running. */
   setAddress(name: string, address: string): void {
-    for (const suffix of ['', `.${this.#options.namespace}.svc`]) this.#hosts[name + suffix] = address
+    for (const suffix of ['', `.${this.#options.namespace}.svc`])
+      this.#hosts[name + suffix] = address
     writeFileSync(join(this.#folder, 'hosts.new'), JSON.stringify(this.#hosts))
     renameSync(join(this.#folder, 'hosts.new'), join(this.#folder, 'hosts.json'))
   }

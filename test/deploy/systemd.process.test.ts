@@ -42,5 +42,5 @@ test('logrotate covers the log folder and signals the service to reopen its logs
 })
 
 test("the unit says what to set for etcd's data directory", () => {
-  expect(unit).toMatch(/^# +DynamicUser=no\n# +User=etcd\n# +ReadWritePaths=\/var\/lib\/etcd$/m)
+  expect(unit).toMatch(/^# +User=etcd\n# +ReadWritePaths=\/var\/lib\/etcd$/m)
 })

@@ -1,0 +1,102 @@
+/** Runs the Debian recipes of docs/deployment.md as printed, with real packages in a scratch root. */
+
+import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { ROOT } from '../deploy/files.ts'
+import { CertificateFolder } from '../support/certificates.ts'
+import { isMissing, suiteName } from '../support/programs.ts'
+import { builtRelease, findRelease } from '../support/releases.ts'
+import { missingScratchRoot, scratchRoot, type Shell } from './scratch-root.ts'
+
+const BUILD_TIMEOUT_MS = 900_000
+const PAGE = readFileSync(join(ROOT, 'docs/deployment.md'), 'utf8')
+const COLOR = 'quorate get color --print-value-only'
+
+const missing = missingScratchRoot()
+const release = findRelease()
+/** Holds the certificates, and the packages in `new` and `old`. */
+const inputs = new CertificateFolder()
+afterAll(() => inputs.remove())
+
+/** Returns the first shell block under a heading. */
+function recipe(heading: string): string {
+  const found = new RegExp(`^#+ ${heading}\\n.*?\`\`\`sh\\n(.*?)\`\`\``, 'ms').exec(PAGE)?.[1]
+  if (found === undefined) throw new Error(`no recipe under "${heading}"`)
+  return found
+}
+
+async function buildPackages(checkout: string, name: string): Promise<void> {
+  const args = [join(checkout, 'scripts/release.mjs'), '--quick', '--out', join(inputs.path, name)]
+  await promisify(execFile)(process.execPath, args)
+}
+
+async function installed(name: 'new' | 'old', before = ''): Promise<Shell> {
+  const shell = await scratchRoot(inputs.path)
+  await shell(`${before}\ncd ${name}\n${recipe('Debian package')}`)
+  await shell('quorate put color blue')
+  return shell
+}
+
+async function expectServiceUser(shell: Shell): Promise<void> {
+  expect(await shell('stat -c %U /proc/$(cat /run/quorate.pid)')).toBe('quorate\n')
+  expect(await shell('find /var/lib/quorate/ ! -user quorate')).toBe('')
+}
+
+describe.skipIf(missing !== undefined)(`the Debian package${missing ?? ''}`, () => {
+  beforeAll(() => buildPackages(ROOT, 'new'), BUILD_TIMEOUT_MS)
+
+  test('moves to a separate disk, restores a backup there, and reads a private key', async () => {
+    const shell = await installed('new')
+    await expectServiceUser(shell)
+    expect(await shell('stat -c "%U %a" /etc/quorate/recovery.env')).toBe('root 600\n')
+
+    await shell(recipe('A separate disk'))
+    expect(await shell(`ls /mnt/ssd/quorate; ${COLOR}`)).toBe('member\nblue\n')
+
+    await shell('quorate backup /var/backups/quorate; quorate put color red')
+    await shell(recipe('Restore'))
+    expect(await shell(COLOR)).toBe('blue\n')
+    await expectServiceUser(shell)
+
+    await shell(recipe('TLS keys'))
+    expect(await shell(`${COLOR} --cacert ca.pem`)).toBe('blue\n')
+  })
+
+  test('starts on a new disk that is mounted at its folder', async () => {
+    const mount =
+      'mkdir /mnt/ssd/lost+found /var/lib/quorate; mount --bind /mnt/ssd /var/lib/quorate'
+    const shell = await installed('new', mount)
+    expect(await shell('ls /mnt/ssd')).toBe('lost+found\nmember\n')
+  })
+
+  describe.skipIf(isMissing(release))(suiteName('over the last release', release), () => {
+    beforeAll(() => buildPackages(builtRelease(), 'old'), BUILD_TIMEOUT_MS)
+
+    /** The settings are edited, so dpkg would ask, and fail, if the package had changed them too. */
+    async function upgrade(shell: Shell): Promise<void> {
+      const members = await shell('quorate member list')
+      await shell(`cd new\n${recipe('Upgrade')}`)
+      expect(await shell('quorate member list')).toBe(members)
+      expect(await shell(`quorate put size 1; ${COLOR}`)).toBe('OK\nblue\n')
+      await expectServiceUser(shell)
+    }
+
+    test('keeps the data and the settings, and leaves the private folder', async () => {
+      const shell = await installed('old')
+      await upgrade(shell)
+      expect(await shell('realpath /var/{lib,log}/quorate')).toBe(
+        '/var/lib/quorate\n/var/log/quorate\n',
+      )
+    })
+
+    test('keeps using a disk that is mounted in the private folder', async () => {
+      const folder = '/var/lib/private/quorate'
+      const shell = await installed('old', `mkdir -p ${folder}; mount --bind /mnt/ssd ${folder}`)
+      await upgrade(shell)
+      expect(await shell('realpath /var/lib/quorate; ls /mnt/ssd')).toBe(`${folder}\nmember\n`)
+    })
+  })
+})
