@@ -18,8 +18,9 @@ export function packageAt(folder) {
 }
 
 export function joinLicenses(packages) {
-  const texts = packages.map(({ name, version, licenseFile }) => {
-    return `${name} ${version}\n\n${readFileSync(licenseFile, 'utf8').trim()}\n`
+  const texts = packages.map(({ name, version = '', licenseFile, licenseText }) => {
+    const text = licenseText ?? readFileSync(licenseFile, 'utf8')
+    return `${`${name} ${version}`.trim()}\n\n${text.trim()}\n`
   })
   return texts.join(`\n${'-'.repeat(80)}\n\n`)
 }

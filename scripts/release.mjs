@@ -10,7 +10,7 @@ import { joinLicenses } from './licenses.mjs'
 import { fillCompileCache } from './release/compile-cache.mjs'
 import { componentsOf, sbomOf } from './release/components.mjs'
 import { buildDebianPackage } from './release/debian-package.mjs'
-import { inspectNode } from './release/node-runtime.mjs'
+import { endOfLifeWarning, inspectNode } from './release/node-runtime.mjs'
 import { addShellFiles, copyProgram } from './release/program-folder.mjs'
 import { lastCommit, MANIFEST, output, writeArchive } from './release/tools.mjs'
 import { checkNode, ensureBuild, ensurePackages, fail, ROOT, say } from './setup.mjs'
@@ -60,6 +60,8 @@ async function release(options) {
     const megabytes = (fs.statSync(join(out, name)).size / 1e6).toFixed(2)
     console.log(`${megabytes.padStart(7)} MB  ${join(options.out ?? 'release', name)}`)
   }
+  const warning = endOfLifeWarning(node.version)
+  if (warning !== undefined) say(warning)
 }
 
 async function buildAll(node, work, out, { quick, maintainer }) {

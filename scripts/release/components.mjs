@@ -5,6 +5,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { packageAt } from '../licenses.mjs'
 import { ROOT } from '../setup.mjs'
+import { crc32Parts } from './crc32-parts.mjs'
 import { MANIFEST, readJson } from './tools.mjs'
 
 const LEVEL_SOURCES = join(ROOT, 'node_modules/classic-level/deps')
@@ -25,7 +26,7 @@ export function componentsOf(node) {
     const found = packageAt(join(ROOT, folder))
     return { ...found, purl: `pkg:npm/${found.name.replace('@', '%40')}@${found.version}` }
   })
-  const all = [nodeComponent(node), ...linkedLibraries(), ...packages]
+  const all = [nodeComponent(node), ...linkedLibraries(), ...crc32Parts(), ...packages]
   return [...new Map(all.map((component) => [component.purl, component])).values()]
 }
 

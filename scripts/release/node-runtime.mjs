@@ -10,6 +10,16 @@ const SYSTEM_LIBRARY =
   /^(linux-vdso|ld-linux[\w-]*|lib(c|m|dl|rt|pthread|gcc_s|atomic|stdc\+\+))\.so/
 /** Relative to the folder above bin: the archive from nodejs.org, then distribution packages. */
 const LICENSE_FILES = ['LICENSE', 'share/doc/nodejs/LICENSE', 'share/doc/node/LICENSE']
+/** The last day of security fixes by major version, from Node's release schedule. */
+const END_OF_LIFE = {
+  20: '2026-04-30',
+  21: '2024-06-01',
+  22: '2027-04-30',
+  23: '2025-06-01',
+  24: '2028-04-30',
+  25: '2026-06-01',
+  26: '2029-04-30',
+}
 const PROBE = `JSON.stringify({
   path: process.execPath,
   version: process.versions.node,
@@ -39,6 +49,16 @@ export function inspectNode(program, licenseFile) {
     throw new Error(`cannot find the licence of ${path}; name its file with --node-license`)
   }
   return { path, version, cpu, arch, libraries, license }
+}
+
+/** Returns a warning if this version of Node no longer gets security fixes on the day `now`. */
+export function endOfLifeWarning(version, now = new Date()) {
+  const end = END_OF_LIFE[Number.parseInt(version)]
+  if (end === undefined || now.toISOString().slice(0, 10) <= end) return undefined
+  return (
+    `warning: this release ships Node ${version}, which has had no security fixes since ${end}; ` +
+    'name a newer one with --node'
+  )
 }
 
 function probe(program) {

@@ -13,7 +13,7 @@ import { findPython, pythonWith } from '../support/python.ts'
 import { READY } from '../support/test-bed.ts'
 
 interface Sbom {
-  readonly components: readonly { name: string; version: string; licenses: readonly object[] }[]
+  readonly components: readonly { name: string; version?: string; licenses: readonly object[] }[]
 }
 
 const { version } = JSON.parse(fs.readFileSync(join(ROOT, 'package.json'), 'utf8'))
@@ -80,10 +80,13 @@ function writableFolder(path: string): string {
 describe.skipIf(unfit !== undefined)(`a release${unfit ?? ''}`, () => {
   const installed = join(folder, 'with blanks', NAME)
 
+  let progress = ''
+
   beforeAll(() => {
     fs.chmodSync(folder, 0o755)
     const { status, stderr } = release('--quick', '--out', out)
     expect(status, String(stderr)).toBe(0)
+    progress = String(stderr)
     fs.mkdirSync(dirname(installed))
     run('tar', ['-xzf', join(out, `${NAME}.tar.gz`)], dirname(installed))
     run('chmod', ['-R', 'a-w', installed])
@@ -98,9 +101,21 @@ describe.skipIf(unfit !== undefined)(`a release${unfit ?? ''}`, () => {
     expect(checked.toSorted()).toEqual(files.map((file) => `${file}: OK`).toSorted())
   })
 
+  test('warns of a Node that no longer gets security fixes, and of no other', () => {
+    const warningOn = (number: string, day: string): string => {
+      const code = `import { endOfLifeWarning } from './scripts/release/node-runtime.mjs'
+        process.stdout.write(endOfLifeWarning('${number}', new Date('${day}')) ?? '')`
+      return run(process.execPath, ['--input-type=module', '--eval', code], ROOT)
+    }
+    expect(warningOn('20.20.2', '2026-04-30')).toBe('')
+    expect(warningOn('20.20.2', '2026-05-01')).toMatch(/no security fixes since 2026-04-30/)
+    const [warning = ''] = /warning: .*/.exec(progress) ?? []
+    expect(warning).toBe(warningOn(process.versions.node, new Date().toISOString()))
+  })
+
   test('lists Node, the bundled packages and the installed ones, each with its licence', () => {
     const { components } = JSON.parse(read(installed, 'sbom.cdx.json')) as Sbom
-    const listed = components.map((one) => `${one.name} ${one.version}`)
+    const listed = components.map((one) => `${one.name} ${one.version ?? ''}`.trim())
     const bundled = read(ROOT, 'dist/licenses.txt').match(/^[@a-z]\S* \d+\.\d+\.\d+$/gm) ?? []
     const modules = join(installed, 'lib/node_modules')
     const copied = fs
@@ -108,7 +123,13 @@ describe.skipIf(unfit !== undefined)(`a release${unfit ?? ''}`, () => {
       .filter((path) => /^(@[^/]+\/)?[^/]+\/package\.json$/.test(path))
       .map((path) => JSON.parse(read(modules, path)))
       .map((one) => `${one.name} ${one.version}`)
-    const wanted = [`node ${process.versions.node}`, 'leveldb 1.20', ...bundled, ...copied]
+    // Rust leaves the paths of source files in a binary, for its panic messages.
+    const crc32 = `@node-rs/crc32-linux-${process.arch}-gnu/crc32.linux-${process.arch}-gnu.node`
+    const paths = read(modules, crc32).matchAll(/(?:crates\.io-\w+|deps)\/([\w-]+)-(\d[\d.]+)\//g)
+    const crates = [...paths].map(([, name, number]) => `${name} ${number}`)
+    expect(crates).not.toEqual([])
+    const linked = ['leveldb 1.20', 'mimalloc', ...crates]
+    const wanted = [`node ${process.versions.node}`, ...linked, ...bundled, ...copied]
     expect(listed).toEqual(expect.arrayContaining(wanted))
     const licenses = read(installed, 'licenses.txt')
     expect(listed.filter((title) => !licenses.includes(`${title}\n\n`))).toEqual([])
