@@ -9,14 +9,6 @@ import { assert } from '../src/base/assert.ts'
 import { keyFromText } from '../src/base/key.ts'
 import { EtcdClient } from '../src/client/etcd-client.ts'
 import { LeaseRenewals } from '../src/client/lease-renewals.ts'
-import {
-  decodeLeaseGrantResponse,
-  encodeLeaseGrantRequest,
-  encodeLeaseRevokeRequest,
-  encodePutRequest,
-  KVService,
-  LeaseService,
-} from '../src/codec/etcdserverpb.ts'
 import { HealthMonitor } from '../src/discovery/client/health-monitor.ts'
 import { Registration } from '../src/discovery/client/registration.ts'
 import { keyOfInstance, valueOfInstance } from '../src/discovery/service-instance.ts'
@@ -132,18 +124,16 @@ async function checked(endpoints: readonly Endpoint[], i: number): Promise<Insta
 
 async function byHand(endpoints: readonly Endpoint[], i: number): Promise<Instance> {
   const client = clientFor(endpoints, i)
-  const request = encodeLeaseGrantRequest({ ttl: TTL_SECONDS })
-  const lease = decodeLeaseGrantResponse(
-    await client.call(LeaseService.leaseGrant.path, request),
-  ).id
+  const request = { ttl: TTL_SECONDS }
+  const lease = (await client.lease.leaseGrant(request)).id
   const key = keyFromText(keyOfInstance(`s${i % 1000}`, `i${i}`, 'skydns.local'))
   const value = valueOfInstance(fieldsOf(i))
-  await client.call(KVService.put.path, encodePutRequest({ key, value, lease }))
+  await client.kv.put({ key, value, lease })
   const renewals = new LeaseRenewals(client, RENEWAL_MS)
   const timer = setInterval(() => void renewals.renew(lease).catch(console.error), RENEWAL_MS)
   return async () => {
     clearInterval(timer)
-    await client.call(LeaseService.leaseRevoke.path, encodeLeaseRevokeRequest({ id: lease }))
+    await client.lease.leaseRevoke({ id: lease })
     await client.close()
   }
 }

@@ -1,34 +1,11 @@
 /** Runs a client command: turns its outcome into an exit code, and its error into a message. */
 
-import { CommanderError, type Command, type Option } from 'commander'
+import { CommanderError, type Command } from 'commander'
 import { reasonOf } from '../base/reason.ts'
-import type { ClientOptions } from '../client/etcd-client.ts'
+import { UsageError } from '../base/usage-error.ts'
+import { REFUSAL_TEXTS } from '../client/refusals.ts'
 import { visible } from '../config/texts.ts'
-import { clientOptions } from './client-options.ts'
-import { addConnectionFlags, globalFlagOf } from './command-builder.ts'
-import { parseFlags } from './flag-forms.ts'
 import { warn } from './output.ts'
-import { withVariableInHelp } from './tables/global-flags.ts'
-import { UsageError } from './usage-error.ts'
-
-// Standalone commands import all that they need from this module.
-export { clientOptions, type ClientFlags } from './client-options.ts'
-export { clientCommand } from './command-builder.ts'
-export { UsageError } from './usage-error.ts'
-export { parseDuration, parseEndpoints, parseTimeout, parseWholeNumber } from './value-parsers.ts'
-
-/** Adds the connection flags to a standalone command, parses `words`, and runs it. */
-export function runClientCommand(
-  command: Command,
-  words: readonly string[],
-  run: (client: ClientOptions, args: readonly string[]) => Promise<number>,
-): Promise<number> {
-  addConnectionFlags(command)
-  return exitCodeOf(command, async () => {
-    parseFlags(command, words)
-    return run(await clientOptions(command.opts()), command.args)
-  })
-}
 
 /** Returns the result of `run`. If it throws, returns 2 for wrong usage and else `failureCode`. */
 export async function exitCodeOf(
@@ -56,14 +33,14 @@ export function withHint(reason: string, command: Command): string {
 }
 
 function hintFor(reason: string, { options }: Command): string | undefined {
-  if (reason.endsWith('user name is empty')) {
+  if (reason.endsWith(REFUSAL_TEXTS['user-empty'])) {
     const hasSource = options.some(({ long }) => long === '--from-user')
     return `log in with --user name:password${hasSource ? ', or --from-user for the source' : ''}`
   }
   if (reason.endsWith('context deadline exceeded')) {
     return 'check "quorate health --cluster", or raise --command-timeout'
   }
-  if (reason.endsWith('database space exceeded')) {
+  if (reason.endsWith(REFUSAL_TEXTS['no-space'])) {
     return 'compact the history, then run "quorate alarm disarm"'
   }
   return undefined
@@ -75,9 +52,4 @@ function hintFor(reason: string, { options }: Command): string | undefined {
  */
 export function exitOnSignal(): void {
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, exitQuietly)
-}
-
-/** Declares a connection flag of a standalone command. Its `ETCDCTL_*` variable works too. */
-export function option(syntax: string, help: string): Option {
-  return globalFlagOf(withVariableInHelp({ syntax, help })).helpGroup('Connection:')
 }

@@ -1,12 +1,12 @@
 /** Turns the connection flags into the options of a client. */
 
+import { UsageError } from '../base/usage-error.ts'
 import type { DialTls } from '../client/dial.ts'
 import type { ClientOptions } from '../client/etcd-client.ts'
 import { DEFAULT_KEEPALIVE } from '../client/keepalive.ts'
 import type { RenewalLogger } from '../tls/renewed-files.ts'
 import { Input } from './input.ts'
 import { warn } from './output.ts'
-import { UsageError } from './usage-error.ts'
 
 export interface ClientFlags {
   readonly endpoints: readonly string[]

@@ -81,7 +81,7 @@ export function flagOf(spec: FlagSpec): Flag {
   return spec.default === undefined ? flag : flag.default(spec.default, shown)
 }
 
-export function globalFlagOf(spec: FlagSpec): Flag {
+function globalFlagOf(spec: FlagSpec): Flag {
   const flag = flagOf(spec)
   flag.variable = variableOf(spec)
   return flag

@@ -70,14 +70,7 @@ export interface GroupSpec extends Described {
   readonly usage?: string
 }
 
-/** A command that declares and parses its own flags, with `clientCommand`. */
-export interface StandaloneSpec extends Described {
-  readonly loadStandalone: () => Promise<(words: readonly string[]) => Promise<number>>
-  /** Loads its arguments, flags and subcommands, for completion and the manual. */
-  readonly loadDeclaration?: () => Promise<Command>
-}
-
-export type CommandEntry = CommandSpec | GroupSpec | StandaloneSpec
+export type CommandEntry = CommandSpec | GroupSpec
 export type CommandTable = Readonly<Record<string, CommandEntry>>
 
 export interface OutputFlags {

@@ -35,10 +35,8 @@ function lookUp(table: CommandTable, word: string): [string, CommandEntry] | und
   return entries.find(([name]) => name === word) ?? (longer.length === 1 ? longer[0] : undefined)
 }
 
-async function run(name: string, entry: CommandEntry, words: readonly string[]): Promise<number> {
-  if ('subcommands' in entry) return runGroup(name, entry, words)
-  if ('loadStandalone' in entry) return (await entry.loadStandalone())(words)
-  return runAction(name, entry, words)
+function run(name: string, entry: CommandEntry, words: readonly string[]): Promise<number> {
+  return 'subcommands' in entry ? runGroup(name, entry, words) : runAction(name, entry, words)
 }
 
 async function runGroup(name: string, group: GroupSpec, words: readonly string[]): Promise<number> {

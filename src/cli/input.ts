@@ -1,9 +1,9 @@
 /** Standard input of a command. One buffer serves a password prompt and the reads that follow it. */
 
 import { createInterface } from 'node:readline'
+import { UsageError } from '../base/usage-error.ts'
 import { print } from './output.ts'
 import { textOfBytes } from './raw-text.ts'
-import { UsageError } from './usage-error.ts'
 
 const NEWLINE = 0x0a
 /** Far above any request that a server accepts; stops `quorate txn < /dev/zero`. */

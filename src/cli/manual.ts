@@ -24,9 +24,9 @@ const EXAMPLES = {
 }
 
 export async function manual(): Promise<void> {
-  const sections = Object.entries(SECTIONS).map(async ([title, table]) => [
+  const sections = Object.entries(SECTIONS).flatMap(([title, table]) => [
     `.SH "COMMANDS: ${title.toUpperCase()}"`,
-    ...(await outlinesOf(table)).flatMap((outline) => commandLines('quorate', outline)),
+    ...outlinesOf(table).flatMap((outline) => commandLines('quorate', outline)),
   ])
   print([
     // The date stays empty, so that each build of a version gives the same page.
@@ -41,7 +41,7 @@ export async function manual(): Promise<void> {
     `${bold('quorate')} \\fIcommand\\fR [\\fIarguments\\fR] [\\fIflags\\fR]`,
     '.SH DESCRIPTION',
     ...DESCRIPTION.flatMap((text) => ['.PP', escaped(text)]),
-    ...(await Promise.all(sections)).flat(),
+    ...sections,
     '.SH "FLAGS OF ALL COMMANDS"',
     ...[...CONNECTION_FLAGS, writeOutFlag(), HEX_FLAG].flatMap((flag) =>
       itemLines({ ...flag, variable: variableOf(flag) }),

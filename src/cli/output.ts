@@ -18,5 +18,3 @@ export function print(lines: readonly Line[]): void {
 export function warn(line: string): void {
   process.stderr.write(`${line}\n`)
 }
-
-export { counted, grouped, keysText, sizeText } from '../base/amounts.ts'

@@ -6,8 +6,7 @@
  */
 
 import { grouped, keysText, roughDurationText, sizeText } from '../base/amounts.ts'
-import { readingProgress, type ProgressPort } from '../base/progress.ts'
-import type { OnRead } from '../server/etcd-files/snapshot-file.ts'
+import type { ProgressPort } from '../base/progress.ts'
 
 const BAR_WIDTH = 20
 /** Also the delay before the first line, so that quick work shows none. */
@@ -58,11 +57,6 @@ export class Progress implements ProgressPort {
     // A line that wraps cannot be overwritten.
     const line = lineOf(this.#stage, nowMs).slice(0, (this.#output.columns || 80) - 1)
     this.#output.write(`\r${line}${CLEAR}`)
-  }
-
-  /** Follows both passes over a snapshot file. `label` names the second. */
-  reading(label: string): OnRead {
-    return readingProgress(this, label)
   }
 
   async during<Result>(work: (progress: this) => Promise<Result>): Promise<Result> {

@@ -1,9 +1,7 @@
-/** The connection flags of a source cluster, for commands that call two clusters. */
+/** Turns the connection flags of a source cluster into the options of a client. */
 
-import type { Command } from 'commander'
-import { DialError } from '../client/dial.ts'
 import type { ClientOptions } from '../client/etcd-client.ts'
-import { clientOptions, option, parseEndpoints, type ClientFlags } from './client-command.ts'
+import { clientOptions, type ClientFlags } from './client-options.ts'
 
 export interface SourceFlags extends ClientFlags {
   readonly from: readonly string[]
@@ -12,21 +10,6 @@ export interface SourceFlags extends ClientFlags {
   readonly fromKey?: string
   readonly fromUser?: string
   readonly fromPassword?: string
-}
-
-/** `other` is the name of the cluster at --endpoints. */
-export function withSourceFlags(command: Command, other: string): Command {
-  return command
-    .addOption(
-      option('--from <addresses>', `servers of the source cluster; --endpoints names the ${other}`)
-        .argParser(parseEndpoints)
-        .makeOptionMandatory(),
-    )
-    .addOption(option('--from-cacert <file>', 'like --cacert, for the source'))
-    .addOption(option('--from-cert <file>', 'like --cert, for the source'))
-    .addOption(option('--from-key <file>', 'like --key, for the source'))
-    .addOption(option('--from-user <name:password>', 'like --user, for the source'))
-    .addOption(option('--from-password <text>', 'like --password, for the source'))
 }
 
 export async function sourceOptions(flags: SourceFlags): Promise<ClientOptions> {
@@ -43,15 +26,4 @@ export async function sourceOptions(flags: SourceFlags): Promise<ClientOptions> 
     ...(insecureSkipTlsVerify !== undefined && { insecureSkipTlsVerify }),
   })
   return { ...options, flagNames: { endpoints: '--from', prefix: '--from-' } }
-}
-
-/** Makes the advice in a connection's failure name the source's flags. */
-export function withSourceFlagNames(reason: string): string {
-  return reason.replaceAll(/--(cacert|cert|key)\b/g, '--from-$1')
-}
-
-/** Rethrows an error of the source. A dial error names --from instead of --endpoints. */
-export function blameSource(error: unknown): never {
-  if (!(error instanceof DialError)) throw error
-  throw new DialError(withSourceFlagNames(error.reason), '--from')
 }

@@ -14,7 +14,6 @@ import {
   KVService,
   LeaseService,
   MaintenanceService,
-  WatchService,
 } from '../codec/etcdserverpb.ts'
 import { STATUS } from '../rpc/status.ts'
 import {
@@ -116,19 +115,6 @@ export class EtcdClient implements Channel {
         if (this.#closings !== closings) throw error
       }
     }
-  }
-
-  /** Yields the responses of a streaming call until the server ends it. */
-  async *stream(
-    path: string,
-    request: Uint8Array,
-    timeoutMs?: number,
-  ): AsyncGenerator<Uint8Array, void> {
-    const call = await this.open(path, timeoutMs)
-    call.send(request)
-    // A watch stays open for more requests. For other methods, etcd waits for the end.
-    if (path !== WatchService.watch.path) call.end()
-    yield* call.answers()
   }
 
   /**

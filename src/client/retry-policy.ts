@@ -31,7 +31,9 @@ export function isRepeatable(path: string): boolean {
  */
 export function isTemporary(error: unknown): boolean {
   if (!(error instanceof CallError)) return error instanceof DialError
-  if (error.renewsLogin || isMemberFailure(error) || isUnclassified(error)) return true
+  if (error.renewsLogin || isMemberFailure(error)) return true
+  // etcd leaves some failures unclassified, such as "raft proposal dropped" during an election.
+  if (hasCode(error, STATUS.UNKNOWN, STATUS.CANCELLED, STATUS.INTERNAL)) return true
   return isRefusal(error, 'too-many-requests', 'auth-old-revision')
 }
 
@@ -48,11 +50,6 @@ export function isLearnerRefusal(error: unknown): boolean {
 /** The member is cut off, frozen, gone or a learner: another one may do better. */
 export function isMemberFailure(error: unknown): boolean {
   return hasCode(error, STATUS.UNAVAILABLE, STATUS.DEADLINE_EXCEEDED) || isLearnerRefusal(error)
-}
-
-/** etcd reports some temporary failures this way, such as "raft proposal dropped" in an election. */
-export function isUnclassified(error: unknown): boolean {
-  return hasCode(error, STATUS.UNKNOWN, STATUS.CANCELLED, STATUS.INTERNAL)
 }
 
 /** The pause after `failures` failures in a row; none until every endpoint has been tried. */

@@ -4,7 +4,6 @@ import { CallError } from '../../src/client/client-call.ts'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
 import { revisionAt } from '../../src/client/history.ts'
 import { keyFromText } from '../../src/base/key.ts'
-import { encodeTxnRequest, KVService } from '../../src/codec/etcdserverpb.ts'
 import type { Server } from '../../src/embed.ts'
 import { STATUS } from '../../src/rpc/status.ts'
 import { builtEmbed } from '../console/built-embed.ts'
@@ -125,7 +124,7 @@ test('history pages through one large revision, up to --limit', async () => {
   const success = Array.from({ length: 5500 }, (_, i) => {
     return { request: { case: 'requestPut', value: { key: keyFromText(`many/${i}`) } } } as const
   })
-  await client.call(KVService.txn.path, encodeTxnRequest({ success }))
+  await client.kv.txn({ success })
   await client.close()
   const lines = async (flags: string): Promise<number> =>
     new Set((await run(`history many/ --prefix -w json${flags}`)).trim().split('\n')).size

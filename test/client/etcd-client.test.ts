@@ -1,14 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
 import { LeaseRenewals } from '../../src/client/lease-renewals.ts'
-import {
-  decodeLeaseGrantResponse,
-  encodeLeaseGrantRequest,
-  encodeLeaseRevokeRequest,
-  encodeWatchRequest,
-  LeaseService,
-  WatchService,
-} from '../../src/codec/etcdserverpb.ts'
+import { watchOnce } from '../../src/client/watch.ts'
 import { keyFromText } from '../../src/base/key.ts'
 import { startServer } from '../../src/embed.ts'
 import { PATIENCE_MS } from '../support/patience.ts'
@@ -27,8 +20,8 @@ async function newClient(): Promise<EtcdClient> {
 }
 
 async function grant(client: EtcdClient, ttl: number): Promise<bigint> {
-  const request = encodeLeaseGrantRequest({ ttl })
-  return decodeLeaseGrantResponse(await client.call(LeaseService.leaseGrant.path, request)).id
+  const request = { ttl }
+  return (await client.lease.leaseGrant(request)).id
 }
 
 test('closes a session in a later turn than the one that reads a response', async () => {
@@ -45,7 +38,7 @@ test('renews leases over one stream, and opens another when it is lost', async (
   const renewals = new LeaseRenewals(client, PATIENCE_MS)
   const ids = [await grant(client, 60), await grant(client, 70), await grant(client, 80)]
   const [, revoked = 0n] = ids
-  await client.call(LeaseService.leaseRevoke.path, encodeLeaseRevokeRequest({ id: revoked }))
+  await client.lease.leaseRevoke({ id: revoked })
   const renewAll = (): Promise<number[]> => Promise.all(ids.map((id) => renewals.renew(id)))
   expect(await renewAll()).toEqual([60, 0, 80])
   const unanswered = renewals.renew(1n)
@@ -70,9 +63,7 @@ test('a stream that only listens notices that the other side has gone silent', a
     await client.close()
     await server.stop()
   })
-  const value = { key: keyFromText('key') }
-  const request = encodeWatchRequest({ requestUnion: { case: 'createRequest', value } })
-  const answers = client.stream(WatchService.watch.path, request)
+  const answers = watchOnce(client, [{ key: keyFromText('key') }])
   await answers.next()
   relay.freeze()
   await expect(answers.next()).rejects.toThrow('no answer for 0.5 s')

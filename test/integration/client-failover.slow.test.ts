@@ -2,15 +2,8 @@
 
 import { describe, test, type TestContext } from 'vitest'
 import { keyFromText } from '../../src/base/key.ts'
-import { Cluster as Client } from '../../src/mirror/cluster.ts'
+import { EtcdClient } from '../../src/client/etcd-client.ts'
 import { watchOnce } from '../../src/client/watch.ts'
-import {
-  decodeLeaseGrantResponse,
-  encodeLeaseGrantRequest,
-  encodePutRequest,
-  KVService,
-  LeaseService,
-} from '../../src/codec/etcdserverpb.ts'
 import {
   registerService,
   startCluster,
@@ -39,26 +32,26 @@ const FAULTS: Record<string, Fault> = {
   gone: (_cluster, member) => member.kill(),
 }
 
-function clientOf(endpoints: readonly string[], { onTestFinished }: TestContext): Client {
+function clientOf(endpoints: readonly string[], { onTestFinished }: TestContext): EtcdClient {
   const times = { dialTimeoutMs: PATIENCE_MS, callTimeoutMs: PATIENCE_MS }
-  const client = new Client({ endpoints, tls: undefined, user: undefined, ...times })
+  const client = new EtcdClient({ endpoints, tls: undefined, user: undefined, ...times })
   onTestFinished(() => client.close())
   return client
 }
 
-async function put(client: Client, key: string, lease = 0n): Promise<void> {
+async function put(client: EtcdClient, key: string, lease = 0n): Promise<void> {
   const request = { key: keyFromText(key), value: Buffer.from('v'), lease }
-  await client.call(KVService.put.path, encodePutRequest(request))
+  await client.kv.put(request)
 }
 
-async function has(client: Client, key: string): Promise<boolean> {
-  return (await client.range({ key: keyFromText(key) })).count === 1
+async function has(client: EtcdClient, key: string): Promise<boolean> {
+  return (await client.kv.range({ key: keyFromText(key) })).count === 1
 }
 
 /** Resolves when a lease that was last renewed before the call would have expired. */
-async function outliveLease(client: Client): Promise<void> {
-  const request = encodeLeaseGrantRequest({ ttl: TTL + 1 })
-  const { id } = decodeLeaseGrantResponse(await client.call(LeaseService.leaseGrant.path, request))
+async function outliveLease(client: EtcdClient): Promise<void> {
+  const request = { ttl: TTL + 1 }
+  const { id } = await client.lease.leaseGrant(request)
   await put(client, 'witness', id)
   const key = keyFromText('witness')
   for await (const { response } of watchOnce(client, [{ key }])) {

@@ -1,5 +1,6 @@
 /** The commands that call each server separately: `endpoint …`, `status` and `defrag`. */
 
+import { sizeText } from '../../base/amounts.ts'
 import { keyFromText } from '../../base/key.ts'
 import { hasCode } from '../../client/client-call.ts'
 import { askEach, askOne, endpointsOf, withEndpoint } from '../../client/endpoints.ts'
@@ -17,7 +18,7 @@ import { durationText } from '../formats/go-text.ts'
 import { withoutZeros } from '../formats/json.ts'
 import { decodeMessage } from '../formats/message.ts'
 import { printReport } from '../formats/report.ts'
-import { print, sizeText, warn } from '../output.ts'
+import { print, warn } from '../output.ts'
 import { activeAlarms, alarmName } from './maintenance.ts'
 import { receive } from './request.ts'
 

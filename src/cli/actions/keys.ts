@@ -1,13 +1,13 @@
 /** `put`, `get`, `del` and `compaction`. */
 
 import { keyToBytes } from '../../base/key.ts'
+import { UsageError } from '../../base/usage-error.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
 import type { Invocation, OutputFlags } from '../command-spec.ts'
 import { print, type Line } from '../output.ts'
 import { bytesOfText, keyOfText } from '../raw-text.ts'
 import { showTime, warnIfBeforeFirstWrite } from '../time-argument.ts'
-import { UsageError } from '../usage-error.ts'
 import {
   backupOf,
   callAndPrint,

@@ -1,6 +1,7 @@
 /** `lock` and `elect`. They share their locks and elections with etcdctl and Go's client. */
 
 import { reasonOf } from '../../base/reason.ts'
+import { UsageError } from '../../base/usage-error.ts'
 import { keepLeaseAlive } from '../../client/lease-keeper.ts'
 import { WaitQueue } from '../../client/wait-queue.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
@@ -10,7 +11,6 @@ import type { Invocation, OutputFlags } from '../command-spec.ts'
 import { printResponse } from '../formats/report.ts'
 import { warn } from '../output.ts'
 import { bytesOfText, keyOfText, textOfKey } from '../raw-text.ts'
-import { UsageError } from '../usage-error.ts'
 import { reportBreak } from '../watch-break.ts'
 import { withInterruption } from './interruption.ts'
 import { pairLines } from './keys.ts'

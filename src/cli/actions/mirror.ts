@@ -2,6 +2,7 @@
 
 import type { Key } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
+import { UsageError } from '../../base/usage-error.ts'
 import { EtcdClient } from '../../client/etcd-client.ts'
 import { keyPages } from '../../client/key-pages.ts'
 import { currentRevision } from '../../client/revision-feed.ts'
@@ -12,7 +13,6 @@ import { clientOptions, type ClientFlags } from '../client-options.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
 import { keyOfText } from '../raw-text.ts'
-import { UsageError } from '../usage-error.ts'
 import { reportBreak } from '../watch-break.ts'
 import { rangeOf } from './request.ts'
 

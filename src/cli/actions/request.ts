@@ -2,16 +2,13 @@
 
 import { endOfPrefix } from '../../base/key-range.ts'
 import { ZERO_KEY } from '../../base/key.ts'
+import { UsageError } from '../../base/usage-error.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import type { WireRange } from '../../client/key-pages.ts'
 import type { ClientMethod } from '../../client/stubs.ts'
 import type { Invocation, OutputFlags } from '../command-spec.ts'
 import { type Line, print } from '../output.ts'
 import { keyOfText } from '../raw-text.ts'
-import { UsageError } from '../usage-error.ts'
-
-/** The encoding of any request without fields. */
-export const EMPTY_REQUEST = new Uint8Array(0)
 
 /** A decoded response with its bytes, which keep the 64-bit numbers that the formats print. */
 export interface Received<Response> {

@@ -4,6 +4,7 @@ import { stat } from 'node:fs/promises'
 import { basename } from 'node:path'
 import { counted } from '../../base/amounts.ts'
 import type { Logger } from '../../base/ports.ts'
+import { readingProgress } from '../../base/progress.ts'
 import { instantText } from '../../client/local-time.ts'
 import { parseChainName } from '../../backup/chain/chain-names.ts'
 import { parsePlainName } from '../../backup/chain/history-names.ts'
@@ -85,7 +86,7 @@ async function restoreFile(
   const identity = destination.identityOf('')
   const options = { ...destination, file, identity, skipHashCheck, bumpRevision }
   const restored = await new Progress().during((progress) =>
-    restoreSnapshot({ ...options, onRead: progress.reading('restoring') }, LOGGER),
+    restoreSnapshot({ ...options, onRead: readingProgress(progress, 'restoring') }, LOGGER),
   )
   if (!restored.ok) return fail(restored.message, 1)
   report.write(`${summaryOf(restored, destination)}\n`)
@@ -117,7 +118,7 @@ async function restorePoint(location: string, flags: Flags): Promise<number> {
   const options = { ...destination, revision, timeMs, clusterId, history, bumpRevision }
   if (timeMs !== undefined && revision === undefined) showTime('--at', timeMs)
   const restored = await new Progress().during((progress) =>
-    restoreFolder(store, { ...options, onRead: progress.reading('restoring') }, LOGGER),
+    restoreFolder(store, { ...options, onRead: readingProgress(progress, 'restoring') }, LOGGER),
   )
   if (!restored.ok) return fail(restored.message, 1)
   const lines = [summaryOf({ ...restored, revision: restored.sourceRevision }, destination)]

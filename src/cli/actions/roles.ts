@@ -2,12 +2,12 @@
 
 import { endOfPrefix } from '../../base/key-range.ts'
 import { EMPTY_KEY, ZERO_KEY } from '../../base/key.ts'
+import { UsageError } from '../../base/usage-error.ts'
 import type { WireRange } from '../../client/key-pages.ts'
 import { Permission_Type, type Permission } from '../../codec/authpb.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import type { Invocation } from '../command-spec.ts'
 import { textOfKey } from '../raw-text.ts'
-import { UsageError } from '../usage-error.ts'
 import { callAndPrint, rangeOf, type RangeArgs, type RangeFlags } from './request.ts'
 
 const auth = pb.AuthService

@@ -2,8 +2,11 @@
 
 import { fstatSync } from 'node:fs'
 import { rename, rm } from 'node:fs/promises'
+import { sizeText } from '../../base/amounts.ts'
 import { crc32c } from '../../base/crc32c.ts'
+import { readingProgress } from '../../base/progress.ts'
 import { reasonOf } from '../../base/reason.ts'
+import { UsageError } from '../../base/usage-error.ts'
 import { DatabaseReader } from '../../bbolt/database-reader.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
 import { REVISION_BYTES } from '../../mvcc/revision.ts'
@@ -13,10 +16,9 @@ import { downloadSnapshot } from '../../backup/snapshot-download.ts'
 import type { Invocation } from '../command-spec.ts'
 import { fieldLines } from '../formats/fields.ts'
 import { printReport } from '../formats/report.ts'
-import { print, sizeText } from '../output.ts'
+import { print } from '../output.ts'
 import { Progress } from '../progress.ts'
 import { textOfBytes } from '../raw-text.ts'
-import { UsageError } from '../usage-error.ts'
 
 const HEADINGS = ['HASH', 'REVISION', 'TOTAL KEYS', 'TOTAL SIZE', 'VERSION']
 
@@ -100,7 +102,7 @@ function withSnapshot<Result>(
 ): Result {
   let file: SnapshotFile | undefined
   try {
-    file = new SnapshotFile(path, progress.reading('reading'))
+    file = new SnapshotFile(path, readingProgress(progress, 'reading'))
     return read(file)
   } catch (error) {
     throw new Error(`cannot read ${path}: ${reasonOf(error)}`, { cause: error })

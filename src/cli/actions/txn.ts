@@ -1,6 +1,7 @@
 /** `txn`: reads comparisons and requests from standard input. */
 
 import { InvalidArgumentError } from 'commander'
+import { UsageError } from '../../base/usage-error.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { bareCommandOf } from '../command-builder.ts'
 import type { Invocation, OutputFlags } from '../command-spec.ts'
@@ -9,7 +10,6 @@ import { splitWords, unquote } from '../formats/go-text.ts'
 import { print, type Line } from '../output.ts'
 import { bytesOfText, keyOfText } from '../raw-text.ts'
 import { KEY_COMMANDS } from '../tables/keys.ts'
-import { UsageError } from '../usage-error.ts'
 import { parseDecimal, parseLeaseId } from '../value-parsers.ts'
 import { delLines, delRequest, getRequest, pairLines, putLines, putRequest } from './keys.ts'
 import { callAndPrint } from './request.ts'

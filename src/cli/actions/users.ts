@@ -1,11 +1,11 @@
 /** The `auth` and `user` commands. */
 
+import { UsageError } from '../../base/usage-error.ts'
 import { isRefusal } from '../../client/refusals.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { splitLogin } from '../client-options.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print } from '../output.ts'
-import { UsageError } from '../usage-error.ts'
 import { callAndPrint } from './request.ts'
 import { get as getRole } from './roles.ts'
 

@@ -1,5 +1,6 @@
 /** `watch`: prints events until it is interrupted. */
 
+import { UsageError } from '../../base/usage-error.ts'
 import { cancelReasonOf, watchAndResume } from '../../client/watch.ts'
 import { reasonOf } from '../../base/reason.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
@@ -12,7 +13,6 @@ import { printResponse } from '../formats/report.ts'
 import { print, warn } from '../output.ts'
 import { textOfBytes, textOfKey } from '../raw-text.ts'
 import { KEY_COMMANDS } from '../tables/keys.ts'
-import { UsageError } from '../usage-error.ts'
 import { reportBreak } from '../watch-break.ts'
 import { pairLines } from './keys.ts'
 import { runProgram } from './program.ts'

@@ -12,7 +12,7 @@ const MAX_CANDIDATES = 200
 export async function complete([name, line = '', replaced = '']: readonly string[]): Promise<0> {
   const shell: Shell = name === 'zsh' || name === 'fish' ? name : 'bash'
   const { words, current } = splitLine(line, shell, process.env)
-  const { names, value, lead, allowsDash, connection } = await positionOf(words.slice(1), current)
+  const { names, value, lead, allowsDash, connection } = positionOf(words.slice(1), current)
   const { kind, choices = [] } = value ?? {}
   if (kind === 'file' || kind === 'folder' || kind === 'program') {
     print([kind])

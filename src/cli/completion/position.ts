@@ -26,8 +26,8 @@ const HELP: FlagSpec = { syntax: '-h, --help', help: 'print help' }
 const SHARED = [writeOutFlag(), HEX_FLAG, ...CONNECTION_FLAGS, HELP]
 
 /** `words` come after the program's name and before `current`. */
-export async function positionOf(words: readonly string[], current: string): Promise<Position> {
-  const subcommands = await outlinesOf(COMMANDS, words)
+export function positionOf(words: readonly string[], current: string): Position {
+  const subcommands = outlinesOf(COMMANDS)
   const flags = Object.values(serverFlags()).flat()
   const root: Outline = { name: '', summary: '', args: [], flags, subcommands }
   const connection: string[] = []

@@ -1,10 +1,11 @@
 /** `quorate doctor`: examines a running cluster, and prints what is wrong and what to do. */
 
+import { counted } from '../../base/amounts.ts'
 import { diagnose, type Diagnosis } from '../../client/diagnosis/diagnose.ts'
 import { listed } from '../../client/diagnosis/verdict.ts'
 import { visible } from '../../config/texts.ts'
 import type { Invocation } from '../command-spec.ts'
-import { counted, print } from '../output.ts'
+import { print } from '../output.ts'
 import { gatherFacts } from './gather.ts'
 
 /** 2 means wrong usage, as in every command. */

@@ -1,7 +1,7 @@
 /** Go's notations for strings and durations, which etcdctl prints and reads. */
 
+import { UsageError } from '../../base/usage-error.ts'
 import { textOfByte } from '../raw-text.ts'
-import { UsageError } from '../usage-error.ts'
 
 const CONTROLS = '\x07\b\f\n\r\t\v\\"'
 const LETTERS = 'abfnrtv\\"'

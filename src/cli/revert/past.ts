@@ -1,5 +1,6 @@
 /** Finds the state that `quorate revert` goes back to, in the cluster's history or in a backup. */
 
+import { UsageError } from '../../base/usage-error.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { revisionAt } from '../../client/history.ts'
 import type { KeyPages, WireRange } from '../../client/key-pages.ts'
@@ -7,7 +8,6 @@ import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
 import { backupOf, type FromFlags } from '../actions/request.ts'
 import { showTime, warnIfBeforeFirstWrite } from '../time-argument.ts'
-import { UsageError } from '../usage-error.ts'
 
 export interface PastFlags extends FromFlags {
   readonly rev?: number

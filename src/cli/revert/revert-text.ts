@@ -1,11 +1,11 @@
 /** The lines that `quorate revert` prints. Keys and values are escaped and cut to one line each. */
 
+import { grouped, keysText } from '../../base/amounts.ts'
 import type { Key } from '../../base/key.ts'
 import type { Difference } from '../../client/revert/differences.ts'
 import type { Preview } from '../../client/revert/revert.ts'
 import { MASK } from '../../transfer/secret-names.ts'
 import { quote } from '../formats/go-text.ts'
-import { grouped, keysText } from '../output.ts'
 import { bytesOfText, textOfBytes, textOfKey } from '../raw-text.ts'
 
 const KEY_BYTES = 200

@@ -1,15 +1,8 @@
 /** The rules about membership, leadership and replication. */
 
+import { grouped } from '../../base/amounts.ts'
 import { TIMED_OUT, type ClusterFacts, type ServerFacts } from './facts.ts'
-import {
-  critical,
-  eachServer,
-  grouped,
-  listed,
-  serverName,
-  warning,
-  type Verdict,
-} from './verdict.ts'
+import { critical, eachServer, listed, serverName, warning, type Verdict } from './verdict.ts'
 
 /** etcd's members start to refuse writes when they are 5,000 entries behind their own log. */
 const MAX_LAG_ENTRIES = 1000

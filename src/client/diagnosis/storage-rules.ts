@@ -1,16 +1,9 @@
 /** The rules about disks, space and alarms. */
 
+import { grouped } from '../../base/amounts.ts'
 import { FENCE_START } from '../fence.ts'
 import { SLOW_SYNC_MS, type ClusterFacts } from './facts.ts'
-import {
-  critical,
-  eachServer,
-  grouped,
-  listed,
-  memberName,
-  warning,
-  type Verdict,
-} from './verdict.ts'
+import { critical, eachServer, listed, memberName, warning, type Verdict } from './verdict.ts'
 
 /** Fewer slow syncs than this may be a single stall, such as one at startup. */
 const MIN_SLOW_SYNCS = 5

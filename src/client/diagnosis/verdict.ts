@@ -53,7 +53,3 @@ export function memberName({ members }: ClusterFacts, id: string | undefined): s
 export function listed(items: readonly string[]): string {
   return new Intl.ListFormat('en-GB').format(items)
 }
-
-export function grouped(count: number): string {
-  return count.toLocaleString('en-US')
-}

@@ -9,7 +9,6 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { keyFromText } from '../../../src/base/key.ts'
 import { OFFLINE } from '../../../src/cli/client-options.ts'
 import { withClient } from '../../../src/client/endpoints.ts'
-import { encodePutRequest, KVService } from '../../../src/codec/etcdserverpb.ts'
 import { startServer, type Server } from '../../../src/embed.ts'
 import { cleanEnvironment } from '../../support/child-process.ts'
 import { PATIENCE_MS } from '../../support/patience.ts'
@@ -39,7 +38,7 @@ beforeAll(async () => {
   server = await startServer()
   const options = { ...OFFLINE, dialTimeoutMs: PATIENCE_MS, callTimeoutMs: PATIENCE_MS }
   await withClient({ ...options, endpoints: server.endpoints }, (client) =>
-    client.call(KVService.put.path, encodePutRequest({ key: keyFromText(`/odd/${ODD}`) })),
+    client.kv.put({ key: keyFromText(`/odd/${ODD}`) }),
   )
   folder = mkdtempSync(join(tmpdir(), 'quorate-shells-'))
   mkdirSync(join(folder, 'folder'))

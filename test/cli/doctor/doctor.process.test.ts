@@ -3,7 +3,6 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { keyFromText } from '../../../src/base/key.ts'
 import { withClient } from '../../../src/client/endpoints.ts'
-import { encodePutRequest, KVService } from '../../../src/codec/etcdserverpb.ts'
 import type { Diagnosis } from '../../../src/client/diagnosis/diagnose.ts'
 import { startCluster, startServer } from '../../../src/embed.ts'
 import { CertificateFolder } from '../../support/certificates.ts'
@@ -36,7 +35,7 @@ test('doctor finds all members from one endpoint, and its exit code follows the 
   cluster.partition([first, second!], [third!])
   const options = await clientOptions({ endpoints: first.endpoints, ...TIMES })
   await withClient(options, async (client) => {
-    const put = () => client.call(KVService.put.path, encodePutRequest({ key: keyFromText('k') }))
+    const put = () => client.kv.put({ key: keyFromText('k') })
     await expect.poll(put).toBeDefined()
     await Promise.all(Array.from({ length: 1001 }, put))
   })

@@ -1,8 +1,7 @@
 /** The commands' client over simulated connections, so that their code runs unchanged. */
 
-import { Cluster } from '../../../src/mirror/cluster.ts'
-import { CallError, type ClientCall } from '../../../src/client/client-call.ts'
-import type { ClientOptions } from '../../../src/client/etcd-client.ts'
+import { CallError, type ClientCall, onlyAnswer } from '../../../src/client/client-call.ts'
+import { type ClientOptions, EtcdClient } from '../../../src/client/etcd-client.ts'
 import { isMemberFailure } from '../../../src/client/retry-policy.ts'
 import type { Method } from '../../../src/rpc/engine.ts'
 import { STATUS, StatusError } from '../../../src/rpc/status.ts'
@@ -26,7 +25,7 @@ export const OPTIONS: ClientOptions = {
 }
 
 /** Unlike the real client it never repeats a call, so its users see more failures. */
-export class ProductClient extends Cluster {
+export class ProductClient extends EtcdClient {
   /** The process is gone: later calls are never sent, and never return. */
   isKilled = false
   readonly #env: Environment
@@ -42,9 +41,9 @@ export class ProductClient extends Cluster {
   }
 
   override async call(path: string, request: Uint8Array): Promise<Uint8Array> {
-    let response = request
-    for await (response of this.stream(path, request, TIMEOUT_MS));
-    return response
+    const call = await this.open(path, TIMEOUT_MS)
+    call.send(request)
+    return onlyAnswer(call.answers())
   }
 
   override open(path: string, timeoutMs?: number): Promise<ClientCall> {

@@ -1,1 +1,0 @@
-export { UsageError } from '../base/usage-error.ts'
