@@ -223,6 +223,10 @@ export default {
       },
     },
     {
+      files: ['src/**/*.{ts,tsx}'],
+      rules: { 'import/no-cycle': ['error', { ignoreTypes: false }] },
+    },
+    {
       files: ['**/*.mjs'],
       rules: { ...UNTYPED_VALUES, 'typescript/explicit-module-boundary-types': 'off' },
     },

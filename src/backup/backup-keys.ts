@@ -9,9 +9,10 @@ import { decodeRevision } from '../mvcc/revision.ts'
 import type { AddHistory, EtcdState } from '../server/etcd-files/etcd-state.ts'
 import { nextTurn } from '../server/turn.ts'
 import { kindOfBackup, MISSING, withSnapshotAt } from './backup-location.ts'
-import { openBackupStore, type StoreOptions } from './backup-store.ts'
+import type { StoreOptions } from './backup-store.ts'
 import { choosePoint, type BackupTarget } from './chain/point-choice.ts'
 import { readSnapshot, type PointSink } from './chain/point-reader.ts'
+import { openBackupStore } from './store-opening.ts'
 
 export interface BackupKeysOptions
   extends BackupTarget, StoreOptions, Pick<PointSink, 'onRead' | 'warn'> {}

@@ -2,7 +2,8 @@
 
 import { stat } from 'node:fs/promises'
 import { isNotFound } from '../storage/failure.ts'
-import { openBackupStore, schemeOf, type FileUser, type StoreOptions } from './backup-store.ts'
+import { schemeOf, type FileUser, type StoreOptions } from './backup-store.ts'
+import { openBackupStore } from './store-opening.ts'
 
 export const MISSING = 'there is no such file or folder'
 

@@ -3,9 +3,6 @@
  * is never changed in place.
  */
 
-import { UsageError } from '../base/usage-error.ts'
-import { FolderStore } from './folder-store.ts'
-
 export interface StoredFile {
   readonly name: string
   readonly bytes: number
@@ -45,20 +42,6 @@ export type SmallFiles = Pick<BackupStore, 'list' | 'read' | 'write' | 'remove' 
 export interface StoreOptions {
   /** The URL of an S3-compatible server. It overrides the `AWS_*` variables. */
   readonly s3Endpoint?: string | undefined
-}
-
-/** Opens a folder, which the first write creates, or `s3://bucket/prefix`. Sends no request. */
-export async function openBackupStore(
-  location: string,
-  { s3Endpoint }: StoreOptions = {},
-): Promise<BackupStore> {
-  const scheme = schemeOf(location)
-  if (scheme === undefined) return new FolderStore(location)
-  if (scheme !== 's3') {
-    throw new UsageError(`${scheme}:// is not supported; name a folder, or s3://bucket/prefix`)
-  }
-  const { S3Store } = await import('./s3-store.ts')
-  return S3Store.open(location, { endpoint: s3Endpoint })
 }
 
 /** Returns the scheme of a URL in lower case, or undefined for a path. */

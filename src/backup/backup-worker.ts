@@ -7,11 +7,12 @@ import { parentPort, workerData, type MessagePort } from 'node:worker_threads'
 import { EtcdClient } from '../client/etcd-client.ts'
 import { localClientOptions } from '../client/local-client.ts'
 import type { BackupSettings } from '../config/backup-settings.ts'
-import { openBackupStore, schemeOf } from './backup-store.ts'
+import { schemeOf } from './backup-store.ts'
 import { ContinuousBackup } from './continuous/continuous-backup.ts'
 import { FolderStore } from './folder-store.ts'
 import { ownSource } from './own-source.ts'
 import type { BackupStatus } from './ports.ts'
+import { openBackupStore } from './store-opening.ts'
 import { SYSTEM_CLOCK as clock } from './system-clock.ts'
 
 /** The only message in the other direction is a revision, after which the backup stops. */

@@ -1,8 +1,9 @@
 /** The start of a member that has --backup-to and no data: it restores, or refuses to start empty. */
 
-import { openBackupStore, type BackupStore } from '../backup/backup-store.ts'
+import type { BackupStore } from '../backup/backup-store.ts'
 import { choosePoint, NoBackups, type ChosenPoint } from '../backup/chain/point-choice.ts'
 import { readNotes, type MemberNote } from '../backup/member-notes.ts'
+import { openBackupStore } from '../backup/store-opening.ts'
 import { reasonOf } from '../base/reason.ts'
 import type { BackupSettings } from '../config/backup-settings.ts'
 import type { Origin, QueryCluster } from '../server/bootstrap/origin.ts'

@@ -140,6 +140,7 @@ const ALLOWED: Record<string, Sample[]> = {
 
 const SAMPLES = [...Object.values(FORBIDDEN), ...Object.values(ALLOWED)].flat()
 const LATE_CLOSURE = 'src/server/server-parts.ts'
+const TYPE_CYCLE = ['src/base/a.ts', 'src/base/z.ts'] as const
 const fileOf = (sample: Sample): string =>
   join('src', sample.folder, `sample${SAMPLES.indexOf(sample)}.ts`)
 
@@ -155,6 +156,11 @@ beforeAll(() => {
     writeFileSync(join(tree, fileOf(sample)), `${sample.code}\n`)
   }
   writeFileSync(join(tree, LATE_CLOSURE), 'export const a = (): number => b\nconst b = 1\n')
+  writeFileSync(join(tree, TYPE_CYCLE[0]), "import type { Z } from './z.ts'\nexport type A = Z[]\n")
+  writeFileSync(
+    join(tree, TYPE_CYCLE[1]),
+    "import type { A } from './a.ts'\nexport type Z = { a: A }\n",
+  )
   refused = filesWithErrors()
 })
 
@@ -192,6 +198,10 @@ test.each(Object.entries(ALLOWED))('the linter allows %s', (_kind, samples) => {
 
 test('the linter rejects a closure over a server part that is built later', () => {
   expect(refused).toContain(LATE_CLOSURE)
+})
+
+test('the linter rejects an import cycle, even of types', () => {
+  expect(refused).toContain(TYPE_CYCLE[0])
 })
 
 test('no file of a pure folder switches the linter off', () => {

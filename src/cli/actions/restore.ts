@@ -2,6 +2,7 @@
 
 import { stat } from 'node:fs/promises'
 import { basename } from 'node:path'
+import { openBackupStore } from '../../backup/store-opening.ts'
 import { counted } from '../../base/amounts.ts'
 import type { Logger } from '../../base/ports.ts'
 import { readingProgress } from '../../base/progress.ts'
@@ -19,7 +20,7 @@ import {
 } from '../../server/etcd-files/etcd-restore.ts'
 import { visible } from '../../config/texts.ts'
 import { kindOfBackup, MISSING, withSnapshotAt } from '../../backup/backup-location.ts'
-import { openBackupStore, type StoreOptions } from '../../backup/backup-store.ts'
+import type { StoreOptions } from '../../backup/backup-store.ts'
 import type { Action, Invocation } from '../command-spec.ts'
 import { print, warn } from '../output.ts'
 import { Progress } from '../progress.ts'

@@ -19,9 +19,9 @@ import { Loading } from '../ui/loading.tsx'
 import { Problem } from '../ui/problem.tsx'
 import { maskedText, Secret } from '../ui/secret.tsx'
 import { excerptText } from './excerpt-text.ts'
+import type { RevertTarget } from './revert-target.ts'
 import { differentCount, previewSteps } from './steps.ts'
 import { t, textsOf } from './texts.ts'
-import type { RevertTarget } from './undo-button.tsx'
 
 /** A group shows this many keys until the user asks for more. */
 const FIRST_KEYS = 6

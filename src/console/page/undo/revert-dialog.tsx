@@ -12,9 +12,10 @@ import { focused } from '../ui/focused.ts'
 import { Problem } from '../ui/problem.tsx'
 import { WriteWarning } from '../ui/write-warning.tsx'
 import { Preview, usePreview } from './preview.tsx'
+import type { Apply, RevertTarget } from './revert-target.ts'
 import { NO_PROGRESS, revertStep, writtenCount } from './steps.ts'
 import { t, textsOf } from './texts.ts'
-import { openTarget, openUndo, revertCount, type Apply, type RevertTarget } from './undo-button.tsx'
+import { openTarget, openUndo, revertCount } from './undo-button.tsx'
 
 export function RevertDialog(): JSX.Element | null {
   useEffect(() => close, [])

@@ -12,7 +12,7 @@ import {
 } from '../../revert-types.ts'
 import { fromBase64, toBase64 } from '../bytes.ts'
 import { ask } from '../server.ts'
-import type { RevertTarget } from './undo-button.tsx'
+import type { RevertTarget } from './revert-target.ts'
 
 const STEP_BYTES = 1024 * 1024
 

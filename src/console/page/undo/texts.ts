@@ -2,7 +2,7 @@
 
 import { translator } from '../language.ts'
 import { COMMON } from '../texts.ts'
-import type { RevertTarget } from './undo-button.tsx'
+import type { RevertTarget } from './revert-target.ts'
 
 const TEXTS = {
   ...COMMON,

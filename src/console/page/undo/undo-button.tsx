@@ -5,37 +5,8 @@ import type { JSX } from 'preact'
 import { shown, type Bytes } from '../bytes.ts'
 import { mayWrite, mayWriteAnyKey } from '../own-permissions.ts'
 import { linkTo } from '../route.ts'
+import type { Back, RevertTarget, Undo } from './revert-target.ts'
 import { t } from './texts.ts'
-
-interface Keys {
-  /** A key, or the prefix of a folder. */
-  readonly name: Bytes
-  readonly isFolder?: boolean
-}
-
-/** Undoes what these revisions did to the keys, and nothing else. */
-export interface Undo extends Keys {
-  readonly revisions: readonly number[]
-}
-
-/** Makes the keys what they were at a revision. */
-export interface Back extends Keys {
-  readonly revision: number
-}
-
-/** Gives keys the values from a file or from another folder. Both lists are in key order. */
-export interface Apply extends Keys {
-  /** The name of that file or folder. */
-  readonly source: string
-  /** A key without a value is deleted. */
-  readonly entries: readonly { readonly key: Bytes; readonly value: Bytes | undefined }[]
-  /** The folder's keys that the source lacks. The user may choose to delete them too. */
-  readonly surplus: readonly Bytes[]
-  /** A sentence on the source's keys that are left out. */
-  readonly note?: string | undefined
-}
-
-export type RevertTarget = Undo | Back | Apply
 
 /** The subject of the dialog, while it is open. */
 export const openTarget = signal<RevertTarget | undefined>(undefined)

@@ -1,0 +1,33 @@
+/** The subjects of the revert dialog. */
+
+import type { Bytes } from '../bytes.ts'
+
+interface Keys {
+  /** A key, or the prefix of a folder. */
+  readonly name: Bytes
+  readonly isFolder?: boolean
+}
+
+/** Undoes what these revisions did to the keys, and nothing else. */
+export interface Undo extends Keys {
+  readonly revisions: readonly number[]
+}
+
+/** Makes the keys what they were at a revision. */
+export interface Back extends Keys {
+  readonly revision: number
+}
+
+/** Gives keys the values from a file or from another folder. Both lists are in key order. */
+export interface Apply extends Keys {
+  /** The name of that file or folder. */
+  readonly source: string
+  /** A key without a value is deleted. */
+  readonly entries: readonly { readonly key: Bytes; readonly value: Bytes | undefined }[]
+  /** The folder's keys that the source lacks. The user may choose to delete them too. */
+  readonly surplus: readonly Bytes[]
+  /** A sentence on the source's keys that are left out. */
+  readonly note?: string | undefined
+}
+
+export type RevertTarget = Undo | Back | Apply
