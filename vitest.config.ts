@@ -12,7 +12,7 @@ const TIMEOUT_MS = 3 * PATIENCE_MS * TEST_FACTOR
 const SIMULATION = /^test\/sim\/[^/]+$/
 
 const COMMON = {
-  setupFiles: ['test/support/laws.ts'],
+  setupFiles: ['test/support/setup.ts'],
   testTimeout: TIMEOUT_MS,
   hookTimeout: TIMEOUT_MS,
   expect: { poll: { timeout: PATIENCE_MS, interval: 10 } },

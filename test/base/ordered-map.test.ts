@@ -1,3 +1,4 @@
+import { deepStrictEqual, ok, strictEqual } from 'node:assert'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 
@@ -119,7 +120,7 @@ function apply(operation: Operation, map: OrderedMap<Item>, model: Model, stamp:
       map.set(key, item)
       model.items.set(key, item)
     } else {
-      expect(map.delete(key)).toBe(model.items.delete(key))
+      strictEqual(map.delete(key), model.items.delete(key))
     }
   }
 }
@@ -145,7 +146,7 @@ describe('OrderedMap', () => {
               ? []
               : model.entries(start, end),
           )
-          for (const [key, item] of model.items) expect(map.get(key)).toEqual(item)
+          for (const [key, item] of model.items) deepStrictEqual(map.get(key), item)
         },
       ),
       { numRuns: 10 * TEST_FACTOR },
@@ -232,7 +233,7 @@ describe('OrderedMap', () => {
           operations.forEach((operation, i) => apply(operation, map, model, i))
           const seen = new Set(entriesOf(map, undefined, undefined, stamp).map(([key]) => key))
           for (const [key, item] of model.items) {
-            if (item.live || item.stamp > stamp) expect(seen.has(key)).toBe(true)
+            if (item.live || item.stamp > stamp) ok(seen.has(key), key)
           }
         },
       ),
@@ -251,7 +252,7 @@ describe('OrderedMap', () => {
       for (const key of keys) map.set(key, { live: true, stamp: 1 })
       const sorted = order === 'up' ? keys : order === 'down' ? keys.toReversed() : shuffled(keys)
       sorted.forEach((key, i) => {
-        expect(map.delete(key)).toBe(true)
+        ok(map.delete(key), key)
         if (i % 997 === 0) map.verify()
       })
       expect(map.size).toBe(0)
@@ -276,7 +277,7 @@ describe('OrderedMap', () => {
       for (const key of runKeys(below(30_000), below(1500))) {
         if (map.get(key) === undefined) size++
         map.set(key, { live: stamp % 2 === 0, stamp })
-        expect(map.get(key)?.stamp).toBe(stamp)
+        strictEqual(map.get(key)?.stamp, stamp)
       }
       map.verify()
       expect(map.size).toBe(size)

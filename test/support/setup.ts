@@ -1,0 +1,18 @@
+/**
+ * Runs before each test file. It gives fast-check a fixed seed, a default number of runs, and
+ * arbitraries that reach their `maxLength`. Without them, fast-check picks a new seed each time and
+ * stops at about ten elements.
+ */
+
+import fc from 'fast-check'
+
+// Imported, so that it registers only once in each process.
+import './byte-equality.ts'
+import { TEST_FACTOR } from './test-factor.ts'
+import { TEST_SEED } from './test-seed.ts'
+
+fc.configureGlobal({
+  seed: TEST_SEED,
+  numRuns: 50 * TEST_FACTOR,
+  defaultSizeToMaxWhenMaxSpecified: true,
+})
