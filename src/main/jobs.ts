@@ -22,6 +22,10 @@ export async function startJobs(server: Server, config: Config, log: Log): Promi
   }
   const logger = log.logger('server')
   server.jobs.push(...jobs.map((job) => new Supervisor(job, server.view.clock, logger)))
+  registerJobMetrics(server)
+}
+
+export function registerJobMetrics(server: Server): void {
   const gauge = (name: string, help: string, valueOf: (report: JobReport) => number): void => {
     const metric: Gauge = new Gauge({
       name,

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest'
 import { backupMetrics } from '../../src/backup/backup-metrics.ts'
+import { registerJobMetrics } from '../../src/main/jobs.ts'
 import { ImportMetrics } from '../../src/mirror/import-metrics.ts'
 import { Lag } from '../../src/mirror/lag.ts'
 import { standbyMetrics } from '../../src/standby/standby-metrics.ts'
@@ -16,7 +17,9 @@ const PAGE = 'docs/metrics.md'
 /** Excludes prom-client's process metrics, which the page describes as a group. */
 const OWN = /^(etcd|grpc_server|quorate)_[a-z_]+$/
 
-const { view } = await newMemoryServer({ metrics: 'extensive' })
+const server = await newMemoryServer({ metrics: 'extensive' })
+const { view } = server
+registerJobMetrics(server)
 const { registry } = view.metrics
 new PeerMetrics('8e9e05c52164694d').register(registry)
 new Datacenters(view.applier.store, view.wallMs).register(registry)
