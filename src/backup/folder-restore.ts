@@ -20,11 +20,14 @@ import { noteName, type RestoreNote } from './chain/history-names.ts'
 import { usersEntry } from './chain/ledger.ts'
 import { choosePoint, type BackupTarget, type ChosenPoint } from './chain/point-choice.ts'
 import type { PointState } from './chain/point-reader.ts'
+import { membersOf, readNotes } from './member-notes.ts'
 
 export interface FolderRestoreOptions
   extends BackupTarget, Omit<HistoryOptions, 'file' | 'bumpRevision' | 'identityOf'> {
   /** By default, the revision is raised beyond any that clients can have seen. */
   readonly bumpRevision: number | undefined
+  /** The caller has compared the places of all members. */
+  readonly isNewestPlace?: boolean
   /** Derives the new cluster's ids from its token with this suffix. */
   readonly identityOf: (tokenSuffix: string) => RestoredIdentity
 }
@@ -53,7 +56,7 @@ export async function restoreFolder(
   build = restoreHistory,
 ): Promise<RestoredPoint> {
   const file = store.location
-  const point = await choosePoint(store, options).catch(reasonOf)
+  const point = await chooseRestorePoint(store, options).catch(reasonOf)
   if (typeof point === 'string') return { ok: false, message: `cannot restore ${file}: ${point}` }
   const warn = (text: string): void => logger.warn(`warning: ${text}`)
   let plan: ReturnType<typeof planOf> | undefined
@@ -90,6 +93,19 @@ export async function restoreFolder(
     })
   }
   return { ...restored, ...plan }
+}
+
+async function chooseRestorePoint(store: BackupStore, options: FolderRestoreOptions): Promise<ChosenPoint> {
+  const point = await choosePoint(store, options)
+  const isChosen = (options.history ?? options.revision ?? options.timeMs) !== undefined
+  if (isChosen || options.isNewestPlace === true) return point
+  const { elsewhere } = membersOf(await readNotes(store), point.clusterId)
+  if (elsewhere.length === 0) return point
+  throw new Error(
+    `it may be stale, because only the leader writes the backup, and ${elsewhere.join(', ')} did not ` +
+      'write here; compare "quorate backup FOLDER --list" on all members, and if this copy is the ' +
+      `newest, add --history ${point.history.number}`,
+  )
 }
 
 function planOf(

@@ -78,7 +78,9 @@ export class OriginSearch {
       const standby = new MemberStandby(config, config.standbyOf, this.#logger)
       return standby.seed(this.#abort.signal, this.#surroundings.query)
     }
-    return undefined
+    if (config.backup?.restoresIfEmpty !== true) return undefined
+    const { backupSeed } = await import('./backup-start.ts')
+    return backupSeed(config, config.backup, this.#logger)
   }
 
   /** Stops searching, and frees the peer ports for the transport. */
