@@ -10,14 +10,15 @@ import type { BackupSettings } from '../config/backup-settings.ts'
 import { schemeOf } from './backup-store.ts'
 import { ContinuousBackup } from './continuous/continuous-backup.ts'
 import { FolderStore } from './folder-store.ts'
-import { ownSource } from './own-source.ts'
+import { ownFeed } from './own-feed.ts'
 import type { BackupStatus } from './ports.ts'
+import { remoteSource } from './remote-source.ts'
 import { openBackupStore } from './store-opening.ts'
 import { SYSTEM_CLOCK as clock } from './system-clock.ts'
 
 /** The only message in the other direction is a revision, after which the backup stops. */
 export type WorkerMessage =
-  | { readonly type: 'connection'; readonly port: MessagePort }
+  | { readonly type: 'connection' | 'tail'; readonly port: MessagePort }
   | { readonly type: 'report'; readonly text: string; readonly isFailure: boolean }
   | { readonly type: 'status'; readonly status: BackupStatus }
 
@@ -26,7 +27,7 @@ const STATUS_MS = 250
 const CATCH_UP_MS = 500
 
 function post(message: WorkerMessage): void {
-  parentPort?.postMessage(message, message.type === 'connection' ? [message.port] : [])
+  parentPort?.postMessage(message, 'port' in message ? [message.port] : [])
 }
 
 async function keepBackup(settings: BackupSettings): Promise<void> {
@@ -34,8 +35,16 @@ async function keepBackup(settings: BackupSettings): Promise<void> {
   const isFolder = schemeOf(location) === undefined
   const store = isFolder ? new QueuedFolder(location) : await openBackupStore(location, settings)
   const client = new EtcdClient(localClientOptions((port) => post({ type: 'connection', port })))
+  const remote = remoteSource(client)
+  const feed = ownFeed(remote.follow.bind(remote), (port) => post({ type: 'tail', port }))
   let received = 0
-  const source = ownSource(client, (revision) => (received = revision))
+  async function* follow(...args: Parameters<typeof feed>) {
+    for await (const batch of feed(...args)) {
+      yield batch
+      received = batch.revision
+    }
+  }
+  const source = { ...remote, follow }
   const isFailure = (text: string): boolean =>
     backup.status.log?.problems.some((problem) => text.startsWith(problem)) === true
   // A failure is reported before the status has it.

@@ -95,7 +95,10 @@ export async function restoreFolder(
   return { ...restored, ...plan }
 }
 
-async function chooseRestorePoint(store: BackupStore, options: FolderRestoreOptions): Promise<ChosenPoint> {
+async function chooseRestorePoint(
+  store: BackupStore,
+  options: FolderRestoreOptions,
+): Promise<ChosenPoint> {
   const point = await choosePoint(store, options)
   const isChosen = (options.history ?? options.revision ?? options.timeMs) !== undefined
   if (isChosen || options.isNewestPlace === true) return point

@@ -32,8 +32,23 @@ export interface SourcePosition {
 }
 
 export interface SourceBatch extends FeedBatch {
+  /** Comes before `revisions`, which then has at least one. */
+  readonly packed?: PackedRevisions
   readonly revisions: readonly StampedRevision[]
 }
+
+/** Consecutive revisions in the form of the log, which only a backup inside the server can make. */
+export interface PackedRevisions {
+  readonly first: number
+  readonly count: number
+  /** A MessagePack array of records for each revision. */
+  readonly bytes: Uint8Array
+  readonly stamps: readonly StampRun[]
+  /** The leases of the records. */
+  readonly leases: readonly bigint[]
+}
+
+export type StampRun = readonly [revisions: number, stamp: RevisionStamp | undefined]
 
 export interface StampedRevision extends WholeRevision {
   /** Only a backup inside the server knows it. */

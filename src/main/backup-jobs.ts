@@ -6,14 +6,11 @@ import { backupMetrics } from '../backup/backup-metrics.ts'
 import type { BackupStore } from '../backup/backup-store.ts'
 import type { WorkerMessage } from '../backup/backup-worker.ts'
 import { writeNote } from '../backup/member-notes.ts'
-import { STAMPS_PATH, type StampRun } from '../backup/own-source.ts'
 import type { BackupStatus } from '../backup/ports.ts'
+import { RevisionTail } from '../backup/revision-tail.ts'
 import { openBackupStore } from '../backup/store-opening.ts'
 import type { Logger } from '../base/ports.ts'
 import type { BackupSettings } from '../config/backup-settings.ts'
-import { defineUnary, type Method } from '../rpc/engine.ts'
-import { EXPIRY, UNSTAMPED } from '../server/apply/stamp-block.ts'
-import type { AppliedState } from '../server/member-view.ts'
 import type { Server } from '../server/server.ts'
 import type { SetProblem, SupervisedJob } from '../server/supervisor.ts'
 import { localPort } from './local-port.ts'
@@ -24,8 +21,6 @@ const LONGEST_LAG_MS = 60_000
 const STOP_MS = 5000
 /** Writing the note again shows a follower's expired credentials before it leads. */
 const NOTE_MS = 3_600_000
-/** One response has this many runs of stamps, or revisions without one. */
-const STAMP_RUNS = 1000
 
 export function backupJobs(
   server: Server,
@@ -41,13 +36,17 @@ class LeaderBackup implements SupervisedJob {
   readonly #settings: BackupSettings
   readonly #logger: Logger
   readonly #accept: (port: MessagePort) => void
+  #tails: readonly RevisionTail[] = []
   #status: BackupStatus
 
   constructor(server: Server, settings: BackupSettings, logger: Logger) {
     this.#server = server
     this.#settings = settings
     this.#logger = logger
-    this.#accept = localPort(server, logger, [stampsMethod(server.view.applier)])
+    this.#accept = localPort(server, logger)
+    server.view.onCommit((commit) => {
+      for (const tail of this.#tails) tail.onCommit(commit)
+    })
     this.#status = this.#firstStatus()
     // Followers have no values, which alerts would take for a backup that has stopped.
     for (const metric of backupMetrics(() => this.#status, server.view).getMetricsAsArray()) {
@@ -84,7 +83,15 @@ class LeaderBackup implements SupervisedJob {
   #onMessage(message: WorkerMessage): void {
     if (message.type === 'connection') this.#accept(message.port)
     else if (message.type === 'status') this.#status = message.status
-    else this.#logger[message.isFailure ? 'warn' : 'info'](message.text)
+    else if (message.type === 'report')
+      this.#logger[message.isFailure ? 'warn' : 'info'](message.text)
+    else this.#addTail(message.port)
+  }
+
+  #addTail(port: MessagePort): void {
+    const tail = new RevisionTail(this.#server.view.applier, port)
+    this.#tails = [...this.#tails, tail]
+    port.on('close', () => (this.#tails = this.#tails.filter((other) => other !== tail)))
   }
 
   #problem(): string | undefined {
@@ -112,21 +119,4 @@ function noteJob({ view, identity }: Server, settings: BackupSettings): Supervis
     written = writing
   }
   return { name: 'backup-check', isDue: () => written !== version(), run }
-}
-
-function stampsMethod({ stamps, store }: AppliedState): Method {
-  const codec = {
-    decode: (bytes: Uint8Array) => Number(Buffer.from(bytes).toString()),
-    encode: (runs: StampRun[]) => Buffer.from(JSON.stringify(runs)),
-  }
-  return defineUnary(STAMPS_PATH, codec, (first) => {
-    const runs: StampRun[] = []
-    for (let next = first; next <= store.currentRevision && runs.length < STAMP_RUNS;) {
-      const { last = next, timeMs = 0, author = UNSTAMPED } = stamps.get(next) ?? {}
-      const stamp = { timeMs, user: stamps.userOf(next), isExpiry: author === EXPIRY }
-      runs.push({ last, stamp: author === UNSTAMPED ? undefined : stamp })
-      next = last + 1
-    }
-    return runs
-  })
 }

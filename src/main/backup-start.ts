@@ -76,7 +76,11 @@ export async function backupSeed(
     // A second restore of the same state must not be taken for the first one's cluster.
     const nonce = randomUUID()
     const unique = (suffix: string) => identityOf(suffix + nonce)
-    const restored = await restoreFolder(place.store, { ...options, isNewestPlace: true, identityOf: unique }, logger)
+    const restored = await restoreFolder(
+      place.store,
+      { ...options, isNewestPlace: true, identityOf: unique },
+      logger,
+    )
     if (!restored.ok) return restored.message
     logger.warn('restored the backup; later writes are lost', {
       'backup-revision': restored.sourceRevision,
@@ -103,8 +107,8 @@ function offerOf(place: Place | string, name: string): Offer {
   const { point, notes } = typeof place === 'string' ? { point: place, notes: [] } : place
   const isOwn = notes.some((note) => note.name === name)
   if (typeof point === 'object') {
- return { rank: point.revision, timeMs: point.timeMs ?? 0, clusterId: point.clusterId, isOwn }
-}
+    return { rank: point.revision, timeMs: point.timeMs ?? 0, clusterId: point.clusterId, isOwn }
+  }
   const rank = point === undefined ? Math.min(notes.length, 1) - 1 : Infinity
   return { rank, timeMs: 0, clusterId: '', isOwn }
 }
@@ -123,7 +127,10 @@ function choose(offers: Offers): string | undefined {
 }
 
 /** Returns a phrase about the place if it may not have the newest state of a cluster that is gone. */
-function doubtAbout({ point, notes }: Place, offers: ReadonlyMap<string, Offer>): string | undefined {
+function doubtAbout(
+  { point, notes }: Place,
+  offers: ReadonlyMap<string, Offer>,
+): string | undefined {
   if (point === undefined) return 'was used by a cluster, but no member has its backup'
   if (typeof point === 'string') return `cannot be used: ${point}`
   const { members, elsewhere } = membersOf(notes, point.clusterId)
@@ -134,6 +141,7 @@ function doubtAbout({ point, notes }: Place, offers: ReadonlyMap<string, Offer>)
   const lost = elsewhere.filter((name) => offers.get(name)?.isOwn !== true).join(', ')
   if (lost) return `may be stale, because the backups of ${lost} went to a place that is empty now`
   const { clusterId, timeMs = 0 } = point
-  const [later] = [...offers].find(([, one]) => one.clusterId !== clusterId && one.timeMs > timeMs) ?? []
+  const [later] =
+    [...offers].find(([, one]) => one.clusterId !== clusterId && one.timeMs > timeMs) ?? []
   return later && `has the highest revision, but ${later} has a later backup of another cluster`
 }

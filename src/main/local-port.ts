@@ -3,17 +3,11 @@
 import type { MessagePort } from 'node:worker_threads'
 import type { Logger } from '../base/ports.ts'
 import { streamOver } from '../client/local-client.ts'
-import type { Method } from '../rpc/engine.ts'
 import { NativeEngine } from '../rpc/native/native-engine.ts'
 import type { Server } from '../server/server.ts'
 
 /** Returns the argument of `localClientOptions`. Its calls have the server's own permissions. */
-export function localPort(
-  server: Server,
-  logger: Logger,
-  more: readonly Method[] = [],
-): (port: MessagePort) => void {
-  const methods = [...server.ownMethods(), ...more]
-  const engine = new NativeEngine(methods, { logger, maxReceiveBytes: 2 ** 31 - 1 })
+export function localPort(server: Server, logger: Logger): (port: MessagePort) => void {
+  const engine = new NativeEngine(server.ownMethods(), { logger, maxReceiveBytes: 2 ** 31 - 1 })
   return (port) => engine.handleConnection(streamOver(port))
 }

@@ -27,7 +27,8 @@ export class LeaseTracker {
   }
 
   /** Asks for new leases' TTLs at once, while they still exist. After a failure, `poll` asks again. */
-  notice(revisions: readonly WholeRevision[]): void {
+  notice(revisions: readonly WholeRevision[], others: readonly bigint[] = []): void {
+    for (const lease of others) if (!this.#known.has(lease)) this.#unknown.add(lease)
     for (const { changes } of revisions) {
       for (const { lease } of changes) {
         if (lease !== 0n && !this.#known.has(lease)) this.#unknown.add(lease)

@@ -7,13 +7,15 @@ import type { SmallFiles } from '../backup-store.ts'
 import { logFile, type ChainId, type LogFile } from '../chain/chain-names.ts'
 import {
   encodeLog,
+  logStamp,
   type LeasesEntry,
   type LogEntry,
   type LogStamp,
+  type PackedEntry,
   type UsersEntry,
 } from '../chain/log-format.ts'
 import type { Position } from '../chain/position.ts'
-import type { BackupClock, StampedRevision } from '../ports.ts'
+import type { BackupClock, PackedRevisions, StampedRevision } from '../ports.ts'
 
 export interface LogWriterParts {
   readonly store: SmallFiles
@@ -49,7 +51,7 @@ export class LogWriter {
   readonly #paceMs: number
   /** The start of the file that is being filled. */
   #from: Position
-  #entries: LogEntry[] = []
+  #entries: (LogEntry | PackedEntry)[] = []
   #bytes = 0
   readonly #sealed: { readonly file: LogFile; readonly bytes: Uint8Array }[] = []
   #writing: Promise<void> = Promise.resolve()
@@ -90,7 +92,7 @@ export class LogWriter {
         })
       }
       revisions.push(changes.map(({ record }) => record))
-      stamps.push(stamp === undefined ? null : [stamp.timeMs, stamp.isExpiry ? null : stamp.user])
+      stamps.push(logStamp(stamp))
       for (const { record } of changes) this.#bytes += record.length + RECORD_OVERHEAD_BYTES
       this.received = { revision: first, timeMs: time }
       if (!this.isFull) continue
@@ -98,6 +100,14 @@ export class LogWriter {
       await this.flush()
       if (this.#parts.signal.aborted) return
     }
+  }
+
+  /** `addRevisions` must follow, which waits for room. */
+  addPacked(packed: PackedRevisions): void {
+    const time = this.#entryTime()
+    this.#entries.push({ ...packed, type: 'packed', time })
+    this.#bytes += packed.bytes.length
+    this.received = { revision: packed.first + packed.count - 1, timeMs: time }
   }
 
   add(entry: Omit<LeasesEntry, 'time'> | Omit<UsersEntry, 'time'>): void {

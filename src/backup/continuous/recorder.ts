@@ -172,7 +172,8 @@ export class Recorder {
       this.#sourceRevision = batch.sourceRevision
       this.#hasFollowed ||= batch.revisions.length > 0
       if (!this.log.hasPending) this.#idleMs = this.#inStepMs
-      this.#leases.notice(batch.revisions)
+      this.#leases.notice(batch.revisions, batch.packed?.leases)
+      if (batch.packed !== undefined) this.log.addPacked(batch.packed)
       await this.log.addRevisions(batch.revisions)
       if (signal.aborted) return
       this.#records = batch.revisions.at(-1)?.changes.map(({ record }) => record) ?? this.#records

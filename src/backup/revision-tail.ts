@@ -1,0 +1,123 @@
+/**
+ * The main thread's side of a member's own backup. It copies each new revision into a buffer, in the
+ * form of the backup's log, so that neither thread needs an object for it.
+ */
+
+import type { MessagePort } from 'node:worker_threads'
+import { encodeTombstone, leaseOf } from '../mvcc/kv.ts'
+import type { Commit } from '../mvcc/store.ts'
+import { EXPIRY, UNSTAMPED } from '../server/apply/stamp-block.ts'
+import type { AppliedState } from '../server/member-view.ts'
+import type { StampRun } from './ports.ts'
+
+/** Asks for a `Tail`, or for the `StampRun`s of the revisions after `start` up to `last`. */
+export type TailRequest = 'take' | { readonly start: number; readonly last: number }
+
+/** The revisions after `start` up to `last`. `start` is the previous `last`, unless some were dropped. */
+export interface Tail {
+  readonly start: number
+  readonly last: number
+  /** A MessagePack array of records for each revision. */
+  readonly bytes: Uint8Array
+  /** The offset of the last revision. */
+  readonly lastAt: number
+  readonly leases: readonly bigint[]
+  readonly stamps: readonly StampRun[]
+}
+
+/** A backup that falls further behind catches up with a watch. */
+const MAX_BYTES = 16 * 1024 * 1024
+const [FIXARRAY, ARRAY_32, BIN_32] = [0x90, 0xdd, 0xc6]
+const HEAD_BYTES = 5
+const EMPTY = Buffer.alloc(0)
+
+export class RevisionTail {
+  readonly #state: Pick<AppliedState, 'store' | 'stamps'>
+  readonly #leases = new Set<bigint>()
+  #bytes = EMPTY
+  #used = 0
+  #lastAt = 0
+  #start = 0
+  #last = 0
+  /** The size of the next buffer. */
+  #expectedBytes = 0
+
+  /** Answers the requests that arrive at `port`. */
+  constructor(state: Pick<AppliedState, 'store' | 'stamps'>, port: MessagePort) {
+    this.#state = state
+    port.on('message', (request: TailRequest) => {
+      if (request !== 'take') return port.postMessage(this.#stamps(request.start, request.last))
+      const tail = this.#take()
+      port.postMessage(tail, [tail.bytes.buffer as ArrayBuffer])
+    })
+  }
+
+  onCommit({ revision, changes, sweeps }: Commit): void {
+    if (revision === this.#last) return
+    // The records of a sweep are written later.
+    if (revision !== this.#last + 1 || sweeps?.length) return this.#restart(revision)
+    this.#last = revision
+    this.#lastAt = this.#used
+    if (!this.#reserve(HEAD_BYTES)) return this.#restart(revision)
+    if (changes.length < 16) this.#bytes[this.#used++] = FIXARRAY + changes.length
+    else this.#head(ARRAY_32, changes.length)
+    for (const change of changes) {
+      const record = change.type === 'put' ? change.record : encodeTombstone(change.key)
+      if (!this.#reserve(HEAD_BYTES + record.length)) return this.#restart(revision)
+      this.#head(BIN_32, record.length)
+      this.#bytes.set(record, this.#used)
+      this.#used += record.length
+      const lease = leaseOf(record)
+      if (lease !== 0n) this.#leases.add(lease)
+    }
+  }
+
+  #take(): Tail {
+    // A snapshot from the leader, or a bump, changes the revision without a commit.
+    const { currentRevision } = this.#state.store
+    if (currentRevision !== this.#last) this.#restart(currentRevision)
+    const [start, last, lastAt] = [this.#start, this.#last, this.#lastAt]
+    const bytes = this.#used === 0 ? new Uint8Array(0) : this.#bytes.subarray(0, this.#used)
+    const leases = [...this.#leases]
+    this.#expectedBytes = 2 * this.#used
+    this.#bytes = EMPTY
+    this.#restart(last)
+    return { start, last, bytes, lastAt, leases, stamps: this.#stamps(start, last) }
+  }
+
+  #restart(revision: number): void {
+    this.#start = this.#last = revision
+    this.#used = 0
+    this.#leases.clear()
+  }
+
+  #head(type: number, length: number): void {
+    this.#bytes[this.#used] = type
+    this.#used = this.#bytes.writeUInt32BE(length, this.#used + 1)
+  }
+
+  #reserve(count: number): boolean {
+    const needed = this.#used + count
+    if (needed <= this.#bytes.length) return true
+    if (needed > MAX_BYTES) return false
+    const size = Math.min(Math.max(2 * needed, this.#expectedBytes), MAX_BYTES)
+    const larger = Buffer.allocUnsafeSlow(size)
+    this.#bytes.copy(larger, 0, 0, this.#used)
+    this.#bytes = larger
+    return true
+  }
+
+  #stamps(start: number, last: number): StampRun[] {
+    const { stamps } = this.#state
+    const runs: StampRun[] = []
+    for (let done = start; done < last;) {
+      const { last: runEnd = done + 1, timeMs = 0, author = UNSTAMPED } = stamps.get(done + 1) ?? {}
+      const user = typeof author === 'string' ? author : ''
+      const stamp = author === UNSTAMPED ? undefined : { timeMs, user, isExpiry: author === EXPIRY }
+      const end = Math.min(runEnd, last)
+      runs.push([end - done, stamp])
+      done = end
+    }
+    return runs
+  }
+}
