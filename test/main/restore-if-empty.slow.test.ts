@@ -30,7 +30,7 @@ function startCluster(test: TestContext, placeOf: (name: string) => string, ...m
 async function whole(cluster: ProcessCluster): Promise<string> {
   await cluster.ready()
   const statuses = await Promise.all(cluster.members.map((member) => member.status()))
-  const [{ clusterId = '' } = {}] = statuses
+  const { clusterId } = await cluster.member(0).status()
   expect(statuses).toMatchObject(statuses.map(() => ({ clusterId, isLearner: false })))
   const hashes = await cluster.hashes()
   expect(hashes).toEqual(hashes.map(() => hashes[0]))
