@@ -18,38 +18,22 @@ export function encodeEvent(
   kv: EncodedKeyValue,
   previous: EncodedKeyValue | undefined,
 ): Uint8Array {
-  const bytes = Buffer.allocUnsafeSlow(fieldSize(eventSize(type, kv, previous)))
-  writeEvent(bytes, 0, type, kv, previous)
-  return bytes
-}
-
-export function eventSize(
-  type: 'put' | 'delete',
-  kv: EncodedKeyValue,
-  previous: EncodedKeyValue | undefined,
-): number {
-  const previousSize = previous === undefined ? 0 : fieldSize(previous.length)
-  return (type === 'delete' ? 2 : 0) + fieldSize(kv.length) + previousSize
-}
-
-export function writeEvent(
-  bytes: Uint8Array,
-  start: number,
-  type: 'put' | 'delete',
-  kv: EncodedKeyValue,
-  previous: EncodedKeyValue | undefined,
-): number {
-  bytes[start] = EVENTS_TAG
-  let at = writeLength(bytes, start + 1, eventSize(type, kv, previous))
-  if (type === 'delete') {
+  const isDelete = type === 'delete'
+  const size =
+    (isDelete ? 2 : 0) + fieldSize(kv) + (previous === undefined ? 0 : fieldSize(previous))
+  const bytes = Buffer.allocUnsafeSlow(1 + lengthSize(size) + size)
+  bytes[0] = EVENTS_TAG
+  let at = writeLength(bytes, 1, size)
+  if (isDelete) {
     bytes[at++] = TYPE_TAG
     bytes[at++] = DELETE
   }
   at = writeField(bytes, at, KV_TAG, kv)
-  return previous === undefined ? at : writeField(bytes, at, PREVIOUS_KV_TAG, previous)
+  if (previous !== undefined) writeField(bytes, at, PREVIOUS_KV_TAG, previous)
+  return bytes
 }
 
-export function fieldSize(length: number): number {
+function fieldSize({ length }: Uint8Array): number {
   return 1 + lengthSize(length) + length
 }
 

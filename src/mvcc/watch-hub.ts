@@ -36,9 +36,7 @@ export class WatchHub {
   readonly #store: Store
   #revision: number
   #recent: RecentRevisions
-  /** Each synced watcher is in one of these two. */
   readonly #synced: WatcherGroup
-  readonly #packed: Set<Watcher>
   readonly #syncedWatchers: Set<Watcher>
   /** In the order in which they will be fed. */
   readonly #starving: Set<Watcher>
@@ -58,7 +56,6 @@ export class WatchHub {
     this.#revision = store.currentRevision
     this.#recent = this.#emptyRecent(this.#revision)
     this.#synced = new WatcherGroup()
-    this.#packed = new Set()
     this.#syncedWatchers = new Set()
     this.#starving = new Set()
     this.#streams = new Set()
@@ -137,7 +134,6 @@ export class WatchHub {
         this.#fallBehind(watcher),
       )
     }
-    if (this.#packed.size > 0) this.#pack(commit)
     this.#revision = revision
     // This must come after the revision is updated, so that this sweep's watchers count as behind.
     if (this.#deferred !== undefined && this.#deferred.bytes > this.#limits.deferredBytes)
@@ -212,17 +208,6 @@ export class WatchHub {
     for (const watcher of round.end()) this.#file(watcher)
   }
 
-  #pack({ revision, changes }: Commit): void {
-    for (const watcher of this.#packed) {
-      if (revision < watcher.next) continue
-      if (!watcher.stream.pack(watcher, changes, revision)) this.#fallBehind(watcher)
-    }
-  }
-
-  #groupOf({ isPacked }: Watcher): WatcherGroup | Set<Watcher> {
-    return isPacked ? this.#packed : this.#synced
-  }
-
   /** Defers the synced watchers of keys that the sweep deletes. */
   #defer({ keys, revision }: Sweep): void {
     const watchers = [...this.#syncedWatchers].filter(({ options }) => keys.overlaps(options.range))
@@ -276,7 +261,7 @@ export class WatchHub {
       watcher.stream.endCompacted(watcher, this.#store.compactedRevision)
     } else if (watcher.next > this.#revision) {
       watcher.state = 'synced'
-      this.#groupOf(watcher).add(watcher)
+      this.#synced.add(watcher)
       this.#syncedWatchers.add(watcher)
       watcher.stream.onSynced(watcher, this.#revision)
     } else {
@@ -289,7 +274,7 @@ export class WatchHub {
   #unfile(watcher: Watcher): void {
     switch (watcher.state) {
       case 'synced':
-        this.#groupOf(watcher).delete(watcher)
+        this.#synced.delete(watcher)
         this.#syncedWatchers.delete(watcher)
         watcher.next = Math.max(watcher.next, this.#revision + 1)
         return

@@ -1,6 +1,5 @@
 /** The messages that a watch stream queues for its client. */
 
-import type { EventPack } from './event-pack.ts'
 import type { EncodedEvents } from './watch-event.ts'
 
 export type WatchRejection =
@@ -21,10 +20,6 @@ export interface EventsOutput {
   events: EncodedEvents
   /** The same list as `events`, once it has been copied and may be appended to. */
   ownEvents: Uint8Array[] | undefined
-  /** Holds the events of a packed watcher. `events` is then empty. */
-  readonly pack: EventPack | undefined
-  eventCount: number
-  /** The memory that the output counts for. */
   bytes: number
   readonly fragment: boolean
 }

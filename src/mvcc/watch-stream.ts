@@ -11,8 +11,6 @@
 
 import { assert } from '../base/assert.ts'
 import type { KeyRange } from '../base/key-range.ts'
-import type { Change } from './change.ts'
-import { EventPack } from './event-pack.ts'
 import type { EncodedEvents } from './watch-event.ts'
 import type { WatchLimits } from './watch-limits.ts'
 import type { EventsOutput, WatchOutput, WatchRejection } from './watch-output.ts'
@@ -64,7 +62,7 @@ export class WatchStream {
     this.#hub = hub
     this.#onOutput = onOutput
     this.#onFilling = onFilling
-    this.#bytesMax = this.gathers ? hub.limits.gatheringBytes : hub.limits.streamBytes
+    this.#bytesMax = onFilling ? hub.limits.gatheringBytes : hub.limits.streamBytes
     this.#watchers = new Map()
     this.#stalled = new Set()
     this.#queue = []
@@ -75,11 +73,6 @@ export class WatchStream {
     this.#nextId = 0n
     this.#progressWanted = false
     this.#isClosed = false
-  }
-
-  /** Whether the reader lets events gather until the queue is filling, or for a moment. */
-  get gathers(): boolean {
-    return this.#onFilling !== undefined
   }
 
   get hasOutput(): boolean {
@@ -211,30 +204,27 @@ export class WatchStream {
   offer(watcher: Watcher, events: EncodedEvents, revision: number): boolean {
     const bytes = sizeOf(events)
     if (!this.#hasRoom(bytes)) return false
-    const { tail } = watcher
-    const { outputBytes } = this.#hub.limits
-    const fits = tail !== undefined && tail.pack === undefined && tail.bytes + bytes <= outputBytes
-    const output = fits ? tail : newOutput(watcher, revision, events, undefined)
-    if (fits) extend(output, events, revision)
-    this.#enqueue(watcher, output, bytes, events.length)
-    return true
-  }
-
-  /** Like `offer`, for a packed watcher. A pack counts with its whole capacity. */
-  pack(watcher: Watcher, changes: readonly Change[], revision: number): boolean {
-    const size = EventPack.sizeOf(changes)
-    let output = watcher.tail
-    let pack = output?.pack
-    let bytes = 0
-    if (output === undefined || pack === undefined || pack.freeBytes < size) {
-      bytes = Math.max(size, this.#hub.limits.outputBytes)
-      if (!this.#hasRoom(bytes)) return false
-      pack = new EventPack(bytes)
-      output = newOutput(watcher, revision, [], pack)
+    watcher.hasRecentEvents = true
+    this.#queuedBytes += bytes
+    this.#queuedEvents += events.length
+    this.#hub.onQueued(bytes, events.length)
+    const { tail, id: watchId } = watcher
+    if (tail !== undefined && tail.bytes + bytes <= this.#hub.limits.outputBytes) {
+      extend(tail, events, bytes, revision)
+    } else {
+      const { fragment } = watcher.options
+      watcher.tail = {
+        type: 'events',
+        watchId,
+        revision,
+        events,
+        ownEvents: undefined,
+        bytes,
+        fragment,
+      }
+      this.#push(watcher.tail)
     }
-    pack.add(changes)
-    output.revision = revision
-    this.#enqueue(watcher, output, bytes, changes.length)
+    if (this.#queuedBytes >= FILLING_SHARE * this.#bytesMax) this.#onFilling?.()
     return true
   }
 
@@ -278,21 +268,6 @@ export class WatchStream {
     return this.bytes + bytes <= this.#bytesMax && this.#hub.hasRoom(bytes)
   }
 
-  /** Accounts for events that were added to `output`, and queues it if it is new. */
-  #enqueue(watcher: Watcher, output: EventsOutput, bytes: number, eventCount: number): void {
-    watcher.hasRecentEvents = true
-    output.bytes += bytes
-    output.eventCount += eventCount
-    this.#queuedBytes += bytes
-    this.#queuedEvents += eventCount
-    this.#hub.onQueued(bytes, eventCount)
-    if (output !== watcher.tail) {
-      watcher.tail = output
-      this.#push(output)
-    }
-    if (this.#queuedBytes >= FILLING_SHARE * this.#bytesMax) this.#onFilling?.()
-  }
-
   #push(output: WatchOutput): void {
     assert(!this.#isClosed, 'a closed stream produces no output')
     const wasEmpty = !this.hasOutput
@@ -305,8 +280,8 @@ export class WatchStream {
     const watcher = this.#watchers.get(output.watchId)
     if (watcher?.tail === output) watcher.tail = undefined
     this.#queuedBytes -= output.bytes
-    this.#queuedEvents -= output.eventCount
-    this.#hub.onQueued(-output.bytes, -output.eventCount)
+    this.#queuedEvents -= output.events.length
+    this.#hub.onQueued(-output.bytes, -output.events.length)
     this.#resume()
     return output
   }
@@ -344,31 +319,18 @@ export class WatchStream {
   }
 }
 
-function newOutput(
-  { id, options }: Watcher,
-  revision: number,
+function extend(
+  output: EventsOutput,
   events: EncodedEvents,
-  pack: EventPack | undefined,
-): EventsOutput {
-  return {
-    type: 'events',
-    watchId: id,
-    revision,
-    events,
-    ownEvents: undefined,
-    pack,
-    eventCount: 0,
-    bytes: 0,
-    fragment: options.fragment,
-  }
-}
-
-function extend(output: EventsOutput, events: EncodedEvents, revision: number): void {
+  bytes: number,
+  revision: number,
+): void {
   if (revision <= output.revision) assert(false, 'events come in revision order', { revision })
   // Copy on write: the first list may be shared with other streams.
   output.ownEvents ??= [...output.events]
   output.events = output.ownEvents
   for (const event of events) output.ownEvents.push(event)
+  output.bytes += bytes
   output.revision = revision
 }
 

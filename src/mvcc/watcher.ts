@@ -1,7 +1,6 @@
 /** One watch on one stream: its options and its position. */
 
 import type { KeyRange } from '../base/key-range.ts'
-import type { Change } from './change.ts'
 import type { EventsOutput } from './watch-output.ts'
 import type { EncodedEvents, WatchEvent } from './watch-event.ts'
 
@@ -28,9 +27,7 @@ export type WatcherState = 'synced' | 'deferred' | 'starving' | 'feeding' | 'sta
 
 /** The methods of a WatchStream that the hub calls for one of its watchers. */
 export interface WatcherStream {
-  readonly gathers: boolean
   offer(watcher: Watcher, events: EncodedEvents, revision: number): boolean
-  pack(watcher: Watcher, changes: readonly Change[], revision: number): boolean
   stall(watcher: Watcher): void
   endCompacted(watcher: Watcher, compactRevision: number): void
   onSynced(watcher: Watcher, revision: number): void
@@ -40,8 +37,6 @@ export class Watcher {
   readonly stream: WatcherStream
   readonly id: bigint
   readonly options: WatchOptions
-  /** Whether its events go into packs while it is synced. */
-  readonly isPacked: boolean
   state: WatcherState
   /**
    * The next revision to deliver. While the watcher is synced, the hub's next revision applies
@@ -57,7 +52,6 @@ export class Watcher {
     this.stream = stream
     this.id = id
     this.options = options
-    this.isPacked = stream.gathers && wantsAllChanges(options)
     this.state = 'ended'
     this.next = next
     this.tail = undefined
@@ -67,9 +61,4 @@ export class Watcher {
   wants({ type }: WatchEvent): boolean {
     return type === 'put' ? !this.options.withoutPuts : !this.options.withoutDeletes
   }
-}
-
-function wantsAllChanges(options: WatchOptions): boolean {
-  const { range, withoutPuts, withoutDeletes, withPrevious, fragment } = options
-  return range.type === 'all' && !(withoutPuts || withoutDeletes || withPrevious || fragment)
 }

@@ -29,7 +29,7 @@ const LIMITS = {
   roundRevisions: 4,
 }
 const STREAMS = 3
-/** On a stream that gathers, such a watch gets its events in packs. */
+/** The watch of a continuous backup. */
 const ALL_CHANGES: Omit<WatchOptions, 'startRevision'> = {
   range: { type: 'all' },
   withoutPuts: false,
@@ -194,7 +194,6 @@ class Reading {
   readonly #expectedRejections: string[] = []
   readonly all: WatchChecker[] = []
   progressAnswers = 0
-  packs = 0
   isBlocked = false
 
   constructor(stream: WatchStream) {
@@ -213,7 +212,6 @@ class Reading {
   take(): boolean {
     const output = this.stream.take()
     if (output === undefined) return false
-    if (output.type === 'events' && output.pack !== undefined) this.packs++
     this.#on(output)
     return true
   }
@@ -461,14 +459,13 @@ function restored(backend: MemoryBackend, store: Store): Promise<Store> {
 const RUNS = 150 * TEST_FACTOR
 
 test('every watch receives exactly a replay of the log from its start revision', async () => {
-  const seen = { events: 0, compacted: 0, watches: 0, adoptions: 0, packs: 0 }
+  const seen = { events: 0, compacted: 0, watches: 0, adoptions: 0 }
   await fc.assert(
     fc.asyncProperty(fc.array(anyCommand, { maxLength: 120, size: 'max' }), async (commands) => {
       const world = new World()
       for (const command of commands) await world.run(command)
       await world.settle()
       seen.adoptions += world.adoptions
-      for (const { packs } of world.readings) seen.packs += packs
       for (const checker of [...world.ended, ...world.readings.flatMap(({ all }) => all)]) {
         seen.watches++
         seen.events += checker.eventCount
@@ -480,6 +477,5 @@ test('every watch receives exactly a replay of the log from its start revision',
   // A run that hits none of these proves nothing.
   expect(seen.events).toBeGreaterThan(RUNS * 9)
   expect(seen.compacted).toBeGreaterThan(RUNS / 10)
-  expect(seen.packs).toBeGreaterThan(RUNS / 20)
   expect(seen.adoptions).toBeGreaterThan(RUNS)
 })

@@ -74,9 +74,9 @@ export class WatchChecker {
   }
 
   #onEvents(output: Extract<WatchOutput, { type: 'events' }>): void {
-    const bytes = output.pack?.withHead(new Uint8Array()) ?? Buffer.concat(output.events)
+    const bytes = Buffer.concat(output.events)
     const events = decodeWatchResponse(bytes).events.map(seenEvent)
-    this.#require(events.length === output.eventCount, 'the output counts its events')
+    this.#require(events.length === output.events.length, 'each event is one piece')
     this.#require(events.length > 0, 'no empty list of events')
     for (const event of events) {
       this.#require(event.revision >= this.#first, 'nothing below the start revision')

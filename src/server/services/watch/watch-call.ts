@@ -118,7 +118,7 @@ export class WatchCall {
           this.stream.requestProgress()
         continue
       }
-      if (output.type === 'events') this.#parts.onSentEvents(output.eventCount)
+      if (output.type === 'events') this.#parts.onSentEvents(output.events.length)
       let hasRoom = true
       for (const message of this.#parts.responses.encode(output)) {
         hasRoom = this.#engine.send(message)

@@ -82,9 +82,8 @@ export class WatchResponses {
   }
 
   #encodeEvents(output: EventsOutput): readonly Uint8Array[] {
-    const { revision, watchId, events, pack } = output
+    const { revision, watchId, events } = output
     const header = this.#headers.at(revision)
-    if (pack !== undefined) return [pack.withHead(encodeWatchResponse({ header, watchId }))]
     const term = header.raftTerm ?? 0
     const last = this.#last
     if (last !== undefined && last.term === term && isAlike(last.output, output)) {
