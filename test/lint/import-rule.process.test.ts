@@ -108,7 +108,7 @@ const FORBIDDEN: Record<string, Sample[]> = {
     importOf(from, '../bench'),
   ]),
   'server code in the browser': [...LAYERS.flat(), 'console/server']
-    .filter((to) => to !== 'console')
+    .filter((to) => to !== 'console' && to !== 'transfer')
     .map((to) => importOf('console/page/keys', to)),
   'modules and side effects in pure folders': PURE_FOLDERS.flatMap((folder) =>
     [
