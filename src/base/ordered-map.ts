@@ -30,7 +30,7 @@ import {
   insertAt,
   Leaf,
   liveOf,
-  type Measure,
+  type ValueMeasure,
   newestOf,
   type Node,
   NODE_KEYS_MAX,
@@ -68,7 +68,7 @@ export interface OwnedRun<V> {
 }
 
 export class OrderedMap<V> {
-  readonly #measure: Measure<V>
+  readonly #measure: ValueMeasure<V>
   readonly #packedSizeMin: number
   #root: Node<V>
   #size: number
@@ -83,7 +83,7 @@ export class OrderedMap<V> {
   #found: boolean
   #locatedKey: Key | undefined
 
-  constructor(measure: Measure<V>, packedSizeMin = PACKED_SIZE_MIN) {
+  constructor(measure: ValueMeasure<V>, packedSizeMin = PACKED_SIZE_MIN) {
     this.#measure = measure
     this.#packedSizeMin = packedSizeMin
     const leaf = new Leaf<V>([], [])

@@ -2,7 +2,14 @@
 
 import { assert } from './assert.ts'
 import type { Key } from './key.ts'
-import { Branch, liveOf, type Measure, newestOf, type Node, NODE_KEYS_MAX } from './tree-nodes.ts'
+import {
+  Branch,
+  liveOf,
+  type ValueMeasure,
+  newestOf,
+  type Node,
+  NODE_KEYS_MAX,
+} from './tree-nodes.ts'
 import { childAt } from './tree-sweeps.ts'
 
 interface Totals {
@@ -17,7 +24,7 @@ export function checkNode<V>(
   node: Node<V>,
   start: Key | undefined,
   end: Key | undefined,
-  measure: Measure<V>,
+  measure: ValueMeasure<V>,
   isRoot = false,
 ): Totals {
   assert(node.keys.length <= NODE_KEYS_MAX, 'a node is not overfull')

@@ -8,7 +8,7 @@ import { PackedKeys } from './packed-keys.ts'
 
 export const NODE_KEYS_MAX = 64
 
-export interface Measure<V> {
+export interface ValueMeasure<V> {
   live(value: V): boolean
   /** Never goes down for a key while it is in the map. */
   stamp(value: V): number
@@ -160,14 +160,14 @@ function largest(numbers: readonly number[]): number {
   return result
 }
 
-export function liveOf<V>(node: Node<V>, measure: Measure<V>): number {
+export function liveOf<V>(node: Node<V>, measure: ValueMeasure<V>): number {
   if (node instanceof Branch) return sum(node.live)
   let live = 0
   for (const value of node.values) if (measure.live(value)) live++
   return live
 }
 
-export function newestOf<V>(node: Node<V>, measure: Measure<V>): number {
+export function newestOf<V>(node: Node<V>, measure: ValueMeasure<V>): number {
   if (node instanceof Branch) return largest(node.newest)
   let newest = -Infinity
   for (const value of node.values) {
@@ -178,7 +178,7 @@ export function newestOf<V>(node: Node<V>, measure: Measure<V>): number {
 }
 
 /** Recomputes the aggregates of the child at `slot`. */
-export function setAggregates<V>(branch: Branch<V>, slot: number, measure: Measure<V>): void {
+export function setAggregates<V>(branch: Branch<V>, slot: number, measure: ValueMeasure<V>): void {
   const child = branch.children[slot]!
   branch.live[slot] = liveOf(child, measure)
   branch.newest[slot] = newestOf(child, measure)

@@ -12,12 +12,12 @@ import {
   type ChosenKeys,
   lowerBound,
   type Mark,
-  type Measure,
+  type ValueMeasure,
   type Node,
 } from './tree-nodes.ts'
 
 /** Returns the child at `slot`, after pushing its marks down. */
-export function childAt<V>(branch: Branch<V>, slot: number, measure: Measure<V>): Node<V> {
+export function childAt<V>(branch: Branch<V>, slot: number, measure: ValueMeasure<V>): Node<V> {
   const child = branch.children[slot]!
   if (child.marks !== undefined) moveDown(child, child.marks, measure)
   return child
@@ -29,7 +29,7 @@ export function sweepNode<V>(
   start: Key | undefined,
   end: Key | undefined,
   { stamp, ordinal }: Mark,
-  measure: Measure<V>,
+  measure: ValueMeasure<V>,
 ): number {
   let count = 0
   if (!(node instanceof Branch)) {
@@ -65,7 +65,7 @@ export function sweepNodeKeys<V>(
   node: Node<V>,
   { list, from, to }: ChosenKeys,
   { stamp, ordinal }: Mark,
-  measure: Measure<V>,
+  measure: ValueMeasure<V>,
 ): void {
   if (!(node instanceof Branch)) {
     for (let i = from; i < to; i++) {
@@ -88,7 +88,7 @@ export function sweepNodeKeys<V>(
   }
 }
 
-function moveDown<V>(node: Node<V>, marks: readonly Mark[], measure: Measure<V>): void {
+function moveDown<V>(node: Node<V>, marks: readonly Mark[], measure: ValueMeasure<V>): void {
   node.marks = undefined
   for (const mark of marks) {
     if (mark.chosen === undefined) sweepNode(node, undefined, undefined, mark, measure)

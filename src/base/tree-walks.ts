@@ -4,7 +4,7 @@
  */
 
 import type { Key } from './key.ts'
-import { Branch, childSlot, type Measure, type Node, unpacked } from './tree-nodes.ts'
+import { Branch, childSlot, type ValueMeasure, type Node, unpacked } from './tree-nodes.ts'
 import { childAt } from './tree-sweeps.ts'
 
 export function countNode<V>(
@@ -13,7 +13,7 @@ export function countNode<V>(
   end: Key | undefined,
   stamp: number,
   liveAt: (value: V, stamp: number) => boolean,
-  measure: Measure<V>,
+  measure: ValueMeasure<V>,
 ): number {
   let total = 0
   if (!(node instanceof Branch)) {
@@ -36,7 +36,11 @@ export function countNode<V>(
 }
 
 /** The result may be the node's own array. */
-export function keysOfNode<V>(node: Node<V>, live: number, measure: Measure<V>): readonly Key[] {
+export function keysOfNode<V>(
+  node: Node<V>,
+  live: number,
+  measure: ValueMeasure<V>,
+): readonly Key[] {
   if (live === 0) return []
   if (node instanceof Branch) {
     const parts = node.live.map((inside, i) =>
@@ -55,7 +59,7 @@ export function walkNode<V>(
   end: Key | undefined,
   visit: (key: Key, value: V) => boolean,
   stamp: number,
-  measure: Measure<V>,
+  measure: ValueMeasure<V>,
 ): boolean {
   if (!(node instanceof Branch)) {
     const last = end === undefined ? node.keys.length : node.lowerBound(end)
@@ -82,7 +86,7 @@ export function walkChanged<V>(
   end: Key | undefined,
   after: number,
   visit: (key: Key, value: V) => boolean,
-  measure: Measure<V>,
+  measure: ValueMeasure<V>,
 ): boolean {
   if (!(node instanceof Branch)) {
     const last = end === undefined ? node.keys.length : node.lowerBound(end)
@@ -109,7 +113,7 @@ export function walkNewest<V>(
   floor: () => number,
   visit: (key: Key, value: V) => void,
   seesDead: boolean,
-  measure: Measure<V>,
+  measure: ValueMeasure<V>,
 ): void {
   if (!(node instanceof Branch)) {
     const first = start === undefined ? 0 : node.lowerBound(start)

@@ -17,7 +17,7 @@ import {
   LEAF_PAGE,
   PAGE_HEADER_BYTES,
   readPageHeader,
-  readUint64,
+  readUint64Le,
   viewOf,
   type PageHeader,
 } from './page.ts'
@@ -106,7 +106,7 @@ export class DatabaseReader {
       for (const { key, value, isBucket, valueStart } of items) {
         const name = textOf(key)
         if (!isBucket || value.length < BUCKET_BYTES) fail(`its entry ${name} is not a bucket`)
-        const root = readUint64(viewOf(value), 0)
+        const root = readUint64Le(viewOf(value), 0)
         const inline = { start: valueStart + BUCKET_BYTES, end: valueStart + value.length }
         buckets.set(name, { root, inline: root === 0 ? inline : undefined })
       }
@@ -171,7 +171,7 @@ export class DatabaseReader {
         fail(`key ${i} of branch ${id} is out of bounds`)
       }
       free = keyStart + keyBytes
-      return { id: readUint64(table, at + 8), key: this.#source.read(keyStart, keyBytes) }
+      return { id: readUint64Le(table, at + 8), key: this.#source.read(keyStart, keyBytes) }
     })
   }
 

@@ -24,7 +24,7 @@ import {
   PAGE_HEADER_BYTES,
   viewOf,
   writePageHeader,
-  writeUint64,
+  writeUint64Le,
 } from './page.ts'
 
 export interface PlannedBucket extends BucketSize {
@@ -115,7 +115,7 @@ export class DatabaseWriter {
     this.#fill()
     for (const [i, { name }] of this.#buckets.entries()) {
       const value = new Uint8Array(BUCKET_BYTES)
-      writeUint64(viewOf(value), 0, this.#roots[i]!)
+      writeUint64Le(viewOf(value), 0, this.#roots[i]!)
       this.#run.add(name, value, BUCKET_FLAG)
     }
     const root = this.#run.page(this.#nextPage, this.#limits.pageBytes, this.#memory)
@@ -295,7 +295,7 @@ function branchPage(
     const element = PAGE_HEADER_BYTES + i * ELEMENT_BYTES
     view.setUint32(element, at - element, true)
     view.setUint32(element + 4, child.key.length, true)
-    writeUint64(view, element + 8, child.id)
+    writeUint64Le(view, element + 8, child.id)
     page.set(child.key, at)
     at += child.key.length
   }

@@ -12,10 +12,10 @@
 import {
   META_PAGE,
   PAGE_HEADER_BYTES,
-  readUint64,
+  readUint64Le,
   viewOf,
   writePageHeader,
-  writeUint64,
+  writeUint64Le,
 } from './page.ts'
 
 const MAGIC = 0xed0c_daed
@@ -48,10 +48,10 @@ export function encodeMetaPage(meta: Meta): Uint8Array {
   view.setUint32(0, MAGIC, true)
   view.setUint32(4, VERSION, true)
   view.setUint32(8, meta.pageBytes, true)
-  writeUint64(view, 16, meta.root)
+  writeUint64Le(view, 16, meta.root)
   bytes.fill(0xff, 32, 40)
-  writeUint64(view, 40, meta.pageCount)
-  writeUint64(view, 48, meta.transaction)
+  writeUint64Le(view, 40, meta.pageCount)
+  writeUint64Le(view, 48, meta.transaction)
   view.setBigUint64(CHECKED_BYTES, checksumOf(bytes), true)
   return page
 }
@@ -67,9 +67,9 @@ export function decodeMetaPage(page: Uint8Array): Meta | undefined {
   if (!isPageSize(pageBytes)) return undefined
   return {
     pageBytes,
-    root: readUint64(view, 16),
-    pageCount: readUint64(view, 40),
-    transaction: readUint64(view, 48),
+    root: readUint64Le(view, 16),
+    pageCount: readUint64Le(view, 40),
+    transaction: readUint64Le(view, 48),
   }
 }
 

@@ -34,7 +34,7 @@ export interface PageHeader {
 export function readPageHeader(bytes: Uint8Array): PageHeader {
   const view = viewOf(bytes)
   return {
-    id: readUint64(view, 0),
+    id: readUint64Le(view, 0),
     type: view.getUint16(8, true),
     count: view.getUint16(10, true),
     overflow: view.getUint32(12, true),
@@ -42,7 +42,7 @@ export function readPageHeader(bytes: Uint8Array): PageHeader {
 }
 
 export function writePageHeader(view: DataView, { id, type, count, overflow }: PageHeader): void {
-  writeUint64(view, 0, id)
+  writeUint64Le(view, 0, id)
   view.setUint16(8, type, true)
   view.setUint16(10, count, true)
   view.setUint32(12, overflow, true)
@@ -53,11 +53,11 @@ export function viewOf(bytes: Uint8Array): DataView {
 }
 
 /** Loses precision above 2^53, which is far beyond any page id. */
-export function readUint64(view: DataView, at: number): number {
+export function readUint64Le(view: DataView, at: number): number {
   return view.getUint32(at + 4, true) * TWO_32 + view.getUint32(at, true)
 }
 
-export function writeUint64(view: DataView, at: number, value: number): void {
+export function writeUint64Le(view: DataView, at: number, value: number): void {
   view.setUint32(at, value >>> 0, true)
   view.setUint32(at + 4, Math.floor(value / TWO_32), true)
 }

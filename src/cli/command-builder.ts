@@ -3,7 +3,7 @@
 import { Argument, Command } from 'commander'
 import { HELP_LAYOUT } from '../config/help-layout.ts'
 import type { CommandEntry, CommandSpec, FlagSpec, GroupSpec } from './command-spec.ts'
-import { Flag } from './flag-forms.ts'
+import { CommandFlag } from './flag-forms.ts'
 import {
   CONNECTION_FLAGS,
   HEX_FLAG,
@@ -72,8 +72,8 @@ export function addConnectionFlags(command: Command, isHidden = false): void {
   if (!isHidden) command.addHelpText('after', MORE_FLAGS)
 }
 
-export function flagOf(spec: FlagSpec): Flag {
-  const flag = new Flag(spec.syntax, spec.help).makeOptionMandatory(spec.isRequired === true)
+export function flagOf(spec: FlagSpec): CommandFlag {
+  const flag = new CommandFlag(spec.syntax, spec.help).makeOptionMandatory(spec.isRequired === true)
   if (spec.choices !== undefined) flag.choices(spec.choices)
   if (spec.conflicts !== undefined) flag.conflicts([...spec.conflicts])
   if (spec.parse !== undefined) flag.argParser<unknown>(spec.parse as never)
@@ -81,13 +81,13 @@ export function flagOf(spec: FlagSpec): Flag {
   return spec.default === undefined ? flag : flag.default(spec.default, shown)
 }
 
-function globalFlagOf(spec: FlagSpec): Flag {
+function globalFlagOf(spec: FlagSpec): CommandFlag {
   const flag = flagOf(spec)
   flag.variable = variableOf(spec)
   return flag
 }
 
-function connectionFlagOf(spec: FlagSpec): Flag {
+function connectionFlagOf(spec: FlagSpec): CommandFlag {
   return globalFlagOf(spec).helpGroup('Connection:')
 }
 

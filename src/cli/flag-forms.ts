@@ -11,7 +11,7 @@ import { Option, type Command } from 'commander'
 import { parseBoolean, splitListProblem, visible } from '../config/texts.ts'
 import { warn } from './output.ts'
 
-export class Flag extends Option {
+export class CommandFlag extends Option {
   /** `--no-password` is a switch of its own, not the negation of `--password`. */
   override negate = false
   /** The environment variable that can set the flag. commander's own rules for them differ. */
@@ -95,7 +95,7 @@ function plainForm(command: Command, { option, value }: Written, rest: string[])
 /** Returns the flags that variables set, as words for commander. An empty variable sets nothing. */
 function readVariables(command: Command, given: Set<Option>, rejectsConflicts: boolean): string[] {
   return command.options.flatMap((option) => {
-    const variable = option instanceof Flag ? option.variable : undefined
+    const variable = option instanceof CommandFlag ? option.variable : undefined
     const value = variable === undefined ? undefined : process.env[variable]
     if (variable === undefined || value === undefined) return []
     if (given.has(option) && rejectsConflicts) {

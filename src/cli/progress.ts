@@ -15,7 +15,7 @@ const REDRAW_MS = 100
 const ESTIMATE_AFTER_MS = 1000
 const CLEAR = '\u001b[K'
 
-export interface ProgressOutput {
+export interface ProgressTerminal {
   readonly isTTY?: boolean
   readonly columns?: number
   write(text: string): unknown
@@ -30,13 +30,13 @@ interface Stage {
 }
 
 export class Progress implements ProgressPort {
-  readonly #output: ProgressOutput
+  readonly #output: ProgressTerminal
   readonly #nowMs: () => number
   #stage: Stage | undefined
   #drawnAtMs: number
   #isDrawn = false
 
-  constructor(output: ProgressOutput = process.stderr, nowMs = () => performance.now()) {
+  constructor(output: ProgressTerminal = process.stderr, nowMs = () => performance.now()) {
     this.#output = output
     this.#nowMs = nowMs
     this.#drawnAtMs = nowMs()

@@ -60,7 +60,7 @@ interface CallParts extends CallOptions {
   readonly onClose: () => void
 }
 
-export class ClientCall {
+export class OutgoingCall {
   readonly #stream: ClientHttp2Stream
   readonly #deadline: NodeJS.Timeout | undefined
   readonly #onFailure: (error: CallError) => void

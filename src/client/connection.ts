@@ -2,10 +2,10 @@
 
 import type { ClientHttp2Session } from 'node:http2'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { ClientCall, type CallError, type CallOptions } from './client-call.ts'
+import { OutgoingCall, type CallError, type CallOptions } from './client-call.ts'
 import { keepAlive, type Keepalive } from './keepalive.ts'
 
-export class Connection {
+export class ClientConnection {
   /** From the login; undefined for an anonymous client. */
   token: string | undefined
   readonly #session: ClientHttp2Session
@@ -23,8 +23,8 @@ export class Connection {
     keepAlive(session, () => this.#openCalls > 0, keepalive)
   }
 
-  start(path: string, options: CallOptions): ClientCall {
-    const call = new ClientCall(this.#session, path, {
+  start(path: string, options: CallOptions): OutgoingCall {
+    const call = new OutgoingCall(this.#session, path, {
       ...options,
       token: this.token,
       onFailure: this.#onFailure,

@@ -129,7 +129,7 @@ function dial(endpoint: string, dialOptions: DialOptions): Promise<ClientHttp2Se
 }
 
 /** An endpoint's URL, and the path of its Unix socket if it does not use TCP. */
-export interface Place {
+export interface EndpointAddress {
   readonly url: string
   readonly socketPath?: string
   /** The host to connect to, if the URL cannot name it. */
@@ -137,7 +137,7 @@ export interface Place {
 }
 
 /** Takes etcdctl's forms, among them `:2379`, `unix:file` and `http://[fe80::1%25eth0]:2379`. */
-export function placeOf(endpoint: string, isSecure: boolean): Place {
+export function placeOf(endpoint: string, isSecure: boolean): EndpointAddress {
   const [, secure, socketPath] = /^unix(s?):(?:\/\/)?(?!\d+$)(.+)$/.exec(endpoint) ?? []
   if (socketPath !== undefined) return { url: `http${secure}://localhost`, socketPath }
   const [, given, rest = ''] = /^(?:(https?):\/\/)?(.*)$/is.exec(endpoint) ?? []

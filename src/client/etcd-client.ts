@@ -20,10 +20,10 @@ import {
   hasCode,
   onlyAnswer,
   type CallOptions,
-  type ClientCall,
+  type OutgoingCall,
   type MessageLimits,
 } from './client-call.ts'
-import { Connection } from './connection.ts'
+import { ClientConnection } from './connection.ts'
 import { dialFirst, type DialOptions } from './dial.ts'
 import type { Keepalive } from './keepalive.ts'
 import { isRefusal } from './refusals.ts'
@@ -64,9 +64,9 @@ export class EtcdClient implements Channel {
   /** The next connection tries them in this order. */
   #endpoints: readonly string[]
   /** New calls use this one. */
-  #current: Promise<Connection> | undefined
+  #current: Promise<ClientConnection> | undefined
   /** Includes retired connections that still have calls. */
-  readonly #connections = new Set<Connection>()
+  readonly #connections = new Set<ClientConnection>()
   /** Counts the calls of `close`, which also stop retries. */
   #closings = 0
 
@@ -125,7 +125,7 @@ export class EtcdClient implements Channel {
     path: string,
     timeoutMs?: number,
     metadata?: CallOptions['metadata'],
-  ): Promise<ClientCall> {
+  ): Promise<OutgoingCall> {
     const needsLeader = path !== MaintenanceService.snapshot.path
     const { limits, trace } = this.#options
     const connection = await this.#connect()
@@ -158,7 +158,7 @@ export class EtcdClient implements Channel {
     return this.endpointCount > 1 && failures < this.endpointCount
   }
 
-  #connect(): Promise<Connection> {
+  #connect(): Promise<ClientConnection> {
     if (this.#current !== undefined) return this.#current
     const forget = (): void => {
       if (this.#current === opened) this.#current = undefined
@@ -170,7 +170,7 @@ export class EtcdClient implements Channel {
   }
 
   /** Dials and logs in. `onLeft` runs when the connection must get no new calls. */
-  async #open(onLeft: () => void): Promise<Connection> {
+  async #open(onLeft: () => void): Promise<ClientConnection> {
     const { user, keepalive, token, trace } = this.#options
     const closings = this.#closings
     for (let failures = 0; ; failures++) {
@@ -186,7 +186,7 @@ export class EtcdClient implements Channel {
         if (hasFailed && this.#closings === closings)
           this.#endpoints = rotated(endpoints, index + 1)
       }
-      const connection = new Connection(session, keepalive, (error) => {
+      const connection = new ClientConnection(session, keepalive, (error) => {
         trace?.(`call failed: ${reasonOf(error)}`)
         error.renewsLogin = isStaleLogin(error) && user !== undefined
         if (isMemberFailure(error)) leave(true)
@@ -213,7 +213,7 @@ export class EtcdClient implements Channel {
     }
   }
 
-  async #logIn(connection: Connection, user: Login, needsLeader: boolean): Promise<void> {
+  async #logIn(connection: ClientConnection, user: Login, needsLeader: boolean): Promise<void> {
     try {
       const request = encodeAuthenticateRequest(user)
       const options = { timeoutMs: this.#options.callTimeoutMs, needsLeader }
@@ -227,7 +227,7 @@ export class EtcdClient implements Channel {
 }
 
 function unaryCall(
-  connection: Connection,
+  connection: ClientConnection,
   path: string,
   request: Uint8Array,
   options: CallOptions,

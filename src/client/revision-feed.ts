@@ -19,7 +19,7 @@ import type { EtcdClient } from './etcd-client.ts'
 import { isTemporary } from './retry-policy.ts'
 import { resuming, watchOnce } from './watch.ts'
 
-export interface Change {
+export interface FeedChange {
   readonly key: Key
   readonly isDeletion: boolean
   /** 0n for a deletion, and for a key without a lease. */
@@ -31,7 +31,7 @@ export interface Change {
 export interface WholeRevision {
   readonly revision: number
   /** A change's index is its sub-revision. A key may occur twice, so never sort or merge them. */
-  readonly changes: readonly Change[]
+  readonly changes: readonly FeedChange[]
 }
 
 export interface FeedPosition {
@@ -172,7 +172,7 @@ export class FeedCursor {
   }
 
   /** A compaction may have removed some changes of the repeated revision, but adds none. */
-  #checkRepeated(changes: readonly Change[] = []): void {
+  #checkRepeated(changes: readonly FeedChange[] = []): void {
     const known = this.#records
     if (known === undefined) return
     let at = 0
@@ -188,7 +188,7 @@ export class FeedCursor {
 
 function wholeRevisions(events: readonly Event[]): WholeRevision[] {
   const revisions: WholeRevision[] = []
-  let changes: Change[] = []
+  let changes: FeedChange[] = []
   for (const { type, kv } of events) {
     if (kv === undefined) continue
     const { key, modRevision, lease } = decodeKeyValue(kv)

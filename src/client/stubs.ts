@@ -1,11 +1,15 @@
 /** Turns the generated description of a service into typed methods: `kv.range(request)`. */
 
-import { onlyAnswer, type ClientCall } from './client-call.ts'
+import { onlyAnswer, type OutgoingCall } from './client-call.ts'
 
 /** Carries encoded messages to a server. */
 export interface Channel {
   call(path: string, request: Uint8Array): Promise<Uint8Array>
-  open(path: string, timeoutMs?: number, metadata?: StreamOptions['metadata']): Promise<ClientCall>
+  open(
+    path: string,
+    timeoutMs?: number,
+    metadata?: StreamOptions['metadata'],
+  ): Promise<OutgoingCall>
 }
 
 export interface StreamOptions {

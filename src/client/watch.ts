@@ -26,7 +26,7 @@ export interface WatchAnswer {
   readonly askProgress: () => void
 }
 
-export interface WatchOptions extends Pick<StreamOptions, 'metadata'> {
+export interface WatchStreamOptions extends Pick<StreamOptions, 'metadata'> {
   /** Fails the stream. */
   readonly signal?: AbortSignal | undefined
   /** Asks for progress this often, while the caller waits for a response. */
@@ -39,7 +39,7 @@ const PROGRESS_REQUEST: WatchRequestInput = { requestUnion: { case: 'progressReq
 export async function* watchOnce(
   client: EtcdClient,
   watches: readonly WatchCreateRequestInput[],
-  { signal, progressMs, metadata }: WatchOptions = {},
+  { signal, progressMs, metadata }: WatchStreamOptions = {},
 ): AsyncGenerator<WatchAnswer, never> {
   const call = await client.service(WatchService).watch({ metadata })
   for (const [index, watch] of watches.entries()) {

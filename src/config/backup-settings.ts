@@ -1,7 +1,7 @@
 /** The settings of --backup-to. They are plain data, because another thread needs them. */
 
 import type { Settings } from './flags.ts'
-import { Refusal } from './given-settings.ts'
+import { InvalidSetting } from './given-settings.ts'
 
 export interface BackupSettings {
   /** A folder, or s3://bucket/prefix. */
@@ -14,9 +14,10 @@ export interface BackupSettings {
 
 export function backupSettingsOf(settings: Settings): BackupSettings | undefined {
   const { 'backup-to': location, 'restore-if-empty': restoresIfEmpty } = settings
-  if (restoresIfEmpty && location === '') throw new Refusal('--restore-if-empty needs --backup-to')
+  if (restoresIfEmpty && location === '')
+    throw new InvalidSetting('--restore-if-empty needs --backup-to')
   if (restoresIfEmpty && !settings['pre-vote']) {
-    throw new Refusal('--restore-if-empty needs --pre-vote')
+    throw new InvalidSetting('--restore-if-empty needs --pre-vote')
   }
   if (location === '') return undefined
   return {

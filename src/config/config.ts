@@ -31,7 +31,7 @@ import {
   checkUnsupported,
   fromFile,
   fromFlagsAndEnvironment,
-  Refusal,
+  InvalidSetting,
   trimmed,
   type Environment,
   type Given,
@@ -204,7 +204,7 @@ function parseGiven(
     const config = toConfig(toSettings(given, warnings), given, readFile, warnings)
     return { type: 'run', config: deepFreeze(config), warnings: warnings.map(visible) }
   } catch (error) {
-    if (error instanceof Refusal)
+    if (error instanceof InvalidSetting)
       return { type: 'fail', message: visible(error.message), exitCode: 2 }
     throw error
   }
@@ -225,7 +225,7 @@ function toSettings(given: Given, warnings: string[]): Settings {
 function valueOf<T>(parsed: Parsed<T>, { texts }: Given, name: keyof Settings): T {
   if (parsed.ok) return parsed.value
   const { value, label } = texts.get(name) ?? { value: FLAGS[name].default, label: `--${name}` }
-  throw new Refusal(`invalid value ${quoted(value)} for ${label}: ${parsed.reason}`)
+  throw new InvalidSetting(`invalid value ${quoted(value)} for ${label}: ${parsed.reason}`)
 }
 
 /** Returns where the flag was set, for messages. */
@@ -243,16 +243,16 @@ function toConfig(
   checkClientUrls(given, warnings)
   const dataDirectory = settings['data-dir'] || `${settings.name}.etcd`
   const clientTls = clientTlsOf(settings, dataDirectory, readFile)
-  if (!clientTls.ok) throw new Refusal(clientTls.message)
+  if (!clientTls.ok) throw new InvalidSetting(clientTls.message)
   const peerTls = peerTlsOf(settings, dataDirectory, readFile)
-  if (!peerTls.ok) throw new Refusal(peerTls.message)
+  if (!peerTls.ok) throw new InvalidSetting(peerTls.message)
   warnings.push(...clientTls.warnings, ...peerTls.warnings)
   const auth = authSettingsOf(settings, readFile)
-  if (!auth.ok) throw new Refusal(`${labelOf(given, 'auth-token')}: ${auth.reason}`)
+  if (!auth.ok) throw new InvalidSetting(`${labelOf(given, 'auth-token')}: ${auth.reason}`)
   warnings.push(...auth.warnings)
   const namesMembers = (given.texts.get('initial-cluster')?.value ?? '') !== ''
   const discovery = discoveryOf(settings, namesMembers)
-  if (!discovery.ok) throw new Refusal(discovery.message)
+  if (!discovery.ok) throw new InvalidSetting(discovery.message)
   warnings.push(...discovery.warnings)
   const quota = settings['quota-backend-bytes']
   warnings.push(...warningsAbout(settings))

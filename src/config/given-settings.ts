@@ -17,7 +17,7 @@ export type Environment = Readonly<Record<string, string | undefined>>
 const SPECIAL_VARIABLES = ['ETCD_VERSION', 'ETCD_UNSUPPORTED_ARCH']
 
 /** An invalid setting. Outside this folder it appears as a `fail` result. */
-export class Refusal extends Error {
+export class InvalidSetting extends Error {
   override readonly name = 'Refusal'
 }
 
@@ -55,7 +55,7 @@ export function fromFlagsAndEnvironment(
         warnings.push(`unrecognized environment variable ${variable}`)
       }
     } else if (flags.has(flag)) {
-      throw new Refusal(
+      throw new InvalidSetting(
         `conflicting environment variable ${variable} is shadowed by corresponding command-line ` +
           `flag --${flag} (either unset environment variable or disable flag)`,
       )
@@ -74,7 +74,7 @@ export function fromFile(
   warnings: string[],
 ): Given {
   const file = readConfigFile(path, readOrRefuse(path, readFile))
-  if (!file.ok) throw new Refusal(file.message)
+  if (!file.ok) throw new InvalidSetting(file.message)
   warnings.push(...file.warnings)
   const ignored = [
     ...[...flags.keys()].filter((flag) => flag !== 'config-file').map((flag) => `--${flag}`),
@@ -102,7 +102,7 @@ function readOrRefuse(path: string, readFile: ReadFile): string | Buffer {
   try {
     return readFile(path)
   } catch (error) {
-    throw new Refusal(`cannot read the config file ${path}: ${reasonOf(error)}`)
+    throw new InvalidSetting(`cannot read the config file ${path}: ${reasonOf(error)}`)
   }
 }
 
@@ -111,7 +111,7 @@ export function checkUnsupported({ texts }: Given, warnings: string[]): void {
     const flag = UNSUPPORTED_FLAGS[name]
     if (flag === undefined || isDefault(flag, value)) continue
     const instead = flag.instead === undefined ? '' : `: ${flag.instead}`
-    if (flag.isRefused) throw new Refusal(`${label} is not supported${instead}`)
+    if (flag.isRefused) throw new InvalidSetting(`${label} is not supported${instead}`)
     warnings.push(`${label} has no effect here${instead}`)
   }
 }

@@ -11,7 +11,7 @@ import { selfSignedIn } from './client-tls.ts'
 import type { Settings } from './flags.ts'
 import { listeningTlsOf, problemInFiles, type TlsFlags } from './listening-tls.ts'
 
-export type PeerTls =
+export type PeerTlsSettings =
   | {
       readonly ok: true
       /** Undefined when no URL is https. */
@@ -38,7 +38,11 @@ const DIAL_FLAGS: TlsFlags = {
 }
 
 /** `readFile` throws on failure. */
-export function peerTlsOf(settings: Settings, dataDirectory: string, readFile: ReadFile): PeerTls {
+export function peerTlsOf(
+  settings: Settings,
+  dataDirectory: string,
+  readFile: ReadFile,
+): PeerTlsSettings {
   const urls = settings['listen-peer-urls']
   const tls = {
     certFile: settings['peer-cert-file'],

@@ -33,7 +33,7 @@ type ServerSettings = Pick<
   | 'warningRequestMs'
 >
 
-export interface ServerOptions extends ServerSettings {
+export interface MemberOptions extends ServerSettings {
   readonly advertiseClientUrls: readonly Pick<ServerUrl, 'href'>[]
   /** If true, a learner asks for its own promotion. */
   readonly rejoinAfterLoss?: boolean

@@ -91,6 +91,6 @@ export function hasName(href: string): boolean {
 }
 
 /** Returns the listen address without the scheme. */
-export function addressOf(url: ServerUrl): string {
+export function listenAddressOf(url: ServerUrl): string {
   return comparableUrl(url.href).replace(/^\w+:/, '')
 }

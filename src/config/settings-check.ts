@@ -5,8 +5,8 @@
 
 import { opensslCipher } from '../tls/tls-settings.ts'
 import { FLAGS, type Settings } from './flags.ts'
-import { Refusal, type Given } from './given-settings.ts'
-import { addressOf, isBindable, isSecure, type ServerUrl } from './server-url.ts'
+import { InvalidSetting, type Given } from './given-settings.ts'
+import { listenAddressOf, isBindable, isSecure, type ServerUrl } from './server-url.ts'
 
 const RECOMMENDED_QUOTA_BYTES = 8 * 1024 ** 3
 const RECOMMENDED_REQUEST_BYTES = 10 * 1024 ** 2
@@ -19,7 +19,7 @@ export function checkSettings(settings: Settings): void {
   checkAdvertisedUrls(settings)
   checkTimeouts(settings)
   if (settings['rejoin-after-loss'] && !settings['pre-vote']) {
-    throw new Refusal('--rejoin-after-loss needs --pre-vote')
+    throw new InvalidSetting('--rejoin-after-loss needs --pre-vote')
   }
 }
 
@@ -36,17 +36,17 @@ function checkBindUrls(settings: Settings): void {
   for (const flag of LISTEN_FLAGS) {
     for (const url of settings[flag]) {
       if (!isBindable(url)) {
-        throw new Refusal(
+        throw new InvalidSetting(
           `--${flag}: expected IP in URL for binding (${url.href}): use http://0.0.0.0:${url.port} ` +
             'here, and the name in the advertised URL',
         )
       }
-      const address = addressOf(url)
+      const address = listenAddressOf(url)
       const other = byAddress.get(address)
       // http and https may share an address.
       const isShared = other?.flag === flag && isSecure(other.url) !== isSecure(url)
       if (other !== undefined && (url.port !== 0 || url.path !== undefined) && !isShared) {
-        throw new Refusal(`--${other.flag} and --${flag} have the same address ${url.href}`)
+        throw new InvalidSetting(`--${other.flag} and --${flag} have the same address ${url.href}`)
       }
       byAddress.set(address, { flag, url })
     }
@@ -58,7 +58,7 @@ function checkAdvertisedUrls(settings: Settings): void {
     const empty = settings[flag].find(({ host, path }) => host === '' && path === undefined)
     if (empty !== undefined) {
       const shown = settings[flag].map((url) => url.href).join(',')
-      throw new Refusal(
+      throw new InvalidSetting(
         `--${flag} "${shown}" must be "host:port" (unexpected empty host (${empty.href}))`,
       )
     }
@@ -68,16 +68,18 @@ function checkAdvertisedUrls(settings: Settings): void {
 function checkTimeouts(settings: Settings): void {
   const heartbeatIntervalMs = settings['heartbeat-interval']
   const electionTimeoutMs = settings['election-timeout']
-  if (heartbeatIntervalMs === 0) throw new Refusal('--heartbeat-interval must be >0 (set to 0ms)')
-  if (electionTimeoutMs === 0) throw new Refusal('--election-timeout must be >0 (set to 0ms)')
+  if (heartbeatIntervalMs === 0)
+    throw new InvalidSetting('--heartbeat-interval must be >0 (set to 0ms)')
+  if (electionTimeoutMs === 0)
+    throw new InvalidSetting('--election-timeout must be >0 (set to 0ms)')
   if (5 * heartbeatIntervalMs > electionTimeoutMs) {
-    throw new Refusal(
+    throw new InvalidSetting(
       `--election-timeout[${electionTimeoutMs}ms] should be at least as 5 times as ` +
         `--heartbeat-interval[${heartbeatIntervalMs}ms]`,
     )
   }
   if (electionTimeoutMs > MAX_ELECTION_TIMEOUT_MS) {
-    throw new Refusal(
+    throw new InvalidSetting(
       `--election-timeout[${electionTimeoutMs}ms] is too long, and should be set less than ` +
         `${MAX_ELECTION_TIMEOUT_MS}ms`,
     )
@@ -88,7 +90,7 @@ function checkTimeouts(settings: Settings): void {
 export function checkClientUrls({ texts, fromFile: inFile }: Given, warnings: string[]): void {
   if (!texts.has('listen-client-urls') || texts.has('advertise-client-urls')) return
   if (!inFile) {
-    throw new Refusal(
+    throw new InvalidSetting(
       '--advertise-client-urls is required when --listen-client-urls is set explicitly',
     )
   }

@@ -5,7 +5,7 @@
  */
 
 import { wholeNumber } from './flag-values.ts'
-import { Refusal, type Given, type GivenText } from './given-settings.ts'
+import { InvalidSetting, type Given, type GivenText } from './given-settings.ts'
 import { parseBoolean, quoted } from './texts.ts'
 
 type Texts = ReadonlyMap<string, GivenText>
@@ -35,11 +35,15 @@ export function withShortAddress(given: Given): Given {
   if (label === undefined) return given
   const listened = texts.get('listen-client-urls')
   if (listened !== undefined) {
-    throw new Refusal(`${label} and ${listened.label} both say where to listen: give one of them`)
+    throw new InvalidSetting(
+      `${label} and ${listened.label} both say where to listen: give one of them`,
+    )
   }
   const number = wholeNumber(0, 65535)(port?.value ?? '2379')
   if (!number.ok) {
-    throw new Refusal(`invalid value ${quoted(port?.value ?? '')} for --port: ${number.reason}`)
+    throw new InvalidSetting(
+      `invalid value ${quoted(port?.value ?? '')} for --port: ${number.reason}`,
+    )
   }
   const client = { value: clientUrlOf(host?.value ?? '127.0.0.1', number.value, texts), label }
   const implied = new Map([

@@ -2,7 +2,7 @@
 
 import { readTlsFiles, type ReadFile } from '../tls/tls-files.ts'
 import type { Settings } from './flags.ts'
-import { Refusal } from './given-settings.ts'
+import { InvalidSetting } from './given-settings.ts'
 
 export interface StandbySettings {
   readonly endpoints: readonly string[]
@@ -21,20 +21,23 @@ export function standbySettingsOf(
   // The other flags may stay when this one is removed after a promotion.
   if (endpoints.length === 0) return undefined
   if (settings['restore-if-empty']) {
-    throw new Refusal('--standby-of and --restore-if-empty both fill an empty cluster: choose one')
+    throw new InvalidSetting(
+      '--standby-of and --restore-if-empty both fill an empty cluster: choose one',
+    )
   }
-  if (!settings['pre-vote']) throw new Refusal('--standby-of needs --pre-vote')
+  if (!settings['pre-vote']) throw new InvalidSetting('--standby-of needs --pre-vote')
   const [caFile = '', certFile = '', keyFile = ''] = FILES.map((flag) => settings[flag])
   if ((certFile === '') !== (keyFile === '')) {
-    throw new Refusal('--standby-cert and --standby-key must be used together')
+    throw new InvalidSetting('--standby-cert and --standby-key must be used together')
   }
   const files = { trustedCaFile: caFile, certFile, keyFile }
   const tls = caFile + certFile === '' ? undefined : { caFile, certFile, keyFile }
   const read = tls && readTlsFiles({ ...CLIENT_TLS, ...files }, readFile)
-  if (read?.ok === false) throw new Refusal(`cannot connect to --standby-of: ${read.message}`)
+  if (read?.ok === false)
+    throw new InvalidSetting(`cannot connect to --standby-of: ${read.message}`)
   const [, name = login, password = given] = (given === '' && /^([^:]*):([^]*)$/.exec(login)) || []
   if ((name === '') !== (password === '')) {
-    throw new Refusal(
+    throw new InvalidSetting(
       'the login needs both parts: --standby-user name:password, or --standby-password',
     )
   }

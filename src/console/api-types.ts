@@ -84,14 +84,14 @@ export interface HistoryRequest {
 
 export interface HistoryResponse {
   /** Newest first. */
-  readonly changes: readonly Change[]
+  readonly changes: readonly ListedChange[]
   /** The list was truncated by the limit or by the maximum response size. */
   readonly more: boolean
   /** Older history has been compacted; 0 if there was no compaction. */
   readonly compactedRevision: number
 }
 
-export interface Change {
+export interface ListedChange {
   readonly key: string
   readonly revision: number
   /** 0 for a deletion. */
@@ -160,7 +160,7 @@ export interface MemberResponse {
   /** `quorate promote` has raised the CORRUPT alarm to stop this cluster's writes. */
   readonly isFenced: boolean
   readonly members: readonly MemberState[]
-  readonly raft: RaftState
+  readonly raft: ShownRaftState
   /** One sample per second for the last five minutes, oldest first. */
   readonly seconds: readonly Second[]
 }
@@ -181,7 +181,7 @@ export interface MemberState {
   readonly lag: number | null
   readonly progress: FollowerProgress | null
   /** Set while the leader is sending this member a snapshot. */
-  readonly snapshot: SnapshotProgress | null
+  readonly snapshot: ShownSnapshot | null
 }
 
 export interface FollowerProgress {
@@ -194,23 +194,23 @@ export interface FollowerProgress {
   readonly inFlightBytes: number
 }
 
-export interface SnapshotProgress {
+export interface ShownSnapshot {
   readonly sentBytes: number
   /** An estimate. */
   readonly totalBytes: number
 }
 
-export interface RaftState {
+export interface ShownRaftState {
   readonly role: string
   readonly commit: number
   readonly applied: number
   readonly firstIndex: number
   readonly lastIndex: number
   /** As observed by this member, newest first. */
-  readonly elections: readonly Election[]
+  readonly elections: readonly ShownElection[]
 }
 
-export interface Election {
+export interface ShownElection {
   readonly time: number
   readonly term: number
   readonly leader: string
@@ -263,7 +263,7 @@ export interface LocksResponse {
   readonly queues: readonly LockQueue[]
   readonly queueCount: number
   /** The leases that expire first, as far as this member knows. */
-  readonly leases: readonly LeaseState[]
+  readonly leases: readonly ShownLease[]
   readonly leaseCount: number
 }
 
@@ -293,14 +293,14 @@ export interface LockPlace {
   /** In hex, as etcdctl prints it; empty if the key has no lease. */
   readonly lease: string
   /** Null without a lease, or if the user may not read all its keys. */
-  readonly leaseState: LeaseState | null
+  readonly leaseState: ShownLease | null
   readonly createRevision: number
   /** When the key was created, and by which user; null and empty if that is not known. */
   readonly time: number | null
   readonly user: string
 }
 
-export interface LeaseState {
+export interface ShownLease {
   /** In hex, as etcdctl prints it. */
   readonly id: string
   readonly ttlSeconds: number

@@ -44,14 +44,14 @@ export interface FolderChanges extends KeyChanges {
 }
 
 /** Many keys that one revision deleted. They are in no folder's group. */
-export interface Deletion extends Origin {
+export interface Deletion extends ChangeOrigin {
   readonly type: 'deletion'
   /** The deepest folder that held them all. */
   readonly prefix: string
   readonly keyCount: number
 }
 
-export interface Origin {
+export interface ChangeOrigin {
   readonly revision: number
   readonly time: number | null
   /** Empty if unknown, and while authentication is off. */
@@ -60,7 +60,7 @@ export interface Origin {
 }
 
 /** The latest change of a key. */
-export interface KeyChange extends Origin {
+export interface KeyChange extends ChangeOrigin {
   readonly key: string
   /** How often the key changed in the period. */
   readonly count: number

@@ -33,13 +33,13 @@ export interface PreviewResponse {
   /** The store's revision when the step began; the `base` for all later requests. */
   readonly revision: number
   readonly counts: Readonly<Record<Kind, number>>
-  readonly samples: readonly Sample[]
+  readonly samples: readonly RevertSample[]
   /** Whether the user's permissions hide a part of the folder. */
   readonly isPartial: boolean
   readonly next: string | null
 }
 
-export interface Sample {
+export interface RevertSample {
   readonly kind: Kind
   readonly key: string
   /** Null if the key did not exist. */

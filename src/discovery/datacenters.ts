@@ -14,7 +14,7 @@ export const MARKS = 'quorate/import/'
 export const ALL_DATACENTERS = 'all'
 
 /** The lag fields in an import's mark. */
-export interface Pulse {
+export interface MarkedLag {
   /** When the copy was last known to be in sync, in Unix milliseconds. */
   readonly inStepAt?: number
   /** The shortest round trip to the source. */
@@ -64,7 +64,7 @@ export function datacentersIn(marks: readonly Uint8Array[], nowMs: number): read
   )
 }
 
-interface CopyMark extends Pulse {
+interface CopyMark extends MarkedLag {
   readonly sections: readonly { readonly to: string }[]
 }
 

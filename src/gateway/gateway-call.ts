@@ -3,7 +3,7 @@
  * cancellation. These calls are counted and rejected just like gRPC calls.
  */
 
-import { CallState, type CallOptions } from '../rpc/call-state.ts'
+import { CallState, type CallReporting } from '../rpc/call-state.ts'
 import type { CallContext, Method } from '../rpc/engine.ts'
 import { timeoutMsOf } from '../rpc/grpc-timeout.ts'
 import type { HttpRequest, HttpResponse } from '../rpc/http-exchange.ts'
@@ -18,7 +18,7 @@ export interface Route {
   readonly types: MethodTypes
 }
 
-export interface GatewayOptions extends CallOptions {
+export interface GatewayOptions extends CallReporting {
   /** The maximum size of a request, encoded as protobuf. */
   readonly maxReceiveBytes: number
   /** See `EngineOptions`. */
@@ -36,7 +36,7 @@ export class GatewayContext implements CallContext {
   readonly #request: HttpRequest
   #deadline: NodeJS.Timeout | undefined
 
-  constructor({ method }: Pick<Route, 'method'>, request: HttpRequest, options: CallOptions) {
+  constructor({ method }: Pick<Route, 'method'>, request: HttpRequest, options: CallReporting) {
     this.#request = request
     this.state = new CallState(method, options)
   }

@@ -11,7 +11,7 @@ import { RevisionTail } from '../backup/revision-tail.ts'
 import { openBackupStore } from '../backup/store-opening.ts'
 import type { Logger } from '../base/ports.ts'
 import type { BackupSettings } from '../config/backup-settings.ts'
-import type { Server } from '../server/server.ts'
+import type { MemberServer } from '../server/server.ts'
 import type { SetProblem, SupervisedJob } from '../server/supervisor.ts'
 import { localPort } from './local-port.ts'
 
@@ -23,7 +23,7 @@ const STOP_MS = 5000
 const NOTE_MS = 3_600_000
 
 export function backupJobs(
-  server: Server,
+  server: MemberServer,
   settings: BackupSettings,
   logger: Logger,
 ): SupervisedJob[] {
@@ -32,14 +32,14 @@ export function backupJobs(
 
 class LeaderBackup implements SupervisedJob {
   readonly name = 'backup'
-  readonly #server: Server
+  readonly #server: MemberServer
   readonly #settings: BackupSettings
   readonly #logger: Logger
   readonly #accept: (port: MessagePort) => void
   #tails: readonly RevisionTail[] = []
   #status: BackupStatus
 
-  constructor(server: Server, settings: BackupSettings, logger: Logger) {
+  constructor(server: MemberServer, settings: BackupSettings, logger: Logger) {
     this.#server = server
     this.#settings = settings
     this.#logger = logger
@@ -102,7 +102,7 @@ class LeaderBackup implements SupervisedJob {
 }
 
 /** Writes the note at the start, whenever the members change, and once an hour. */
-function noteJob({ view, identity }: Server, settings: BackupSettings): SupervisedJob {
+function noteJob({ view, identity }: MemberServer, settings: BackupSettings): SupervisedJob {
   const { applier, clock } = view
   const { clusterId, memberId } = identity
   const started = () => applier.membership.members.filter(({ clientUrls }) => clientUrls.length > 0)

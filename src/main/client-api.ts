@@ -18,12 +18,12 @@ import { ConsoleService } from '../console/server/console-service.ts'
 import { Datacenters } from '../discovery/datacenters.ts'
 import { HttpApi } from '../gateway/http-api.ts'
 import type { Log } from '../server/monitoring/logger.ts'
-import type { Server } from '../server/server.ts'
+import type { MemberServer } from '../server/server.ts'
 import type { Surroundings } from './surroundings.ts'
 
 /** Returns the engine and the HTTP handler that all client listeners share. */
 export async function clientApi(
-  server: Server,
+  server: MemberServer,
   config: Config,
   surroundings: Surroundings,
   log: Log,
@@ -44,7 +44,7 @@ export async function clientApi(
 }
 
 function newHttp(
-  server: Server,
+  server: MemberServer,
   methods: readonly Method[],
   config: Config,
   { wallMs }: Surroundings,
@@ -68,7 +68,7 @@ function newHttp(
 }
 
 function newConsole(
-  server: Server,
+  server: MemberServer,
   api: readonly Method[],
   config: Config,
   gateway: JsonGateway,

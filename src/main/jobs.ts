@@ -4,11 +4,11 @@ import { Gauge } from 'prom-client'
 import type { JobReport } from '../codec/quoratepb.ts'
 import type { Config } from '../config/config.ts'
 import type { Log } from '../server/monitoring/logger.ts'
-import type { Server } from '../server/server.ts'
+import type { MemberServer } from '../server/server.ts'
 import { Supervisor, type SupervisedJob } from '../server/supervisor.ts'
 
 /** Starts the jobs that the settings ask for, and shows them in the metrics and to other members. */
-export async function startJobs(server: Server, config: Config, log: Log): Promise<void> {
+export async function startJobs(server: MemberServer, config: Config, log: Log): Promise<void> {
   const jobs: SupervisedJob[] = []
   if (config.backup !== undefined) {
     const { backupJobs } = await import('./backup-jobs.ts')
@@ -25,7 +25,7 @@ export async function startJobs(server: Server, config: Config, log: Log): Promi
   registerJobMetrics(server)
 }
 
-export function registerJobMetrics(server: Server): void {
+export function registerJobMetrics(server: MemberServer): void {
   const gauge = (name: string, help: string, valueOf: (report: JobReport) => number): void => {
     const metric: Gauge = new Gauge({
       name,

@@ -14,7 +14,7 @@ import type { StandbySettings } from '../config/standby-settings.ts'
 import type { QueryCluster } from '../server/bootstrap/origin.ts'
 import type { Seed } from '../server/bootstrap/seed.ts'
 import type { RestoredIdentity } from '../server/etcd-files/etcd-restore.ts'
-import type { Server } from '../server/server.ts'
+import type { MemberServer } from '../server/server.ts'
 import type { Promoter } from '../server/services/standby-service.ts'
 import type { SupervisedJob } from '../server/supervisor.ts'
 import { abortingOn, REAL_TIME, sourceOver, standbyOver } from '../standby/clients.ts'
@@ -76,7 +76,7 @@ export class MemberStandby {
     return { offer: OFFER, mayFoundEmpty: false, choose, fill }
   }
 
-  job(server: Server): SupervisedJob {
+  job(server: MemberServer): SupervisedJob {
     const follow: SupervisedJob['run'] = (signal, setProblem) =>
       this.#withPorts(server, async (ports) => {
         await removeAbandonedTemporaryFiles(this.#config.dataDirectory)
@@ -92,7 +92,7 @@ export class MemberStandby {
     return { name: 'standby', isDue, run: follow }
   }
 
-  promoter(server: Server): Promoter {
+  promoter(server: MemberServer): Promoter {
     return (request, output, signal) =>
       this.#withPorts(server, async (ports) => {
         const report = (text: string): void => [ports, output].forEach((to) => to.report(text))
@@ -126,7 +126,10 @@ export class MemberStandby {
     return undefined
   }
 
-  async #withPorts(server: Server, use: (ports: StandbyPorts) => Promise<void>): Promise<void> {
+  async #withPorts(
+    server: MemberServer,
+    use: (ports: StandbyPorts) => Promise<void>,
+  ): Promise<void> {
     const { maxRequestBytes, dataDirectory } = this.#config
     const logger = this.#logger
     const limits = { sendBytes: maxRequestBytes + GRPC_OVERHEAD_BYTES, receiveBytes: 0 }

@@ -6,7 +6,7 @@
 
 import { setTimeout as elapse } from 'node:timers/promises'
 import type { Config } from '../config/config.ts'
-import type { ServerOptions } from '../config/server-options.ts'
+import type { MemberOptions } from '../config/server-options.ts'
 import { HttpApi } from '../gateway/http-api.ts'
 import type { Transport } from '../peer/ports.ts'
 import {
@@ -20,7 +20,7 @@ import { PeerGateway } from '../server/cluster/peer-gateway.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import { PeerMetrics } from '../server/monitoring/peer-metrics.ts'
 import { ProcessMetrics } from '../server/monitoring/process-metrics.ts'
-import { Server } from '../server/server.ts'
+import { MemberServer } from '../server/server.ts'
 import { delay } from '../server/turn.ts'
 import { Addresses } from './addresses.ts'
 import { clientApi } from './client-api.ts'
@@ -51,7 +51,7 @@ export interface ServerEvents {
 
 interface OpenParts {
   readonly config: Config
-  readonly server: Server
+  readonly server: MemberServer
   readonly storage: OpenedStorage
   readonly sockets: ClientSockets
   readonly dns: DnsSockets | undefined
@@ -86,7 +86,7 @@ const NO_STANDBY =
 export class RunningServer {
   /** The settings, with the ports that were bound. */
   readonly config: Config
-  readonly server: Server
+  readonly server: MemberServer
   readonly #parts: OpenParts
   #stopped: Promise<void> | undefined
 
@@ -231,7 +231,11 @@ class StartAttempt {
     const local = { identity: checkpoint, config, addresses, gateway, witness, observer }
     const peers = await this.#surroundings.openTransport(local)
     if (!peers.ok) return { ...peers, code: 'EADDRINUSE' }
-    const server = new Server(storage, booted.member, this.#serverOptions(config, peers.transport))
+    const server = new MemberServer(
+      storage,
+      booted.member,
+      this.#serverOptions(config, peers.transport),
+    )
     // From here on the member closes its transport and its disk.
     const stop = (): Promise<void> =>
       this.#hasFailedDisk ? abandon({ server, storage }) : server.stop()
@@ -247,7 +251,7 @@ class StartAttempt {
 
   async #serve(
     addresses: Addresses,
-    server: Server,
+    server: MemberServer,
     storage: OpenedStorage,
   ): Promise<StartedServer> {
     const { config } = addresses
@@ -311,7 +315,7 @@ class StartAttempt {
     })
   }
 
-  #serverOptions(config: Config, transport: Transport): ServerOptions {
+  #serverOptions(config: Config, transport: Transport): MemberOptions {
     const { clock, ageClock, wallMs, random, pause, ownsProcess } = this.#surroundings
     return {
       ...config,
@@ -354,7 +358,7 @@ async function abandon({ server, storage }: Pick<OpenParts, 'server' | 'storage'
   await closeStorage(storage)
 }
 
-async function stopJobs({ jobs }: Server): Promise<void> {
+async function stopJobs({ jobs }: MemberServer): Promise<void> {
   const ended = Promise.all(jobs.map((job) => job.stop()))
   await Promise.race([ended, elapse(JOBS_LIMIT_MS, undefined, { ref: false })])
 }

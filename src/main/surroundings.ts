@@ -52,7 +52,7 @@ export interface Surroundings {
    */
   readonly prepareIfVacant: (() => Promise<boolean>) | undefined
   readonly openStorage: (onFatal: (error: Error) => void) => Promise<StorageResult>
-  readonly openTransport: (local: LocalMember) => Promise<TransportResult>
+  readonly openTransport: (local: LocalMember) => Promise<OpenedTransport>
   /** Asks the member at a peer URL to describe its cluster. */
   readonly query: QueryCluster
   readonly resolve: ResolveHost
@@ -71,7 +71,7 @@ export interface NewcomerPorts {
 
 export type StorageResult = { readonly ok: true; readonly storage: OpenedStorage } | StorageFailure
 
-export type TransportResult =
+export type OpenedTransport =
   | { readonly ok: true; readonly transport: Transport }
   /** One sentence for the operator. */
   | { readonly ok: false; readonly message: string }
@@ -124,7 +124,7 @@ async function listenForPeers(
   { identity, config, addresses, gateway, witness, observer }: LocalMember,
   dialer: TlsDialer,
   log: Log,
-): Promise<TransportResult> {
+): Promise<OpenedTransport> {
   return TcpTransport.listen({
     clusterId: identity.clusterId,
     memberId: identity.memberId,

@@ -3,7 +3,7 @@
  * reaches a sampled revision, it is at least as recent as that sample.
  */
 
-import type { Pulse } from '../discovery/datacenters.ts'
+import type { MarkedLag } from '../discovery/datacenters.ts'
 
 interface Sample {
   readonly revision: number
@@ -59,7 +59,7 @@ export class Lag {
   }
 
   /** Returns the lag fields of the mark. `wallMs` is the current time. */
-  pulse(wallMs: number): Pulse {
+  pulse(wallMs: number): MarkedLag {
     if (!this.#hasBeenInStep) return {}
     const roundTripMs = Math.round(this.#roundTripMs * 10) / 10
     return { inStepAt: Math.round(wallMs - this.seconds * 1000), roundTripMs }

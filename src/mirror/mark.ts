@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto'
 import { keyFromText, type Key } from '../base/key.ts'
 import type { EtcdClient } from '../client/etcd-client.ts'
 import { decodeKeyValue } from '../codec/mvccpb.ts'
-import { MARKS, type Pulse } from '../discovery/datacenters.ts'
+import { MARKS, type MarkedLag } from '../discovery/datacenters.ts'
 import type { Section } from './sections.ts'
 
 export interface CopyPosition {
@@ -17,7 +17,7 @@ export interface CopyPosition {
   readonly copied?: { readonly section: number; readonly key: Key }
 }
 
-export interface ImportMark extends Pulse {
+export interface ImportMark extends MarkedLag {
   /** The process that may write. A newly started process takes the mark over. */
   readonly owner: string
   /** The source's cluster id. Absent in marks from earlier versions. */

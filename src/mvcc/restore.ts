@@ -33,7 +33,7 @@ export interface StoreMarks {
 }
 
 /** Called for every kept put and delete, in revision order. `lease` is 0n if the key has none. */
-export type LeaseObserver = (key: Key, lease: bigint) => void
+export type OnRestoredLease = (key: Key, lease: bigint) => void
 
 export interface RestoredIndex {
   readonly index: TreeIndex
@@ -55,7 +55,7 @@ export async function restoreIndex(
   backend: Backend,
   marks: StoreMarks,
   onSlice?: () => Promise<void>,
-  onLease?: LeaseObserver,
+  onLease?: OnRestoredLease,
   saved?: SavedIndex,
 ): Promise<RestoredIndex> {
   const restore = new IndexRestore(backend, marks, onLease, saved)
@@ -74,7 +74,7 @@ export class IndexRestore {
   readonly leftovers: Leftovers
   readonly #backend: Pick<Backend, 'delete'>
   readonly #marks: StoreMarks
-  readonly #onLease: LeaseObserver | undefined
+  readonly #onLease: OnRestoredLease | undefined
   /** Keys whose newest entry so far is a tombstone below the compacted revision. */
   readonly #deadKeys: Set<Key>
   /** The fields of the record that is being added. */
@@ -86,7 +86,7 @@ export class IndexRestore {
   constructor(
     backend: Pick<Backend, 'delete'>,
     marks: StoreMarks,
-    onLease?: LeaseObserver,
+    onLease?: OnRestoredLease,
     saved?: SavedIndex,
   ) {
     this.index = saved?.index ?? new TreeIndex()

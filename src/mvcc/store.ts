@@ -27,7 +27,7 @@ import { RangeCursor } from './range-cursor.ts'
 import { RecentHashes } from './recent-hashes.ts'
 import { RecordCache } from './record-cache.ts'
 import type { Leftovers } from './leftovers.ts'
-import { restoreIndex, type LeaseObserver, type SavedIndex, type StoreMarks } from './restore.ts'
+import { restoreIndex, type OnRestoredLease, type SavedIndex, type StoreMarks } from './restore.ts'
 import { encodeRevision, type Revision, type RevisionCheck } from './revision.ts'
 import { hashAllRecords, type HashResult, hashStore } from './store-hash.ts'
 import { type OnSwept, SweepQueue } from './sweep-queue.ts'
@@ -40,7 +40,7 @@ export type { Commit } from './commit.ts'
 export type { KeyVersion } from './key-index.ts'
 export type { PastChange } from './newest-changes.ts'
 export type { Pin } from './pins.ts'
-export type { LeaseObserver, SavedIndex, StoreMarks } from './restore.ts'
+export type { OnRestoredLease, SavedIndex, StoreMarks } from './restore.ts'
 
 export type MarkCompactedResult =
   { readonly ok: true } | { readonly ok: false; readonly error: 'compacted' | 'future' }
@@ -97,7 +97,7 @@ export class Store {
     backend: Backend,
     marks: StoreMarks,
     onSlice?: () => Promise<void>,
-    onLease?: LeaseObserver,
+    onLease?: OnRestoredLease,
     saved?: SavedIndex,
   ): Promise<Store> {
     const { revision, compactedRevision, finishedCompactRevision } = marks

@@ -15,9 +15,9 @@ import { TlsAcceptor } from '../tls/tls-acceptor.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
 import type { ClosedPeers, PeerLimit } from './closed-peers.ts'
 import { descriptionFrame } from './cluster-query.ts'
-import { Connection } from './connection.ts'
+import { PeerConnection } from './connection.ts'
 import { dataFrame } from './frame.ts'
-import { answerFrame, decodeHello, type MemberHello, type Refusal } from './handshake.ts'
+import { answerFrame, decodeHello, type MemberHello, type HandshakeRefusal } from './handshake.ts'
 import type { PeerLimits } from './limits.ts'
 import { packNewcomerAnswer, type NewcomerAnswer, type NewcomerQuestion } from './newcomer-codec.ts'
 import { isHttp, type PeerPages, serveHttp, WRONG_PORT } from './peer-http.ts'
@@ -47,7 +47,7 @@ export interface AcceptorOptions extends PeerPages {
   readonly clock: Clock
   readonly logger: Logger
   readonly closed: ClosedPeers
-  readonly connections: Set<Connection>
+  readonly connections: Set<PeerConnection>
   /** For https URLs. */
   readonly tls?: TlsSettings | undefined
   readonly isRemoved: (id: MemberId) => boolean
@@ -59,7 +59,7 @@ export interface AcceptorOptions extends PeerPages {
    * Receives a connection whose hello was accepted, and must call `serve` on it immediately.
    * Undefined while this process is not yet a member; other members are then told to retry.
    */
-  readonly onAccepted: ((hello: MemberHello, connection: Connection) => void) | undefined
+  readonly onAccepted: ((hello: MemberHello, connection: PeerConnection) => void) | undefined
   /** Called for each new socket. The acceptor then needs ticks until `isQuiet` is true. */
   readonly onSocket?: () => void
 }
@@ -74,7 +74,7 @@ export class Acceptor {
   /** Sockets that have not begun a hello: new ones, TLS handshakes and HTTP clients. */
   readonly #early = new Set<Socket>()
   /** Connections that have not sent their hello yet. */
-  readonly #undecided = new Map<Connection, NodeJS.Timeout>()
+  readonly #undecided = new Map<PeerConnection, NodeJS.Timeout>()
   readonly #warnings: CountedWarnings
   #tls: TlsAcceptor | undefined
   #openCount = 0
@@ -233,12 +233,12 @@ export class Acceptor {
       onFrame: (body: Uint8Array): void => this.#onHello(connection, body),
       onClosed: (reason: string): void => this.#onDropped(connection, reason),
     }
-    const connection = new Connection(socket, { pings: false, clock, closed }, user)
+    const connection = new PeerConnection(socket, { pings: false, clock, closed }, user)
     socket.resume() // the socket may arrive paused
     this.#undecided.set(connection, timer)
   }
 
-  #onHello(connection: Connection, body: Uint8Array): void {
+  #onHello(connection: PeerConnection, body: Uint8Array): void {
     const hello = decodeHello(body)
     if (hello === undefined) {
       connection.close('the other side did not send a valid hello')
@@ -252,7 +252,7 @@ export class Acceptor {
     else this.#decide(connection, hello)
   }
 
-  #decide(connection: Connection, hello: MemberHello): void {
+  #decide(connection: PeerConnection, hello: MemberHello): void {
     const { clusterId, memberId, isRemoved, connections, onAccepted } = this.#options
     const fields = { 'remote-peer-id': hello.from, 'remote-peer-cluster-id': hello.clusterId }
     if (onAccepted === undefined) this.#refuse(connection, 'not-ready', fields)
@@ -267,7 +267,7 @@ export class Acceptor {
     }
   }
 
-  #describe(connection: Connection): void {
+  #describe(connection: PeerConnection): void {
     const description = this.#options.describeCluster()
     this.#linger(connection)
     connection.send(
@@ -276,7 +276,7 @@ export class Acceptor {
     connection.end()
   }
 
-  async #answer(connection: Connection, question: NewcomerQuestion): Promise<void> {
+  async #answer(connection: PeerConnection, question: NewcomerQuestion): Promise<void> {
     const { limits, answerNewcomer } = this.#options
     this.#linger(connection, limits.snapshotSilenceTicks)
     const answer = await answerNewcomer?.(question)
@@ -288,7 +288,7 @@ export class Acceptor {
     connection.end()
   }
 
-  #refuse(connection: Connection, refusal: Refusal, fields: LogFields): void {
+  #refuse(connection: PeerConnection, refusal: HandshakeRefusal, fields: LogFields): void {
     const key = `${refusal} ${String(fields['remote-peer-id'])}`
     this.#warnings.warn(key, 'refused a peer connection', {
       reason: refusal,
@@ -303,7 +303,7 @@ export class Acceptor {
   }
 
   /** Keeps the connection open until the other side closes it, or it is silent for `ticks`. */
-  #linger(connection: Connection, ticks = this.#options.limits.silenceTicks): void {
+  #linger(connection: PeerConnection, ticks = this.#options.limits.silenceTicks): void {
     const { connections } = this.#options
     connections.add(connection)
     const user = {
@@ -313,7 +313,7 @@ export class Acceptor {
     connection.serve(user, 0, ticks)
   }
 
-  #onDropped(connection: Connection, reason: string): void {
+  #onDropped(connection: PeerConnection, reason: string): void {
     clearTimeout(this.#undecided.get(connection))
     this.#undecided.delete(connection)
     if (!this.#isStopped) this.#warnOfDrop(reason, connection.remoteAddress)

@@ -2,7 +2,7 @@
 
 import { AssertionError } from '../base/assert.ts'
 import { callOf, packedCall, packedRefusal } from './call-codec.ts'
-import type { Connection } from './connection.ts'
+import type { PeerConnection } from './connection.ts'
 import { dataFrame } from './frame.ts'
 
 export interface CallServerOptions {
@@ -12,11 +12,11 @@ export interface CallServerOptions {
 }
 
 export class CallServer {
-  readonly #connection: Connection
+  readonly #connection: PeerConnection
   readonly #options: CallServerOptions
   #inFlight = 0
 
-  constructor(connection: Connection, options: CallServerOptions) {
+  constructor(connection: PeerConnection, options: CallServerOptions) {
     this.#connection = connection
     this.#options = options
   }

@@ -2,8 +2,8 @@
 
 import type { Logger } from '../base/ports.ts'
 import { packedCall, responseOf } from './call-codec.ts'
-import type { Connection } from './connection.ts'
-import { dial, type Dialed, type DialOptions } from './dial.ts'
+import type { PeerConnection } from './connection.ts'
+import { dial, type Dialed, type PeerDialOptions } from './dial.ts'
 import { dataFrame } from './frame.ts'
 import type { MemberHello } from './handshake.ts'
 import type { PeerLimits } from './limits.ts'
@@ -14,10 +14,10 @@ export const CALL_OVERHEAD_BYTES = 64
 /** Limits the request bytes that the kernel has not accepted yet. */
 const MAX_BUFFERED_BYTES = 64 * 1024 * 1024
 
-export interface CallerOptions extends DialOptions {
+export interface CallerOptions extends PeerDialOptions {
   readonly hello: MemberHello
   readonly limits: PeerLimits
-  readonly connections: Set<Connection>
+  readonly connections: Set<PeerConnection>
   readonly logger: Logger
   readonly onSent: (bytes: number) => void
   readonly onReceived: (bytes: number) => void
@@ -30,11 +30,11 @@ interface PendingCall {
   isSent: boolean
 }
 
-export class Caller {
+export class PeerCaller {
   readonly #options: CallerOptions
   #urls: readonly string[]
   #nextUrl = 0
-  #connection: Connection | undefined
+  #connection: PeerConnection | undefined
   #cancelDial: (() => void) | undefined
   readonly #pending = new Map<number, PendingCall>()
   #lastId = 0
@@ -123,19 +123,19 @@ export class Caller {
     for (const [id, call] of this.#pending) this.#send(connection, id, call)
   }
 
-  #send(connection: Connection, id: number, call: PendingCall): void {
+  #send(connection: PeerConnection, id: number, call: PendingCall): void {
     if (connection.isClosed) return
     call.isSent = true
     connection.send(dataFrame(packedCall(id, call.request)))
   }
 
-  #onFrame(connection: Connection, body: Uint8Array): void {
+  #onFrame(connection: PeerConnection, body: Uint8Array): void {
     const response = responseOf(body)
     if (response === undefined) connection.close('malformed response')
     else this.#settle(response.id, response.result)
   }
 
-  #onClosed(connection: Connection): void {
+  #onClosed(connection: PeerConnection): void {
     this.#options.connections.delete(connection)
     this.#connection = undefined
     this.#settleAll()

@@ -12,7 +12,7 @@ import type { TlsDialer } from '../tls/tls-dialer.ts'
 import { exchange, refusalText } from './dial.ts'
 import { isFlag, isId, isIdList, isText } from '../base/field.ts'
 import { dataFrame } from './frame.ts'
-import { refusalOf } from './handshake.ts'
+import { handshakeRefusalOf } from './handshake.ts'
 import { MAX_DESCRIPTION_BYTES, PEER_DEFAULTS } from './limits.ts'
 import { unpackArray } from './packing.ts'
 import { peerAddressOf } from './peer-address.ts'
@@ -84,7 +84,7 @@ export function descriptionFrame({ clusterId, members, removed = [] }: ClusterDe
 /** Exported for its tests. */
 export function queryResultOf(body: Uint8Array): QueryResult {
   const values = unpackArray(body)
-  const refusal = values?.length === 1 ? refusalOf(values[0]) : undefined
+  const refusal = values?.length === 1 ? handshakeRefusalOf(values[0]) : undefined
   if (refusal !== undefined) return { ok: false, error: 'refused', message: refusalText(refusal) }
   const cluster = values?.length === 2 && values[0] === 'ok' ? descriptionOf(values[1]) : undefined
   if (cluster !== undefined) return { ok: true, cluster }

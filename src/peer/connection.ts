@@ -13,7 +13,7 @@ import type { Clock } from '../base/ports.ts'
 import { remoteAddressOf } from '../base/remote-address.ts'
 import { failureText } from '../tls/handshake-failure.ts'
 import type { ClosedPeers, PeerLimit } from './closed-peers.ts'
-import { type Frame, FrameReader, isOversized, probeFrame, probeNumber } from './frame.ts'
+import { type Frame, PeerFrameReader, isOversized, probeFrame, probeNumber } from './frame.ts'
 import { MAX_FRAME_BYTES, MAX_HELLO_BYTES } from './limits.ts'
 
 /** Beyond this, the other side is considered to have stopped reading. */
@@ -47,10 +47,10 @@ export interface ConnectionOptions {
   readonly closed?: ClosedPeers | undefined
 }
 
-export class Connection {
+export class PeerConnection {
   readonly #socket: Socket
   readonly #clock: Clock
-  readonly #reader: FrameReader
+  readonly #reader: PeerFrameReader
   readonly #pings: boolean
   readonly #closed: ClosedPeers | undefined
   #user: ConnectionUser
@@ -73,7 +73,7 @@ export class Connection {
     this.#pings = options.pings
     this.#clock = options.clock
     this.#closed = options.closed
-    this.#reader = new FrameReader(options.maxBodyBytes ?? MAX_HELLO_BYTES)
+    this.#reader = new PeerFrameReader(options.maxBodyBytes ?? MAX_HELLO_BYTES)
     this.#user = user
     socket.setNoDelay(true)
     socket.setKeepAlive(true, KEEP_ALIVE_MS)

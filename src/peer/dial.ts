@@ -5,15 +5,15 @@ import type { Clock } from '../base/ports.ts'
 import { reasonOf } from '../base/reason.ts'
 import type { SourceAddress, TlsDialer } from '../tls/tls-dialer.ts'
 import type { ClosedPeers } from './closed-peers.ts'
-import { Connection } from './connection.ts'
-import { decodeAnswer, type Hello, helloFrame, type Refusal } from './handshake.ts'
+import { PeerConnection } from './connection.ts'
+import { decodeAnswer, type Hello, helloFrame, type HandshakeRefusal } from './handshake.ts'
 import { MAX_HELLO_BYTES, type PeerLimits } from './limits.ts'
 import { peerAddressOf, type PeerAddress } from './peer-address.ts'
 
 export type Dialed =
-  | { readonly ok: true; readonly connection: Connection }
+  | { readonly ok: true; readonly connection: PeerConnection }
   /** `refusal` is set if the other side refused. `reason` is for the log. */
-  | (Failed & { readonly refusal: Refusal | undefined })
+  | (Failed & { readonly refusal: HandshakeRefusal | undefined })
 
 interface Failed {
   readonly ok: false
@@ -24,7 +24,7 @@ interface Failed {
   readonly rejectedSource?: string | undefined
 }
 
-export interface DialOptions {
+export interface PeerDialOptions {
   readonly limits: Pick<PeerLimits, 'connectTimeoutMs' | 'handshakeTimeoutMs'> &
     Partial<Pick<PeerLimits, 'lookupTimeoutMs'>>
   readonly closed?: ClosedPeers
@@ -40,7 +40,7 @@ export interface DialOptions {
 export function dial(
   url: string,
   hello: Hello,
-  options: DialOptions,
+  options: PeerDialOptions,
   onDialed: (dialed: Dialed) => void,
 ): () => void {
   return exchange(url, hello, options, (exchanged) => {
@@ -62,7 +62,7 @@ export function dial(
 }
 
 export type Exchanged =
-  { readonly ok: true; readonly connection: Connection; readonly body: Uint8Array } | Failed
+  { readonly ok: true; readonly connection: PeerConnection; readonly body: Uint8Array } | Failed
 
 /**
  * Like `dial`, but passes on the other side's first frame, of at most `maxBodyBytes`, undecoded.
@@ -73,7 +73,7 @@ export type Exchanged =
 export function exchange(
   url: string,
   hello: Hello,
-  options: DialOptions,
+  options: PeerDialOptions,
   onExchanged: (exchanged: Exchanged) => void,
   maxBodyBytes = MAX_HELLO_BYTES,
 ): () => void {
@@ -91,7 +91,7 @@ export function exchange(
   return () => cancel()
 }
 
-interface AttemptOptions extends DialOptions {
+interface AttemptOptions extends PeerDialOptions {
   readonly maxBodyBytes: number
   readonly source?: SourceAddress
 }
@@ -133,7 +133,7 @@ function exchangeOnce(
     clearTimeout(timer)
     timer = awaitConnection()
   })
-  const connection = new Connection(
+  const connection = new PeerConnection(
     socket,
     { pings: true, clock, maxBodyBytes, closed },
     {
@@ -184,7 +184,7 @@ function isRefusal(error: NodeJS.ErrnoException & { readonly errors?: readonly E
   return errors.every(({ code }) => code === 'ECONNREFUSED' || code === 'ENOENT')
 }
 
-const REFUSAL_TEXTS: Readonly<Record<Refusal, string>> = {
+const REFUSAL_TEXTS: Readonly<Record<HandshakeRefusal, string>> = {
   'wrong-version': 'it speaks another version of the protocol',
   'wrong-cluster': 'it belongs to another cluster',
   'wrong-member': 'another member listens there',
@@ -193,6 +193,6 @@ const REFUSAL_TEXTS: Readonly<Record<Refusal, string>> = {
   stopping: 'it is stopping',
 }
 
-export function refusalText(refusal: Refusal): string {
+export function refusalText(refusal: HandshakeRefusal): string {
   return REFUSAL_TEXTS[refusal]
 }

@@ -54,7 +54,7 @@ export function isOversized(error: string): boolean {
  * Splits incoming bytes into frames. The announced length is checked but never preallocated, so
  * only received bytes take memory. A frame within one chunk is returned as a view.
  */
-export class FrameReader {
+export class PeerFrameReader {
   /** The maximum size of subsequent bodies. */
   maxBodyBytes: number
   #pieces: Buffer[] = []

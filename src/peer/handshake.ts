@@ -52,7 +52,7 @@ const REFUSALS = [
   'not-ready',
   'stopping',
 ] as const
-export type Refusal = (typeof REFUSALS)[number]
+export type HandshakeRefusal = (typeof REFUSALS)[number]
 
 export function helloFrame(hello: Hello): Buffer {
   if (hello.kind === 'query') return dataFrame([MAGIC, PROTOCOL_VERSION, 'query'])
@@ -83,17 +83,17 @@ export function decodeHello(body: Uint8Array): Hello | 'wrong-version' | undefin
   return { kind, clusterId, from, to, urls }
 }
 
-export function answerFrame(answer: 'ok' | Refusal): Buffer {
+export function answerFrame(answer: 'ok' | HandshakeRefusal): Buffer {
   return dataFrame([answer])
 }
 
 /** Returns undefined if the frame is not a response to a hello. */
-export function decodeAnswer(body: Uint8Array): 'ok' | Refusal | undefined {
+export function decodeAnswer(body: Uint8Array): 'ok' | HandshakeRefusal | undefined {
   const values = unpackArray(body)
   if (values?.length !== 1) return undefined
-  return values[0] === 'ok' ? 'ok' : refusalOf(values[0])
+  return values[0] === 'ok' ? 'ok' : handshakeRefusalOf(values[0])
 }
 
-export function refusalOf(value: unknown): Refusal | undefined {
+export function handshakeRefusalOf(value: unknown): HandshakeRefusal | undefined {
   return REFUSALS.find((name) => name === value)
 }

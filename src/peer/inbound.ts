@@ -4,10 +4,10 @@ import type { Clock, Logger } from '../base/ports.ts'
 import type { MemberId } from '../raft/types.ts'
 import { CallServer } from './call-server.ts'
 import { CALL_OVERHEAD_BYTES } from './caller.ts'
-import type { Connection, ConnectionUser } from './connection.ts'
+import type { PeerConnection, ConnectionUser } from './connection.ts'
 import type { MemberHello, StreamKind } from './handshake.ts'
 import { MAX_FRAME_BYTES, type PeerLimits } from './limits.ts'
-import { decodeMessages, type Route } from './message-codec.ts'
+import { decodeMessages, type PeerRoute } from './message-codec.ts'
 import type { PeerObserver } from './observer.ts'
 import type { TransportEvents } from './ports.ts'
 import { IncomingSnapshotStream } from './incoming-snapshot-stream.ts'
@@ -19,7 +19,7 @@ export interface InboundOptions {
   readonly clock: Clock
   readonly logger: Logger
   readonly observer: PeerObserver
-  readonly connections: Set<Connection>
+  readonly connections: Set<PeerConnection>
   /** Called when a member's control stream connects or disconnects. */
   onActivity(from: MemberId, reason: string): void
 }
@@ -30,7 +30,7 @@ type Handler = Pick<ConnectionUser, 'onFrame' | 'onTick'> & {
 
 export class Inbound {
   readonly #options: InboundOptions
-  readonly #current = new Map<MemberId, Map<StreamKind, Connection>>()
+  readonly #current = new Map<MemberId, Map<StreamKind, PeerConnection>>()
   /**
    * For each sending member, a promise that resolves when its snapshot sinks are no longer in use.
    */
@@ -46,9 +46,9 @@ export class Inbound {
     return this.#current.get(from)?.has('messages') === true
   }
 
-  accept(hello: MemberHello, connection: Connection): void {
+  accept(hello: MemberHello, connection: PeerConnection): void {
     const { from, kind } = hello
-    const ofMember = this.#current.get(from) ?? new Map<StreamKind, Connection>()
+    const ofMember = this.#current.get(from) ?? new Map<StreamKind, PeerConnection>()
     ofMember.get(kind)?.close('the peer has connected again')
     ofMember.set(kind, connection)
     this.#current.set(from, ofMember)
@@ -69,7 +69,7 @@ export class Inbound {
     await Promise.all(this.#snapshotsEnded.values())
   }
 
-  #serve(connection: Connection, { from, kind }: MemberHello): void {
+  #serve(connection: PeerConnection, { from, kind }: MemberHello): void {
     const { limits, observer } = this.#options
     const handler = this.#handlerOf(kind, connection, { from, to: this.#options.memberId })
     const user: ConnectionUser = {
@@ -87,7 +87,7 @@ export class Inbound {
     connection.serve(user, maxBytes, silenceTicks)
   }
 
-  #forget(connection: Connection, from: MemberId, kind: StreamKind, reason: string): void {
+  #forget(connection: PeerConnection, from: MemberId, kind: StreamKind, reason: string): void {
     this.#options.connections.delete(connection)
     const ofMember = this.#current.get(from)
     if (ofMember?.get(kind) !== connection) return
@@ -96,7 +96,7 @@ export class Inbound {
     if (kind === 'messages' && !this.#isStopped) this.#options.onActivity(from, reason)
   }
 
-  #handlerOf(kind: StreamKind, connection: Connection, route: Route): Handler {
+  #handlerOf(kind: StreamKind, connection: PeerConnection, route: PeerRoute): Handler {
     switch (kind) {
       case 'messages':
       case 'append':
@@ -110,8 +110,8 @@ export class Inbound {
 
   #onMessages(
     kind: 'messages' | 'append',
-    connection: Connection,
-    route: Route,
+    connection: PeerConnection,
+    route: PeerRoute,
     body: Uint8Array,
   ): void {
     const messages = decodeMessages(body, route)
@@ -126,7 +126,7 @@ export class Inbound {
     }
   }
 
-  #callHandler(connection: Connection, from: MemberId): Handler {
+  #callHandler(connection: PeerConnection, from: MemberId): Handler {
     const { events, limits } = this.#options
     const server = new CallServer(connection, {
       maxCalls: limits.maxCalls,
@@ -140,7 +140,7 @@ export class Inbound {
     }
   }
 
-  #snapshotHandler(connection: Connection, route: Route): Handler {
+  #snapshotHandler(connection: PeerConnection, route: PeerRoute): Handler {
     const { clock, events, limits, logger, observer } = this.#options
     const { from } = route
     const receiver = new IncomingSnapshotStream(connection, {
@@ -162,7 +162,11 @@ export class Inbound {
   }
 
   /** An interrupted snapshot must release its sink before the next one starts. */
-  #afterEarlier(connection: Connection, receiver: IncomingSnapshotStream, from: MemberId): void {
+  #afterEarlier(
+    connection: PeerConnection,
+    receiver: IncomingSnapshotStream,
+    from: MemberId,
+  ): void {
     const earlier = this.#snapshotsEnded.get(from)
     const ended = Promise.all([earlier, receiver.ended]).then(() => {
       if (this.#snapshotsEnded.get(from) === ended) this.#snapshotsEnded.delete(from)
@@ -173,7 +177,7 @@ export class Inbound {
     void earlier.then(() => connection.resume())
   }
 
-  #closeMalformed(connection: Connection, from: MemberId, kind: StreamKind): void {
+  #closeMalformed(connection: PeerConnection, from: MemberId, kind: StreamKind): void {
     this.#options.observer.onReceiveFailure(from)
     this.#options.logger.warn('closed a peer connection: malformed input', {
       'remote-peer-id': from,

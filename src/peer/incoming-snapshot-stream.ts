@@ -8,10 +8,10 @@
 import { createHash, type Hash } from 'node:crypto'
 import { AssertionError } from '../base/assert.ts'
 import type { BackendRecord, Clock, LogFields, Logger } from '../base/ports.ts'
-import type { Connection } from './connection.ts'
+import type { PeerConnection } from './connection.ts'
 import { dataFrame } from './frame.ts'
 import type { PeerLimits } from './limits.ts'
-import type { Route } from './message-codec.ts'
+import type { PeerRoute } from './message-codec.ts'
 import type { SnapshotSink, TransportEvents } from './ports.ts'
 import {
   decodePart,
@@ -23,7 +23,7 @@ import {
 } from './snapshot-codec.ts'
 
 export interface IncomingSnapshotStreamOptions {
-  readonly route: Route
+  readonly route: PeerRoute
   readonly limits: PeerLimits
   readonly clock: Clock
   readonly logger: Logger
@@ -37,7 +37,7 @@ export interface IncomingSnapshotStreamOptions {
 }
 
 export class IncomingSnapshotStream {
-  readonly #connection: Connection
+  readonly #connection: PeerConnection
   readonly #options: IncomingSnapshotStreamOptions
   readonly #hash: Hash = createHash(DIGEST_ALGORITHM)
   readonly #startMs: number
@@ -58,7 +58,7 @@ export class IncomingSnapshotStream {
   /** Resolves when the transfer is over and no call to the sink is in progress. */
   readonly ended: Promise<void> = new Promise((resolve) => (this.#resolveEnded = resolve))
 
-  constructor(connection: Connection, options: IncomingSnapshotStreamOptions) {
+  constructor(connection: PeerConnection, options: IncomingSnapshotStreamOptions) {
     this.#connection = connection
     this.#options = options
     this.#startMs = options.clock.nowMs()

@@ -49,7 +49,7 @@ const MAX_MEMBERS = 1000
 const ENTRY_TYPES: readonly EntryType[] = ['EntryNormal', 'EntryConfChange']
 
 /** The sender and the receiver of a connection's messages. */
-export interface Route {
+export interface PeerRoute {
   readonly from: MemberId
   readonly to: MemberId
 }
@@ -60,7 +60,7 @@ export function packedMessages(messages: readonly StreamMessage[]): readonly unk
 }
 
 /** Decodes a frame's body. Returns undefined if any message is malformed. */
-export function decodeMessages(body: Uint8Array, route: Route): StreamMessage[] | undefined {
+export function decodeMessages(body: Uint8Array, route: PeerRoute): StreamMessage[] | undefined {
   const values = unpackArray(body)
   if (values === undefined || values.length > MAX_MESSAGES_PER_FRAME) return undefined
   const messages: StreamMessage[] = []
@@ -149,7 +149,7 @@ function packedProposals({ forwardId, entries }: MsgProp): readonly unknown[] {
   return [9, forwardId, types, entries.map((entry) => entry.data)]
 }
 
-type Decoder = (fields: readonly unknown[], route: Route) => StreamMessage | undefined
+type Decoder = (fields: readonly unknown[], route: PeerRoute) => StreamMessage | undefined
 
 /** Indexed by tag. Each decoder gets an array of exactly `length` values. */
 const DECODERS: readonly ({ readonly length: number; readonly decode: Decoder } | undefined)[] = [
@@ -169,14 +169,14 @@ const DECODERS: readonly ({ readonly length: number; readonly decode: Decoder } 
   { length: 2, decode: timeoutNowOf },
 ]
 
-function messageOf(fields: readonly unknown[], route: Route): StreamMessage | undefined {
+function messageOf(fields: readonly unknown[], route: PeerRoute): StreamMessage | undefined {
   const tag = fields[0]
   const decoder = isCount(tag) ? DECODERS[tag] : undefined
   if (decoder === undefined || fields.length !== decoder.length) return undefined
   return decoder.decode(fields, route)
 }
 
-function appendOf(fields: readonly unknown[], { from, to }: Route): MsgApp | undefined {
+function appendOf(fields: readonly unknown[], { from, to }: PeerRoute): MsgApp | undefined {
   const [, term, index, logTerm, commit, runs, data] = fields
   if (!isCount(term) || !isCount(index) || !isCount(logTerm) || !isCount(commit)) return undefined
   if (!Array.isArray(runs) || !Array.isArray(data)) return undefined
@@ -220,7 +220,7 @@ function entryTypeOf(value: unknown): EntryType | undefined {
 
 function appendResponseOf(
   fields: readonly unknown[],
-  { from, to }: Route,
+  { from, to }: PeerRoute,
 ): StreamMessage | undefined {
   const [, term, index, reject, rejectHint, logTerm] = fields
   if (!isCount(term) || !isCount(index) || !isFlag(reject)) return undefined
@@ -231,7 +231,7 @@ function appendResponseOf(
 function voteOf(
   type: 'MsgVote' | 'MsgPreVote',
   fields: readonly unknown[],
-  { from, to }: Route,
+  { from, to }: PeerRoute,
 ): StreamMessage | undefined {
   const [, term, index, logTerm, transfer] = fields
   if (!isCount(term) || !isCount(index) || !isCount(logTerm) || !isFlag(transfer)) return undefined
@@ -241,7 +241,7 @@ function voteOf(
 function voteResponseOf(
   type: 'MsgVoteResp' | 'MsgPreVoteResp',
   fields: readonly unknown[],
-  { from, to }: Route,
+  { from, to }: PeerRoute,
 ): StreamMessage | undefined {
   const [, term, reject, commit, commitTerm] = fields
   if (!isCount(term) || !isFlag(reject)) return undefined
@@ -249,7 +249,10 @@ function voteResponseOf(
   return { type, from, to, term, reject, commit, commitTerm }
 }
 
-function heartbeatOf(fields: readonly unknown[], { from, to }: Route): StreamMessage | undefined {
+function heartbeatOf(
+  fields: readonly unknown[],
+  { from, to }: PeerRoute,
+): StreamMessage | undefined {
   const [, term, commit, round] = fields
   if (!isCount(term) || !isCount(commit) || !isCount(round)) return undefined
   return { type: 'MsgHeartbeat', from, to, term, commit, round }
@@ -257,7 +260,7 @@ function heartbeatOf(fields: readonly unknown[], { from, to }: Route): StreamMes
 
 function heartbeatResponseOf(
   fields: readonly unknown[],
-  { from, to }: Route,
+  { from, to }: PeerRoute,
 ): StreamMessage | undefined {
   const [, term, round, commit, installing] = fields
   if (!isCount(term) || !isCount(round) || !isCount(commit)) return undefined
@@ -265,7 +268,7 @@ function heartbeatResponseOf(
   return { type: 'MsgHeartbeatResp', from, to, term, round, commit, installing }
 }
 
-function proposalsOf(fields: readonly unknown[], { from, to }: Route): MsgProp | undefined {
+function proposalsOf(fields: readonly unknown[], { from, to }: PeerRoute): MsgProp | undefined {
   const [, forwardId, types, data] = fields
   if (!isCount(forwardId) || !Array.isArray(types) || !Array.isArray(data)) return undefined
   if (types.length !== data.length || data.length === 0) return undefined
@@ -278,26 +281,26 @@ function proposalsOf(fields: readonly unknown[], { from, to }: Route): MsgProp |
   return { type: 'MsgProp', from, to, term: 0, forwardId, entries }
 }
 
-function refusalOf([, forwardId]: readonly unknown[], route: Route): StreamMessage | undefined {
+function refusalOf([, forwardId]: readonly unknown[], route: PeerRoute): StreamMessage | undefined {
   if (!isCount(forwardId)) return undefined
   return { type: 'MsgPropRefused', from: route.from, to: route.to, term: 0, forwardId }
 }
 
-function readIndexOf([, context]: readonly unknown[], route: Route): StreamMessage | undefined {
+function readIndexOf([, context]: readonly unknown[], route: PeerRoute): StreamMessage | undefined {
   if (!isText(context, MAX_CONTEXT_LENGTH)) return undefined
   return { type: 'MsgReadIndex', from: route.from, to: route.to, term: 0, context }
 }
 
 function readIndexResponseOf(
   fields: readonly unknown[],
-  { from, to }: Route,
+  { from, to }: PeerRoute,
 ): StreamMessage | undefined {
   const [, term, index, context] = fields
   if (!isCount(term) || !isCount(index) || !isText(context, MAX_CONTEXT_LENGTH)) return undefined
   return { type: 'MsgReadIndexResp', from, to, term, index, context }
 }
 
-function timeoutNowOf([, term]: readonly unknown[], route: Route): StreamMessage | undefined {
+function timeoutNowOf([, term]: readonly unknown[], route: PeerRoute): StreamMessage | undefined {
   if (!isCount(term)) return undefined
   return { type: 'MsgTimeoutNow', from: route.from, to: route.to, term }
 }
@@ -310,7 +313,7 @@ export function packedSnapshotMessage(message: MsgSnap): readonly unknown[] {
   return [TAG_SNAPSHOT, message.term, index, term, voters, [], learners, [], false]
 }
 
-export function snapshotMessageOf(value: unknown, { from, to }: Route): MsgSnap | undefined {
+export function snapshotMessageOf(value: unknown, { from, to }: PeerRoute): MsgSnap | undefined {
   if (!Array.isArray(value) || value.length !== 9 || value[0] !== TAG_SNAPSHOT) return undefined
   const [, term, index, indexTerm] = value as readonly unknown[]
   if (!isCount(term) || !isCount(index) || !isCount(indexTerm)) return undefined

@@ -6,7 +6,7 @@
 import type { Clock, Logger } from '../base/ports.ts'
 import { Acceptor, type ListenUrl } from './acceptor.ts'
 import { newClosedPeers } from './closed-peers.ts'
-import type { Connection } from './connection.ts'
+import type { PeerConnection } from './connection.ts'
 import { PEER_DEFAULTS } from './limits.ts'
 import type { NewcomerAnswer, NewcomerQuestion } from './newcomer-codec.ts'
 import type { TlsSettings } from '../tls/tls-settings.ts'
@@ -35,7 +35,7 @@ export async function listenForNewcomers({
   listenUrls,
   ...options
 }: NewcomerListenerOptions): Promise<NewcomerListenResult> {
-  const connections = new Set<Connection>()
+  const connections = new Set<PeerConnection>()
   const listening = await Acceptor.listen(listenUrls, {
     ...options,
     clusterId: NOBODY,

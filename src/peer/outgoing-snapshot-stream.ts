@@ -3,8 +3,8 @@
 import { createHash, type Hash } from 'node:crypto'
 import { AssertionError } from '../base/assert.ts'
 import type { BackendRecord, Clock, LogFields, Logger } from '../base/ports.ts'
-import type { Connection } from './connection.ts'
-import { dial, type Dialed, type DialOptions } from './dial.ts'
+import type { PeerConnection } from './connection.ts'
+import { dial, type Dialed, type PeerDialOptions } from './dial.ts'
 import { dataFrame, FRAME_HEAD_BYTES } from './frame.ts'
 import type { MemberHello } from './handshake.ts'
 import { MAX_FRAME_BYTES, MAX_HELLO_BYTES, type PeerLimits } from './limits.ts'
@@ -18,11 +18,11 @@ import {
   verdictOf,
 } from './snapshot-codec.ts'
 
-export interface OutgoingSnapshotStreamOptions extends DialOptions {
+export interface OutgoingSnapshotStreamOptions extends PeerDialOptions {
   readonly hello: MemberHello
   readonly limits: PeerLimits
   readonly clock: Clock
-  readonly connections: Set<Connection>
+  readonly connections: Set<PeerConnection>
   readonly logger: Logger
   readonly onSent: (bytes: number) => void
   readonly onReceived: (bytes: number) => void
@@ -36,7 +36,7 @@ export class OutgoingSnapshotStream {
   readonly #snapshot: OutgoingSnapshot
   readonly #hash: Hash = createHash(DIGEST_ALGORITHM)
   readonly #startMs: number
-  #connection: Connection | undefined
+  #connection: PeerConnection | undefined
   #cancelDial: (() => void) | undefined
   /** Set when the transfer is over. */
   #endReason: string | undefined
@@ -110,7 +110,7 @@ export class OutgoingSnapshotStream {
     })
   }
 
-  #serve(connection: Connection): void {
+  #serve(connection: PeerConnection): void {
     const { connections, limits, onSent, onReceived } = this.#options
     this.#connection = connection
     connections.add(connection)

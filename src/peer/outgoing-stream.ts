@@ -15,20 +15,20 @@
 
 import type { Clock, Random } from '../base/ports.ts'
 import { Backoff } from './backoff.ts'
-import type { Connection } from './connection.ts'
-import { dial, type Dialed, type DialOptions } from './dial.ts'
+import type { PeerConnection } from './connection.ts'
+import { dial, type Dialed, type PeerDialOptions } from './dial.ts'
 import { dataFrame, FRAME_HEAD_BYTES } from './frame.ts'
-import type { MemberHello, Refusal } from './handshake.ts'
+import type { MemberHello, HandshakeRefusal } from './handshake.ts'
 import { FRAME_TARGET_BYTES, MAX_FRAME_BYTES, type PeerLimits, type QueueLimits } from './limits.ts'
 import { messageBytes, packedMessages, type StreamMessage } from './message-codec.ts'
 
-export interface OutgoingStreamOptions extends DialOptions {
+export interface OutgoingStreamOptions extends PeerDialOptions {
   readonly hello: MemberHello
   readonly queue: QueueLimits
   readonly limits: PeerLimits
   readonly clock: Clock
   readonly random: Random
-  readonly connections: Set<Connection>
+  readonly connections: Set<PeerConnection>
 }
 
 /** These callbacks may be called synchronously. */
@@ -36,7 +36,7 @@ export interface OutgoingStreamUser {
   onConnected(): void
   /** Called when an established connection closes. */
   onBroken(reason: string): void
-  onDialFailed(url: string, refusal: Refusal | undefined, reason: string): void
+  onDialFailed(url: string, refusal: HandshakeRefusal | undefined, reason: string): void
   /** Called when nothing is listening at any of the peer's URLs. */
   onNotListening(): void
   onDropped(count: number): void
@@ -58,7 +58,7 @@ export class OutgoingStream {
   /** The number of consecutive URLs at which nothing was listening. */
   #refusedUrls = 0
   readonly #backoff: Backoff
-  #connection: Connection | undefined
+  #connection: PeerConnection | undefined
   #connectedAtMs = 0
   #cancelDial: (() => void) | undefined
   #reconnectTimer: NodeJS.Timeout | undefined
@@ -185,7 +185,7 @@ export class OutgoingStream {
     this.#flush()
   }
 
-  #onBroken(connection: Connection, reason: string): void {
+  #onBroken(connection: PeerConnection, reason: string): void {
     this.#options.connections.delete(connection)
     this.#connection = undefined
     const { clock, limits } = this.#options

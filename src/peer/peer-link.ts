@@ -2,10 +2,10 @@
 
 import type { Clock, Logger, Random } from '../base/ports.ts'
 import type { MemberId } from '../raft/types.ts'
-import { Caller } from './caller.ts'
-import type { Connection } from './connection.ts'
-import type { DialOptions } from './dial.ts'
-import type { MemberHello, Refusal, StreamKind } from './handshake.ts'
+import { PeerCaller } from './caller.ts'
+import type { PeerConnection } from './connection.ts'
+import type { PeerDialOptions } from './dial.ts'
+import type { MemberHello, HandshakeRefusal, StreamKind } from './handshake.ts'
 import type { PeerLimits, QueueLimits } from './limits.ts'
 import { isBulk, type StreamMessage } from './message-codec.ts'
 import type { PeerObserver } from './observer.ts'
@@ -19,7 +19,7 @@ const ONE_WAY_REPEAT_TICKS = 60
 /** Ticks between log lines about an unreachable peer. */
 const UNREACHED_REPEAT_TICKS = 30
 
-export interface PeerLinkOptions extends DialOptions {
+export interface PeerLinkOptions extends PeerDialOptions {
   readonly clusterId: string
   readonly memberId: MemberId
   /** This member's own URLs. */
@@ -29,7 +29,7 @@ export interface PeerLinkOptions extends DialOptions {
   readonly random: Random
   readonly logger: Logger
   readonly observer: PeerObserver
-  readonly connections: Set<Connection>
+  readonly connections: Set<PeerConnection>
   /** Whether the peer's control stream to this member is connected. */
   readonly hasInbound: (id: MemberId) => boolean
   readonly onUnreachable: (id: MemberId) => void
@@ -47,13 +47,13 @@ export class PeerLink {
   #urls: readonly string[]
   readonly #control: OutgoingStream
   readonly #bulk: OutgoingStream
-  readonly #caller: Caller
+  readonly #caller: PeerCaller
   #snapshot: OutgoingSnapshotStream | undefined
   #activeSinceMs: number | undefined
   /** The round-trip time of the last ping, while the peer is active. */
   #roundTripMs: number | undefined
   /** The kinds of connection failure that were logged since the peer was last active. */
-  readonly #loggedFailures = new Set<Refusal | 'unreachable'>()
+  readonly #loggedFailures = new Set<HandshakeRefusal | 'unreachable'>()
   /** For how many ticks one direction has worked without the other. */
   #oneWayTicks = 0
   #unreachedTicks = 0
@@ -71,7 +71,7 @@ export class PeerLink {
     const { controlQueue, bulkQueue } = options.limits
     this.#control = this.#stream('messages', controlQueue)
     this.#bulk = this.#stream('append', bulkQueue)
-    this.#caller = new Caller(peer.urls, {
+    this.#caller = new PeerCaller(peer.urls, {
       ...options,
       ...this.#traffic(),
       hello: this.#hello('call'),
@@ -267,7 +267,7 @@ export class PeerLink {
     this.updateActivity(reason)
   }
 
-  #onDialFailed(url: string, refusal: Refusal | undefined, reason: string): void {
+  #onDialFailed(url: string, refusal: HandshakeRefusal | undefined, reason: string): void {
     const { logger, memberId, onRemoved, onForeign } = this.#options
     const failure = refusal ?? 'unreachable'
     this.#lastFailure = reason

@@ -15,7 +15,7 @@
 import type { BackendRecord } from '../base/ports.ts'
 import type { MsgSnap } from '../raft/types.ts'
 import { isBytes, isCount } from '../base/field.ts'
-import { packedSnapshotMessage, type Route, snapshotMessageOf } from './message-codec.ts'
+import { packedSnapshotMessage, type PeerRoute, snapshotMessageOf } from './message-codec.ts'
 import { unpackArray } from './packing.ts'
 
 export const DIGEST_ALGORITHM = 'sha256'
@@ -62,7 +62,7 @@ export function packedPart(part: SnapshotPart): readonly unknown[] {
 }
 
 /** Returns undefined for a malformed part. */
-export function decodePart(body: Uint8Array, route: Route): SnapshotPart | undefined {
+export function decodePart(body: Uint8Array, route: PeerRoute): SnapshotPart | undefined {
   const values = unpackArray(body)
   switch (values?.[0]) {
     case 0:
@@ -80,7 +80,7 @@ export function decodePart(body: Uint8Array, route: Route): SnapshotPart | undef
   }
 }
 
-function headOf(values: readonly unknown[], route: Route): SnapshotPart | undefined {
+function headOf(values: readonly unknown[], route: PeerRoute): SnapshotPart | undefined {
   const [, packed, checkpointBytes, bytes] = values
   const message = snapshotMessageOf(packed, route)
   if (message === undefined || values.length !== 4) return undefined

@@ -16,7 +16,7 @@ import type { TlsSettings } from '../tls/tls-settings.ts'
 import { Acceptor, type ListenUrl } from './acceptor.ts'
 import { newClosedPeers, type ClosedPeers } from './closed-peers.ts'
 import type { ClusterDescription } from './cluster-query.ts'
-import type { Connection } from './connection.ts'
+import type { PeerConnection } from './connection.ts'
 import type { MemberHello } from './handshake.ts'
 import { Inbound } from './inbound.ts'
 import { PEER_DEFAULTS, type PeerLimits } from './limits.ts'
@@ -62,7 +62,7 @@ export class TcpTransport implements Transport {
   readonly closed: ClosedPeers
   readonly #options: TcpTransportOptions
   readonly #limits: PeerLimits
-  readonly #connections = new Set<Connection>()
+  readonly #connections = new Set<PeerConnection>()
   readonly #links = new Map<MemberId, PeerLink>()
   readonly #inbound: Inbound
   readonly #unreachable = new Set<MemberId>()

@@ -14,7 +14,7 @@ import { Inflights, type WindowLimits } from './inflights.ts'
 
 export type ProgressState = 'StateProbe' | 'StateReplicate' | 'StateSnapshot'
 
-export class Progress {
+export class ReplicationProgress {
   /** The highest index known to be durable in the member's log. */
   match: number
   /** The next index to send. */

@@ -20,7 +20,7 @@
 
 import { assert } from '../base/assert.ts'
 import { membersOf } from './conf-change.ts'
-import type { Progress } from './progress.ts'
+import type { ReplicationProgress } from './progress.ts'
 import type { RaftState } from './raft-state.ts'
 import { NO_MEMBER, type MemberId, type MsgHeartbeatResp, type MsgSnap } from './types.ts'
 
@@ -28,7 +28,7 @@ import { NO_MEMBER, type MemberId, type MsgHeartbeatResp, type MsgSnap } from '.
 const INSTALL_TIMEOUTS = 5
 
 /** Starts a snapshot for a member that needs compacted entries, unless it is inactive or busy. */
-export function startSnapshot(raft: RaftState, to: MemberId, progress: Progress): void {
+export function startSnapshot(raft: RaftState, to: MemberId, progress: ReplicationProgress): void {
   if (!progress.recentActive || progress.installing) {
     progress.pause()
     return
@@ -52,7 +52,7 @@ export function reportSnapshot(raft: RaftState, id: MemberId, ok: boolean): void
 }
 
 /** Leaves StateSnapshot, if possible, after the member's log has grown. */
-export function endSnapshot(raft: RaftState, progress: Progress): void {
+export function endSnapshot(raft: RaftState, progress: ReplicationProgress): void {
   if (progress.match + 1 >= raft.log.firstIndex) progress.becomeReplicate()
   // The entries after the snapshot were compacted in the meantime, so it needs another one.
   else if (progress.snapshotSentTick !== undefined) progress.becomeProbe()
@@ -61,7 +61,7 @@ export function endSnapshot(raft: RaftState, progress: Progress): void {
 /** Uses a heartbeat response to detect that the response to the snapshot was lost. */
 export function checkSnapshotProgress(
   raft: RaftState,
-  progress: Progress,
+  progress: ReplicationProgress,
   message: MsgHeartbeatResp,
 ): void {
   const { log } = raft

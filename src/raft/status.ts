@@ -1,6 +1,6 @@
 /** A read-only view of a member's Raft state, for metrics, health checks and tests. */
 
-import type { Progress, ProgressState } from './progress.ts'
+import type { ReplicationProgress, ProgressState } from './progress.ts'
 import type { Raft } from './raft.ts'
 import type { MemberId, Role } from './types.ts'
 
@@ -36,7 +36,7 @@ export interface RaftStatus {
   readonly progress: ReadonlyMap<MemberId, ProgressStatus>
 }
 
-function progressStatus(progress: Progress, isLearner: boolean): ProgressStatus {
+function progressStatus(progress: ReplicationProgress, isLearner: boolean): ProgressStatus {
   const { match, next, state, paused, recentActive, inflights } = progress
   const inflight = inflights.count
   const inflightBytes = inflights.bytes

@@ -3,7 +3,7 @@
  * (§5.4.2), and confirms reads (thesis §6.4).
  */
 
-import type { Progress } from './progress.ts'
+import type { ReplicationProgress } from './progress.ts'
 import { onProposal, onProposalRefused } from './proposals.ts'
 import type { HandlerTable, RaftState } from './raft-state.ts'
 import { entryBytes } from './raft-log.ts'
@@ -68,7 +68,7 @@ export function broadcastAppend(raft: RaftState, mayDelayCommit: boolean): void 
 function maybeSendAppend(
   raft: RaftState,
   to: MemberId,
-  progress: Progress,
+  progress: ReplicationProgress,
   sendIfEmpty: boolean,
 ): boolean {
   if (progress.paused) return false
@@ -94,7 +94,7 @@ function sizeOf(entries: readonly Entry[]): number {
 }
 
 /** Returns no entries if the window has no room for the next one. */
-function nextEntries(raft: RaftState, progress: Progress): Entry[] {
+function nextEntries(raft: RaftState, progress: ReplicationProgress): Entry[] {
   const { log, config } = raft
   const { next, inflights } = progress
   if (next > log.lastIndex || (progress.state === 'StateReplicate' && inflights.full)) return []
@@ -116,12 +116,12 @@ function onAppendResp(raft: RaftState, message: MsgAppResp): void {
 }
 
 /** Searches this log too, since the hint's term may be lower than the terms here. */
-function onRejected(raft: RaftState, progress: Progress, message: MsgAppResp): void {
+function onRejected(raft: RaftState, progress: ReplicationProgress, message: MsgAppResp): void {
   const hint = raft.log.findConflictByTerm(message.rejectHint, message.logTerm)
   if (progress.maybeDecrease(message.index, hint)) raft.appendsDue = true
 }
 
-function onAccepted(raft: RaftState, progress: Progress, message: MsgAppResp): void {
+function onAccepted(raft: RaftState, progress: ReplicationProgress, message: MsgAppResp): void {
   if (message.index > raft.log.lastIndex) {
     raft.logger.error('ignored a response for an index beyond the log', { from: message.from })
     return

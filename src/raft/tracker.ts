@@ -6,7 +6,7 @@
 import { assert } from '../base/assert.ts'
 import { isValidConfState, membersOf, nextConfState } from './conf-change.ts'
 import type { WindowLimits } from './inflights.ts'
-import { Progress } from './progress.ts'
+import { ReplicationProgress } from './progress.ts'
 import { committedIndex, voteResult, type VoteResult } from './quorum.ts'
 import type { ConfChange, ConfState, MemberId } from './types.ts'
 
@@ -19,7 +19,7 @@ export class Tracker {
   #confState: ConfState
   /** Ascending, so that the order of messages does not depend on history. */
   #members: readonly MemberId[] = []
-  #progress = new Map<MemberId, Progress>()
+  #progress = new Map<MemberId, ReplicationProgress>()
   readonly #votes = new Map<MemberId, boolean>()
 
   constructor(confState: ConfState, nextIndex: number, limits: WindowLimits) {
@@ -52,12 +52,12 @@ export class Tracker {
     return 2 * voters.filter((id) => id === one || id === other).length > voters.length
   }
 
-  progress(id: MemberId): Progress | undefined {
+  progress(id: MemberId): ReplicationProgress | undefined {
     return this.#progress.get(id)
   }
 
   /** Calls `visit` for every member but `self`, in the order of ids. */
-  eachPeer(self: MemberId, visit: (id: MemberId, progress: Progress) => void): void {
+  eachPeer(self: MemberId, visit: (id: MemberId, progress: ReplicationProgress) => void): void {
     for (const id of this.#members) if (id !== self) visit(id, this.#of(id))
   }
 
@@ -77,15 +77,15 @@ export class Tracker {
     assert(isValidConfState(confState), 'the configuration is inconsistent')
     this.#confState = { voters: sorted(confState.voters), learners: sorted(confState.learners) }
     this.#members = membersOf(confState)
-    const progress = new Map<MemberId, Progress>()
+    const progress = new Map<MemberId, ReplicationProgress>()
     for (const id of this.#members) {
       progress.set(id, this.#progress.get(id) ?? this.#newProgress(nextIndex))
     }
     this.#progress = progress
   }
 
-  #newProgress(nextIndex: number): Progress {
-    const progress = new Progress(0, nextIndex, this.#limits)
+  #newProgress(nextIndex: number): ReplicationProgress {
+    const progress = new ReplicationProgress(0, nextIndex, this.#limits)
     // A new member gets one full period to respond before it counts as inactive.
     progress.recentActive = true
     return progress
@@ -134,7 +134,7 @@ export class Tracker {
     return this.#votes.has(id)
   }
 
-  #of(id: MemberId): Progress {
+  #of(id: MemberId): ReplicationProgress {
     const progress = this.#progress.get(id)
     assert(progress !== undefined, 'a member has no progress')
     return progress

@@ -8,19 +8,19 @@
 import { AssertionError } from '../base/assert.ts'
 import { reasonOf } from '../base/reason.ts'
 import type { EngineOptions, Method } from './engine.ts'
-import type { Message } from './message-parts.ts'
+import type { EncodedMessage } from './message-parts.ts'
 import { STATUS, StatusError, type StatusCode } from './status.ts'
 
-export type CallOptions = Pick<EngineOptions, 'logger' | 'observer'>
+export type CallReporting = Pick<EngineOptions, 'logger' | 'observer'>
 
 export class CallState {
   readonly method: Method
-  readonly #options: CallOptions
+  readonly #options: CallReporting
   #isFinished = false
   #isCancelled = false
   #cancelListeners: (() => void)[] = []
 
-  constructor(method: Method, options: CallOptions) {
+  constructor(method: Method, options: CallReporting) {
     this.method = method
     this.#options = options
     options.observer?.onStarted(method.path, method.kind)
@@ -97,11 +97,11 @@ export class CallState {
   }
 
   /** Like `draft`, for an engine that can send a message in parts. */
-  draftInParts(response: unknown): Message {
+  draftInParts(response: unknown): EncodedMessage {
     return this.method.codec.encodeInParts?.(response) ?? this.draft(response)
   }
 
-  onSent({ length }: Message): void {
+  onSent({ length }: EncodedMessage): void {
     const { path, kind } = this.method
     this.#options.observer?.onSent(path, kind, length)
   }

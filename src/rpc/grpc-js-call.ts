@@ -14,11 +14,11 @@ import type { CallContext, EngineOptions, Method, ResponseStream } from './engin
 import type { RequestStream } from './request-stream.ts'
 import { STATUS, type StatusError } from './status.ts'
 
-export type UnaryCall = ServerUnaryCall<Buffer, Buffer>
+export type GrpcJsUnaryCall = ServerUnaryCall<Buffer, Buffer>
 export type WritableCall = ServerWritableStream<Buffer, Buffer>
 export type DuplexCall = ServerDuplexStream<Buffer, Buffer>
 
-type AuthContext = ReturnType<UnaryCall['getAuthContext']>
+type AuthContext = ReturnType<GrpcJsUnaryCall['getAuthContext']>
 
 /** The members common to all kinds of call. */
 interface AnyCall {

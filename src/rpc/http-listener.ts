@@ -29,7 +29,7 @@ export function httpListener(handler: HttpHandler): NodeListener {
     const answer = new NodeHttpResponse(response)
     // Emitted when the client leaves in the middle of its body; the response handles that.
     request.on('error', () => undefined)
-    handler(requestOf(request), new NodeHttpBody(request), answer)
+    handler(httpRequestOf(request), new NodeHttpBody(request), answer)
   }
 }
 
@@ -45,11 +45,11 @@ export function continuingListener(handler: HttpHandler): NodeListener {
     // If the body is never requested, the start of the next request is unknown.
     const answer = new NodeHttpResponse(response, () => isAsked)
     request.on('error', () => undefined)
-    handler(requestOf(request), new NodeHttpBody(request, ask), answer)
+    handler(httpRequestOf(request), new NodeHttpBody(request, ask), answer)
   }
 }
 
-export function requestOf(request: NodeRequest): HttpRequest {
+export function httpRequestOf(request: NodeRequest): HttpRequest {
   const { socket } = request
   const headers = request.headers as HttpHeaders
   const authority = headers[':authority']

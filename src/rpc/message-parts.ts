@@ -5,7 +5,7 @@
 
 import { assert } from '../base/assert.ts'
 
-export type Message = Uint8Array | MessageParts
+export type EncodedMessage = Uint8Array | MessageParts
 
 export class MessageParts {
   readonly length: number

@@ -16,7 +16,7 @@ import {
   type HttpHeaders,
   type HttpResponse,
 } from './http-exchange.ts'
-import { requestOf } from './http-listener.ts'
+import { httpRequestOf } from './http-listener.ts'
 
 /** The maximum message size. Watch requests are small. */
 const MESSAGE_MAX = 1024 * 1024
@@ -40,7 +40,7 @@ export function webSocketListener(
     server ??= newServer()
     server
       .then((webSockets) => {
-        const asked = requestOf(request)
+        const asked = httpRequestOf(request)
         const exchange = new WebSocketExchange(socket, (onOpen) => {
           webSockets.handleUpgrade(request, socket, head, (webSocket) => {
             webSocket.on('error', ({ code }: NodeJS.ErrnoException) => {

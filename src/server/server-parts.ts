@@ -8,7 +8,7 @@
  *               raft node ◄─► peers ◄─► transport                           (other members)
  */
 
-import type { ServerOptions } from '../config/server-options.ts'
+import type { MemberOptions } from '../config/server-options.ts'
 import type { Commit } from '../mvcc/store.ts'
 import { WatchHub } from '../mvcc/watch-hub.ts'
 import type { StateStore } from '../storage/ports.ts'
@@ -48,7 +48,7 @@ const LEASE_CHECKPOINT_MS = 300_000
 export interface PartsInput {
   readonly storage: OpenedStorage
   readonly member: Bootstrapped
-  readonly options: ServerOptions
+  readonly options: MemberOptions
   /** Called for every new revision, before watchers are notified. */
   readonly onCommit: (commit: Commit) => void
   readonly isStopped: () => boolean
@@ -91,7 +91,7 @@ export interface ServerParts extends Background {
   readonly guard: CallGuard
 }
 
-function requestTimeoutOf({ electionTimeoutMs }: ServerOptions): number {
+function requestTimeoutOf({ electionTimeoutMs }: MemberOptions): number {
   return REQUEST_BASE_TIMEOUT_MS + 2 * electionTimeoutMs
 }
 
@@ -156,7 +156,7 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
   }
 }
 
-function buildLeaseLoop(core: Core, { calls }: Peers, options: ServerOptions): LeaseLoop {
+function buildLeaseLoop(core: Core, { calls }: Peers, options: MemberOptions): LeaseLoop {
   const { applier, consensus, readIndex, proposer, metrics } = core
   const { clock, ageClock = clock, logger, electionTimeoutMs } = options
   return new LeaseLoop(
@@ -184,7 +184,7 @@ function buildLeaseLoop(core: Core, { calls }: Peers, options: ServerOptions): L
 
 function buildAutoCompactor(
   { applier, raftNode, proposer }: Core,
-  { autoCompaction, logger }: ServerOptions,
+  { autoCompaction, logger }: MemberOptions,
 ): AutoCompactor | undefined {
   if (autoCompaction === undefined) return undefined
   return new AutoCompactor(autoCompaction, {

@@ -1,6 +1,6 @@
 /** One member, from start to stop. It connects the events of its parts, and ticks them. */
 
-import type { ServerOptions } from '../config/server-options.ts'
+import type { MemberOptions } from '../config/server-options.ts'
 import type { Commit } from '../mvcc/store.ts'
 import type { MemberId } from '../raft/types.ts'
 import type { Method } from '../rpc/engine.ts'
@@ -21,13 +21,13 @@ import type { Supervisor } from './supervisor.ts'
 /** How long a stopping leader waits for its successor. */
 const HAND_OVER_LIMIT_MS = 500
 
-export class Server {
+export class MemberServer {
   readonly metrics: Metrics
   readonly peers: Peers
   readonly view: MemberView
   /** The jobs that `src/main` has started for this member. */
   readonly jobs: Supervisor[] = []
-  readonly #options: ServerOptions
+  readonly #options: MemberOptions
   readonly #storage: OpenedStorage
   readonly #parts: ServerParts
   readonly #interceptors: Interceptors
@@ -35,7 +35,7 @@ export class Server {
   #isCaughtUp = false
   #isStopped = false
 
-  constructor(storage: OpenedStorage, member: Bootstrapped, options: ServerOptions) {
+  constructor(storage: OpenedStorage, member: Bootstrapped, options: MemberOptions) {
     const { clock, wallMs, quotaBackendBytes, pause } = options
     const commitListeners: ((commit: Commit) => void)[] = []
     const parts = buildParts({

@@ -1,13 +1,13 @@
 /** Converts a source's revisions to the changes that a standby takes. */
 
 import type { Key } from '../base/key.ts'
-import type { Change } from '../client/revision-feed.ts'
+import type { FeedChange } from '../client/revision-feed.ts'
 import { decodeKeyValue } from '../codec/mvccpb.ts'
 import { KeyChange_Kind as Kind, type KeyChangeInput } from '../codec/standbypb.ts'
 import { RANGES_MAX } from '../server/apply/append-check.ts'
 import type { StandbyCluster } from './ports.ts'
 
-export function keyChangeOf({ key, isDeletion, record }: Change): KeyChangeInput {
+export function keyChangeOf({ key, isDeletion, record }: FeedChange): KeyChangeInput {
   if (isDeletion) return { kind: Kind.DELETE, key }
   const { value, lease, version, createRevision } = decodeKeyValue(record)
   return { kind: Kind.PUT, key, value, lease, version, createRevision }
@@ -19,7 +19,7 @@ export function keyChangeOf({ key, isDeletion, record }: Change): KeyChangeInput
  */
 export async function condensedChanges(
   standby: Pick<StandbyCluster, 'count' | 'leaseOf'>,
-  changes: readonly Change[],
+  changes: readonly FeedChange[],
 ): Promise<KeyChangeInput[]> {
   const keys = changes.map(({ key }) => key)
   const putKeys: Key[] = []
@@ -37,7 +37,7 @@ export async function condensedChanges(
   }
   const condensed: KeyChangeInput[] = []
   for (let at = 0, ranges = 0; at < changes.length;) {
-    const change = changes[at] as Change
+    const change = changes[at] as FeedChange
     const runEnd = ranges < RANGES_MAX ? endOfRun(changes, at) : at
     const end = await largest(at + 1, runEnd, (tried) => isRange(at, tried))
     if (end - at > 1) {
@@ -53,10 +53,10 @@ export async function condensedChanges(
 }
 
 /** Returns the index after the deletions of ascending keys that begin at `start`. */
-function endOfRun(changes: readonly Change[], start: number): number {
+function endOfRun(changes: readonly FeedChange[], start: number): number {
   let end = start
   for (let previous = ''; changes[end]?.isDeletion === true; end++) {
-    const { key } = changes[end] as Change
+    const { key } = changes[end] as FeedChange
     if (key <= previous) break
     previous = key
   }

@@ -30,7 +30,7 @@ export interface StandbyPorts {
   readonly limits?: { readonly changes: number; readonly bytes: number }
 }
 
-export interface SourcePosition {
+export interface SourceState {
   readonly clusterId: string
   readonly revision: number
   /** The member ids in its CORRUPT alarms. */
@@ -59,7 +59,7 @@ interface Comparable {
 export interface Source extends Comparable {
   readonly endpoints: readonly string[]
   /** Passes through the source's log, so the member that responds is up to date afterwards. */
-  position(): Promise<SourcePosition>
+  position(): Promise<SourceState>
   /** Returns the endpoints and the client URLs of all members. */
   urls(): Promise<readonly string[]>
   /** Whether the source is a standby too, or still holds the leases of its own source. */

@@ -28,7 +28,7 @@ import {
 } from './member-folder.ts'
 import { giveTree, type Owner } from './ownership.ts'
 import { statOf } from './paths.ts'
-import type { RaftLogStore, StateStore, StoreOptions } from './ports.ts'
+import type { RaftLogStore, StateStore, StorageOptions } from './ports.ts'
 import { openStateStore, type OpenedStateStore } from './state/state-store.ts'
 
 /** The databases of a data directory under construction. */
@@ -198,7 +198,7 @@ async function buildDatabases(
 /** Returns undefined if the state store cannot be opened. The caller's own open reports why. */
 async function load(
   path: string,
-  options: StoreOptions,
+  options: StorageOptions,
   contents: InitialContents,
 ): Promise<FillStorage | undefined> {
   const empty = await openStateStore(path, options)

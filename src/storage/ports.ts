@@ -7,7 +7,7 @@ import type { Backend, BackendRecord, Logger } from '../base/ports.ts'
 import type { Entry, HardState } from '../raft/types.ts'
 import type { Files } from './files.ts'
 
-export interface StoreOptions {
+export interface StorageOptions {
   /**
    * Called once, when a write fails or stored bytes are damaged. The process must exit: the store
    * makes no more writes, and its pending promises never resolve.

@@ -2,7 +2,7 @@
 
 import { type StorageFailure, unwritable } from './failure.ts'
 import { openRaftLogStore } from './log/raft-log-store.ts'
-import type { RaftLogStore, RecoveredLog, StateStore, StoreOptions } from './ports.ts'
+import type { RaftLogStore, RecoveredLog, StateStore, StorageOptions } from './ports.ts'
 import { openStateStore } from './state/state-store.ts'
 
 export interface Stores {
@@ -22,7 +22,7 @@ export interface StorePaths {
 /** Leaves nothing open if it fails. The log comes first, because its lock protects both. */
 export async function openStores(
   paths: StorePaths,
-  options: StoreOptions,
+  options: StorageOptions,
 ): Promise<{ readonly ok: true; readonly storage: Stores } | StorageFailure> {
   const log = await openRaftLogStore(paths.log, options)
   if (!log.ok) return log

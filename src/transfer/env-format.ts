@@ -3,7 +3,7 @@
  * keep the last of two equal names, and cut a password at `#`, so this module has its own reader.
  */
 
-import { bytesOf, cannotHold, FileError, FileKeys, textsOf, type Entry } from './file-keys.ts'
+import { bytesOf, cannotHold, FileError, FileKeys, textsOf, type FileEntry } from './file-keys.ts'
 import { lineFinder } from './file-text.ts'
 
 const NAME = /^[\p{L}\p{N}_.-]+$/u
@@ -38,7 +38,7 @@ export function readEnv(text: string): FileKeys {
   return keys
 }
 
-export function writeEnv(entries: readonly Entry[]): string {
+export function writeEnv(entries: readonly FileEntry[]): string {
   const lines = entries.map((entry) => {
     const [name, text] = textsOf(entry, '.env')
     if (!NAME.test(name)) throw cannotHold('.env', entry.key, "it is not a variable's name")

@@ -9,7 +9,7 @@ export const DEPTH_MAX = 64
 
 const NAME_SHOWN = 200
 
-export interface Entry {
+export interface FileEntry {
   readonly key: Bytes
   readonly value: Bytes
 }
@@ -28,7 +28,7 @@ export class FileKeys {
   isAbsolute = false
   /** The keys that are left out because they belong to a lease. */
   readonly leased: Bytes[] = []
-  readonly entries: Entry[] = []
+  readonly entries: FileEntry[] = []
   readonly #lines = new Map<Bytes, number | undefined>()
   #bytes = 0
 
@@ -72,7 +72,7 @@ export function binaryOf(base64: string, line: number): Bytes {
 }
 
 /** Returns an entry as text, for a format that holds nothing else. */
-export function textsOf({ key, value }: Entry, format: string): [name: string, text: string] {
+export function textsOf({ key, value }: FileEntry, format: string): [name: string, text: string] {
   const [name, text] = [toText(key), toText(value)]
   if (name === undefined || text === undefined) throw cannotHold(format, key, 'it is not UTF-8')
   return [name, text]

@@ -5,7 +5,14 @@
 
 import type { Bytes } from './byte-text.ts'
 import { readEnv, writeEnv } from './env-format.ts'
-import { BYTES_MAX, FileError, nameOf, tooLarge, type Entry, type FileKeys } from './file-keys.ts'
+import {
+  BYTES_MAX,
+  FileError,
+  nameOf,
+  tooLarge,
+  type FileEntry,
+  type FileKeys,
+} from './file-keys.ts'
 import { textOfFile } from './file-text.ts'
 import { readJson, writeJson } from './json-format.ts'
 import { readProperties, writeProperties } from './properties-format.ts'
@@ -35,7 +42,10 @@ export function readKeys(file: Uint8Array, format: FileFormat): FileKeys {
  * Writes entries, in key order and by their names below the folder. It reads the file back, so that
  * a limit or a library's quirk shows now, and not on the day that the file is needed.
  */
-export function writeKeys(entries: readonly Entry[], format: FileFormat): Uint8Array<ArrayBuffer> {
+export function writeKeys(
+  entries: readonly FileEntry[],
+  format: FileFormat,
+): Uint8Array<ArrayBuffer> {
   const file = new TextEncoder().encode(FORMATS[format].write(entries))
   const read = new Map(readKeys(file, format).entries.map(({ key, value }) => [key, value]))
   const lost = entries.find(({ key, value }) => read.get(key) !== value)
@@ -45,7 +55,7 @@ export function writeKeys(entries: readonly Entry[], format: FileFormat): Uint8A
 
 export interface PlacedKeys {
   /** In key order, by their full names. */
-  readonly entries: readonly Entry[]
+  readonly entries: readonly FileEntry[]
   /** The number of the file's keys that are outside `source`. */
   readonly outside: number
 }
@@ -58,7 +68,7 @@ export function placeKeys(file: FileKeys, folder: Bytes, source?: Bytes): Placed
   const prefix = source ?? (file.isAbsolute ? folder : '')
   const hasSlash = file.entries.some(({ key }) => key.startsWith('/'))
   const start = hasSlash ? prefix : prefix.replace(/^\//, '')
-  const entries: Entry[] = []
+  const entries: FileEntry[] = []
   for (const { key, value } of file.entries) {
     const placed = (folder + key.slice(start.length)) as Bytes
     if (placed === '') throw new FileError('a key needs a name')

@@ -2,7 +2,7 @@
 
 import { printParseErrorCode, visit } from 'jsonc-parser'
 import { toText, type Bytes } from './byte-text.ts'
-import { bytesOf, FileError, textsOf, type Entry, type FileKeys } from './file-keys.ts'
+import { bytesOf, FileError, textsOf, type FileEntry, type FileKeys } from './file-keys.ts'
 import { keysOfDump } from './key-dumps.ts'
 import { keysOfTree, nested, TreeBuilder, type Nested } from './value-tree.ts'
 
@@ -34,7 +34,7 @@ export function readJson(text: string): FileKeys {
 }
 
 /** Writes every value as a string, so that no other reader rounds a number. */
-export function writeJson(entries: readonly Entry[]): string {
+export function writeJson(entries: readonly FileEntry[]): string {
   for (const entry of entries) textsOf(entry, 'JSON')
   const json = (node: Bytes | Nested, indent: string): string => {
     if (typeof node === 'string') return JSON.stringify(toText(node))

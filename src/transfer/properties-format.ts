@@ -9,7 +9,7 @@ import {
   KEYS_MAX,
   textsOf,
   tooLarge,
-  type Entry,
+  type FileEntry,
 } from './file-keys.ts'
 import { lineFinder } from './file-text.ts'
 
@@ -32,7 +32,7 @@ export function readProperties(text: string): FileKeys {
 }
 
 /** Writes ASCII only, which Java reads in the same way in every encoding. */
-export function writeProperties(entries: readonly Entry[]): string {
+export function writeProperties(entries: readonly FileEntry[]): string {
   const lines = entries.map((entry) => {
     const [name, text] = textsOf(entry, '.properties')
     return `${escapeKey(name, true)}=${escapeValue(text, true)}\n`

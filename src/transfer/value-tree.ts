@@ -13,10 +13,10 @@ import {
   KEYS_MAX,
   tooDeep,
   tooLarge,
-  type Entry,
+  type FileEntry,
 } from './file-keys.ts'
 
-export type Tree = Scalar | Branch
+export type Tree = Scalar | ValueBranch
 
 export interface Scalar {
   readonly type: 'scalar'
@@ -27,7 +27,7 @@ export interface Scalar {
 }
 
 /** A map's items alternate between names and values. */
-export interface Branch {
+export interface ValueBranch {
   readonly type: 'map' | 'list'
   readonly items: Tree[]
   readonly line: number
@@ -43,7 +43,7 @@ const JSON_LITERAL = /^(?:true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?
 /** Assembles a tree from a parser's events. */
 export class TreeBuilder {
   readonly roots: Tree[] = []
-  readonly #open: Branch[] = []
+  readonly #open: ValueBranch[] = []
   #nodes = 0
 
   add(node: Tree): void {
@@ -51,7 +51,7 @@ export class TreeBuilder {
     ;(this.#open.at(-1)?.items ?? this.roots).push(node)
   }
 
-  open(type: Branch['type'], line: number): Branch {
+  open(type: ValueBranch['type'], line: number): ValueBranch {
     if (this.#open.length === DEPTH_MAX) throw tooDeep(line)
     const branch = { type, items: [], line }
     this.add(branch)
@@ -76,9 +76,9 @@ export class TreeWalk {
   #steps = 0
   #listBytes = 0
 
-  keysOf(root: Branch | undefined): FileKeys {
+  keysOf(root: ValueBranch | undefined): FileKeys {
     const keys = new FileKeys()
-    const visit = (map: Branch, folder: string, depth: number): void => {
+    const visit = (map: ValueBranch, folder: string, depth: number): void => {
       for (const [name, [value, line]] of this.fieldsOf(map, depth)) {
         const key = (folder + name) as Bytes
         if (value.type === 'map') visit(value, `${key}/`, depth + 1)
@@ -90,7 +90,7 @@ export class TreeWalk {
   }
 
   /** Returns a map's values with their lines. Its own names beat those of YAML's merge key. */
-  fieldsOf(map: Branch, depth = 0): Map<Bytes, readonly [Tree, number]> {
+  fieldsOf(map: ValueBranch, depth = 0): Map<Bytes, readonly [Tree, number]> {
     this.#step(map, depth)
     const own = new Map<Bytes, readonly [Tree, number]>()
     const merged: Tree[] = []
@@ -131,7 +131,7 @@ export class TreeWalk {
     return `{${fields.join()}}` as Bytes
   }
 
-  #step({ items, line }: Branch, depth: number): void {
+  #step({ items, line }: ValueBranch, depth: number): void {
     if (depth >= DEPTH_MAX) throw tooDeep(line)
     if ((this.#steps += items.length + 1) > NODES_MAX) throw tooLarge()
   }
@@ -141,7 +141,7 @@ export class TreeWalk {
  * Nests entries, which must be in key order. A name cannot be both a value and a map, so the keys
  * below such a name keep their slash: `db: on` and `db/host: a`.
  */
-export function nested(entries: readonly Entry[]): Nested {
+export function nested(entries: readonly FileEntry[]): Nested {
   const root: Nested = new Map()
   for (const { key, value } of entries) {
     let [map, start] = [root, 0]

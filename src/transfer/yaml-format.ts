@@ -8,7 +8,7 @@ import {
   DEPTH_MAX,
   FileError,
   tooLarge,
-  type Entry,
+  type FileEntry,
   type FileKeys,
 } from './file-keys.ts'
 import { lineFinder } from './file-text.ts'
@@ -26,7 +26,7 @@ export function readYaml(text: string): FileKeys {
   return keysOfTree(root)
 }
 
-export function writeYaml(entries: readonly Entry[]): string {
+export function writeYaml(entries: readonly FileEntry[]): string {
   const dumpable = (node: Bytes | Nested): unknown =>
     typeof node === 'string'
       ? (toText(node) ?? toArray(node))

@@ -1,7 +1,7 @@
 /** One proxied connection between two members, which follows the rules of its two links. */
 
 import type { Socket } from 'node:net'
-import { FRAME_HEAD_BYTES, FrameReader } from '../../src/peer/frame.ts'
+import { FRAME_HEAD_BYTES, PeerFrameReader } from '../../src/peer/frame.ts'
 import { decodeHello } from '../../src/peer/handshake.ts'
 import { MAX_HELLO_BYTES } from '../../src/peer/limits.ts'
 
@@ -56,7 +56,7 @@ export class PeerPipe {
     dialer.setNoDelay(true)
     dialer.on('error', () => undefined)
     dialer.once('close', () => this.cut())
-    const reader = new FrameReader(MAX_HELLO_BYTES)
+    const reader = new PeerFrameReader(MAX_HELLO_BYTES)
     const pieces: Buffer[] = []
     const onData = (piece: Buffer): void => {
       pieces.push(piece)

@@ -7,17 +7,17 @@ import { clientHttp } from '../../src/main/client-http.ts'
 import { HttpApi } from '../../src/gateway/http-api.ts'
 import { JsonGateway } from '../../src/gateway/json-gateway.ts'
 import { ServiceLists } from '../../src/discovery/service-lists.ts'
-import type { Server } from '../../src/server/server.ts'
+import type { MemberServer } from '../../src/server/server.ts'
 import { newMemoryServer } from '../support/memory-server.ts'
 import { recordingLogger } from '../server/support/doubles.ts'
 
 export const MAX_BYTES = 100_000
 
 export class GatewayServer {
-  readonly server: Server
+  readonly server: MemberServer
   readonly #listener: Listener
 
-  private constructor(server: Server, listener: Listener) {
+  private constructor(server: MemberServer, listener: Listener) {
     this.server = server
     this.#listener = listener
   }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { isReplaced } from '../../src/main/replaced-member.ts'
-import type { Member } from '../../src/server/apply/membership.ts'
+import type { ClusterMember } from '../../src/server/apply/membership.ts'
 import type { RemoteCluster } from '../../src/server/bootstrap/origin.ts'
 import { configOf } from '../deploy/files.ts'
 
@@ -11,7 +11,7 @@ const CONFIG = configOf({
   ETCD_INITIAL_ADVERTISE_PEER_URLS: OWN_URL,
   ETCD_INITIAL_CLUSTER: `n1=http://127.0.0.1:2380,n2=${OWN_URL}`,
 })
-const ADDED: Member = {
+const ADDED: ClusterMember = {
   id: '0000000000000003',
   name: '',
   peerUrls: [OWN_URL],

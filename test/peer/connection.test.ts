@@ -2,7 +2,7 @@ import { once } from 'node:events'
 import { createServer, connect, type AddressInfo, type Server, type Socket } from 'node:net'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { newClosedPeers } from '../../src/peer/closed-peers.ts'
-import { Connection, type ConnectionUser } from '../../src/peer/connection.ts'
+import { PeerConnection, type ConnectionUser } from '../../src/peer/connection.ts'
 import { dataFrame } from '../../src/peer/frame.ts'
 import { eventually } from './support/recorder.ts'
 import { clock, LogRecorder } from './support/worlds.ts'
@@ -34,7 +34,7 @@ describe('a connection', () => {
   test('delivers no frame while paused or while handling another', async () => {
     const [near, far] = await ends()
     const steps: string[] = []
-    const connection = new Connection(
+    const connection = new PeerConnection(
       far,
       { pings: false, clock },
       ignoring({
@@ -56,7 +56,7 @@ describe('a connection', () => {
   test('reports its close once, and delivers nothing afterwards', async () => {
     const [near, far] = await ends()
     const reasons: string[] = []
-    const connection = new Connection(
+    const connection = new PeerConnection(
       far,
       { pings: false, clock },
       ignoring({
@@ -76,8 +76,8 @@ describe('a connection', () => {
     // Hold back everything that the dialer sends, including pings; the test forwards it.
     const link = near.write.bind(near)
     vi.spyOn(near, 'write').mockReturnValue(true)
-    const dialer = new Connection(near, { pings: true, clock }, ignoring({}))
-    const acceptor = new Connection(far, { pings: false, clock }, ignoring({}))
+    const dialer = new PeerConnection(near, { pings: true, clock }, ignoring({}))
+    const acceptor = new PeerConnection(far, { pings: false, clock }, ignoring({}))
     for (const side of [dialer, acceptor]) side.serve(ignoring({}), 1000, 2)
     for (const byte of dataFrame(['a slow frame']).subarray(0, -1)) {
       link(Buffer.of(byte))
@@ -93,7 +93,7 @@ describe('a connection', () => {
     expect(far.bytesWritten).toBe(bytesWritten)
   })
 
-  test.each<[string, (connection: Connection, other: Socket) => unknown]>([
+  test.each<[string, (connection: PeerConnection, other: Socket) => unknown]>([
     ['peer-silence', (connection) => [1, 2, 3].map(() => connection.tick())],
     ['peer-frame-size', (_connection, other) => other.write(dataFrame(['x'.repeat(100)]))],
     ['peer-unread', (connection) => connection.send(Buffer.allocUnsafe(200 * 1024 * 1024))],
@@ -102,7 +102,7 @@ describe('a connection', () => {
     near.on('error', () => undefined)
     const log = new LogRecorder()
     const closed = newClosedPeers(log, clock)
-    const connection = new Connection(far, { pings: false, clock, closed }, ignoring({}))
+    const connection = new PeerConnection(far, { pings: false, clock, closed }, ignoring({}))
     connection.serve(ignoring({}), 100, 2)
     const address = `127.0.0.1:${near.localPort}`
     exceed(connection, near)
@@ -119,7 +119,7 @@ describe('a connection', () => {
     near.on('data', (bytes: Buffer) => (received += bytes.length))
     const reasons: string[] = []
     const user = ignoring({ onClosed: (reason) => reasons.push(reason) })
-    const connection = new Connection(far, { pings: false, clock }, user)
+    const connection = new PeerConnection(far, { pings: false, clock }, user)
     const frame = dataFrame([1])
     connection.send(frame)
     connection.end()

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import {
   dataFrame,
   type Frame,
-  FrameReader,
+  PeerFrameReader,
   probeFrame,
   probeNumber,
 } from '../../src/peer/frame.ts'
@@ -11,7 +11,7 @@ import { unpackArray } from '../../src/peer/packing.ts'
 
 /** Returns the frames in `bytes`, fed to the reader in chunks split at `cuts`. */
 function read(bytes: Uint8Array, cuts: readonly number[], maxBodyBytes = 1000): (Frame | string)[] {
-  const reader = new FrameReader(maxBodyBytes)
+  const reader = new PeerFrameReader(maxBodyBytes)
   const frames: (Frame | string)[] = []
   const places = [...new Set(cuts.map((cut) => cut % (bytes.length + 1)))].toSorted((a, b) => a - b)
   let start = 0
@@ -67,7 +67,7 @@ describe('frames', () => {
   test('frames are views if they lie within one chunk, and copies otherwise', () => {
     const frame = dataFrame([new Uint8Array(100)])
     const piece = Buffer.concat([frame, frame])
-    const reader = new FrameReader(1000)
+    const reader = new PeerFrameReader(1000)
     reader.push(piece.subarray(0, 150))
     const first = reader.next() as Frame
     expect(first.body.buffer).toBe(piece.buffer)
@@ -80,7 +80,7 @@ describe('frames', () => {
   })
 
   test('take no memory for an announced body that has not arrived', () => {
-    const reader = new FrameReader(2 ** 31)
+    const reader = new PeerFrameReader(2 ** 31)
     const head = Buffer.alloc(5)
     head.writeUInt32BE(2 ** 31, 0)
     const before = process.memoryUsage().arrayBuffers

@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
-import { dataFrame, FrameReader } from '../../src/peer/frame.ts'
+import { dataFrame, PeerFrameReader } from '../../src/peer/frame.ts'
 import { decodeHello, helloFrame, type StreamKind } from '../../src/peer/handshake.ts'
 import { packedMessages } from '../../src/peer/message-codec.ts'
 import { NO_OBSERVER } from '../../src/peer/observer.ts'
@@ -53,7 +53,7 @@ async function dialRaw(port: number): Promise<RawConnection> {
 }
 
 function rawConnection(socket: Socket): RawConnection {
-  const reader = new FrameReader(2 ** 26)
+  const reader = new PeerFrameReader(2 ** 26)
   const received: unknown[][] = []
   const raw = { socket, received, isClosed: false }
   socket.on('error', () => undefined)

@@ -4,7 +4,7 @@
  */
 
 import { afterEach, beforeEach, describe, expect, it, vi, type MockInstance } from 'vitest'
-import type { ServerOptions } from '../../src/config/server-options.ts'
+import type { MemberOptions } from '../../src/config/server-options.ts'
 import { Compaction } from '../../src/mvcc/compaction.ts'
 import { WatchHub } from '../../src/mvcc/watch-hub.ts'
 import { Applier } from '../../src/server/apply/applier.ts'
@@ -42,7 +42,7 @@ afterEach(async () => {
 
 interface Fault {
   readonly size?: number
-  readonly options?: Partial<ServerOptions>
+  readonly options?: Partial<MemberOptions>
   /** Runs before the fault is injected. */
   readonly prepare?: (leader: TestMember, cluster: TestCluster) => Promise<unknown>
   readonly inject: () => MockInstance

@@ -1,13 +1,13 @@
 /** Requests that could leave a member with a state that it cannot save, send or show. */
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { Server } from '../../src/server/server.ts'
+import type { MemberServer } from '../../src/server/server.ts'
 import { callerOf } from '../support/direct-calls.ts'
 import { newMemoryServer } from '../support/memory-server.ts'
 
 const KEY = Buffer.from('a')
 
-let server: Server
+let server: MemberServer
 let ok: ReturnType<typeof callerOf>
 
 beforeEach(async () => {

@@ -1,7 +1,7 @@
 /** The replicated side of a standby, through its service, on a member in this process. */
 
 import { describe, expect, onTestFinished, test } from 'vitest'
-import type { ServerOptions } from '../../src/config/server-options.ts'
+import type { MemberOptions } from '../../src/config/server-options.ts'
 import { AlarmType } from '../../src/codec/etcdserverpb.ts'
 import {
   KeyChange_Kind as Kind,
@@ -31,7 +31,7 @@ class Subject {
   readonly ageClock = new ManualClock()
   test!: TestServer
 
-  static async start(options: Partial<ServerOptions> = {}, isStandby = true): Promise<Subject> {
+  static async start(options: Partial<MemberOptions> = {}, isStandby = true): Promise<Subject> {
     const subject = new Subject()
     await subject.#boot(options, false)
     if (isStandby) await subject.restart(options, true)
@@ -50,7 +50,7 @@ class Subject {
     return [revisions, store.index.dump(), leases.state(), auth.state(), standby.state]
   }
 
-  async restart(options: Partial<ServerOptions> = {}, becomesStandby = false): Promise<void> {
+  async restart(options: Partial<MemberOptions> = {}, becomesStandby = false): Promise<void> {
     await this.#stop()
     await this.#boot(options, becomesStandby)
   }
@@ -84,7 +84,7 @@ class Subject {
     await until('no lease is overdue', () => !this.test.server.hasExpiredLeases)
   }
 
-  async #boot(options: Partial<ServerOptions>, becomesStandby: boolean): Promise<void> {
+  async #boot(options: Partial<MemberOptions>, becomesStandby: boolean): Promise<void> {
     const opened = await this.disks.open()
     const { ageClock } = this
     const fields = { clock: REAL_CLOCK, ageClock, heartbeatIntervalMs: 2, manyKeys: 3, ...options }
@@ -120,7 +120,7 @@ function fails(call: Promise<unknown>, error: ErrorName): Promise<void> {
 }
 
 /** Revision 2 has a, b and c with lease 7, and d without one. */
-async function withKeys(options: Partial<ServerOptions> = {}): Promise<Subject> {
+async function withKeys(options: Partial<MemberOptions> = {}): Promise<Subject> {
   const subject = await Subject.start(options)
   const leased = ['a', 'b', 'c'].map((key) => put(key, 2, 1, 7n))
   await subject.append([[...leased, put('d', 2)]], { leases: [{ id: 7n, ttl: 5 }] })

@@ -1,7 +1,7 @@
 /** Collects each member's final state: all its keys, their hash, and its member list. */
 
 import type { RangeResponseInput } from '../../src/codec/etcdserverpb.ts'
-import type { Member } from '../../src/server/apply/membership.ts'
+import type { ClusterMember } from '../../src/server/apply/membership.ts'
 import { k, rangeRequest } from '../server/support/requests.ts'
 import type { FinalState } from './check/history.ts'
 import { ask } from './client.ts'
@@ -57,7 +57,11 @@ export class FinalStates {
   async #checkStatus(member: SimMember): Promise<void> {
     const { report } = this.#env
     const status = await this.#get<{ errors?: readonly string[] }>(member, 'Maintenance.Status', {})
-    const list = await this.#get<{ members?: readonly Member[] }>(member, 'Cluster.MemberList', {})
+    const list = await this.#get<{ members?: readonly ClusterMember[] }>(
+      member,
+      'Cluster.MemberList',
+      {},
+    )
     const problem = list && this.#memberLists.problemWith(member, list.members ?? [])
     if (problem !== undefined) report('members-disagree', problem)
     const errors = status?.errors ?? []

@@ -1,6 +1,6 @@
 /** Compares each member's member list with its Raft configuration. */
 
-import type { Member } from '../../src/server/apply/membership.ts'
+import type { ClusterMember } from '../../src/server/apply/membership.ts'
 import type { SimMember } from './member.ts'
 import type { Answer } from './outcome.ts'
 
@@ -8,7 +8,7 @@ export class MemberLists {
   #first: { readonly of: string; readonly text: string } | undefined
 
   /** Describes what is wrong with a member's list once the cluster has settled. */
-  problemWith(member: SimMember, listed: readonly Member[]): string | undefined {
+  problemWith(member: SimMember, listed: readonly ClusterMember[]): string | undefined {
     const { status, name } = member
     if (status === undefined) return undefined
     const ids = (isLearner: boolean): string =>
@@ -29,7 +29,7 @@ export class MemberLists {
 /** Detects a response that lists a learner as a voter. Voters are never demoted. */
 export function voteProblem({ name, status }: SimMember, answer: Answer): string | undefined {
   if (answer.type !== 'answered') return undefined
-  const { members = [] } = answer.response as { readonly members?: readonly Member[] }
+  const { members = [] } = answer.response as { readonly members?: readonly ClusterMember[] }
   const learners = status?.learners ?? []
   const wrong = members.find(({ id, isLearner }) => !isLearner && learners.includes(id))
   return wrong && `${name} lists ${wrong.id} as a voter, but it is a learner`

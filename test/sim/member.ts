@@ -10,7 +10,7 @@ import type { OpenedStorage } from '../../src/server/bootstrap/bootstrap.ts'
 import { encodeCheckpoint, type Checkpoint } from '../../src/server/apply/checkpoint.ts'
 import type { AppliedState } from '../../src/server/member-view.ts'
 import type { Origin } from '../../src/server/bootstrap/origin.ts'
-import type { Member as ClusterMember } from '../../src/server/apply/membership.ts'
+import type { ClusterMember } from '../../src/server/apply/membership.ts'
 import { DEFAULT_AUTH_SETTINGS } from '../../src/config/auth-settings.ts'
 import type { Transport } from '../../src/peer/ports.ts'
 import {
@@ -31,7 +31,7 @@ import type { Timeline } from './timeline.ts'
 import { Owner, type World } from './world.ts'
 import type { StorageFailure } from '../../src/storage/failure.ts'
 import { openStores } from '../../src/storage/stores.ts'
-import type { ServerOptions } from '../../src/config/server-options.ts'
+import type { MemberOptions } from '../../src/config/server-options.ts'
 
 export const HEARTBEAT_MS = 100
 export const ELECTION_MS = 1000
@@ -387,7 +387,7 @@ export class SimMember {
         return (this.#transport = network.join(owner, this.id, gateway))
       },
     }
-    const options: Partial<ServerOptions> = {
+    const options: Partial<MemberOptions> = {
       name: this.name,
       advertiseClientUrls: [{ href: `http://c:${this.number}` }],
       heartbeatIntervalMs: HEARTBEAT_MS,

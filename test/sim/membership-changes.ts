@@ -1,7 +1,7 @@
 /** Adds, promotes, removes and replaces members and transfers leadership, like an operator. */
 
 import type { MemberListResponseInput } from '../../src/codec/etcdserverpb.ts'
-import type { Member as ClusterMember } from '../../src/server/apply/membership.ts'
+import type { ClusterMember } from '../../src/server/apply/membership.ts'
 import type { AddedMember } from '../server/support/client.ts'
 import { ask } from './client.ts'
 import { SeededRandom } from '../support/seeded-random.ts'

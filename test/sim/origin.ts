@@ -2,7 +2,7 @@
 
 import type { MemberId } from '../../src/raft/types.ts'
 import type { FoundingMember, Origin } from '../../src/server/bootstrap/origin.ts'
-import type { Member as ClusterMember } from '../../src/server/apply/membership.ts'
+import type { ClusterMember } from '../../src/server/apply/membership.ts'
 import {
   initialCheckpoint,
   withStandby,

@@ -5,7 +5,7 @@
 
 import { Pending } from '../../src/base/pending.ts'
 import type { CallContext } from '../../src/rpc/engine.ts'
-import type { Server } from '../../src/server/server.ts'
+import type { MemberServer } from '../../src/server/server.ts'
 import { loadMethods, type Message } from './grpc-client.ts'
 
 const CONTEXT: CallContext = {
@@ -16,7 +16,9 @@ const CONTEXT: CallContext = {
 }
 
 /** `method` is a name such as "KV.Range". A failed call rejects. */
-export function callerOf(server: Server): (method: string, request: object) => Promise<Message> {
+export function callerOf(
+  server: MemberServer,
+): (method: string, request: object) => Promise<Message> {
   const definitions = loadMethods()
   const methods = new Map(server.methods().map((method) => [method.path, method]))
   return async (name, request) => {

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { OpenedStorage } from '../../src/server/bootstrap/bootstrap.ts'
-import type { Server } from '../../src/server/server.ts'
+import type { MemberServer } from '../../src/server/server.ts'
 import { findDataPlace } from '../../src/server/etcd-files/data-place.ts'
 import { openDataDirectory } from '../../src/storage/data-directory.ts'
 import { contentsBy, type Contents } from '../fixtures/data.ts'
@@ -25,7 +25,7 @@ const HEARTBEAT_MS = 20
 export class DiskCluster {
   /** `stop` deletes this folder. */
   readonly folder = mkdtempSync(join(tmpdir(), 'quorate-cluster-'))
-  readonly servers: Server[] = []
+  readonly servers: MemberServer[] = []
   readonly #network = realTimeNetwork()
 
   /** Starts a member on each directory, and resolves when all have caught up. */
@@ -36,7 +36,7 @@ export class DiskCluster {
 
   /** Reads each member's own contents. It retries, because the leader may change under load. */
   contents(): Promise<Contents[]> {
-    const contentsOf = (server: Server): Promise<Contents> =>
+    const contentsOf = (server: MemberServer): Promise<Contents> =>
       until('the contents of a member', () => contentsBy(callerOf(server)))
     return Promise.all(this.servers.map(contentsOf))
   }
@@ -46,7 +46,7 @@ export class DiskCluster {
     rmSync(this.folder, { recursive: true, force: true })
   }
 
-  async #boot(directory: string): Promise<Server> {
+  async #boot(directory: string): Promise<MemberServer> {
     const storage = await openStorage(directory)
     const random = new SeededRandom(this.servers.length + 1)
     const timing = { heartbeatIntervalMs: HEARTBEAT_MS, electionTimeoutMs: 10 * HEARTBEAT_MS }

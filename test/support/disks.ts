@@ -5,9 +5,9 @@
  */
 
 import { applyWrites, type Write } from '../../src/storage/memory/memory-level.ts'
-import { MemoryFiles, type Change } from '../../src/storage/memory/memory-files.ts'
+import { MemoryFiles, type FileChange } from '../../src/storage/memory/memory-files.ts'
 import type { RecoveredLog, StateStore } from '../../src/storage/ports.ts'
-import { decodeCheckpoint } from '../../src/storage/state/checkpoint-record.ts'
+import { decodeCheckpointCopy } from '../../src/storage/state/checkpoint-record.ts'
 import { openStores, type Stores } from '../../src/storage/stores.ts'
 import type { Files } from '../../src/storage/files.ts'
 import { recordingLogger } from '../server/support/doubles.ts'
@@ -29,7 +29,7 @@ export interface PowerLoss {
   readonly loseCompaction?: boolean
 }
 
-type WriteChange = Extract<Change, { type: 'write' }>
+type WriteChange = Extract<FileChange, { type: 'write' }>
 
 export class Disks {
   /** Set this to make the staging of snapshots fail, as on a full disk. */
@@ -43,7 +43,7 @@ export class Disks {
   /** The last saved checkpoint. */
   get checkpoint(): Uint8Array | undefined {
     const copy = this.#records(CHECKPOINT).get(FIRST_COPY)
-    return copy && decodeCheckpoint(copy)?.checkpoint
+    return copy && decodeCheckpointCopy(copy)?.checkpoint
   }
 
   /** The number of record writes that a power loss could undo. */
@@ -107,7 +107,7 @@ export class Disks {
   }
 
   /** Keeps track of unsynced writes. Returns an error if the change is to fail. */
-  #beforeChange(change: Change): Error | undefined {
+  #beforeChange(change: FileChange): Error | undefined {
     const { type, path } = change
     if (this.stagingFailure !== undefined && type === 'write' && path.includes('.staging')) {
       return new Error(this.stagingFailure)
@@ -137,7 +137,7 @@ export class Disks {
   }
 }
 
-function isStateStep(change: Change): boolean {
+function isStateStep(change: FileChange): boolean {
   if (change.path === CHECKPOINT) return 'writes' in change && change.writes[0]?.key === FIRST_COPY
   return change.path === STATE ? change.type !== 'write' : change.path.startsWith(STATE)
 }

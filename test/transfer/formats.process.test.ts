@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { parse as parseYaml } from 'yaml'
 import { fromText, toText, type Bytes } from '../../src/transfer/byte-text.ts'
-import type { Entry } from '../../src/transfer/file-keys.ts'
+import type { FileEntry } from '../../src/transfer/file-keys.ts'
 import {
   formatOfName,
   placeKeys,
@@ -13,7 +13,7 @@ import {
 } from '../../src/transfer/formats.ts'
 import { looksSecret } from '../../src/transfer/secret-names.ts'
 
-const textsOf = (entries: readonly Entry[]): Record<string, string | undefined> =>
+const textsOf = (entries: readonly FileEntry[]): Record<string, string | undefined> =>
   Object.fromEntries(entries.map(({ key, value }) => [toText(key), toText(value)]))
 
 function read(format: FileFormat, file: string | Buffer): Record<string, string | undefined> {
@@ -31,7 +31,7 @@ const utf8 = text.map(fromText)
 const anyBytes = fc.oneof(utf8, pieces('/', '\xff', '\0', 'a') as fc.Arbitrary<Bytes>)
 const variable = fc.stringMatching(/^[A-Z_][A-Z\d_]{0,4}$/).map(fromText)
 
-function folders(key: fc.Arbitrary<Bytes>, value: fc.Arbitrary<Bytes>): fc.Arbitrary<Entry[]> {
+function folders(key: fc.Arbitrary<Bytes>, value: fc.Arbitrary<Bytes>): fc.Arbitrary<FileEntry[]> {
   return fc
     .uniqueArray(fc.record({ key, value }, { noNullPrototype: true }), {
       selector: (entry) => entry.key,
@@ -84,7 +84,7 @@ describe('an export reads back as the same keys', () => {
     ['properties', '\xff', '', 'it is not UTF-8'],
     ['env', 'db/host', '', '.env cannot hold the key "db/host"'],
   ] as const)('or %s refuses the key %j', (format, key, value, message) => {
-    expect(() => writeKeys([{ key, value } as Entry], format)).toThrow(message)
+    expect(() => writeKeys([{ key, value } as FileEntry], format)).toThrow(message)
   })
 })
 

@@ -26,7 +26,7 @@ export const REASONS = {
 export type Reason = keyof typeof REASONS
 
 /** The point of an earlier history at which a history branched. */
-export interface Origin extends ChainId {
+export interface HistoryOrigin extends ChainId {
   /** After a rollback, this is only an upper bound. */
   readonly revision: number
   /** A restore raised the revision by this much. */
@@ -37,14 +37,14 @@ export interface HistoryRecord extends ChainId {
   /** Higher than that of every history that the place had when this one began. */
   readonly number: number
   readonly reason: Reason
-  readonly parent: Origin | undefined
+  readonly parent: HistoryOrigin | undefined
 }
 
 export interface RestoreNote {
   readonly clusterId: string
   /** The time of the restored state, in whole seconds. */
   readonly timeMs: number
-  readonly parent: Origin
+  readonly parent: HistoryOrigin
 }
 
 export interface PlainName {
@@ -111,11 +111,16 @@ export function parsePosition(name: string): PlainPosition | undefined {
   return withTime(time, { clusterId, chainId, revision: Number(revision), checksum: Number(sum) })
 }
 
-function originText({ clusterId, chainId, revision, bump }: Origin): string {
+function originText({ clusterId, chainId, revision, bump }: HistoryOrigin): string {
   return `${clusterId}-${chainId}-r${revision}-plus${bump}`
 }
 
-function originOf([clusterId = '', chainId = '', revision, bump]: readonly string[]): Origin {
+function originOf([
+  clusterId = '',
+  chainId = '',
+  revision,
+  bump,
+]: readonly string[]): HistoryOrigin {
   return { clusterId, chainId, revision: Number(revision), bump: Number(bump) }
 }
 

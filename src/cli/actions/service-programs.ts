@@ -7,7 +7,11 @@ import { UsageError } from '../../base/usage-error.ts'
 import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
 import { isHost, joinNames, readHostName } from '../../discovery/dns-name.ts'
 import { keyOfInstance } from '../../discovery/service-instance.ts'
-import { checkOfCommand, checkOfUrl, type Check } from '../../discovery/client/health-check.ts'
+import {
+  checkOfCommand,
+  checkOfUrl,
+  type HealthCheck,
+} from '../../discovery/client/health-check.ts'
 import { HealthMonitor } from '../../discovery/client/health-monitor.ts'
 import { localAddress } from '../../discovery/client/local-address.ts'
 import { Registration } from '../../discovery/client/registration.ts'
@@ -123,7 +127,7 @@ interface ListedService {
   readonly close: () => Promise<void>
 }
 
-function checkOf({ check, checkCommand }: ServiceFlags): Check | undefined {
+function checkOf({ check, checkCommand }: ServiceFlags): HealthCheck | undefined {
   if (check !== undefined && checkCommand !== undefined) {
     throw new UsageError('--check and --check-command cannot be used together')
   }

@@ -10,7 +10,7 @@ export interface Candidate {
   readonly help?: string
 }
 
-export interface Position {
+export interface CursorPosition {
   /** Commands or flags that fit here. */
   readonly names: readonly Candidate[]
   /** The argument or flag whose value belongs here. */
@@ -26,7 +26,7 @@ const HELP: FlagSpec = { syntax: '-h, --help', help: 'print help' }
 const SHARED = [writeOutFlag(), HEX_FLAG, ...CONNECTION_FLAGS, HELP]
 
 /** `words` come after the program's name and before `current`. */
-export function positionOf(words: readonly string[], current: string): Position {
+export function positionOf(words: readonly string[], current: string): CursorPosition {
   const subcommands = outlinesOf(COMMANDS)
   const flags = Object.values(serverFlags()).flat()
   const root: Outline = { name: '', summary: '', args: [], flags, subcommands }

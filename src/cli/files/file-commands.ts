@@ -8,7 +8,7 @@ import { differencesOf, type States } from '../../client/revert/differences.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import type { KeyValue } from '../../codec/mvccpb.ts'
 import type { Bytes } from '../../transfer/byte-text.ts'
-import { FileError, FileKeys, type Entry } from '../../transfer/file-keys.ts'
+import { FileError, FileKeys, type FileEntry } from '../../transfer/file-keys.ts'
 import { OutsideError, placeKeys } from '../../transfer/formats.ts'
 import { looksSecret } from '../../transfer/secret-names.ts'
 import { rangeOf } from '../actions/request.ts'
@@ -126,7 +126,7 @@ async function readFolder({ client }: FileInvocation, folder: string): Promise<F
   return keys
 }
 
-async function entriesOf(invocation: FileInvocation): Promise<readonly Entry[]> {
+async function entriesOf(invocation: FileInvocation): Promise<readonly FileEntry[]> {
   const { args, flags } = invocation
   const [folder, path] = [bytesOf(folderOf(args[0])), args[1]]
   const source = flags.fromPrefix === undefined ? undefined : folderOf(flags.fromPrefix)
@@ -155,7 +155,7 @@ async function entriesOf(invocation: FileInvocation): Promise<readonly Entry[]> 
 
 async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<FolderGoal> {
   const entries = await entriesOf(invocation)
-  const recordOf = ({ key, value }: Entry): KeyValue => ({
+  const recordOf = ({ key, value }: FileEntry): KeyValue => ({
     ...UNWRITTEN,
     key: key as string as Key,
     value: Buffer.from(value, 'latin1'),

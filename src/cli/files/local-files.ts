@@ -21,7 +21,7 @@ import {
   nameOf,
   tooDeep,
   tooLarge,
-  type Entry,
+  type FileEntry,
 } from '../../transfer/file-keys.ts'
 import { formatOfName, readKeys, writeKeys, type FileFormat } from '../../transfer/formats.ts'
 import { warn } from '../output.ts'
@@ -50,7 +50,11 @@ export async function readLocal(path: string, format?: LocalFormat): Promise<Fil
 }
 
 /** Without a path, it writes to standard output. */
-export function writeLocal(entries: readonly Entry[], path?: string, format?: LocalFormat): void {
+export function writeLocal(
+  entries: readonly FileEntry[],
+  path?: string,
+  format?: LocalFormat,
+): void {
   const chosen =
     format ?? (path === undefined ? 'yaml' : path.endsWith('/') ? 'dir' : formatOf(path))
   if (chosen !== 'dir') {
@@ -101,7 +105,7 @@ function readDirectory(path: string): FileKeys {
 }
 
 /** Checks every name before it writes anything. */
-function writeDirectory(entries: readonly Entry[], path: string): void {
+function writeDirectory(entries: readonly FileEntry[], path: string): void {
   const files = new Set<string>(entries.map(({ key }) => key))
   for (const { key } of entries) {
     const names = key.split('/')

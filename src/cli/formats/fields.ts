@@ -2,7 +2,7 @@
 
 import { textOfBytes } from '../raw-text.ts'
 import { leaseText, quote } from './go-text.ts'
-import { isList, type Message, type Value } from './message.ts'
+import { isList, type DecodedMessage, type Value } from './message.ts'
 
 /** Returns the text after the colon, or undefined to omit the line. */
 type Style = (value: never, isHex: boolean) => string | undefined
@@ -138,20 +138,20 @@ const LAYOUTS: Readonly<Record<string, Layout>> = {
 }
 
 /** Printed with zeros when they are absent; other absent messages print nothing. */
-const ALWAYS_PRESENT: Message = {
+const ALWAYS_PRESENT: DecodedMessage = {
   header: { cluster_id: 0n, member_id: 0n, revision: 0n, raft_term: 0n },
   downgradeInfo: { targetVersion: '', enabled: false },
 }
 
-export function fieldLines(type: string, message: Message, isHex: boolean): string[] {
-  const linesOf = (layout: Layout, fields: Message, prefix: string): string[] =>
+export function fieldLines(type: string, message: DecodedMessage, isHex: boolean): string[] {
+  const linesOf = (layout: Layout, fields: DecodedMessage, prefix: string): string[] =>
     layout.flatMap(([label = '', name, how = plainText]) => {
       if (name === undefined) return ['']
       const value = fields[name] ?? ALWAYS_PRESENT[name]
       const isSplit = isList(value) && how !== quotedList && how !== bracketedList
       return (isSplit ? value : [value]).flatMap((item) => {
         if (item === undefined) return []
-        if (typeof how !== 'function') return linesOf(how, item as Message, label)
+        if (typeof how !== 'function') return linesOf(how, item as DecodedMessage, label)
         const text = how(item as never, isHex)
         if (text === undefined) return []
         return [`"${prefix}${label}" :${text === '' && isList(item) ? '' : ' '}${text}`]

@@ -1,11 +1,11 @@
 /** `-w json`. etcdctl prints its Go structs, which differ from the JSON of the HTTP gateway. */
 
-import { isList, isMessage, type Message, type Value } from './message.ts'
+import { isList, isMessage, type DecodedMessage, type Value } from './message.ts'
 
 /** Go escapes these, so that the text is safe inside HTML. */
 const UNSAFE = /[<>&\u2028\u2029]/g
 
-type Shape = (response: Message) => Value
+type Shape = (response: DecodedMessage) => Value
 
 /** The responses that etcdctl does not print as their protobuf message. */
 const SHAPES: Readonly<Record<string, Shape>> = {
@@ -41,7 +41,7 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   }),
 }
 
-export function responseJson(type: string, response: Message, isHex: boolean): Value {
+export function responseJson(type: string, response: DecodedMessage, isHex: boolean): Value {
   const shape = SHAPES[type]
   if (shape !== undefined) return shape(response)
   return withoutZeros(response, isHex && type.startsWith('Member'))
@@ -77,10 +77,10 @@ function isZero(value: Value): boolean {
   return isList(value) || value instanceof Uint8Array ? value.length === 0 : !value
 }
 
-function inline(header: Value): Message {
-  return withoutZeros(header ?? {}) as Message
+function inline(header: Value): DecodedMessage {
+  return withoutZeros(header ?? {}) as DecodedMessage
 }
 
-function listOf(value: Value): readonly Message[] {
-  return value as readonly Message[]
+function listOf(value: Value): readonly DecodedMessage[] {
+  return value as readonly DecodedMessage[]
 }

@@ -4,19 +4,27 @@ import { messageType, type JsonField, type JsonMessage } from '../../codec/json-
 import { NO_BYTES, Reader } from '../../codec/wire.ts'
 
 export type Value =
-  bigint | number | boolean | string | Uint8Array | null | undefined | readonly Value[] | Message
+  | bigint
+  | number
+  | boolean
+  | string
+  | Uint8Array
+  | null
+  | undefined
+  | readonly Value[]
+  | DecodedMessage
 
 /** Fields have their names and their order from the .proto file. Enums are numbers. */
-export interface Message {
+export interface DecodedMessage {
   readonly [field: string]: Value
 }
 
 /** Absent fields get their zero values; an absent message is undefined. */
-export function decodeMessage(type: string, bytes: Uint8Array): Message {
+export function decodeMessage(type: string, bytes: Uint8Array): DecodedMessage {
   return readMessage(messageType(type), new Reader(bytes))
 }
 
-export function isMessage(value: Value): value is Message {
+export function isMessage(value: Value): value is DecodedMessage {
   return (
     typeof value === 'object' && value !== null && !isList(value) && !(value instanceof Uint8Array)
   )
@@ -26,7 +34,7 @@ export function isList(value: Value): value is readonly Value[] {
   return Array.isArray(value)
 }
 
-function readMessage(type: JsonMessage, reader: Reader): Message {
+function readMessage(type: JsonMessage, reader: Reader): DecodedMessage {
   const message: Record<string, Value> = {}
   for (const field of type.byName.values()) message[field.name] = zeroOf(field)
   while (reader.pos < reader.end) {

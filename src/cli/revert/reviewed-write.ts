@@ -12,7 +12,7 @@ import {
   type States,
 } from '../../client/revert/differences.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
-import { previewOf, revert, type Outcome, type Preview } from '../../client/revert/revert.ts'
+import { previewOf, revert, type RevertOutcome, type Preview } from '../../client/revert/revert.ts'
 import { withInterruption } from '../actions/interruption.ts'
 import type { Invocation } from '../command-spec.ts'
 import { print } from '../output.ts'
@@ -108,7 +108,7 @@ export async function writeReviewed(
     await withInterruption((interrupted) => {
       void interrupted.then(() => stop.abort(new Error('interrupted')))
       return new Progress().during((progress) => {
-        const onOutcome = (key: Key, outcome: Outcome): void => {
+        const onOutcome = (key: Key, outcome: RevertOutcome): void => {
           tally.add(key, outcome)
           if (outcome !== 'leased') progress.add(wording.doing, 1, total, 'keys')
         }
@@ -158,18 +158,21 @@ export function revertLine(
 /** Counts outcomes, and remembers the first keys that were left. */
 class Tally {
   readonly #counts = { reverted: 0, conflict: 0, 'too-large': 0, leased: 0 }
-  readonly #keys: Readonly<Partial<Record<Outcome, Key[]>>> = { conflict: [], 'too-large': [] }
+  readonly #keys: Readonly<Partial<Record<RevertOutcome, Key[]>>> = {
+    conflict: [],
+    'too-large': [],
+  }
 
   get written(): number {
     return this.#counts.reverted
   }
 
-  add(key: Key, outcome: Outcome): void {
+  add(key: Key, outcome: RevertOutcome): void {
     if (++this.#counts[outcome] <= SHOWN) this.#keys[outcome]?.push(key)
   }
 
   leftLines(): string[] {
-    const lines = (outcome: Outcome, reason: string): string[] => {
+    const lines = (outcome: RevertOutcome, reason: string): string[] => {
       const [count, keys = []] = [this.#counts[outcome], this.#keys[outcome]]
       return listLines(`Left ${keysText(count)} ${reason}`, count, keys.toSorted())
     }

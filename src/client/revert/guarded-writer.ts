@@ -23,7 +23,7 @@ export interface WritePort extends RangeReader {
   shouldRetry(error: unknown, failures: number): Promise<boolean>
 }
 
-export interface Change {
+export interface GuardedChange {
   readonly key: Key
   /** Undefined for a deletion. */
   readonly value: Uint8Array | undefined
@@ -60,8 +60,8 @@ export class GuardedWriter {
   }
 
   /** Splits changes into batches within the limits. Only the last one may have room left. */
-  batchesOf(changes: readonly Change[]): Change[][] {
-    const batches: Change[][] = []
+  batchesOf(changes: readonly GuardedChange[]): GuardedChange[][] {
+    const batches: GuardedChange[][] = []
     let bytes = 0
     for (const change of changes) {
       const last = batches.at(-1)
@@ -77,7 +77,7 @@ export class GuardedWriter {
   }
 
   /** Reports an outcome for every change, or rejects. `isInDoubt` means an attempt may have won. */
-  async write(batch: readonly Change[], isInDoubt = false): Promise<void> {
+  async write(batch: readonly GuardedChange[], isInDoubt = false): Promise<void> {
     for (let failures = 0; ;) {
       let response: TxnResponse
       try {
@@ -93,7 +93,7 @@ export class GuardedWriter {
   }
 
   /** Returns false unless the server refused the batch for its size. */
-  #lowerLimits(error: unknown, batch: readonly Change[]): boolean {
+  #lowerLimits(error: unknown, batch: readonly GuardedChange[]): boolean {
     if (batch.length > 1 && isRefusal(error, 'too-many-ops')) {
       this.#maxKeys = Math.min(this.#maxKeys, batch.length >> 1)
       return true
@@ -104,13 +104,17 @@ export class GuardedWriter {
     return true
   }
 
-  async #writeInParts(batch: readonly Change[], isInDoubt: boolean): Promise<void> {
+  async #writeInParts(batch: readonly GuardedChange[], isInDoubt: boolean): Promise<void> {
     const [only] = batch
     if (only && batch.length === 1) return this.#listener.onOutcome(only.key, 'too-large')
     for (const part of this.batchesOf(batch)) await this.write(part, isInDoubt)
   }
 
-  async #report(batch: readonly Change[], txn: TxnResponse, isInDoubt: boolean): Promise<void> {
+  async #report(
+    batch: readonly GuardedChange[],
+    txn: TxnResponse,
+    isInDoubt: boolean,
+  ): Promise<void> {
     const failed = batch.filter((_, i) => {
       const { response } = txn.responses[i] ?? {}
       return !(response?.case === 'responseTxn' ? response.value : txn).succeeded
@@ -126,7 +130,7 @@ export class GuardedWriter {
   }
 
   /** A guard also fails if an earlier attempt took effect and only its response was lost. */
-  async #isStored({ key, value }: Change): Promise<boolean> {
+  async #isStored({ key, value }: GuardedChange): Promise<boolean> {
     const [record] = (await this.#port.range({ key })).kvs
     if (record === undefined || value === undefined) return record === value
     const stored = decodeKeyValue(record)
@@ -135,14 +139,14 @@ export class GuardedWriter {
 }
 
 /** Gives each change its own nested transaction, so that a conflict leaves the others alone. */
-function requestOf(batch: readonly Change[]): TxnRequestInput {
+function requestOf(batch: readonly GuardedChange[]): TxnRequestInput {
   const guarded = batch.map(guardedTxn)
   // A flat transaction is smaller, and fits even --max-txn-ops=1.
   if (guarded[0] && guarded.length === 1) return guarded[0]
   return { success: guarded.map((value) => ({ request: { case: 'requestTxn', value } })) }
 }
 
-function guardedTxn({ key, value, modRevision }: Change): TxnRequestInput {
+function guardedTxn({ key, value, modRevision }: GuardedChange): TxnRequestInput {
   const request: RequestOpInput['request'] =
     value === undefined
       ? { case: 'requestDeleteRange', value: { key } }
@@ -151,6 +155,6 @@ function guardedTxn({ key, value, modRevision }: Change): TxnRequestInput {
   return { compare: [{ key, target: CompareTarget.MOD, targetUnion }], success: [{ request }] }
 }
 
-function sizeOf({ key, value }: Change): number {
+function sizeOf({ key, value }: GuardedChange): number {
   return 2 * key.length + (value?.length ?? 0) + CHANGE_OVERHEAD
 }

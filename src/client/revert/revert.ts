@@ -10,7 +10,12 @@ import {
   type DifferenceKind,
   type DifferencePages,
 } from './differences.ts'
-import { GuardedWriter, type Change, type WriteOutcome, type WritePort } from './guarded-writer.ts'
+import {
+  GuardedWriter,
+  type GuardedChange,
+  type WriteOutcome,
+  type WritePort,
+} from './guarded-writer.ts'
 
 /** Transactions in flight. They share the syncs of the Raft log. */
 const WINDOW = 8
@@ -21,11 +26,11 @@ export interface Preview {
   readonly samples: readonly Difference[]
 }
 
-export type Outcome = WriteOutcome | 'leased'
+export type RevertOutcome = WriteOutcome | 'leased'
 
 export interface RevertListener {
   /** Called once for each key that differs, in no particular order. */
-  onOutcome(key: Key, outcome: Outcome): void
+  onOutcome(key: Key, outcome: RevertOutcome): void
   onRevision?(revision: number): void
 }
 
@@ -77,8 +82,8 @@ async function* batchesOf(
   pages: DifferencePages,
   writer: GuardedWriter,
   listener: RevertListener,
-): AsyncGenerator<readonly Change[], void> {
-  let pending: Change[] = []
+): AsyncGenerator<readonly GuardedChange[], void> {
+  let pending: GuardedChange[] = []
   for await (const differences of pages) {
     for (const difference of differences) {
       const { key, kind } = difference
@@ -92,7 +97,7 @@ async function* batchesOf(
   if (pending.length > 0) yield pending
 }
 
-function changeOf({ key, past, now }: Difference): Change {
+function changeOf({ key, past, now }: Difference): GuardedChange {
   // Copy the value: a view would keep its whole page in memory.
   return { key, value: past && Buffer.from(past.value), modRevision: now?.modRevision ?? 0 }
 }

@@ -2,7 +2,7 @@
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
-import type { Change, HistoryResponse, HistoryRequest } from '../api-types.ts'
+import type { ListedChange, HistoryResponse, HistoryRequest } from '../api-types.ts'
 import { fromBase64, NO_BYTES, shown, toBase64, type Bytes } from './bytes.ts'
 import { Difference } from './difference.tsx'
 import { useLoaded } from './loaded.ts'
@@ -80,7 +80,7 @@ export function Changes({ name, isFolder, first = FIRST }: ChangesProps): JSX.El
 }
 
 interface ChangeViewProps {
-  readonly change: Change
+  readonly change: ListedChange
   readonly isNamed: boolean
   readonly isOpen: boolean
   /** This is the key's latest change. */

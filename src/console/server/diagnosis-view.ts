@@ -17,7 +17,7 @@ import type { Config } from '../../config/config.ts'
 import { exposedUrls } from '../../config/exposure.ts'
 import { isSecure, type ServerUrl } from '../../config/server-url.ts'
 import { ETCD_VERSION } from '../../config/version.ts'
-import type { Member } from '../../server/apply/membership.ts'
+import type { ClusterMember } from '../../server/apply/membership.ts'
 import type { MemberView } from '../../server/member-view.ts'
 import { pemBlocks } from '../../tls/pem.ts'
 import type { TlsSettings } from '../../tls/tls-settings.ts'
@@ -66,7 +66,7 @@ export async function viewDiagnosis(
 
 async function serverFacts(
   view: MemberView,
-  { id, clientUrls }: Member,
+  { id, clientUrls }: ClusterMember,
   listening: Listening,
 ): Promise<ServerFacts> {
   const { applier, raftNode, reports, peers } = view

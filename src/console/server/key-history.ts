@@ -1,6 +1,6 @@
 /** Lists the latest changes of a key or a prefix, with the values before and after. */
 
-import type { Change, HistoryResponse } from '../api-types.ts'
+import type { ListedChange, HistoryResponse } from '../api-types.ts'
 import { prefixRange, type KeyRange } from '../../base/key-range.ts'
 import { leaseOf, valueOf, type EncodedKeyValue } from '../../mvcc/kv.ts'
 import type { PastChange, Store } from '../../mvcc/store.ts'
@@ -45,7 +45,7 @@ async function readHistory(
   yieldTurn: Yield,
 ): Promise<HistoryResponse> {
   const found = store.newestChanges(range, limit + 1)
-  const changes: Change[] = []
+  const changes: ListedChange[] = []
   let bytes = 0
   let slice = 0
   for (const change of found.slice(0, limit)) {
@@ -68,7 +68,11 @@ function historyRange(request: ConsoleRequest): KeyRange {
 }
 
 /** Returns the change and the number of bytes read for it. */
-function describeChange(store: Store, times: RevisionTimes, change: PastChange): [Change, number] {
+function describeChange(
+  store: Store,
+  times: RevisionTimes,
+  change: PastChange,
+): [ListedChange, number] {
   const { key, main, version, previous } = change
   const put = version === 0 ? undefined : store.record(change)
   const before = previous === undefined ? undefined : store.record(previous)

@@ -1,6 +1,6 @@
 /** Describes leases: their remaining time from the leader, and their holders from every member. */
 
-import type { LeaseState } from '../api-types.ts'
+import type { ShownLease } from '../api-types.ts'
 import type { HolderReport } from '../../codec/quoratepb.ts'
 import type { Lease } from '../../lease/lease-table.ts'
 import { NO_MEMBER } from '../../raft/types.ts'
@@ -26,7 +26,7 @@ export async function describeLeases(
   view: MemberView,
   leases: readonly Lease[],
   { identity }: Caller,
-): Promise<ReadonlyMap<Lease, LeaseState>> {
+): Promise<ReadonlyMap<Lease, ShownLease>> {
   const { auth } = view.applier
   const tooLate = delay(LEADER_TIMEOUT_MS)
   const [{ sightings, isComplete }, left] = await Promise.all([
@@ -35,7 +35,7 @@ export async function describeLeases(
   ])
   const isAdministrator =
     !auth.enabled || (identity.type === 'client' && auth.isAdministrator(identity.user))
-  const stateOf = (lease: Lease, leftMs: number | undefined): LeaseState => {
+  const stateOf = (lease: Lease, leftMs: number | undefined): ShownLease => {
     const { id, ttl, keys } = lease
     const seen = sightings.get(id)
     const implied = impliedAgeMs(view, lease, leftMs)

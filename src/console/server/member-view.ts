@@ -7,7 +7,7 @@ import { isFence } from '../../client/fence.ts'
 import { AlarmType } from '../../codec/etcdserverpb.ts'
 import type { MemberReport } from '../../codec/quoratepb.ts'
 import { NO_MEMBER, type MemberId } from '../../raft/types.ts'
-import type { Member } from '../../server/apply/membership.ts'
+import type { ClusterMember } from '../../server/apply/membership.ts'
 import type { MemberView } from '../../server/member-view.ts'
 import { ETCD_VERSION } from '../../config/version.ts'
 import type { Caller } from '../../server/caller.ts'
@@ -84,7 +84,7 @@ function callerOf(auth: AuthStore, identity: Identity): CallerState {
   return { user, isAuthEnabled: auth.enabled, isAdministrator, permissions }
 }
 
-function byName(a: Member, b: Member): number {
+function byName(a: ClusterMember, b: ClusterMember): number {
   return a.name < b.name ? -1 : 1
 }
 

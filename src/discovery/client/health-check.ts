@@ -10,7 +10,7 @@ import {
 } from '../../codec/health.ts'
 import { EtcdClient } from '../../client/etcd-client.ts'
 
-export type Check = (timeoutMs: number) => Promise<string>
+export type HealthCheck = (timeoutMs: number) => Promise<string>
 
 /** A check's output is truncated to this length. */
 const OUTPUT_CHARACTERS = 500
@@ -23,7 +23,7 @@ const GRPC_URL = /^grpc(s?):\/\/([^/]+:\d{1,5})(?:\/(.*))?$/
  * Creates a check from a URL. http and https need a 2xx status, tcp needs a connection, and grpc
  * and grpcs need SERVING from the service named in the path (or from the whole server).
  */
-export function checkOfUrl(url: string): Check {
+export function checkOfUrl(url: string): HealthCheck {
   const [, bracketed, plain, port] = TCP_URL.exec(url) ?? []
   const host = bracketed ?? plain
   if (host !== undefined) return (timeoutMs) => checkTcp(host, Number(port), timeoutMs)
@@ -41,7 +41,7 @@ export function checkOfUrl(url: string): Check {
 }
 
 /** Creates a check from a shell command, which passes when it exits with 0. */
-export function checkOfCommand(line: string): Check {
+export function checkOfCommand(line: string): HealthCheck {
   return (timeoutMs) =>
     new Promise((resolve, reject) => {
       const shell = spawn('/bin/sh', ['-c', line], {

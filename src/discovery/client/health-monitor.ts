@@ -5,7 +5,7 @@
 
 import { reasonOf } from '../../base/reason.ts'
 import type { CheckResult } from '../check-results.ts'
-import type { Check } from './health-check.ts'
+import type { HealthCheck } from './health-check.ts'
 
 /** The names follow Consul. */
 export interface CheckTiming {
@@ -27,7 +27,7 @@ const START_MS = 5000
 const OTHER_FAILURE_MS = 60_000
 
 export class HealthMonitor {
-  readonly #check: Check
+  readonly #check: HealthCheck
   readonly #timing: CheckTiming
   readonly #onResult: OnResult
   #timer: NodeJS.Timeout | undefined
@@ -41,7 +41,7 @@ export class HealthMonitor {
   #reported: string | undefined
   #reportedAtMs = performance.now()
 
-  constructor(check: Check, timing: CheckTiming, onResult: OnResult) {
+  constructor(check: HealthCheck, timing: CheckTiming, onResult: OnResult) {
     this.#check = check
     this.#timing = timing
     this.#onResult = onResult

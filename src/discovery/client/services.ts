@@ -6,7 +6,7 @@ import { createSecureContext, type SecureContext, type SecureContextOptions } fr
 import { STATUS } from '../../rpc/status.ts'
 import { CallError } from '../../client/client-call.ts'
 import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
-import { checkOfUrl, type Check } from './health-check.ts'
+import { checkOfUrl, type HealthCheck } from './health-check.ts'
 import { HealthMonitor } from './health-monitor.ts'
 import { localAddress } from './local-address.ts'
 import { isOwnDatacenter } from './own-datacenter.ts'
@@ -105,7 +105,7 @@ async function begin(
     await registration.list()
     return undefined
   }
-  const run: Check = typeof check === 'string' ? checkOfUrl(check) : checkOfFunction(check)
+  const run: HealthCheck = typeof check === 'string' ? checkOfUrl(check) : checkOfFunction(check)
   const timeoutMs = Math.max(checkInterval, CHECK_TIMEOUT_MIN_MS)
   const timing = { intervalMs: checkInterval, timeoutMs }
   const monitor = new HealthMonitor(
@@ -120,7 +120,7 @@ async function begin(
   return monitor
 }
 
-function checkOfFunction(check: () => void | Promise<void>): Check {
+function checkOfFunction(check: () => void | Promise<void>): HealthCheck {
   return async () => {
     await check()
     return ''

@@ -14,7 +14,7 @@ import {
   type Method,
   type ResponseStream,
 } from '../engine.ts'
-import type { Message } from '../message-parts.ts'
+import type { EncodedMessage } from '../message-parts.ts'
 import { STATUS, StatusError } from '../status.ts'
 import { BidiRequests, type BidiHost } from '../bidi-requests.ts'
 import type { Decompressor } from './compression.ts'
@@ -275,7 +275,7 @@ export class Call
 
   #succeed(response: unknown): void {
     if (this.#state.isFinished) return
-    let message: Message
+    let message: EncodedMessage
     try {
       message = this.#state.draftInParts(response)
     } catch (thrown) {
@@ -292,7 +292,7 @@ export class Call
   }
 
   /** Returns false if a read's response exceeds the budget and must be discarded. */
-  #fitsBudget({ length }: Message): boolean {
+  #fitsBudget({ length }: EncodedMessage): boolean {
     if (this.#request === undefined) return true
     this.#stream.budgetHolder = this
     return this.#host.responseBudget.enter(this, length)

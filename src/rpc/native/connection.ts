@@ -18,7 +18,7 @@ import type { HttpHandler } from '../http-exchange.ts'
 import type { EngineParts } from './engine-parts.ts'
 import { FrameReader } from './frame-reader.ts'
 import { FrameWriter } from './frame-writer.ts'
-import { Keepalive } from './keepalive.ts'
+import { ServerKeepalive } from './keepalive.ts'
 import {
   ConnectionError,
   ERROR,
@@ -45,15 +45,15 @@ const DRAIN_PING = Buffer.from('goaway!!', 'latin1')
  */
 type Stage = 'open' | 'draining' | 'leaving' | 'closing' | 'closed'
 
-export class Connection implements SessionHost {
+export class Http2Connection implements SessionHost {
   readonly onHttp: HttpHandler | undefined
   readonly #socket: Duplex
   readonly #parts: EngineParts
-  readonly #onClosed: (connection: Connection) => void
+  readonly #onClosed: (connection: Http2Connection) => void
   readonly #writer: FrameWriter
   readonly #session: Session
   readonly #reader: FrameReader
-  readonly #keepalive: Keepalive
+  readonly #keepalive: ServerKeepalive
   #stage: Stage = 'open'
   /** When the stage began. */
   #stageMs: number
@@ -65,7 +65,7 @@ export class Connection implements SessionHost {
   constructor(
     socket: Duplex,
     parts: EngineParts,
-    onClosed: (connection: Connection) => void,
+    onClosed: (connection: Http2Connection) => void,
     onHttp?: HttpHandler,
   ) {
     const nowMs = parts.nowMs()
@@ -78,7 +78,7 @@ export class Connection implements SessionHost {
     this.#writer = new FrameWriter(socket, parts.slabs, () => this.#onDirty())
     this.#session = new Session(this, parts, this.#writer)
     this.#reader = new FrameReader(this.#session, MIN_MAX_FRAME_BYTES)
-    this.#keepalive = new Keepalive(keepaliveMs, keepaliveTimeoutMs, nowMs)
+    this.#keepalive = new ServerKeepalive(keepaliveMs, keepaliveTimeoutMs, nowMs)
     this.#stageMs = nowMs
     this.#session.greet()
     socket.on('data', (chunk: Buffer) => this.#onChunk(chunk))

@@ -13,7 +13,7 @@ import {
   protocolError,
   sizeError,
 } from './protocol.ts'
-import type { ResponseHeaders } from './response-headers.ts'
+import type { HeaderEncoder } from './response-headers.ts'
 import type { SendFlow } from './send-flow.ts'
 import { readSettings, type SettingsListener } from './settings.ts'
 import type { StreamTable } from './stream-table.ts'
@@ -21,7 +21,7 @@ import type { StreamTable } from './stream-table.ts'
 /** The session that the frames act on. */
 export interface ControlHost {
   readonly flow: SendFlow
-  readonly responseHeaders: ResponseHeaders
+  readonly responseHeaders: HeaderEncoder
   readonly isSecure: boolean
   /** The number of DATA frames with a payload so far. */
   readonly requestFrames: number

@@ -4,7 +4,7 @@
  */
 
 import type { Duplex } from 'node:stream'
-import type { Message } from '../message-parts.ts'
+import type { EncodedMessage } from '../message-parts.ts'
 import {
   FLAG,
   FRAME,
@@ -92,7 +92,7 @@ export class FrameWriter {
    */
   message(
     streamId: number,
-    bytes: Message,
+    bytes: EncodedMessage,
     start: number,
     end: number,
     prefixBytes: number = MESSAGE_PREFIX_BYTES,

@@ -7,13 +7,13 @@ import type { HttpBody, HttpHandler, HttpHeaders, HttpResponse } from '../http-e
 import type { RequestStream } from '../request-stream.ts'
 import { ERROR } from './protocol.ts'
 import type { RequestHead } from './request-head.ts'
-import type { ResponseHeaders } from './response-headers.ts'
+import type { HeaderEncoder } from './response-headers.ts'
 import type { Stream, StreamListener } from './stream.ts'
 
 /** The connection, as a request sees it. */
 export interface HttpCallHost {
   readonly options: { readonly logger: Logger }
-  readonly responseHeaders: ResponseHeaders
+  readonly responseHeaders: HeaderEncoder
   readonly peerAddress: string
   readonly isSecure: boolean
   readonly certificateName: string | undefined

@@ -1,6 +1,6 @@
 /** Detects dead clients: pings an idle one, and gives up if it does not respond. */
 
-export class Keepalive {
+export class ServerKeepalive {
   readonly #intervalMs: number
   readonly #timeoutMs: number
   #isActive = false

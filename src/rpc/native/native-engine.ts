@@ -8,7 +8,7 @@ import { ENGINE_DEFAULTS, type Engine, type EngineOptions, type Method } from '.
 import type { HttpHandler } from '../http-exchange.ts'
 import { AdmissionRules } from './admission-rules.ts'
 import { Decompressor } from './compression.ts'
-import { Connection } from './connection.ts'
+import { Http2Connection } from './connection.ts'
 import { DeadlineWheel, loopTimer } from './deadline-wheel.ts'
 import type { EngineParts } from './engine-parts.ts'
 import { FlushQueue } from './flush-queue.ts'
@@ -23,8 +23,8 @@ const TICKS_PER_TIMEOUT = 4
 
 export class NativeEngine implements Engine {
   readonly #parts: EngineParts
-  readonly #connections = new Set<Connection>()
-  readonly #onClosed = (connection: Connection): void => this.#forget(connection)
+  readonly #connections = new Set<Http2Connection>()
+  readonly #onClosed = (connection: Http2Connection): void => this.#forget(connection)
   #ticker: NodeJS.Timeout | undefined
   #isDraining = false
   #drainWaiters: (() => void)[] = []
@@ -50,7 +50,7 @@ export class NativeEngine implements Engine {
       socket.destroy()
       return
     }
-    this.#connections.add(new Connection(socket, this.#parts, this.#onClosed, onHttp))
+    this.#connections.add(new Http2Connection(socket, this.#parts, this.#onClosed, onHttp))
     this.#ticker ??= this.#startTicker()
   }
 
@@ -79,7 +79,7 @@ export class NativeEngine implements Engine {
     for (const connection of this.#connections) connection.tick(nowMs)
   }
 
-  #forget(connection: Connection): void {
+  #forget(connection: Http2Connection): void {
     this.#connections.delete(connection)
     if (this.#connections.size > 0) return
     clearInterval(this.#ticker)

@@ -27,7 +27,7 @@ const CONTENT_TYPE = 'application/grpc'
 
 type Form = typeof INSERTED | typeof LITERAL
 
-export class ResponseHeaders {
+export class HeaderEncoder {
   #usesTable = true
   #mustEmptyTable = false
   #insertedCount = 0

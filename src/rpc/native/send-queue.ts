@@ -1,6 +1,6 @@
 /** One stream's messages that are waiting for room, followed by the end of the stream. */
 
-import type { Message } from '../message-parts.ts'
+import type { EncodedMessage } from '../message-parts.ts'
 import type { StatusError } from '../status.ts'
 import type { SendFlow } from './send-flow.ts'
 
@@ -21,7 +21,7 @@ export interface QueueOwner {
 export class SendQueue {
   readonly #flow: SendFlow
   readonly #owner: QueueOwner
-  #messages: Message[] = []
+  #messages: EncodedMessage[] = []
   #next = 0
   /** How much of the first message has been sent, prefix included. */
   #sentBytes = 0
@@ -35,7 +35,7 @@ export class SendQueue {
     this.#owner = owner
   }
 
-  push(message: Message): void {
+  push(message: EncodedMessage): void {
     const bytes = message.length + this.#owner.prefixBytes
     this.#messages.push(message)
     this.#queuedBytes += bytes

@@ -35,10 +35,10 @@ import {
   type ErrorCode,
 } from './protocol.ts'
 import type { RequestHead } from './request-head.ts'
-import { ResponseHeaders } from './response-headers.ts'
+import { HeaderEncoder } from './response-headers.ts'
 import { SendFlow } from './send-flow.ts'
 import { StreamTable } from './stream-table.ts'
-import { Stream, type StreamHost } from './stream.ts'
+import { Stream, type Http2StreamHost } from './stream.ts'
 
 /** Receive windows: the unprocessed bytes allowed per connection and per stream. */
 const CONNECTION_WINDOW_BYTES = 16 * 1024 * 1024
@@ -63,7 +63,7 @@ export interface SessionHost {
   onPong(bytes: Buffer, start: number): void
 }
 
-export class Session implements FrameListener, StreamHost, CallHost, ControlHost {
+export class Session implements FrameListener, Http2StreamHost, CallHost, ControlHost {
   readonly #host: SessionHost
   readonly #parts: EngineParts
   readonly #writer: FrameWriter
@@ -72,7 +72,7 @@ export class Session implements FrameListener, StreamHost, CallHost, ControlHost
   readonly #guard: FloodGuard
   readonly #control: ControlFrames
   readonly flow: SendFlow
-  readonly responseHeaders = new ResponseHeaders()
+  readonly responseHeaders = new HeaderEncoder()
   readonly receiveWindowBytes = STREAM_WINDOW_BYTES
   /** The stream whose header block is incomplete, or 0. */
   #blockStreamId = 0

@@ -9,18 +9,18 @@
  */
 
 import type { WaitingCall } from '../response-budget.ts'
-import type { Message } from '../message-parts.ts'
+import type { EncodedMessage } from '../message-parts.ts'
 import type { StatusError } from '../status.ts'
 import { ERROR, MAX_WINDOW_BYTES, MESSAGE_PREFIX_BYTES, type ErrorCode } from './protocol.ts'
 import { ReceiveWindow } from './receive-window.ts'
-import type { ResponseHeaders } from './response-headers.ts'
+import type { HeaderEncoder } from './response-headers.ts'
 import type { SendFlow } from './send-flow.ts'
 import { SendQueue, type QueueOwner } from './send-queue.ts'
 
 /** The connection, as a stream sees it. */
-export interface StreamHost {
+export interface Http2StreamHost {
   readonly flow: SendFlow
-  readonly responseHeaders: ResponseHeaders
+  readonly responseHeaders: HeaderEncoder
   /** SETTINGS_INITIAL_WINDOW_SIZE as announced. */
   readonly receiveWindowBytes: number
   /** `isReset` is true if the server reset the stream. */
@@ -48,7 +48,7 @@ export class Stream implements QueueOwner {
   readonly openedMs: number
   /** The call whose response counts against the response budget until the stream closes. */
   budgetHolder: WaitingCall | undefined
-  readonly #host: StreamHost
+  readonly #host: Http2StreamHost
   #listener: StreamListener | undefined
   sendWindow: number
   #queue: SendQueue | undefined
@@ -62,7 +62,7 @@ export class Stream implements QueueOwner {
   #expectedBytes: number
 
   constructor(
-    host: StreamHost,
+    host: Http2StreamHost,
     id: number,
     isRemoteClosed: boolean,
     contentLength: number,
@@ -170,7 +170,7 @@ export class Stream implements QueueOwner {
   }
 
   /** Sends a complete response: headers, one message and status OK. */
-  respond(message: Message): void {
+  respond(message: EncodedMessage): void {
     this.send(message)
     this.end(undefined)
   }
@@ -185,7 +185,7 @@ export class Stream implements QueueOwner {
   }
 
   /** Returns false on backpressure; `onRoom` is called when the client has caught up. */
-  send(message: Message): boolean {
+  send(message: EncodedMessage): boolean {
     if (this.#isClosed) return false
     const { flow, responseHeaders } = this.#host
     if (!this.#hasSentHeaders) {
@@ -230,7 +230,7 @@ export class Stream implements QueueOwner {
     this.#listener?.onStreamGone()
   }
 
-  #enqueue(message: Message): boolean {
+  #enqueue(message: EncodedMessage): boolean {
     if (this.#queue === undefined) {
       this.#queue = new SendQueue(this.#host.flow, this)
       this.#queue.push(message)

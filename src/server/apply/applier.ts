@@ -18,7 +18,7 @@ import { AUTH_FORMAT, CHECKPOINT_FORMAT, withStandby, type Checkpoint } from './
 import { HashQueue } from './hash-queue.ts'
 import { MANY_KEYS } from './many-keys.ts'
 import { confChangeOf, membershipChange, requestOf } from './log-entry.ts'
-import { Membership, type Member, type MembershipChange } from './membership.ts'
+import { Membership, type ClusterMember, type MembershipChange } from './membership.ts'
 import { Standby } from './standby.ts'
 import { RevisionStamps } from './revision-stamps.ts'
 import { StateHash, type StatePoint } from './state-hash.ts'
@@ -274,7 +274,7 @@ export class Applier {
   #applyMembershipChange(
     change: MembershipChange,
     applyToRaft: (change: ConfChange) => ConfState,
-  ): Outcome<{ readonly members: readonly Member[] }> {
+  ): Outcome<{ readonly members: readonly ClusterMember[] }> {
     const error = this.membership.problemWith(change)
     if (error !== undefined) return { ok: false, error }
     const step = voteStep(change)

@@ -12,7 +12,7 @@ import { isCount, isFlag, isHexId, isId } from '../../base/field.ts'
 import type { Peer } from '../../peer/ports.ts'
 import type { ConfState, MemberId } from '../../raft/types.ts'
 import type { Alarm } from './alarms.ts'
-import type { Member, MembershipState } from './membership.ts'
+import type { ClusterMember, MembershipState } from './membership.ts'
 import type { StandbyState } from './standby.ts'
 import { isStampBlock, type StampBlock } from './stamp-block.ts'
 
@@ -175,14 +175,14 @@ function isConfState(fields: Fields<StoredConfState>): boolean {
 
 function isMembership({ members, removed, clusterVersion }: Fields<MembershipState>): boolean {
   return (
-    isListOf<Member>(members, isMember) &&
+    isListOf<ClusterMember>(members, isMember) &&
     Array.isArray(removed) &&
     removed.every(isId) &&
     typeof clusterVersion === 'string'
   )
 }
 
-function isMember({ id, name, peerUrls, clientUrls, isLearner }: Fields<Member>): boolean {
+function isMember({ id, name, peerUrls, clientUrls, isLearner }: Fields<ClusterMember>): boolean {
   const areTexts = typeof name === 'string' && isTexts(peerUrls) && isTexts(clientUrls)
   return isId(id) && areTexts && isFlag(isLearner)
 }

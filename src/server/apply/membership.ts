@@ -7,7 +7,7 @@ import { assert } from '../../base/assert.ts'
 import type { MemberId } from '../../raft/types.ts'
 import type { ErrorName } from '../errors.ts'
 
-export interface Member {
+export interface ClusterMember {
   readonly id: MemberId
   /** Empty until the member has started and published its attributes. */
   readonly name: string
@@ -17,7 +17,7 @@ export interface Member {
 }
 
 export interface MembershipState {
-  readonly members: readonly Member[]
+  readonly members: readonly ClusterMember[]
   readonly removed: readonly MemberId[]
   /** "3.6.0", or empty until the leader has decided it. */
   readonly clusterVersion: string
@@ -25,8 +25,8 @@ export interface MembershipState {
 
 /** A requested change, not yet validated. */
 export type MembershipChange =
-  | { readonly type: 'add-voter'; readonly member: Member }
-  | { readonly type: 'add-learner'; readonly member: Member; readonly maxLearners: number }
+  | { readonly type: 'add-voter'; readonly member: ClusterMember }
+  | { readonly type: 'add-learner'; readonly member: ClusterMember; readonly maxLearners: number }
   | { readonly type: 'promote'; readonly id: MemberId }
   | { readonly type: 'update'; readonly id: MemberId; readonly peerUrls: readonly string[] }
   | { readonly type: 'remove'; readonly id: MemberId }
@@ -36,7 +36,7 @@ export type MembershipListener = (change: MembershipChange | undefined) => void
 
 export class Membership {
   readonly clusterId: string
-  readonly #members = new Map<MemberId, Member>()
+  readonly #members = new Map<MemberId, ClusterMember>()
   readonly #removed = new Set<MemberId>()
   readonly #listeners: MembershipListener[] = []
   #clusterVersion = ''
@@ -47,12 +47,12 @@ export class Membership {
   }
 
   /** Ordered by id. */
-  get members(): Member[] {
+  get members(): ClusterMember[] {
     return [...this.#members.values()].sort((a, b) => (a.id < b.id ? -1 : 1))
   }
 
   /** The members that vote, ordered by id. */
-  get voters(): Member[] {
+  get voters(): ClusterMember[] {
     return this.members.filter((member) => !member.isLearner)
   }
 
@@ -69,7 +69,7 @@ export class Membership {
     return this.#clusterVersion
   }
 
-  get(id: MemberId): Member | undefined {
+  get(id: MemberId): ClusterMember | undefined {
     return this.#members.get(id)
   }
 
@@ -155,7 +155,7 @@ export class Membership {
   }
 
   #problemWithNewcomer(
-    change: Extract<MembershipChange, { readonly member: Member }>,
+    change: Extract<MembershipChange, { readonly member: ClusterMember }>,
   ): ErrorName | undefined {
     const { id, peerUrls } = change.member
     if (this.#members.has(id)) return 'member-exists'
@@ -164,7 +164,7 @@ export class Membership {
     return this.learnerCount >= change.maxLearners ? 'too-many-learners' : undefined
   }
 
-  #isLastVoter({ isLearner }: Member): boolean {
+  #isLastVoter({ isLearner }: ClusterMember): boolean {
     return !isLearner && this.voters.length === 1
   }
 
@@ -177,7 +177,7 @@ export class Membership {
   }
 
   /** Keeps all other fields, so that an update never adds or removes a vote. */
-  #merge(id: MemberId, fields: Partial<Omit<Member, 'id'>>): void {
+  #merge(id: MemberId, fields: Partial<Omit<ClusterMember, 'id'>>): void {
     const member = this.#members.get(id)
     assert(member !== undefined, 'a member to change is unknown', { id })
     this.#members.set(id, { ...member, ...fields })

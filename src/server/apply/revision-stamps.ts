@@ -7,7 +7,7 @@
 
 import type { InternalRequest } from '../../codec/quoratepb.ts'
 import { blockOf, EXPIRY, runsOf, UNSTAMPED } from './stamp-block.ts'
-import type { Author, Run, StampBlock } from './stamp-block.ts'
+import type { Author, StampedRevisions, StampBlock } from './stamp-block.ts'
 
 /** Decoding a block for a lookup takes about 20 µs. */
 const BLOCK_RUNS = 256
@@ -20,9 +20,9 @@ export const CLOCK_TOLERANCE_MS = 10_000
 
 export class RevisionStamps {
   #sealed: StampBlock[] = []
-  #open: Run[] = []
-  #newest: Run | undefined
-  #decoded: { readonly block: StampBlock; readonly runs: readonly Run[] } | undefined
+  #open: StampedRevisions[] = []
+  #newest: StampedRevisions | undefined
+  #decoded: { readonly block: StampBlock; readonly runs: readonly StampedRevisions[] } | undefined
 
   /** The newest revision that has a stamp, or 0. */
   get lastRevision(): number {
@@ -38,7 +38,7 @@ export class RevisionStamps {
     if (after > before) this.#extend(after, timeMs, authorOf(proposed))
   }
 
-  get(revision: number): Readonly<Run> | undefined {
+  get(revision: number): Readonly<StampedRevisions> | undefined {
     const block = this.#sealed[firstReaching(this.#sealed, revision, ([, last]) => last)]
     const runs = block === undefined ? this.#open : this.#runsOf(block)
     const run = runs[firstReaching(runs, revision, ({ last }) => last)]
@@ -106,7 +106,7 @@ export class RevisionStamps {
     this.#open.push(this.#newest)
   }
 
-  #runsOf(block: StampBlock): readonly Run[] {
+  #runsOf(block: StampBlock): readonly StampedRevisions[] {
     if (this.#decoded?.block !== block) this.#decoded = { block, runs: runsOf(block) }
     return this.#decoded.runs
   }

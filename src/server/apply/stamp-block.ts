@@ -12,7 +12,7 @@ export const UNSTAMPED = 1
 export type Author = string | typeof EXPIRY | typeof UNSTAMPED
 
 /** Consecutive revisions with the same time and author. */
-export interface Run {
+export interface StampedRevisions {
   readonly first: number
   last: number
   /** Unix milliseconds. */
@@ -30,7 +30,7 @@ export type StampBlock = readonly [
 ]
 
 /** `runs` must not be empty. Each costs three to seven bytes. */
-export function blockOf(runs: readonly Run[]): StampBlock {
+export function blockOf(runs: readonly StampedRevisions[]): StampBlock {
   const authors = new Map<Author, number>()
   const numbers: number[] = []
   const times = runs.map(({ timeMs }) => timeMs)
@@ -48,11 +48,11 @@ export function blockOf(runs: readonly Run[]): StampBlock {
 }
 
 /** Returns no runs if the bytes are invalid. The times of those revisions are then unknown. */
-export function runsOf([start, end, earliestMs, , bytes]: StampBlock): Run[] {
+export function runsOf([start, end, earliestMs, , bytes]: StampBlock): StampedRevisions[] {
   const [authors, numbers] = listIn(bytes)
   if (!Array.isArray(authors) || !authors.every(isAuthor)) return []
   if (!Array.isArray(numbers) || !numbers.every(Number.isSafeInteger)) return []
-  const runs: Run[] = []
+  const runs: StampedRevisions[] = []
   let [first, timeMs] = [start, earliestMs]
   for (let at = 0; at < numbers.length; at += 3) {
     const [more = -1, afterMs = 0, position = -1] = numbers.slice(at, at + 3) as number[]

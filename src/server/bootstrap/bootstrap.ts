@@ -25,7 +25,7 @@ import {
   initialCheckpoint,
   type Checkpoint,
 } from '../apply/checkpoint.ts'
-import type { Member } from '../apply/membership.ts'
+import type { ClusterMember } from '../apply/membership.ts'
 import { removedMessage, standAlone } from './forced-cluster.ts'
 import { FOUNDING_TERM, foundingEntries, unsettledEnd } from './founding-entries.ts'
 import type { ClusterIdentity, Origin, QueryCluster } from './origin.ts'
@@ -83,7 +83,7 @@ export interface Bootstrapped {
   /** The other members, as far as they are known before any contact. */
   readonly initialPeers: readonly Peer[]
   /** The members from a founder's settings until a leader confirms them; otherwise empty. */
-  readonly founders: readonly Member[]
+  readonly founders: readonly ClusterMember[]
 }
 
 export type BootstrapResult =
@@ -293,7 +293,7 @@ function otherPeers(
 }
 
 /** Returns the members that vote before any entry is applied. */
-function foundersIn(checkpoint: Checkpoint, log: RecoveredLog): Member[] {
+function foundersIn(checkpoint: Checkpoint, log: RecoveredLog): ClusterMember[] {
   const founding = log.entries.slice(0, unsettledEnd(checkpoint, log))
   return membershipAtEnd(checkpoint, founding).members
 }

@@ -9,7 +9,7 @@ import type { RaftLogStore, RecoveredLog } from '../../storage/ports.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
 import { findRunning, type QueryCluster } from './origin.ts'
 import { membershipAtEnd } from './log-membership.ts'
-import type { Member, Membership } from '../apply/membership.ts'
+import type { ClusterMember, Membership } from '../apply/membership.ts'
 
 export type StoodAlone =
   /** The log as it now is on disk. */
@@ -64,7 +64,7 @@ export function removedMessage({ memberId, clusterId }: Checkpoint): string {
  * etcd would go ahead here. We refuse, because running members stop permanently when they learn of
  * their removal, so a flag left in a service file could take down the whole new cluster.
  */
-function runningMessage({ id, peerUrls }: Member): string {
+function runningMessage({ id, peerUrls }: ClusterMember): string {
   return (
     `--force-new-cluster would remove member ${id}, which is running at ${peerUrls.join(',')}: ` +
     'stop it first, or start without the flag'

@@ -12,13 +12,13 @@ import type { MemberId } from '../../raft/types.ts'
 import type { Config } from '../../config/config.ts'
 import type { InitialCluster, InitialMember } from '../../config/initial-cluster.ts'
 import { clusterIdOf, memberIdOf } from '../cluster/member-id.ts'
-import type { Member } from '../apply/membership.ts'
+import type { ClusterMember } from '../apply/membership.ts'
 import { resolveToSameAddresses, type ResolveHost } from './peer-places.ts'
 
 /** A cluster as one of its members describes it. */
 export interface RemoteCluster {
   readonly clusterId: string
-  readonly members: readonly Member[]
+  readonly members: readonly ClusterMember[]
   /** Ids that can never be used again. */
   readonly removed?: readonly MemberId[]
 }
@@ -50,7 +50,7 @@ export type Origin =
   | (ClusterIdentity & {
       readonly ok: true
       readonly type: 'joined'
-      readonly members: readonly Member[]
+      readonly members: readonly ClusterMember[]
     })
   /** One sentence for the operator. */
   | { readonly ok: false; readonly message: string }
@@ -244,10 +244,10 @@ async function joinOf(
  * Returns one of `members` that responds as part of this cluster. The others may be running too.
  */
 export async function findRunning(
-  members: readonly Member[],
+  members: readonly ClusterMember[],
   clusterId: string,
   query: QueryCluster,
-): Promise<Member | undefined> {
+): Promise<ClusterMember | undefined> {
   const found = await Promise.all(
     members.map(async (member) => {
       const answers = await Promise.all(

@@ -21,7 +21,7 @@ import {
 } from '../../codec/quoratepb.ts'
 import type { HashVerdict } from './corruption-check.ts'
 import { type ErrorName, isErrorName, type Outcome } from '../errors.ts'
-import type { Member } from '../apply/membership.ts'
+import type { ClusterMember } from '../apply/membership.ts'
 import type { StatePoint } from '../apply/state-hash.ts'
 
 type Refusal = { readonly ok: false; readonly error: ErrorName }
@@ -44,7 +44,7 @@ export interface PeerHandlers {
   readonly readmit: (request: ReadmissionQuestion) => Promise<NewcomerAnswer>
 }
 
-export type PromoteOutcome = Outcome<{ readonly members: readonly Member[] }>
+export type PromoteOutcome = Outcome<{ readonly members: readonly ClusterMember[] }>
 
 /** A person is waiting for the console's page, and can do without a slow member's report. */
 const REPORT_TIMEOUT_MS = 1000

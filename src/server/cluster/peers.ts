@@ -17,7 +17,7 @@ import { NO_MEMBER, type MemberId, type Message, type MsgSnap } from '../../raft
 import type { SnapshotMetadata } from '../../raft/types.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
-import type { Member } from '../apply/membership.ts'
+import type { ClusterMember } from '../apply/membership.ts'
 import type { ClusterTime } from './cluster-time.ts'
 import { handlePeerCall, PeerCalls, type PeerHandlers } from './peer-calls.ts'
 import type { RaftNode } from '../consensus/raft-node.ts'
@@ -33,7 +33,7 @@ export interface PeersPorts {
   /** The peers to contact until the log provides the membership. */
   readonly initialPeers: readonly Peer[]
   /** On a founder, all members as known before the first election; otherwise empty. */
-  readonly founders: readonly Member[]
+  readonly founders: readonly ClusterMember[]
   readonly raftNode: RaftNode
   readonly applier: Applier
   readonly state: StateStore

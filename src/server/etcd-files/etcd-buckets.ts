@@ -13,7 +13,7 @@ import type { LeaseState } from '../../lease/lease-table.ts'
 import { encodeRevisionParts } from '../../mvcc/revision.ts'
 import type { ConfState } from '../../raft/types.ts'
 import type { Checkpoint } from '../apply/checkpoint.ts'
-import type { Member } from '../apply/membership.ts'
+import type { ClusterMember } from '../apply/membership.ts'
 import { shortId } from '../short-id.ts'
 import { authRecords, roleRecord, userRecord } from './etcd-auth.ts'
 
@@ -71,7 +71,7 @@ function leaseRecord({ id, ttl, remainingTtl }: LeaseState): BackendRecord {
 }
 
 /** Builds the JSON by hand, because JSON.stringify would round 64-bit ids. */
-function memberJson({ id, name, peerUrls, clientUrls, isLearner }: Member): string {
+function memberJson({ id, name, peerUrls, clientUrls, isLearner }: ClusterMember): string {
   const rest = {
     peerURLs: peerUrls,
     ...(isLearner && { isLearner }),

@@ -13,16 +13,16 @@ import {
   WalEntry_Type as EntryType,
   type WalEntry,
 } from '../../codec/etcdpb.ts'
-import type { Member } from '../apply/membership.ts'
+import type { ClusterMember } from '../apply/membership.ts'
 import { unknownKind } from './etcd-entries.ts'
 import type { EtcdLog } from './etcd-member.ts'
 import { EtcdStateError } from './etcd-state.ts'
 
-export function membersOf(
+export function etcdMembersOf(
   database: Pick<DatabaseReader, 'records'>,
   { changes, entries }: EtcdLog,
-): Member[] {
-  const stored = new Map<string, Member>()
+): ClusterMember[] {
+  const stored = new Map<string, ClusterMember>()
   for (const { key, value } of [...database.records('members')].flat()) {
     const id = Buffer.from(key).toString().padStart(16, '0')
     stored.set(id, readMember(id, value).member)
@@ -44,7 +44,7 @@ export function membersOf(
     })
 }
 
-function applyChange(members: Map<string, Member>, entry: WalEntry): void {
+function applyChange(members: Map<string, ClusterMember>, entry: WalEntry): void {
   const unknown = (): Error => unknownKind(`entry ${entry.index} of its log`)
   if (entry.type !== EntryType.CONF_CHANGE) throw unknown()
   const { type, memberId: id, context } = decodeWalConfChange(entry.data)
@@ -69,7 +69,7 @@ function applyChange(members: Map<string, Member>, entry: WalEntry): void {
 }
 
 /** Reads etcd's JSON, where an empty list may be null and `id` is too large for a double. */
-function readMember(id: string, json: Uint8Array): { member: Member; isPromotion: boolean } {
+function readMember(id: string, json: Uint8Array): { member: ClusterMember; isPromotion: boolean } {
   try {
     const fields = JSON.parse(Buffer.from(json).toString()) as Readonly<Record<string, unknown>>
     const [peerUrls, clientUrls] = [fields['peerURLs'] ?? [], fields['clientURLs'] ?? []]

@@ -29,11 +29,11 @@ import {
   encodeCheckpoint,
   initialCheckpoint,
 } from '../apply/checkpoint.ts'
-import type { Member } from '../apply/membership.ts'
+import type { ClusterMember } from '../apply/membership.ts'
 import { convertEntry } from './etcd-entries.ts'
 import { lockOf } from './etcd-lock.ts'
 import { readEtcdLog, type EtcdLog } from './etcd-member.ts'
-import { membersOf } from './etcd-membership.ts'
+import { etcdMembersOf } from './etcd-membership.ts'
 import { newCheckpoint } from './etcd-restore.ts'
 import { consistentIndexOf, EtcdStateError, readEtcdState, type EtcdState } from './etcd-state.ts'
 import { SnapshotFile } from './snapshot-file.ts'
@@ -66,7 +66,7 @@ export async function takeOverEtcd(
     file = new SnapshotFile(path)
     const consistentIndex = consistentIndexOf(new DatabaseReader(file))
     const log = readEtcdLog(logFolder(root, logDisk), consistentIndex)
-    const members = membersOf(new DatabaseReader(file), log)
+    const members = etcdMembersOf(new DatabaseReader(file), log)
     const member = members.length > 1 && log.isUnused ? undefined : onlyMember(members, log)
     const database = new DatabaseReader(file)
     return await buildDataDirectory(target, { logger, logDisk, home: root }, async (add) => {
@@ -100,7 +100,10 @@ function refuseRunning(path: string, logger: Logger): void {
   if (lock === 'unknown') logger.warn(NO_FLOCK, { path })
 }
 
-function onlyMember(members: readonly Member[], { memberId, changes }: EtcdLog): Member {
+function onlyMember(
+  members: readonly ClusterMember[],
+  { memberId, changes }: EtcdLog,
+): ClusterMember {
   const [member] = members
   if (members.length > 1) {
     throw new EtcdStateError(
@@ -117,7 +120,7 @@ async function fillRestored(
   storage: NewStorage,
   state: EtcdState,
   { clusterId, memberId }: EtcdLog,
-  members: readonly Member[],
+  members: readonly ClusterMember[],
 ): Promise<Readonly<Record<string, unknown>>> {
   const checkpoint = newCheckpoint(state, { clusterId, memberId, members })
   await storage.state.saveCheckpoint(encodeCheckpoint(checkpoint))
@@ -128,7 +131,7 @@ async function fill(
   { log: raftLog, state }: NewStorage,
   { leases, consistentIndex, ...found }: EtcdState,
   log: EtcdLog,
-  member: Member,
+  member: ClusterMember,
 ): Promise<Readonly<Record<string, unknown>>> {
   // The only member is already known, so skip the entries that added it.
   const first = log.entries.findIndex(({ type }) => type === EntryType.NORMAL)

@@ -22,7 +22,7 @@ import type { ReadIndex } from '../consensus/read-index.ts'
 import { Recipes } from './recipes/recipes.ts'
 import type { Reconfiguration } from '../cluster/reconfiguration.ts'
 import type { ResponseHeaders } from '../consensus/response-header.ts'
-import { GRPC_OVERHEAD_BYTES, type ServerOptions } from '../../config/server-options.ts'
+import { GRPC_OVERHEAD_BYTES, type MemberOptions } from '../../config/server-options.ts'
 import { AuditLog } from './auth/audit-log.ts'
 import { etcdError } from '../errors.ts'
 import { Authentication } from './auth/authentication.ts'
@@ -82,7 +82,7 @@ export class ClientServices {
   readonly #maintenance: MaintenanceService
   readonly #history: HistoryService
 
-  constructor(parts: ServiceParts, options: ServerOptions, requestTimeoutMs: number) {
+  constructor(parts: ServiceParts, options: MemberOptions, requestTimeoutMs: number) {
     const { auth, leases } = parts.applier
     const audit = new AuditLog(options.auditLogger)
     const access = new KeyAccess(auth, leases, (call, error) =>
@@ -131,7 +131,7 @@ export class ClientServices {
 
 function newAuthentication(
   parts: ServiceParts & { readonly audit: AuditLog },
-  options: ServerOptions,
+  options: MemberOptions,
   watch: WatchService,
 ): Authentication {
   const { applier, peers, headers } = parts
@@ -151,7 +151,7 @@ function newAuthentication(
 
 function newWatch(
   { watchHub, headers }: ServiceParts,
-  options: ServerOptions,
+  options: MemberOptions,
   access: KeyAccess,
 ): WatchService {
   return new WatchService(watchHub, access, headers, {
@@ -164,7 +164,7 @@ function newWatch(
 
 function newKv(
   parts: ServiceParts,
-  { maxTxnOps, maxRequestBytes, clock, manyKeys = MANY_KEYS }: ServerOptions,
+  { maxTxnOps, maxRequestBytes, clock, manyKeys = MANY_KEYS }: MemberOptions,
   access: KeyAccess,
 ): KvService {
   const { metrics, slowRequests } = parts
@@ -185,7 +185,7 @@ function newKv(
 
 function newLease(
   parts: ServiceParts,
-  { startWallMs }: ServerOptions,
+  { startWallMs }: MemberOptions,
   access: KeyAccess,
 ): LeaseService {
   const { store, leases, standby } = parts.applier
@@ -214,7 +214,7 @@ function newRecipes(
 
 function newCluster(
   parts: ServiceParts,
-  options: ServerOptions,
+  options: MemberOptions,
   timeoutMs: number,
 ): ClusterService {
   const { raftNode, peers, metrics } = parts
@@ -236,7 +236,7 @@ function newCluster(
   return new ClusterService(ports, { maxLearners, timeoutMs })
 }
 
-function newMaintenance(parts: ServiceParts, options: ServerOptions): MaintenanceService {
+function newMaintenance(parts: ServiceParts, options: MemberOptions): MaintenanceService {
   const { leadership, metrics } = parts
   const { quotaBackendBytes, logger, clock } = options
   return new MaintenanceService({

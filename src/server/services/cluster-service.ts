@@ -19,7 +19,7 @@ import {
 import { ConfChange_Type as ConfChangeType, type ConfChangeInput } from '../../codec/quoratepb.ts'
 import { type ErrorName, errorText, etcdError, type Outcome } from '../errors.ts'
 import { memberIdOf } from '../cluster/member-id.ts'
-import type { Member, Membership } from '../apply/membership.ts'
+import type { ClusterMember, Membership } from '../apply/membership.ts'
 import type { ReadOutcome } from '../consensus/read-index.ts'
 import type { Reconfiguration } from '../cluster/reconfiguration.ts'
 import type { ResponseHeaders } from '../consensus/response-header.ts'
@@ -40,7 +40,7 @@ export interface ConfChangeProposer {
 
 /** The result of every membership change: all members after it. */
 export interface ChangedMembers {
-  readonly members: readonly Member[]
+  readonly members: readonly ClusterMember[]
 }
 
 export interface ClusterParts {
@@ -63,7 +63,7 @@ export interface ClusterParts {
   readonly pause: () => Promise<boolean>
 }
 
-export interface ClusterOptions {
+interface ClusterOptions {
   readonly maxLearners: number
   /** How long a promotion looks for the leader. */
   readonly timeoutMs: number
@@ -92,7 +92,7 @@ export class ClusterService {
   async memberAdd(
     { peerUrls, isLearner }: MemberAddRequest,
     caller: Caller,
-  ): Promise<MemberAddResponseInput & { readonly member: Member }> {
+  ): Promise<MemberAddResponseInput & { readonly member: ClusterMember }> {
     const { reconfiguration, wallMs } = this.#parts
     const urls = parsePeerUrls(peerUrls)
     const id = memberIdOf(urls, '', Math.floor(wallMs() / 1000))

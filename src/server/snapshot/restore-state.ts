@@ -8,7 +8,7 @@ import type { Checkpoint } from '../apply/checkpoint.ts'
 import { nextTurn } from '../turn.ts'
 import type { IndexImage } from './index-image.ts'
 
-export interface RestoredState {
+export interface InstalledState {
   readonly store: Store
   /** The lease of each key that has one. */
   readonly leaseOfKey: ReadonlyMap<Key, bigint>
@@ -19,7 +19,7 @@ export async function restoreState(
   backend: Backend,
   checkpoint: Checkpoint,
   image?: IndexImage,
-): Promise<RestoredState> {
+): Promise<InstalledState> {
   const leaseOfKey = image?.leaseOfKey ?? new Map<Key, bigint>()
   const onLease = (key: Key, lease: bigint): void => {
     if (lease !== 0n) leaseOfKey.set(key, lease)

@@ -7,7 +7,7 @@ import type { WatchHub } from '../../mvcc/watch-hub.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import type { Applier } from '../apply/applier.ts'
 import { Compactor } from './compactor.ts'
-import type { ServerOptions } from '../../config/server-options.ts'
+import type { MemberOptions } from '../../config/server-options.ts'
 import type { DiskMetrics } from '../monitoring/disk-metrics.ts'
 import { WatchFeeder } from './watch-feeder.ts'
 import { IndexSaver } from './index-saver.ts'
@@ -34,7 +34,7 @@ export class Upkeep {
   readonly #watchFeeder: WatchFeeder
   readonly #watchHub: WatchHub
 
-  constructor(ports: UpkeepPorts, options: ServerOptions) {
+  constructor(ports: UpkeepPorts, options: MemberOptions) {
     const { applier, state, watchHub, metrics, compactLog, heldIndex, savedRecords } = ports
     const { store, leases } = applier
     const { clock, logger, snapshotCount, snapshotCatchUpEntries: catchUpEntries } = options

@@ -28,7 +28,7 @@ import type { LogAnchor, StoredBlock } from './log-block.ts'
 import { EntryReplay, LogReplay } from './log-replay.ts'
 import { blockKey, type StoredBlockEntry } from './log-segment.ts'
 import { LogSegments, type LogFailure } from './log-segments.ts'
-import type { LogBlock, RaftLogStore, RecoveredLog, StoreOptions } from '../ports.ts'
+import type { LogBlock, RaftLogStore, RecoveredLog, StorageOptions } from '../ports.ts'
 import { corrupt, explainFailure, explainOpenFailure, type StorageFailure } from '../failure.ts'
 
 export type OpenedRaftLog =
@@ -51,7 +51,7 @@ const LEVEL_OPTIONS = {
  */
 export async function openRaftLogStore(
   directory: string,
-  options: StoreOptions,
+  options: StorageOptions,
 ): Promise<OpenedRaftLog> {
   const { files = REAL_FILES, logger, unsafeNoFsync = false } = options
   const opened = await files.openLevel(directory, LEVEL_OPTIONS)

@@ -8,7 +8,7 @@ import { MemoryTree, type TreeChange } from './memory-tree.ts'
 /** Small, because compacting the Raft log frees memory only in whole segments. */
 const LOG_SEGMENT_BYTES = 256 * 1024
 
-export type Change =
+export type FileChange =
   | { readonly type: TreeChange | 'compact'; readonly path: string }
   | {
       readonly type: 'write'
@@ -18,7 +18,7 @@ export type Change =
     }
 
 /** Calls `finish` when the change is to take effect, or with an error to make it fail. */
-export type Schedule = (change: Change, finish: (error?: Error) => void) => void
+export type Schedule = (change: FileChange, finish: (error?: Error) => void) => void
 
 interface Database {
   readonly live: Records
@@ -35,7 +35,7 @@ export class MemoryFiles {
   /** Returns the disk as one process sees it, until `kill` is called. */
   open(schedule: Schedule = (_change, finish) => queueMicrotask(finish)): Files {
     const tree = this.#tree
-    const step = async (change: Change, effect: () => void): Promise<void> => {
+    const step = async (change: FileChange, effect: () => void): Promise<void> => {
       await new Promise<void>((resolve, reject) =>
         schedule(change, (error) => {
           if (tree !== this.#tree) return

@@ -21,7 +21,7 @@ export interface CheckpointCopy {
   readonly checkpoint: Uint8Array
 }
 
-export function encodeCheckpoint(copy: CheckpointCopy): Buffer {
+export function encodeCheckpointCopy(copy: CheckpointCopy): Buffer {
   const bytes = Buffer.allocUnsafe(HEADER_BYTES + copy.checkpoint.length)
   bytes.writeUInt32BE(MAGIC, 0)
   writeUint64(bytes, copy.sequence, 8)
@@ -31,7 +31,7 @@ export function encodeCheckpoint(copy: CheckpointCopy): Buffer {
   return bytes
 }
 
-export function decodeCheckpoint(value: Uint8Array): CheckpointCopy | undefined {
+export function decodeCheckpointCopy(value: Uint8Array): CheckpointCopy | undefined {
   const bytes = asBuffer(value)
   if (bytes.length < HEADER_BYTES || bytes.readUInt32BE(0) !== MAGIC) return undefined
   if (bytes.readUInt32BE(16) !== bytes.length - HEADER_BYTES) return undefined

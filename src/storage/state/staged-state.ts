@@ -14,10 +14,10 @@ import { assert } from '../../base/assert.ts'
 import { keyFromBytes } from '../../base/key.ts'
 import type { BackendRecord, Logger } from '../../base/ports.ts'
 import { reasonOf } from '../../base/reason.ts'
-import { encodeCheckpoint } from './checkpoint-record.ts'
+import { encodeCheckpointCopy } from './checkpoint-record.ts'
 import type { StagedState } from '../ports.ts'
 import { RecordCodec, storedBound } from '../record-codec.ts'
-import { COPIES, findStateDamage, openStateDatabase } from './state-database.ts'
+import { COPY_POSITIONS, findStateDamage, openStateDatabase } from './state-database.ts'
 import type { StateDatabase } from './state-database.ts'
 import type { StateDirectory } from './state-directory.ts'
 import { StagingError } from '../transfer-errors.ts'
@@ -82,9 +82,9 @@ export class LevelStagedState implements StagedState {
     this.#isFinishing = true
     await this.#step(async () => {
       const database = this.#opened()
-      const bytes = encodeCheckpoint({ sequence: FIRST_SEQUENCE, checkpoint })
+      const bytes = encodeCheckpointCopy({ sequence: FIRST_SEQUENCE, checkpoint })
       await database.barrier(this.#newestKey)
-      for (const position of COPIES) await database.writeCopy(position, bytes)
+      for (const position of COPY_POSITIONS) await database.writeCopy(position, bytes)
       await database.settleCopies()
       this.#database = undefined
       await database.close()

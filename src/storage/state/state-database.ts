@@ -15,7 +15,11 @@ import { join } from 'node:path'
 
 import { assert } from '../../base/assert.ts'
 import type { Logger } from '../../base/ports.ts'
-import { chooseCheckpoint, decodeCheckpoint, encodeCheckpoint } from './checkpoint-record.ts'
+import {
+  chooseCheckpoint,
+  decodeCheckpointCopy,
+  encodeCheckpointCopy,
+} from './checkpoint-record.ts'
 import type { CheckpointCopy, FoundCopy } from './checkpoint-record.ts'
 import type { Files } from '../files.ts'
 import { newestLogFile } from '../leveldb/level-files.ts'
@@ -34,7 +38,7 @@ const CHECKPOINT = 'checkpoint'
 export const INDEX_FILE = 'index'
 const COPY_KEYS: readonly Buffer[] = [Buffer.from([1]), Buffer.from([2])]
 /** The positions that `writeCopy` accepts. */
-export const COPIES = [0, 1] as const
+export const COPY_POSITIONS = [0, 1] as const
 /** The interval of all records. */
 export const RECORDS = {
   start: Buffer.from([RECORD_PREFIX]),
@@ -108,7 +112,7 @@ export async function openStateDatabase(
   try {
     for (const position of chosen.stale) {
       logger.warn('repaired one copy of the checkpoint from the other', { position })
-      await database.writeCopy(position, encodeCheckpoint(chosen.copy))
+      await database.writeCopy(position, encodeCheckpointCopy(chosen.copy))
     }
     if (chosen.stale.length > 0) await database.settleCopies()
   } catch (error) {
@@ -240,7 +244,7 @@ function flushMemtable(db: LevelDatabase): Promise<void> {
 function readCopy(db: LevelDatabase, key: Buffer): FoundCopy {
   try {
     const value = db.getSync(key)
-    return value === undefined ? 'absent' : (decodeCheckpoint(value) ?? 'damaged')
+    return value === undefined ? 'absent' : (decodeCheckpointCopy(value) ?? 'damaged')
   } catch {
     return 'damaged'
   }

@@ -17,15 +17,21 @@ import { assert } from '../../base/assert.ts'
 import { keyFromBytes } from '../../base/key.ts'
 import { reasonOf } from '../../base/reason.ts'
 import { fromPieces, toPieces } from './checked-blocks.ts'
-import { encodeCheckpoint } from './checkpoint-record.ts'
+import { encodeCheckpointCopy } from './checkpoint-record.ts'
 import { FailStop } from '../fail-stop.ts'
 import { REAL_FILES } from '../files.ts'
-import type { Exported, StagedState, StampFiles, StateStore, StoreOptions } from '../ports.ts'
+import type { Exported, StagedState, StampFiles, StateStore, StorageOptions } from '../ports.ts'
 import { decodeRecord, RecordCodec, storedBound } from '../record-codec.ts'
 import { RecordFlusher } from './record-flusher.ts'
 import { LevelStagedState } from './staged-state.ts'
 import { stampFilesIn } from './stamp-files.ts'
-import { COPIES, INDEX_FILE, openStateDatabase, RECORDS, stateBytes } from './state-database.ts'
+import {
+  COPY_POSITIONS,
+  INDEX_FILE,
+  openStateDatabase,
+  RECORDS,
+  stateBytes,
+} from './state-database.ts'
 import type { OpenedStateDatabase, StateDatabase } from './state-database.ts'
 import { StateDirectory } from './state-directory.ts'
 import { StateReads } from './state-reads.ts'
@@ -48,7 +54,7 @@ export type OpenedStateStore =
  */
 export async function openStateStore(
   path: string,
-  options: StoreOptions,
+  options: StorageOptions,
 ): Promise<OpenedStateStore> {
   const directory = new StateDirectory(options.files ?? REAL_FILES, path)
   const opened = await openRecovered(directory, options)
@@ -67,7 +73,7 @@ export async function openStateStore(
 
 async function openRecovered(
   directory: StateDirectory,
-  { logger, hasNewTables }: StoreOptions,
+  { logger, hasNewTables }: StorageOptions,
 ): Promise<OpenedStateDatabase> {
   const { live } = directory
   try {
@@ -83,7 +89,7 @@ async function openRecovered(
 export class LevelStateStore implements StateStore {
   readonly stamps: StampFiles
   readonly #directory: StateDirectory
-  readonly #options: StoreOptions
+  readonly #options: StorageOptions
   readonly #failStop: FailStop
   readonly #codec: RecordCodec
   #database: StateDatabase
@@ -104,7 +110,7 @@ export class LevelStateStore implements StateStore {
   constructor(
     directory: StateDirectory,
     { database, saved }: Extract<OpenedStateDatabase, { ok: true }>,
-    options: StoreOptions,
+    options: StorageOptions,
   ) {
     this.stamps = stampFilesIn(directory)
     this.#directory = directory
@@ -216,10 +222,10 @@ export class LevelStateStore implements StateStore {
     this.#isSaving = true
     await this.flush()
     const sequence = this.#checkpointSequence + 1
-    const bytes = encodeCheckpoint({ sequence, checkpoint })
+    const bytes = encodeCheckpointCopy({ sequence, checkpoint })
     try {
       await this.#flusher.barrier()
-      for (const position of COPIES) {
+      for (const position of COPY_POSITIONS) {
         if (this.#failStop.failed) return await this.#failStop.never()
         await this.#database.writeCopy(position, bytes)
       }

@@ -6,7 +6,7 @@ import type { Key } from '../../../src/base/key.ts'
 import { keyPages, type KeyPages } from '../../../src/client/key-pages.ts'
 import { differencesOf } from '../../../src/client/revert/differences.ts'
 import type { WritePort } from '../../../src/client/revert/guarded-writer.ts'
-import { previewOf, revert, type Outcome } from '../../../src/client/revert/revert.ts'
+import { previewOf, revert, type RevertOutcome } from '../../../src/client/revert/revert.ts'
 import * as pb from '../../../src/codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../../../src/codec/mvccpb.ts'
 import { applyDeleteRange, applyPut, applyTxn } from '../../../src/server/apply/apply-txn.ts'
@@ -119,7 +119,7 @@ test('a revert reaches the past, except for leased keys and keys that changed la
       port.apply(scenario.duringPrompt),
       port.apply(scenario.duringRun),
     ]
-    const outcomes = new Map<string, Outcome>()
+    const outcomes = new Map<string, RevertOutcome>()
     const pages = differencesOf({
       past: port.pages(past, pageSize),
       base: port.pages(base, 14 - pageSize),
@@ -137,7 +137,7 @@ test('a revert reaches the past, except for leased keys and keys that changed la
       const [then, reviewed, started, raced, final] = [past, base, now, last, port.revision].map(
         (revision) => port.state(revision).get(key) ?? [undefined, 0],
       ) as [Stored, Stored, Stored, Stored, Stored]
-      let expected: Outcome | undefined = 'reverted'
+      let expected: RevertOutcome | undefined = 'reverted'
       if (then[0] === started[0]) expected = undefined
       else if ([then, started].some(([value]) => value?.startsWith('leased'))) expected = 'leased'
       else if (reviewed[1] !== started[1]) expected = 'conflict'

@@ -14,7 +14,7 @@ import { DnsResponder } from '../../../src/discovery/dns/dns-responder.ts'
 import type { DnsTransport } from '../../../src/discovery/dns/forwarder.ts'
 import { directoryState, ServiceDirectory } from '../../../src/discovery/service-directory.ts'
 import { ZoneAnswers } from '../../../src/discovery/dns/zone-answers.ts'
-import type { Server } from '../../../src/server/server.ts'
+import type { MemberServer } from '../../../src/server/server.ts'
 import { recordingLogger } from '../../server/support/doubles.ts'
 import { callerOf } from '../../support/direct-calls.ts'
 import { newMemoryServer } from '../../support/memory-server.ts'
@@ -45,7 +45,7 @@ const ENTRIES: Readonly<Record<string, object>> = {
 
 const logger = recordingLogger()
 let wallMs = 1_000_000
-let server: Server
+let server: MemberServer
 let call: ReturnType<typeof callerOf>
 let responder: DnsResponder
 beforeAll(async () => {

@@ -9,7 +9,7 @@ import {
 } from '../../../src/rpc/engine.ts'
 import { AdmissionRules } from '../../../src/rpc/native/admission-rules.ts'
 import { Decompressor } from '../../../src/rpc/native/compression.ts'
-import { Connection } from '../../../src/rpc/native/connection.ts'
+import { Http2Connection } from '../../../src/rpc/native/connection.ts'
 import { DeadlineWheel } from '../../../src/rpc/native/deadline-wheel.ts'
 import { FlushQueue } from '../../../src/rpc/native/flush-queue.ts'
 import { FrameReader } from '../../../src/rpc/native/frame-reader.ts'
@@ -345,7 +345,7 @@ function converse(chunks: readonly Buffer[]): { socket: FakeSocket; isEnded: boo
     throw new Finding(`${text}: ${String(fields?.error)}`)
   }
   const flushes = new FlushQueue()
-  const connection = new Connection(
+  const connection = new Http2Connection(
     socket,
     {
       options: {

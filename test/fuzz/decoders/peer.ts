@@ -3,7 +3,12 @@
 import fc from 'fast-check'
 import { callOf, packedCall, packedRefusal, responseOf } from '../../../src/peer/call-codec.ts'
 import { descriptionFrame, queryResultOf } from '../../../src/peer/cluster-query.ts'
-import { dataFrame, FRAME_HEAD_BYTES, FrameReader, probeFrame } from '../../../src/peer/frame.ts'
+import {
+  dataFrame,
+  FRAME_HEAD_BYTES,
+  PeerFrameReader,
+  probeFrame,
+} from '../../../src/peer/frame.ts'
 import { answerFrame, decodeAnswer, decodeHello, helloFrame } from '../../../src/peer/handshake.ts'
 import { decodeMessages, packedMessages } from '../../../src/peer/message-codec.ts'
 import {
@@ -54,7 +59,7 @@ function framesDecoder(): Decoder {
 }
 
 function framesOf(chunks: readonly Buffer[]): unknown[] {
-  const reader = new FrameReader(FRAME_BYTES_MAX)
+  const reader = new PeerFrameReader(FRAME_BYTES_MAX)
   const frames: unknown[] = []
   for (const chunk of chunks) {
     reader.push(chunk)

@@ -114,7 +114,7 @@ function anchorDecoder(): Decoder {
 
 function checkpointCopyDecoder(): Decoder {
   const seeds = [0, 20, 300].map((length) =>
-    copies.encodeCheckpoint({ sequence: length + 1, checkpoint: Buffer.alloc(length, 5) }),
+    copies.encodeCheckpointCopy({ sequence: length + 1, checkpoint: Buffer.alloc(length, 5) }),
   )
   return {
     name: 'storage/checkpoint-copy',
@@ -126,7 +126,7 @@ function checkpointCopyDecoder(): Decoder {
       bytes.writeUInt32BE(crc32(bytes.subarray(8)), 4)
     },
     run: (bytes) => {
-      const copy = copies.decodeCheckpoint(bytes)
+      const copy = copies.decodeCheckpointCopy(bytes)
       const chosen = copies.chooseCheckpoint([copy ?? 'damaged', 'absent'])
       hold(chosen.kind === (copy === undefined ? 'damaged' : 'found'), 'the wrong copy is chosen')
       return copy !== undefined

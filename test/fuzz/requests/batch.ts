@@ -5,7 +5,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Logger } from '../../../src/base/ports.ts'
 import { descriptionFrame, queryResultOf } from '../../../src/peer/cluster-query.ts'
 import { FRAME_HEAD_BYTES } from '../../../src/peer/frame.ts'
-import type { Member } from '../../../src/server/apply/membership.ts'
+import type { ClusterMember } from '../../../src/server/apply/membership.ts'
 import { CLUSTER_ID, MEMBER_ID } from '../../server/support/member.ts'
 import { asStandby } from '../../server/support/standby.ts'
 import { KEYS, LEASES, RPCS, type Call, type Live } from './arbitrary-calls.ts'
@@ -162,7 +162,7 @@ export class Batch {
   }
 }
 
-function memberOf({ ID, name, peerURLs, clientURLs, isLearner }: Answer): Member {
+function memberOf({ ID, name, peerURLs, clientURLs, isLearner }: Answer): ClusterMember {
   return { id: hexOf(ID), name, peerUrls: peerURLs, clientUrls: clientURLs, isLearner }
 }
 

@@ -11,7 +11,7 @@ import type { CallContext, Method } from '../../../src/rpc/engine.ts'
 import type { HttpHandler, HttpHeaders } from '../../../src/rpc/http-exchange.ts'
 import type { RequestStream } from '../../../src/rpc/request-stream.ts'
 import { STATUS } from '../../../src/rpc/status.ts'
-import type { Server } from '../../../src/server/server.ts'
+import type { MemberServer } from '../../../src/server/server.ts'
 import { RPCS } from './arbitrary-calls.ts'
 
 // The shape is that of each method's response.
@@ -36,12 +36,12 @@ export const JSON_PATHS = new Map([...GATEWAY_PATHS].map(([name, path]) => [path
 const ROOT = { certificateName: 'root' }
 
 export class Client {
-  readonly #server: Server
+  readonly #server: MemberServer
   readonly #logger: Logger
   readonly #methods: ReadonlyMap<string, Method>
   readonly #gateway: JsonGateway
 
-  constructor(server: Server, logger: Logger) {
+  constructor(server: MemberServer, logger: Logger) {
     const methods = server.methods()
     this.#server = server
     this.#logger = logger

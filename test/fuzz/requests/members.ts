@@ -10,13 +10,13 @@ import type { Logger } from '../../../src/base/ports.ts'
 import { DEFAULT_AUTH_SETTINGS } from '../../../src/config/auth-settings.ts'
 import type { OpenedStorage } from '../../../src/server/bootstrap/bootstrap.ts'
 import type { Origin } from '../../../src/server/bootstrap/origin.ts'
-import type { Server } from '../../../src/server/server.ts'
+import type { MemberServer } from '../../../src/server/server.ts'
 import { ManualClock, REAL_CLOCK, realTimeNetwork } from '../../server/support/doubles.ts'
 import { Client } from './client.ts'
 import { bootServer } from '../../server/support/test-server.ts'
 
 export interface Running {
-  readonly server: Server
+  readonly server: MemberServer
   readonly client: Client
   /** Cuts the member off from the others and stops it. */
   readonly stop: () => Promise<void>

@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest'
 import { FloodGuard } from '../../../src/rpc/native/flood-guard.ts'
-import { Keepalive } from '../../../src/rpc/native/keepalive.ts'
+import { ServerKeepalive } from '../../../src/rpc/native/keepalive.ts'
 import { PingPolicy } from '../../../src/rpc/native/ping-policy.ts'
 import { ReceiveWindow } from '../../../src/rpc/native/receive-window.ts'
 
@@ -32,7 +32,7 @@ describe('the ping policy', () => {
 
 describe("the server's keepalive", () => {
   test('pings a silent client, and gives up if it stays silent', () => {
-    const keepalive = new Keepalive(1000, 200, 0)
+    const keepalive = new ServerKeepalive(1000, 200, 0)
     expect(keepalive.check(999)).toBe('alive')
     expect(keepalive.check(1000)).toBe('ping')
     expect(keepalive.check(1100)).toBe('alive')
@@ -40,7 +40,7 @@ describe("the server's keepalive", () => {
   })
 
   test('treats any input as a sign of life', () => {
-    const keepalive = new Keepalive(1000, 200, 0)
+    const keepalive = new ServerKeepalive(1000, 200, 0)
     expect(keepalive.check(1000)).toBe('ping')
     keepalive.onActivity()
     expect(keepalive.check(1300)).toBe('alive')

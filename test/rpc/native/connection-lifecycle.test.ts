@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { defineUnary, ENGINE_DEFAULTS } from '../../../src/rpc/engine.ts'
 import { AdmissionRules } from '../../../src/rpc/native/admission-rules.ts'
 import { Decompressor } from '../../../src/rpc/native/compression.ts'
-import { Connection } from '../../../src/rpc/native/connection.ts'
+import { Http2Connection } from '../../../src/rpc/native/connection.ts'
 import { DeadlineWheel } from '../../../src/rpc/native/deadline-wheel.ts'
 import { FlushQueue } from '../../../src/rpc/native/flush-queue.ts'
 import { staticTable } from '../../../src/rpc/native/header-table.ts'
@@ -51,7 +51,7 @@ const UNARY = '/test.Text/Unary'
 
 function connect(nowMs = (): number => 0): {
   socket: FakeSocket
-  connection: Connection
+  connection: Http2Connection
   isGone: () => boolean
   deadlines: DeadlineWheel
   fireTimer: () => void
@@ -60,7 +60,7 @@ function connect(nowMs = (): number => 0): {
   let onTimer = (): void => undefined
   const deadlines = new DeadlineWheel({ nowMs, schedule: (_ms, listener) => (onTimer = listener) })
   let isGone = false
-  const connection = new Connection(
+  const connection = new Http2Connection(
     socket,
     {
       options: { logger: recordingLogger([]), maxReceiveBytes: 1000 },

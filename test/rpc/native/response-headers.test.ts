@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { HeaderTable, staticTable } from '../../../src/rpc/native/header-table.ts'
 import { HpackDecoder } from '../../../src/rpc/native/hpack-decoder.ts'
 import { HuffmanDecoder } from '../../../src/rpc/native/huffman.ts'
-import { percentEncoded, ResponseHeaders } from '../../../src/rpc/native/response-headers.ts'
+import { percentEncoded, HeaderEncoder } from '../../../src/rpc/native/response-headers.ts'
 
 /** A client that has announced a table of this size. */
 class Client {
@@ -28,23 +28,23 @@ class Client {
 const HEADERS = { ':status': '200', 'content-type': 'application/grpc' }
 
 const KINDS = {
-  headers: [(from: ResponseHeaders) => from.headers(), HEADERS],
-  ok: [(from: ResponseHeaders) => from.okTrailers(), { 'grpc-status': '0' }],
+  headers: [(from: HeaderEncoder) => from.headers(), HEADERS],
+  ok: [(from: HeaderEncoder) => from.okTrailers(), { 'grpc-status': '0' }],
   trailers: [
-    (from: ResponseHeaders) => from.trailers(5, 'not found'),
+    (from: HeaderEncoder) => from.trailers(5, 'not found'),
     { 'grpc-status': '5', 'grpc-message': 'not found' },
   ],
   only: [
-    (from: ResponseHeaders) => from.trailersOnly(14, 'x'.repeat(300)),
+    (from: HeaderEncoder) => from.trailersOnly(14, 'x'.repeat(300)),
     { ...HEADERS, 'grpc-status': '14', 'grpc-message': 'x'.repeat(300) },
   ],
   http: [
-    (from: ResponseHeaders) =>
+    (from: HeaderEncoder) =>
       from.refusal({ ok: false, error: 'not-grpc', httpStatus: 415, code: 13, text: 'no' }),
     { ...HEADERS, ':status': '415', 'grpc-status': '13', 'grpc-message': 'no' },
   ],
   encoding: [
-    (from: ResponseHeaders) =>
+    (from: HeaderEncoder) =>
       from.refusal({
         ok: false,
         error: 'unsupported-encoding',
@@ -70,7 +70,7 @@ describe('response headers', () => {
         fc.constantFrom(0, 64, 4095, 4096, 65_536),
         fc.nat(20),
         (sequence, tableBytes, changeAt) => {
-          const headers = new ResponseHeaders()
+          const headers = new HeaderEncoder()
           const client = new Client(4096)
           sequence.forEach((name, at) => {
             if (at === changeAt) headers.setTableBytes(tableBytes)
@@ -86,7 +86,7 @@ describe('response headers', () => {
   })
 
   test('the common blocks take three bytes in total once they are in the table', () => {
-    const headers = new ResponseHeaders()
+    const headers = new HeaderEncoder()
     headers.headers()
     headers.okTrailers()
     expect(headers.headers().length + headers.okTrailers().length).toBe(3)
@@ -94,7 +94,7 @@ describe('response headers', () => {
   })
 
   test('a client with a smaller table gets one table size update (RFC 7541 §4.2)', () => {
-    const headers = new ResponseHeaders()
+    const headers = new HeaderEncoder()
     headers.headers()
     headers.setTableBytes(100)
     headers.setTableBytes(50)

@@ -4,11 +4,11 @@ import { describe, expect, test } from 'vitest'
 import { AssertionError } from '../../../src/base/assert.ts'
 import {
   Membership,
-  type Member,
+  type ClusterMember,
   type MembershipChange,
 } from '../../../src/server/apply/membership.ts'
 
-const member = (id: string, isLearner = false): Member => ({
+const member = (id: string, isLearner = false): ClusterMember => ({
   id,
   name: '',
   peerUrls: [`http://${id}:2380`],

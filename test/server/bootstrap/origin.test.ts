@@ -12,7 +12,7 @@ import {
   type RemoteCluster,
 } from '../../../src/server/bootstrap/origin.ts'
 import { clusterIdOf, memberIdOf } from '../../../src/server/cluster/member-id.ts'
-import type { Member } from '../../../src/server/apply/membership.ts'
+import type { ClusterMember } from '../../../src/server/apply/membership.ts'
 import { isSettled, recordingLogger } from '../support/doubles.ts'
 
 const URLS = {
@@ -42,7 +42,7 @@ function settings(...argv: string[]): OriginConfig {
 const joining = (cluster = CLUSTER, ...more: string[]): OriginConfig =>
   settings(`--initial-cluster=${cluster}`, '--initial-cluster-state=existing', ...more)
 
-function member(name: Name, fields: Partial<Member> = {}): Member {
+function member(name: Name, fields: Partial<ClusterMember> = {}): ClusterMember {
   const started = name !== 'c'
   return {
     id: ID[name],

@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import type { NewcomerAnswer, ReadmissionQuestion } from '../../../src/peer/newcomer-codec.ts'
-import type { Member } from '../../../src/server/apply/membership.ts'
+import type { ClusterMember } from '../../../src/server/apply/membership.ts'
 import { FoundingWitness } from '../../../src/server/bootstrap/founding-witness.ts'
 import type { ClusterAnswer, Origin } from '../../../src/server/bootstrap/origin.ts'
 import { Rejoin } from '../../../src/server/bootstrap/rejoin.ts'
@@ -38,7 +38,7 @@ function settings(name: Name, ...more: string[]): Config {
 /** The processes behind the peer URLs. */
 class Processes {
   readonly witnesses = new Map<string, FoundingWitness>()
-  members: readonly Member[] = NAMES.map((name) => ({
+  members: readonly ClusterMember[] = NAMES.map((name) => ({
     id: idOf(name),
     name,
     peerUrls: [urlOf(name)],
@@ -47,7 +47,7 @@ class Processes {
   }))
   removed: readonly string[] = []
   /** The membership that a lagging member reports. */
-  readonly lagging = new Map<string, readonly Member[]>()
+  readonly lagging = new Map<string, readonly ClusterMember[]>()
   readonly readmissions: ReadmissionQuestion[] = []
   readmit: (request: ReadmissionQuestion) => NewcomerAnswer = () => {
     return { type: 'refused', reason: 'etcdserver: no leader' }
@@ -250,7 +250,7 @@ describe('a member that has lost its data', () => {
 })
 
 describe('a voter that was added', () => {
-  const whenAdded = ({ members }: Processes): readonly Member[] =>
+  const whenAdded = ({ members }: Processes): readonly ClusterMember[] =>
     members.map((one) => (one.name === 'c' ? { ...one, name: '', clientUrls: [] } : one))
 
   test('takes its place if it never started', async () => {

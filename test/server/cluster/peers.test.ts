@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import type { Peer, Transport } from '../../../src/peer/ports.ts'
 import { encodePeerRequest } from '../../../src/codec/quoratepb.ts'
 import { PeerGateway } from '../../../src/server/cluster/peer-gateway.ts'
-import type { Server } from '../../../src/server/server.ts'
+import type { MemberServer } from '../../../src/server/server.ts'
 import { SOLO_TRANSPORT } from '../../support/solo-transport.ts'
 import { ManualClock, turns } from '../support/doubles.ts'
 import { CLUSTER_ID, MEMBER_ID } from '../support/member.ts'
@@ -20,13 +20,13 @@ class Setting {
   removed: readonly string[] = []
   readonly active = new Set<string>()
   readonly clock = new ManualClock()
-  readonly server: Promise<Server>
+  readonly server: Promise<MemberServer>
 
   constructor(origin = foundedBy([ONE])) {
     this.server = this.#boot(origin)
   }
 
-  async #boot(origin: ReturnType<typeof foundedBy>): Promise<Server> {
+  async #boot(origin: ReturnType<typeof foundedBy>): Promise<MemberServer> {
     const transport: Transport = {
       ...SOLO_TRANSPORT,
       setPeers: (peers) => (this.peers = peers),

@@ -6,7 +6,7 @@ import {
   WalConfChange_Type as Change,
   type WalEntry,
 } from '../../../src/codec/etcdpb.ts'
-import { membersOf } from '../../../src/server/etcd-files/etcd-membership.ts'
+import { etcdMembersOf } from '../../../src/server/etcd-files/etcd-membership.ts'
 
 const [A, B] = ['000000000000000a', '000000000000000b']
 const json = (fields: object): Buffer => Buffer.from(JSON.stringify(fields))
@@ -32,7 +32,7 @@ function membersAfter(...entries: WalEntry[]): string[] {
     changes: undefined,
     isUnused: false,
   }
-  return membersOf(database, log).map(
+  return etcdMembersOf(database, log).map(
     ({ peerUrls, isLearner }) => `${peerUrls.join()}${isLearner ? ' learner' : ''}`,
   )
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import type { ReadmissionQuestion } from '../../../src/peer/newcomer-codec.ts'
 import { NO_MEMBER } from '../../../src/raft/types.ts'
-import { Membership, type Member } from '../../../src/server/apply/membership.ts'
+import { Membership, type ClusterMember } from '../../../src/server/apply/membership.ts'
 import type { ReadOutcome } from '../../../src/server/consensus/read-index.ts'
 import { etcdError } from '../../../src/server/errors.ts'
 import { Readmission } from '../../../src/server/services/readmission.ts'
@@ -34,7 +34,7 @@ class Subject {
     }
   }
 
-  add(fields: Omit<Member, 'clientUrls'>): Member {
+  add(fields: Omit<ClusterMember, 'clientUrls'>): ClusterMember {
     const member = { ...fields, clientUrls: [] }
     this.membership.apply(
       fields.isLearner

@@ -17,7 +17,7 @@ import {
   remove,
   timeToLive,
 } from '../support/client.ts'
-import type { ServerOptions } from '../../../src/config/server-options.ts'
+import type { MemberOptions } from '../../../src/config/server-options.ts'
 import { etcdError } from '../../../src/server/errors.ts'
 import { follow } from '../support/recipe-bench.ts'
 import { k, rangeRequest } from '../support/requests.ts'
@@ -38,7 +38,7 @@ interface Lagging {
  * Starts three members with the keys a0 to a9, and isolates one. The others then write b0 to b39
  * and compact their logs.
  */
-async function lagging(options: Partial<ServerOptions> = {}, keys = 10): Promise<Lagging> {
+async function lagging(options: Partial<MemberOptions> = {}, keys = 10): Promise<Lagging> {
   const cluster = await TestCluster.start({
     options: { snapshotCount: 10, snapshotCatchUpEntries: 2, ...options },
   })

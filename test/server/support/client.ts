@@ -11,7 +11,7 @@ import type {
   PutResponseInput,
   RangeResponseInput,
 } from '../../../src/codec/etcdserverpb.ts'
-import type { Member } from '../../../src/server/apply/membership.ts'
+import type { ClusterMember } from '../../../src/server/apply/membership.ts'
 import { bytes, deleteRequest, k, putRequest, rangeRequest, text } from './requests.ts'
 import type { TestMember } from './test-cluster.ts'
 
@@ -66,9 +66,9 @@ export function moveLeader({ test }: TestMember, targetId: string): Promise<obje
 }
 
 export interface AddedMember {
-  readonly member: Member
+  readonly member: ClusterMember
   /** All members, including the new one. */
-  readonly members: readonly Member[]
+  readonly members: readonly ClusterMember[]
 }
 
 export function addMember(

@@ -10,7 +10,7 @@ import type {
 import type { LockResponseInput } from '../../../src/codec/v3lockpb.ts'
 import type { CallContext, ResponseStream } from '../../../src/rpc/engine.ts'
 import { StatusError } from '../../../src/rpc/status.ts'
-import type { ServerOptions } from '../../../src/config/server-options.ts'
+import type { MemberOptions } from '../../../src/config/server-options.ts'
 import { ManualClock } from './doubles.ts'
 import { bytes, k, putRequest, rangeRequest, text } from './requests.ts'
 import { TestServer } from './test-server.ts'
@@ -111,7 +111,7 @@ export class RecipeBench {
   readonly clock = new ManualClock()
   #test: TestServer | undefined
 
-  static async start(fields: Partial<ServerOptions> = {}): Promise<RecipeBench> {
+  static async start(fields: Partial<MemberOptions> = {}): Promise<RecipeBench> {
     const bench = new RecipeBench()
     bench.#test = await TestServer.start({ clock: bench.clock, ...fields })
     return bench

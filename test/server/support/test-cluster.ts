@@ -7,14 +7,14 @@
  */
 
 import { afterEach, beforeEach, vi } from 'vitest'
-import type { ServerOptions } from '../../../src/config/server-options.ts'
-import type { Server } from '../../../src/server/server.ts'
+import type { MemberOptions } from '../../../src/config/server-options.ts'
+import type { MemberServer } from '../../../src/server/server.ts'
 import { decodePeerRequest } from '../../../src/codec/quoratepb.ts'
 import { MemoryNetwork, type MemoryScheduler } from '../../../src/peer/memory-network.ts'
 import type { Transport, TransportEvents } from '../../../src/peer/ports.ts'
 import type { MemberId, Message } from '../../../src/raft/types.ts'
 import type { FoundingMember, Origin } from '../../../src/server/bootstrap/origin.ts'
-import type { Member as ClusterMember } from '../../../src/server/apply/membership.ts'
+import type { ClusterMember } from '../../../src/server/apply/membership.ts'
 import { ManualClock, recordingLogger, turns } from './doubles.ts'
 import type { RecordingLogger } from './doubles.ts'
 import { CLUSTER_ID } from './member.ts'
@@ -129,7 +129,7 @@ export class TestMember {
   readonly name: string
   readonly peerUrls: readonly string[]
   readonly disks = new Disks()
-  readonly options: Partial<ServerOptions>
+  readonly options: Partial<MemberOptions>
   logDisk = new DiskGate()
   stateDisk = new DiskGate()
   logger: RecordingLogger = recordingLogger()
@@ -146,7 +146,7 @@ export class TestMember {
   #current: TestServer | undefined
   readonly #seed: number
 
-  constructor(number: number, options: Partial<ServerOptions>, id = memberId(number)) {
+  constructor(number: number, options: Partial<MemberOptions>, id = memberId(number)) {
     this.id = id
     this.name = `m${number}`
     this.peerUrls = [`http://p:${number}`]
@@ -159,7 +159,7 @@ export class TestMember {
     return this.#current
   }
 
-  get server(): Server {
+  get server(): MemberServer {
     return this.test.server
   }
 
@@ -253,7 +253,7 @@ export function memberId(number: number): MemberId {
 export interface ClusterSettings {
   readonly size?: number
   readonly latencyMs?: () => number
-  readonly options?: Partial<ServerOptions>
+  readonly options?: Partial<MemberOptions>
 }
 
 export class TestCluster {
@@ -262,7 +262,7 @@ export class TestCluster {
   readonly members: TestMember[]
   readonly #agenda: Agenda
   readonly #founders: readonly FoundingMember[]
-  readonly #options: Partial<ServerOptions>
+  readonly #options: Partial<MemberOptions>
 
   private constructor({ size = 3, latencyMs = () => 0, options = {} }: ClusterSettings) {
     this.#options = options

@@ -10,8 +10,8 @@ import {
   type OpenedStorage,
 } from '../../../src/server/bootstrap/bootstrap.ts'
 import type { FoundingMember, Origin } from '../../../src/server/bootstrap/origin.ts'
-import { Server } from '../../../src/server/server.ts'
-import type { ServerOptions } from '../../../src/config/server-options.ts'
+import { MemberServer } from '../../../src/server/server.ts'
+import type { MemberOptions } from '../../../src/config/server-options.ts'
 import { SOLO_TRANSPORT } from '../../support/solo-transport.ts'
 import { ManualClock, recordingLogger } from './doubles.ts'
 import { CLUSTER_ID, MEMBER_ID } from './member.ts'
@@ -42,7 +42,7 @@ export function foundedBy(members: readonly FoundingMember[]): Origin {
 }
 
 /** The command line's defaults, with small sizes. */
-function serverOptions(fields: Partial<ServerOptions> = {}): ServerOptions {
+function serverOptions(fields: Partial<MemberOptions> = {}): MemberOptions {
   const parsed = parseCommandLine([], {}, () => Buffer.alloc(0))
   if (parsed.type !== 'run') throw new Error('the defaults are no configuration')
   return {
@@ -79,9 +79,9 @@ export class BootError extends Error {}
 /** Every in-process server of the tests is built here. The caller starts and stops it. */
 export async function bootServer(
   storage: OpenedStorage,
-  fields: Partial<ServerOptions> = {},
+  fields: Partial<MemberOptions> = {},
   { origin, connect, ...own }: BootOptions = {},
-): Promise<Server> {
+): Promise<MemberServer> {
   const options = serverOptions(fields)
   const { clock, random, logger } = options
   const from = origin && { origin: async () => origin }
@@ -91,7 +91,7 @@ export async function bootServer(
   )
   if (!booted.ok) throw new BootError(booted.message)
   const gateway = new PeerGateway()
-  const server = new Server(storage, booted.member, {
+  const server = new MemberServer(storage, booted.member, {
     ...options,
     startWallMs: fields.startWallMs ?? fields.wallMs?.() ?? options.startWallMs,
     transport: connect?.(gateway, booted.member) ?? options.transport,
@@ -100,7 +100,7 @@ export async function bootServer(
   return server
 }
 
-interface StartOptions extends Partial<ServerOptions> {
+interface StartOptions extends Partial<MemberOptions> {
   readonly disks?: Disks
   readonly schedule?: DiskSchedule
 }
@@ -113,12 +113,12 @@ const CONTEXT: CallContext = {
 }
 
 export class TestServer {
-  readonly server: Server
+  readonly server: MemberServer
   readonly #methods: ReadonlyMap<string, Method>
   readonly #user: string | undefined
 
   /** `user` is the certificate name of callers that have none of their own. */
-  constructor(server: Server, user?: string) {
+  constructor(server: MemberServer, user?: string) {
     this.server = server
     this.#user = user
     this.#methods = new Map(server.methods().map((method) => [method.path, method]))

@@ -1,6 +1,6 @@
 /** The commands' client over simulated connections, so that their code runs unchanged. */
 
-import { CallError, type ClientCall, onlyAnswer } from '../../../src/client/client-call.ts'
+import { CallError, type OutgoingCall, onlyAnswer } from '../../../src/client/client-call.ts'
 import { type ClientOptions, EtcdClient } from '../../../src/client/etcd-client.ts'
 import { isMemberFailure } from '../../../src/client/retry-policy.ts'
 import type { Method } from '../../../src/rpc/engine.ts'
@@ -46,7 +46,7 @@ export class ProductClient extends EtcdClient {
     return onlyAnswer(call.answers())
   }
 
-  override open(path: string, timeoutMs?: number): Promise<ClientCall> {
+  override open(path: string, timeoutMs?: number): Promise<OutgoingCall> {
     if (this.isKilled) return new Promise(() => undefined)
     const { world, plan } = this.#env
     const draws = this.#draws
@@ -59,7 +59,7 @@ export class ProductClient extends EtcdClient {
     const call = new SimCall(world, route, path, timeoutMs, (error) => {
       if (isMemberFailure(error)) this.#member = undefined
     })
-    return Promise.resolve(call as unknown as ClientCall)
+    return Promise.resolve(call as unknown as OutgoingCall)
   }
 }
 
@@ -79,7 +79,7 @@ function methodOf(test: TestServer, path: string): Method {
 }
 
 /** One call of any kind, with encoded messages. A request still arrives after its timeout. */
-class SimCall implements Pick<ClientCall, 'send' | 'end' | 'expire' | 'answers'> {
+class SimCall implements Pick<OutgoingCall, 'send' | 'end' | 'expire' | 'answers'> {
   readonly #world: World
   readonly #route: Route
   readonly #path: string

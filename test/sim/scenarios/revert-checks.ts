@@ -1,7 +1,7 @@
 /** Checks each revert that reported success against the revisions that the members applied. */
 
 import type { WireRange } from '../../../src/client/key-pages.ts'
-import type { Outcome } from '../../../src/client/revert/revert.ts'
+import type { RevertOutcome } from '../../../src/client/revert/revert.ts'
 import { within, type KeyValue, type MemberLog } from '../check/history.ts'
 
 export interface Revert {
@@ -12,7 +12,7 @@ export interface Revert {
   readonly now: number
   /** A revision from after its end. */
   readonly end: number
-  readonly outcomes: ReadonlyMap<string, Outcome>
+  readonly outcomes: ReadonlyMap<string, RevertOutcome>
   /** The revisions that it claims to have written. */
   readonly revisions: readonly number[]
 }

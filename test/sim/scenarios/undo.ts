@@ -9,7 +9,7 @@ import { decodeLog, encodeLog } from '../../../src/backup/chain/log-format.ts'
 import { isTemporary } from '../../../src/client/retry-policy.ts'
 import { differencesOf } from '../../../src/client/revert/differences.ts'
 import { RemoteKeys } from '../../../src/client/revert/remote-keys.ts'
-import { revert, type Outcome } from '../../../src/client/revert/revert.ts'
+import { revert, type RevertOutcome } from '../../../src/client/revert/revert.ts'
 import { currentRevision, followRevisions } from '../../../src/client/revision-feed.ts'
 import { emptyHash } from '../../../src/mvcc/hash.ts'
 import { isTombstoneRecord, keyOf } from '../../../src/mvcc/kv.ts'
@@ -97,7 +97,7 @@ export class UndoScenario implements Scenario {
       base: keys.pages(range, base),
       now: now === base ? undefined : keys.pages(range, now),
     })
-    const outcomes = new Map<string, Outcome>()
+    const outcomes = new Map<string, RevertOutcome>()
     const revisions: number[] = []
     await revert(pages, keys, {
       onOutcome: (key, outcome) => {

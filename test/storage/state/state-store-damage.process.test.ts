@@ -8,7 +8,10 @@ import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
 import { describe, expect, test } from 'vitest'
 
-import { decodeCheckpoint, encodeCheckpoint } from '../../../src/storage/state/checkpoint-record.ts'
+import {
+  decodeCheckpointCopy,
+  encodeCheckpointCopy,
+} from '../../../src/storage/state/checkpoint-record.ts'
 import type { StateStore } from '../../../src/storage/ports.ts'
 import { openStateStore } from '../../../src/storage/state/state-store.ts'
 import {
@@ -176,18 +179,18 @@ async function rawPut(directory: string, key: Buffer, value: Buffer): Promise<vo
 
 async function damageCopies(directory: string, positions: readonly number[]): Promise<void> {
   for (const position of positions) {
-    const good = encodeCheckpoint({ sequence: 2, checkpoint: bytes('two') })
+    const good = encodeCheckpointCopy({ sequence: 2, checkpoint: bytes('two') })
     await rawPut(join(directory, 'checkpoint'), Buffer.from([position + 1]), flipped(good, 170))
   }
 }
 
 test('a checkpoint record with any bit flipped or any length cut is recognised', () => {
-  const good = encodeCheckpoint({ sequence: 7, checkpoint: bytes('checkpoint') })
-  expect(decodeCheckpoint(good)).toMatchObject({ sequence: 7 })
+  const good = encodeCheckpointCopy({ sequence: 7, checkpoint: bytes('checkpoint') })
+  expect(decodeCheckpointCopy(good)).toMatchObject({ sequence: 7 })
   for (let bit = 0; bit < good.length * 8; bit++) {
-    expect(decodeCheckpoint(flipped(good, bit)), `bit ${bit}`).toBeUndefined()
+    expect(decodeCheckpointCopy(flipped(good, bit)), `bit ${bit}`).toBeUndefined()
   }
   for (let length = 0; length < good.length; length++) {
-    expect(decodeCheckpoint(good.subarray(0, length)), `length ${length}`).toBeUndefined()
+    expect(decodeCheckpointCopy(good.subarray(0, length)), `length ${length}`).toBeUndefined()
   }
 })

@@ -5,7 +5,7 @@ import type {
   FollowerProgress,
   MemberResponse,
   MemberState,
-  SnapshotProgress,
+  ShownSnapshot,
 } from '../../api-types.ts'
 import { ConsoleLink } from '../ui/console-link.tsx'
 import { nameOf } from '../frame/health.ts'
@@ -126,7 +126,7 @@ function inFlightText({ inFlight, inFlightBytes }: FollowerProgress): string {
 }
 
 /** The total is an estimate, so the progress is capped at it. */
-function Sent({ snapshot }: { readonly snapshot: SnapshotProgress }): JSX.Element {
+function Sent({ snapshot }: { readonly snapshot: ShownSnapshot }): JSX.Element {
   const { totalBytes } = snapshot
   const sentBytes = Math.min(snapshot.sentBytes, totalBytes)
   const text = t('sent', { sent: sizeText(sentBytes), total: sizeText(totalBytes) })

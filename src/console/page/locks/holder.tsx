@@ -1,7 +1,7 @@
 /** Describes the client behind a place in a queue, or behind a lease. */
 
 import type { JSX } from 'preact'
-import type { LeaseState, LockPlace, LockQueue } from '../../api-types.ts'
+import type { ShownLease, LockPlace, LockQueue } from '../../api-types.ts'
 import { fromBase64, shown, toText } from '../bytes.ts'
 import { now } from '../cluster-state.ts'
 import { agoText, elapsedText } from '../time-text.ts'
@@ -61,6 +61,6 @@ export function Renewal({ place }: { readonly place: LockPlace }): JSX.Element |
   )
 }
 
-export function isOverdue({ leftSeconds, ttlSeconds }: LeaseState): boolean {
+export function isOverdue({ leftSeconds, ttlSeconds }: ShownLease): boolean {
   return leftSeconds !== null && leftSeconds < ttlSeconds * OVERDUE_SHARE
 }

@@ -1,7 +1,7 @@
 /** The table of leases. */
 
 import type { JSX } from 'preact'
-import type { LeaseState, LocksResponse } from '../../api-types.ts'
+import type { ShownLease, LocksResponse } from '../../api-types.ts'
 import { fromBase64, NO_BYTES, shown } from '../bytes.ts'
 import { mayReadPrefix } from '../own-permissions.ts'
 import { linkTo } from '../route.ts'
@@ -48,7 +48,7 @@ export function Leases({ response }: { readonly response: LocksResponse }): JSX.
   )
 }
 
-function Lease({ lease }: { readonly lease: LeaseState }): JSX.Element {
+function Lease({ lease }: { readonly lease: ShownLease }): JSX.Element {
   const { id, leftSeconds, ttlSeconds, keyCount, holder, renewedTime } = lease
   const keys = lease.keys.slice(0, KEYS_SHOWN).map((key) => shown(fromBase64(key)))
   const left = leftSeconds === null ? '–' : elapsedText(leftSeconds * 1000)

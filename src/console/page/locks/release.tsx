@@ -1,7 +1,7 @@
 /** Releases locks and revokes leases, after a confirmation that names the consequences. */
 
 import type { JSX } from 'preact'
-import type { LeaseState, LockPlace, LockQueue } from '../../api-types.ts'
+import type { ShownLease, LockPlace, LockQueue } from '../../api-types.ts'
 import { fromBase64, shown } from '../bytes.ts'
 import { mayWrite } from '../own-permissions.ts'
 import { pollNow } from '../polled.ts'
@@ -13,7 +13,7 @@ import { showToast } from '../ui/toast.tsx'
 import { isOverdue, nameOf } from './holder.tsx'
 import { t } from './texts.ts'
 
-export function mayRevoke(lease: LeaseState): boolean {
+export function mayRevoke(lease: ShownLease): boolean {
   return lease.mayRevoke && !IS_READ_ONLY
 }
 
@@ -49,7 +49,7 @@ export function release(queue: LockQueue, place: LockPlace): void {
   })
 }
 
-export function revoke(lease: LeaseState): void {
+export function revoke(lease: ShownLease): void {
   confirmChange({
     title: t('confirmRevoke', { lease: lease.id }),
     body: <Consequences lease={lease} name={lease.holder?.address || t('theClient')} />,
@@ -62,7 +62,7 @@ export function revoke(lease: LeaseState): void {
 }
 
 interface ConsequencesProps {
-  readonly lease: LeaseState
+  readonly lease: ShownLease
   readonly name: string
 }
 
@@ -82,7 +82,7 @@ function Consequences({ lease, name }: ConsequencesProps): JSX.Element {
   )
 }
 
-async function revokeLease({ id }: LeaseState): Promise<void> {
+async function revokeLease({ id }: ShownLease): Promise<void> {
   // A negative ID is shown with a minus sign, which BigInt accepts only before decimal digits.
   const sign = id.startsWith('-') ? '-' : ''
   await ask('v3/lease/revoke', { ID: `${sign}${BigInt(`0x${id.slice(sign.length)}`)}` })

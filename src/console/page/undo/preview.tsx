@@ -8,7 +8,7 @@ import {
   type Excerpt,
   type Kind,
   type PreviewResponse,
-  type Sample,
+  type RevertSample,
 } from '../../revert-types.ts'
 import { fromBase64, shown, type Bytes } from '../bytes.ts'
 import { Difference } from '../difference.tsx'
@@ -78,7 +78,7 @@ interface GroupProps {
   readonly target: RevertTarget
   readonly kind: Kind
   readonly count: number
-  readonly samples: readonly Sample[]
+  readonly samples: readonly RevertSample[]
   /** Expands the differences of the values. */
   readonly isOpen: boolean
 }
@@ -115,7 +115,7 @@ function Group({ target, kind, count, samples, isOpen }: GroupProps): JSX.Elemen
 
 interface RowProps {
   readonly target: RevertTarget
-  readonly sample: Sample
+  readonly sample: RevertSample
 }
 
 function Row({ target, sample, isOpen }: RowProps & { readonly isOpen: boolean }): JSX.Element {

@@ -15,7 +15,7 @@ import type * as Api from '../../changes-types.ts'
 import type { Excerpt } from '../../revert-types.ts'
 import type { ConsoleRequest } from '../console-request.ts'
 import { base64 } from '../prefix.ts'
-import { changedKeys, type DeletedKeys, type KeyQuery } from './changed-keys.ts'
+import { changedKeys, type DeletedKeyGroup, type KeyQuery } from './changed-keys.ts'
 import { KeyGroup, type ChangedKey } from './folder-groups.ts'
 
 const LIMIT = 50
@@ -116,7 +116,7 @@ class Summary {
     return stamps.timeOf(revision) ?? null
   }
 
-  #deletion({ first, last, keyCount, revision }: DeletedKeys): Api.Deletion {
+  #deletion({ first, last, keyCount, revision }: DeletedKeyGroup): Api.Deletion {
     const shared = first.slice(0, sharedLength(first, last))
     const folder = shared.slice(0, shared.lastIndexOf('/') + 1) as Key
     return { type: 'deletion', prefix: base64(folder), keyCount, ...this.#origin(revision) }
@@ -159,7 +159,7 @@ class Summary {
     return [...new Set(changes.map(({ main }) => stamps.userOf(main)))].filter(Boolean)
   }
 
-  #origin(revision: number): Api.Origin {
+  #origin(revision: number): Api.ChangeOrigin {
     const { stamps } = this.#state
     const isExpiry = stamps.get(revision)?.author === EXPIRY
     const time = stamps.timeOf(revision) ?? null

@@ -26,7 +26,7 @@ export interface KeyQuery {
   readonly limit: number
 }
 
-export interface DeletedKeys {
+export interface DeletedKeyGroup {
   readonly revision: number
   readonly first: Key
   last: Key
@@ -36,7 +36,7 @@ export interface DeletedKeys {
 export interface ChangedKeys {
   readonly keyCount: number
   readonly folders: readonly KeyGroup[]
-  readonly deletions: readonly DeletedKeys[]
+  readonly deletions: readonly DeletedKeyGroup[]
   readonly busy: KeyGroup
 }
 
@@ -58,7 +58,7 @@ export async function changedKeys(
   })
   const folders = new FolderGroups(query.prefix, query.limit)
   const busy = new KeyGroup(query.prefix, query.limit)
-  const deletions = new Map<number, DeletedKeys>()
+  const deletions = new Map<number, DeletedKeyGroup>()
   let keyCount = 0
   await visitAll((key, entries) => {
     const revision = newestMain(entries)

@@ -6,7 +6,7 @@
 import { prefixRange, type KeyRange } from '../../../base/key-range.ts'
 import { EMPTY_KEY, type Key } from '../../../base/key.ts'
 import { isWritten, type Difference } from '../../../client/revert/differences.ts'
-import { revert, type Outcome } from '../../../client/revert/revert.ts'
+import { revert, type RevertOutcome } from '../../../client/revert/revert.ts'
 import type { Method } from '../../../rpc/engine.ts'
 import { StatusError } from '../../../rpc/status.ts'
 import type { ClientCall } from '../../../server/caller.ts'
@@ -18,7 +18,7 @@ import {
   type Kind,
   type PreviewResponse,
   type RevertResponse,
-  type Sample,
+  type RevertSample,
 } from '../../revert-types.ts'
 import type { ConsoleRequest } from '../console-request.ts'
 import { base64 } from '../prefix.ts'
@@ -39,7 +39,7 @@ export async function previewStep(
   const { differences, next, revision, isPartial } = await readable(ports, request, call)
   const { compactedRevision } = ports.applier.store
   const counts = { restore: 0, change: 0, delete: 0, conflict: 0, leased: 0, denied: 0 }
-  const samples: Sample[] = []
+  const samples: RevertSample[] = []
   for (const difference of differences) {
     const kind: Kind = isDenied(ports, difference, call) ? 'denied' : difference.kind
     if (++counts[kind] > SAMPLES_MAX) continue
@@ -60,7 +60,12 @@ export async function revertStep(
   const step = await readable(ports, request, call)
   const allowed = step.differences.filter((difference) => !isDenied(ports, difference, call))
   const writes = new LocalWrites(ports.api, call)
-  const keys: Record<Outcome, Key[]> = { reverted: [], conflict: [], 'too-large': [], leased: [] }
+  const keys: Record<RevertOutcome, Key[]> = {
+    reverted: [],
+    conflict: [],
+    'too-large': [],
+    leased: [],
+  }
   const revisions: number[] = []
   let { next } = step
   let error: string | null = null

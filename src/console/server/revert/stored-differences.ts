@@ -24,12 +24,12 @@ const SLICE_KEYS = 100
 const SLICE_BYTES = 256 * 1024
 
 /** Keys from `start` up to `end`, which is undefined for no upper bound. */
-export interface Interval {
+interface Interval {
   readonly start: Key
   readonly end: Key | undefined
 }
 
-export interface Target {
+export interface RevertRevisions {
   /** The oldest and the newest revision that the request names. */
   readonly oldest: number
   readonly newest: number
@@ -42,7 +42,7 @@ export interface Step {
   readonly next: Key | undefined
 }
 
-export function targetOf(request: ConsoleRequest, currentRevision: number): Target {
+export function targetOf(request: ConsoleRequest, currentRevision: number): RevertRevisions {
   const revisions = request.integers('revisions').toSorted((a, b) => a - b)
   const to = request.integer('to')
   const [first, last] = [revisions[0], revisions.at(-1)]
@@ -75,7 +75,7 @@ function undoneRun(
 /** Compares the keys of `intervals` from `from` on, until the step is full. */
 export async function readStep(
   store: Store,
-  target: Target,
+  target: RevertRevisions,
   intervals: readonly Interval[],
   from: Key,
   yieldTurn: Yield,

@@ -3,7 +3,7 @@
 import type { AuthStore } from '../../../auth/auth-store.ts'
 import type { CallContext } from '../../../rpc/engine.ts'
 import { DEFAULT_AUTH_SETTINGS } from '../../../config/auth-settings.ts'
-import type { ServerOptions } from '../../../config/server-options.ts'
+import type { MemberOptions } from '../../../config/server-options.ts'
 import type { Identity } from '../../../auth/identity.ts'
 import { etcdError } from '../../errors.ts'
 import { delay } from '../../turn.ts'
@@ -36,7 +36,7 @@ export class Authentication {
   readonly #guard: AccessGuard
   readonly #service: AuthService
 
-  constructor(parts: AuthenticationParts, options: ServerOptions) {
+  constructor(parts: AuthenticationParts, options: MemberOptions) {
     const { auth, audit } = parts
     const { clock, wallMs, auth: settings = DEFAULT_AUTH_SETTINGS } = options
     this.#parts = parts

@@ -20,7 +20,7 @@ import { LoginLanes } from './login-lanes.ts'
 const QUICK_COMPARISONS_MAX = 10
 const KNOWN_MAX = 10_000
 
-export interface Login {
+export interface CheckedLogin {
   readonly user: string
   readonly password: string
   /** Without the port. */
@@ -47,7 +47,7 @@ export class PasswordCheck {
     this.#wait = wait
   }
 
-  async isRight(login: Login): Promise<boolean> {
+  async isRight(login: CheckedLogin): Promise<boolean> {
     const { user, address, passwordHash } = login
     const fingerprint = this.#fingerprintOf(login)
     const comparisons = this.#comparisons.get(user)
@@ -59,7 +59,7 @@ export class PasswordCheck {
     return comparisons?.get(fingerprint) ?? this.#begin(login, fingerprint)
   }
 
-  #begin(login: Login, fingerprint: string): Promise<boolean> {
+  #begin(login: CheckedLogin, fingerprint: string): Promise<boolean> {
     const { user, address } = login
     const comparisons = this.#comparisonsOf(user)
     const comparison = this.#lanes
@@ -73,7 +73,7 @@ export class PasswordCheck {
     return comparison
   }
 
-  async #compare(login: Login, fingerprint: string): Promise<boolean> {
+  async #compare(login: CheckedLogin, fingerprint: string): Promise<boolean> {
     const { user, address, password, passwordHash } = login
     const delayMs = this.#attempts.delayMs(user, address)
     if (delayMs > 0) await this.#wait(delayMs)
@@ -93,7 +93,7 @@ export class PasswordCheck {
   }
 
   /** Unique for each pair of password and hash. */
-  #fingerprintOf({ password, passwordHash = '' }: Login): string {
+  #fingerprintOf({ password, passwordHash = '' }: CheckedLogin): string {
     return createHmac('sha256', this.#secret)
       .update(`${passwordHash}\0${password}`)
       .digest('base64')

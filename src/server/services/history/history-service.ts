@@ -7,7 +7,7 @@ import { pastChanges } from '../../../mvcc/past-changes.ts'
 import type { Revision } from '../../../mvcc/revision.ts'
 import type { PastChange } from '../../../mvcc/store.ts'
 import type { Applier } from '../../apply/applier.ts'
-import { EXPIRY, UNSTAMPED, type Run } from '../../apply/stamp-block.ts'
+import { EXPIRY, UNSTAMPED, type StampedRevisions } from '../../apply/stamp-block.ts'
 import type { ClientCall } from '../../caller.ts'
 import type { ClusterTime } from '../../cluster/cluster-time.ts'
 import type { ReadIndex } from '../../consensus/read-index.ts'
@@ -136,7 +136,9 @@ export class HistoryService {
   }
 }
 
-function originOf(run: Run | undefined): Pick<pb.ChangeInput, 'origin' | 'timeMs' | 'user'> {
+function originOf(
+  run: StampedRevisions | undefined,
+): Pick<pb.ChangeInput, 'origin' | 'timeMs' | 'user'> {
   const { author = UNSTAMPED, timeMs } = run ?? {}
   if (author === UNSTAMPED) return { origin: pb.Change_Origin.UNKNOWN, timeMs }
   if (author === EXPIRY) return { origin: pb.Change_Origin.LEASE_EXPIRY, timeMs }

@@ -11,7 +11,12 @@
 import { RevisionAtResponse_Result as Result } from '../../../codec/historypb.ts'
 import type { Store } from '../../../mvcc/store.ts'
 import { CLOCK_TOLERANCE_MS, type RevisionStamps } from '../../apply/revision-stamps.ts'
-import { runsOf, UNSTAMPED, type Run, type StampBlock } from '../../apply/stamp-block.ts'
+import {
+  runsOf,
+  UNSTAMPED,
+  type StampedRevisions,
+  type StampBlock,
+} from '../../apply/stamp-block.ts'
 
 export interface FoundRevision {
   readonly result: Result
@@ -30,9 +35,9 @@ export function findRevision(
   const horizonMs = nowMs + CLOCK_TOLERANCE_MS
   if (timeMs > horizonMs) return found(Result.FUTURE, current, current, nowMs)
   const blocks = stamps.blocks().filter(([, last]) => last >= compacted)
-  const isKept = ({ last }: Run): boolean => last >= compacted
+  const isKept = ({ last }: StampedRevisions): boolean => last >= compacted
   // A stamp in the future is certainly wrong, so it counts as unknown.
-  const isLater = (run: Run): boolean => run.timeMs > timeMs && run.timeMs <= horizonMs
+  const isLater = (run: StampedRevisions): boolean => run.timeMs > timeMs && run.timeMs <= horizonMs
   const later = blocks.filter(([, , fromMs, untilMs]) => untilMs > timeMs && fromMs <= horizonMs)
   const after = firstRun(later, (run) => isKept(run) && isLater(run) && run.author !== UNSTAMPED)
   const earlier = blocks.filter(([, , fromMs]) => fromMs <= timeMs)
@@ -50,7 +55,10 @@ function found(result: Result, earliest: number, latest: number, knownTimeMs = 0
   return { result, earliestRevision: earliest, latestRevision: latest, knownTimeMs }
 }
 
-function firstRun(blocks: readonly StampBlock[], fits: (run: Run) => boolean): Run | undefined {
+function firstRun(
+  blocks: readonly StampBlock[],
+  fits: (run: StampedRevisions) => boolean,
+): StampedRevisions | undefined {
   for (const block of blocks) {
     const run = runsOf(block).find(fits)
     if (run !== undefined) return run
@@ -58,7 +66,10 @@ function firstRun(blocks: readonly StampBlock[], fits: (run: Run) => boolean): R
   return undefined
 }
 
-function lastRun(blocks: readonly StampBlock[], fits: (run: Run) => boolean): Run | undefined {
+function lastRun(
+  blocks: readonly StampBlock[],
+  fits: (run: StampedRevisions) => boolean,
+): StampedRevisions | undefined {
   for (const block of blocks.toReversed()) {
     const run = runsOf(block).findLast(fits)
     if (run !== undefined) return run

@@ -24,7 +24,7 @@ import type { WatchHub } from '../../../mvcc/watch-hub.ts'
 import type { ResponseStream } from '../../../rpc/engine.ts'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
 import { etcdError } from '../../errors.ts'
-import { queueRange, type Entry, type KeyQueue } from './key-queue.ts'
+import { queueRange, type QueueEntry, type KeyQueue } from './key-queue.ts'
 import { createdAt, deleteOp, putOp, rangeRequest } from './key-requests.ts'
 import { LeaderObservation } from './leader-observation.ts'
 import { recipeError, throwRecipeError } from './recipe-error.ts'
@@ -146,7 +146,7 @@ export class ElectionService {
 
   /** If the call fails, the candidate leaves the queue. */
   async #changeValue(
-    entry: Entry,
+    entry: QueueEntry,
     leader: LeaderKey,
     value: Uint8Array,
     caller: ClientCall,

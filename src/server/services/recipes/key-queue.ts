@@ -41,13 +41,13 @@ export interface KeyQueueParts {
 }
 
 /** A key and its create revision, which distinguishes it from a later key of the same name. */
-export interface Place {
+export interface QueuePlace {
   readonly key: Key
   readonly createRevision: number
 }
 
 /** A contender's place in the queue, and how it was obtained. */
-export interface Entry extends Place {
+export interface QueueEntry extends QueuePlace {
   readonly name: Key
   /** False if the same lease already had this place. */
   readonly isNew: boolean
@@ -72,7 +72,7 @@ export class KeyQueue {
   readonly #parts: KeyQueueParts
   readonly #waits = new Set<KeyWatch>()
   /** Places whose deletion failed and will be retried. */
-  readonly #leaving = new Set<Place>()
+  readonly #leaving = new Set<QueuePlace>()
   #stopped = false
 
   constructor(parts: KeyQueueParts) {
@@ -88,7 +88,7 @@ export class KeyQueue {
    * Joins the end of the queue, or finds the lease's existing place. Rejects with the transaction's
    * StatusError; if its outcome is unknown, the place is given up.
    */
-  async enter(name: Key, lease: bigint, value: Uint8Array, caller: Caller): Promise<Entry> {
+  async enter(name: Key, lease: bigint, value: Uint8Array, caller: Caller): Promise<QueueEntry> {
     if (this.#stopped) throw etcdError('stopped')
     const { store, kv } = this.#parts
     const key = `${name}/${lease.toString(16)}` as Key
@@ -116,7 +116,7 @@ export class KeyQueue {
    * the queue and this rejects with a StatusError. An entry that already had its turn before this
    * call keeps it.
    */
-  async awaitTurn(entry: Entry, call: ClientCall): Promise<Turn> {
+  async awaitTurn(entry: QueueEntry, call: ClientCall): Promise<Turn> {
     // Read at the entry's revision first, so that its header is accurate if it need not wait.
     let revision = this.#readable(entry.header.revision ?? 0)
     let waited = revision === 0
@@ -139,7 +139,7 @@ export class KeyQueue {
   }
 
   /** Deletes the key unless it has been recreated. Resolves after the first attempt. */
-  async leave(place: Place): Promise<void> {
+  async leave(place: QueuePlace): Promise<void> {
     const outcome = await this.#delete(createdAt(place.key, place.createRevision), SERVER)
     if (!outcome.ok && outcome.error !== 'stopped') this.#leaving.add(place)
   }
@@ -163,10 +163,10 @@ export class KeyQueue {
    * an older key that is gone cannot come back.
    */
   async #placeBefore(
-    { name, createRevision }: Entry,
+    { name, createRevision }: QueueEntry,
     revision: number,
     caller: Caller,
-  ): Promise<Place | undefined> {
+  ): Promise<QueuePlace | undefined> {
     const { kvs } = await this.#parts.kv.range(
       rangeRequest({
         ...queueRange(name),
@@ -189,13 +189,13 @@ export class KeyQueue {
     return revision < this.#parts.store.compactedRevision ? 0 : revision
   }
 
-  #isThere({ key, createRevision }: Place): boolean {
+  #isThere({ key, createRevision }: QueuePlace): boolean {
     const { store } = this.#parts
     return store.versionAt(key, store.currentRevision)?.createRevision === createRevision
   }
 
   /** Waits until either key is deleted. Both must exist in the current turn. */
-  async #untilGone(before: Place, entry: Place, call: ClientCall): Promise<void> {
+  async #untilGone(before: QueuePlace, entry: QueuePlace, call: ClientCall): Promise<void> {
     if (this.#stopped) throw etcdError('stopped')
     const wait = new KeyWatch(this.#parts.hub)
     for (const { key } of [before, entry]) {
@@ -213,7 +213,7 @@ export class KeyQueue {
    * Asks the leader whether the entry's lease is still alive. After a long wait it may have
    * expired, with the revocation not yet applied here or anywhere.
    */
-  async #confirmTurn(entry: Entry, call: ClientCall): Promise<Turn> {
+  async #confirmTurn(entry: QueueEntry, call: ClientCall): Promise<Turn> {
     const { store, leases, headers } = this.#parts
     const version = store.versionAt(entry.key, store.currentRevision)
     const lease = version === undefined ? 0n : leaseOf(store.record(version.modRevision))
@@ -234,7 +234,11 @@ export class KeyQueue {
   }
 }
 
-function entryOf(name: Key, key: Key, { header, succeeded, responses }: TxnResponseInput): Entry {
+function entryOf(
+  name: Key,
+  key: Key,
+  { header, succeeded, responses }: TxnResponseInput,
+): QueueEntry {
   const common = { name, key, header: header ?? {} }
   const found = responses?.[0]?.response
   const record = found?.case === 'responseRange' ? found.value.kvs?.[0] : undefined

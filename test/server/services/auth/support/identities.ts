@@ -10,7 +10,7 @@ import { StatusError } from '../../../../../src/rpc/status.ts'
 import { parseTokenSettings } from '../../../../../src/config/auth-token.ts'
 import { DEFAULT_AUTH_SETTINGS } from '../../../../../src/config/auth-settings.ts'
 import { GatewayContext } from '../../../../../src/gateway/gateway-call.ts'
-import type { ServerOptions } from '../../../../../src/config/server-options.ts'
+import type { MemberOptions } from '../../../../../src/config/server-options.ts'
 import { methodTypes } from '../../../../../src/codec/json-types.ts'
 import { loadMethods, type Message } from '../../../../support/grpc-client.ts'
 import { ManualClock, recordingLogger } from '../../../support/doubles.ts'
@@ -67,7 +67,7 @@ export class GuardedServer {
 
   static async start(
     kind: 'simple' | 'jwt',
-    more: Partial<ServerOptions> = {},
+    more: Partial<MemberOptions> = {},
   ): Promise<GuardedServer> {
     const clock = new ManualClock()
     const text = kind === 'simple' ? kind : 'jwt,sign-method=HS256,priv-key=secret,ttl=10m'
@@ -75,7 +75,7 @@ export class GuardedServer {
     if (!parsed.ok) throw new Error(parsed.reason)
     const { settings: tokens } = parsed
     const common = { simpleTokenTtlMs: TTL_MS, usesCertificateNames: true }
-    const options: Partial<ServerOptions> = {
+    const options: Partial<MemberOptions> = {
       clock,
       wallMs: () => 1_900_000_000_000 + clock.nowMs(),
       auth: { ...DEFAULT_AUTH_SETTINGS, ...common, tokens },
