@@ -1,6 +1,7 @@
 /** `quorate revert`: shows the difference to an earlier state, asks, and writes that state again. */
 
 import { keysText } from '../../base/amounts.ts'
+import { reasonOf } from '../../base/reason.ts'
 import { UsageError } from '../../base/usage-error.ts'
 import { isRefusal } from '../../client/refusals.ts'
 import { rangeOf } from '../actions/request.ts'
@@ -35,7 +36,10 @@ export async function revertKeys(invocation: RevertInvocation): Promise<number> 
       done: 'Reverted',
       undo: (revision) => commandLine(invocation, revision),
       finish: commandLine(invocation, past.revision, flags.from),
-      explain: (error) => explained(error, flags),
+      explain: (error) =>
+        isRefusal(error, 'no-space') && flags.from === undefined
+          ? overQuota(error, past.revision)
+          : explained(error, flags),
     })
   } catch (error) {
     throw explained(error, flags)
@@ -71,6 +75,15 @@ function commandLine(invocation: RevertInvocation, revision: number, from?: stri
     ...(from && flags.clusterId ? ['--cluster-id', flags.clusterId] : []),
     ...(from && flags.s3Endpoint ? ['--s3-endpoint', flags.s3Endpoint] : []),
   ])
+}
+
+/** The usual advice is to compact, which could discard the very revision to go back to. */
+function overQuota(error: unknown, revision: number): Error {
+  return new Error(
+    `${reasonOf(error)}: this revert needs revision ${revision}, so compact no further than that ` +
+      `("quorate compaction ${revision}", and on etcd "quorate defrag --cluster"), or raise ` +
+      '--quota-backend-bytes; then run "quorate alarm disarm", and revert again',
+  )
 }
 
 function explained(error: unknown, { from }: PastFlags): unknown {

@@ -86,7 +86,7 @@ export function compaction({ servers }: ClusterFacts): Verdict[] {
 const ALARM_ADVICE: Readonly<Record<string, string>> = {
   NOSPACE:
     'Writes that need space fail. Run "quorate compaction", "quorate defrag --cluster" and then ' +
-    '"quorate alarm disarm".',
+    '"quorate alarm disarm". You cannot revert to a revision before the compaction.',
   CORRUPT:
     "A member's data differs from the others'. Remove that member, add a new one, and then run " +
     '"quorate alarm disarm".',

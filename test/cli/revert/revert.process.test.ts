@@ -371,3 +371,18 @@ describe.skipIf(isMissing(etcd))(suiteName('against etcd', etcd), () => {
     expect(await scene.count()).toBe(403)
   })
 })
+
+test('a revert over the quota names a compaction after which it can finish', async () => {
+  const scene = await newScene({ quotaBackendBytes: 1_000_000 })
+  for (let n = 0; n < 6; n++) await scene.put('/old', 'x'.repeat(100_000))
+  const revision = await scene.deletedFolder(3, 'y'.repeat(100_000), 1)
+  const revert = `revert /f/ --prefix --rev ${revision} --yes`
+  const { code, output } = await scene.run(revert)
+  expect(code).toBe(1)
+  expect(output).toContain(`compact no further than that ("quorate compaction ${revision}"`)
+  expect(output).not.toContain('compact the history')
+  for (const line of [`compaction ${revision} --physical`, 'alarm disarm', revert]) {
+    expect(await scene.run(line)).toMatchObject({ code: 0 })
+  }
+  expect(await scene.count()).toBe(3)
+})
