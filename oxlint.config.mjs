@@ -44,7 +44,7 @@ const draw = (layers) => layers.map((layer) => layer.join(' | ')).join(' <- ')
 const ORDER = `Imports run one way: ${draw(LAYERS)}.`
 const SERVER_ORDER = `${ORDER} Inside src/server: ${draw(SERVER_LAYERS)}.`
 const BROWSER =
-  'src/console/page runs in a browser: it calls the server and imports only src/transfer.'
+  'src/console/page runs in a browser: it calls the server and imports only src/transfer and peer-metrics.ts.'
 
 /** Globals that pure code must not use, grouped by reason. */
 const IMPURE_GLOBALS = {
@@ -195,7 +195,7 @@ export default {
     {
       files: ['src/console/page/**/*.{ts,tsx}'],
       rules: restrictImports(
-        [...patternsOf([...LAYERS.flat(), ...OUTSIDE]), '!**/transfer/*.ts'],
+        [...patternsOf([...LAYERS.flat(), ...OUTSIDE]), '!**/transfer/*.ts', '!**/diagnosis/', '!**/diagnosis/peer-metrics.ts'],
         BROWSER,
       ),
     },

@@ -3,11 +3,16 @@
  * also works with the addresses of `--listen-metrics-urls`.
  */
 
+import { hasCode } from '../../client/client-call.ts'
+import { peerFacts } from '../../client/diagnosis/peer-metrics.ts'
+import { DialError } from '../../client/dial.ts'
 import { askEach, type Asked } from '../../client/endpoints.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
 import { readPage } from '../../client/page.ts'
+import { visible } from '../../config/texts.ts'
+import { STATUS } from '../../rpc/status.ts'
 import type { Invocation } from '../command-spec.ts'
-import { print } from '../output.ts'
+import { print, warn } from '../output.ts'
 
 interface ProbeFlags {
   readonly cluster?: boolean
@@ -19,12 +24,36 @@ interface Healthy {
   readonly isStandby: boolean
 }
 
+/** The reason in /health, here and in etcd. */
+const NO_LEADER = 'RAFT NO LEADER'
+
 export async function probe({ flags, options }: Invocation<[], ProbeFlags>): Promise<number> {
   const { cluster = false, serializable, writeOut } = flags
   const path = serializable ? '/health?serializable=true' : '/health'
-  const results = await askEach(options, cluster, (endpoint) => check(endpoint, path, options))
+  const ask = (endpoint: string): Promise<Healthy> => check(endpoint, path, options)
+  const results = await askEach(options, cluster, ask).catch(async (error: unknown) => {
+    // Listing the members may need a login, which needs a leader.
+    if (error instanceof DialError) throw error
+    const given = await askEach(options, false, (endpoint) => check(endpoint, '/health', options))
+    if (given.some(hasNoLeader)) return given
+    if (!hasCode(error, STATUS.DEADLINE_EXCEEDED)) throw error
+    throw new Error('the list of members did not arrive in time; raise --command-timeout')
+  })
   print(writeOut === 'json' ? [JSON.stringify(results.map(jsonOf))] : results.map(sentenceOf))
+  const leaderless = results.find(hasNoLeader)
+  if (leaderless !== undefined) await explainNoLeader(leaderless.endpoint, options)
   return results.every(({ ok }) => ok) ? 0 : 1
+}
+
+function hasNoLeader(asked: Asked<Healthy>): boolean {
+  return !asked.ok && asked.reason === NO_LEADER
+}
+
+async function explainNoLeader(endpoint: string, options: ClientOptions): Promise<void> {
+  const { noLeader } = await import('../../client/diagnosis/member-rules.ts')
+  const page = await readPage(endpoint, '/metrics', options).catch(() => undefined)
+  const { problem, advice } = noLeader(endpoint, peerFacts(page?.body ?? '')?.missing ?? [])
+  for (const line of [problem, advice]) warn(visible(line))
 }
 
 /** Throws if the server is unhealthy or does not respond. */

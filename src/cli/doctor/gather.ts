@@ -9,6 +9,7 @@ import {
   type ServerFacts,
   type StatusFacts,
 } from '../../client/diagnosis/facts.ts'
+import { hasLeader } from '../../client/diagnosis/member-rules.ts'
 import { connectionReason, DialError } from '../../client/dial.ts'
 import { withClient, withEndpoint } from '../../client/endpoints.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
@@ -163,10 +164,9 @@ async function readAnonymously(endpoint: string, options: ClientOptions): Promis
 }
 
 async function readAlarms(servers: readonly Server[], options: ClientOptions) {
-  if (servers.every(({ status }) => !status.ok || !status.value.hasLeader)) {
-    // The request passes through the log, so it would only time out.
-    if (servers.some(({ status }) => status.ok)) throw new Error('listing them needs a leader')
-  }
+  const leaders = servers.map(hasLeader)
+  // The request passes through the log, so it would only time out.
+  if (leaders.includes(false) && !leaders.includes(true)) throw new Error('listing them needs a leader')
   const alarms = await withClient(options, activeAlarms)
   return alarms.map((alarm) => ({ memberId: alarm.memberId, name: alarmName(alarm) }))
 }

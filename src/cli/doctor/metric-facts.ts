@@ -1,6 +1,7 @@
 /** Picks the doctor's facts from a page of Prometheus metrics. */
 
 import { SLOW_SYNC_MS, type MetricFacts } from '../../client/diagnosis/facts.ts'
+import { peerFacts } from '../../client/diagnosis/peer-metrics.ts'
 
 const SYNCS = 'etcd_disk_wal_fsync_duration_seconds'
 const JOBS = /^quorate_job_failing_seconds\{name="([\w-]+)"\} (\S+)/gm
@@ -12,15 +13,15 @@ export function metricFacts(page: string): MetricFacts & { readonly memberId: st
     const value = Number(line?.slice(series.length).trim().split(' ')[0])
     return Number.isNaN(value) ? undefined : value
   }
-  const hasLeader = valueOf('etcd_server_has_leader')
-  if (hasLeader === undefined) throw new Error('the page is not that of a member')
+  const peers = peerFacts(page)
+  if (peers === undefined) throw new Error('the page is not that of a member')
   const count = valueOf(`${SYNCS}_count`)
   const fast = valueOf(`${SYNCS}_bucket{le="${SLOW_SYNC_MS / 1000}"}`)
   return {
     memberId: /^etcd_server_id\{server_id="([\da-f]+)"/m.exec(page)?.[1]?.padStart(16, '0'),
     isQuorate: /^quorate_/m.test(page),
     release: /^quorate_build_info\{version="([^"]+)"/m.exec(page)?.[1],
-    hasLeader: hasLeader === 1,
+    ...peers,
     quotaBytes: valueOf('etcd_server_quota_backend_bytes'),
     compactedRevision: valueOf('etcd_debugging_mvcc_compact_revision'),
     standbyLagSeconds: valueOf('quorate_standby_lag_seconds'),

@@ -59,6 +59,8 @@ export interface MetricFacts {
   /** Quorate's own version. Undefined for etcd, and up to 0.2.0. */
   readonly release?: string | undefined
   readonly hasLeader: boolean | undefined
+  /** The members to which the server has no connection. */
+  readonly missing?: readonly string[]
   readonly quotaBytes: number | undefined
   /** 0 or less before the first compaction. */
   readonly compactedRevision: number | undefined

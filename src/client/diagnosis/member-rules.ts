@@ -2,7 +2,7 @@
 
 import { grouped } from '../../base/amounts.ts'
 import { TIMED_OUT, type ClusterFacts, type ServerFacts } from './facts.ts'
-import { critical, eachServer, listed, serverName, warning, type Verdict } from './verdict.ts'
+import { critical, eachServer, listed, serverName, warning, type Problem, type Verdict } from './verdict.ts'
 
 /** etcd's members start to refuse writes when they are 5,000 entries behind their own log. */
 const MAX_LAG_ENTRIES = 1000
@@ -69,15 +69,28 @@ export function leader(facts: ClusterFacts): Verdict[] {
   const without = known.filter((server) => hasLeader(server) === false)
   if (without.length > 0 && without.length === known.length) {
     const names = listed(without.map((server) => serverName(facts, server)))
+    const [missing = [], ...others] = without.map(({ metrics }) =>
+      metrics.ok ? (metrics.value.missing ?? []) : [],
+    )
     return [
-      critical(
-        `No leader is known to ${names}, so writes there fail.`,
-        'An election takes seconds. If this lasts, start the stopped voters or repair the network ' +
-          'between them. If a majority is lost for good, restore a backup.',
+      noLeader(
+        names,
+        missing.filter((name) => others.every((one) => one.includes(name))),
       ),
     ]
   }
   return [...cutOff(facts)]
+}
+
+/** `missing` are the members that none of the servers can reach. */
+export function noLeader(servers: string, missing: readonly string[]): Problem {
+  const absence = missing.length === 0 ? '' : ` There is no connection to ${listed(missing)}.`
+  return critical(
+    `No leader is known to ${servers}, so writes and logins there fail.${absence}`,
+    'An election takes seconds. If this lasts, start the stopped voters or repair the network ' +
+      'between them. If a majority is lost for good, restart the most current survivor with ' +
+      '--force-new-cluster, which loses least. Restore a backup only if no member has its data.',
+  )
 }
 
 const cutOff = eachServer((server, name) => {
@@ -91,7 +104,7 @@ const cutOff = eachServer((server, name) => {
 })
 
 /** The metrics need no login, which itself needs a leader. */
-function hasLeader({ status, metrics }: ServerFacts): boolean | undefined {
+export function hasLeader({ status, metrics }: ServerFacts): boolean | undefined {
   if (status.ok) return status.value.hasLeader
   return metrics.ok ? metrics.value.hasLeader : undefined
 }

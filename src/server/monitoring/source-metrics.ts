@@ -247,7 +247,7 @@ function registerFacts(registry: Registry, { identity, peerLocalAddress }: Metri
   }
 }
 
-function registerMembers(registry: Registry, { applier, identity }: MetricSources): void {
+function registerMembers(registry: Registry, { applier, identity, peers }: MetricSources): void {
   const { membership } = applier
   const knownPeers: Gauge = new Gauge({
     name: 'etcd_network_known_peers',
@@ -261,6 +261,20 @@ function registerMembers(registry: Registry, { applier, identity }: MetricSource
     },
   })
   void knownPeers
+  const connected: Gauge = new Gauge({
+    name: 'quorate_member_connected',
+    help: 'Whether this member has a connection to that member. It is 1 for itself.',
+    labelNames: ['server_id', 'name'],
+    registers: [registry],
+    collect() {
+      this.reset()
+      for (const { id, name } of membership.members) {
+        const isConnected = id === identity.memberId || peers.activeSinceMs(id) !== undefined
+        this.set({ server_id: shortId(id), name }, Number(isConnected))
+      }
+    },
+  })
+  void connected
   const clusterVersion: Gauge = new Gauge({
     name: 'etcd_cluster_version',
     help: "Which version is running. 1 for 'cluster_version' label with current cluster version",

@@ -2,12 +2,16 @@
 
 import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
+import { peerFacts, type PeerFacts } from '../../../client/diagnosis/peer-metrics.ts'
 import { logIn } from '../server.ts'
 import { logOut, user } from '../session.ts'
 import { Dialog } from '../ui/dialog.tsx'
 import { focused } from '../ui/focused.ts'
+import { meaningOf } from '../ui/meaning.ts'
 import { Problem } from '../ui/problem.tsx'
 import { t } from './texts.ts'
+
+const METRICS_TIMEOUT_MS = 5000
 
 export function Login(): JSX.Element {
   return (
@@ -32,6 +36,7 @@ export function LoginDialog(): JSX.Element {
 
 function Form(): JSX.Element {
   const problem = useSignal<unknown>(undefined)
+  const peers = useSignal<PeerFacts | undefined>(undefined)
   const isWaiting = useSignal(false)
   const [name, password] = [useSignal(user.value), useSignal('')]
   const isResuming = user.value !== ''
@@ -39,8 +44,13 @@ function Form(): JSX.Element {
     event.preventDefault()
     problem.value = undefined
     isWaiting.value = true
+    // A login without a leader waits for one, so the reason shows in the meantime.
+    void readPeers().then((found) => (peers.value = found))
     logIn(name.value, password.value)
-      .catch((error: unknown) => (problem.value = error))
+      .catch(async (error: unknown) => {
+        peers.value = await readPeers()
+        problem.value = error
+      })
       .finally(() => (isWaiting.value = false))
   }
   return (
@@ -65,7 +75,7 @@ function Form(): JSX.Element {
           onInput={(event) => (password.value = event.currentTarget.value)}
         />
       </label>
-      <Problem error={problem.value} />
+      <LoginProblem error={problem.value} peers={peers.value} />
       <p class="actions end">
         {isResuming && (
           <button type="button" onClick={logOut}>
@@ -78,4 +88,31 @@ function Form(): JSX.Element {
       </p>
     </form>
   )
+}
+
+function LoginProblem(props: {
+  readonly error: unknown
+  readonly peers: PeerFacts | undefined
+}): JSX.Element {
+  const { error, peers } = props
+  const isLeaderless = peers?.hasLeader === false
+  const isLate = error instanceof Error && meaningOf(error.message) === 'timeoutError'
+  if (!isLeaderless && !isLate) return <Problem error={error} />
+  const names = isLeaderless ? peers.missing.join(', ') : ''
+  return (
+    <p class="problem" role="alert">
+      {t(isLeaderless ? 'loginNoLeader' : 'loginTimeout')}
+      {names !== '' && ` ${t('loginMissing', { names })}`}
+    </p>
+  )
+}
+
+/** Returns undefined if a proxy does not pass /metrics on. */
+async function readPeers(): Promise<PeerFacts | undefined> {
+  try {
+    const response = await fetch('../metrics', { signal: AbortSignal.timeout(METRICS_TIMEOUT_MS) })
+    return peerFacts(await response.text())
+  } catch {
+    return undefined
+  }
 }

@@ -52,6 +52,15 @@ export const t = translator({
   logOut: ['Log out', '退出'],
   userName: ['User', '用户'],
   password: ['Password', '密码'],
+  loginNoLeader: [
+    'You cannot log in, because this member has no leader.',
+    '此成员没有领导者，因此无法登录。',
+  ],
+  loginMissing: [
+    'There is no connection to {names}. If a majority is lost for good, restart a survivor with --force-new-cluster.',
+    '无法连接到 {names}。如果多数成员已永久丢失，请用 --force-new-cluster 重启一个幸存的成员。',
+  ],
+  loginTimeout: ['The login timed out. Try again in a moment.', '登录超时，请稍后重试。'],
   loginAsked: ['This server requires you to log in.', '此服务器需要登录。'],
   pages: ['Pages', '页面'],
   health: ['Cluster health', '集群状态'],
