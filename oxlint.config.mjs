@@ -195,7 +195,12 @@ export default {
     {
       files: ['src/console/page/**/*.{ts,tsx}'],
       rules: restrictImports(
-        [...patternsOf([...LAYERS.flat(), ...OUTSIDE]), '!**/transfer/*.ts', '!**/diagnosis/', '!**/diagnosis/peer-metrics.ts'],
+        [
+          ...patternsOf([...LAYERS.flat(), ...OUTSIDE]),
+          '!**/transfer/*.ts',
+          '!**/diagnosis/',
+          '!**/diagnosis/peer-metrics.ts',
+        ],
         BROWSER,
       ),
     },

@@ -166,7 +166,8 @@ async function readAnonymously(endpoint: string, options: ClientOptions): Promis
 async function readAlarms(servers: readonly Server[], options: ClientOptions) {
   const leaders = servers.map(hasLeader)
   // The request passes through the log, so it would only time out.
-  if (leaders.includes(false) && !leaders.includes(true)) throw new Error('listing them needs a leader')
+  if (leaders.includes(false) && !leaders.includes(true))
+    throw new Error('listing them needs a leader')
   const alarms = await withClient(options, activeAlarms)
   return alarms.map((alarm) => ({ memberId: alarm.memberId, name: alarmName(alarm) }))
 }

@@ -2,7 +2,15 @@
 
 import { grouped } from '../../base/amounts.ts'
 import { TIMED_OUT, type ClusterFacts, type ServerFacts } from './facts.ts'
-import { critical, eachServer, listed, serverName, warning, type Problem, type Verdict } from './verdict.ts'
+import {
+  critical,
+  eachServer,
+  listed,
+  serverName,
+  warning,
+  type Problem,
+  type Verdict,
+} from './verdict.ts'
 
 /** etcd's members start to refuse writes when they are 5,000 entries behind their own log. */
 const MAX_LAG_ENTRIES = 1000

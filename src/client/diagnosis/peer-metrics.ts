@@ -22,7 +22,8 @@ export function peerFacts(page: string): PeerFacts | undefined {
 
 /** Many members are called "default", and one that has not started has no name. */
 function missingByName(members: readonly Sample[]): string[] {
-  const isUnique = (name: string): boolean => members.filter((one) => one['name'] === name).length === 1
+  const isUnique = (name: string): boolean =>
+    members.filter((one) => one['name'] === name).length === 1
   return members
     .filter(({ value }) => value === '0')
     .map(({ name, server_id: id }) => (name && isUnique(name) ? name : `member ${id}`))

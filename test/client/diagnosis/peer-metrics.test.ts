@@ -15,7 +15,8 @@ test("names etcd's missing members by their IDs", () => {
 
 test('uses a name only if no other member has it', () => {
   const names = Object.entries({ a: 'default', b: 'n2', c: 'n3', d: 'default' }).map(
-    ([id, name]) => `quorate_member_connected{server_id="${id}",name="${name}"} ${Number(id < 'c')}\n`,
+    ([id, name]) =>
+      `quorate_member_connected{server_id="${id}",name="${name}"} ${Number(id < 'c')}\n`,
   )
   expect(peerFacts(ETCD_PAGE + names.join(''))?.missing).toEqual(['member d', 'n3'])
 })
