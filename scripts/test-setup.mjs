@@ -19,8 +19,8 @@ export default function setUp({ vitest }) {
   addToPath(ensureDebianPrograms())
   if (runs(/^test\/(deploy|release)\//)) addToPath(ensureCondaPrograms())
   if (runs(/patroni/)) process.env.QUORATE_TEST_PATRONI ??= ensurePatroni() ?? ''
-  // These tests pack the build, or run a script that would replace a partial one while it is in use.
-  if (runs(/^test\/(package|release)\/|npm-cluster/)) ensureBuild()
+  // These tests use the whole package, or run a script that would replace a partial build mid-run.
+  if (runs(/^test\/(package\/|release\/|examples)|npm-cluster/)) ensureBuild()
   else ensureBundles()
 }
 
