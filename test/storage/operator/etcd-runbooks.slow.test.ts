@@ -6,20 +6,20 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { freePort } from '../../support/free-port.ts'
 import { GrpcClient } from '../../support/grpc-client.ts'
 import {
-  findEtcdctl,
+  findEtcd, findEtcdctl,
   isMissing,
   programOf,
   serverCommand,
   suiteName,
 } from '../../support/programs.ts'
-import { TestBed } from '../../support/test-bed.ts'
+import { serverArguments, TestBed } from '../../support/test-bed.ts'
 import { Machine, restoreWithEtcd, run } from './machine.ts'
 
-const etcdctl = findEtcdctl()
+const [etcd, etcdctl] = [findEtcd(), findEtcdctl()]
 const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
-describe.skipIf(isMissing(etcdctl))(suiteName('a restore by etcdutl', etcdctl), () => {
+describe.skipIf(isMissing(etcd, etcdctl))(suiteName('a restore by etcdutl', etcd, etcdctl), () => {
   let older: string
   let newer: string
   beforeAll(async () => {
@@ -69,7 +69,20 @@ describe.skipIf(isMissing(etcdctl))(suiteName('a restore by etcdutl', etcdctl), 
     }
   })
 
-  it.each(['etcdutl', 'quorate'])('is not served once %s has replaced member', async (tool) => {
+  it('is refused once etcd has run on it with other members', async () => {
+    const dataDirectory = join(bed.temporaryDirectory(), 'data')
+    restoreWithEtcd(programOf(etcdctl), newer, '--data-dir', dataDirectory)
+    const running = await bed.startEtcd(programOf(etcd), { dataDirectory })
+    const client = new GrpcClient(running.endpoint)
+    const peerURLs = [`http://127.0.0.1:${await freePort()}`]
+    await client.ok('Cluster.MemberAdd', { peerURLs, isLearner: true })
+    client.close()
+    await running.stop()
+    const { child } = await bed.runQuorate((await serverArguments(dataDirectory)).args)
+    expect(child.stderr).toContain('its cluster has 2 members')
+  })
+
+  it.each(['etcdutl', 'quorate'])('that %s has since replaced is not served', async (tool) => {
     const machine = new Machine(bed)
     const [dataDir, restored] = [machine.newPath('data'), machine.newPath('restored')]
     restoreWithEtcd(programOf(etcdctl), older, '--data-dir', dataDir)
