@@ -6,7 +6,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { freePort } from '../../support/free-port.ts'
 import { GrpcClient } from '../../support/grpc-client.ts'
 import {
-  findEtcd, findEtcdctl,
+  findEtcd,
+  findEtcdctl,
   isMissing,
   programOf,
   serverCommand,

@@ -79,10 +79,12 @@ export class Machine {
     }
     const keys = await this.#use(site, endpoint, child)
     await (options.isKilled === true ? child.kill9() : child.stop())
-    // Without --wal-dir, the member's link names the log's folder.
+    // Without --wal-dir, the member's link names the log's folder. Missing parents are created.
     const named = [site.dataDir, options.behind, site.walDir ?? site.logDir]
-    const isOutside = (line: string): boolean =>
-      !named.some((folder) => folder !== undefined && isWithin(folder, line.split('\t')[0] ?? ''))
+    const isOutside = (line: string): boolean => {
+      const [path = ''] = line.split('\t')
+      return !named.some((one) => one !== undefined && (isWithin(one, path) || isWithin(path, one)))
+    }
     expect(
       filesIn(this.folder).filter(isOutside),
       'a member writes only to the folders that its flags name',
