@@ -22,6 +22,7 @@ const MODULES = new Map([
   ['v3lock.proto', 'v3lockpb'],
   ['v3election.proto', 'v3electionpb'],
   ['history.proto', 'historypb'],
+  ['settings.proto', 'settingspb'],
   ['health.proto', 'health'],
   ['standby.proto', 'standbypb'],
   ['quorate.proto', 'quoratepb'],

@@ -16,6 +16,8 @@ import { World } from './embed/world.ts'
 
 export { StartError, type StartErrorCode } from './embed/start-error.ts'
 export type { FlagOptions, ServerOptions } from './embed/options.ts'
+export { watchConfig } from './client/settings/watch-config.ts'
+export type { ConfigOptions, ConfigSchema, WatchedConfig } from './client/settings/watch-config.ts'
 export { registerService, watchService } from './discovery/client/services.ts'
 export type {
   RegisteredService,

@@ -15,7 +15,8 @@ const REPEATABLE: ReadonlySet<string> = new Set(
     Auth: ['UserGet', 'UserList', 'RoleGet', 'RoleList'],
   })
     .flatMap(([service, methods]) => methods.map((name) => `/etcdserverpb.${service}/${name}`))
-    .concat('/historypb.History/RevisionAt', '/historypb.History/Changes'),
+    .concat('/historypb.History/RevisionAt', '/historypb.History/Changes')
+    .concat(['Check', 'AwaitSchemas', 'Watchers'].map((name) => `/settingspb.Settings/${name}`)),
 )
 
 const FIRST_PAUSE_MS = 25

@@ -23,6 +23,7 @@ export const ENUMS: Readonly<Record<string, Readonly<Record<string, number>>>> =
     FUTURE: 4,
   },
   'historypb.Change.Origin': { UNKNOWN: 0, REQUEST: 1, LEASE_EXPIRY: 2 },
+  'settingspb.MissingMember.Reason': { UNREACHABLE: 0, OLDER: 1, BEHIND: 2 },
   'grpc.health.v1.HealthCheckResponse.ServingStatus': {
     UNKNOWN: 0,
     SERVING: 1,
@@ -461,6 +462,37 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [2, 'total_bytes', 'int64'],
     [3, 'lease', 'int64'],
   ],
+  'settingspb.CheckRequest': [[1, 'values', 'settingspb.CheckedValue', 'repeated']],
+  'settingspb.CheckedValue': [
+    [1, 'key', 'bytes'],
+    [2, 'value', 'bytes'],
+  ],
+  'settingspb.CheckResponse': [
+    [1, 'problems', 'string', 'repeated'],
+    [2, 'warnings', 'string', 'repeated'],
+    [3, 'has_schemas', 'bool'],
+  ],
+  'settingspb.AwaitSchemasRequest': [],
+  'settingspb.AwaitSchemasResponse': [[1, 'missing', 'settingspb.MissingMember', 'repeated']],
+  'settingspb.MissingMember': [
+    [1, 'name', 'string'],
+    [2, 'reason', 'settingspb.MissingMember.Reason'],
+  ],
+  'settingspb.WatchersRequest': [[1, 'key', 'bytes']],
+  'settingspb.WatchersResponse': [
+    [1, 'revision', 'int64'],
+    [2, 'watches', 'settingspb.KeyWatch', 'repeated'],
+    [3, 'count', 'uint64'],
+    [4, 'missing', 'settingspb.MissingMember', 'repeated'],
+  ],
+  'settingspb.KeyWatch': [
+    [1, 'member', 'string'],
+    [2, 'address', 'string'],
+    [3, 'user', 'string'],
+    [4, 'key', 'bytes'],
+    [5, 'range_end', 'bytes'],
+    [6, 'is_current', 'bool'],
+  ],
   'grpc.health.v1.HealthCheckRequest': [[1, 'service', 'string']],
   'grpc.health.v1.HealthCheckResponse': [
     [1, 'status', 'grpc.health.v1.HealthCheckResponse.ServingStatus'],
@@ -714,6 +746,12 @@ export const METHOD_TYPES: Readonly<Record<string, readonly [string, string]>> =
   '/v3electionpb.Election/Resign': ['v3electionpb.ResignRequest', 'v3electionpb.ResignResponse'],
   '/historypb.History/RevisionAt': ['historypb.RevisionAtRequest', 'historypb.RevisionAtResponse'],
   '/historypb.History/Changes': ['historypb.ChangesRequest', 'historypb.ChangesResponse'],
+  '/settingspb.Settings/Check': ['settingspb.CheckRequest', 'settingspb.CheckResponse'],
+  '/settingspb.Settings/AwaitSchemas': [
+    'settingspb.AwaitSchemasRequest',
+    'settingspb.AwaitSchemasResponse',
+  ],
+  '/settingspb.Settings/Watchers': ['settingspb.WatchersRequest', 'settingspb.WatchersResponse'],
   '/grpc.health.v1.Health/Check': [
     'grpc.health.v1.HealthCheckRequest',
     'grpc.health.v1.HealthCheckResponse',

@@ -85,6 +85,13 @@ import {
 } from './etcdserverpb.ts'
 import { isNoId, sizeOfHexId, writeHexId } from './hex-id.ts'
 import {
+  type KeyWatch,
+  type KeyWatchInput,
+  readKeyWatch,
+  sizeOfKeyWatch,
+  writeKeyWatch,
+} from './settingspb.ts'
+import {
   type StandbyChange,
   type StandbyChangeInput,
   readStandbyChange,
@@ -2203,14 +2210,20 @@ export function encodeStateHash(message: StateHashInput): Uint8Array {
 
 export interface ReportRequest {
   readonly leases: readonly GrantedLease[]
+  readonly key: Key
+  readonly keyRevision: number
 }
 
 export interface ReportRequestInput {
   leases?: readonly GrantedLeaseInput[] | undefined
+  key?: Key | undefined
+  keyRevision?: number | undefined
 }
 
 export function readReportRequest(reader: Reader): ReportRequest {
   const leases: GrantedLease[] = []
+  let key = '' as Key
+  let keyRevision = 0
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -2220,18 +2233,30 @@ export function readReportRequest(reader: Reader): ReportRequest {
         reader.leave(outer)
         break
       }
+      case 0x12:
+        key = reader.key()
+        break
+      case 0x18:
+        keyRevision = reader.int64()
+        break
       default:
         reader.skip(tag)
     }
   }
-  return { leases }
+  return { leases, key, keyRevision }
 }
 
 export function sizeOfReportRequest(message: ReportRequestInput): number {
-  const { leases } = message
+  const { leases, key, keyRevision } = message
   let size = 0
   if (leases !== undefined) {
     for (const value of leases) size += 1 + sizeOfDelimited(sizeOfGrantedLease(value))
+  }
+  if (key !== undefined && key.length !== 0) {
+    size += 1 + sizeOfDelimited(key.length)
+  }
+  if (keyRevision !== undefined && keyRevision !== 0) {
+    size += 1 + sizeOfInt(keyRevision)
   }
   return size
 }
@@ -2241,8 +2266,16 @@ export function writeReportRequest(
   end: number,
   message: ReportRequestInput,
 ): number {
-  const { leases } = message
+  const { leases, key, keyRevision } = message
   let pos = end
+  if (keyRevision !== undefined && keyRevision !== 0) {
+    pos = writeInt(buffer, pos, keyRevision)
+    buffer[--pos] = 0x18
+  }
+  if (key !== undefined && key.length !== 0) {
+    pos = writeKey(buffer, pos, key)
+    buffer[--pos] = 0x12
+  }
   if (leases !== undefined) {
     for (let i = leases.length - 1; i >= 0; i--) {
       const value = leases[i]!
@@ -2345,6 +2378,9 @@ export interface MemberReport {
   readonly progress: readonly ProgressReport[]
   readonly holders: readonly HolderReport[]
   readonly jobs: readonly JobReport[]
+  readonly hasSettings: boolean
+  readonly watches: readonly KeyWatch[]
+  readonly watchCount: number
 }
 
 export interface MemberReportInput {
@@ -2361,6 +2397,9 @@ export interface MemberReportInput {
   progress?: readonly ProgressReportInput[] | undefined
   holders?: readonly HolderReportInput[] | undefined
   jobs?: readonly JobReportInput[] | undefined
+  hasSettings?: boolean | undefined
+  watches?: readonly KeyWatchInput[] | undefined
+  watchCount?: number | undefined
 }
 
 export function readMemberReport(reader: Reader): MemberReport {
@@ -2377,6 +2416,9 @@ export function readMemberReport(reader: Reader): MemberReport {
   const progress: ProgressReport[] = []
   const holders: HolderReport[] = []
   const jobs: JobReport[] = []
+  let hasSettings = false
+  const watches: KeyWatch[] = []
+  let watchCount = 0
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -2428,6 +2470,18 @@ export function readMemberReport(reader: Reader): MemberReport {
         reader.leave(outer)
         break
       }
+      case 0xa0:
+        hasSettings = reader.bool()
+        break
+      case 0xaa: {
+        const outer = reader.enter()
+        watches.push(readKeyWatch(reader))
+        reader.leave(outer)
+        break
+      }
+      case 0xb0:
+        watchCount = reader.uint64()
+        break
       default:
         reader.skip(tag)
     }
@@ -2446,6 +2500,9 @@ export function readMemberReport(reader: Reader): MemberReport {
     progress,
     holders,
     jobs,
+    hasSettings,
+    watches,
+    watchCount,
   }
 }
 
@@ -2464,6 +2521,9 @@ export function sizeOfMemberReport(message: MemberReportInput): number {
     progress,
     holders,
     jobs,
+    hasSettings,
+    watches,
+    watchCount,
   } = message
   let size = 0
   if (release !== undefined && release.length !== 0) {
@@ -2505,6 +2565,15 @@ export function sizeOfMemberReport(message: MemberReportInput): number {
   if (jobs !== undefined) {
     for (const value of jobs) size += 1 + sizeOfDelimited(sizeOfJobReport(value))
   }
+  if (hasSettings === true) {
+    size += 2 + 1
+  }
+  if (watches !== undefined) {
+    for (const value of watches) size += 2 + sizeOfDelimited(sizeOfKeyWatch(value))
+  }
+  if (watchCount !== undefined && watchCount !== 0) {
+    size += 2 + sizeOfInt(watchCount)
+  }
   return size
 }
 
@@ -2523,8 +2592,32 @@ export function writeMemberReport(buffer: Buffer, end: number, message: MemberRe
     progress,
     holders,
     jobs,
+    hasSettings,
+    watches,
+    watchCount,
   } = message
   let pos = end
+  if (watchCount !== undefined && watchCount !== 0) {
+    pos = writeInt(buffer, pos, watchCount)
+    buffer[--pos] = 0x01
+    buffer[--pos] = 0xb0
+  }
+  if (watches !== undefined) {
+    for (let i = watches.length - 1; i >= 0; i--) {
+      const value = watches[i]!
+      {
+        const start = writeKeyWatch(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x01
+        buffer[--pos] = 0xaa
+      }
+    }
+  }
+  if (hasSettings === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x01
+    buffer[--pos] = 0xa0
+  }
   if (jobs !== undefined) {
     for (let i = jobs.length - 1; i >= 0; i--) {
       const value = jobs[i]!

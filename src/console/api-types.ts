@@ -108,6 +108,20 @@ export interface ListedChange {
   readonly user: string
 }
 
+/** The watches that cover a key, on all members. */
+export interface WatchersResponse {
+  readonly watches: readonly {
+    readonly member: string
+    readonly address: string
+    readonly user: string
+    /** It has been sent the key's latest change. */
+    readonly isCurrent: boolean
+  }[]
+  readonly count: number
+  /** The members that did not report. */
+  readonly missing: readonly string[]
+}
+
 export interface MemberRequest {
   /** The number of one-second samples to return; all 300 by default. */
   readonly seconds?: number

@@ -12,6 +12,7 @@ import {
   type HttpRequest,
   type HttpResponse,
 } from '../rpc/http-exchange.ts'
+import { KEY_PATH, pathOf } from './request-target.ts'
 
 export interface AccessRules {
   /** The allowed origins, from --cors. `*` allows all. */
@@ -44,7 +45,9 @@ export function withRules(handler: HttpHandler, rules: AccessRules): HttpHandler
     // With TLS, the certificate already proves the host name.
     if (allowsAllHosts || request.isSecure) return false
     if (hosts.size > 0) return !hosts.has(hostOf(request))
-    if (request.headers['origin'] === undefined || isTrustedPage) return false
+    const hasOrigin = request.headers['origin'] !== undefined
+    // A page's GET of its own origin has no such header, and below /kv/ it would read any key.
+    if (hasOrigin ? isTrustedPage : !pathOf(request.target).startsWith(KEY_PATH)) return false
     const names = rules.localNames?.()
     return names !== undefined && !isLocalName(hostOf(request), names)
   }

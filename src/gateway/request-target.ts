@@ -7,6 +7,9 @@ export interface RequestTarget {
   readonly searchParams: URLSearchParams
 }
 
+/** Plain values are served below this path. */
+export const KEY_PATH = '/kv/'
+
 const WHOLE_URL = /^https?:\/\/[^/?]*/i
 
 export function readTarget(target: string): RequestTarget {

@@ -13,6 +13,8 @@ import { clientHttp } from './client-http.ts'
 import { ConsoleFiles } from '../console/server/console-files.ts'
 import { Console } from '../console/server/console.ts'
 import { JsonGateway } from '../gateway/json-gateway.ts'
+import { LocalKeys } from '../gateway/local-keys.ts'
+import { PlainValues } from '../gateway/plain-values.ts'
 import { ServiceLists } from '../discovery/service-lists.ts'
 import { ConsoleService } from '../console/server/console-service.ts'
 import { Datacenters } from '../discovery/datacenters.ts'
@@ -59,6 +61,7 @@ function newHttp(
   const parts = {
     api: new HttpApi(server.view, log.logger('server')),
     gateway: config.enableGrpcGateway ? gateway : undefined,
+    values: config.enableGrpcGateway ? new PlainValues(new LocalKeys(methods, logger)) : undefined,
     console: newConsole(server, methods, config, gateway, datacenters, log),
     services: new ServiceLists(methods, { logger, wallMs, datacenter: config.datacenter }),
   }

@@ -2,6 +2,7 @@
  * Routes the client port's plain HTTP requests:
  *
  *     request ─ access rules ─┬─ /v3/…     JSON gateway
+ *                             ├─ /kv/…     plain values
  *                             ├─ /, /ui/…  console
  *                             ├─ /services lists of services
  *                             └─ else      health, version, metrics
@@ -12,6 +13,7 @@ import { withRules, type AccessRules } from '../gateway/access-rules.ts'
 import type { Console } from '../console/server/console.ts'
 import type { HttpApi } from '../gateway/http-api.ts'
 import type { JsonGateway } from '../gateway/json-gateway.ts'
+import type { PlainValues } from '../gateway/plain-values.ts'
 import { pathOf } from '../gateway/request-target.ts'
 import type { ServiceLists } from '../discovery/service-lists.ts'
 
@@ -19,12 +21,13 @@ import type { ServiceLists } from '../discovery/service-lists.ts'
 export interface ClientHttpParts {
   readonly api: HttpApi
   readonly gateway: JsonGateway | undefined
+  readonly values?: PlainValues | undefined
   readonly console?: Console | undefined
   readonly services: ServiceLists
 }
 
 export function clientHttp(
-  { api, gateway, console, services }: ClientHttpParts,
+  { api, gateway, values, console, services }: ClientHttpParts,
   rules: AccessRules,
 ): HttpHandler {
   const handler: HttpHandler = (request, body, response) => {
@@ -34,6 +37,7 @@ export function clientHttp(
     const isAnswered =
       !isPreflight &&
       (gateway?.handle(pathname, request, body, response) === true ||
+        values?.handle(pathname, request, response) === true ||
         console?.handle(pathname, request, body, response) === true ||
         services.handle(pathname, request, response))
     if (isAnswered) return

@@ -10,7 +10,8 @@
  */
 
 import { assert } from '../base/assert.ts'
-import type { KeyRange } from '../base/key-range.ts'
+import { rangeContains, type KeyRange } from '../base/key-range.ts'
+import type { Key } from '../base/key.ts'
 import type { EncodedEvents } from './watch-event.ts'
 import type { WatchLimits } from './watch-limits.ts'
 import type { EventsOutput, WatchOutput, WatchRejection } from './watch-output.ts'
@@ -95,6 +96,23 @@ export class WatchStream {
   /** Whether a watch with this id is open. */
   has(id: bigint): boolean {
     return this.#watchers.has(id)
+  }
+
+  /** Lists the watches that cover a key, and whether each has left the queue up to `revision`. */
+  watchesOf(key: Key, revision: number): { range: KeyRange; isCurrent: boolean }[] {
+    const watchers = [...this.#watchers.values()].filter(({ options }) =>
+      rangeContains(options.range, key),
+    )
+    const queued = watchers.length === 0 ? [] : this.#queue.slice(this.#head)
+    const waiting = new Set(
+      queued.flatMap((one) =>
+        one.type === 'events' && one.revision >= revision ? one.watchId : [],
+      ),
+    )
+    return watchers.map(({ id, options, state, next }) => {
+      const offered = Math.max(next - 1, state === 'synced' ? this.#hub.revision : 0)
+      return { range: options.range, isCurrent: offered >= revision && !waiting.has(id) }
+    })
   }
 
   /**

@@ -16,6 +16,7 @@ import type { RecentFigures } from './monitoring/recent-figures.ts'
 import type { SlowRequests } from './monitoring/slow-requests.ts'
 import type { StandbyHealth } from './monitoring/standby-health.ts'
 import type { KeyAccess } from './services/auth/key-access.ts'
+import type { SettingsService } from './services/settings/settings-service.ts'
 import type { LeaseLoop } from './upkeep/lease-loop.ts'
 
 /** The replicated state, without the methods that apply entries. */
@@ -43,6 +44,7 @@ export interface MemberView {
   readonly reports: Pick<MemberReports, 'of' | 'isOlder' | 'absentMs'>
   readonly leaseLoop: LeaseLoop
   readonly access: KeyAccess
+  readonly settings: Pick<SettingsService, 'check' | 'watchers'>
   readonly metrics: Metrics
   readonly figures: RecentFigures
   readonly elections: ElectionLog

@@ -35,6 +35,7 @@ import { registerStandbyGauges, StandbyHealth } from './monitoring/standby-healt
 import { CallGuard } from './services/call-guard.ts'
 import { ClientServices } from './services/client-services.ts'
 import { Readmission } from './services/readmission.ts'
+import { SchemaTable } from './services/settings/schema-table.ts'
 import { SpaceGuard } from './services/space-guard.ts'
 import type { Supervisor } from './supervisor.ts'
 import { AutoCompactor } from './upkeep/auto-compactor.ts'
@@ -60,6 +61,7 @@ interface Core extends Pick<Consensus, 'raftNode' | 'proposer' | 'readIndex' | '
   readonly applier: Applier
   readonly state: StateStore
   readonly watchHub: WatchHub
+  readonly schemas: SchemaTable
   readonly time: ClusterTime
   readonly consensus: Consensus
   readonly metrics: Metrics
@@ -108,8 +110,10 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
     reads: () => operations.range,
   })
   const watchHub = new WatchHub(store, options.watchLimits)
+  const schemas = new SchemaTable(store)
   const publish = (commit: Commit): void => {
     operations.onCommit(commit)
+    schemas.onCommit(commit)
     onCommit(commit)
     watchHub.onCommit(commit)
   }
@@ -146,6 +150,7 @@ function buildCore({ storage, member, options, onCommit }: PartsInput): Core {
     applier,
     state,
     watchHub,
+    schemas,
     time,
     consensus,
     raftNode,

@@ -49,12 +49,21 @@ export class MemberServer {
       jobs: this.jobs,
     })
     const { metrics, guard } = parts
-    const { access, authentication } = parts.services
+    const { access, authentication, settings } = parts.services
     this.metrics = metrics
     this.peers = parts.peers
     const onCommit: MemberView['onCommit'] = (listener) => void commitListeners.push(listener)
     const { clusterId } = parts.consensus.headers
-    this.view = { ...parts, clusterId, access, clock, wallMs, quotaBackendBytes, onCommit }
+    this.view = {
+      ...parts,
+      clusterId,
+      access,
+      settings,
+      clock,
+      wallMs,
+      quotaBackendBytes,
+      onCommit,
+    }
     this.#options = options
     this.#storage = storage
     this.#parts = parts
@@ -150,7 +159,7 @@ export class MemberServer {
   async stop(): Promise<void> {
     const { services, leaseLoop, consensus, stateGuard, startup, upkeep } = this.#parts
     this.#isStopped = true
-    services.authentication.stop()
+    services.stop()
     leaseLoop.stop()
     consensus.endRequests()
     this.#pulse.stop()

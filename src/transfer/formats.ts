@@ -14,13 +14,14 @@ import {
   type FileKeys,
 } from './file-keys.ts'
 import { textOfFile } from './file-text.ts'
-import { readJson, writeJson } from './json-format.ts'
+import { readJson } from './json-format.ts'
 import { readProperties, writeProperties } from './properties-format.ts'
+import { nestedJson } from './value-tree.ts'
 import { readYaml, writeYaml } from './yaml-format.ts'
 
 const FORMATS = {
   yaml: { name: /\.ya?ml$/i, read: readYaml, write: writeYaml },
-  json: { name: /\.jsonc?$/i, read: readJson, write: writeJson },
+  json: { name: /\.jsonc?$/i, read: readJson, write: nestedJson },
   properties: { name: /\.properties$/i, read: readProperties, write: writeProperties },
   env: { name: /\.env(?:\.[\w.-]+)?$/i, read: readEnv, write: writeEnv },
 } as const

@@ -1,10 +1,9 @@
 /** JSON, with the comments and trailing commas that editors allow. Numbers keep their digits. */
 
 import { printParseErrorCode, visit } from 'jsonc-parser'
-import { toText, type Bytes } from './byte-text.ts'
-import { bytesOf, FileError, textsOf, type FileEntry, type FileKeys } from './file-keys.ts'
+import { bytesOf, FileError, type FileKeys } from './file-keys.ts'
 import { keysOfDump } from './key-dumps.ts'
-import { keysOfTree, nested, TreeBuilder, type Nested } from './value-tree.ts'
+import { keysOfTree, TreeBuilder } from './value-tree.ts'
 
 export function readJson(text: string): FileKeys {
   const builder = new TreeBuilder()
@@ -31,18 +30,4 @@ export function readJson(text: string): FileKeys {
   )
   const [root] = builder.roots
   return (root && keysOfDump(root)) ?? keysOfTree(root)
-}
-
-/** Writes every value as a string, so that no other reader rounds a number. */
-export function writeJson(entries: readonly FileEntry[]): string {
-  for (const entry of entries) textsOf(entry, 'JSON')
-  const json = (node: Bytes | Nested, indent: string): string => {
-    if (typeof node === 'string') return JSON.stringify(toText(node))
-    const inner = `${indent}  `
-    const fields = [...node].map(
-      ([name, one]) => `\n${inner}${json(name, '')}: ${json(one, inner)}`,
-    )
-    return `{${fields.join()}\n${indent}}`
-  }
-  return `${json(nested(entries), '')}\n`
 }

@@ -11,6 +11,7 @@ import {
   FileError,
   FileKeys,
   KEYS_MAX,
+  textsOf,
   tooDeep,
   tooLarge,
   type FileEntry,
@@ -157,4 +158,18 @@ export function nested(entries: readonly FileEntry[]): Nested {
     map.set(key.slice(start) as Bytes, value)
   }
   return root
+}
+
+/** Writes every value as a string, so that no other reader rounds a number. */
+export function nestedJson(entries: readonly FileEntry[]): string {
+  for (const entry of entries) textsOf(entry, 'JSON')
+  const json = (node: Bytes | Nested, indent: string): string => {
+    if (typeof node === 'string') return JSON.stringify(toText(node))
+    const inner = `${indent}  `
+    const fields = [...node].map(
+      ([name, one]) => `\n${inner}${json(name, '')}: ${json(one, inner)}`,
+    )
+    return `{${fields.join()}\n${indent}}`
+  }
+  return `${json(nested(entries), '')}\n`
 }

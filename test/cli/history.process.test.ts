@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { OFFLINE } from '../../src/cli/client-options.ts'
 import { CallError } from '../../src/client/client-call.ts'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
@@ -112,6 +112,17 @@ test('history keeps binary, huge and multi-line values on one short line', async
     'created (binary, 2 B)',
   ])
   expect((await run('history odd -w json')).length).toBeGreaterThan(2_400_000)
+})
+
+test('history masks a secret on a terminal, unless asked, and never in a pipe', async () => {
+  for (const value of ['one', 'two']) await run(`put db/password hunter-${value}`)
+  await run('del db/password')
+  expect(await run('history db/password')).toContain('hunter-one → hunter-two')
+  const { isTTY } = process.stdout
+  onTestFinished(() => void (process.stdout.isTTY = isTTY))
+  process.stdout.isTTY = true
+  expect(await run('history db/password')).toMatch(/deleted\n.*set to ••••••\n.*created ••••••\n$/)
+  expect(await run('history db/password --show-secrets')).toContain('hunter-one → hunter-two')
 })
 
 test('history pages through one large revision, up to --limit', async () => {

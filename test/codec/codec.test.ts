@@ -12,6 +12,7 @@ import * as health from '../../src/codec/health.ts'
 import * as mvccpb from '../../src/codec/mvccpb.ts'
 import * as etcdpb from '../../src/codec/etcdpb.ts'
 import * as historypb from '../../src/codec/historypb.ts'
+import * as settingspb from '../../src/codec/settingspb.ts'
 import * as quoratepb from '../../src/codec/quoratepb.ts'
 import * as standbypb from '../../src/codec/standbypb.ts'
 import * as v3electionpb from '../../src/codec/v3electionpb.ts'
@@ -32,6 +33,7 @@ const MODULES: Record<string, object> = {
   authpb,
   etcdserverpb,
   historypb,
+  settingspb,
   v3lockpb,
   v3electionpb,
   'grpc.health.v1': health,

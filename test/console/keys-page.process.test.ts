@@ -357,6 +357,27 @@ describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () =>
     await person.isAccessible()
   })
 
+  test("shows a schema's error before it saves, and lists the key's watchers", async () => {
+    await client.put('/checked/workers', '5')
+    await client.put('quorate/schemas//checked/*', '{"type": "integer", "minimum": 1}')
+    await person.goTo('#keys?key=/checked/workers')
+    await person.sees('latest change sent')
+    await person.isAccessible()
+    await person.page.screenshot({ path: '/tmp/w/scratch-lead/pic/watchers.png' })
+    await person.button('Edit').click()
+    await replaceText('0')
+    await person.button('Review changes').click()
+    await person.sees('the value must be >= 1 (minimum)')
+    expect(await person.button('Save').isDisabled()).toBe(true)
+    await person.button('Discard my changes').click()
+    await person.goTo('#keys?folder=/checked/')
+    await person.link('workers').waitFor()
+    await choose('a.env', 'workers=0')
+    await person.sees('the value must be >= 1 (minimum)')
+    expect(await inDialog('Write 1 key').isDisabled()).toBe(true)
+    await inDialog('Cancel').click()
+  })
+
   test('warns before saving without a leader, and before losing a draft to a full storage', async () => {
     await client.put('/warned/key', 'old')
     await using _ = await inOwnWindow(url, '#keys?folder=/warned/')

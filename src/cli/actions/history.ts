@@ -7,6 +7,7 @@ import { keyToBytes } from '../../base/key.ts'
 import { changePages, problemWith, revisionsAround } from '../../client/history.ts'
 import { localTime } from '../../client/local-time.ts'
 import * as pb from '../../codec/historypb.ts'
+import { looksSecret, MASK } from '../../transfer/secret-names.ts'
 import type { Invocation } from '../command-spec.ts'
 import { leaseText, quote } from '../formats/go-text.ts'
 import { jsonText } from '../formats/json.ts'
@@ -18,6 +19,7 @@ import { backupOf, rangeOf, type FromFlags, type RangeArgs, type RangeFlags } fr
 interface HistoryFlags extends RangeFlags, FromFlags {
   readonly since?: number
   readonly limit?: number
+  readonly showSecrets?: boolean
 }
 
 type HistoryInvocation = Invocation<RangeArgs, HistoryFlags>
@@ -43,6 +45,8 @@ export async function history(invocation: HistoryInvocation): Promise<void> {
   const from = backupOf(flags)
   if (flags.since !== undefined) showTime('--since', flags.since)
   const maxValueBytes = isJson ? 0 : PREVIEW_BYTES
+  // Scripts get the values, as they always have.
+  const masks = process.stdout.isTTY && !flags.showSecrets
   const widths = HEADINGS.map(() => 0)
   let [count, compacted] = [0, 0]
   const query = { ...range, limit: flags.limit, maxValueBytes }
@@ -52,7 +56,11 @@ export async function history(invocation: HistoryInvocation): Promise<void> {
       : (await import('./from-backup.ts')).changesInBackup(from, query, flags)
   for await (const { changes, more, compactRevision } of pages) {
     const headings = count === 0 && changes.length > 0 ? [HEADINGS] : []
-    print(isJson ? changes.map(jsonOf) : aligned([...headings, ...changes.map(cellsOf)], widths))
+    print(
+      isJson
+        ? changes.map(jsonOf)
+        : aligned([...headings, ...changes.map((change) => cellsOf(change, masks))], widths),
+    )
     count += changes.length
     compacted = more ? 0 : compactRevision
     if (process.stdout.writableNeedDrain) await once(process.stdout, 'drain')
@@ -76,12 +84,23 @@ async function startOf({ flags: { since }, client }: HistoryInvocation): Promise
   return earliestRevision
 }
 
-function cellsOf(change: pb.Change): string[] {
+function cellsOf(change: pb.Change, masks: boolean): string[] {
   const { key, revision, origin, timeMs, user } = change
   const isExact = origin === REQUEST || origin === LEASE_EXPIRY
   const time = timeMs === 0 ? 'unknown' : `${isExact ? '' : 'before '}${localTime(timeMs)}`
   const author = !isExact ? 'unknown' : user === '' ? '-' : word(user)
-  return [time, String(revision), author, word(textOfKey(key)), changeText(change)]
+  return [
+    time,
+    String(revision),
+    author,
+    word(textOfKey(key)),
+    masks && looksSecret(key) ? maskedText(change) : changeText(change),
+  ]
+}
+
+function maskedText(change: pb.Change): string {
+  if (change.value === undefined) return changeText({ ...change, previous: undefined })
+  return `${change.version === 1 ? 'created' : 'set to'} ${MASK}`
 }
 
 function changeText({ value, previous, version, origin }: pb.Change): string {

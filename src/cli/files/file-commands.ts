@@ -6,7 +6,9 @@ import { UsageError } from '../../base/usage-error.ts'
 import type { KeyPages } from '../../client/key-pages.ts'
 import { differencesOf, type States } from '../../client/revert/differences.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
+import { schemaProblems } from '../../client/schema-check.ts'
 import type { KeyValue } from '../../codec/mvccpb.ts'
+import { visible } from '../../config/texts.ts'
 import type { Bytes } from '../../transfer/byte-text.ts'
 import { FileError, FileKeys, type FileEntry } from '../../transfer/file-keys.ts'
 import { OutsideError, placeKeys } from '../../transfer/formats.ts'
@@ -45,6 +47,8 @@ type FileInvocation = Invocation<readonly [folder: string, file?: string], FileF
 interface FolderGoal extends Goal {
   /** The keys that the goal names, but that belong to a lease now. A comparison fills it. */
   readonly blocked: ReadonlySet<Key>
+  /** The values to write, by key. A comparison fills it too. */
+  readonly changed: ReadonlyMap<Key, KeyValue>
 }
 
 const PAGE_KEYS = 1000
@@ -64,6 +68,7 @@ export async function diffFolder(invocation: FileInvocation): Promise<number> {
   // A reader that stops early, as `| head` does, must not make the two look equal.
   if (code !== 0) process.stdout.prependOnceListener('error', () => process.exit(code))
   printReview(invocation, goal, reviewed)
+  await checkSchemas(invocation, goal)
   return code
 }
 
@@ -77,6 +82,7 @@ export async function applyToFolder(invocation: FileInvocation): Promise<number>
   const reviewed = await review(invocation, goal)
   const { counts, keyCount, total } = reviewed
   printReview(invocation, goal, reviewed)
+  await checkSchemas(invocation, goal)
   const before = keyCount - counts.leased
   if (counts.delete - counts.restore > before / 2 && !flags.force) {
     const loss = `this would delete ${counts.delete} of the folder's ${keysText(before)}`
@@ -161,10 +167,12 @@ async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<Fold
     value: Buffer.from(value, 'latin1'),
   })
   const blocked = new Set<Key>()
+  const changed = new Map<Key, KeyValue>()
   return {
     range: rangeOf([folderOf(invocation.args[0])], { prefix: true }),
     count: entries.length,
     blocked,
+    changed,
     async *pages(): KeyPages {
       for (let at = 0; at < entries.length; at += PAGE_KEYS) {
         yield entries.slice(at, at + PAGE_KEYS).map(recordOf)
@@ -172,11 +180,22 @@ async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<Fold
     },
     async *compare(states: States) {
       for await (const page of differencesOf(states)) {
-        for (const { kind, key, past } of page) if (kind === 'leased' && past) blocked.add(key)
+        for (const { kind, key, past } of page) {
+          if (past && kind === 'leased') blocked.add(key)
+          else if (past) changed.set(key, past)
+        }
         yield page.filter(({ kind, past }) => prunes || past !== undefined || kind === 'leased')
       }
     },
   }
+}
+
+/** The server would refuse a bad value anyway, but only after the earlier transactions. */
+async function checkSchemas({ client }: FileInvocation, { changed }: FolderGoal): Promise<void> {
+  const problems = await schemaProblems(client, [...changed.values()])
+  for (const problem of problems) warn(visible(problem))
+  if (problems.length > 0)
+    throw new Error(`nothing was changed: ${keysText(problems.length)} would break a schema`)
 }
 
 function printReview({ flags }: FileInvocation, { blocked }: FolderGoal, reviewed: Review): void {

@@ -1,10 +1,18 @@
 /** The commands for applications' settings. */
 
-import type { CommandSpec, FlagSpec, ValueSpec } from '../command-spec.ts'
+import type { CommandEntry, FlagSpec, ValueSpec } from '../command-spec.ts'
+import type * as Settings from '../actions/settings.ts'
 import type * as Files from '../files/file-commands.ts'
 
 const files = (): Promise<typeof Files> => import('../files/file-commands.ts')
+const settings = (): Promise<typeof Settings> => import('../actions/settings.ts')
 
+const PATTERN: ValueSpec = {
+  syntax: '<pattern>',
+  help: 'keys, with * for any part of a name and a final ** for any rest',
+  kind: 'key',
+}
+const OWN = { formats: ['simple'], isExtension: true } as const
 const FOLDER: ValueSpec = {
   syntax: '<folder>',
   help: 'a key prefix; a missing final / is added',
@@ -44,8 +52,7 @@ export const SETTINGS_COMMANDS = {
       },
       FORMAT,
     ],
-    formats: ['simple'],
-    isExtension: true,
+    ...OWN,
     load: async () => (await files()).exportFolder,
   },
   diff: {
@@ -53,8 +60,7 @@ export const SETTINGS_COMMANDS = {
     details:
       'Shows what "apply --prune" would do. Exits with 0 if they are equal, 1 if not, and 2 on an error.',
     ...SOURCE,
-    formats: ['simple'],
-    isExtension: true,
+    ...OWN,
     failureCode: 2,
     load: async () => (await files()).diffFolder,
   },
@@ -71,8 +77,55 @@ export const SETTINGS_COMMANDS = {
       { syntax: '--dry-run', help: 'only show the difference' },
       { syntax: '-y, --yes', help: 'do not ask; required without a terminal' },
     ],
-    formats: ['simple'],
-    isExtension: true,
+    ...OWN,
     load: async () => (await files()).applyToFolder,
   },
-} satisfies Record<string, CommandSpec>
+  schema: {
+    summary: 'Make the server refuse values that break a JSON Schema',
+    isExtension: true,
+    subcommands: {
+      set: {
+        summary: 'Put a schema on the keys that match a pattern',
+        details:
+          'Lists the stored values that break it, and the members that do not check it. If there are any, it exits with 3.',
+        args: [
+          PATTERN,
+          { syntax: '<file>', help: 'the schema, or - for standard input', kind: 'file' },
+        ],
+        ...OWN,
+        load: async () => (await settings()).setSchema,
+      },
+      get: {
+        summary: 'Print a schema',
+        args: [PATTERN],
+        ...OWN,
+        load: async () => (await settings()).getSchema,
+      },
+      list: {
+        summary: 'List the patterns that have a schema',
+        ...OWN,
+        load: async () => (await settings()).listSchemas,
+      },
+      delete: {
+        summary: 'Delete a schema',
+        args: [PATTERN],
+        ...OWN,
+        load: async () => (await settings()).deleteSchema,
+      },
+      check: {
+        summary: 'List the stored values that break a schema',
+        details: 'Exits with 3 if there are any.',
+        args: [{ ...PATTERN, syntax: '[pattern]' }],
+        ...OWN,
+        load: async () => (await settings()).checkSchemas,
+      },
+    },
+  },
+  watchers: {
+    summary: 'List the clients that watch a key, and whether they have its latest change',
+    args: [{ syntax: '<key>', help: 'the key', kind: 'key' }],
+    ...OWN,
+    formats: ['simple', 'json'],
+    load: async () => (await settings()).listWatchers,
+  },
+} satisfies Record<string, CommandEntry>

@@ -2,7 +2,7 @@
  * The console's own API. Its methods run behind the same interceptors as etcd's, but only the
  * console can call them (see console.ts); gRPC clients cannot.
  *
- * All but `revert` read this member's local state, and add what other members report in time, so
+ * All but `revert` and `check` read this member's local state, and add what other members report in time, so
  * they work without a leader.
  */
 
@@ -15,6 +15,8 @@ import { checkKeyOf, homeKey, keyIn } from '../../discovery/service-keys.ts'
 import type { ConsolePath } from '../../server/services/auth/call-permissions.ts'
 import type { MemberView } from '../../server/member-view.ts'
 import { unary, type ServiceMethod } from '../../server/services/rpc.ts'
+import type { WatchersResponse } from '../api-types.ts'
+import { STEP_KEYS } from '../revert-types.ts'
 import { viewDeletion } from './deletion-view.ts'
 import { viewDiagnosis, type Listening } from './diagnosis-view.ts'
 import { summarizeChanges } from './changes/change-summary.ts'
@@ -55,7 +57,7 @@ export class ConsoleService {
 
   /** The page calls each method by the last segment of its path. */
   methods(): ServiceMethod[] {
-    const { applier, clock, access, datacenters } = this.#ports
+    const { applier, clock, access, datacenters, settings } = this.#ports
     const { store, leases, stamps } = applier
     return [
       this.#list('/quorate.Keys/folder', folderPage),
@@ -84,6 +86,23 @@ export class ConsoleService {
       own('/quorate.Keys/preview', (request, call) => previewStep(this.#ports, request, call)),
       own('/quorate.Keys/revert', (request, call) => revertStep(this.#ports, request, call)),
       own('/quorate.Keys/locks', (request, call) => viewLocks(this.#ports, request, call)),
+      own('/quorate.Keys/check', (request, call) => {
+        const entries = request.entries('entries', STEP_KEYS) ?? []
+        return settings.check(
+          entries.flatMap(([key, value]) => (value ? { key, value } : [])),
+          call,
+        )
+      }),
+      own('/quorate.Keys/watchers', async (request, call): Promise<WatchersResponse> => {
+        const { watches, count, missing } = await settings.watchers(request.key('key'), call)
+        const rows = watches.map(({ member, address, user, isCurrent }) => ({
+          member,
+          address,
+          user,
+          isCurrent,
+        }))
+        return { watches: rows, count, missing: missing.map(({ name }) => name) }
+      }),
       own('/quorate.Keys/deletion', (request, call) => viewDeletion(this.#ports, request, call)),
       own('/quorate.Member/diagnosis', () => viewDiagnosis(this.#ports, this.#ports.listening)),
       own('/quorate.Member/member', (request, call) =>

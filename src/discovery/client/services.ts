@@ -2,10 +2,11 @@
 
 import { hostname } from 'node:os'
 import { setTimeout as elapse } from 'node:timers/promises'
-import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls'
+import { optionsOfAddress } from '../../client/address-options.ts'
+import type { ClusterAddress } from '../../client/cluster-address.ts'
 import { STATUS } from '../../rpc/status.ts'
 import { CallError } from '../../client/client-call.ts'
-import { EtcdClient, type ClientOptions } from '../../client/etcd-client.ts'
+import { EtcdClient } from '../../client/etcd-client.ts'
 import { checkOfUrl, type HealthCheck } from './health-check.ts'
 import { HealthMonitor } from './health-monitor.ts'
 import { localAddress } from './local-address.ts'
@@ -20,12 +21,7 @@ import { serviceChanges } from './service-changes.ts'
 export type { ServiceInstance } from '../service-instance.ts'
 
 /** The cluster to connect to, and the credentials. */
-export interface ServiceConnection {
-  /** `host:port` or URLs; the next is used when one fails. Defaults to 127.0.0.1:2379. */
-  readonly endpoints?: string | readonly string[] | undefined
-  readonly user?: { readonly name: string; readonly password: string } | undefined
-  /** A function is called for each connection, so it can read a certificate that gets renewed. */
-  readonly tls?: SecureContextOptions | (() => SecureContextOptions) | undefined
+export interface ServiceConnection extends ClusterAddress {
   /** The DNS zone of the service. Defaults to `skydns.local`. */
   readonly zone?: string | undefined
 }
@@ -57,8 +53,6 @@ export interface RegisteredService {
   [Symbol.asyncDispose](): Promise<void>
 }
 
-const DIAL_TIMEOUT_MS = 2000
-const CALL_TIMEOUT_MS = 5000
 const CHECK_INTERVAL_MS = 10_000
 /** The minimum timeout of a check, so that a busy machine does not fail a healthy program. */
 const CHECK_TIMEOUT_MIN_MS = 1000
@@ -72,7 +66,7 @@ const PERMANENT: ReadonlySet<number> = new Set([STATUS.INVALID_ARGUMENT, STATUS.
  */
 export async function registerService(options: ServiceRegistration): Promise<RegisteredService> {
   const { name: service, port, weight, ttl = 15, zone = DEFAULT_ZONE } = options
-  const client = clientOptions(options)
+  const client = optionsOfAddress(options)
   const id = options.id ?? `${hostname()}-${port}`
   let { host } = options
   if (host !== undefined && !isHost(host))
@@ -139,7 +133,7 @@ export async function* watchService(
   },
 ): AsyncGenerator<readonly ServiceInstance[], void> {
   const { name: service, zone = DEFAULT_ZONE, datacenter } = options
-  const connection = clientOptions(options)
+  const connection = optionsOfAddress(options)
   const client = new EtcdClient(connection)
   let last = ''
   try {
@@ -188,20 +182,4 @@ function inOrder(
 
 function idOf({ service, id, datacenter }: ServiceInstance): string {
   return joinNames(id, service, datacenter)
-}
-
-function clientOptions({ endpoints, user, tls }: ServiceConnection): ClientOptions {
-  return {
-    endpoints: typeof endpoints === 'string' ? [endpoints] : (endpoints ?? ['127.0.0.1:2379']),
-    tls: tls && { context: contextOf(tls), rejectUnauthorized: true },
-    user,
-    dialTimeoutMs: DIAL_TIMEOUT_MS,
-    callTimeoutMs: CALL_TIMEOUT_MS,
-  }
-}
-
-function contextOf(tls: NonNullable<ServiceConnection['tls']>): () => SecureContext {
-  if (typeof tls === 'function') return () => createSecureContext(tls())
-  const context = createSecureContext(tls)
-  return () => context
 }

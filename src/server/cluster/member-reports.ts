@@ -3,9 +3,11 @@
  * renew leases through it. The console gathers them, so that every member shows the whole cluster.
  */
 
+import { EMPTY_KEY, type Key } from '../../base/key.ts'
 import type { Clock } from '../../base/ports.ts'
 import { SLOW_SYNC_MS } from '../../client/diagnosis/facts.ts'
 import type { HolderReport, MemberReport, ReportRequest } from '../../codec/quoratepb.ts'
+import type { KeyWatch } from '../../codec/settingspb.ts'
 import { packageVersion } from '../../config/version.ts'
 import type { LeaseHolders } from '../../lease/lease-holders.ts'
 import type { Lease } from '../../lease/lease-table.ts'
@@ -30,7 +32,12 @@ export interface MemberReportsPorts {
   readonly quotaBackendBytes: number
 }
 
+const NO_KEY = { key: EMPTY_KEY, keyRevision: 0 }
+const WATCHES_MAX = 1000
+
 export class MemberReports {
+  /** The watch service sets this; it is built later. */
+  watchesOf: (key: Key, revision: number) => KeyWatch[] = () => []
   readonly #ports: MemberReportsPorts
   /** When each unreachable member was first found unreachable, on the monotonic clock. */
   #absentSinceMs: ReadonlyMap<MemberId, number> = new Map()
@@ -41,9 +48,16 @@ export class MemberReports {
   }
 
   /** Returns undefined if the member does not respond quickly, or is version 0.2.0 or older. */
-  async of(id: MemberId, leases: readonly Lease[] = []): Promise<MemberReport | undefined> {
+  async of(
+    id: MemberId,
+    leases: readonly Lease[] = [],
+    watched = NO_KEY,
+  ): Promise<MemberReport | undefined> {
     const { raftNode, peers } = this.#ports
-    const request = { leases: leases.map(({ id: lease, grantIndex }) => ({ lease, grantIndex })) }
+    const request = {
+      ...watched,
+      leases: leases.map(({ id: lease, grantIndex }) => ({ lease, grantIndex })),
+    }
     if (id === raftNode.memberId) return this.own(request)
     return peers.activeSinceMs(id) === undefined ? undefined : peers.calls.report(id, request)
   }
@@ -53,7 +67,8 @@ export class MemberReports {
     return this.#ports.peers.calls.isWithoutReports(id)
   }
 
-  own({ leases }: ReportRequest): MemberReport {
+  own({ leases, key, keyRevision }: ReportRequest): MemberReport {
+    const watches = key === '' ? [] : this.watchesOf(key, keyRevision)
     const { applier, raftNode, state, peers, metrics, quotaBackendBytes } = this.#ports
     const { leader, commit, progress } = raftNode.status()
     const syncs = metrics.disk.walSyncs(SLOW_SYNC_MS / 1000)
@@ -74,6 +89,9 @@ export class MemberReports {
         snapshotSentBytes: peers.snapshotProgress(memberId)?.sentBytes ?? 0,
         snapshotTotalBytes: peers.snapshotProgress(memberId)?.totalBytes ?? 0,
       })),
+      hasSettings: true,
+      watches: watches.slice(0, WATCHES_MAX),
+      watchCount: watches.length,
       holders: leases.flatMap(({ lease, grantIndex }) => this.#holderOf(lease, grantIndex)),
       jobs: this.#ports.jobs.map(({ report }) => report),
     }

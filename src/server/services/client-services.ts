@@ -15,6 +15,7 @@ import type { OperationCounts } from '../monitoring/metric-sources.ts'
 import type { Metrics } from '../monitoring/metrics.ts'
 import type { SlowRequests } from '../monitoring/slow-requests.ts'
 import type { ClusterTime } from '../cluster/cluster-time.ts'
+import type { MemberReports } from '../cluster/member-reports.ts'
 import type { Peers } from '../cluster/peers.ts'
 import type { Proposer } from '../consensus/proposer.ts'
 import type { RaftNode } from '../consensus/raft-node.ts'
@@ -33,6 +34,9 @@ import { HistoryService } from './history/history-service.ts'
 import { KvService, type OnRange } from './kv/kv-service.ts'
 import { LeaseService } from './lease/lease-service.ts'
 import { MaintenanceService } from './maintenance-service.ts'
+import { SchemaGuard } from './settings/schema-guard.ts'
+import type { SchemaTable } from './settings/schema-table.ts'
+import { SettingsService } from './settings/settings-service.ts'
 import { StandbyService } from './standby-service.ts'
 import { WatchService } from './watch/watch-service.ts'
 import type { SlicedReads } from '../consensus/sliced-reads.ts'
@@ -54,6 +58,8 @@ export interface ServiceParts {
   readonly reads: SlicedReads
   readonly leaseLoop: LeaseLoop
   readonly watchHub: WatchHub
+  readonly schemas: SchemaTable
+  readonly reports: MemberReports
   readonly compactor: Compactor
   readonly spaceGuard: SpaceGuard
   readonly reconfiguration: Reconfiguration
@@ -76,6 +82,8 @@ export class ClientServices {
   readonly authentication: Authentication
   readonly access: KeyAccess
   readonly standby: StandbyService
+  readonly settings: SettingsService
+  readonly #schemaGuard: SchemaGuard
   readonly #kv: KvService
   readonly #lease: LeaseService
   readonly #recipes: Recipes
@@ -91,7 +99,10 @@ export class ClientServices {
     this.access = access
     this.watch = newWatch(parts, options, access)
     this.authentication = newAuthentication({ ...parts, audit }, options, this.watch)
-    this.#kv = newKv(parts, options, access)
+    const schemaGuard = (this.#schemaGuard = new SchemaGuard({ ...parts, access }))
+    this.settings = new SettingsService({ ...parts, access, schemaGuard })
+    parts.reports.watchesOf = (key, revision) => this.watch.watchesOf(key, revision)
+    this.#kv = newKv({ ...parts, schemaGuard }, options, access)
     this.#lease = newLease(parts, options, access)
     this.#recipes = newRecipes(parts, this.#kv, this.#lease, access)
     this.cluster = newCluster(parts, options, requestTimeoutMs)
@@ -111,6 +122,7 @@ export class ClientServices {
       ...this.authentication.methods(),
       ...this.standby.methods(),
       ...this.#history.methods(),
+      ...this.settings.methods(),
       ...healthMethods(),
     ]
   }
@@ -126,6 +138,12 @@ export class ClientServices {
     this.watch.stop()
     this.#lease.stop()
     this.#recipes.stop()
+  }
+
+  /** Stops the worker threads. */
+  stop(): void {
+    this.authentication.stop()
+    this.#schemaGuard.stop()
   }
 }
 
@@ -163,7 +181,7 @@ function newWatch(
 }
 
 function newKv(
-  parts: ServiceParts,
+  parts: ServiceParts & { readonly schemaGuard: SchemaGuard },
   { maxTxnOps, maxRequestBytes, clock, manyKeys = MANY_KEYS }: MemberOptions,
   access: KeyAccess,
 ): KvService {

@@ -16,6 +16,7 @@ import * as etcdserverpb from '../../../src/codec/etcdserverpb.ts'
 import * as health from '../../../src/codec/health.ts'
 import * as mvccpb from '../../../src/codec/mvccpb.ts'
 import * as historypb from '../../../src/codec/historypb.ts'
+import * as settingspb from '../../../src/codec/settingspb.ts'
 import * as quoratepb from '../../../src/codec/quoratepb.ts'
 import * as standbypb from '../../../src/codec/standbypb.ts'
 import * as v3electionpb from '../../../src/codec/v3electionpb.ts'
@@ -39,6 +40,7 @@ const MODULES: Record<string, object> = {
   etcdpb,
   etcdserverpb,
   historypb,
+  settingspb,
   v3lockpb,
   v3electionpb,
   'grpc.health.v1': health,

@@ -149,7 +149,14 @@ function mostly<Item>(usual: fc.Arbitrary<Item>, rare: fc.Arbitrary<Item>): fc.A
 }
 
 function rpcsOf(root: protobuf.Root): Map<string, protobuf.Method> {
-  const services = ['etcdserverpb', 'v3lockpb', 'v3electionpb', 'standbypb', 'historypb']
+  const services = [
+    'etcdserverpb',
+    'v3lockpb',
+    'v3electionpb',
+    'standbypb',
+    'historypb',
+    'settingspb',
+  ]
     .flatMap((name) => (root.lookup(name) as protobuf.Namespace).nestedArray)
     .filter((nested) => nested instanceof protobuf.Service)
   return new Map(

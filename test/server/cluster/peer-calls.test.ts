@@ -49,7 +49,9 @@ describe('a peer call', () => {
     const older = callsBy(async () => ({ ok: true, response }))
     const silent = callsBy(async () => ({ ok: false, error: 'unreachable' }))
     const current = callsTo({ wallMs: () => 1 })
-    expect(await older.report(MEMBER, { leases: [] })).toBeUndefined()
+    expect(
+      await older.report(MEMBER, { leases: [], key: '' as never, keyRevision: 0 }),
+    ).toBeUndefined()
     const verdicts = [older, silent, current].map((calls) => calls.isWithoutReports(MEMBER))
     expect(await Promise.all(verdicts)).toEqual([true, false, false])
   })

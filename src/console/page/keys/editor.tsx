@@ -14,6 +14,7 @@ import { mayWrite } from '../own-permissions.ts'
 import { setParameters } from '../route.ts'
 import { focused } from '../ui/focused.ts'
 import { Problem } from '../ui/problem.tsx'
+import { SchemaProblems, useSchemaProblems } from '../ui/schema-problems.tsx'
 import { WriteWarning } from '../ui/write-warning.tsx'
 import { fromEditor, mergedValue, toEditor } from '../value-format.ts'
 import { selected } from './address.ts'
@@ -59,7 +60,11 @@ export function Editor({ name, current, onOutdated }: EditorProps): JSX.Element 
   const both = wantsBoth.value ? reviewed?.both : undefined
   const after = both ?? reviewed?.mine
   const overwrites = reviewed !== undefined && reviewed.theirs !== base.value && both === undefined
-  const maySave = after !== current?.value && mayWrite(name) && !write.isBlocked
+  const problems = useSchemaProblems(
+    useMemo(() => (after === undefined ? [] : [{ key: name, value: after }]), [after]),
+  )
+  const maySave =
+    after !== current?.value && !problems?.length && mayWrite(name) && !write.isBlocked
 
   const close = (): void => setParameters({ edit: undefined })
   const discard = (): void => {
@@ -119,6 +124,7 @@ export function Editor({ name, current, onOutdated }: EditorProps): JSX.Element 
           <StableDifference before={reviewed.theirs} after={after} />
         </div>
       )}
+      <SchemaProblems problems={problems} />
       {doubt && (
         <p class="doubt">{t('broken', { syntax: t(doubt.syntax), problem: doubt.problem })}</p>
       )}

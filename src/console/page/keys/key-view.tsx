@@ -23,6 +23,7 @@ import { confirmDeletion } from './key-deletion.tsx'
 import { t } from './texts.ts'
 import { Title } from './title.tsx'
 import { ValueView } from './value-view.tsx'
+import { Watchers } from './watchers.tsx'
 
 /** `undefined` while loading, `null` if the key does not exist. */
 type Known = KeyValue | null | undefined
@@ -90,6 +91,7 @@ export function KeyView({ name }: { readonly name: Bytes }): JSX.Element {
         </>
       )}
       <StorageWarning draft={draft} />
+      {kv && !isEditing && <Watchers name={name} />}
     </article>
   )
 }

@@ -10,12 +10,15 @@ import { isSilence } from '../server.ts'
 import { Dialog } from '../ui/dialog.tsx'
 import { focused } from '../ui/focused.ts'
 import { Problem } from '../ui/problem.tsx'
+import { SchemaProblems, useSchemaProblems } from '../ui/schema-problems.tsx'
 import { WriteWarning } from '../ui/write-warning.tsx'
 import { Preview, usePreview } from './preview.tsx'
 import type { Apply, RevertTarget } from './revert-target.ts'
 import { NO_PROGRESS, revertStep, writtenCount } from './steps.ts'
 import { t, textsOf } from './texts.ts'
 import { openTarget, openUndo, revertCount } from './undo-button.tsx'
+
+const NO_ENTRIES: Apply['entries'] = []
 
 export function RevertDialog(): JSX.Element | null {
   useEffect(() => close, [])
@@ -29,6 +32,7 @@ function close(): void {
 function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
   const t = textsOf(target)
   const loaded = usePreview(target)
+  const problems = useSchemaProblems('entries' in target ? target.entries : NO_ENTRIES)
   const progress = useSignal<RevertResponse | undefined>(undefined)
   const state = useSignal<'idle' | 'running' | 'stopping'>('idle')
   const error = useSignal<unknown>(undefined)
@@ -81,6 +85,7 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
       ) : (
         <Result target={target} sum={sum} count={count} isRunning={isRunning} />
       )}
+      <SchemaProblems problems={problems} />
       <Problem error={error.value} />
       {canRun && <WriteWarning />}
       <p class="actions end undo-actions">
@@ -112,7 +117,7 @@ function Revert({ target }: { readonly target: RevertTarget }): JSX.Element {
           <button
             type="button"
             class="primary"
-            disabled={writeBlocker.value !== undefined}
+            disabled={writeBlocker.value !== undefined || problems?.length !== 0}
             onClick={() => void run(preview)}
           >
             {sum === undefined ? t('confirm', { count }) : t('resume')}

@@ -12,7 +12,7 @@ import {
 } from '../../revert-types.ts'
 import { fromBase64, toBase64 } from '../bytes.ts'
 import { ask } from '../server.ts'
-import type { RevertTarget } from './revert-target.ts'
+import type { Apply, RevertTarget } from './revert-target.ts'
 
 const STEP_BYTES = 1024 * 1024
 
@@ -73,17 +73,22 @@ async function askStep<Response extends { readonly next: string | null }>(
   if ('revisions' in target) return ask(path, { ...request, revisions: target.revisions }, abort)
   if ('revision' in target) return ask(path, { ...request, to: target.revision }, abort)
   const after = fromBase64(place.after)
-  const rest = target.entries.filter(({ key }) => key >= after)
+  const start = target.entries.findIndex(({ key }) => key >= after)
+  const entries = entriesFrom(target.entries, start)
+  const step = await ask<Response>(path, { ...request, entries }, abort)
+  const next = target.entries[start + entries.length]
+  return { ...step, next: step.next ?? (next ? toBase64(next.key) : null) }
+}
+
+/** Encodes as many entries as fit in one request. */
+export function entriesFrom(entries: Apply['entries'], start: number): (string | null)[][] {
   let bytes = 0
-  const entries = rest
-    .slice(0, STEP_KEYS)
+  return entries
+    .slice(start, start + STEP_KEYS)
     .filter(
       ({ key, value }, i) => (bytes += key.length + (value?.length ?? 0)) <= STEP_BYTES || i === 0,
     )
     .map(({ key, value }) => [toBase64(key), value === undefined ? null : toBase64(value)])
-  const step = await ask<Response>(path, { ...request, entries }, abort)
-  const next = rest[entries.length]
-  return { ...step, next: step.next ?? (next ? toBase64(next.key) : null) }
 }
 
 function addPreview(sum: PreviewResponse, step: PreviewResponse): PreviewResponse {

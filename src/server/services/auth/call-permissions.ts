@@ -13,6 +13,7 @@ import type {
 } from '../../../codec/etcdserverpb.ts'
 import type { HealthService } from '../../../codec/health.ts'
 import type { PromotionService, StandbyService } from '../../../codec/standbypb.ts'
+import type { SettingsService } from '../../../codec/settingspb.ts'
 import type { HistoryService } from '../../../codec/historypb.ts'
 import type { ElectionService } from '../../../codec/v3electionpb.ts'
 import type { LockService } from '../../../codec/v3lockpb.ts'
@@ -33,6 +34,7 @@ type PathsOf<Service extends Readonly<Record<string, { readonly path: string }>>
 /** The calls that the console adds to the API. */
 export type ConsolePath =
   | '/quorate.Keys/changes'
+  | '/quorate.Keys/check'
   | '/quorate.Keys/deletion'
   | '/quorate.Keys/folder'
   | '/quorate.Keys/history'
@@ -43,6 +45,7 @@ export type ConsolePath =
   | '/quorate.Keys/search'
   | '/quorate.Keys/services'
   | '/quorate.Keys/traffic'
+  | '/quorate.Keys/watchers'
   | '/quorate.Member/diagnosis'
   | '/quorate.Member/member'
   | '/quorate.Member/slow'
@@ -54,6 +57,7 @@ export type CallPath =
   | PathsOf<typeof ElectionService>
   | PathsOf<typeof HealthService>
   | PathsOf<typeof HistoryService>
+  | PathsOf<typeof SettingsService>
   | PathsOf<typeof KVService>
   | PathsOf<typeof LeaseService>
   | PathsOf<typeof LockService>
@@ -123,7 +127,11 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/v3electionpb.Election/Resign': 'keys',
   '/historypb.History/RevisionAt': 'user',
   '/historypb.History/Changes': 'keys',
+  '/settingspb.Settings/Check': 'user',
+  '/settingspb.Settings/AwaitSchemas': 'administrator',
+  '/settingspb.Settings/Watchers': 'keys',
   '/quorate.Keys/changes': 'keys',
+  '/quorate.Keys/check': 'user',
   '/quorate.Keys/deletion': 'user',
   '/quorate.Keys/folder': 'keys',
   '/quorate.Keys/history': 'keys',
@@ -134,6 +142,7 @@ const CALL_PERMISSIONS: Readonly<Record<CallPath, RequiredPermission>> = {
   '/quorate.Keys/search': 'keys',
   '/quorate.Keys/services': 'keys',
   '/quorate.Keys/traffic': 'administrator',
+  '/quorate.Keys/watchers': 'keys',
   '/quorate.Member/diagnosis': 'user',
   '/quorate.Member/member': 'user',
   // Slow requests reveal key names.

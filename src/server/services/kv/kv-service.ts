@@ -48,6 +48,7 @@ import {
 import type { ResponseHeaders } from '../../consensus/response-header.ts'
 import { type Yield, type SlicedReads } from '../../consensus/sliced-reads.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
+import type { CheckedWrite, SchemaGuard } from '../settings/schema-guard.ts'
 import type { SpaceGuard } from '../space-guard.ts'
 import {
   isReadOnly,
@@ -91,6 +92,7 @@ export interface KvParts {
   readonly readIndex: ReadIndex
   readonly compactor: Compactor
   readonly spaceGuard: SpaceGuard
+  readonly schemaGuard: SchemaGuard
   readonly headers: ResponseHeaders
   readonly operations: OperationCounts
   readonly reads: SlicedReads
@@ -214,13 +216,13 @@ export class KvService {
     const error = checkPutRequest(request)
     if (error !== undefined) throw etcdError(error)
     if (!spaceGuard.hasRoom(request)) return spaceGuard.refuse()
-    return this.#propose<PutResponseInput>({ case: 'put', value: request }, caller)
+    return this.#write<PutResponseInput>({ case: 'put', value: request }, caller)
   }
 
   deleteRange(request: DeleteRangeRequest, caller: Caller): Soon<DeleteRangeResponseInput> {
     const error = checkDeleteRangeRequest(request)
     if (error !== undefined) throw etcdError(error)
-    return this.#propose<DeleteRangeResponseInput>({ case: 'deleteRange', value: request }, caller)
+    return this.#write<DeleteRangeResponseInput>({ case: 'deleteRange', value: request }, caller)
   }
 
   txn(request: TxnRequest, caller: Caller): Soon<TxnResponseInput> {
@@ -231,7 +233,7 @@ export class KvService {
     if (hasLargeCompare(this.#parts.store, request, this.#options.manyKeys)) {
       return this.#compareFirst(request, caller)
     }
-    return this.#propose<TxnResponseInput>({ case: 'txn', value: request }, caller)
+    return this.#write<TxnResponseInput>({ case: 'txn', value: request }, caller)
   }
 
   async compact(request: CompactionRequest, caller: Caller): Promise<CompactionResponseInput> {
@@ -243,8 +245,9 @@ export class KvService {
 
   /** Skips precomputing for callers without permission; the applier rejects them. */
   async #compareFirst(request: TxnRequest, caller: Caller): Promise<TxnResponseInput> {
-    const { reads, access, store } = this.#parts
+    const { reads, access, store, schemaGuard } = this.#parts
     const proposed = { case: 'txn', value: request } as const
+    if (schemaGuard.concerns(proposed)) await schemaGuard.admit(proposed, caller)
     if (!reads.isOpen) await reads.admission()
     const isRefused = access.problemWith(proposed, caller.identity) !== undefined
     const known = isRefused
@@ -325,6 +328,14 @@ export class KvService {
       encodeDeferred(response, deferred, yieldTurn, () => this.#newSlice()),
     )
     return { ...response, parts }
+  }
+
+  #write<Response extends Headed>(write: CheckedWrite, caller: Caller): Soon<Response> {
+    const { schemaGuard } = this.#parts
+    if (!schemaGuard.concerns(write)) return this.#propose<Response>(write, caller)
+    return schemaGuard
+      .admit(write, caller)
+      .then(() => this.#propose<Response>(write, caller).promise())
   }
 
   #propose<Response extends Headed>(

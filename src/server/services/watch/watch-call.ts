@@ -6,8 +6,9 @@
  *     requests ─► WatchStream (hub) ─► its queue ─► flush ─► engine
  */
 
-import { keyRange } from '../../../base/key-range.ts'
-import { ZERO_KEY } from '../../../base/key.ts'
+import { keyRange, rangeEnd, rangeStart } from '../../../base/key-range.ts'
+import { EMPTY_KEY, ZERO_KEY, type Key } from '../../../base/key.ts'
+import type { KeyWatch } from '../../../codec/settingspb.ts'
 import type { WatchHub } from '../../../mvcc/watch-hub.ts'
 import type { WatchStream } from '../../../mvcc/watch-stream.ts'
 import {
@@ -97,6 +98,18 @@ export class WatchCall {
       this.fail(new StatusError(STATUS.INTERNAL, message))
       return false
     }
+  }
+
+  /** Describes the watches of a key whose latest change has this revision. */
+  watchesOf(key: Key, revision: number): KeyWatch[] {
+    const { identity, peerAddress: address } = this.#client
+    const user = identity.type === 'client' ? identity.user : ''
+    return this.stream.watchesOf(key, revision).map(({ range, isCurrent }) => ({
+      ...{ member: '', address, user, key: rangeStart(range) },
+      rangeEnd: range.type === 'point' ? EMPTY_KEY : (rangeEnd(range) ?? ZERO_KEY),
+      // The change may be in the engine's buffer, behind responses that the client does not read.
+      isCurrent: isCurrent && !this.#isBlocked,
+    }))
   }
 
   /** Checks the watches' permissions again before anything more is sent. */

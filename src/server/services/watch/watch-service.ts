@@ -1,6 +1,8 @@
 /** etcdserverpb.Watch: manages watch streams, their flushing and their progress notifications. */
 
+import type { Key } from '../../../base/key.ts'
 import type { Clock, Random } from '../../../base/ports.ts'
+import type { KeyWatch } from '../../../codec/settingspb.ts'
 import type { WatchHub } from '../../../mvcc/watch-hub.ts'
 import { atCallbackEnd } from '../../../rpc/callback-end.ts'
 import type { ResponseStream } from '../../../rpc/engine.ts'
@@ -81,6 +83,10 @@ export class WatchService {
       call.close()
       this.#forget(call)
     })
+  }
+
+  watchesOf(key: Key, revision: number): KeyWatch[] {
+    return [...this.#calls].flatMap((call) => call.watchesOf(key, revision))
   }
 
   /** Cancels watches that lost read permission, before they receive anything else. */

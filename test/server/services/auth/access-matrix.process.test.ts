@@ -124,6 +124,9 @@ const ROWS: readonly Row[] = [
   ['historypb.History/Changes', one, READ_ONE],
   ['historypb.History/Changes', all, READ_ALL],
   ['historypb.History/Changes', beyond, ROOT],
+  ['settingspb.Settings/Check', {}, ANY_USER],
+  ['settingspb.Settings/AwaitSchemas', {}, ROOT],
+  ['settingspb.Settings/Watchers', one, READ_ONE],
   ['grpc.health.v1.Health/Check', {}, ANYBODY],
   ['grpc.health.v1.Health/Watch', {}, ANYBODY],
   // If allowed, this invalidates all tokens, so it comes last.

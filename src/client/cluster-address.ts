@@ -1,0 +1,12 @@
+/** The connection settings of the package's functions. This file has types only: users import it. */
+
+import type { SecureContextOptions } from 'node:tls'
+
+/** The cluster to connect to, and the credentials. */
+export interface ClusterAddress {
+  /** `host:port` or URLs; the next is used when one fails. Defaults to 127.0.0.1:2379. */
+  readonly endpoints?: string | readonly string[] | undefined
+  readonly user?: { readonly name: string; readonly password: string } | undefined
+  /** A function is called for each connection, so it can read a certificate that gets renewed. */
+  readonly tls?: SecureContextOptions | (() => SecureContextOptions) | undefined
+}

@@ -1,0 +1,33 @@
+/** Asks the server which values would break their schemas, without writing them. */
+
+import { SettingsService, type CheckedValue } from '../codec/settingspb.ts'
+import { STATUS } from '../rpc/status.ts'
+import { hasCode } from './client-call.ts'
+import type { EtcdClient } from './etcd-client.ts'
+
+const BATCH_KEYS = 500
+const BATCH_BYTES = 256 * 1024
+
+/** Returns one sentence for each bad value. etcd and older releases have no schemas, so none. */
+export async function schemaProblems(
+  client: EtcdClient,
+  values: readonly CheckedValue[],
+): Promise<string[]> {
+  const problems: string[] = []
+  for (let at = 0; at < values.length;) {
+    let bytes = 0
+    const batch = values
+      .slice(at, at + BATCH_KEYS)
+      .filter(({ key, value }, i) => (bytes += key.length + value.length) <= BATCH_BYTES || i === 0)
+    try {
+      const response = await client.service(SettingsService).check({ values: batch })
+      problems.push(...response.problems)
+      if (!response.hasSchemas) break
+    } catch (error) {
+      if (hasCode(error, STATUS.UNIMPLEMENTED)) break
+      throw error
+    }
+    at += batch.length
+  }
+  return problems
+}

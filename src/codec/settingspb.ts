@@ -1,0 +1,711 @@
+// Generated from proto/settings.proto by scripts/generate-codec.mjs. Do not edit.
+
+import type { Key } from '../base/key.ts'
+import {
+  NO_BYTES,
+  Reader,
+  finish,
+  sizeOfDelimited,
+  sizeOfInt,
+  sizeOfString,
+  writeBytes,
+  writeInt,
+  writeKey,
+  writeLength,
+  writeString,
+} from './wire.ts'
+
+/** Paths of settingspb.Settings, with the codecs of a server and of a client. */
+export const SettingsService = {
+  check: {
+    path: '/settingspb.Settings/Check',
+    codec: { decode: decodeCheckRequest, encode: encodeCheckResponse },
+    client: { encode: encodeCheckRequest, decode: decodeCheckResponse },
+  },
+  awaitSchemas: {
+    path: '/settingspb.Settings/AwaitSchemas',
+    codec: { decode: decodeAwaitSchemasRequest, encode: encodeAwaitSchemasResponse },
+    client: { encode: encodeAwaitSchemasRequest, decode: decodeAwaitSchemasResponse },
+  },
+  watchers: {
+    path: '/settingspb.Settings/Watchers',
+    codec: { decode: decodeWatchersRequest, encode: encodeWatchersResponse },
+    client: { encode: encodeWatchersRequest, decode: decodeWatchersResponse },
+  },
+} as const
+
+export interface CheckRequest {
+  readonly values: readonly CheckedValue[]
+}
+
+export interface CheckRequestInput {
+  values?: readonly CheckedValueInput[] | undefined
+}
+
+export function readCheckRequest(reader: Reader): CheckRequest {
+  const values: CheckedValue[] = []
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a: {
+        const outer = reader.enter()
+        values.push(readCheckedValue(reader))
+        reader.leave(outer)
+        break
+      }
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { values }
+}
+
+export function sizeOfCheckRequest(message: CheckRequestInput): number {
+  const { values } = message
+  let size = 0
+  if (values !== undefined) {
+    for (const value of values) size += 1 + sizeOfDelimited(sizeOfCheckedValue(value))
+  }
+  return size
+}
+
+export function writeCheckRequest(buffer: Buffer, end: number, message: CheckRequestInput): number {
+  const { values } = message
+  let pos = end
+  if (values !== undefined) {
+    for (let i = values.length - 1; i >= 0; i--) {
+      const value = values[i]!
+      {
+        const start = writeCheckedValue(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x0a
+      }
+    }
+  }
+  return pos
+}
+
+export function decodeCheckRequest(bytes: Uint8Array): CheckRequest {
+  return readCheckRequest(new Reader(bytes))
+}
+
+export function encodeCheckRequest(message: CheckRequestInput): Uint8Array {
+  const size = sizeOfCheckRequest(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeCheckRequest(buffer, size, message))
+}
+
+export interface CheckedValue {
+  readonly key: Key
+  readonly value: Uint8Array
+}
+
+export interface CheckedValueInput {
+  key?: Key | undefined
+  value?: Uint8Array | undefined
+}
+
+export function readCheckedValue(reader: Reader): CheckedValue {
+  let key = '' as Key
+  let value: Uint8Array = NO_BYTES
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        key = reader.key()
+        break
+      case 0x12:
+        value = reader.view()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { key, value }
+}
+
+export function sizeOfCheckedValue(message: CheckedValueInput): number {
+  const { key, value } = message
+  let size = 0
+  if (key !== undefined && key.length !== 0) {
+    size += 1 + sizeOfDelimited(key.length)
+  }
+  if (value !== undefined && value.length !== 0) {
+    size += 1 + sizeOfDelimited(value.length)
+  }
+  return size
+}
+
+export function writeCheckedValue(buffer: Buffer, end: number, message: CheckedValueInput): number {
+  const { key, value } = message
+  let pos = end
+  if (value !== undefined && value.length !== 0) {
+    pos = writeBytes(buffer, pos, value)
+    buffer[--pos] = 0x12
+  }
+  if (key !== undefined && key.length !== 0) {
+    pos = writeKey(buffer, pos, key)
+    buffer[--pos] = 0x0a
+  }
+  return pos
+}
+
+export function decodeCheckedValue(bytes: Uint8Array): CheckedValue {
+  return readCheckedValue(new Reader(bytes))
+}
+
+export function encodeCheckedValue(message: CheckedValueInput): Uint8Array {
+  const size = sizeOfCheckedValue(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeCheckedValue(buffer, size, message))
+}
+
+export interface CheckResponse {
+  readonly problems: readonly string[]
+  readonly warnings: readonly string[]
+  readonly hasSchemas: boolean
+}
+
+export interface CheckResponseInput {
+  problems?: readonly string[] | undefined
+  warnings?: readonly string[] | undefined
+  hasSchemas?: boolean | undefined
+}
+
+export function readCheckResponse(reader: Reader): CheckResponse {
+  const problems: string[] = []
+  const warnings: string[] = []
+  let hasSchemas = false
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        problems.push(reader.string())
+        break
+      case 0x12:
+        warnings.push(reader.string())
+        break
+      case 0x18:
+        hasSchemas = reader.bool()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { problems, warnings, hasSchemas }
+}
+
+export function sizeOfCheckResponse(message: CheckResponseInput): number {
+  const { problems, warnings, hasSchemas } = message
+  let size = 0
+  if (problems !== undefined) {
+    for (const value of problems) size += 1 + sizeOfString(value)
+  }
+  if (warnings !== undefined) {
+    for (const value of warnings) size += 1 + sizeOfString(value)
+  }
+  if (hasSchemas === true) {
+    size += 1 + 1
+  }
+  return size
+}
+
+export function writeCheckResponse(
+  buffer: Buffer,
+  end: number,
+  message: CheckResponseInput,
+): number {
+  const { problems, warnings, hasSchemas } = message
+  let pos = end
+  if (hasSchemas === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x18
+  }
+  if (warnings !== undefined) {
+    for (let i = warnings.length - 1; i >= 0; i--) {
+      const value = warnings[i]!
+      pos = writeString(buffer, pos, value)
+      buffer[--pos] = 0x12
+    }
+  }
+  if (problems !== undefined) {
+    for (let i = problems.length - 1; i >= 0; i--) {
+      const value = problems[i]!
+      pos = writeString(buffer, pos, value)
+      buffer[--pos] = 0x0a
+    }
+  }
+  return pos
+}
+
+export function decodeCheckResponse(bytes: Uint8Array): CheckResponse {
+  return readCheckResponse(new Reader(bytes))
+}
+
+export function encodeCheckResponse(message: CheckResponseInput): Uint8Array {
+  const size = sizeOfCheckResponse(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeCheckResponse(buffer, size, message))
+}
+
+export type AwaitSchemasRequest = Readonly<Record<never, never>>
+
+export type AwaitSchemasRequestInput = Readonly<Record<never, never>>
+
+export function readAwaitSchemasRequest(reader: Reader): AwaitSchemasRequest {
+  while (reader.pos < reader.end) reader.skip(reader.tag())
+  return {}
+}
+
+export function sizeOfAwaitSchemasRequest(_message: AwaitSchemasRequestInput): number {
+  return 0
+}
+
+export function writeAwaitSchemasRequest(
+  _buffer: Buffer,
+  end: number,
+  _message: AwaitSchemasRequestInput,
+): number {
+  return end
+}
+
+export function decodeAwaitSchemasRequest(bytes: Uint8Array): AwaitSchemasRequest {
+  return readAwaitSchemasRequest(new Reader(bytes))
+}
+
+export function encodeAwaitSchemasRequest(message: AwaitSchemasRequestInput): Uint8Array {
+  const size = sizeOfAwaitSchemasRequest(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeAwaitSchemasRequest(buffer, size, message))
+}
+
+export interface AwaitSchemasResponse {
+  readonly missing: readonly MissingMember[]
+}
+
+export interface AwaitSchemasResponseInput {
+  missing?: readonly MissingMemberInput[] | undefined
+}
+
+export function readAwaitSchemasResponse(reader: Reader): AwaitSchemasResponse {
+  const missing: MissingMember[] = []
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a: {
+        const outer = reader.enter()
+        missing.push(readMissingMember(reader))
+        reader.leave(outer)
+        break
+      }
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { missing }
+}
+
+export function sizeOfAwaitSchemasResponse(message: AwaitSchemasResponseInput): number {
+  const { missing } = message
+  let size = 0
+  if (missing !== undefined) {
+    for (const value of missing) size += 1 + sizeOfDelimited(sizeOfMissingMember(value))
+  }
+  return size
+}
+
+export function writeAwaitSchemasResponse(
+  buffer: Buffer,
+  end: number,
+  message: AwaitSchemasResponseInput,
+): number {
+  const { missing } = message
+  let pos = end
+  if (missing !== undefined) {
+    for (let i = missing.length - 1; i >= 0; i--) {
+      const value = missing[i]!
+      {
+        const start = writeMissingMember(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x0a
+      }
+    }
+  }
+  return pos
+}
+
+export function decodeAwaitSchemasResponse(bytes: Uint8Array): AwaitSchemasResponse {
+  return readAwaitSchemasResponse(new Reader(bytes))
+}
+
+export function encodeAwaitSchemasResponse(message: AwaitSchemasResponseInput): Uint8Array {
+  const size = sizeOfAwaitSchemasResponse(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeAwaitSchemasResponse(buffer, size, message))
+}
+
+export interface MissingMember {
+  readonly name: string
+  readonly reason: MissingMember_Reason
+}
+
+export interface MissingMemberInput {
+  name?: string | undefined
+  reason?: MissingMember_Reason | undefined
+}
+
+export function readMissingMember(reader: Reader): MissingMember {
+  let name = ''
+  let reason: MissingMember_Reason = 0
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        name = reader.string()
+        break
+      case 0x10:
+        reason = reader.int32()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { name, reason }
+}
+
+export function sizeOfMissingMember(message: MissingMemberInput): number {
+  const { name, reason } = message
+  let size = 0
+  if (name !== undefined && name.length !== 0) {
+    size += 1 + sizeOfString(name)
+  }
+  if (reason !== undefined && reason !== 0) {
+    size += 1 + sizeOfInt(reason)
+  }
+  return size
+}
+
+export function writeMissingMember(
+  buffer: Buffer,
+  end: number,
+  message: MissingMemberInput,
+): number {
+  const { name, reason } = message
+  let pos = end
+  if (reason !== undefined && reason !== 0) {
+    pos = writeInt(buffer, pos, reason)
+    buffer[--pos] = 0x10
+  }
+  if (name !== undefined && name.length !== 0) {
+    pos = writeString(buffer, pos, name)
+    buffer[--pos] = 0x0a
+  }
+  return pos
+}
+
+export function decodeMissingMember(bytes: Uint8Array): MissingMember {
+  return readMissingMember(new Reader(bytes))
+}
+
+export function encodeMissingMember(message: MissingMemberInput): Uint8Array {
+  const size = sizeOfMissingMember(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeMissingMember(buffer, size, message))
+}
+
+export const MissingMember_Reason = {
+  UNREACHABLE: 0,
+  OLDER: 1,
+  BEHIND: 2,
+} as const
+/** One of the constants, or a number that this version does not know. */
+export type MissingMember_Reason = number
+
+export interface WatchersRequest {
+  readonly key: Key
+}
+
+export interface WatchersRequestInput {
+  key?: Key | undefined
+}
+
+export function readWatchersRequest(reader: Reader): WatchersRequest {
+  let key = '' as Key
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        key = reader.key()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { key }
+}
+
+export function sizeOfWatchersRequest(message: WatchersRequestInput): number {
+  const { key } = message
+  let size = 0
+  if (key !== undefined && key.length !== 0) {
+    size += 1 + sizeOfDelimited(key.length)
+  }
+  return size
+}
+
+export function writeWatchersRequest(
+  buffer: Buffer,
+  end: number,
+  message: WatchersRequestInput,
+): number {
+  const { key } = message
+  let pos = end
+  if (key !== undefined && key.length !== 0) {
+    pos = writeKey(buffer, pos, key)
+    buffer[--pos] = 0x0a
+  }
+  return pos
+}
+
+export function decodeWatchersRequest(bytes: Uint8Array): WatchersRequest {
+  return readWatchersRequest(new Reader(bytes))
+}
+
+export function encodeWatchersRequest(message: WatchersRequestInput): Uint8Array {
+  const size = sizeOfWatchersRequest(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeWatchersRequest(buffer, size, message))
+}
+
+export interface WatchersResponse {
+  readonly revision: number
+  readonly watches: readonly KeyWatch[]
+  readonly count: number
+  readonly missing: readonly MissingMember[]
+}
+
+export interface WatchersResponseInput {
+  revision?: number | undefined
+  watches?: readonly KeyWatchInput[] | undefined
+  count?: number | undefined
+  missing?: readonly MissingMemberInput[] | undefined
+}
+
+export function readWatchersResponse(reader: Reader): WatchersResponse {
+  let revision = 0
+  const watches: KeyWatch[] = []
+  let count = 0
+  const missing: MissingMember[] = []
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x08:
+        revision = reader.int64()
+        break
+      case 0x12: {
+        const outer = reader.enter()
+        watches.push(readKeyWatch(reader))
+        reader.leave(outer)
+        break
+      }
+      case 0x18:
+        count = reader.uint64()
+        break
+      case 0x22: {
+        const outer = reader.enter()
+        missing.push(readMissingMember(reader))
+        reader.leave(outer)
+        break
+      }
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { revision, watches, count, missing }
+}
+
+export function sizeOfWatchersResponse(message: WatchersResponseInput): number {
+  const { revision, watches, count, missing } = message
+  let size = 0
+  if (revision !== undefined && revision !== 0) {
+    size += 1 + sizeOfInt(revision)
+  }
+  if (watches !== undefined) {
+    for (const value of watches) size += 1 + sizeOfDelimited(sizeOfKeyWatch(value))
+  }
+  if (count !== undefined && count !== 0) {
+    size += 1 + sizeOfInt(count)
+  }
+  if (missing !== undefined) {
+    for (const value of missing) size += 1 + sizeOfDelimited(sizeOfMissingMember(value))
+  }
+  return size
+}
+
+export function writeWatchersResponse(
+  buffer: Buffer,
+  end: number,
+  message: WatchersResponseInput,
+): number {
+  const { revision, watches, count, missing } = message
+  let pos = end
+  if (missing !== undefined) {
+    for (let i = missing.length - 1; i >= 0; i--) {
+      const value = missing[i]!
+      {
+        const start = writeMissingMember(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x22
+      }
+    }
+  }
+  if (count !== undefined && count !== 0) {
+    pos = writeInt(buffer, pos, count)
+    buffer[--pos] = 0x18
+  }
+  if (watches !== undefined) {
+    for (let i = watches.length - 1; i >= 0; i--) {
+      const value = watches[i]!
+      {
+        const start = writeKeyWatch(buffer, pos, value)
+        pos = writeLength(buffer, start, pos - start)
+        buffer[--pos] = 0x12
+      }
+    }
+  }
+  if (revision !== undefined && revision !== 0) {
+    pos = writeInt(buffer, pos, revision)
+    buffer[--pos] = 0x08
+  }
+  return pos
+}
+
+export function decodeWatchersResponse(bytes: Uint8Array): WatchersResponse {
+  return readWatchersResponse(new Reader(bytes))
+}
+
+export function encodeWatchersResponse(message: WatchersResponseInput): Uint8Array {
+  const size = sizeOfWatchersResponse(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeWatchersResponse(buffer, size, message))
+}
+
+export interface KeyWatch {
+  readonly member: string
+  readonly address: string
+  readonly user: string
+  readonly key: Key
+  readonly rangeEnd: Key
+  readonly isCurrent: boolean
+}
+
+export interface KeyWatchInput {
+  member?: string | undefined
+  address?: string | undefined
+  user?: string | undefined
+  key?: Key | undefined
+  rangeEnd?: Key | undefined
+  isCurrent?: boolean | undefined
+}
+
+export function readKeyWatch(reader: Reader): KeyWatch {
+  let member = ''
+  let address = ''
+  let user = ''
+  let key = '' as Key
+  let rangeEnd = '' as Key
+  let isCurrent = false
+  while (reader.pos < reader.end) {
+    const tag = reader.tag()
+    switch (tag) {
+      case 0x0a:
+        member = reader.string()
+        break
+      case 0x12:
+        address = reader.string()
+        break
+      case 0x1a:
+        user = reader.string()
+        break
+      case 0x22:
+        key = reader.key()
+        break
+      case 0x2a:
+        rangeEnd = reader.key()
+        break
+      case 0x30:
+        isCurrent = reader.bool()
+        break
+      default:
+        reader.skip(tag)
+    }
+  }
+  return { member, address, user, key, rangeEnd, isCurrent }
+}
+
+export function sizeOfKeyWatch(message: KeyWatchInput): number {
+  const { member, address, user, key, rangeEnd, isCurrent } = message
+  let size = 0
+  if (member !== undefined && member.length !== 0) {
+    size += 1 + sizeOfString(member)
+  }
+  if (address !== undefined && address.length !== 0) {
+    size += 1 + sizeOfString(address)
+  }
+  if (user !== undefined && user.length !== 0) {
+    size += 1 + sizeOfString(user)
+  }
+  if (key !== undefined && key.length !== 0) {
+    size += 1 + sizeOfDelimited(key.length)
+  }
+  if (rangeEnd !== undefined && rangeEnd.length !== 0) {
+    size += 1 + sizeOfDelimited(rangeEnd.length)
+  }
+  if (isCurrent === true) {
+    size += 1 + 1
+  }
+  return size
+}
+
+export function writeKeyWatch(buffer: Buffer, end: number, message: KeyWatchInput): number {
+  const { member, address, user, key, rangeEnd, isCurrent } = message
+  let pos = end
+  if (isCurrent === true) {
+    buffer[--pos] = 1
+    buffer[--pos] = 0x30
+  }
+  if (rangeEnd !== undefined && rangeEnd.length !== 0) {
+    pos = writeKey(buffer, pos, rangeEnd)
+    buffer[--pos] = 0x2a
+  }
+  if (key !== undefined && key.length !== 0) {
+    pos = writeKey(buffer, pos, key)
+    buffer[--pos] = 0x22
+  }
+  if (user !== undefined && user.length !== 0) {
+    pos = writeString(buffer, pos, user)
+    buffer[--pos] = 0x1a
+  }
+  if (address !== undefined && address.length !== 0) {
+    pos = writeString(buffer, pos, address)
+    buffer[--pos] = 0x12
+  }
+  if (member !== undefined && member.length !== 0) {
+    pos = writeString(buffer, pos, member)
+    buffer[--pos] = 0x0a
+  }
+  return pos
+}
+
+export function decodeKeyWatch(bytes: Uint8Array): KeyWatch {
+  return readKeyWatch(new Reader(bytes))
+}
+
+export function encodeKeyWatch(message: KeyWatchInput): Uint8Array {
+  const size = sizeOfKeyWatch(message)
+  const buffer = Buffer.allocUnsafe(size)
+  return finish(buffer, writeKeyWatch(buffer, size, message))
+}
+
+/** The names of the package's services. */
+export const SERVICES = ['settingspb.Settings'] as const

@@ -1,0 +1,141 @@
+/**
+ * Refuses a write that breaks a schema, before it is proposed. The applier knows nothing of
+ * schemas, so members of every release keep the same state.
+ */
+
+import type { AuthStore } from '../../../auth/auth-store.ts'
+import { keyRange, rangeContains } from '../../../base/key-range.ts'
+import { keyToBytes, type Key } from '../../../base/key.ts'
+import { problemWithPattern, SCHEMA_PREFIX } from '../../../base/schema-keys.ts'
+import type { DeleteRangeRequest, PutRequest, TxnRequest } from '../../../codec/etcdserverpb.ts'
+import type { CheckedValue } from '../../../codec/settingspb.ts'
+import { valueOf } from '../../../mvcc/kv.ts'
+import type { Store } from '../../../mvcc/store.ts'
+import { STATUS, StatusError } from '../../../rpc/status.ts'
+import { problemWithAdministrator } from '../../apply/permission-check.ts'
+import type { Caller } from '../../caller.ts'
+import type { ReadIndex } from '../../consensus/read-index.ts'
+import type { SlicedReads } from '../../consensus/sliced-reads.ts'
+import { etcdError, type ErrorName } from '../../errors.ts'
+import type { KeyAccess } from '../auth/key-access.ts'
+import { SCHEMAS_MAX, type SchemaTable, type StoredSchema } from './schema-table.ts'
+import { SchemaThread } from './schema-thread.ts'
+import type { CheckResult } from './value-check.ts'
+
+type KeyWrite =
+  | { readonly case: 'put'; readonly value: PutRequest }
+  | { readonly case: 'deleteRange'; readonly value: DeleteRangeRequest }
+export type CheckedWrite = KeyWrite | { readonly case: 'txn'; readonly value: TxnRequest }
+
+export interface SchemaGuardParts {
+  readonly schemas: SchemaTable
+  readonly applier: { readonly store: Store; readonly auth: AuthStore }
+  readonly access: KeyAccess
+  readonly reads: SlicedReads
+  readonly readIndex: ReadIndex
+}
+
+const SCHEMA_BYTES_MAX = 256 * 1024
+const NAME_BYTES = 200
+
+export class SchemaGuard {
+  readonly #parts: SchemaGuardParts
+  readonly #thread = new SchemaThread()
+
+  constructor(parts: SchemaGuardParts) {
+    this.#parts = parts
+  }
+
+  /** Whether a write must pass `admit`. It is on the path of every write. */
+  concerns(write: CheckedWrite): boolean {
+    const { schemas } = this.#parts
+    if (write.case === 'put') return schemas.concerns(write.value.key)
+    if (write.case === 'txn') return writesOf(write.value).some((inner) => this.concerns(inner))
+    return schemas.all.length > 0 && this.#changesSchemas(write)
+  }
+
+  /** Checks both branches of a transaction, as permissions are. Rejects with a StatusError. */
+  async admit(write: CheckedWrite, caller: Caller): Promise<void> {
+    const { access, applier, readIndex } = this.#parts
+    const writes = write.case === 'txn' ? writesOf(write.value) : [write]
+    const needsRoot = writes.some((one) => this.#changesSchemas(one))
+    const refusal = (): ErrorName | undefined =>
+      needsRoot
+        ? problemWithAdministrator(applier.auth, caller.identity)
+        : access.problemWith(write, caller.identity)
+    // This member may not have applied the caller's newest permissions yet.
+    if (refusal() !== undefined) await readIndex.wait()
+    const error = refusal()
+    if (error !== undefined) throw etcdError(error)
+    const puts = writes.flatMap((one) => (one.case === 'put' ? one.value : []))
+    const isLeased = puts.some(({ key, lease }) => lease !== 0n && key.startsWith(SCHEMA_PREFIX))
+    const values = puts.filter(({ ignoreValue }) => !ignoreValue)
+    const [problem] = isLeased
+      ? ['a schema cannot have a lease']
+      : (await this.check(values, caller)).problems
+    if (problem !== undefined) throw new StatusError(STATUS.INVALID_ARGUMENT, problem)
+  }
+
+  /** The caller's permissions must have been checked, because a problem reveals a schema's rules. */
+  async check(puts: readonly CheckedValue[], caller: Caller): Promise<CheckResult> {
+    const { schemas: table, applier, reads } = this.#parts
+    const used: StoredSchema[] = []
+    const problems: string[] = []
+    const task = await reads.run(caller, async () => {
+      const values = puts.flatMap(({ key, value }) => {
+        if (!table.concerns(key)) return []
+        const isSchema = key.startsWith(SCHEMA_PREFIX)
+        const problem = isSchema ? this.#problemWithSchema(key, value) : undefined
+        if (problem !== undefined) problems.push(problem)
+        const matching = table.all.filter((schema) => schema.matches(key))
+        used.push(...matching.filter((schema) => !used.includes(schema)))
+        const schemas = isSchema ? undefined : matching.map((schema) => used.indexOf(schema))
+        // Copy the value: the thread would get the whole buffer behind a view.
+        return { name: nameOf(key), value: new Uint8Array(value), schemas }
+      })
+      const schemas = used.map(({ key, modRevision }) => ({
+        pattern: nameOf(key),
+        text: new TextDecoder().decode(valueOf(applier.store.recordOnce(modRevision))),
+      }))
+      return { schemas, values }
+    })
+    if (problems.length > 0 || task.values.length === 0) return { problems, warnings: [] }
+    return this.#thread.run(task, caller)
+  }
+
+  stop(): void {
+    this.#thread.stop()
+  }
+
+  #changesSchemas({ case: type, value }: KeyWrite): boolean {
+    if (type === 'put') return value.key.startsWith(SCHEMA_PREFIX)
+    const range = keyRange(value.key, value.rangeEnd)
+    return this.#parts.schemas.all.some(({ key }) => rangeContains(range, key))
+  }
+
+  #problemWithSchema(key: Key, value: Uint8Array): string | undefined {
+    const { all } = this.#parts.schemas
+    if (value.length > SCHEMA_BYTES_MAX) return 'a schema may have at most 256 KiB'
+    if (all.length >= SCHEMAS_MAX && !all.some((schema) => schema.key === key)) {
+      return `a cluster may have at most ${SCHEMAS_MAX} schemas; use patterns with *`
+    }
+    return problemWithPattern(key.slice(SCHEMA_PREFIX.length))
+  }
+}
+
+function writesOf({ success, failure }: TxnRequest, writes: KeyWrite[] = []): KeyWrite[] {
+  for (const { request } of failure.length === 0 ? success : [...success, ...failure]) {
+    if (request?.case === 'requestPut') writes.push({ case: 'put', value: request.value })
+    else if (request?.case === 'requestTxn') writesOf(request.value, writes)
+    else if (request?.case === 'requestDeleteRange')
+      writes.push({ case: 'deleteRange', value: request.value })
+  }
+  return writes
+}
+
+/** Quotes a key, or a schema's pattern. A long one keeps its end, which has the extension. */
+function nameOf(key: Key): string {
+  const name = key.startsWith(SCHEMA_PREFIX) ? key.slice(SCHEMA_PREFIX.length) : key
+  const text = new TextDecoder().decode(keyToBytes(name.slice(-NAME_BYTES) as Key))
+  return JSON.stringify(name.length > NAME_BYTES ? `…${text}` : text)
+}

@@ -1,0 +1,123 @@
+/** settingspb.Settings: checks values against schemas, and lists the watchers of a key. */
+
+import { EMPTY_KEY, type Key } from '../../../base/key.ts'
+import * as pb from '../../../codec/settingspb.ts'
+import type { MemberReport } from '../../../codec/quoratepb.ts'
+import type { Applier } from '../../apply/applier.ts'
+import type { Caller } from '../../caller.ts'
+import type { MemberReports } from '../../cluster/member-reports.ts'
+import type { ReadIndex } from '../../consensus/read-index.ts'
+import { etcdError } from '../../errors.ts'
+import { delay } from '../../turn.ts'
+import type { KeyAccess } from '../auth/key-access.ts'
+import { unary, type ServiceMethod } from '../rpc.ts'
+import type { SchemaGuard } from './schema-guard.ts'
+import type { SchemaTable } from './schema-table.ts'
+
+export interface SettingsParts {
+  readonly applier: Applier
+  readonly schemas: SchemaTable
+  readonly schemaGuard: SchemaGuard
+  readonly access: KeyAccess
+  readonly reports: MemberReports
+  readonly readIndex: ReadIndex
+}
+
+const { UNREACHABLE, OLDER, BEHIND } = pb.MissingMember_Reason
+/** Together they stay below a client's usual timeout of 5 seconds. */
+const AWAIT_ROUNDS = 30
+const AWAIT_PAUSE_MS = 100
+
+export class SettingsService {
+  readonly #parts: SettingsParts
+
+  constructor(parts: SettingsParts) {
+    this.#parts = parts
+  }
+
+  methods(): ServiceMethod[] {
+    const { check, awaitSchemas, watchers } = pb.SettingsService
+    return [
+      unary(check, ({ values }, call) => this.check(values, call)),
+      unary(awaitSchemas, (_request, call) => this.#awaitSchemas(call)),
+      unary(watchers, async ({ key }, call) => {
+        await this.#catchUp()
+        return this.watchers(key, call)
+      }),
+    ]
+  }
+
+  /** A reader may check too, so that a pull request's job needs no right to write. */
+  async check(values: readonly pb.CheckedValue[], caller: Caller): Promise<pb.CheckResponse> {
+    const { access, schemas, schemaGuard } = this.#parts
+    await this.#catchUp()
+    for (const { key } of values) {
+      const value = { key, rangeEnd: EMPTY_KEY, prevKv: false }
+      const mayWrite =
+        access.problemWith({ case: 'deleteRange', value }, caller.identity) === undefined
+      if (!mayWrite) access.check({ case: 'range', value }, caller)
+    }
+    return { ...(await schemaGuard.check(values, caller)), hasSchemas: schemas.all.length > 0 }
+  }
+
+  async watchers(key: Key, caller: Caller): Promise<pb.WatchersResponse> {
+    const { access, applier } = this.#parts
+    if (key === '') throw etcdError('empty-key')
+    access.check({ case: 'range', value: { key, rangeEnd: EMPTY_KEY } }, caller)
+    const revision = applier.store.newestChanges({ type: 'point', key }, 1)[0]?.main ?? 0
+    const members = await this.#reports({ key, keyRevision: revision })
+    return {
+      revision,
+      watches: members.flatMap(
+        ({ name, report }) => report?.watches.map((watch) => ({ ...watch, member: name })) ?? [],
+      ),
+      count: members.reduce((sum, { report }) => sum + (report?.watchCount ?? 0), 0),
+      missing: members.flatMap(({ name, reason }) =>
+        reason === undefined ? [] : { name, reason },
+      ),
+    }
+  }
+
+  async #awaitSchemas(caller: Caller): Promise<pb.AwaitSchemasResponse> {
+    await this.#catchUp()
+    const revision = this.#parts.applier.store.currentRevision
+    for (let round = 1; ; round++) {
+      const missing = (await this.#reports()).flatMap(({ name, report, reason }) => {
+        if (reason !== undefined) return { name, reason }
+        return (report?.revision ?? 0) < revision ? { name, reason: BEHIND } : []
+      })
+      const isOver = round === AWAIT_ROUNDS || caller.cancelled
+      if (isOver || missing.every(({ reason }) => reason !== BEHIND)) return { missing }
+      await delay(AWAIT_PAUSE_MS)
+    }
+  }
+
+  #reports(watched?: {
+    key: Key
+    keyRevision: number
+  }): Promise<
+    {
+      name: string
+      report: MemberReport | undefined
+      reason: pb.MissingMember['reason'] | undefined
+    }[]
+  > {
+    const { applier, reports } = this.#parts
+    return Promise.all(
+      applier.membership.members.map(async ({ id, name }) => {
+        const report = await reports.of(id, [], watched)
+        const isOlder = report === undefined ? await reports.isOlder(id) : !report.hasSettings
+        return {
+          name: name || id,
+          report,
+          reason: isOlder ? OLDER : report ? undefined : UNREACHABLE,
+        }
+      }),
+    )
+  }
+
+  async #catchUp(): Promise<void> {
+    const outcome = await this.#parts.readIndex.wait()
+    if (outcome !== 'ready') throw etcdError(outcome)
+  }
+}

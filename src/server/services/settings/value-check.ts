@@ -1,0 +1,153 @@
+/** Checks values against JSON Schemas. It may take long, so the server runs it in a thread. */
+
+import { Ajv, type ErrorObject, type Options, type ValidateFunction } from 'ajv'
+import formats from 'ajv-formats'
+import { Ajv2019 } from 'ajv/dist/2019.js'
+import { Ajv2020 } from 'ajv/dist/2020.js'
+import { CORE_SCHEMA, load, mergeTag } from 'js-yaml'
+import { RE2JS } from 're2js'
+import { reasonOf } from '../../../base/reason.ts'
+
+export interface CheckTask {
+  readonly schemas: readonly { readonly pattern: string; readonly text: string }[]
+  readonly values: readonly {
+    /** The key, in quotes. */
+    readonly name: string
+    readonly value: Uint8Array
+    /** Indexes into `schemas`. Undefined if the value is itself a schema. */
+    readonly schemas: readonly number[] | undefined
+  }[]
+}
+
+export interface CheckResult {
+  readonly problems: string[]
+  readonly warnings: string[]
+}
+
+interface Compiled {
+  readonly validate: ValidateFunction
+  /** The schema asks for a string, so `10` and `true` are text. */
+  readonly wantsText: (text: string) => boolean
+  readonly warnings: readonly string[]
+}
+
+const DEPTH_MAX = 64
+/** YAML's aliases can repeat a part without bound. No plain value of 1.5 MiB has this many. */
+const PARTS_MAX = 1_000_000
+const COMPILED_MAX = 1000
+const MESSAGE_LENGTH = 300
+const YAML = { schema: CORE_SCHEMA.withTags(mergeTag), maxDepth: 2 * DEPTH_MAX }
+const DRAFTS = { '2020-12': Ajv2020, '2019-09': Ajv2019, 'draft-07': Ajv, 'draft-06': Ajv }
+
+const compiled = new Map<string, Compiled>()
+
+export function checkValues({ schemas, values }: CheckTask): CheckResult {
+  const result: CheckResult = { problems: [], warnings: [] }
+  for (const { name, value, schemas: indexes } of values) {
+    let subject = `the schema ${name} is invalid`
+    try {
+      if (indexes === undefined) result.warnings.push(...compile(textOf(value)).warnings)
+      for (const { pattern, text } of indexes?.flatMap((index) => schemas[index] ?? []) ?? []) {
+        subject = `the schema ${pattern}, which covers ${name}, is invalid`
+        const { validate, wantsText } = compile(text)
+        subject = `${name} breaks the schema ${pattern}`
+        if (!validate(bounded(parsed(name, textOf(value), wantsText)))) {
+          throw new Error(describe(validate.errors ?? []))
+        }
+      }
+    } catch (error) {
+      const [reason = ''] = reasonOf(error).split('\n', 1)
+      result.problems.push(`${subject}: ${reason.slice(0, MESSAGE_LENGTH)}`)
+    }
+  }
+  return result
+}
+
+function compile(text: string): Compiled {
+  const known = compiled.get(text)
+  if (known !== undefined) return known
+  const { $schema = '2020-12', $async, ...schema } = objectOf(bounded(JSON.parse(text)))
+  const [, Draft] = Object.entries(DRAFTS).find(([name]) => String($schema).includes(name)) ?? []
+  if (Draft === undefined || $async)
+    throw new Error(`the drafts are ${Object.keys(DRAFTS).join(', ')}`)
+  const warnings = new Set<string>()
+  const warn = (message: unknown): void =>
+    void warnings.add(String(message).replace('strict mode: ', ''))
+  const options: Options = {
+    ...{ strict: false, strictSchema: 'log', strictNumbers: true, ownProperties: true },
+    logger: { log: warn, warn, error: warn },
+    code: { regExp: Object.assign(linearPattern, { code: 'linearPattern' }) },
+  }
+  const ajv = formats.default(new Draft(options), { keywords: false })
+  // This format is in no draft, and its regular expression backtracks.
+  delete ajv.formats['url']
+  const validate = ajv.compile(schema)
+  const texts = [schema['const'], schema['enum']].flat()
+  const wantsText = (value: string): boolean => schema['type'] === 'string' || texts.includes(value)
+  if (compiled.size === COMPILED_MAX) compiled.clear()
+  const result = { validate, wantsText, warnings: [...warnings] }
+  compiled.set(text, result)
+  return result
+}
+
+function objectOf(schema: unknown): Readonly<Record<string, unknown>> {
+  if (typeof schema === 'boolean') return schema ? {} : { not: {} }
+  if (typeof schema === 'object' && schema !== null && !Array.isArray(schema)) return { ...schema }
+  throw new Error('a schema is a JSON object')
+}
+
+/** Ajv tells patterns apart by their `toString`. */
+function linearPattern(pattern: string): { test(text: string): boolean; toString(): string } {
+  const expression = RE2JS.compile(RE2JS.translateRegExp(pattern))
+  return { test: (text) => expression.matcher(text).find(), toString: () => pattern }
+}
+
+function textOf(value: Uint8Array): string {
+  try {
+    return new TextDecoder('utf-8', { fatal: true }).decode(value)
+  } catch {
+    throw new Error('the value is not UTF-8')
+  }
+}
+
+/** The key's extension decides the syntax. Without one, the schema and then the text decide. */
+function parsed(name: string, text: string, wantsText: Compiled['wantsText']): unknown {
+  if (/\.ya?ml"$/i.test(name)) return load(text, YAML)
+  const isNamedJson = /\.json"$/i.test(name)
+  if (!isNamedJson && wantsText(text)) return text
+  try {
+    return JSON.parse(text)
+  } catch (error) {
+    // The parser's message would quote the value, which may be a secret.
+    const [place = ''] = / at position \d+/.exec(reasonOf(error)) ?? []
+    if (isNamedJson || /^\s*[[{]/.test(text)) throw new Error(`the value is not valid JSON${place}`)
+  }
+  const isYaml = /^[ \t]*(?:- |[\w"'./-]+:(?:\s|$))/m.test(text)
+  return isYaml ? load(text, YAML) : text
+}
+
+function bounded(value: unknown): unknown {
+  let parts = 0
+  const visit = (part: unknown, depth: number): void => {
+    if (depth > DEPTH_MAX || ++parts > PARTS_MAX) {
+      throw new Error(`the value has more than ${DEPTH_MAX} levels or a million parts`)
+    }
+    if (typeof part !== 'object' || part === null) return
+    for (const inner of Object.values(part)) visit(inner, depth + 1)
+  }
+  visit(value, 0)
+  return value
+}
+
+/** Names the field and the rule. With `anyOf` there is one error for each alternative. */
+function describe(errors: readonly ErrorObject[]): string {
+  const sentences = errors.slice(0, 4).map(({ instancePath, message, keyword, params }) => {
+    const { allowedValues, allowedValue, additionalProperty, unevaluatedProperty } =
+      params as Record<string, unknown>
+    const detail = allowedValues ?? allowedValue ?? additionalProperty ?? unevaluatedProperty
+    const field = instancePath === '' ? 'the value' : `the field ${instancePath}`
+    const rule = detail === undefined ? keyword : `${keyword}: ${JSON.stringify(detail)}`
+    return `${field} ${message?.replace('NOT', 'not')} (${rule})`
+  })
+  return sentences.join('; ')
+}

@@ -1,0 +1,167 @@
+/** Schemas and watchers on built servers, which have the worker thread. */
+
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { Etcd3 } from 'etcd3'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import type { Cluster } from '../../../../src/embed.ts'
+import { runInProcess } from '../../../cli/in-process.ts'
+import { builtEmbed } from '../../../console/built-embed.ts'
+import { base64, JsonClient } from '../../../console/json-client.ts'
+import { temporaryDirectory } from '../../../support/storage.ts'
+
+const WORKERS = '{"type": "integer", "minimum": 1}'
+const BROKEN = '"/c/a/workers" breaks the schema "/c/*/workers": the value must be >= 1 (minimum)'
+
+let cluster: Cluster
+let endpoints: string[]
+beforeAll(async () => {
+  cluster = await builtEmbed().startCluster(3, { bcryptCost: 4 })
+  ;({ endpoints } = cluster)
+})
+afterAll(() => cluster.stop())
+
+async function quorate(
+  line: string,
+  stdin = '',
+  endpoint = endpoints[0]!,
+): Promise<[code: unknown, output: string]> {
+  const { code, stdout, stderr } = await runInProcess(line.split(' '), stdin, {
+    ETCDCTL_ENDPOINTS: endpoint,
+  })
+  return [code, `${stdout.toString()}${stderr}`]
+}
+
+test('setting a schema lists the bad values, and every member then refuses them from any client', async () => {
+  await quorate('put /c/a/workers 0')
+  expect(await quorate('schema set /c/*/workers -', WORKERS)).toEqual([
+    3,
+    `Set the schema /c/*/workers.\n${BROKEN}\n/c/*/workers covers 1 key, with 1 bad value.\n`,
+  ])
+  const put = { key: base64('/c/a/workers'), value: base64('0') }
+  for (const endpoint of endpoints) {
+    const [library, json] = [new Etcd3({ hosts: endpoint }), new JsonClient(endpoint)]
+    onTestFinished(() => library.close())
+    await expect(library.put('/c/a/workers').value('0').exec()).rejects.toThrow(BROKEN)
+    const nested = { success: [{ request_txn: { failure: [{ request_put: put }] } }] }
+    await expect(json.call('v3/kv/txn', nested)).rejects.toThrow('must be >= 1')
+    await library.put('/c/a/workers').value('5')
+    await library.put('/c/a/b/workers').value('0')
+  }
+  expect(await quorate('schema check')).toEqual([
+    0,
+    '/c/*/workers covers 1 key, with 0 bad values.\n',
+  ])
+  expect(await quorate('revert /c/a/workers --rev 2 --yes')).toEqual([
+    1,
+    expect.stringContaining(BROKEN),
+  ])
+  expect(await quorate('schema list')).toEqual([0, '/c/*/workers\n'])
+  expect(await quorate('schema get /c/*/workers')).toEqual([0, `${WORKERS}\n`])
+})
+
+test('diff and apply show the error before they write any key', async () => {
+  const path = join(await temporaryDirectory(), 'many.env')
+  writeFileSync(path, `${Array.from({ length: 600 }, (_, i) => `a${i}=1\n`).join('')}workers=0`)
+  expect(await quorate(`diff /c/a/ ${path}`)).toEqual([2, expect.stringContaining(BROKEN)])
+  expect(await quorate(`apply /c/a/ ${path} --yes`)).toEqual([1, expect.stringContaining(BROKEN)])
+  expect(await quorate('get /c/a/a0')).toEqual([0, ''])
+})
+
+test('a check that takes exponential time fails alone, and the member goes on serving', async () => {
+  const levels = Array.from({ length: 50 }, (_, i) => [
+    `d${i}`,
+    { allOf: [0, 1].map(() => ({ $ref: `#/$defs/d${i + 1}` })) },
+  ])
+  const schema = {
+    $ref: '#/$defs/d0',
+    $defs: { ...Object.fromEntries(levels), d50: { type: 'string' } },
+  }
+  expect((await quorate('schema set /slow -', JSON.stringify(schema)))[0]).toBe(0)
+  const client = new JsonClient(endpoints[0]!)
+  const slow = client.put('/slow', 'x').catch(String)
+  expect(await Promise.race([slow, client.put('/other', 'x')])).toBeUndefined()
+  expect(await slow).toContain('took over 3 s')
+  await client.put('/c/a/workers', '6')
+  await quorate('schema delete /slow')
+  await client.put('/slow', 'x')
+})
+
+test('watchers lists the watches of every member, and one that does not get the latest change', async () => {
+  const abort = new AbortController()
+  onTestFinished(() => abort.abort())
+  const watch = (endpoint: string, range: object): Promise<Response> =>
+    fetch(`${endpoint}/v3/watch`, {
+      method: 'POST',
+      body: JSON.stringify({ create_request: range }),
+      signal: abort.signal,
+    })
+  const unread = await watch(endpoints[1]!, { key: base64('/w/'), range_end: base64('/w0') })
+  const others = [
+    await watch(endpoints[2]!, { key: base64('/w/key') }),
+    await watch(endpoints[2]!, { key: base64('/x') }),
+  ]
+  const client = new JsonClient(endpoints[0]!)
+  for (let i = 0; i < 24; i++) await client.put('/w/large', 'x'.repeat(1_000_000))
+  await client.put('/w/key', 'new')
+  await expect
+    .poll(async () =>
+      JSON.parse((await quorate('watchers /w/key -w json'))[1]).watches.toSorted(
+        (a: { member: string }, b: { member: string }) => (a.member < b.member ? -1 : 1),
+      ),
+    )
+    .toMatchObject([
+      {
+        member: 'n2',
+        address: expect.stringMatching(/^127\.0\.0\.1:/),
+        watches: '/w/*',
+        current: false,
+      },
+      { member: 'n3', watches: '/w/key', current: true },
+    ])
+  expect([unread, ...others].map(({ ok }) => ok)).toEqual([true, true, true])
+})
+
+test('schema set names a member that is down, which checks the schema once it is back', async () => {
+  const member = cluster.members[2]!
+  await member.kill()
+  await cluster.leader()
+  expect(await quorate('schema set /late -', WORKERS)).toEqual([
+    3,
+    expect.stringContaining('n3 is unreachable'),
+  ])
+  await member.restart()
+  await quorate('get /late', '', member.endpoints[0])
+  expect(await quorate('put /late 0', '', member.endpoints[0])).toEqual([
+    1,
+    expect.stringContaining('must be >= 1'),
+  ])
+})
+
+test('only root changes a schema, and an error reveals none to a user without rights', async () => {
+  const root = new JsonClient(endpoints[0]!)
+  await root.enableAuth('/c/', '/c0')
+  await root.logIn('root', 'root')
+  const perm = { permType: 'READWRITE', key: base64('quorate/'), range_end: base64('quorate0') }
+  await root.call('v3/auth/role/grant', { name: 'reader', perm })
+  for (const line of [
+    'schema set /c/** -',
+    'schema delete /late',
+    'del quorate/ --prefix',
+    'put /late 0',
+    'watchers /late',
+  ]) {
+    expect(await quorate(`${line} --user ann:ann`, '{}')).toEqual([
+      1,
+      expect.stringContaining('permission denied'),
+    ])
+  }
+  expect((await quorate('del quorate/other --prefix --user ann:ann'))[0]).toBe(0)
+  const { ID: lease } = await root.call('v3/lease/grant', { TTL: 60 })
+  await expect(root.put('quorate/schemas//a', '{}', { lease })).rejects.toThrow(
+    'cannot have a lease',
+  )
+  await expect(root.put('quorate/schemas//a', '{')).rejects.toThrow('is invalid')
+  expect((await quorate('del quorate/ --prefix --user root:root'))[0]).toBe(0)
+  await root.put('/late', '0')
+})

@@ -1,0 +1,105 @@
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import type { Key } from '../../../../src/base/key.ts'
+import { keyPattern, problemWithPattern } from '../../../../src/base/schema-keys.ts'
+import {
+  checkValues,
+  type CheckResult,
+} from '../../../../src/server/services/settings/value-check.ts'
+
+function problemOf(schema: object, value: string, key = 'k'): string | undefined {
+  const schemas = [{ pattern: '"*"', text: JSON.stringify(schema) }]
+  const values = [{ name: `"${key}"`, value: Buffer.from(value, 'latin1'), schemas: [0] }]
+  return checkValues({ schemas, values }).problems[0]
+}
+
+function asSchema(text: string): CheckResult {
+  return checkValues({
+    schemas: [],
+    values: [{ name: '"*"', value: Buffer.from(text), schemas: undefined }],
+  })
+}
+
+const WORKERS = { type: 'integer', minimum: 1, maximum: 100 }
+const LIMITS = {
+  type: 'object',
+  properties: { items: WORKERS },
+  required: ['items'],
+  additionalProperties: false,
+}
+
+test.each([
+  [WORKERS, '100'],
+  [WORKERS, '5\n'],
+  [{ enum: ['debug', 'true', 3] }, 'true'],
+  [{ enum: ['debug', 'true', 3] }, '3'],
+  [{ type: 'string', pattern: '^\\d\\.\\d+$' }, '1.10'],
+  [{ type: 'string', format: 'uri' }, 'https://example.com/a'],
+  [LIMITS, '{"items": 5}'],
+  [LIMITS, '# note\r\nitems: 5\r\n'],
+  [
+    { $schema: 'http://json-schema.org/draft-07/schema#', items: [WORKERS], type: 'array' },
+    '[1, "x"]',
+  ],
+  [{ $defs: { n: WORKERS }, type: 'array', items: { $ref: '#/$defs/n' } }, '- 1\n- 2'],
+])('%j admits %j', (schema, value) => {
+  expect(problemOf(schema, value)).toBeUndefined()
+})
+
+const laughs = Array.from({ length: 30 }, (_, i) => `l${i + 1}: &l${i + 1} [*l${i}, *l${i}]`)
+
+test.each([
+  [WORKERS, '101', '"k" breaks the schema "*": the value must be <= 100 (maximum)'],
+  [WORKERS, '010', 'the value must be integer (type)'],
+  [WORKERS, '', 'the value must be integer (type)'],
+  [WORKERS, '\xff', 'the value is not UTF-8'],
+  [{ type: 'number' }, '1e999', 'must be number'],
+  [{ enum: ['debug', 'info'] }, 'Info', '(enum: ["debug","info"])'],
+  [{ type: 'string', format: 'ipv4' }, '10.0.0.256', 'must match format "ipv4"'],
+  [LIMITS, 'items: 0', 'the field /items must be >= 1 (minimum)'],
+  [LIMITS, '{"items": 1, "itms": 2}', '(additionalProperties: "itms")'],
+  [{ required: ['a'] }, '{"a": 1', 'the value is not valid JSON'],
+  [{ type: 'object', required: ['toString'] }, '{}', "required property 'toString'"],
+  [{}, `${'['.repeat(50_000)}${']'.repeat(50_000)}`, 'more than 64 levels'],
+  [{}, `l0: &l0 x\n${laughs.join('\n')}`, 'a million parts'],
+  [{ type: 'string', pattern: '^(a+)+$' }, `${'a'.repeat(5000)}!`, 'must match pattern'],
+])('refuses a bad value, and names the rule (%#)', (schema, value, reason) => {
+  expect(problemOf(schema, value)).toContain(reason)
+})
+
+test("a key's extension decides its syntax, and an error does not quote the value", () => {
+  expect(problemOf(LIMITS, '{items: 5}', 'a.yaml')).toBeUndefined()
+  expect(problemOf(LIMITS, 'items: hunter2', 'a.JSON')).toMatch(
+    /: the value is not valid JSON( at position \d+)?$/,
+  )
+})
+
+test.each([
+  ['{"type": "intger"}', 'schema is invalid'],
+  ['{"$ref": "http://127.0.0.1:1/a.json"}', "can't resolve reference"],
+  ['{"pattern": "(?=a)"}', 'error parsing regexp'],
+  ['{"$schema": "http://json-schema.org/draft-04/schema#"}', 'the drafts are'],
+  ['[]', 'a schema is a JSON object'],
+])('refuses the schema %s', (text, reason) => {
+  expect(asSchema(text).problems).toEqual([expect.stringContaining(reason)])
+})
+
+test('warns of a keyword that it would ignore', () => {
+  expect(asSchema('{"maximun": 3}')).toEqual({
+    problems: [],
+    warnings: ['unknown keyword: "maximun"'],
+  })
+})
+
+test('a pattern matches the same keys as its regular expression', () => {
+  const text = (...units: string[]): fc.Arbitrary<string> =>
+    fc.string({ unit: fc.constantFrom(...units), maxLength: 6 })
+  const law = fc.property(text('a', 'b', '/', '*', '*'), text('a', 'b', '/'), (pattern, key) => {
+    fc.pre(problemWithPattern(pattern) === undefined)
+    const expression = new RegExp(
+      `^${pattern.replace(/\*\*$|\*/g, (stars) => (stars === '*' ? '[^/]*' : '.*'))}$`,
+    )
+    expect(keyPattern(pattern).matches(key as Key)).toBe(expression.test(key))
+  })
+  fc.assert(law, { numRuns: 3000 })
+})
