@@ -156,9 +156,9 @@ export class OutgoingCall {
     const status = headers[constants.HTTP2_HEADER_STATUS]
     if (status === undefined || Number(status) === 200) return
     const text = `the response has HTTP status ${String(status)}: this is not an etcd server`
-    // A proxy sends these while no member is behind it, which may change.
-    const mayPass = Number(status) >= 500 || Number(status) === 429
-    this.#status = new CallError(mayPass ? STATUS.UNKNOWN : STATUS.FAILED_PRECONDITION, text)
+    // A proxy sends these while its members are down or busy, so they count as temporary.
+    const isFromProxy = Number(status) >= 500 || Number(status) === 429
+    this.#status = new CallError(isFromProxy ? STATUS.UNKNOWN : STATUS.FAILED_PRECONDITION, text)
   }
 }
 

@@ -79,14 +79,14 @@ export class EtcdClient implements Channel {
     return this.#endpoints.length
   }
 
-  /** Returns the methods of any service. Those without a field here are loaded only by their users. */
+  /** Returns the methods of any service. A field for each would load all their codecs. */
   service<Service extends ServiceMethods>(service: Service): Stub<Service> {
     return stubOf(this, service)
   }
 
   /**
-   * Makes a unary call with encoded messages, and retries it where that is safe. Throws a DialError or a CallError; a
-   * write that fails may still have taken effect.
+   * Makes a unary call with encoded messages, and retries it where that is safe. Throws a DialError
+   * or a CallError; a write that fails may still have taken effect.
    */
   async call(path: string, request: Uint8Array): Promise<Uint8Array> {
     const { callTimeoutMs, user, limits, trace } = this.#options

@@ -41,7 +41,7 @@ export async function cutOver(
   const summary = { revision, keys, leases, ...users }
   onCutOver(summary)
   await writer.end()
-  // This comes last, because the import may have no user on the target.
+  // This comes last: afterwards the target may refuse this process, which may have no login there.
   if (summary.isAuthEnabled) await to.auth.authEnable({})
   return summary
 }

@@ -57,7 +57,7 @@ export async function* compareKeys(
   if (surplus.length > 0) yield { page: [], changes: surplus }
 }
 
-/** Copies have no lease until the cutover: it would expire while the source's is being renewed. */
+/** A copy has no lease before the cutover, because no client would renew it on the target. */
 function isCopy(found: KeyValue | undefined, value: Uint8Array): boolean {
   return found?.lease === 0n && Buffer.compare(found.value, value) === 0
 }

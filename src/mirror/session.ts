@@ -156,7 +156,7 @@ export class ImportSession {
 
   /** Compares all keys and recopies those that differ, until none does. */
   async #compare(revision: number): Promise<EqualState> {
-    // Clients are waiting, so count only if someone sees the progress.
+    // Counting the keys prolongs the cutover, and only the progress bar needs the total.
     const total = this.#parts.progress.isShown ? await this.#count(revision) : 0
     for (;;) {
       const leaseOfKey = new Map<Key, bigint>()

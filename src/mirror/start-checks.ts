@@ -45,8 +45,8 @@ export async function takeMark(parts: SessionParts, run: ImportRun): Promise<Tar
   const { clusterId = '', revision = 0 } = header ?? {}
   if (found?.isOver === true) throw new ImportOverError(overText(sections))
   if (hasStarted && found?.owner !== owner) {
-    // A mirror that yields to the cutover has not failed. If it did, its supervisor would
-    // restart it, and it would take the mark back.
+    // A mirror that yields to the cutover exits with 0. After a failure, its supervisor would
+    // restart it, and it would take the mark back from the cutover.
     if (found?.cutsOver === true && !cutsOver) throw new ImportOverError('the cutover has begun')
     throw new Error('another process has taken this import over')
   }

@@ -30,7 +30,7 @@ export type HandlerTable = {
   readonly [T in MessageType]: (raft: RaftState, message: Extract<Message, { type: T }>) => void
 }
 
-/** The MsgProp of this turn, in Raft.messages, while more entries may join it. */
+/** The MsgProp of this turn, in `messages`, while more entries may join it. */
 export interface OpenProposal {
   readonly forwardId: number
   readonly entries: ProposedEntry[]
