@@ -63,10 +63,14 @@ async function keepBackup(settings: BackupSettings): Promise<void> {
     const isBehind = (): boolean => received < revision && clock.nowMs() < endMs
     while (isBehind()) await clock.sleep(10)
     stop.abort()
+    // This ends a snapshot in progress.
+    await client.close()
   }
   parentPort?.once('message', (revision: number) => void catchUpAndStop(revision))
   setInterval(() => post({ type: 'status', status: backup.status }), STATUS_MS)
   await backup.run(stop.signal)
+  const { unsaved } = backup.status.log ?? {}
+  if (unsaved !== undefined) post({ type: 'report', text: unsaved, isFailure: true })
   // This ends only the thread.
   process.exit()
 }

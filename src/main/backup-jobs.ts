@@ -38,6 +38,7 @@ class LeaderBackup implements SupervisedJob {
   readonly #accept: (port: MessagePort) => void
   #tails: readonly RevisionTail[] = []
   #status: BackupStatus
+  #hasCrashed = false
 
   constructor(server: MemberServer, settings: BackupSettings, logger: Logger) {
     this.#server = server
@@ -60,17 +61,26 @@ class LeaderBackup implements SupervisedJob {
   readonly isDue = (): boolean => this.#server.isLeading
 
   readonly run = async (signal: AbortSignal, setProblem: SetProblem): Promise<void> => {
+    const { applier, clock } = this.#server.view
     // This is the file's name after the build.
     const url = new URL('./backup-worker.js', import.meta.url)
     const worker = new Worker(url, { workerData: this.#settings, execArgv: [] })
     this.#status = this.#firstStatus()
     worker.on('message', (message: WorkerMessage) => this.#onMessage(message))
-    const timers = [setInterval(() => setProblem(this.#problem()), 1000)]
+    // A thread that crashes again and again must not look healthy in between.
+    const healthyFromMs = clock.nowMs() + (this.#hasCrashed ? LONGEST_LAG_MS : 0)
+    const check = (): void => {
+      if (clock.nowMs() >= healthyFromMs) setProblem(this.#problem())
+    }
+    const timers = [setInterval(check, 1000)]
     signal.addEventListener('abort', () => {
-      worker.postMessage(this.#server.view.applier.store.currentRevision, [])
+      worker.postMessage(applier.store.currentRevision, [])
       timers.push(setTimeout(() => void worker.terminate(), STOP_MS).unref())
     })
-    await once(worker, 'exit').finally(() => timers.forEach(clearTimeout))
+    await once(worker, 'exit').finally(() => {
+      for (const timer of timers) clearTimeout(timer)
+      this.#hasCrashed = !signal.aborted
+    })
     if (!signal.aborted) throw new Error("the backup's thread has ended")
   }
 

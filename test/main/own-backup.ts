@@ -19,7 +19,10 @@ export async function put(member: ClusterMember, name: string): Promise<number> 
   return Number(header.revision)
 }
 
-export async function saved(leader: ClusterMember, revision: number): Promise<void> {
+export async function saved(
+  leader: Pick<ClusterMember, 'name' | 'clientUrl'>,
+  revision: number,
+): Promise<void> {
   await until(`${leader.name} saves revision ${revision}`, async () => {
     return ((await metricOf(leader, 'quorate_backup_continuous_revision')) ?? 0) >= revision
   })
