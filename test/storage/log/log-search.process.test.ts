@@ -71,7 +71,7 @@ describe('a log inside the data directory', () => {
 describe('a log outside the data directory', () => {
   beforeEach(async () => void (await start('D', 'W', 'a')))
 
-  test('is refused to a copy until the original is gone', async () => {
+  test('serves no copy until the original is gone', async () => {
     await copy('D', 'E')
     for (const disk of ['W', undefined]) {
       expect(await start('E', disk)).toMatch(/^data directory E is a copy.+ move D\/member away/)
@@ -81,14 +81,14 @@ describe('a log outside the data directory', () => {
     expect(await start('old', 'W')).toMatch('does not belong to data directory old')
   })
 
-  test('is copied to a new --wal-dir', async () => {
+  test('gets copied to a new --wal-dir', async () => {
     await copy('D', 'E')
     expect(await start('E', 'X', 'e')).toBe('ae')
     expect(await start('D', 'W', 'd')).toBe('ad')
     expect(await start('E', undefined)).toBe('ae')
   })
 
-  test('is refused if it is an older copy, until the operator insists', async () => {
+  test('stops a start if it is an older copy, until the operator insists', async () => {
     await copy('W', 'X')
     await start('D', 'W', 'b')
     const refusal = await start('D', 'X')
@@ -133,7 +133,7 @@ describe('a copy that has the absolute link of release 0.3.0', () => {
     expect(await start('E', 'E/wal')).toBe('ae')
   })
 
-  test('is refused if the original has written since, until the operator chooses', async () => {
+  test('does not start if the original has written since, until the operator chooses', async () => {
     await utimes(at('E/member/state/CURRENT'), 1, 1)
     await startOldRelease('D', 'd')
     expect(await start('E', 'E/wal')).toMatch(`point the link E/member/log at E/wal/${name}`)

@@ -70,7 +70,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('a restore by etcdutl', etcd
     }
   })
 
-  it('is refused once etcd has run on it with other members', async () => {
+  it('does not start once etcd has run on it with other members', async () => {
     const dataDirectory = join(bed.temporaryDirectory(), 'data')
     restoreWithEtcd(programOf(etcdctl), newer, '--data-dir', dataDirectory)
     const running = await bed.startEtcd(programOf(etcd), { dataDirectory })
@@ -83,7 +83,7 @@ describe.skipIf(isMissing(etcd, etcdctl))(suiteName('a restore by etcdutl', etcd
     expect(child.stderr).toContain('its cluster has 2 members')
   })
 
-  it.each(['etcdutl', 'quorate'])('that %s has since replaced is not served', async (tool) => {
+  it.each(['etcdutl', 'quorate'])('stops being served once %s replaces member', async (tool) => {
     const machine = new Machine(bed)
     const [dataDir, restored] = [machine.newPath('data'), machine.newPath('restored')]
     restoreWithEtcd(programOf(etcdctl), older, '--data-dir', dataDir)

@@ -110,7 +110,7 @@ export class Operator {
     return this.#start(moved, isShared ? () => this.#removeOld(moved) : undefined)
   }
 
-  /** Of a directory that holds the current log, only the members go. */
+  /** Removes only the members from a directory that holds the current log. */
   #removeOld({ walDir }: Site): void {
     for (const { dataDir } of this.#machine.old.splice(0)) {
       const holdsLog = walDir !== undefined && isWithin(dataDir, walDir)
