@@ -17,7 +17,8 @@ COPY --from=build /opt/quorate /opt/quorate
 ENV PATH=/opt/quorate/bin:$PATH
 # The data directory is ./<name>.etcd.
 WORKDIR /data
-RUN chown node:node /data
+# A volume at /backups takes this folder's owner.
+RUN install -d -o node -g node /data /backups
 USER node
 VOLUME /data
 EXPOSE 2379 2380

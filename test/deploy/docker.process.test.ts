@@ -17,7 +17,8 @@ interface Compose {
       string,
       {
         readonly build: { readonly context: string; readonly dockerfile: string }
-        readonly environment: Readonly<Record<string, string>>
+        /** Compose takes the value of a null from the shell. */
+        readonly environment: Readonly<Record<string, string | null>>
         readonly ports: readonly string[]
         readonly volumes: readonly string[]
       }
@@ -64,20 +65,44 @@ describe('the image', () => {
   })
 })
 
+function variablesOf(
+  environment: Readonly<Record<string, string | null>>,
+  shell: Readonly<Record<string, string>> = {},
+): Record<string, string> {
+  const pairs = Object.entries(environment).map(([name, value]) => [name, value ?? shell[name]])
+  return Object.fromEntries(pairs.filter(([, value]) => value !== undefined))
+}
+
 describe('the compose file', () => {
   test('starts members that know each other', () => {
     const names = services.map(([name]) => name)
     for (const [name, { environment }] of services) {
-      const config = configOf(environment)
+      const config = configOf(variablesOf(environment))
       expect(config.name).toBe(name)
       expect(Object.keys(membersOf(config))).toEqual(names)
       expect(membersOf(config)[name]).toBe(`http://${name}:2380`)
     }
   })
 
-  test('gives each member its own volume and port', () => {
-    const mounts = services.flatMap(([, { volumes }]) => volumes)
-    expect(mounts).toEqual(Object.keys(compose.volumes).map((name) => `${name}:/data`))
+  test("passes the shell's settings for a backup or a standby on to every member", () => {
+    const backup = { ETCD_BACKUP_TO: '/backups', ETCD_RESTORE_IF_EMPTY: 'true' }
+    const standby = { ETCD_STANDBY_OF: 'http://source:2379' }
+    for (const [, { environment }] of services) {
+      const configWith = (shell: Record<string, string>) =>
+        configOf(variablesOf(environment, shell))
+      expect(configWith(backup).backup).toMatchObject({
+        location: '/backups',
+        restoresIfEmpty: true,
+      })
+      expect(configWith(standby).standbyOf?.endpoints).toEqual([standby.ETCD_STANDBY_OF])
+    }
+  })
+
+  test('gives each member its own volume and port, and one volume for backups', () => {
+    for (const [name, { volumes }] of services)
+      expect(volumes).toEqual([`${name}:/data`, 'backups:/backups'])
+    expect(Object.keys(compose.volumes)).toEqual([...Object.keys(compose.services), 'backups'])
+    expect(argumentsOf('RUN').slice(-2)).toEqual(['/data', '/backups'])
     expect(argumentsOf('WORKDIR')).toEqual(['/data'])
     const ports = services.flatMap(([, service]) => service.ports)
     expect(new Set(ports).size).toBe(services.length)

@@ -1,13 +1,14 @@
 /** The chart's steps in docs/deployment.md, with local processes in place of pods. */
 
-import { readdirSync, rmSync } from 'node:fs'
+import { cpSync, readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { isMissing, suiteName } from '../support/programs.ts'
 import { builtRelease, findRelease } from '../support/releases.ts'
+import { temporaryDirectory } from '../support/storage.ts'
 import { until } from '../support/until.ts'
-import { LocalKubernetes, type NamespaceOptions } from './local-kubernetes.ts'
-import { render } from './manifests.ts'
+import { LocalKubernetes } from './local-kubernetes.ts'
+import { CHART, render } from './manifests.ts'
 import { missingTool } from './tools.ts'
 
 const PODS = ['quorate-0', 'quorate-1', 'quorate-2']
@@ -31,12 +32,6 @@ const idOf = async (cluster: LocalKubernetes) => (await membersIn(cluster)).head
 const colorIn = (cluster: LocalKubernetes, pod: string) =>
   cluster.exec(pod, 'get', 'color', '--print-value-only')
 
-function namespaceForTest(options: NamespaceOptions): LocalKubernetes {
-  const cluster = new LocalKubernetes(options)
-  onTestFinished(() => cluster.remove())
-  return cluster
-}
-
 describe.skipIf(missing !== undefined)(`an installation${missing ?? ''}`, () => {
   const shop = new LocalKubernetes()
   beforeAll(async () => {
@@ -46,7 +41,7 @@ describe.skipIf(missing !== undefined)(`an installation${missing ?? ''}`, () => 
   afterAll(() => shop.remove())
 
   test('keeps out a namesake in another namespace that reaches it through stale DNS', async () => {
-    const staging = namespaceForTest({ namespace: 'staging', subnet: 1 })
+    const staging = LocalKubernetes.forTest({ namespace: 'staging', subnet: 1 })
     await staging.apply(render({}, { namespace: 'staging' }))
     await staging.exec('quorate-0', 'put', 'color', 'red')
     expect(await idOf(staging)).not.toBe(await idOf(shop))
@@ -115,11 +110,16 @@ test.skipIf(missing !== undefined || isMissing(release))(
   { timeout: 900_000 },
   async () => {
     const old = builtRelease()
-    const shop = namespaceForTest({ images: { 'quorate:old': old } })
+    const shop = LocalKubernetes.forTest({ images: { 'quorate:old': old } })
     await shop.apply(render({ image: { tag: 'old' } }, { chart: join(old, 'deploy/helm/quorate') }))
     await shop.exec('quorate-0', 'put', 'color', 'blue')
     const id = await idOf(shop)
 
+    // With --reuse-values, the old chart's defaults replace the new ones.
+    const chart = await temporaryDirectory()
+    cpSync(CHART, chart, { recursive: true })
+    cpSync(join(old, 'deploy/helm/quorate/values.yaml'), join(chart, 'values.yaml'))
+    expect(render({}, { ...UPGRADE, chart })).toEqual(render({}, UPGRADE))
     await shop.apply(render({}, UPGRADE))
     expect(await idOf(shop)).toBe(id)
     expect(shop.member('quorate-1').output).not.toContain('belongs to a different member')

@@ -113,6 +113,9 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
   test.each([
     [{ replicas: 5 }, /replicas/],
     [{ podLabels: { app: 'mine' } }, /podLabels cannot set "app"/],
+    [{ backup: { to: '/backups' } }, /together with backup.existingClaim/],
+    [{ backup: { restoreIfEmpty: true } }, /needs backup.to/],
+    [{ backup: { to: 's3://a', restoreIfEmpty: true }, standby: { of: 'b:2379' } }, /choose one/],
     [{ members: 0 }, /members/],
     [{ auth: { enabled: true } }, /auth.enabled needs auth.passwordSecret/],
     [{ auth: { roles: { config: [{ access: 'read' }] } } }, /roles/],
@@ -177,9 +180,9 @@ describe.skipIf(missing !== undefined)(`a release with TLS and users${missing ??
   test('saves a backup and reports its time', async () => {
     const backup = cluster.start(only(manifests, 'Deployment'), 'backup')
     await backup.waitForOutput(/quorate-\w+-[\w-]+\.db/)
-    expect(readdirSync(cluster.pathOf('quorate-backup', '/backups'))).toEqual([
+    expect(readdirSync(cluster.pathOf('quorate-backup', '/backups'))).toContainEqual(
       expect.stringMatching(/\.db$/),
-    ])
+    )
     const metrics = async () =>
       (await fetch(cluster.urlOf('', 'http://0.0.0.0:2381/metrics'))).text()
     await expect.poll(metrics).toMatch(/^quorate_backup_last_success_timestamp_seconds [1-9]/m)

@@ -1,6 +1,6 @@
 /** The plain Kubernetes manifest: its objects fit each other, and its members form a cluster. */
 
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { configOf, membersOf, yamlOf } from './files.ts'
 import { LocalKubernetes } from './local-kubernetes.ts'
 import { only, variablesOf, type Manifest } from './manifests.ts'
@@ -56,8 +56,7 @@ test('the container and the services name the ports that the server listens on',
 })
 
 test('the pods form a cluster and pass their probes', async () => {
-  const cluster = new LocalKubernetes()
-  onTestFinished(() => cluster.remove())
+  const cluster = LocalKubernetes.forTest()
   await cluster.apply(manifests)
   for (const pod of pods) {
     for (const probe of ['startupProbe', 'livenessProbe', 'readinessProbe'] as const) {

@@ -7,6 +7,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { onTestFinished } from 'vitest'
 import { Child } from '../support/child-process.ts'
 import { freePort } from '../support/free-port.ts'
 import { until } from '../support/until.ts'
@@ -46,6 +47,13 @@ export class LocalKubernetes {
     for (const [name, script] of Object.entries(PROGRAMS)) {
       writeFileSync(join(this.#folder, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
     }
+  }
+
+  /** Creates a namespace that is removed when the test ends. */
+  static forTest(options: NamespaceOptions = {}): LocalKubernetes {
+    const cluster = new LocalKubernetes(options)
+    onTestFinished(() => cluster.remove())
+    return cluster
   }
 
   /**
@@ -97,8 +105,8 @@ export class LocalKubernetes {
     if (!isReady || !child.running) throw new Error(`${pod} is not ready\n${child.tail()}`)
   }
 
-  /** Starts a pod of `workload`. */
-  start(workload: Manifest, pod: string): Child {
+  /** Starts a pod of `workload`, with its own command or with `given`. */
+  start(workload: Manifest, pod: string, given?: readonly string[]): Child {
     const { namespace, secrets, images } = this.#options
     const [container] = workload.spec.template.spec.containers
     const mounts = (container.volumeMounts ?? []).map(({ name, mountPath }) => ({
@@ -110,11 +118,15 @@ export class LocalKubernetes {
       return mount ? mount.folder + text.slice(mount.mountPath.length) : this.urlOf(pod, text)
     }
     const variables = variablesOf(container, pod, secrets, namespace)
-    const command = [...(container.command ?? ['quorate']), ...(container.args ?? [])]
+    const command = given ?? [...(container.command ?? ['quorate']), ...(container.args ?? [])]
     const localized = Object.entries(variables).map(([name, text]) => [name, localize(text)])
     return this.run(
       command.map((word) => localize(expand(word, variables))),
-      { ...Object.fromEntries(localized), IMAGE: images[container.image] ?? ROOT },
+      {
+        ...Object.fromEntries(localized),
+        ...(mounts.some(({ mountPath }) => mountPath === '/tmp') && { TMPDIR: localize('/tmp') }),
+        IMAGE: images[container.image] ?? ROOT,
+      },
     )
   }
 

@@ -34,6 +34,7 @@ export interface Container {
   readonly args?: readonly string[]
   readonly ports: readonly Port[]
   readonly env?: readonly Variable[]
+  readonly envFrom?: readonly { readonly secretRef: { readonly name: string } }[]
   readonly startupProbe: Probe
   readonly livenessProbe: Probe
   readonly readinessProbe: Probe
@@ -106,6 +107,10 @@ export function variablesOf(
 ): Record<string, string> {
   const fields: Labels = { 'metadata.name': pod, 'metadata.namespace': namespace }
   const variables: Record<string, string> = {}
+  for (const { secretRef } of container.envFrom ?? []) {
+    if (secrets[secretRef.name] === undefined) throw new Error(`no secret named ${secretRef.name}`)
+    Object.assign(variables, secrets[secretRef.name])
+  }
   for (const { name, value, valueFrom: { fieldRef, secretKeyRef } = {} } of container.env ?? []) {
     const resolved = fieldRef
       ? fields[fieldRef.fieldPath]

@@ -20,6 +20,15 @@ test("the unit's settings are valid and keep the data in a folder that it may wr
   expect(dataDirectory).toBe(`/var/lib/${valuesOf('StateDirectory')[0]}`)
 })
 
+test("the package's examples for a backup and a standby are valid settings", () => {
+  const examples = [...readDeployed('debian/recovery.env').matchAll(/^#(ETCD_\w+)=(.*)$/gm)]
+  const variables = Object.fromEntries(examples.map(([, name, value]) => [name, value || 'secret']))
+  const { ETCD_STANDBY_OF: _source, ...backup } = variables
+  const { ETCD_RESTORE_IF_EMPTY: _restores, ...standby } = variables
+  expect(configOf(backup).backup?.restoresIfEmpty).toBe(true)
+  expect(configOf(standby).standbyOf?.endpoints).toHaveLength(3)
+})
+
 test('the unit accepts the readiness message from a child process', () => {
   expect([valuesOf('Type'), valuesOf('NotifyAccess')]).toEqual([['notify'], ['all']])
 })

@@ -56,9 +56,12 @@ describe.skipIf(missing !== undefined)(`the Debian package${missing ?? ''}`, () 
     await shell(recipe('A separate disk'))
     expect(await shell(`ls /mnt/ssd/quorate; ${COLOR}`)).toBe('member\nblue\n')
 
-    await shell('quorate backup /var/backups/quorate; quorate put color red')
+    await shell(recipe('Back up'))
+    await shell('until ls /var/backups/quorate/*.db; do sleep 0.1; done')
+    // Only the backup has this key afterwards.
+    await shell('quorate put size 1; systemctl stop quorate; rm -r /var/lib/quorate/member/*')
     await shell(recipe('Restore'))
-    expect(await shell(COLOR)).toBe('blue\n')
+    expect(await shell(`${COLOR}; quorate get size`)).toBe('blue\nsize\n1\n')
     await expectServiceUser(shell)
 
     await shell(recipe('TLS keys'))

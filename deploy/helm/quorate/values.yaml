@@ -65,16 +65,38 @@ auth:
   # agent: { roles: [config], noPassword: true }    # identified by its certificate's common name
   users: {}
 
-# Runs "quorate backup" with a volume of its own, which "helm uninstall" keeps.
 backup:
-  enabled: false
+  # The members keep a continuous backup here: s3://bucket/prefix, or a path for existingClaim.
+  to: ''
+  # Starts from that backup when all members have lost their volumes.
+  restoreIfEmpty: false
+  # For a server other than Amazon S3.
+  s3Endpoint: ''
+  # A secret with variables such as AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION. Leave it
+  # empty if serviceAccountName has a cloud role.
+  credentialsSecret: ''
+  # A ReadWriteMany claim of yours, which all members mount at the path in "to".
+  existingClaim: ''
+  # The time between two snapshots, and how many are kept.
   every: 1h
   keep: { hourly: 24, daily: 7, weekly: 4 }
+  # Runs "quorate backup" in a pod, for snapshots on a volume that "helm uninstall" keeps.
+  enabled: false
   storage:
     size: 50Gi
     className: ''
   resources:
     requests: { cpu: 100m, memory: 256Mi }
+
+# Makes a new installation a standby of another cluster, which may be etcd.
+standby:
+  # The source's client URLs, separated by commas.
+  of: ''
+  # Secrets of yours for the source: one with ca.crt, one with tls.crt and tls.key, and one with
+  # root's password under "root". They may be the same secret.
+  caSecret: ''
+  clientSecret: ''
+  passwordSecret: ''
 
 # Pods always have prometheus.io annotations. These objects are for the Prometheus Operator.
 monitoring:

@@ -1,5 +1,6 @@
 {{- $name := include "quorate.name" . }}
 {{- $scheme := include "quorate.scheme" . }}
+{{- $volumes := include "quorate.volumes" . | fromYamlArray }}
 {{- $cluster := list }}
 {{- range until (int .Values.members) }}
 {{- $cluster = append $cluster (printf "%s-%d=%s://%s-%d.%s-members:2380" $name . $scheme $name . $name) }}
@@ -90,10 +91,17 @@ spec:
             - { name: ETCD_PEER_CERT_ALLOWED_HOSTNAME, value: {{ $name }}-0.{{ $name }}-members }
             - { name: ETCD_PEER_SKIP_CLIENT_SAN_VERIFICATION, value: 'true' }
             {{- end }}
+            {{- with include "quorate.recoveryEnv" . | trim }}
+            {{- nindent 12 . }}
+            {{- end }}
             {{- range $variable, $value := .Values.settings }}
             - name: {{ $variable }}
               value: {{ include "quorate.text" $value | quote }}
             {{- end }}
+          {{- with .Values.backup.credentialsSecret }}
+          envFrom:
+            - secretRef: { name: {{ quote . }} }
+          {{- end }}
           # Allows five minutes for the start before the liveness probe takes over.
           startupProbe:
             httpGet: { path: /livez, port: metrics }
@@ -106,19 +114,28 @@ spec:
             failureThreshold: 6
           # The response waits for the leader, hence the long timeout.
           readinessProbe:
+            {{- if include "quorate.standbyOf" . }}
+            # A standby has to stay in the service when its source is gone.
+            httpGet: { path: '/readyz?exclude=standby', port: metrics }
+            {{- else }}
             httpGet: { path: /readyz, port: metrics }
+            {{- end }}
             periodSeconds: 5
             timeoutSeconds: 5
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
           volumeMounts:
             - { name: data, mountPath: /data }
-            {{- if .Values.tls.enabled }}
-            - { name: tls, mountPath: /tls, readOnly: true }
-      volumes:
-        - name: tls
-          secret: { secretName: {{ include "quorate.memberSecret" . | quote }} }
+            {{- range $volumes }}
+            - { name: {{ .name }}, mountPath: {{ quote .path }}, readOnly: {{ hasKey .source "secret" }} }
             {{- end }}
+      {{- with $volumes }}
+      volumes:
+        {{- range . }}
+        - name: {{ .name }}
+          {{- toYaml .source | nindent 10 }}
+        {{- end }}
+      {{- end }}
   volumeClaimTemplates:
     - metadata:
         name: data
