@@ -20,7 +20,7 @@ import { etcdError, type ErrorName } from '../../errors.ts'
 import type { KeyAccess } from '../auth/key-access.ts'
 import { SCHEMAS_MAX, type SchemaTable, type StoredSchema } from './schema-table.ts'
 import { SchemaThread } from './schema-thread.ts'
-import type { CheckResult } from './value-check.ts'
+import type { ValueCheckResult } from './value-check.ts'
 
 type KeyWrite =
   | { readonly case: 'put'; readonly value: PutRequest }
@@ -77,7 +77,7 @@ export class SchemaGuard {
   }
 
   /** The caller's permissions must have been checked, because a problem reveals a schema's rules. */
-  async check(puts: readonly CheckedValue[], caller: Caller): Promise<CheckResult> {
+  async check(puts: readonly CheckedValue[], caller: Caller): Promise<ValueCheckResult> {
     const { schemas: table, applier, reads } = this.#parts
     const used: StoredSchema[] = []
     const problems: string[] = []

@@ -8,7 +8,7 @@ import { Worker } from 'node:worker_threads'
 import { STATUS, StatusError } from '../../../rpc/status.ts'
 import type { Caller } from '../../caller.ts'
 import { etcdError } from '../../errors.ts'
-import type { CheckResult, CheckTask } from './value-check.ts'
+import type { ValueCheckResult, CheckTask } from './value-check.ts'
 
 const TIME_LIMIT_MS = 3000
 const HEAP_MIB = 512
@@ -21,7 +21,7 @@ export class SchemaThread {
   #waiting = 0
   #isStopped = false
 
-  run(task: CheckTask, caller: Caller): Promise<CheckResult> {
+  run(task: CheckTask, caller: Caller): Promise<ValueCheckResult> {
     if (this.#waiting >= WAITING_MAX) return Promise.reject(etcdError('too-many-requests'))
     this.#waiting++
     const result = this.#last.then(() => this.#check(task, caller))
@@ -34,14 +34,14 @@ export class SchemaThread {
     void this.#worker?.terminate()
   }
 
-  async #check(task: CheckTask, caller: Caller): Promise<CheckResult> {
+  async #check(task: CheckTask, caller: Caller): Promise<ValueCheckResult> {
     if (caller.cancelled) throw new StatusError(STATUS.CANCELLED, 'context canceled')
     try {
       const worker = this.#worker ?? (await this.#start())
       worker.postMessage(task)
       const [result] = (await once(worker, 'message', {
         signal: AbortSignal.timeout(TIME_LIMIT_MS),
-      })) as [CheckResult]
+      })) as [ValueCheckResult]
       return result
     } catch {
       void this.#worker?.terminate()

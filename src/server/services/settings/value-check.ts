@@ -19,7 +19,7 @@ export interface CheckTask {
   }[]
 }
 
-export interface CheckResult {
+export interface ValueCheckResult {
   readonly problems: string[]
   readonly warnings: string[]
 }
@@ -41,8 +41,8 @@ const DRAFTS = { '2020-12': Ajv2020, '2019-09': Ajv2019, 'draft-07': Ajv, 'draft
 
 const compiled = new Map<string, Compiled>()
 
-export function checkValues({ schemas, values }: CheckTask): CheckResult {
-  const result: CheckResult = { problems: [], warnings: [] }
+export function checkValues({ schemas, values }: CheckTask): ValueCheckResult {
+  const result: ValueCheckResult = { problems: [], warnings: [] }
   for (const { name, value, schemas: indexes } of values) {
     let subject = `the schema ${name} is invalid`
     try {

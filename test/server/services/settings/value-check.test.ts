@@ -4,7 +4,7 @@ import type { Key } from '../../../../src/base/key.ts'
 import { keyPattern, problemWithPattern } from '../../../../src/base/schema-keys.ts'
 import {
   checkValues,
-  type CheckResult,
+  type ValueCheckResult,
 } from '../../../../src/server/services/settings/value-check.ts'
 
 function problemOf(schema: object, value: string, key = 'k'): string | undefined {
@@ -13,7 +13,7 @@ function problemOf(schema: object, value: string, key = 'k'): string | undefined
   return checkValues({ schemas, values }).problems[0]
 }
 
-function asSchema(text: string): CheckResult {
+function asSchema(text: string): ValueCheckResult {
   return checkValues({
     schemas: [],
     values: [{ name: '"*"', value: Buffer.from(text), schemas: undefined }],
