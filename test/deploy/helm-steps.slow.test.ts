@@ -55,7 +55,7 @@ describe.skipIf(missing !== undefined)(`an installation${missing ?? ''}`, () => 
     expect(await shop.exec('quorate-1', 'alarm', 'list')).toBe('')
   })
 
-  test('is not upgraded while a restart would take the majority', async () => {
+  test('refuses an upgrade while a restart would take the majority', async () => {
     const upgrade = render({ podLabels: { team: 'shop' } }, UPGRADE)
     await shop.member('quorate-0').kill9()
     await until('a leader', () => shop.exec('quorate-1', 'put', 'color', 'blue'))
@@ -98,7 +98,7 @@ describe.skipIf(missing !== undefined)(`an installation${missing ?? ''}`, () => 
     ])
   })
 
-  test('can be upgraded when no member is ready', async () => {
+  test('allows an upgrade when no member is ready', async () => {
     await Promise.all(PODS.map((pod) => shop.member(pod).kill9()))
     const [check] = render({}, UPGRADE).filter(({ kind }) => kind === 'Job')
     expect(await shop.start(check!, 'hook').waitForExit()).toMatchObject({ code: 0 })

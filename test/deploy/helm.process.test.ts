@@ -1,37 +1,15 @@
-/** The Helm chart: what it renders, and real processes that run as it describes them. */
+/** The objects that the Helm chart renders. */
 
 import { execFileSync } from 'node:child_process'
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { newAuthority, signedBy } from '../support/certificates.ts'
-import type { Child } from '../support/child-process.ts'
+import { describe, expect, test } from 'vitest'
+import { EVERYTHING } from './chart-values.ts'
 import { configOf, membersOf, ROOT, yamlOf } from './files.ts'
-import { LocalKubernetes, succeeds } from './local-kubernetes.ts'
-import { CHART, NAMESPACE, only, render, variablesOf, type Manifest } from './manifests.ts'
+import { CHART, only, render, variablesOf, type Manifest } from './manifests.ts'
 import { missingTool } from './tools.ts'
 
 const REGENERATE = 'run "npm run generate:deploy"'
-/** The shell, the kubelet and YAML would each change some of these characters. */
-const ODD_PREFIX = `-/it's $$ $(ETCDCTL_USER) "a": #b/`
-const PASSWORDS = { root: '-r00t: $HOME', app: `two words'"` }
-const EVERYTHING = {
-  settings: { ETCD_BCRYPT_COST: 4 },
-  tls: { enabled: true, issuerRef: { name: 'our-ca', kind: 'ClusterIssuer' } },
-  auth: {
-    enabled: true,
-    passwordSecret: 'passwords',
-    roles: {
-      config: [
-        { access: 'readwrite', prefix: ODD_PREFIX },
-        { access: 'read', key: '/version' },
-      ],
-    },
-    users: { app: { roles: ['config'] }, agent: { noPassword: true } },
-  },
-  backup: { enabled: true },
-  monitoring: { podMonitor: true, alerts: true, labels: { release: 'prometheus' } },
-}
 
 test("the chart has the package's version and the current alerts", () => {
   const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
@@ -122,69 +100,5 @@ describe.skipIf(missing !== undefined)(`the chart${missing ?? ''}`, () => {
     [{ monitoring: { alerts: true } }, /needs monitoring.podMonitor/],
   ])('rejects the values %j', (values, message) => {
     expect(() => render(values)).toThrow(message)
-  })
-})
-
-describe.skipIf(missing !== undefined)(`a release with TLS and users${missing ?? ''}`, () => {
-  let manifests: Manifest[]
-  let cluster: LocalKubernetes
-
-  /** Runs a command with the client certificate that the users job has mounted. */
-  function client(endpoint: string, ...args: string[]): Child {
-    return cluster.run(['quorate', ...args], {
-      ETCDCTL_ENDPOINTS: cluster.urlOf('', `https://${endpoint}`),
-      ETCDCTL_CACERT: cluster.pathOf('users', '/tls/ca.crt'),
-      ETCDCTL_CERT: cluster.pathOf('users', '/tls/tls.crt'),
-      ETCDCTL_KEY: cluster.pathOf('users', '/tls/tls.key'),
-    })
-  }
-
-  beforeAll(async () => {
-    manifests = render(EVERYTHING)
-    // Issues the certificates as cert-manager would.
-    const authority = newAuthority()
-    const issued = manifests
-      .filter(({ kind }) => kind === 'Certificate')
-      .map(({ spec: { secretName, commonName, dnsNames = [] } }) => {
-        const { cert, key } = signedBy(authority, commonName, dnsNames)
-        return [secretName, { 'tls.crt': cert, 'tls.key': key, 'ca.crt': authority.cert }]
-      })
-    cluster = new LocalKubernetes({
-      secrets: { passwords: PASSWORDS, ...Object.fromEntries(issued) },
-    })
-    await cluster.apply(manifests)
-    await succeeds(cluster.start(only(manifests, 'Job'), 'users'))
-  })
-  afterAll(() => cluster.remove())
-
-  test('gives a user the listed permissions and no others', async () => {
-    const advertised = `quorate-1.quorate-members.${NAMESPACE}.svc:2379`
-    const put = (key: string) =>
-      client(advertised, `--user=app:${PASSWORDS.app}`, 'put', '--', key, 'blue')
-    expect(await succeeds(put(`${ODD_PREFIX}color`))).toBe('OK\n')
-    await put('/version').waitForOutput(/permission denied/)
-  })
-
-  test('runs the users job again after an upgrade', async () => {
-    const output = await succeeds(cluster.start(only(manifests, 'Job'), 'users'))
-    expect(output).not.toContain('created')
-  })
-
-  test("refuses a client's certificate on the peer port", async () => {
-    client('quorate-0.quorate-members:2380', 'health')
-    await cluster
-      .member('quorate-0')
-      .waitForOutput(/on peer endpoint.*certificate authentication failed/)
-  })
-
-  test('saves a backup and reports its time', async () => {
-    const backup = cluster.start(only(manifests, 'Deployment'), 'backup')
-    await backup.waitForOutput(/quorate-\w+-[\w-]+\.db/)
-    expect(readdirSync(cluster.pathOf('quorate-backup', '/backups'))).toContainEqual(
-      expect.stringMatching(/\.db$/),
-    )
-    const metrics = async () =>
-      (await fetch(cluster.urlOf('', 'http://0.0.0.0:2381/metrics'))).text()
-    await expect.poll(metrics).toMatch(/^quorate_backup_last_success_timestamp_seconds [1-9]/m)
   })
 })
