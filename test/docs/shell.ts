@@ -20,7 +20,7 @@ export function commandsIn(page: string, title: string, block = 0): string[] {
     .replaceAll(/\s+#.*$/gm, '')
     .replaceAll(/\\\n\s*/g, '')
     .split('\n')
-  const commands = lines.filter((line) => line !== '')
+  const commands = lines.map((line) => line.trim()).filter((line) => line !== '')
   if (commands.length === 0) throw new Error(`${page} has no block ${block} below "${title}"`)
   return commands
 }

@@ -1,12 +1,13 @@
 /** Runs the commands of docs/standby.md as written. */
 
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { sectionOf } from '../docs/pages.ts'
 import { commandsIn, Shell } from '../docs/shell.ts'
 import { freePort } from '../support/free-port.ts'
 import type { GrpcClient, Message } from '../support/grpc-client.ts'
 import { PATIENCE_MS } from '../support/patience.ts'
 import { findEtcd, isMissing, suiteName } from '../support/programs.ts'
-import { READY, TestBed } from '../support/test-bed.ts'
+import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
 
 const PAGE = 'docs/standby.md'
@@ -32,45 +33,38 @@ async function has(client: GrpcClient, key: string): Promise<boolean> {
 }
 
 describe.skipIf(isMissing(etcd))(suiteName('with etcd', etcd), () => {
-  it('sets up a standby, and moves from etcd with every revision', async () => {
+  it('moves from etcd in four steps, with every revision and user', async () => {
     const source = await shell.startServer('etcd --data-dir source.etcd', SOURCE)
     const [from, to] = [shell.client(SOURCE), shell.client()]
     await from.ok('Lease.LeaseGrant', { ID: 7, TTL: 1000 })
+    await from.ok('Auth.UserAdd', { name: 'ann', options: { no_password: true } })
     await put(from, 'before', 7)
-    const [create = '', server = '', follow = ''] = commandsIn(PAGE, 'Set up a standby')
-    await shell.run([create, server])
-    const follower = shell.start(follow)
-    await follower.waitForOutput(/hashes are equal/)
-    const metrics = await fetch(shell.here('http://127.0.0.1:9379/metrics'))
-    expect(await metrics.text()).toContain('quorate_standby_lag_revisions 0\n')
+    await shell.run(commandsIn(PAGE, 'Set up a standby'))
+    await from.ok('Auth.RoleAdd', { name: 'reader' })
     const last = await put(from, 'after')
 
     await shell.run(commandsIn(PAGE, 'Move from etcd'))
     expect(await from.call('KV.Put', { key: Buffer.of(1) })).toMatchObject({ ok: false })
-    expect(await put(to, 'new', 7)).toBe(last + 1)
-    expect(await follower.waitForExit()).toMatchObject({ code: 0 })
+    expect(sectionOf(PAGE, 'Move from etcd')).toMatch(/^3\. Stop all members of etcd .* and then/m)
     await source.kill9()
+    expect(await put(to, 'new', 7)).toBe(last + 1)
     await shell.run(commandsIn(PAGE, 'Move from etcd', 1))
     expect(await to.ok('Maintenance.Status', {})).toMatchObject({ errors: [] })
+    expect(await to.ok('Auth.RoleList', {})).toMatchObject({ roles: ['reader'] })
     for (const client of [from, to]) client.close()
   })
 })
 
-it('sets up three members, which take over when the region is gone', async () => {
+it('follows from a separate process, and takes over when the region is gone', async () => {
   const source = await shell.startServer('quorate --data-dir source.etcd', SOURCE)
-  const [from, to] = [shell.client(SOURCE), shell.client(3)]
+  const [from, to] = [shell.client(SOURCE), shell.client()]
   await put(from, 'before')
-  const [variable = '', ...commands] = commandsIn(PAGE, 'Three members')
-  const [create = '', first = '', second = '', third = '', follow = ''] = commands.map((command) =>
-    command.replace('$CLUSTER', variable.replace('CLUSTER=', '')),
-  )
-  await shell.run([create])
-  const members = [shell.start(first)]
-  await members[0]!.waitForOutput(/starting member/)
-  members.push(shell.start(second, 2), shell.start(third, 3))
-  await Promise.all(members.map((member) => member.waitForOutput(READY)))
+  const [create = '', server = '', follow = ''] = commandsIn(PAGE, 'Follow from a separate process')
+  await shell.run([create, server])
   const killed = shell.start(follow)
-  await killed.waitForOutput(/at revision/)
+  await killed.waitForOutput(/hashes are equal/)
+  const metrics = await fetch(shell.here('http://127.0.0.1:9379/metrics'))
+  expect(await metrics.text()).toContain('quorate_standby_lag_revisions 0\n')
   await Promise.all([put(from, 'during'), killed.kill9()])
   const last = await put(from, 'after')
   const follower = shell.start(follow)

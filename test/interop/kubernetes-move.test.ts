@@ -45,10 +45,8 @@ describe.skipIf(isMissing(asked, etcd))(suiteName('a Kubernetes API server', ask
     context.onTestFinished(() => server.stop())
     context.onTestFailed(() => console.error(server.log.split('\n').slice(-30).join('\n')))
 
-    const from = `--from=${source.members.map(({ clientUrl }) => clientUrl).join()}`
-    const members = await startStandby(from)
-    const sides = [from, `--endpoints=${members.map(({ clientUrl }) => clientUrl).join()}`]
-    const follower = quorate('standby', ...sides)
+    const members = await startStandby(source.members.map(({ clientUrl }) => clientUrl))
+    const endpoints = `--endpoints=${members.map(({ clientUrl }) => clientUrl).join()}`
     const first = await server.list(CONFIG_MAPS)
     const watches = [1, 2, 3].map(() => new ObjectWatch(server, CONFIG_MAPS, first))
     const writers = new Writers(server)
@@ -58,11 +56,10 @@ describe.skipIf(isMissing(asked, etcd))(suiteName('a Kubernetes API server', ask
     })
     const listsBefore = await cacheLists(server)
 
-    const promoted = await finished(quorate('promote', ...sides))
-    for (const [i, relay] of relays.entries()) relay.redirect(members[i]!.clientUrl)
+    const promoted = await finished(quorate('promote', endpoints))
     await source.killAll()
-    await finished(quorate('promote', ...sides, '--release-leases'))
-    await finished(follower)
+    for (const [i, relay] of relays.entries()) relay.redirect(members[i]!.clientUrl)
+    await finished(quorate('promote', endpoints, '--release-leases'))
     await writers.write(WRITES_PER_PHASE)
     await writers.stop()
 
@@ -104,7 +101,7 @@ async function finished(child: Child): Promise<string> {
   return child.output
 }
 
-async function startStandby(from: string): Promise<ClusterMember[]> {
+async function startStandby(source: readonly string[]): Promise<ClusterMember[]> {
   const members: ClusterMember[] = []
   for (const name of ['s1', 's2', 's3']) {
     const ports = { clientPort: await freePort(), peerPort: await freePort() }
@@ -112,14 +109,12 @@ async function startStandby(from: string): Promise<ClusterMember[]> {
     members.push(new ClusterMember(bed, serverCommand(), { name, dataDirectory, ...ports }))
   }
   const cluster = `--initial-cluster=${members.map((one) => `${one.name}=${one.peerUrl}`).join()}`
-  await finished(
-    quorate('standby', from, '--create', members[0]!.dataDirectory, '--name=s1', cluster),
-  )
-  for (const member of members) {
-    member.launch([cluster, '--initial-cluster-state=existing'])
-    await member.waitForOutput(/starting member/)
-  }
+  for (const member of members) member.launch([cluster, `--standby-of=${source.join()}`])
   await Promise.all(members.map((member) => member.waitForOutput(READY)))
+  await until('all members vote', async () => {
+    const listed: { isLearner: boolean }[] = (await members[0]!.ok('Cluster.MemberList', {}))['members']
+    return listed.every(({ isLearner }) => !isLearner)
+  })
   return members
 }
 

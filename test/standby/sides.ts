@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { onTestFinished } from 'vitest'
+import { expect, onTestFinished } from 'vitest'
 import { withPorts } from '../../src/cli/actions/standby.ts'
 import { createStandby } from '../../src/standby/creation.ts'
 import type { StandbyPorts } from '../../src/standby/ports.ts'
@@ -13,6 +13,7 @@ import { founding } from '../../src/server/bootstrap/origin.ts'
 import { recordingLogger } from '../server/support/doubles.ts'
 import type { ClientOptions } from '../../src/client/etcd-client.ts'
 import { startServer, type Server, type ServerOptions } from '../../src/embed.ts'
+import { runInProcess } from '../cli/in-process.ts'
 import { deferred } from '../support/deferred.ts'
 import { freePort } from '../support/free-port.ts'
 import { GrpcClient, type Message } from '../support/grpc-client.ts'
@@ -45,8 +46,7 @@ export async function stoppedWithTest<Running extends { stop(): Promise<void> }>
 
 /** Creates a standby as the docs do: the first member from a snapshot, and the others empty. */
 export async function startStandby(source: Reachable, size = 1): Promise<Server[]> {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-test-'))
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const folder = newFolder()
   const urls: string[] = []
   while (urls.length < size) urls.push(`http://127.0.0.1:${await freePort()}`)
   const initialCluster = urls.map((url, i) => `s${i}=${url}`).join()
@@ -55,7 +55,7 @@ export async function startStandby(source: Reachable, size = 1): Promise<Server[
   const quiet = { progress: NO_PROGRESS, logger: recordingLogger() }
   const identity = founding('s0', members, randomUUID())
   await createStandby(optionsOf(source), { ...place, ...quiet, identity, isFollowed: false })
-  const start = async (url: string, i: number): Promise<Server> => {
+  const startMember = async (url: string, i: number): Promise<Server> => {
     const options: ServerOptions = {
       ...{ name: `s${i}`, dataDir: join(folder, `s${i}`), initialCluster },
       ...{ listenPeerUrls: url, initialAdvertisePeerUrls: url, initialClusterState: 'existing' },
@@ -64,13 +64,13 @@ export async function startStandby(source: Reachable, size = 1): Promise<Server[
     // A member without data needs the first one to be listening.
     for (;;) {
       try {
-        return await stoppedWithTest(startServer(options))
+        return await start(options)
       } catch (error) {
         if (!String(error).includes('cannot fetch cluster info')) throw error
       }
     }
   }
-  return Promise.all(urls.map(start))
+  return Promise.all(urls.map(startMember))
 }
 
 export interface TestPorts extends StandbyPorts {
@@ -104,7 +104,33 @@ export function put(client: GrpcClient, key: string, lease = 0): Promise<Message
   return client.ok('KV.Put', { key: Buffer.from(key), value: Buffer.from(key), lease })
 }
 
-export async function hashOf(client: GrpcClient): Promise<object> {
+export async function hashOf(client: GrpcClient): Promise<Message> {
   const { hash, header, compact_revision } = await client.ok('Maintenance.HashKV', {})
   return { hash, revision: header.revision, compact_revision }
 }
+
+export function newFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), 'quorate-test-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  return folder
+}
+
+export function start(options: ServerOptions): Promise<Server> {
+  return stoppedWithTest(startServer(options))
+}
+
+export async function run(line: string, { endpoints }: Reachable, ...more: string[]): Promise<string> {
+  const ended = await runInProcess([...line.split(' '), ...more, '--endpoints', endpoints.join()])
+  return `${ended.code} ${ended.stdout.toString()}${ended.stderr}`
+}
+
+export async function page({ endpoints }: Reachable, path: string): Promise<string> {
+  const response = await fetch(endpoints[0] + path)
+  return `${response.status} ${await response.text()}`
+}
+
+export async function expectEqual(standby: Reachable, source: Reachable): Promise<void> {
+  const [to, expected] = [clientOf(standby), await hashOf(clientOf(source))]
+  await expect.poll(() => hashOf(to), { timeout: PATIENCE_MS }).toEqual(expected)
+}
+

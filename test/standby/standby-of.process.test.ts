@@ -1,41 +1,13 @@
 /** --standby-of, on members in this process. */
 
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { startCluster, startServer, type Server, type ServerOptions } from '../../src/embed.ts'
-import { runInProcess } from '../cli/in-process.ts'
+import { startCluster, startServer, type ServerOptions } from '../../src/embed.ts'
 import { CertificateFolder } from '../support/certificates.ts'
 import { freePort } from '../support/free-port.ts'
-import { PATIENCE_MS } from '../support/patience.ts'
 import { until } from '../support/until.ts'
-import { clientOf, hashOf, portsOf, put, stoppedWithTest, type Reachable } from './sides.ts'
-
-function newFolder(): string {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-test-'))
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
-  return folder
-}
-
-function start(options: ServerOptions): Promise<Server> {
-  return stoppedWithTest(startServer(options))
-}
-
-async function run(line: string, { endpoints }: Reachable): Promise<string> {
-  const ended = await runInProcess([...line.split(' '), '--endpoints', endpoints.join()])
-  return `${ended.code} ${ended.stdout.toString()}${ended.stderr}`
-}
-
-async function page({ endpoints }: Reachable, path: string): Promise<string> {
-  const response = await fetch(endpoints[0] + path)
-  return `${response.status} ${await response.text()}`
-}
-
-async function expectEqual(standby: Reachable, source: Reachable): Promise<void> {
-  const [to, expected] = [clientOf(standby), await hashOf(clientOf(source))]
-  await expect.poll(() => hashOf(to), { timeout: PATIENCE_MS }).toEqual(expected)
-}
+import { clientOf, expectEqual, newFolder, page, portsOf, put, run, start } from './sides.ts'
 
 async function pair() {
   const source = await start({})
@@ -44,51 +16,6 @@ async function pair() {
   const options = { standbyOf: source.endpoints, dataDir: newFolder() }
   return { source, from, options, standby: await start(options) }
 }
-
-test('three empty members follow, outlast a lost leader and its volume, and take over', async () => {
-  const source = await start({})
-  const from = clientOf(source)
-  await from.ok('Lease.LeaseGrant', { ID: 1, TTL: 600 })
-  await put(from, 'a', 1)
-  const urls = [1, 2, 3].map(async () => `http://127.0.0.1:${await freePort()}`)
-  const settings = (await Promise.all(urls)).map((url, i, all) => ({
-    ...{ name: `s${i}`, dataDir: newFolder(), standbyOf: source.endpoints },
-    ...{ listenPeerUrls: url, initialAdvertisePeerUrls: url },
-    ...{ initialCluster: all.map((one, j) => `s${j}=${one}`), heartbeatInterval: 20 },
-    electionTimeout: 200,
-  }))
-  const members = await Promise.all(settings.map(start))
-  const allVote = (): Promise<unknown> =>
-    until('three members vote', async () => {
-      const listed = await clientOf(members[1]!).ok('Cluster.MemberList', {})
-      return listed['members'].filter((one: { isLearner: boolean }) => !one.isLearner).length === 3
-    })
-  await allVote()
-  await members[0]!.stop()
-  rmSync(settings[0]!.dataDir, { recursive: true })
-  await put(from, 'b')
-  await expectEqual(members[1]!, source)
-  members[0] = await start(settings[0]!)
-  await allVote()
-  await put(from, 'c')
-  for (const member of members) {
-    await expectEqual(member, source)
-    expect(await page(member, '/readyz?verbose')).toMatch(/^200 .*\[\+\]standby ok/s)
-    expect(await page(member, '/metrics')).toContain('\nquorate_standby_healthy 1\n')
-  }
-
-  expect(await run('promote', members[2]!)).toMatch(/^0 promoted at revision 4 .*stale reads/s)
-  expect(await run('promote --abort', members[1]!)).toMatch(/^1 .* must stay fenced/)
-  expect(await run('promote --release-leases', members[0])).toMatch(/^1 .* still running/)
-  await source.stop()
-  expect(await run('promote --release-leases', members[0])).toMatch(/^0 released the leases/)
-  await members[1]!.stop()
-  rmSync(settings[1]!.dataDir, { recursive: true })
-  members[1] = await start(settings[1]!)
-  await allVote()
-  expect(await put(clientOf(members[1]), 'd')).toMatchObject({ header: { revision: '5' } })
-  expect(await page(members[1], '/metrics')).not.toMatch(/^quorate_standby/m)
-})
 
 test('a lone member restarts with the same flags, on an empty volume and after a promotion', async () => {
   const { source, from, options, standby } = await pair()

@@ -4,12 +4,13 @@ import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, expect, test } from 'vitest'
 import { startCluster } from '../../src/embed.ts'
+import { releaseFolder, unpack } from '../fixtures/data.ts'
 import { Child } from '../support/child-process.ts'
 import { freePort } from '../support/free-port.ts'
 import { serverCommand } from '../support/programs.ts'
 import { serverArguments, TestBed, type RunningServer } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
-import { clientOf, put, stoppedWithTest } from './sides.ts'
+import { clientOf, hashOf, put, stoppedWithTest } from './sides.ts'
 
 const bed = new TestBed()
 afterEach(() => bed.killAll())
@@ -102,11 +103,10 @@ test('nothing is copied from a restored source after a compaction at the last re
   const { source, from, to, command, run } = await pair()
   const restore = await saved(source)
   await until('a put', () => put(from, 'b'))
-  await from.ok('KV.Compact', { revision: 3 })
   const follower = command('standby')
-  await until('it has compacted', async () => {
-    return (await to.ok('Maintenance.HashKV', {}))['compact_revision'] === '3'
-  })
+  await until('the put arrives', async () => (await hashOf(to))['revision'] === '3')
+  await from.ok('KV.Compact', { revision: 3 })
+  await until('it has compacted', async () => (await hashOf(to))['compact_revision'] === '3')
   await follower.kill9()
   await restore()
   for (const key of 'xy') await put(clientAt(source), key)
@@ -154,12 +154,20 @@ test('a fence that is disarmed after the promotion is raised again', async () =>
   expect(await run('promote')).toMatch(/^0 .*has been promoted/s)
 })
 
-test('a lost terminal lifts the fence', async () => {
-  const { source, from, to, command } = await pair()
+test.each(['the command', 'a member'])('a lost terminal lifts the fence of %s', async (runner) => {
+  const { source, standby, from, to, command } = await pair()
   // The full standby refuses this lease, which keeps the promotion behind the fence for a while.
   await from.ok('Lease.LeaseGrant', { ID: 1, TTL: 600 })
   await to.ok('Maintenance.Alarm', { action: 'ACTIVATE', alarm: 'NOSPACE', memberID: 1 })
-  const promotion = command('promote')
+  const inMember = async (): Promise<Child> => {
+    await standby.stop()
+    const { clientUrl } = await bed.startQuorate({
+      dataDirectory: standby.dataDirectory,
+      args: ['--standby-of', source.clientUrl],
+    })
+    return start('promote', '--endpoints', clientUrl)
+  }
+  const promotion = runner === 'a member' ? await inMember() : command('promote')
   await until('the fence', async () => !promotion.running || !(await isWritable(source)))
   promotion.signal('SIGHUP')
   expect(await ended(promotion)).toMatch(/lifted the fence/)
@@ -195,7 +203,7 @@ test('a standby that a compaction has overtaken is unhealthy, and --force says s
   const { source, standby, from, run } = await pair()
   await put(from, 'b')
   await from.ok('KV.Compact', { revision: 3 })
-  expect(await run('standby')).toMatch(/^1 .* compacted/)
+  expect(await run('standby')).toMatch(/^1 .* compacted/s)
   expect((await fetch(`${standby.clientUrl}/readyz`)).status).toBe(503)
   await source.kill9()
   expect(await run('promote --force --lock-ttl 0s')).toMatch(/ago, and lacks .* is broken/s)
@@ -208,16 +216,31 @@ test("the follower outlasts the documented change of root's password", async () 
   await from.ok('Auth.UserGrantRole', { user: 'root', role: 'root' })
   await from.ok('Auth.AuthEnable', {})
   const { standby, command } = await standbyOf(source.clientUrl, '--from-user=root:old')
-  const atSource = (password: string, ...words: string[]): Child =>
-    start(...words, `--user=root:${password}`, '--endpoints', source.clientUrl)
-  const change = atSource('old', 'user', 'passwd', 'root', '--interactive=false')
-  change.write('new\n')
-  expect(await ended(change)).toMatch(/^0/)
+  const change = ['user', 'passwd', 'root', '--interactive=false', '--user=root:old']
+  const [node, entry = ''] = serverCommand()
+  const words = [entry, ...change, '--endpoints', source.clientUrl]
+  expect(await ended(bed.track(new Child(node, words, { stdin: 'new\n' })))).toMatch(/^0/)
   const follower = command('standby --from-user root:new --user root:old')
   const get = (): Promise<string> =>
     ended(start('get', 'later', '--user=root:new', '--endpoints', standby.clientUrl))
-  await until('the password arrives', async () => (await get()).startsWith('0'))
-  await ended(atSource('new', 'put', 'later', 'value'))
+  await follower.waitForOutput(/hashes are equal|Error/)
+  await ended(start('put', 'later', 'value', '--user=root:new', '--endpoints', source.clientUrl))
   await until('the put arrives', async () => !follower.running || /value/.test(await get()))
   expect(follower.running, follower.output).toBe(true)
+})
+
+test('a standby of 0.3.0 goes on with the variables of --standby-of, and gets a record', async () => {
+  const unpacked = (name: string): string =>
+    unpack(name, bed.temporaryDirectory(), releaseFolder('0.3.0'))
+  const source = await bed.startQuorate({ dataDirectory: unpacked('source') })
+  const login = 'root:password of root'
+  const env = { ETCD_STANDBY_OF: source.clientUrl, ETCD_STANDBY_USER: login }
+  const { clientUrl, child } = await bed.startQuorate({ dataDirectory: unpacked('standby'), env })
+  await until('it is in step', async () => {
+    return /standby_healthy 1/.test(await (await fetch(`${clientUrl}/metrics`)).text())
+  })
+  const promote = ['promote', '--endpoints', clientUrl]
+  expect(await ended(start(...promote))).toMatch(/^1 .*log in with --user/)
+  expect(await ended(start(...promote, '--user', login))).toMatch(/^0 .*promoted at revision/s)
+  expect(child.output).not.toContain('password of root')
 })
