@@ -112,7 +112,9 @@ async function startStandby(source: readonly string[]): Promise<ClusterMember[]>
   for (const member of members) member.launch([cluster, `--standby-of=${source.join()}`])
   await Promise.all(members.map((member) => member.waitForOutput(READY)))
   await until('all members vote', async () => {
-    const listed: { isLearner: boolean }[] = (await members[0]!.ok('Cluster.MemberList', {}))['members']
+    const listed: { isLearner: boolean }[] = (await members[0]!.ok('Cluster.MemberList', {}))[
+      'members'
+    ]
     return listed.every(({ isLearner }) => !isLearner)
   })
   return members

@@ -196,7 +196,9 @@ test('stops when the hashes keep differing', async () => {
 
 test('the commands say that a cluster is a standby, or that it is none', async () => {
   const { source, standby } = await pair()
-  expect(await run('put a b', standby)).toMatch(/^1 Error: .* read-only standby: write to its source/)
+  expect(await run('put a b', standby)).toMatch(
+    /^1 Error: .* read-only standby: write to its source/,
+  )
   for (const line of ['health', 'endpoint health', 'endpoint status', 'doctor']) {
     expect(await run(line, standby)).toMatch(/^[03] .*read-only standby/s)
     expect(await run(line, source)).not.toContain('standby')

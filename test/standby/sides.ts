@@ -119,7 +119,11 @@ export function start(options: ServerOptions): Promise<Server> {
   return stoppedWithTest(startServer(options))
 }
 
-export async function run(line: string, { endpoints }: Reachable, ...more: string[]): Promise<string> {
+export async function run(
+  line: string,
+  { endpoints }: Reachable,
+  ...more: string[]
+): Promise<string> {
   const ended = await runInProcess([...line.split(' '), ...more, '--endpoints', endpoints.join()])
   return `${ended.code} ${ended.stdout.toString()}${ended.stderr}`
 }
@@ -133,4 +137,3 @@ export async function expectEqual(standby: Reachable, source: Reachable): Promis
   const [to, expected] = [clientOf(standby), await hashOf(clientOf(source))]
   await expect.poll(() => hashOf(to), { timeout: PATIENCE_MS }).toEqual(expected)
 }
-

@@ -65,7 +65,9 @@ describe.skipIf(isMissing(release))(suiteName('with the last release', release),
     const source = await start({})
     const from = clientOf(source)
     const newUrl = async (): Promise<string> => `http://127.0.0.1:${await freePort()}`
-    const [peers = [], urls = []] = await Promise.all([0, 1].map(() => Promise.all([0, 1, 2].map(newUrl))))
+    const [peers = [], urls = []] = await Promise.all(
+      [0, 1].map(() => Promise.all([0, 1, 2].map(newUrl))),
+    )
     const folder = newFolder()
     const cluster = `--initial-cluster=${peers.map((url, i) => `s${i}=${url}`).join()}`
     const [node, current = ''] = serverCommand()
@@ -74,12 +76,18 @@ describe.skipIf(isMissing(release))(suiteName('with the last release', release),
     const create = ['standby', `--from=${source.endpoints.join()}`, '--create=s0.etcd', '--name=s0']
     await launch(current, ...create, cluster).waitForExit()
     const members: Child[] = []
-    for (const [i, entry] of [current, join(builtRelease(), 'dist/server/index.js'), current].entries()) {
+    for (const [i, entry] of [
+      current,
+      join(builtRelease(), 'dist/server/index.js'),
+      current,
+    ].entries()) {
       const flags = [
         ...['listen-client', 'advertise-client'].map((flag) => `--${flag}-urls=${urls[i]}`),
         ...['listen-peer', 'initial-advertise-peer'].map((flag) => `--${flag}-urls=${peers[i]}`),
       ]
-      members.push(launch(entry, `--name=s${i}`, cluster, '--initial-cluster-state=existing', ...flags))
+      members.push(
+        launch(entry, `--name=s${i}`, cluster, '--initial-cluster-state=existing', ...flags),
+      )
       await members[i]!.waitForOutput(/starting member/)
     }
     await Promise.all(members.map((member) => member.waitForOutput(READY)))

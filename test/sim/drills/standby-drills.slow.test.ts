@@ -1,0 +1,87 @@
+/** Runs the standby drills, and checks that they find the faults that they exist for. */
+
+import { expect, test } from 'vitest'
+import type { StandbyPorts } from '../../../src/standby/ports.ts'
+import { TEST_FACTOR } from '../../support/test-factor.ts'
+import { runStandbyDrill, type Fault } from './standby-drill.ts'
+import type { Law } from './standby-laws.ts'
+
+const SEEDS = 10 * TEST_FACTOR
+const TRIES_MAX = 20
+
+const seen = new Set<string>()
+
+test.each(Array.from({ length: SEEDS }, (_, i) => i + 1))(
+  'drill %i breaks no law',
+  async (seed) => {
+    const { violation, days, counts, timeline } = await runStandbyDrill(seed)
+    expect(violation, timeline.slice(-30).join('\n')).toBeUndefined()
+    expect(days).toBeGreaterThan(60)
+    for (const event of counts.keys()) seen.add(event)
+  },
+)
+
+test('the drills reach every outcome', () => {
+  const outcomes = [
+    ...['healthy', 'unhealthy', 'lock taken', 'command killed', 'broken standby set up again'],
+    ...['promoted behind a fence', 'promotion aborted', 'promoted by force'],
+    '--force refused for a returning region',
+  ]
+  expect(outcomes.filter((event) => !seen.has(event))).toEqual([])
+})
+
+test('a drill repeats exactly', async () => {
+  expect((await runStandbyDrill(1)).timeline).toEqual((await runStandbyDrill(1)).timeline)
+})
+
+function changing(
+  source: (real: StandbyPorts) => Partial<StandbyPorts['source']>,
+  standby: (real: StandbyPorts) => Partial<StandbyPorts['standby']> = () => ({}),
+): Fault {
+  const ports = (real: StandbyPorts): StandbyPorts => ({
+    ...real,
+    source: { ...real.source, ...source(real) },
+    standby: { ...real.standby, ...standby(real) },
+  })
+  return { ports }
+}
+
+const FAULTS: [name: string, fault: Fault, laws: Law[]][] = [
+  [
+    'a member that waits for its peers counts as stopped',
+    changing(({ source }) => ({
+      probe: (url) =>
+        source.probe(url).then((one) => (one.port === 'open' ? { port: 'closed' } : one)),
+    })),
+    ['two writers'],
+  ],
+  [
+    'only the named member is checked',
+    changing(({ source }) => ({ urls: async () => source.endpoints })),
+    ['two writers', 'two holders'],
+  ],
+  ['--force does not wait for locks', { lockTtlMs: 0 }, ['two holders']],
+  [
+    'the keys are not compared',
+    changing(({ standby }) => ({ hash: standby.hash, keysDigest: standby.keysDigest })),
+    ['mixed histories', 'looks healthy'],
+  ],
+  [
+    'only the auth revisions are compared',
+    changing(
+      () => ({}),
+      ({ standby }) => ({
+        status: async (request) => ({ ...(await standby.status(request)), usersDigest: 0 }),
+      }),
+    ),
+    ['looks healthy'],
+  ],
+]
+
+test.each(FAULTS)('a drill fails if %s', async (_name, fault, laws) => {
+  for (let seed = 1; seed <= TRIES_MAX; seed++) {
+    const { violation } = await runStandbyDrill(seed, fault)
+    if (violation !== undefined && laws.includes(violation.law)) return
+  }
+  expect.unreachable(`${TRIES_MAX} drills did not find the fault`)
+})
