@@ -4,7 +4,7 @@ import { S3ServiceException } from '@aws-sdk/client-s3'
 import { reasonOf } from '../base/reason.ts'
 
 const CHECK_KEYS = 'check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY'
-const CHECK_ENDPOINT = 'check --s3-endpoint or AWS_ENDPOINT_URL'
+const CHECK_ENDPOINT = 'check --s3-endpoint, --backup-s3-endpoint or AWS_ENDPOINT_URL'
 const WRONG_REGION = 'the bucket is in another region; set AWS_REGION'
 const BAD_TOKEN = 'the session token is invalid or has expired; renew AWS_SESSION_TOKEN'
 
