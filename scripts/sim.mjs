@@ -1,14 +1,15 @@
 /**
  * `npm run sim -- [options]`: runs the simulator. With `mutants` as the first argument, it runs
- * against servers with known bugs; with `check`, it checks saved histories.
+ * against servers with known bugs; with `check`, it checks saved histories; with `drills`, it runs
+ * the disaster drills of backups.
  */
 
 import { join } from 'node:path'
 import { checkNode, ensureCompiled, ensurePackages } from './setup.mjs'
 import { runTool } from './tool.mjs'
 
-const SOURCES = ['src', 'test/server/support', 'test/support']
-const COMMANDS = ['mutants', 'check']
+const SOURCES = ['src', 'test/server/support', 'test/support', 'test/backup']
+const COMMANDS = ['mutants', 'check', 'drills']
 
 checkNode()
 ensurePackages(true)

@@ -3,7 +3,7 @@
 import type { BackupStore } from './backup-store.ts'
 import { headOf, type Catalog, type History } from './chain/catalog.ts'
 import { checksumOf, type SnapshotSummary } from './chain/chain-check.ts'
-import { pointFile, type ChainId } from './chain/chain-names.ts'
+import { closingName, type ChainId } from './chain/chain-names.ts'
 import { decodeLog } from './chain/log-format.ts'
 import {
   positionName,
@@ -104,14 +104,14 @@ export async function beginHistory(
     ? { clusterId, chainId: last.chainId, revision: Math.min(revision, last.end.revision), bump: 0 }
     : restoredFrom
   const reason = last ? (cause?.reason ?? 'damaged') : parent ? 'restored' : 'first'
-  if (reason === 'restored') await closeFamily(store, catalog, parent?.clusterId)
   // An attempt that failed after this step has left a record that serves again.
   const newest = catalog.records.at(-1)
   const isSame = newest?.clusterId === clusterId && newest.parent?.chainId === parent?.chainId
-  if (isSame && newest.reason === reason) return newest
-  const record = { clusterId, chainId, number: (newest?.number ?? 0) + 1, reason, parent }
+  const number = (newest?.number ?? 0) + 1
+  const record = isSame && newest.reason === reason ? newest : { clusterId, chainId, number, reason, parent }
   const text = (last && cause?.detail) ?? REASONS[reason]
   await store.write(recordName(record), Buffer.from(`${text}\n`))
+  if (reason === 'restored') await closeFamily(store, catalog, record)
   return record
 }
 
@@ -119,10 +119,11 @@ export async function beginHistory(
 async function closeFamily(
   store: BackupStore,
   { timelines }: Catalog,
-  clusterId: string | undefined,
+  { number, parent }: HistoryRecord,
 ): Promise<void> {
-  const family = timelines.find(({ root }) => root.clusterId === clusterId)?.family
-  for (const { last } of timelines.filter((one) => one.family === family && !one.isClosed)) {
-    await store.write(pointFile(last, 'closed', last.end).name, Buffer.alloc(0))
+  const own = timelines.find(({ root }) => root.clusterId === parent?.clusterId)?.family
+  for (const { last, family, closedBy } of timelines) {
+    if (family !== own || closedBy !== undefined) continue
+    await store.write(closingName(last, last.end, number), Buffer.alloc(0))
   }
 }

@@ -60,13 +60,16 @@ function lastOfEach(
  * own kind.
  */
 export function expiredFiles(catalog: Catalog, own: Timeline, retention: Retention): string[] {
-  const timelines = catalog.timelines
-    .slice(0, catalog.timelines.indexOf(own) + 1)
-    .filter(({ family }) => family === own.family)
-    .filter(({ root, isClosed }) => isClosed || root.clusterId === own.root.clusterId)
-  const histories = timelines.flatMap((timeline) => timeline.histories)
-  const outlived = histories.slice(0, countOutlived(histories, retention))
-  const expired = timelines.flatMap((timeline) => {
+  const family = catalog.timelines.filter((timeline) => timeline.family === own.family)
+  const expired = family.flatMap((timeline, index) => {
+    const { root, closedBy = Infinity } = timeline
+    const next = family.slice(index + 1).find((one) => one.root.clusterId === root.clusterId)
+    const endedBy = Math.min(closedBy, next?.root.number ?? Infinity)
+    // Another cluster may still be running, and then prunes its own files.
+    if (timeline !== own && endedBy === Infinity) return []
+    const later = family.filter((one) => one !== timeline && one.last.number >= endedBy)
+    const histories = [timeline, ...later].flatMap((one) => one.histories)
+    const outlived = histories.slice(0, countOutlived(histories, retention))
     const isOver = outlived.includes(timeline.last)
     return isOver
       ? timeline.histories.flatMap((history) => unneeded(history, new Set(), Infinity, retention))

@@ -33,8 +33,8 @@ export interface Timeline {
   readonly last: History
   /** The cluster from which its own descends through restores. */
   readonly family: string
-  /** A restored cluster has replaced it, and it has not grown since. */
-  readonly isClosed: boolean
+  /** The number of the restored history that has replaced it, unless it has grown since. */
+  readonly closedBy: number | undefined
 }
 
 export interface Catalog {
@@ -162,10 +162,11 @@ function timelinesOf(records: readonly HistoryRecord[], chains: readonly SavedCh
     const family = families.get(root.clusterId) ?? ''
     return last === undefined ? [] : [{ root, histories, last, family }]
   })
-  return timelines.map((timeline, index) => {
+  return timelines.map((timeline) => {
     const { last, family } = timeline
-    const isMarked = last.marks.some(({ kind, at }) => kind === 'closed' && !isBeyond(last.end, at))
-    const hasSuccessor = timelines.slice(index + 1).some((later) => later.family === family)
-    return { ...timeline, isClosed: isMarked && hasSuccessor }
+    const by = last.marks.find(({ closedBy, at }) => closedBy && !isBeyond(last.end, at))?.closedBy
+    // The mark is written before the restored cluster's first snapshot.
+    const isSaved = timelines.some((one) => one.family === family && one.last.number >= (by ?? Infinity))
+    return { ...timeline, closedBy: isSaved ? by : undefined }
   })
 }

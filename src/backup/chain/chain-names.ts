@@ -5,7 +5,7 @@
  *     quorate-CLUSTER-CHAIN-FROM-TO-WRITER.revisions   everything received between two positions
  *     quorate-CLUSTER-CHAIN-FROM-TO-WRITER.silence     a time without contact to the source
  *     quorate-CLUSTER-CHAIN-POSITION.rejected          the chain failed a check after this position
- *     quorate-CLUSTER-CHAIN-POSITION.closed            a restore replaced the chain at this position
+ *     quorate-CLUSTER-CHAIN-POSITION-NUMBER.closed     the history with this number replaced the chain
  */
 
 import { randomBytes } from 'node:crypto'
@@ -20,6 +20,8 @@ export interface PointFile extends ChainId {
   readonly kind: 'db' | 'rejected' | 'closed'
   readonly name: string
   readonly at: Position
+  /** Only a closing has it. */
+  readonly closedBy?: number
 }
 
 export interface LogFile extends ChainId {
@@ -33,7 +35,7 @@ export interface LogFile extends ChainId {
 
 const CHAIN = '^quorate-([0-9a-f]{16})-([0-9a-f]{8})'
 const POSITION = String.raw`(\d{8}T\d{9}Z-r\d{1,16})`
-const POINT_NAME = new RegExp(String.raw`${CHAIN}-${POSITION}\.(db|rejected|closed)$`)
+const POINT_NAME = new RegExp(String.raw`${CHAIN}-${POSITION}(?:-(\d{1,15}))?\.(db|rejected|closed)$`)
 const LOG_NAME = new RegExp(
   String.raw`${CHAIN}-${POSITION}-${POSITION}-([0-9a-f]{8})\.(revisions|silence)$`,
 )
@@ -46,6 +48,10 @@ export function randomId(): string {
 export function pointFile(chain: ChainId, kind: PointFile['kind'], at: Position): PointFile {
   const { clusterId, chainId } = chain
   return { clusterId, chainId, kind, at, name: `${nameStart(chain, at)}.${kind}` }
+}
+
+export function closingName(chain: ChainId, at: Position, closedBy: number): string {
+  return `${nameStart(chain, at)}-${closedBy}.closed`
 }
 
 export function logFile(fields: Omit<LogFile, 'name'>): LogFile {
@@ -66,7 +72,11 @@ export function parseChainName(name: string): PointFile | LogFile | undefined {
   const [first = '', second = '', writer = '', kind] = rest
   const [from, to] = [positionOf(first), positionOf(log === null ? first : second)]
   if (Number.isNaN(from.timeMs + to.timeMs)) return undefined
-  if (log === null) return { clusterId, chainId, name, at: from, kind: second as PointFile['kind'] }
+  if (log === null) {
+    const [, number, ending] = rest
+    const file = { clusterId, chainId, name, at: from, kind: ending as PointFile['kind'] }
+    return number === undefined ? file : { ...file, closedBy: Number(number) }
+  }
   return { clusterId, chainId, name, from, to, writer, kind: kind as LogFile['kind'] }
 }
 

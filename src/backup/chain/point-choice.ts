@@ -130,7 +130,7 @@ function withTarget(timelines: Timeline[], { revision, timeMs }: Target): Timeli
     return passed.length > 0 ? passed : timelines.slice(-1)
   }
   if (timeMs === undefined) {
-    const open = timelines.filter(({ isClosed }) => !isClosed)
+    const open = timelines.filter(({ closedBy }) => closedBy === undefined)
     return open.length > 0 ? open : timelines
   }
   const started = timelines.filter((timeline) => startMsOf(timeline) <= timeMs)

@@ -1,0 +1,9 @@
+import { readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { applyPatch } from '../mutants/patch.ts'
+import { BACKUP_MUTANTS } from './backup-mutants.ts'
+
+test.each(BACKUP_MUTANTS)('the patch of $name still matches the sources', (mutant) => {
+  const text = readFileSync(new URL(`../../../src/${mutant.file}`, import.meta.url), 'utf8')
+  expect(applyPatch(text, mutant)).not.toBe(text)
+})

@@ -1,0 +1,48 @@
+/** Faults of backups that the drills must find. Release 0.3.0 had them all. */
+
+import type { Mutant } from '../mutants/mutant.ts'
+
+export const BACKUP_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'stale-survivor',
+    bug: 'the older snapshot of a member without a leader starts a new history',
+    file: 'backup/history-start.ts',
+    was: 'if (current >= tip.revision) throw laggingMember(revision, tip)',
+    is: '',
+  },
+  {
+    name: 'empty-wins',
+    bug: 'a restore takes the last history, even that of a cluster that has lost its data',
+    file: 'backup/chain/point-choice.ts',
+    was: 'return open.length > 0 ? open : timelines',
+    is: 'return timelines.slice(-1)',
+  },
+  {
+    name: 'last-good-pruned',
+    bug: 'the files of a new history displace the end of the one before it',
+    file: 'backup/retention.ts',
+    was: 'histories.slice(0, countOutlived(histories, retention))',
+    is: 'histories.slice(0, -1)',
+  },
+  {
+    name: 'silence-counts',
+    bug: 'an outage or a clock that jumps ahead expires the log',
+    file: 'backup/retention.ts',
+    was: "if (kind === 'silence' || leftMs === 0",
+    is: 'if (leftMs === 0',
+  },
+  {
+    name: 'same-id-other-data',
+    bug: 'two histories give the same cluster id at the same revision',
+    file: 'backup/folder-restore.ts',
+    was: '[sourceId, revision, history, digest]',
+    is: '[sourceId, revision, history]',
+  },
+  {
+    name: 'endless-log',
+    bug: 'a long log never expires, because its snapshots are thinned first',
+    file: 'backup/retention.ts',
+    was: '...lastOfEach(snapshots.slice(first), step)]',
+    is: ']',
+  },
+]
