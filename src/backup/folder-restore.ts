@@ -15,7 +15,6 @@ import {
 import type { AddHistory } from '../server/etcd-files/etcd-state.ts'
 import type { BackupStore } from './backup-store.ts'
 import { headOf } from './chain/catalog.ts'
-import { HistoryDigest } from './chain/history-digest.ts'
 import { noteName, type RestoreNote } from './chain/history-names.ts'
 import { usersEntry } from './chain/ledger.ts'
 import { choosePoint, type BackupTarget, type ChosenPoint } from './chain/point-choice.ts'
@@ -61,18 +60,14 @@ export async function restoreFolder(
   const warn = (text: string): void => logger.warn(`warning: ${text}`)
   let plan: ReturnType<typeof planOf> | undefined
   const read: ReadHistory = async (pass, history) => {
-    const digest = new HistoryDigest()
-    const add: AddHistory = async (records, compactedRevision) => {
-      const compacted = options.bumpRevision === 0 ? compactedRevision : Infinity
-      await digest.add(records, compacted)
-      await pass(records, compacted)
-    }
+    // After a bump, everything is compacted.
+    const add: AddHistory = options.bumpRevision === 0 ? pass : (records) => pass(records, Infinity)
     const leasesInUse = () => history.leasesInUse
     const found = await point.read({ add, warn, onRead: options.onRead, leasesInUse })
-    plan = planOf(point, found, digest.text, options)
+    plan = planOf(point, found, history.checksum, options)
     const { revisionMs: _revisionMs, readUntilMs: _readUntilMs, ...state } = found
     const by = plan.exact.bumpRevision
-    return by === 0 ? state : bump(state, by, (records) => pass(records, Infinity))
+    return by === 0 ? state : bump(state, by, (records) => add(records, Infinity))
   }
   const identityOf = (): RestoredIdentity => plan?.identity ?? options.identityOf('')
   const restored = await build(read, { ...options, file, bumpRevision: 0, identityOf }, logger)
@@ -114,7 +109,7 @@ async function chooseRestorePoint(
 function planOf(
   { catalog, history, timeMs }: ChosenPoint,
   state: PointState,
-  digest: string,
+  digest: number,
   options: FolderRestoreOptions,
 ): RestoredState & { readonly identity: RestoredIdentity } {
   const { revision, readUntilMs, revisionMs } = state
@@ -142,7 +137,7 @@ function planOf(
  * The cluster id depends on the restored data. It therefore differs from the source's, whatever the
  * token, and members that were restored to different states refuse each other.
  */
-function fingerprintOf(sourceId: string, state: PointState, digest: string, by: number): string {
+function fingerprintOf(sourceId: string, state: PointState, digest: number, by: number): string {
   const { revision, compactedRevision, leases, auth } = state
   const history = by > 0 ? ['bumped', by] : ['compacted', compactedRevision]
   const hash = createHash('sha256').update([sourceId, revision, history, digest].join(' '))

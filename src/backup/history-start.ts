@@ -108,7 +108,8 @@ export async function beginHistory(
   const newest = catalog.records.at(-1)
   const isSame = newest?.clusterId === clusterId && newest.parent?.chainId === parent?.chainId
   const number = (newest?.number ?? 0) + 1
-  const record = isSame && newest.reason === reason ? newest : { clusterId, chainId, number, reason, parent }
+  const record =
+    isSame && newest.reason === reason ? newest : { clusterId, chainId, number, reason, parent }
   const text = (last && cause?.detail) ?? REASONS[reason]
   await store.write(recordName(record), Buffer.from(`${text}\n`))
   if (reason === 'restored') await closeFamily(store, catalog, record)

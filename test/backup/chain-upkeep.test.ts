@@ -75,7 +75,12 @@ test('a log of 60 days expires, although its snapshots are thinned after 4 weeks
   for (let day = 0; day < 130; day++) {
     await files.snapshot()
     await files.put(24 * HOUR, 'k')
-    const spans = await prune(store, { hourly: 24, daily: 7, weekly: 4, revisionsMs: 60 * 24 * HOUR })
+    const spans = await prune(store, {
+      hourly: 24,
+      daily: 7,
+      weekly: 4,
+      revisionsMs: 60 * 24 * HOUR,
+    })
     const days = (files.position.timeMs - spans.at(-1)!.from.timeMs) / (24 * HOUR)
     expect(days).toBeGreaterThanOrEqual(Math.min(day + 1, 60))
     expect(days).toBeLessThanOrEqual(68)

@@ -19,7 +19,9 @@ test("get and history print the cluster's own answers from the backup that it ke
   const inBackup = (...words: string[]) => quorate(...words, '--from', folder)
   await until('the first snapshot', async () => (await inBackup('get', 'k')).code === 0)
   await write(source)
-  await until('the deletion', async () => (await inBackup('history', 'k/d')).stdout.includes('deleted'))
+  await until('the deletion', async () =>
+    (await inBackup('history', 'k/d')).stdout.includes('deleted'),
+  )
   for (const line of [
     'get k/a',
     'get k/ --prefix --rev 7 --keys-only',

@@ -138,10 +138,17 @@ describe('after the server has come back empty', () => {
     await source.put('c')
     await next.stored(await source.put('d'))
     await next.stop()
-    const [old, recent] = [await restoreMember(folder, 1, '--at', before), await restoreMember(folder, 2, '--at', 'now')]
-    expect([old.stdout, recent.stdout]).toEqual(Array(2).fill(expect.stringMatching(/^restored revision 3 /)))
+    const [old, recent] = [
+      await restoreMember(folder, 1, '--at', before),
+      await restoreMember(folder, 2, '--at', 'now'),
+    ]
+    expect([old.stdout, recent.stdout]).toEqual(
+      Array(2).fill(expect.stringMatching(/^restored revision 3 /)),
+    )
     expect.soft(old.id).not.toBe(recent.id)
-    expect(await restored(folder, '--rev', '3')).toMatch(/disagree on revision 3; choose --history 1 /)
+    expect(await restored(folder, '--rev', '3')).toMatch(
+      /disagree on revision 3; choose --history 1 /,
+    )
   })
 })
 
@@ -220,14 +227,19 @@ test.for([
   const words = ['backup', folder, '--continuous', '--endpoints', source.endpoints.join()]
   const child = new Child(process.execPath, ['dist/server', ...words])
   onTestFinished(() => void child.signal('SIGKILL'))
-  await until('the first log file', () => child.stdout.includes('saved') && filesIn(folder, '.revisions').length > 0)
+  await until(
+    'the first log file',
+    () => child.stdout.includes('saved') && filesIn(folder, '.revisions').length > 0,
+  )
   if (isBlocked) {
     renameSync(folder, `${folder}.old`)
     writeFileSync(folder, '')
   }
   await source.put('a')
   await until('the attempt to write', () =>
-    isBlocked ? child.stdout.includes('cannot write') : filesIn(folder, '.revisions').some((name) => name.includes('-r2-')),
+    isBlocked
+      ? child.stdout.includes('cannot write')
+      : filesIn(folder, '.revisions').some((name) => name.includes('-r2-')),
   )
   expect((await child.stop()).code).toBe(code)
   expect(child.stderr).toMatch(stderr)
@@ -236,7 +248,9 @@ test.for([
 test('a restore shows the age of its state, and --verify finds a cut file', async () => {
   const { folder, recording } = await newBackup(clockAt(-3 * DAY_MS))
   await recording.stop()
-  expect((await tryRestore(folder)).stderr).toMatch(/^this is the state of .* \(3d ago\), in history 1\n$/)
+  expect((await tryRestore(folder)).stderr).toMatch(
+    /^this is the state of .* \(3d ago\), in history 1\n$/,
+  )
   const before = readdirSync(folder)
   const dry = await tryRestore(folder, '--dry-run')
   expect(dry.stdout).toMatch(/^would restore revision 3 with 2 keys /)

@@ -166,7 +166,9 @@ function timelinesOf(records: readonly HistoryRecord[], chains: readonly SavedCh
     const { last, family } = timeline
     const by = last.marks.find(({ closedBy, at }) => closedBy && !isBeyond(last.end, at))?.closedBy
     // The mark is written before the restored cluster's first snapshot.
-    const isSaved = timelines.some((one) => one.family === family && one.last.number >= (by ?? Infinity))
+    const isSaved = timelines.some(
+      (one) => one.family === family && one.last.number >= (by ?? Infinity),
+    )
     return { ...timeline, closedBy: isSaved ? by : undefined }
   })
 }

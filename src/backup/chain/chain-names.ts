@@ -35,7 +35,9 @@ export interface LogFile extends ChainId {
 
 const CHAIN = '^quorate-([0-9a-f]{16})-([0-9a-f]{8})'
 const POSITION = String.raw`(\d{8}T\d{9}Z-r\d{1,16})`
-const POINT_NAME = new RegExp(String.raw`${CHAIN}-${POSITION}(?:-(\d{1,15}))?\.(db|rejected|closed)$`)
+const POINT_NAME = new RegExp(
+  String.raw`${CHAIN}-${POSITION}(?:-(\d{1,15}))?\.(db|rejected|closed)$`,
+)
 const LOG_NAME = new RegExp(
   String.raw`${CHAIN}-${POSITION}-${POSITION}-([0-9a-f]{8})\.(revisions|silence)$`,
 )

@@ -116,7 +116,7 @@ export async function restoreHistory(
       const keys = history.liveCount
       const state = bumpRevision === 0 ? found : await bump(found, bumpRevision, add)
       result = { ok: true, revision: state.revision, keys, leases: state.leases.length }
-      const checkpoint = asStandby(newCheckpoint(state, identity), options.standbyOf)
+      const checkpoint = asStandby(newCheckpoint(state, identity, history), options.standbyOf)
       return (storage) => storage.state.saveCheckpoint(encodeCheckpoint(checkpoint))
     })
     return failure ?? result ?? refused(file, 'nothing was restored')
@@ -157,10 +157,14 @@ function asStandby(checkpoint: Checkpoint, of: RestoreOptions['standbyOf']): Che
   return withStandby({ ...checkpoint, alarms: [], leases }, standby)
 }
 
-/** Returns the checkpoint after entries 1 to n, which add the founders. */
+/**
+ * Returns the checkpoint after entries 1 to n, which add the founders. The state hash starts from the
+ * data, so the corruption check stops a founder that was restored from another snapshot.
+ */
 export function newCheckpoint(
   { leases, consistentIndex: _index, ...state }: EtcdState,
   { clusterId, memberId, members, removed = [] }: RestoredIdentity,
+  history: HistoryCheck,
 ): Checkpoint {
   const ordered = members.toSorted((a, b) => (a.id < b.id ? -1 : 1))
   const appliedIndex = members.length
@@ -169,6 +173,7 @@ export function newCheckpoint(
     format: new AuthStore(state.auth).isUntouched ? CHECKPOINT_FORMAT : AUTH_FORMAT,
     appliedIndex,
     appliedTerm: FIRST_TERM,
+    stateHash: history.checksum,
     confState: { ...EMPTY_CONF_STATE, voters: ordered.map(({ id }) => id) },
     ...state,
     // A promotion's fence stopped the cluster of the snapshot, and says nothing about its data.

@@ -36,6 +36,7 @@ import { readEtcdLog, type EtcdLog } from './etcd-member.ts'
 import { etcdMembersOf } from './etcd-membership.ts'
 import { newCheckpoint } from './etcd-restore.ts'
 import { consistentIndexOf, EtcdStateError, readEtcdState, type EtcdState } from './etcd-state.ts'
+import { HistoryCheck } from './history-check.ts'
 import { SnapshotFile } from './snapshot-file.ts'
 import { databaseIn, markTakeover } from './takeover-mark.ts'
 
@@ -70,11 +71,15 @@ export async function takeOverEtcd(
     const member = members.length > 1 && log.isUnused ? undefined : onlyMember(members, log)
     const database = new DatabaseReader(file)
     return await buildDataDirectory(target, { logger, logDisk, home: root }, async (add) => {
-      const state = await readEtcdState(database, add)
+      const history = new HistoryCheck()
+      const state = await readEtcdState(database, (records) => {
+        if (member === undefined) for (const record of records) history.add(record, Infinity)
+        return add(records)
+      })
       return async (storage) => {
         await markTakeover(storage.folder, source)
         const found = await (member === undefined
-          ? fillRestored(storage, state, log, members)
+          ? fillRestored(storage, state, log, members, history)
           : fill(storage, state, log, member))
         logger.info('took over the data directory of an etcd server', { path: root, ...found })
       }
@@ -121,8 +126,9 @@ async function fillRestored(
   state: EtcdState,
   { clusterId, memberId }: EtcdLog,
   members: readonly ClusterMember[],
+  history: HistoryCheck,
 ): Promise<Readonly<Record<string, unknown>>> {
-  const checkpoint = newCheckpoint(state, { clusterId, memberId, members })
+  const checkpoint = newCheckpoint(state, { clusterId, memberId, members }, history)
   await storage.state.saveCheckpoint(encodeCheckpoint(checkpoint))
   return { 'cluster-id': clusterId, 'local-member-id': memberId, revision: state.revision }
 }

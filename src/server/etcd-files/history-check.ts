@@ -4,6 +4,7 @@
  */
 
 import { assert } from '../../base/assert.ts'
+import { crc32c } from '../../base/crc32c.ts'
 import type { BackendRecord } from '../../base/ports.ts'
 import { isRevisionMark, StoredFields } from '../../mvcc/kv.ts'
 import { decodeRevision } from '../../mvcc/revision.ts'
@@ -20,12 +21,19 @@ export class HistoryCheck {
   readonly #createRevisions: number[] = []
   /** The lease of each key that has one, by its number. */
   readonly #leases: (bigint | undefined)[] = []
+  /** The checksum of each key's newest record, or 0 if it is deleted. */
+  readonly #checksums: number[] = []
   readonly #fields = new StoredFields()
   #last = { main: -1, sub: 0 }
 
   /** The number of keys that are not deleted. */
   get liveCount(): number {
     return this.#versions.reduce((count, version) => (version > DELETED ? count + 1 : count), 0)
+  }
+
+  /** Identifies the keys that are not deleted, with their values and revisions. */
+  get checksum(): number {
+    return this.#checksums.reduce((sum, checksum) => (sum + checksum) >>> 0, 0)
   }
 
   /** The leases of the keys that are not deleted. */
@@ -54,6 +62,7 @@ export class HistoryCheck {
     if (!tombstone) this.#versions[number] = version
     else this.#versions[number] = main < compactedRevision ? UNKNOWN : DELETED
     this.#createRevisions[number] = createRevision
+    this.#checksums[number] = tombstone ? 0 : crc32c(value) | 0
     this.#leases[number] = lease === 0n ? undefined : lease
   }
 }

@@ -10,6 +10,7 @@ import { readExpected, unpack } from '../../fixtures/data.ts'
 import { databaseOf } from '../../bbolt/support.ts'
 import { callerOf } from '../../support/direct-calls.ts'
 import { DiskCluster } from '../../support/disk-cluster.ts'
+import { until } from '../../support/until.ts'
 import { recordingLogger } from '../support/doubles.ts'
 import { download } from '../support/snapshot-download.ts'
 import { TestServer } from '../support/test-server.ts'
@@ -55,6 +56,22 @@ describe('a restore', () => {
     expect(members.map((member: { peerURLs: string[] }) => member.peerURLs[0]).toSorted()).toEqual(
       MEMBERS.flatMap(({ peerUrls }) => peerUrls),
     )
+  })
+
+  it('raises the alarm for a member that got other values at the same revision', async () => {
+    for (const name of ['a', 'b']) await restore(name)
+    writeFileSync(file, readFileSync(file, 'latin1').replaceAll('value ', 'VALUE '), 'latin1')
+    expect(await restore('c', 0, true)).toMatchObject({ ok: true })
+    await restored.start(MEMBERS.map(({ name }) => join(restored.folder, name)))
+    const ok = callerOf(restored.servers[0]!)
+    const alarms = async () => (await ok('Maintenance.Alarm', { action: 'GET' }))['alarms']
+    await until('the alarm', async () => (await alarms()).length > 0)
+    expect(await alarms()).toMatchObject([
+      {
+        alarm: 'CORRUPT',
+        memberID: BigInt(`0x${founding('c', MEMBERS, 'token').memberId}`).toString(),
+      },
+    ])
   })
 
   it('works with the log on another disk', async () => {

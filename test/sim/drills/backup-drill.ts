@@ -11,7 +11,15 @@ import { MemoryStore } from '../../backup/memory-store.ts'
 import { SeededRandom } from '../../support/seeded-random.ts'
 import { World } from '../world.ts'
 import { BackupLaws, dataOf, LawBreach, type Restore } from './backup-laws.ts'
-import { BackupProcess, DAY_MS, HOUR_MS, POLL_MS, START_MS, type Served, type Site } from './backup-process.ts'
+import {
+  BackupProcess,
+  DAY_MS,
+  HOUR_MS,
+  POLL_MS,
+  START_MS,
+  type Served,
+  type Site,
+} from './backup-process.ts'
 import { EMPTY, ModelCluster } from './model-cluster.ts'
 
 export interface DrillResult {
@@ -105,7 +113,8 @@ class BackupDrill implements Site {
     await this.#pass(36 + this.retention.revisionsMs / DAY_MS, 6)
     this.#hasClients = false
     await this.#pass(1)
-    if (this.laws.newest?.state !== this.cluster.state) throw new LawBreach(1, 'the backup has stalled')
+    if (this.laws.newest?.state !== this.cluster.state)
+      throw new LawBreach(1, 'the backup has stalled')
     const restored = await this.laws.restore({})
     if (typeof restored === 'string') throw new LawBreach(1, `weeks later, ${restored}`)
     this.laws.checkSpace()
@@ -140,7 +149,9 @@ class BackupDrill implements Site {
     const { id, compactedRevision } = this.cluster
     const isAway = this.random.oneIn(2)
     if (isAway) this.#backup.kill()
-    this.#replace(new ModelCluster(id, this.cluster.before(this.random.between(1, 20)), compactedRevision))
+    this.#replace(
+      new ModelCluster(id, this.cluster.before(this.random.between(1, 20)), compactedRevision),
+    )
     await this.#pass(this.random.exponential(1))
     if (isAway) this.#restartBackup()
   }
@@ -156,7 +167,13 @@ class BackupDrill implements Site {
   }
 
   async wrongClock(): Promise<void> {
-    this.#backup.skewMs = this.random.pick([-3 * DAY_MS, -2 * HOUR_MS, 3 * HOUR_MS, 3 * DAY_MS, 400 * DAY_MS])
+    this.#backup.skewMs = this.random.pick([
+      -3 * DAY_MS,
+      -2 * HOUR_MS,
+      3 * HOUR_MS,
+      3 * DAY_MS,
+      400 * DAY_MS,
+    ])
     this.laws.onWrongClock()
     await this.#pass(this.random.pick([0.05, 0.5]))
     this.#backup.skewMs = 0
@@ -205,7 +222,9 @@ class BackupDrill implements Site {
 
   async #startRestored({ data, exact, clusterId }: Restore): Promise<void> {
     const { laws } = this
-    const parent = [...laws.states.values()].find(({ state }) => state.revision === exact.revision && dataOf(state) === data)?.state
+    const parent = [...laws.states.values()].find(
+      ({ state }) => state.revision === exact.revision && dataOf(state) === data,
+    )?.state
     if (parent === undefined) throw new LawBreach(1, 'the restored state never existed')
     const revision = exact.revision + exact.bumpRevision
     const state = { ...parent, id: laws.states.size, parent, revision, records: [], events: [] }

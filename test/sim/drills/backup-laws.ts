@@ -95,7 +95,12 @@ export class BackupLaws {
       return { clusterId, memberId: MEMBERS[0]?.id ?? '', members: MEMBERS }
     }
     const options = { bumpRevision: undefined, ...target, dataDirectory: '', identityOf }
-    const restored = await restoreFolder(this.#site.place, { ...options, isDryRun: !leavesNote }, SILENT, build)
+    const restored = await restoreFolder(
+      this.#site.place,
+      { ...options, isDryRun: !leavesNote },
+      SILENT,
+      build,
+    )
     if (!restored.ok) return restored.message
     this.counts.restores++
     const data = dataOf({ revision: restored.sourceRevision, live })
@@ -113,7 +118,10 @@ export class BackupLaws {
     const due = this.#ends.filter(({ untilMs }) => untilMs > world.nowMs).map(({ state }) => state)
     const sinceMs = world.nowMs - retention.revisionsMs + 8 * POLL_MS
     const recent = this.#logged.find(({ atMs }) => atMs > sinceMs)
-    for (const state of [...(due.length > 0 ? [random.pick(due)] : []), ...(recent ? [recent.state] : [])]) {
+    for (const state of [
+      ...(due.length > 0 ? [random.pick(due)] : []),
+      ...(recent ? [recent.state] : []),
+    ]) {
       if (!(await this.#hasState(state))) {
         throw new LawBreach(2, `revision ${state.revision} was removed ahead of its time`)
       }
@@ -155,7 +163,9 @@ export class BackupLaws {
       const text = `the restore gave revision ${restored.sourceRevision}`
       throw new LawBreach(1, `${text}, not the newest saved state, of revision ${state.revision}`)
     }
-    const rival = this.#lost.find(({ end, isEvident }) => isEvident && end.untilMs > this.#site.world.nowMs)
+    const rival = this.#lost.find(
+      ({ end, isEvident }) => isEvident && end.untilMs > this.#site.world.nowMs,
+    )
     if (rival === undefined) return
     throw new LawBreach(1, `the restore ignored lost revision ${rival.end.state.revision}`)
   }
@@ -177,7 +187,10 @@ export class BackupLaws {
     if (this.newest === undefined) return undefined
     const { world, retention } = this.#site
     // The weeks at both ends may be a moment long.
-    const end = { state: this.newest.state, untilMs: world.nowMs + (retention.weekly - 2) * WEEK_MS }
+    const end = {
+      state: this.newest.state,
+      untilMs: world.nowMs + (retention.weekly - 2) * WEEK_MS,
+    }
     this.counts.breaks++
     this.#ends.push(end)
     return end
@@ -191,7 +204,8 @@ export class BackupLaws {
       if (cluster.isRestored && cluster.id !== last.cluster.id) this.#lost = []
       else if (cluster.id !== last.cluster.id || !descendsFrom(state, last.state)) {
         // A source that has passed the lost revision again and compacted it leaves no trace.
-        const isEvident = state.revision < last.state.revision || cluster.compactedRevision < last.state.revision
+        const isEvident =
+          state.revision < last.state.revision || cluster.compactedRevision < last.state.revision
         const end = this.#onBreak()
         if (end !== undefined) this.#lost.push({ end, isEvident })
       }

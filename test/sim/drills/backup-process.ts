@@ -83,7 +83,11 @@ export class BackupProcess {
     const parts = {
       ...{ source: this.#source(), store: this.#store(), clock: this.#clock, retention },
       report: (text: string) => this.#site.log(`  ${text}`),
-      newId: () => random.below(2 ** 32).toString(16).padStart(8, '0'),
+      newId: () =>
+        random
+          .below(2 ** 32)
+          .toString(16)
+          .padStart(8, '0'),
     }
     const pace = { everyMs: EVERY_MS, pollMs: POLL_MS, upkeepMs: EVERY_MS }
     if (!isPlain) return new ContinuousBackup({ ...parts, ...pace }).run(signal)
@@ -120,10 +124,17 @@ export class BackupProcess {
       await clock.sleep(1)
       const { cluster } = site
       if (cluster.condition === 'down') throw new Error('connection refused')
-      return { cluster, state: cluster.condition === 'up' ? cluster.state : cluster.condition.survivor }
+      return {
+        cluster,
+        state: cluster.condition === 'up' ? cluster.state : cluster.condition.survivor,
+      }
     }
     return {
-      position: () => member().then(({ cluster, state }) => ({ clusterId: cluster.id, revision: state.revision })),
+      position: () =>
+        member().then(({ cluster, state }) => ({
+          clusterId: cluster.id,
+          revision: state.revision,
+        })),
       async currentRevision() {
         const { cluster } = await member()
         if (cluster.condition !== 'up') throw new Error('no leader')

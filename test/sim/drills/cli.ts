@@ -40,7 +40,11 @@ async function runDrills(): Promise<boolean> {
       totals[name] = (totals[name] ?? 0) + amount
     }
   }
-  print(Object.entries(totals).map(([name, amount]) => `${name} ${amount}`).join(', '))
+  print(
+    Object.entries(totals)
+      .map(([name, amount]) => `${name} ${amount}`)
+      .join(', '),
+  )
   return totals['failed'] === 0
 }
 
