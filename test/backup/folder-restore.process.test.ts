@@ -199,6 +199,8 @@ describe('restore FOLDER', () => {
       /is that of 09:00:00Z\nrestored revision 3$/,
     )
     expect((await tryRestore(folder, '--rev', '6')).stderr).toContain('does not have revision 6')
+    writeFileSync(join(folder, `quorate-${CHAIN.clusterId}-20250301T110000Z.db`), 'cut')
+    expect((await tryRestore(folder)).stderr).toContain('110000Z.db is damaged')
   })
 
   test.each([

@@ -91,7 +91,9 @@ describe('after the server has come back empty', () => {
     const friday = new Date(recording.backup.status.log!.safeUntilMs + 500).toISOString()
     await source.server.clear()
     const store = fastStore(folder)
-    await (await Recording.start(source, folder, { store, upkeepMs: 20 })).says(/^saved/)
+    await (
+      await Recording.start(source, folder, { store, upkeepMs: 20, pollMs: 1000 })
+    ).says(/^saved/)
     await pruned(store)
     expect.soft(await restored(folder)).toMatch(CHOICES)
     expect(await restored(folder, '--at', friday)).toBe('revision 3 with 2 keys')
@@ -126,6 +128,16 @@ describe('after the server has come back empty', () => {
     await source.put('newer')
     await save(source, folder)
     expect(await restored(folder)).toContain('choose --history 1')
+  })
+
+  test('the old history keeps its time, even if the server has passed its revision', async () => {
+    const { source, folder, recording } = await newBackup(clockAt(-3 * DAY_MS))
+    await recording.stop()
+    await source.server.clear()
+    await until('a put', () => source.put('c'))
+    for (const key of ['d', 'e']) await source.put(key)
+    await (await Recording.start(source, folder)).says(/written another revision 3$/)
+    expect((await tryRestore(folder, '--history', '1')).stderr).toContain('(3d ago)')
   })
 
   test('a revision of both histories is refused, and never gives one cluster ID', async () => {
@@ -182,7 +194,8 @@ describe('a wrong clock', () => {
     await recording.stop()
     await source.put('c')
     await source.client.ok('KV.Compact', { revision: await source.put('d') })
-    await (await Recording.start(source, folder, { clock: clockAt(120_000) })).says(/has a hole/)
+    const ahead = { clock: clockAt(120_000), pollMs: 1000 }
+    await (await Recording.start(source, folder, ahead)).says(/has a hole/)
     expect(await restored(folder)).toBe('revision 5 with 4 keys')
   })
 })
@@ -226,7 +239,7 @@ test.for([
   const folder = join(parent, 'backups')
   const words = ['backup', folder, '--continuous', '--endpoints', source.endpoints.join()]
   const child = new Child(process.execPath, ['dist/server', ...words])
-  onTestFinished(() => void child.signal('SIGKILL'))
+  onTestFinished(() => child.signal('SIGKILL'))
   await until(
     'the first log file',
     () => child.stdout.includes('saved') && filesIn(folder, '.revisions').length > 0,

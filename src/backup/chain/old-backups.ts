@@ -5,6 +5,7 @@
  */
 
 import { checkSnapshot } from '../../server/etcd-files/snapshot-check.ts'
+import { isNotFound } from '../../storage/failure.ts'
 import type { BackupStore, StoredFile } from '../backup-store.ts'
 import {
   plainName,
@@ -18,6 +19,8 @@ export interface PlainFile extends StoredFile, PlainName {}
 
 /** Reading stops after this many bytes. Empty snapshots are small, so it gets past those. */
 const READ_BYTES = 64 * 1024 * 1024
+/** The revisions by file name. A writer reads the catalog every minute, and each file only once. */
+const READ = new WeakMap<BackupStore, Map<string, number>>()
 
 /** Returns a position for each plain snapshot that has none, and reads the newest ones for it. */
 export async function inferPositions(
@@ -34,14 +37,14 @@ export async function inferPositions(
     let bytes = 0
     for (const file of own.toReversed()) {
       if (known.has(plainName(file)) || bytes > READ_BYTES) break
-      const found = await store.withFile(file.name, checkSnapshot).catch(() => undefined)
-      revisions.set(file, found?.revision ?? 0)
+      revisions.set(file, await revisionOf(store, file.name))
       bytes += file.bytes
     }
     let last = { chainId: '00000000', revision: 0 }
     for (const file of own) {
       const { timeMs } = file
-      const revision = revisions.get(file) ?? 0
+      // A damaged file keeps its place, so that a restore names it instead of skipping it.
+      const revision = revisions.has(file) ? revisions.get(file) || last.revision : 0
       const hasGoneBack = revision > 0 && revision < last.revision
       const chainId = hasGoneBack ? (timeMs / 1000).toString(16).slice(-8) : last.chainId
       const position = {
@@ -56,6 +59,23 @@ export async function inferPositions(
     }
   }
   return inferred
+}
+
+/** Returns 0 for a file that is damaged or gone. Rejects if the store fails. */
+async function revisionOf(store: BackupStore, name: string): Promise<number> {
+  const known = READ.get(store) ?? new Map<string, number>()
+  READ.set(store, known)
+  const read = (path: string) =>
+    checkSnapshot(path).then(
+      ({ revision }) => revision,
+      () => 0,
+    )
+  try {
+    if (!known.has(name)) known.set(name, await store.withFile(name, read))
+  } catch (error) {
+    if (!isNotFound(error)) throw error
+  }
+  return known.get(name) ?? 0
 }
 
 /** Returns a record for each chain that has none. `recorded` is sorted by number. */

@@ -74,6 +74,8 @@ export class Recorder {
   /** The last such time at which it was stored too. An idle source's last file may be older. */
   #idleMs = 0
   #hasFollowed = false
+  /** The current watch has shown that the source continues this chain. */
+  #isConfirmed = false
 
   constructor(parts: RecorderParts, { chain, position, records, usersVersion }: RecorderStart) {
     const { source, failures } = parts
@@ -162,9 +164,17 @@ export class Recorder {
     const { source, failures, pollMs } = this.#parts
     const { revision } = this.log.received
     const from = { revision, records: this.#records, clusterId: this.chain.clusterId }
-    const onOutage = (error: unknown): void => failures.set('follow', error)
+    let isNewWatch = true
+    const onOutage = (error: unknown): void => {
+      isNewWatch = true
+      failures.set('follow', error)
+    }
     const options = { signal, onOutage, progressMs: pollMs / 2 }
     for await (const batch of source.follow(from, options)) {
+      // A watch is created before the source repeats the last revision, which may differ.
+      this.#isConfirmed = !isNewWatch || batch.revision > this.#recordsAt
+      isNewWatch = false
+      if (!this.#isConfirmed) continue
       const nowMs = this.#parts.clock.wallMs()
       this.break = clockBreak(this.log.received, nowMs)
       if (this.break !== undefined) return
@@ -197,7 +207,7 @@ export class Recorder {
       await this.#parts.clock.sleep(pollMs * (1 + this.#leases.count / MANY_LEASES), signal)
       if (signal.aborted || this.break !== undefined) return
       // A restore takes the time of any entry as proof that no revision was missing then.
-      if (this.log.isFull || failures.has('follow')) continue
+      if (this.log.isFull || !this.#isConfirmed || failures.has('follow')) continue
       const error: unknown = await this.#leases.poll().catch((failure: unknown) => failure)
       if (!signal.aborted && !failures.has('follow')) failures.set('leases', error)
     }
