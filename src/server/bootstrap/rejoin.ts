@@ -17,6 +17,8 @@
  * data, there is no majority and nothing happens.
  */
 
+import { isIP } from 'node:net'
+import type { Config } from '../../config/config.ts'
 import type { NewcomerAnswer, NewcomerQuestion } from '../../peer/newcomer-codec.ts'
 import type { MemberId } from '../../raft/types.ts'
 import type { InitialMember } from '../../config/initial-cluster.ts'
@@ -46,6 +48,8 @@ export interface RejoinPorts extends OriginPorts {
   readonly seed?: Seed | undefined
 }
 
+type RejoinConfig = OriginConfig & Partial<Pick<Config, 'advertiseClientUrls'>>
+
 type Founding = ReturnType<typeof founding>
 
 /** Another member's report about itself. */
@@ -61,14 +65,18 @@ const READMISSION_TIMEOUT_MS = 20_000
 /** Polling rounds between two log lines about the wait. */
 const LOG_ROUNDS = 40
 
+const NAMESAKE =
+  'that cluster has another ID, and its member advertises another host to clients; if it is this ' +
+  'member, remove it and add it again'
+
 export class Rejoin {
-  readonly #config: OriginConfig
+  readonly #config: RejoinConfig
   readonly #ports: RejoinPorts
   /** This member's previous id, once the cluster has reported it. */
   #formerId: MemberId | undefined
   #loggedReason = ''
 
-  constructor(config: OriginConfig, ports: RejoinPorts) {
+  constructor(config: RejoinConfig, ports: RejoinPorts) {
     this.#config = config
     this.#ports = ports
   }
@@ -133,6 +141,10 @@ export class Rejoin {
         strangers++
         continue
       }
+      if (cluster.clusterId !== founded.clusterId && this.#hasOtherHost(cluster, former.id)) {
+        this.#logRefusal(url, former.id, NAMESAKE)
+        continue
+      }
       if (former.isExpected && (await this.#isNewToAll(cluster, former.id))) {
         return joined(cluster, former.id)
       }
@@ -189,6 +201,16 @@ export class Rejoin {
     return id === undefined ? undefined : { id, isExpected: false }
   }
 
+  /**
+   * Detects a namesake. Short peer names are equal in every Kubernetes namespace, and stale DNS may
+   * lead to another one. An IP address proves nothing, because pods get new ones.
+   */
+  #hasOtherHost({ members }: RemoteCluster, id: MemberId): boolean {
+    const own = hostNamesIn(this.#config.advertiseClientUrls?.map(({ href }) => href) ?? [])
+    const known = hostNamesIn(members.find((one) => one.id === id)?.clientUrls ?? [])
+    return own.length > 0 && known.length > 0 && !own.some((host) => known.includes(host))
+  }
+
   #unknownMessage(peerUrls: readonly string[]): string {
     const { name } = this.#config
     const hint = addHint(name, [{ name, peerUrls }])
@@ -226,6 +248,11 @@ export class Rejoin {
       { silent: silent.map(({ name }) => name) },
     )
   }
+}
+
+function hostNamesIn(urls: readonly string[]): string[] {
+  const hosts = urls.map((url) => /^https?:\/\/([\w.-]+)/.exec(url)?.[1] ?? '')
+  return hosts.filter((host) => host !== '' && isIP(host) === 0)
 }
 
 /** Returns the nonces of all other members if every one of them is new. */

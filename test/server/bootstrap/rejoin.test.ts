@@ -311,3 +311,20 @@ test('no cluster is founded while any member still has data', async () => {
     }),
   )
 })
+
+test.each([
+  [false, 'another ID and another host name', 'staging', 'http://a.staging:2379'],
+  [true, 'the same ID', 'etcd-cluster', 'http://a.staging:2379'],
+  [true, 'the same host name', 'staging', 'https://a.shop:12379'],
+  [true, 'an IP address, which a pod does not keep', 'staging', 'http://10.0.0.9:2379'],
+])('an empty member asks to replace a namesake (%s) given %s', async (asks, _what, token, url) => {
+  const processes = new Processes()
+  processes.members = processes.members.map((one) => ({
+    ...one,
+    clientUrls: [`http://${one.name}.shop:2379`],
+  }))
+  processes.atWork('b')
+  const flags = [`--initial-cluster-token=${token}`, `--advertise-client-urls=${url}`]
+  expect(await processes.start('a', 1, ...flags)).toEqual(GIVEN_UP)
+  expect(processes.readmissions.length > 0).toBe(asks)
+})
