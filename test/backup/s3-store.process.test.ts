@@ -352,6 +352,6 @@ test('the built program backs up to S3, and prints no warnings of the SDK', asyn
   const { code } = await child.waitForExit()
   expect([code, child.stderr]).toEqual([0, ''])
   expect(child.output).toMatch(/saved s3:\/\/bucket\/p\/quorate-\S+\.db: revision 1,/)
-  const uploaded = bodies[requests.findIndex(({ method }) => method === 'PUT')] ?? ''
+  const uploaded = bodies[requests.findIndex(({ url: path }) => path?.includes('.db?'))] ?? ''
   expect(await checkSnapshot(await newFile(uploaded))).toMatchObject({ revision: 1 })
 })
