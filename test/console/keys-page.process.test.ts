@@ -363,7 +363,6 @@ describe.skipIf(isMissing(chromium))(suiteName('the Keys page', chromium), () =>
     await person.goTo('#keys?key=/checked/workers')
     await person.sees('latest change sent')
     await person.isAccessible()
-    await person.page.screenshot({ path: '/tmp/w/scratch-lead/pic/watchers.png' })
     await person.button('Edit').click()
     await replaceText('0')
     await person.button('Review changes').click()

@@ -53,7 +53,7 @@ describe.skipIf(isMissing(python))(suiteName('a Python program', python), () => 
   test('follows a deployment and its rollback', { timeout: LIMIT_MS }, () =>
     followSettingsPage(bed, 'python', (source, folder) => {
       writeFileSync(join(folder, 'shop.py'), source)
-      return `${pythonWith(folder, ['etcd3', 'protobuf<3.21'], LIMIT_MS)} shop.py`
+      return `${pythonWith(folder, ['aetcd'], LIMIT_MS)} shop.py`
     }),
   )
 })

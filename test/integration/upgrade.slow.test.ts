@@ -4,6 +4,7 @@ import { rmSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, type TestContext } from 'vitest'
 import { CheckedLoad } from '../chaos/checked-load.ts'
+import { runInProcess } from '../cli/in-process.ts'
 import { contentsBy, type Call } from '../fixtures/data.ts'
 import { addUsers, usersBy } from '../fixtures/users.ts'
 import { fill } from '../fixtures/writing.ts'
@@ -55,6 +56,20 @@ describe.skipIf(isMissing(release))(suiteName('a rolling upgrade and back', rele
       await fill(callOf(cluster.other(member)))
       const [first, ...others] = await Promise.all(cluster.members.map(stateOf))
       expect(others).toEqual([first, first])
+    }
+  })
+
+  it('names the members that cannot check a schema, until they are upgraded', async (test) => {
+    const { cluster, steps } = await startRelease(test, [])
+    const words = ['schema', 'set', '/n', '-', '--endpoints', cluster.member(0).clientUrl]
+    for (const [done, { member, replace }] of steps.slice(0, 3).entries()) {
+      await member.terminate()
+      replace()
+      await restartAsLeader(cluster, member)
+      const { code, stderr } = await runInProcess(words, '{"type": "integer"}')
+      const named = [...stderr.matchAll(/(\w+) runs a release before/g)].map(([, name]) => name!)
+      expect(named.toSorted()).toEqual(cluster.members.slice(done + 1).map(({ name }) => name))
+      expect(code).toBe(done === 2 ? 0 : 3)
     }
   })
 

@@ -60,8 +60,11 @@ export class SchemaThread {
   async #start(): Promise<Worker> {
     if (this.#isStopped) throw etcdError('stopped')
     const resourceLimits = { maxOldGenerationSizeMb: HEAP_MIB }
-    // This is the name of the compiled file.
-    const worker = new Worker(new URL('./schema-worker.js', import.meta.url), { resourceLimits })
+    // This is the name of the compiled file. The flags of an embedding program must not apply.
+    const worker = new Worker(new URL('./schema-worker.js', import.meta.url), {
+      resourceLimits,
+      execArgv: [],
+    })
     // An error reaches the running task, and must not be thrown if it comes after the time limit.
     this.#worker = worker.on('error', () => undefined)
     await once(worker, 'message')

@@ -138,6 +138,22 @@ test('schema set names a member that is down, which checks the schema once it is
   ])
 })
 
+test('a restored cluster and a promoted standby check the same schemas', async () => {
+  const folder = await temporaryDirectory()
+  const [backups, restored] = [join(folder, 'backups'), join(folder, 'restored')]
+  await quorate(`backup ${backups}`)
+  await quorate(`restore ${backups} --data-dir ${restored}`)
+  await using copy = await builtEmbed().startServer({ dataDir: restored })
+  await using standby = await builtEmbed().startServer({
+    dataDir: join(folder, 'standby'),
+    standbyOf: copy.endpoints,
+  })
+  const refused = [1, expect.stringContaining(BROKEN)]
+  expect(await quorate('put /c/a/workers 0', '', copy.endpoints[0])).toEqual(refused)
+  expect(await quorate('promote', '', standby.endpoints[0])).toEqual([0, expect.any(String)])
+  expect(await quorate('put /c/a/workers 0', '', standby.endpoints[0])).toEqual(refused)
+})
+
 test('only root changes a schema, and an error reveals none to a user without rights', async () => {
   const root = new JsonClient(endpoints[0]!)
   await root.enableAuth('/c/', '/c0')
