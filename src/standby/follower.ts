@@ -8,7 +8,6 @@
 import { counted } from '../base/amounts.ts'
 import { reasonOf } from '../base/reason.ts'
 import { isRefusal } from '../client/refusals.ts'
-import type { StandbyStatus } from '../codec/standbypb.ts'
 import { Lag } from '../mirror/lag.ts'
 import { problemOf, type StandbyFigures } from '../server/monitoring/standby-health.ts'
 import { BrokenStandby } from './comparison.ts'
@@ -17,13 +16,18 @@ import { Replicator } from './replicator.ts'
 
 export const COMPARE_EVERY_MS = 600_000
 const POLL_MS = 1000
-const RECORD_MS = 2000
 const SAMPLE_MS = 250
 const RETRY_MS = 250
 const MINUTE_MS = 60_000
 
 /** Returns the pause before its next run, in milliseconds. */
-type Job = () => Promise<number>
+type Job = () => Promise<number | 'done'>
+
+/** The jobs of a session run until `signal` aborts. `fail` ends the session. */
+interface Jobs {
+  readonly signal: AbortSignal
+  readonly fail: (error: unknown) => void
+}
 
 export class Follower {
   outages = 0
@@ -34,7 +38,6 @@ export class Follower {
   /** The jobs whose last run failed. */
   readonly #failing = new Set<Job>()
   #replicator: Replicator
-  #lag: Lag
   /** The standby's id, once it has responded as a standby. */
   #clusterId: string | undefined
   #sourceCompacted = 0
@@ -48,7 +51,6 @@ export class Follower {
     this.#ports = ports
     this.#compareEveryMs = compareEveryMs
     this.#replicator = new Replicator(ports, AbortSignal.abort())
-    this.#lag = new Lag(ports.nowMs)
     this.#inStepAtMs = this.#comparedAtMs = ports.nowMs()
   }
 
@@ -79,7 +81,7 @@ export class Follower {
 
   async #repeat(job: Job, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      let pauseMs = RETRY_MS + this.#restMs
+      let pauseMs: number | 'done' = RETRY_MS + this.#restMs
       try {
         pauseMs = await job()
         if (this.#failing.delete(job) && this.#failing.size === 0) this.onOutage(undefined)
@@ -88,6 +90,7 @@ export class Follower {
         if (!mayRetry(error)) throw error
         this.#noteFailure(job, error)
       }
+      if (pauseMs === 'done') return
       await this.#ports.sleep(pauseMs, signal)
     }
   }
@@ -112,9 +115,8 @@ export class Follower {
     try {
       await this.#checkStandby()
       await new Promise<void>((resolve, reject) => {
-        const start = (job: Job): void => void this.#repeat(job, ended.signal).catch(reject)
         ended.signal.addEventListener('abort', () => resolve())
-        this.#follow(replicator, start).then(resolve, reject)
+        this.#follow(replicator, { signal: ended.signal, fail: reject }).then(resolve, reject)
       }).finally(end)
     } catch (error) {
       await this.#onEnded(replicator, error)
@@ -124,36 +126,37 @@ export class Follower {
     return 0
   }
 
-  async #follow(replicator: Replicator, start: (job: Job) => void): Promise<void> {
+  async #follow(replicator: Replicator, jobs: Jobs): Promise<void> {
     const { nowMs } = this.#ports
     await replicator.checkSource()
     this.#replicator = replicator
     const startMs = nowMs()
     await replicator.copyRevisions(Infinity, async () => {
       await replicator.verify()
-      const verifiedAtMs = nowMs()
-      this.#restMs = Math.min(this.#restMs + verifiedAtMs - startMs, MINUTE_MS)
-      this.#lag = new Lag(nowMs)
+      this.#restMs = Math.min(this.#restMs + nowMs() - startMs, MINUTE_MS)
       this.#failing.clear()
       this.onOutage(undefined)
-      let isSampling = false
-      start(async () => {
-        this.#sourceCompacted = Math.max(await replicator.copyCompaction(), 0)
-        // The first report needs the margin.
-        if (!isSampling) start(() => this.#sample(replicator))
-        isSampling = true
-        await replicator.copyUsers(false)
-        await replicator.copyLeases(false)
-        if (nowMs() - verifiedAtMs > MINUTE_MS) this.#restMs = 0
-        return POLL_MS
-      })
-      let verified: number | undefined = replicator.revision
-      start(async () => {
-        const revision = verified ?? (await replicator.compareKeys())
-        verified = undefined
-        return this.#finishComparison(replicator, revision)
-      })
-      start(() => this.#record(replicator))
+      this.#startJobs(replicator, jobs).catch(jobs.fail)
+    })
+  }
+
+  /** A step must succeed once before the jobs after it start. */
+  async #startJobs(replicator: Replicator, { signal, fail }: Jobs): Promise<void> {
+    const { nowMs, sleep } = this.#ports
+    const start = (job: Job): void => void this.#repeat(job, signal).catch(fail)
+    const step = (run: () => Promise<void>) => this.#repeat(() => run().then(() => 'done'), signal)
+    const [lag, { revision }] = [new Lag(nowMs), replicator]
+    // The first report needs the margin.
+    await step(() => this.#copyCompaction(replicator))
+    start(() => this.#sample(replicator, lag))
+    // The standby must not be recorded as in step before its users are known to be equal.
+    await step(() => this.#finishComparison(replicator, revision))
+    start(() => this.#poll(replicator, lag))
+    void sleep(MINUTE_MS, signal).then(() => signal.aborted || (this.#restMs = 0))
+    await sleep(this.#compareEveryMs, signal)
+    start(async () => {
+      await this.#finishComparison(replicator, await replicator.compareKeys())
+      return this.#compareEveryMs
     })
   }
 
@@ -188,9 +191,9 @@ export class Follower {
     this.#clusterId = status.clusterId
   }
 
-  async #sample(replicator: Replicator): Promise<number> {
+  async #sample(replicator: Replicator, lag: Lag): Promise<number> {
     const { nowMs, report } = this.#ports
-    const [lag, askedMs] = [this.#lag, nowMs()]
+    const askedMs = nowMs()
     lag.reach(replicator.revision)
     lag.sample(await replicator.sampleSource(), askedMs)
     this.#inStepAtMs = lag.pulse(nowMs()).inStepAt ?? this.#inStepAtMs
@@ -206,25 +209,37 @@ export class Follower {
     return SAMPLE_MS
   }
 
-  async #finishComparison(replicator: Replicator, revision: number): Promise<number> {
+  async #finishComparison(replicator: Replicator, revision: number): Promise<void> {
     await replicator.copyUsers(true)
     await replicator.record(({ nowMs }) => ({ comparedAtMs: nowMs, isComparisonOverdue: false }))
     this.#comparedAtMs = this.#ports.nowMs()
     this.#ports.report(`the hashes are equal at revision ${revision}`)
-    return this.#compareEveryMs
   }
 
-  async #record(replicator: Replicator): Promise<number> {
-    const urls = await this.#ports.source.urls()
-    const lag = this.#lag
-    await replicator.record(({ nowMs, record }: StandbyStatus) => ({
-      urls,
-      isFollowed: true,
-      inStepAtMs: lag.pulse(nowMs).inStepAt ?? record?.inStepAtMs,
-      marginRevisions: this.figures.marginRevisions,
-      isComparisonOverdue: this.#isComparisonOverdue,
-    }))
-    return lag.pulse(0).inStepAt === undefined ? SAMPLE_MS : RECORD_MS
+  async #copyCompaction(replicator: Replicator): Promise<void> {
+    this.#sourceCompacted = Math.max(await replicator.copyCompaction(), 0)
+  }
+
+  /** Copies all that the watch omits, and records since when the standby has had everything. */
+  async #poll(replicator: Replicator, lag: Lag): Promise<number> {
+    const { source, nowMs } = this.#ports
+    const startMs = nowMs()
+    await this.#copyCompaction(replicator)
+    await replicator.copyUsers(false)
+    await replicator.copyLeases(false)
+    const urls = await source.urls()
+    await replicator.record((status) => {
+      const { inStepAt } = lag.pulse(status.nowMs)
+      const polledAt = Math.floor(status.nowMs - (nowMs() - startMs))
+      return {
+        urls,
+        isFollowed: true,
+        marginRevisions: this.figures.marginRevisions,
+        isComparisonOverdue: this.#isComparisonOverdue,
+        ...(inStepAt !== undefined && { inStepAtMs: Math.min(inStepAt, polledAt) }),
+      }
+    })
+    return POLL_MS
   }
 }
 
