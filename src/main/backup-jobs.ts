@@ -122,7 +122,9 @@ function noteJob({ view, identity }: MemberServer, settings: BackupSettings): Su
   let store: BackupStore | undefined
   const run = async (): Promise<void> => {
     const [writing, { appliedIndex }] = [version(), applier]
-    const members = started().map((member) => member.name)
+    const members = started()
+      .map((member) => member.name)
+      .sort()
     const name = applier.membership.get(memberId)?.name ?? ''
     store ??= await openBackupStore(settings.location, settings)
     await writeNote(store, { clusterId, memberId, name, members, appliedIndex })
