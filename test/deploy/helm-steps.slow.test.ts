@@ -49,6 +49,7 @@ describe.skipIf(missing !== undefined)(`an installation${missing ?? ''}`, () => 
     staging.setAddress('quorate-1.quorate-members', shop.addressOf('quorate-1'))
     await staging.restart('quorate-0')
     await shop.member('quorate-1').waitForOutput(/wrong-cluster/)
+    staging.setAddress('quorate-1.quorate-members', staging.addressOf('quorate-1'))
     await staging.ready('quorate-0')
     expect(await colorIn(staging, 'quorate-0')).toBe('red\n')
     expect(await colorIn(shop, 'quorate-1')).toBe('blue\n')
