@@ -30,7 +30,7 @@ import {
   describeHardState,
   describeMessage,
   describeReady,
-} from '../../../src/raft/describe.ts'
+} from './describe.ts'
 import type { MemberId, Message } from '../../../src/raft/types.ts'
 import { bytes } from '../../support/bytes.ts'
 import { Disk, Member, type Options } from '../support/member.ts'

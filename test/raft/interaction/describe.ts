@@ -1,5 +1,5 @@
 /**
- * One stable line of text for each thing that Raft hands around, for logs and for the interaction
+ * Formats each message, entry and Ready of Raft as one stable line of text, for the interaction
  * scripts. An entry is index/term, so `3/2 "x"` is the entry x of term 2 at index 3.
  */
 
@@ -13,9 +13,9 @@ import type {
   Ready,
   SnapshotMetadata,
   SoftState,
-} from './types.ts'
-import { unreachable } from '../base/assert.ts'
-import { NO_MEMBER } from './types.ts'
+} from '../../../src/raft/types.ts'
+import { unreachable } from '../../../src/base/assert.ts'
+import { NO_MEMBER } from '../../../src/raft/types.ts'
 
 /** Longer data is cut, so that a line stays a line. */
 const SHOWN_BYTES = 32
