@@ -26,10 +26,6 @@ export const readablePrefixes = computed(() =>
   readableRanges.value.map(prefixOf).filter((prefix) => prefix !== undefined),
 )
 
-export function mayRead(key: Bytes): boolean {
-  return covers(readableRanges.value, rangeOf(key))
-}
-
 export function mayReadPrefix(prefix: Bytes): boolean {
   return covers(readableRanges.value, rangeOfPrefix(prefix))
 }

@@ -24,6 +24,12 @@ export interface Changes {
   readonly remove: (question: Omit<Question, 'run'>, path: string, request: object) => void
 }
 
+export interface AccessProps {
+  readonly access: Access
+  /** Undefined if the user may not make changes. */
+  readonly changes: Changes | undefined
+}
+
 export async function readAccess(): Promise<Access> {
   if (!isAdministrator.value) {
     const own = await userOf(member.value?.caller.user ?? '')

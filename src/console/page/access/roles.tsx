@@ -4,18 +4,13 @@ import type { JSX } from 'preact'
 import { shown, toBase64 } from '../bytes.ts'
 import { isOnPrefix, ROOT_ROLE, type Permission, type Role } from '../permissions.ts'
 import { t } from './texts.ts'
-import type { Access, Changes } from './access.ts'
+import type { AccessProps } from './access.ts'
 import { Addition } from './addition.tsx'
+import { ChipRow } from './chip-row.tsx'
 import { Chip } from './chip.tsx'
 import { NewPermission } from './new-permission.tsx'
 
-interface RolesProps {
-  readonly access: Access
-  /** Undefined if the user may not make changes. */
-  readonly changes: Changes | undefined
-}
-
-export function Roles({ access, changes }: RolesProps): JSX.Element {
+export function Roles({ access, changes }: AccessProps): JSX.Element {
   return (
     <>
       <table class="cards access">
@@ -30,7 +25,7 @@ export function Roles({ access, changes }: RolesProps): JSX.Element {
   )
 }
 
-function Row({ role, access, changes }: RolesProps & { readonly role: Role }): JSX.Element {
+function Row({ role, access, changes }: AccessProps & { readonly role: Role }): JSX.Element {
   const { name } = role
   // The server lists one permission for root, which cannot be revoked.
   const permissions = name === ROOT_ROLE ? [] : role.permissions
@@ -46,31 +41,19 @@ function Row({ role, access, changes }: RolesProps & { readonly role: Role }): J
     changes?.remove({ title, body, action: t('remove') }, 'role/delete', { role: name })
   }
   return (
-    <tr>
-      <th scope="row">{name}</th>
-      <td class="wide">
-        <div class="chips">
-          {permissions.length === 0 && (
-            <span class="quiet">{t(name === ROOT_ROLE ? 'everything' : 'noPermissions')}</span>
-          )}
-          {permissions.map((permission) => (
-            <Chip
-              key={`${permission.key} ${permission.rangeEnd}`}
-              text={textOf(permission)}
-              onRevoke={changes && (() => revoke(permission))}
-            />
-          ))}
-          {changes && name !== ROOT_ROLE && <NewPermission role={name} changes={changes} />}
-        </div>
-      </td>
-      <td class="number">
-        {changes && (
-          <button type="button" class="link danger" onClick={remove}>
-            {t('remove')}
-          </button>
-        )}
-      </td>
-    </tr>
+    <ChipRow name={name} onRemove={changes && remove}>
+      {permissions.length === 0 && (
+        <span class="quiet">{t(name === ROOT_ROLE ? 'everything' : 'noPermissions')}</span>
+      )}
+      {permissions.map((permission) => (
+        <Chip
+          key={`${permission.key} ${permission.rangeEnd}`}
+          text={textOf(permission)}
+          onRevoke={changes && (() => revoke(permission))}
+        />
+      ))}
+      {changes && name !== ROOT_ROLE && <NewPermission role={name} changes={changes} />}
+    </ChipRow>
   )
 }
 

@@ -4,17 +4,12 @@ import { useSignal } from '@preact/signals'
 import type { JSX } from 'preact'
 import { ROOT_ROLE } from '../permissions.ts'
 import { t } from './texts.ts'
-import type { Access, Changes, User } from './access.ts'
+import type { AccessProps, User } from './access.ts'
 import { Addition } from './addition.tsx'
+import { ChipRow } from './chip-row.tsx'
 import { Chip } from './chip.tsx'
 
-interface UsersProps {
-  readonly access: Access
-  /** Undefined if the user may not make changes. */
-  readonly changes: Changes | undefined
-}
-
-export function Users({ access, changes }: UsersProps): JSX.Element {
+export function Users({ access, changes }: AccessProps): JSX.Element {
   return (
     <>
       <table class="cards access">
@@ -29,7 +24,7 @@ export function Users({ access, changes }: UsersProps): JSX.Element {
   )
 }
 
-function Row({ user, access, changes }: UsersProps & { readonly user: User }): JSX.Element {
+function Row({ user, access, changes }: AccessProps & { readonly user: User }): JSX.Element {
   const { name, roles } = user
   const others = [...new Set([ROOT_ROLE, ...access.roles.map((role) => role.name)])].filter(
     (role) => !roles.includes(role),
@@ -46,30 +41,18 @@ function Row({ user, access, changes }: UsersProps & { readonly user: User }): J
     changes?.remove({ ...question, body: t('removeUserHelp', { name }) }, 'user/delete', { name })
   }
   return (
-    <tr>
-      <th scope="row">{name}</th>
-      <td class="wide">
-        <div class="chips">
-          {roles.length === 0 && <span class="quiet">{t('noRoles')}</span>}
-          {roles.map((role) => (
-            <Chip key={role} text={role} onRevoke={changes && (() => revoke(role))} />
-          ))}
-          {changes && others.length > 0 && (
-            <RoleGrant
-              roles={others}
-              grant={(role) => changes.add('user/grant', { user: name, role })}
-            />
-          )}
-        </div>
-      </td>
-      <td class="number">
-        {changes && (
-          <button type="button" class="link danger" onClick={remove}>
-            {t('remove')}
-          </button>
-        )}
-      </td>
-    </tr>
+    <ChipRow name={name} onRemove={changes && remove}>
+      {roles.length === 0 && <span class="quiet">{t('noRoles')}</span>}
+      {roles.map((role) => (
+        <Chip key={role} text={role} onRevoke={changes && (() => revoke(role))} />
+      ))}
+      {changes && others.length > 0 && (
+        <RoleGrant
+          roles={others}
+          grant={(role) => changes.add('user/grant', { user: name, role })}
+        />
+      )}
+    </ChipRow>
   )
 }
 
