@@ -1,6 +1,6 @@
 /** Users, roles and permissions as plain data, the form that a checkpoint stores. */
 
-import { isCount, isFlag, isText } from '../base/field.ts'
+import { type Fields, isCount, isFlag, isListOf, isObject, isText, isTexts } from '../base/field.ts'
 import type { Key } from '../base/key.ts'
 
 export type PermissionType = 'read' | 'write' | 'read-write'
@@ -39,8 +39,6 @@ export interface AuthState {
 
 export const INITIAL_AUTH_STATE: AuthState = { enabled: false, revision: 1, users: [], roles: [] }
 
-type Fields<Type> = { readonly [Name in keyof Type]: unknown }
-
 /** Validates a state that was read from disk or received from another member. */
 export function isAuthState(value: unknown): value is AuthState {
   return isObject<AuthState>(value, ({ enabled, revision, users, roles }) => {
@@ -60,8 +58,7 @@ function isUser({ name, passwordHash, noPassword, ...rest }: Fields<UserState>):
     isText(passwordHash, Infinity) &&
     isFlag(noPassword) &&
     isCount(credentialRevision) &&
-    Array.isArray(roles) &&
-    roles.every((role) => isText(role, Infinity))
+    isTexts(roles)
   )
 }
 
@@ -72,12 +69,4 @@ function isRole({ name, permissions }: Fields<RoleState>): boolean {
 function isPermission({ type, key, rangeEnd }: Fields<Permission>): boolean {
   const isType = type === 'read' || type === 'write' || type === 'read-write'
   return isType && isText(key, Infinity) && isText(rangeEnd, Infinity)
-}
-
-function isListOf<Item>(value: unknown, fits: (item: Fields<Item>) => boolean): boolean {
-  return Array.isArray(value) && value.every((item: unknown) => isObject(item, fits))
-}
-
-function isObject<Type>(value: unknown, fits: (fields: Fields<Type>) => boolean): boolean {
-  return typeof value === 'object' && value !== null && fits(value as Fields<Type>)
 }

@@ -1,4 +1,4 @@
-/** Validates single fields received from another member. */
+/** Validates single fields read from disk or received from another member. */
 
 /** An index, term, count or length: a whole number from 0 to 2^53 - 1, and not the float -0. */
 export function isCount(value: unknown): value is number {
@@ -47,4 +47,19 @@ export function isBytes(value: unknown): value is Uint8Array {
 
 export function isFlag(value: unknown): value is boolean {
   return typeof value === 'boolean'
+}
+
+export function isTexts(value: unknown): value is string[] {
+  return Array.isArray(value) && value.every((text) => typeof text === 'string')
+}
+
+/** The fields of an object that has not been validated yet. */
+export type Fields<Type> = { readonly [Name in keyof Type]: unknown }
+
+export function isObject<Type>(value: unknown, fits: (fields: Fields<Type>) => boolean): boolean {
+  return typeof value === 'object' && value !== null && fits(value as Fields<Type>)
+}
+
+export function isListOf<Item>(value: unknown, fits: (item: Fields<Item>) => boolean): boolean {
+  return Array.isArray(value) && value.every((item: unknown) => isObject(item, fits))
 }

@@ -7,6 +7,7 @@
  * where undefined (no upper bound) is greater than any key; every node has a value.
  */
 
+import { endsAfter } from './key-range.ts'
 import type { Key } from './key.ts'
 
 interface Node<T> {
@@ -112,10 +113,6 @@ function collectFrom<T>(node: Node<T> | undefined, key: Key, found: T[]): void {
   if (node.start > key) return
   if (endsAfter(node.end, key)) for (const value of node.values) found.push(value)
   collectFrom(node.right, key, found)
-}
-
-function endsAfter(end: Key | undefined, key: Key): boolean {
-  return end === undefined || key < end
 }
 
 /** Removes a subtree's root, replacing it with its in-order successor. */

@@ -91,3 +91,8 @@ export function endOfPrefix(prefix: Key): Key | undefined {
   if (last < 0) return undefined
   return (prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1)) as Key
 }
+
+/** Whether an exclusive end lies after `key`. An undefined end is unbounded. */
+export function endsAfter(end: Key | undefined, key: Key): boolean {
+  return end === undefined || key < end
+}

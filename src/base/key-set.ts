@@ -5,7 +5,7 @@
  * Invariant: the intervals are sorted and non-empty, with at least one key between any two.
  */
 
-import { rangeEnd, rangeStart, type KeyRange } from './key-range.ts'
+import { endsAfter, type KeyRange, rangeEnd, rangeStart } from './key-range.ts'
 import { ZERO_KEY, type Key } from './key.ts'
 
 export interface Interval {
@@ -89,8 +89,4 @@ function merged(intervals: readonly Interval[]): Interval[] {
     }
   }
   return result
-}
-
-function endsAfter(end: Key | undefined, key: Key): boolean {
-  return end === undefined || key < end
 }

@@ -18,19 +18,3 @@ export interface PeerObserver {
   onSnapshotReceiveStarted(id: MemberId): void
   onSnapshotReceiveEnded(id: MemberId, ok: boolean, seconds: number): void
 }
-
-const ignore = (): void => undefined
-
-export const NO_OBSERVER: PeerObserver = {
-  onActive: ignore,
-  onInactive: ignore,
-  onSent: ignore,
-  onReceived: ignore,
-  onSendFailures: ignore,
-  onReceiveFailure: ignore,
-  onRoundTrip: ignore,
-  onSnapshotSendStarted: ignore,
-  onSnapshotSendEnded: ignore,
-  onSnapshotReceiveStarted: ignore,
-  onSnapshotReceiveEnded: ignore,
-}

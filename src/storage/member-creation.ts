@@ -22,7 +22,6 @@ import {
   FORMAT,
   FORMAT_FILE,
   MEMBER,
-  removePlaceholders,
   RESTORING,
   UNFINISHED,
 } from './member-folder.ts'
@@ -102,25 +101,6 @@ export async function finishCreation(member: string): Promise<void> {
     }
     await rmdir(complete)
   }
-}
-
-/**
- * Removes a member that has acknowledged nothing, by undoing its creation. Its stores must be
- * closed. After a crash, the member is either whole or empty.
- */
-export async function discardUnusedMember(root: string): Promise<void> {
-  const member = join(root, MEMBER)
-  const [unfinished, log] = [join(member, UNFINISHED), await linkTarget(member)]
-  const others = (await readdir(member)).filter((name) => /^(state|log-pairing)/.test(name))
-  await mkdir(unfinished, { recursive: true, mode: 0o700 })
-  for (const name of [FORMAT_FILE, ...others, LOG]) {
-    await rename(join(member, name), join(unfinished, name))
-    await syncPath(member)
-  }
-  for (const path of log === undefined ? [unfinished] : [log, unfinished]) {
-    await rm(path, { recursive: true })
-  }
-  await removePlaceholders(member)
 }
 
 async function build(

@@ -10,7 +10,7 @@
  * Release 0.3.0 refuses a member with these names, so they are never added to an existing one.
  */
 
-import { lchown, rm, rmdir } from 'node:fs/promises'
+import { lchown } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 
 import { syncPath } from './fsync.ts'
@@ -61,22 +61,10 @@ async function hasEtcdFiles(member: string): Promise<boolean> {
 }
 
 export async function addPlaceholders(member: string, owner: Owner | undefined): Promise<void> {
-  for (const note of notesIn(member)) {
+  for (const note of [join(member, 'snap', 'db', 'README'), join(member, 'wal', 'quorate.wal')]) {
     await makeFolder(dirname(note), owner)
     await writeSmallFile(note, NOTE)
     if (owner !== undefined) await lchown(note, owner.uid, owner.gid)
   }
   await syncPath(join(member, 'snap'))
-}
-
-/** Also removes the folders that this leaves empty, unless they are links or mount points. */
-export async function removePlaceholders(member: string): Promise<void> {
-  for (const note of notesIn(member)) await rm(note, { force: true })
-  for (const folder of ['snap/db', 'snap', 'wal', '']) {
-    await rmdir(join(member, folder)).catch(() => undefined)
-  }
-}
-
-function notesIn(member: string): string[] {
-  return [join(member, 'snap', 'db', 'README'), join(member, 'wal', 'quorate.wal')]
 }

@@ -2,8 +2,8 @@ import { createServer, type AddressInfo, type Server, type Socket } from 'node:n
 import { afterEach, describe, expect, test } from 'vitest'
 import { type ClusterDescription, queryCluster } from '../../src/peer/cluster-query.ts'
 import { dataFrame } from '../../src/peer/frame.ts'
-import { NO_OBSERVER } from '../../src/peer/observer.ts'
 import { TcpTransport } from '../../src/peer/tcp-transport.ts'
+import { NO_OBSERVER } from './support/no-observer.ts'
 import { Recorder } from './support/recorder.ts'
 import { A, B, C, clock, CLUSTER, LogRecorder, random } from './support/worlds.ts'
 

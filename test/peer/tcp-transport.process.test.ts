@@ -6,10 +6,10 @@ import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { dataFrame, PeerFrameReader } from '../../src/peer/frame.ts'
 import { decodeHello, helloFrame, type StreamKind } from '../../src/peer/handshake.ts'
 import { packedMessages } from '../../src/peer/message-codec.ts'
-import { NO_OBSERVER } from '../../src/peer/observer.ts'
 import { unpackArray } from '../../src/peer/packing.ts'
 import { TcpTransport } from '../../src/peer/tcp-transport.ts'
 import { append, eachOf, heartbeat, outgoing, recordBatches } from './support/messages.ts'
+import { NO_OBSERVER } from './support/no-observer.ts'
 import { eventually, Recorder, turns } from './support/recorder.ts'
 import {
   A,

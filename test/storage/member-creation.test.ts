@@ -7,7 +7,6 @@ import { beforeEach, expect, test } from 'vitest'
 import { holdsMember } from '../../src/server/etcd-files/data-place.ts'
 import { buildDataDirectory, openDataDirectory } from '../../src/storage/data-directory.ts'
 import { makeFolder } from '../../src/storage/make-folder.ts'
-import { discardUnusedMember } from '../../src/storage/member-creation.ts'
 import { recordedLogger, temporaryDirectory } from '../support/storage.ts'
 
 const NEW = { ok: true, directory: { isNew: true } }
@@ -66,12 +65,6 @@ test('a restore accepts the folder of its log, and other files only if asked to'
   const logDisk = join(data, 'wal')
   expect(await restore({ logDisk })).toMatchObject({ message: expect.stringMatching(/"notes"$/) })
   expect(await restore({ logDisk, allowsOtherFiles: true })).toBeUndefined()
-})
-
-test('discarding an unused member leaves nothing of it', async () => {
-  await open(join(data, 'wal'))
-  await discardUnusedMember(data)
-  expect(await readdir(data, { recursive: true })).toEqual(['wal'])
 })
 
 test('members that start at once create their common parent folders', async () => {

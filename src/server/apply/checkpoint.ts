@@ -8,7 +8,16 @@ import { assert } from '../../base/assert.ts'
 import { INITIAL_AUTH_STATE, isAuthState, type AuthState } from '../../auth/auth-state.ts'
 import type { SourceRecord } from '../../codec/standbypb.ts'
 import type { LeaseState } from '../../lease/lease-table.ts'
-import { isCount, isFlag, isHexId, isId } from '../../base/field.ts'
+import {
+  type Fields,
+  isCount,
+  isFlag,
+  isHexId,
+  isId,
+  isListOf,
+  isObject,
+  isTexts,
+} from '../../base/field.ts'
 import type { Peer } from '../../peer/ports.ts'
 import type { ConfState, MemberId } from '../../raft/types.ts'
 import type { Alarm } from './alarms.ts'
@@ -129,8 +138,6 @@ function tryUnpack(bytes: Uint8Array): unknown {
   }
 }
 
-type Fields<Type> = { readonly [Name in keyof Type]: unknown }
-
 /**
  * Checks each field's type and the order of the revisions, but no other relation between fields.
  */
@@ -210,16 +217,4 @@ function isSourceRecord(record: Fields<SourceRecord>): boolean {
     [record.isFollowed, record.isComparisonOverdue].every(isFlag) &&
     [inStepAtMs, lagRevisions, marginRevisions, comparedAtMs].every(Number.isFinite)
   )
-}
-
-function isListOf<Item>(value: unknown, fits: (item: Fields<Item>) => boolean): boolean {
-  return Array.isArray(value) && value.every((item: unknown) => isObject(item, fits))
-}
-
-function isObject<Type>(value: unknown, fits: (fields: Fields<Type>) => boolean): boolean {
-  return typeof value === 'object' && value !== null && fits(value as Fields<Type>)
-}
-
-function isTexts(value: unknown): boolean {
-  return Array.isArray(value) && value.every((text) => typeof text === 'string')
 }

@@ -6,6 +6,7 @@
  * are checked here by the same rules.
  */
 
+import { isTexts } from '../../base/field.ts'
 import type { DatabaseReader } from '../../bbolt/database-reader.ts'
 import {
   decodeWalConfChange,
@@ -82,8 +83,4 @@ function readMember(id: string, json: Uint8Array): { member: ClusterMember; isPr
     // Reported below.
   }
   throw new EtcdStateError(`its record of member ${id} cannot be read`)
-}
-
-function isTexts(value: unknown): value is string[] {
-  return Array.isArray(value) && value.every((text) => typeof text === 'string')
 }

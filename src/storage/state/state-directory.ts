@@ -25,8 +25,8 @@ const STAGED = '.staged'
 const OLD = '.old'
 
 /** Whether a member directory that lists `names` holds a state, or one half switched. */
-export function hasState(names: readonly string[], state = 'state'): boolean {
-  return hasMovable(names, state) || isHalfSwitched(names, state)
+export function hasState(names: readonly string[]): boolean {
+  return hasMovable(names, 'state') || isHalfSwitched(names, 'state')
 }
 
 function isHalfSwitched(names: readonly string[], state: string): boolean {

@@ -2,11 +2,11 @@
 
 import { MemoryNetwork, type MemoryScheduler } from '../../../src/peer/memory-network.ts'
 import type { PeerLimits } from '../../../src/peer/limits.ts'
-import { NO_OBSERVER } from '../../../src/peer/observer.ts'
 import type { Transport } from '../../../src/peer/ports.ts'
 import { TcpTransport, type PeerTls } from '../../../src/peer/tcp-transport.ts'
 import type { Clock, Logger, LogFields, Random } from '../../../src/base/ports.ts'
 import type { MemberId } from '../../../src/raft/types.ts'
+import { NO_OBSERVER } from './no-observer.ts'
 import { Proxy } from './proxy.ts'
 import { Recorder } from './recorder.ts'
 

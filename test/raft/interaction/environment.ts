@@ -24,6 +24,10 @@
  *   status [ids], log [ids], progress id, wire
  */
 
+import type { MemberId, Message } from '../../../src/raft/types.ts'
+import { bytes } from '../../support/bytes.ts'
+import { Disk, Member, type Options } from '../support/member.ts'
+import { Network } from '../support/network.ts'
 import {
   describeConfState,
   describeEntry,
@@ -31,10 +35,6 @@ import {
   describeMessage,
   describeReady,
 } from './describe.ts'
-import type { MemberId, Message } from '../../../src/raft/types.ts'
-import { bytes } from '../../support/bytes.ts'
-import { Disk, Member, type Options } from '../support/member.ts'
-import { Network } from '../support/network.ts'
 
 type Command = (args: readonly string[]) => void
 
