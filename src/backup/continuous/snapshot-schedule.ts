@@ -1,6 +1,5 @@
 /** Decides when a continuous backup takes a snapshot. It is pure: all times are monotonic arguments. */
 
-/** What the log is doing. */
 export type LogState =
   /** There is none, or the source cannot continue it. */
   | 'missing'

@@ -2,9 +2,11 @@
 
 import type { Mutant } from '../mutants/mutant.ts'
 
-export const BACKUP_MUTANTS: readonly Mutant[] = [
+/** `seed` names a drill that found the fault, and is tried first. */
+export const BACKUP_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
   {
     name: 'stale-survivor',
+    seed: 8,
     bug: 'the older snapshot of a member without a leader starts a new history',
     file: 'backup/history-start.ts',
     was: 'if (current >= tip.revision) throw laggingMember(revision, tip)',
@@ -12,6 +14,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'empty-wins',
+    seed: 1,
     bug: 'a restore takes the last history, even that of a cluster that has lost its data',
     file: 'backup/chain/point-choice.ts',
     was: 'return open.length > 0 ? open : timelines',
@@ -19,6 +22,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'last-good-pruned',
+    seed: 1,
     bug: 'the files of a new history displace the end of the one before it',
     file: 'backup/retention.ts',
     was: 'histories.slice(0, countOutlived(histories, retention))',
@@ -26,6 +30,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'silence-counts',
+    seed: 5,
     bug: 'an outage or a clock that jumps ahead expires the log',
     file: 'backup/retention.ts',
     was: "if (kind === 'silence' || leftMs === 0",
@@ -33,6 +38,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'same-id-other-data',
+    seed: 1,
     bug: 'two histories give the same cluster id at the same revision',
     file: 'backup/folder-restore.ts',
     was: '[sourceId, revision, history, digest]',
@@ -40,6 +46,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'endless-log',
+    seed: 7,
     bug: 'a long log never expires, because its snapshots are thinned first',
     file: 'backup/retention.ts',
     was: '...lastOfEach(snapshots.slice(first), step)]',

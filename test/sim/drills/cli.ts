@@ -56,7 +56,7 @@ async function tryMutants(): Promise<boolean> {
       const url = build.locate(new URL('backup-drill.js', import.meta.url))
       const mutated = (await import(url.href)) as { runBackupDrill: typeof runBackupDrill }
       let caught: string | undefined
-      for (const seed of seeds) {
+      for (const seed of [mutant.seed, ...seeds]) {
         const { problem } = await mutated.runBackupDrill(seed)
         if (problem?.startsWith('law ') !== true) continue
         caught = `caught by seed ${seed}, ${problem}`
