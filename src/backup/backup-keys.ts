@@ -63,10 +63,12 @@ export async function readBackupChanges(
   let changes: Change[] = []
   let snapshotMs: number | undefined
   const onRevision: PointSink['onRevision'] = (revision, receivedMs, stamp) => {
-    const [timeMs, user] = stamp ?? [receivedMs, '']
+    // An upper bound stays true when it is shown in seconds.
+    const boundMs = Math.ceil(receivedMs / 1000) * 1000
+    const [timeMs, user] = stamp ?? [boundMs, '']
     const origin = stamp === undefined ? UNKNOWN : user === null ? LEASE_EXPIRY : REQUEST
     stamps.set(revision, { timeMs, user: user ?? '', origin })
-    snapshotMs ??= receivedMs
+    snapshotMs ??= boundMs
   }
   const collect = inRange(range, (key, record, revision, subRevision) => {
     const { value: whole, version, lease } = decodeKeyValue(record)

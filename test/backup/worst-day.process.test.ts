@@ -130,6 +130,16 @@ describe('after the server has come back empty', () => {
     expect(await restored(folder)).toContain('choose --history 1')
   })
 
+  test('a continuous backup does not resume behind a plain one that has more', async () => {
+    const [source, folder] = [await startSource(), await temporaryDirectory()]
+    await (await Recording.start(source, folder)).stop()
+    for (const key of ['a', 'b']) await source.put(key)
+    await save(source, folder)
+    await source.server.clear()
+    await (await Recording.start(source, folder)).stop()
+    expect(await restored(folder)).toMatch(CHOICES)
+  })
+
   test('the old history keeps its time, even if the server has passed its revision', async () => {
     const { source, folder, recording } = await newBackup(clockAt(-3 * DAY_MS))
     await recording.stop()

@@ -173,7 +173,7 @@ export class ContinuousBackup {
 
   /** Continues the cluster's last history, which another writer may have begun, or says why not. */
   async #resume(clusterId: string, signal: AbortSignal): Promise<Break | undefined> {
-    const { store, clock, report } = this.#parts
+    const { source, store, clock, report } = this.#parts
     const old = this.#recorder
     await old?.log.flush()
     const catalog = await this.#catalog(clusterId)
@@ -185,6 +185,11 @@ export class ContinuousBackup {
     if (head === undefined) return OTHER_CLUSTER
     const start = await findResumption(store, span, clock.wallMs(), signal)
     if ('reason' in start) return start
+    // The feed notices a rollback only behind the log, and a plain snapshot may be ahead of it.
+    const saved = head.last.end.revision
+    if (saved > start.position.revision && (await source.currentRevision()) < saved) {
+      return { reason: 'rolled-back', detail: `the source has gone back from revision ${saved}` }
+    }
     await adoptOldFiles(store, catalog)
     await old?.stop(false)
     signal.throwIfAborted()
