@@ -1,6 +1,6 @@
 /** Backs up real servers through the disasters after which a restore once chose the wrong state. */
 
-import { readdirSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { BackupClock } from '../../src/backup/ports.ts'
@@ -9,6 +9,7 @@ import { builtEmbed } from '../console/built-embed.ts'
 import { Child } from '../support/child-process.ts'
 import { temporaryDirectory } from '../support/storage.ts'
 import { until } from '../support/until.ts'
+import { ChainFiles } from './chain-files.ts'
 import {
   clientOptions,
   fastStore,
@@ -199,14 +200,17 @@ describe('a wrong clock', () => {
     expect(await restored(folder)).toBe('revision 4 with 3 keys')
   })
 
-  test('on the restoring machine does not hide the newest history', async () => {
-    const { source, folder, recording } = await newBackup(clockAt(-4 * DAY_MS))
-    await recording.stop()
-    await source.put('c')
-    await source.client.ok('KV.Compact', { revision: await source.put('d') })
-    const ahead = { clock: clockAt(120_000), pollMs: 1000 }
-    await (await Recording.start(source, folder, ahead)).says(/has a hole/)
-    expect(await restored(folder)).toBe('revision 5 with 4 keys')
+  test('on the restoring machine does not hide the newest state', async () => {
+    const [source, folder] = [await startSource(), await temporaryDirectory()]
+    const path = join(folder, 'empty')
+    await quorate('snapshot', 'save', path, '--endpoints', source.endpoints.join())
+    const files = new ChainFiles(fastStore(folder), { timeMs: Date.now() - 4 * DAY_MS })
+    await files.snapshot(readFileSync(path))
+    // The log in between has expired, and the backup's clock is two minutes ahead of this one.
+    files.position = { revision: 1, timeMs: Date.now() + 120_000 }
+    await files.snapshot(readFileSync(path))
+    await files.put(1, 'a')
+    expect(await restored(folder)).toBe('revision 2 with 1 key')
   })
 })
 

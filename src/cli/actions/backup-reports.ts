@@ -48,7 +48,9 @@ export async function list(store: BackupStore, isJson: boolean): Promise<void> {
     const { number, reason, end, bytes } = history
     const parent = parentOf(catalog, history)
     const where = reason === 'rolled-back' ? 'at or before' : 'at'
-    const after = parent ? `; it left history ${parent.number} ${where} revision ${parent.revision}` : ''
+    const after = parent
+      ? `; it left history ${parent.number} ${where} revision ${parent.revision}`
+      : ''
     warn(`history ${number}: ${REASONS[reason]}${after}`)
     warn(
       `  ${sizeText(bytes)}, up to revision ${end.revision} of ${instantText(end.timeMs, Date.now())}`,
