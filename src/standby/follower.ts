@@ -14,7 +14,7 @@ import { BrokenStandby } from './comparison.ts'
 import { isFenced, isRace, mayRetry, statusIfStandby, type StandbyPorts } from './ports.ts'
 import { Replicator } from './replicator.ts'
 
-export const COMPARE_EVERY_MS = 600_000
+const COMPARE_EVERY_MS = 600_000
 const POLL_MS = 1000
 const SAMPLE_MS = 250
 const RETRY_MS = 250

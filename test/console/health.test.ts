@@ -55,6 +55,21 @@ test.each([
   ['', { alarms: ['NOSPACE', 'CORRUPT'], leader: '' }, { level: 'bad', text: 'corrupt' }],
   ['', { alarms: ['CORRUPT'], isFenced: true }, { level: 'bad', text: 'fenced' }],
   ['', { isStandby: true }, { level: 'good', text: 'standby' }],
+  [
+    '',
+    { isStandby: true, standby: { health: 'good' as const, lagMs: 1200 } },
+    { level: 'good', text: 'standbyInStep', values: { seconds: 2 } },
+  ],
+  [
+    'b',
+    { standby: { health: 'behind' as const, lagMs: null } },
+    { level: 'bad', text: 'standbyBehind' },
+  ],
+  [
+    '',
+    { standby: { health: 'broken' as const, lagMs: 0 } },
+    { level: 'bad', text: 'standbyBroken' },
+  ],
   ['', { usedBytes: 850 }, { level: 'warn', text: 'nearlyFull', values: { percent: 85 } }],
   [
     '',

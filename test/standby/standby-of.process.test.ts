@@ -94,6 +94,12 @@ test('a break shows everywhere, also after a restart', async () => {
   for (const line of ['health', 'endpoint health', 'doctor']) {
     expect(await run(line, again)).toMatch(new RegExp(`^[14] .*${reason}`, 's'))
   }
+  const member = await fetch(`${again.endpoints[0]}/ui/api/member`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: '{}',
+  })
+  expect(await member.json()).toMatchObject({ standby: { health: 'broken' } })
   expect(await run('promote --force --lock-ttl 0s', again)).toMatch(
     new RegExp(`^0 promoted with .* ago, and lacks at least 1 revision\nthe ${reason}`, 's'),
   )

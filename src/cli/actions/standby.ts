@@ -143,6 +143,9 @@ async function promoteInMember(client: EtcdClient, request: PromotionRequest): P
     return true
   } catch (error) {
     if (hasCode(error, STATUS.UNIMPLEMENTED)) return false
+    if (isRefusal(error, 'not-standby')) {
+      throw new Error('this cluster has been promoted already, and is no longer a standby')
+    }
     const isCutOff = request.action === Action.FENCED && isMemberFailure(error)
     throw isCutOff ? stillFenced(error, 'the member was lost during the promotion') : error
   }
