@@ -78,19 +78,20 @@ export function expiredFiles(catalog: Catalog, own: Timeline, retention: Retenti
   return [...expired, ...leftovers(catalog, own)].filter((name) => catalog.names.has(name))
 }
 
-/** A history's end lasts until the later ones alone fill every period, like the oldest snapshot. */
+/**
+ * Counts the histories at the start whose ends have expired. Like the oldest snapshot, an end lasts
+ * until the later histories alone fill every period.
+ */
 function countOutlived(histories: readonly History[], retention: Retention): number {
   let later: Snapshot[] = []
   let leftMs = retention.revisionsMs ?? 0
-  return Math.max(
-    0,
-    histories.findLastIndex((history) => {
-      later = [...snapshotsOf(history, retention), ...later]
-      leftMs = spend(history, leftMs).leftMs
-      const isFull = PERIODS.every(([name, of]) => lastOfEach(later, of).length >= retention[name])
-      return later.length > 0 && leftMs === 0 && isFull
-    }),
-  )
+  for (const [index, history] of [...histories.entries()].toReversed()) {
+    later = [...snapshotsOf(history, retention), ...later]
+    leftMs = spend(history, leftMs).leftMs
+    const isFull = PERIODS.every(([name, of]) => lastOfEach(later, of).length >= retention[name])
+    if (later.length > 0 && leftMs === 0 && isFull) return index
+  }
+  return 0
 }
 
 function thinned({ histories }: Timeline, outlived: History[], retention: Retention): string[] {

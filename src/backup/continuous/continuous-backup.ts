@@ -247,11 +247,11 @@ export class ContinuousBackup {
       })
       const { revision, bytes } = summary.state
       const at = { revision, timeMs }
-      const failed: FailedCheck | undefined =
-        (cause?.reason === 'rolled-back'
-          ? cause
-          : tip && (await findRollback(source, tip, summary))) ??
-        (running ? await this.#check(running, base, at, summary, usersVersion) : cause)
+      // A rollback outweighs any other reason, because it makes a restore ask.
+      const isKnown = cause?.reason === 'rolled-back' || tip === undefined
+      const rollback = isKnown ? undefined : await findRollback(source, tip, summary)
+      let failed: FailedCheck | undefined = rollback ?? cause
+      if (running) failed ??= await this.#check(running, base, at, summary, usersVersion)
       signal.throwIfAborted()
       const chain =
         running && failed === undefined ? running.chain : await this.#begin(fresh, revision, failed)

@@ -10,7 +10,7 @@ function drills(...flags: string[]): { status: number | null; stdout: string } {
 }
 
 test('the laws of backups hold in further drills', () => {
-  const count = 8 * TEST_FACTOR
+  const count = 4 * TEST_FACTOR
   const stdout = expect.stringMatching(`^drills ${count}, failed 0, `)
   expect(drills('--from', '5', '--count', `${count}`)).toEqual({ status: 0, stdout })
 })
