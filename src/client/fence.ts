@@ -1,17 +1,12 @@
-/** Recognizes standbys and their fences in the responses of etcd's API, which has no fields for them. */
+/** Recognizes a promotion's fence among a cluster's alarms. */
 
 import { AlarmType } from '../codec/etcdserverpb.ts'
 
-/** `quorate promote` fences a source with a CORRUPT alarm for a made-up member whose id starts so. */
+/** `quorate promote` fences a source with a CORRUPT alarm for a made-up id with this prefix. */
 export const FENCE_START = 'fe'
 
-/** The id ends with the attempt's number in eight digits, which a real member's hardly does. */
+/** A fence's id ends with a small attempt number in eight digits, so it has four zeros there. */
 export function isFence(memberId: string, alarm: number): boolean {
   const isMadeUp = memberId.startsWith(FENCE_START) && memberId.slice(8, 12) === '0000'
   return alarm === AlarmType.CORRUPT && isMadeUp
-}
-
-/** Returns why a standby is unhealthy, from the `errors` of a member's status. */
-export function standbyProblemIn(errors: readonly string[]): string | undefined {
-  return errors.find((text) => text.startsWith('the standby '))
 }

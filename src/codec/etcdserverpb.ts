@@ -5323,6 +5323,8 @@ export interface StatusResponse {
   readonly storageVersion: string
   readonly dbSizeQuota: number
   readonly downgradeInfo: DowngradeInfo | undefined
+  readonly standbyPhase: StandbyPhase
+  readonly standbyProblem: string
 }
 
 export interface StatusResponseInput {
@@ -5339,6 +5341,8 @@ export interface StatusResponseInput {
   storageVersion?: string | undefined
   dbSizeQuota?: number | undefined
   downgradeInfo?: DowngradeInfoInput | undefined
+  standbyPhase?: StandbyPhase | undefined
+  standbyProblem?: string | undefined
 }
 
 export function readStatusResponse(reader: Reader): StatusResponse {
@@ -5355,6 +5359,8 @@ export function readStatusResponse(reader: Reader): StatusResponse {
   let storageVersion = ''
   let dbSizeQuota = 0
   let downgradeInfo: DowngradeInfo | undefined
+  let standbyPhase: StandbyPhase = 0
+  let standbyProblem = ''
   while (reader.pos < reader.end) {
     const tag = reader.tag()
     switch (tag) {
@@ -5403,6 +5409,12 @@ export function readStatusResponse(reader: Reader): StatusResponse {
         reader.leave(outer)
         break
       }
+      case 0x1f40:
+        standbyPhase = reader.int32()
+        break
+      case 0x1f4a:
+        standbyProblem = reader.string()
+        break
       default:
         reader.skip(tag)
     }
@@ -5421,6 +5433,8 @@ export function readStatusResponse(reader: Reader): StatusResponse {
     storageVersion,
     dbSizeQuota,
     downgradeInfo,
+    standbyPhase,
+    standbyProblem,
   }
 }
 
@@ -5439,6 +5453,8 @@ export function sizeOfStatusResponse(message: StatusResponseInput): number {
     storageVersion,
     dbSizeQuota,
     downgradeInfo,
+    standbyPhase,
+    standbyProblem,
   } = message
   let size = 0
   if (header !== undefined) {
@@ -5480,6 +5496,12 @@ export function sizeOfStatusResponse(message: StatusResponseInput): number {
   if (downgradeInfo !== undefined) {
     size += 1 + sizeOfDelimited(sizeOfDowngradeInfo(downgradeInfo))
   }
+  if (standbyPhase !== undefined && standbyPhase !== 0) {
+    size += 2 + sizeOfInt(standbyPhase)
+  }
+  if (standbyProblem !== undefined && standbyProblem.length !== 0) {
+    size += 2 + sizeOfString(standbyProblem)
+  }
   return size
 }
 
@@ -5502,8 +5524,20 @@ export function writeStatusResponse(
     storageVersion,
     dbSizeQuota,
     downgradeInfo,
+    standbyPhase,
+    standbyProblem,
   } = message
   let pos = end
+  if (standbyProblem !== undefined && standbyProblem.length !== 0) {
+    pos = writeString(buffer, pos, standbyProblem)
+    buffer[--pos] = 0x3e
+    buffer[--pos] = 0xca
+  }
+  if (standbyPhase !== undefined && standbyPhase !== 0) {
+    pos = writeInt(buffer, pos, standbyPhase)
+    buffer[--pos] = 0x3e
+    buffer[--pos] = 0xc0
+  }
   if (downgradeInfo !== undefined) {
     {
       const start = writeDowngradeInfo(buffer, pos, downgradeInfo)
@@ -5577,6 +5611,14 @@ export function encodeStatusResponse(message: StatusResponseInput): Uint8Array {
   const buffer = Buffer.allocUnsafe(size)
   return finish(buffer, writeStatusResponse(buffer, size, message))
 }
+
+export const StandbyPhase = {
+  NOT_STANDBY: 0,
+  FOLLOWING: 1,
+  HOLDING_LEASES: 2,
+} as const
+/** One of the constants, or a number that this version does not know. */
+export type StandbyPhase = number
 
 export interface DowngradeInfo {
   readonly enabled: boolean

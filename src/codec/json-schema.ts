@@ -13,6 +13,7 @@ export const ENUMS: Readonly<Record<string, Readonly<Record<string, number>>>> =
   'mvccpb.Event.EventType': { PUT: 0, DELETE: 1 },
   'etcdserverpb.AlarmRequest.AlarmAction': { GET: 0, ACTIVATE: 1, DEACTIVATE: 2 },
   'etcdserverpb.AlarmType': { NONE: 0, NOSPACE: 1, CORRUPT: 2 },
+  'etcdserverpb.StandbyPhase': { NOT_STANDBY: 0, FOLLOWING: 1, HOLDING_LEASES: 2 },
   'etcdserverpb.DowngradeRequest.DowngradeAction': { VALIDATE: 0, ENABLE: 1, CANCEL: 2 },
   'authpb.Permission.Type': { READ: 0, WRITE: 1, READWRITE: 2 },
   'historypb.RevisionAtResponse.Result': {
@@ -266,6 +267,8 @@ export const MESSAGES: Readonly<Record<string, readonly FieldRow[]>> = {
     [11, 'storageVersion', 'string'],
     [12, 'dbSizeQuota', 'int64'],
     [13, 'downgradeInfo', 'etcdserverpb.DowngradeInfo'],
+    [1000, 'standbyPhase', 'etcdserverpb.StandbyPhase'],
+    [1001, 'standbyProblem', 'string'],
   ],
   'etcdserverpb.DowngradeInfo': [
     [1, 'enabled', 'bool'],

@@ -2,7 +2,7 @@
 
 import { describe, expect, onTestFinished, test } from 'vitest'
 import type { MemberOptions } from '../../src/config/server-options.ts'
-import { AlarmType } from '../../src/codec/etcdserverpb.ts'
+import { AlarmType, StandbyPhase } from '../../src/codec/etcdserverpb.ts'
 import {
   KeyChange_Kind as Kind,
   type AppendRequestInput,
@@ -200,7 +200,10 @@ describe('a standby', () => {
     }
     expect(subject.state).toEqual(before)
     const status = await subject.test.call('Maintenance.Status', {})
-    expect(status).toMatchObject({ errors: [errorText('standby')] })
+    expect(status).toMatchObject({
+      errors: [errorText('standby')],
+      standbyPhase: StandbyPhase.FOLLOWING,
+    })
   })
 
   test('ends no lease and compacts nothing by itself, until it is promoted', async () => {

@@ -5,11 +5,10 @@ import { keyFromText } from '../../base/key.ts'
 import { hasCode } from '../../client/client-call.ts'
 import { askEach, askOne, endpointsOf, withEndpoint } from '../../client/endpoints.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
-import { standbyProblemIn } from '../../client/fence.ts'
+import { standbyPhaseOf } from '../../client/standby-phase.ts'
 import type { ClientMethod } from '../../client/stubs.ts'
 import * as pb from '../../codec/etcdserverpb.ts'
 import { STATUS } from '../../rpc/status.ts'
-import { errorText } from '../../server/errors.ts'
 import { shortId } from '../../server/short-id.ts'
 import { withHint } from '../client-command.ts'
 import type { Invocation } from '../command-spec.ts'
@@ -143,10 +142,10 @@ async function checkHealth(client: EtcdClient): Promise<'standby' | undefined> {
   })
   const names = (await activeAlarms(client)).map((one) => `${alarmName(one)} `)
   if (names.length > 0) throw new Error(`Active Alarm(s): ${names.join('')}`)
-  const { errors = [] } = (await client.maintenance.status({}).catch(() => undefined)) ?? {}
-  const problem = standbyProblemIn(errors)
-  if (problem !== undefined) throw new Error(problem)
-  return errors.includes(errorText('standby')) ? 'standby' : undefined
+  const found = await client.maintenance.status({}).catch(() => undefined)
+  if (found === undefined) return undefined
+  if (found.standbyProblem !== '') throw new Error(found.standbyProblem)
+  return standbyPhaseOf(found) === 'following' ? 'standby' : undefined
 }
 
 /** Defragments one server at a time, because etcd serves nothing in the meantime. */

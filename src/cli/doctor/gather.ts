@@ -14,11 +14,10 @@ import { connectionReason, DialError } from '../../client/dial.ts'
 import { withClient, withEndpoint } from '../../client/endpoints.ts'
 import type { ClientOptions } from '../../client/etcd-client.ts'
 import { readPage } from '../../client/page.ts'
-import { standbyProblemIn } from '../../client/fence.ts'
 import { isRefusal } from '../../client/refusals.ts'
+import { standbyPhaseOf } from '../../client/standby-phase.ts'
 import type * as pb from '../../codec/etcdserverpb.ts'
 import { STATUS } from '../../rpc/status.ts'
-import { errorText } from '../../server/errors.ts'
 import { activeAlarms, alarmName } from '../actions/maintenance.ts'
 import { readCertificates, usesTls } from './certificates.ts'
 import { metricFacts } from './metric-facts.ts'
@@ -132,14 +131,9 @@ async function readStatus(endpoint: string, options: ClientOptions): Promise<Sta
     fileBytes: status.dbSize,
     usedBytes: status.dbSizeInUse,
     quotaBytes: status.dbSizeQuota,
-    standby: standbyIn(status.errors),
-    standbyProblem: standbyProblemIn(status.errors),
+    standby: standbyPhaseOf(status),
+    standbyProblem: status.standbyProblem || undefined,
   }
-}
-
-function standbyIn(errors: readonly string[]): StatusFacts['standby'] {
-  if (errors.includes(errorText('standby'))) return 'following'
-  return errors.includes(errorText('leases-held')) ? 'holding-leases' : undefined
 }
 
 async function readMetrics(endpoint: string, options: ClientOptions) {

@@ -7,6 +7,7 @@ import { STATUS, StatusError } from '../../rpc/status.ts'
 import {
   AlarmType,
   MaintenanceService as Rpc,
+  StandbyPhase,
   type AlarmRequest,
   type AlarmResponseInput,
   type DefragmentResponseInput,
@@ -110,6 +111,8 @@ export class MaintenanceService {
       storageVersion: STORAGE_VERSION,
       dbSizeQuota: Number.isFinite(quotaBackendBytes) ? quotaBackendBytes : -1,
       downgradeInfo: {},
+      standbyPhase: standby && (isFollowing ? StandbyPhase.FOLLOWING : StandbyPhase.HOLDING_LEASES),
+      standbyProblem: problem,
     }
   }
 
