@@ -2,9 +2,9 @@
 
 import type { SeededRandom } from '../support/seeded-random.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
+import { untilUndone } from './background-work.ts'
 import type { LinkRule } from './network.ts'
 import type { Fault, Site, Undo } from './ports.ts'
-import { settled } from './process-faults.ts'
 import { followerOf, leaderOf, othersThan } from './targets.ts'
 
 const CLUSTER = [3] as const
@@ -89,27 +89,18 @@ function delay(site: Site, draws: SeededRandom): Promise<Undo> {
 /** Repeatedly stalls half of the links in the middle of a frame, then closes their connections. */
 async function cutInFrames(site: Site, draws: SeededRandom): Promise<Undo> {
   const { cluster, network } = site
-  let isOver = false
-  const loop = async (): Promise<void> => {
-    while (!isOver) {
-      const names = cluster.members.map(({ name }) => name)
-      const pairs = names.flatMap((a, n) => names.slice(n + 1).map((b) => [a, b] as const))
-      const chosen = pairs.filter(() => draws.chance(0.5))
-      for (const [a, b] of chosen) network.setBetween(a, b, STALL)
-      await site.elapse(draws.between(5, 40))
-      for (const [a, b] of chosen) {
-        network.cut(a, b)
-        network.setBetween(a, b, PASS)
-      }
-      await site.elapse(draws.between(CUT_EVERY_MS / 2, CUT_EVERY_MS * 2))
+  return await untilUndone(site, async () => {
+    const names = cluster.members.map(({ name }) => name)
+    const pairs = names.flatMap((a, n) => names.slice(n + 1).map((b) => [a, b] as const))
+    const chosen = pairs.filter(() => draws.chance(0.5))
+    for (const [a, b] of chosen) network.setBetween(a, b, STALL)
+    await site.elapse(draws.between(5, 40))
+    for (const [a, b] of chosen) {
+      network.cut(a, b)
+      network.setBetween(a, b, PASS)
     }
-  }
-  const done = settled(loop())
-  await site.elapse(0)
-  return async () => {
-    isOver = true
-    await done()
-  }
+    await site.elapse(draws.between(CUT_EVERY_MS / 2, CUT_EVERY_MS * 2))
+  })
 }
 
 /** The leader's connections stay open but stall in the middle of a frame. */

@@ -2,9 +2,9 @@
 
 import type { SeededRandom } from '../support/seeded-random.ts'
 import { decimalId } from '../support/cluster-member.ts'
+import { inBackground, untilUndone } from './background-work.ts'
 import { addMember, promoteMember, removeMember } from './members.ts'
 import type { Fault, Site, Undo } from './ports.ts'
-import { settled } from './process-faults.ts'
 import { followerOf, leaderOf, othersThan } from './targets.ts'
 
 const EVERY_SIZE = [1, 3] as const
@@ -15,19 +15,10 @@ const CALL_TIMEOUT_MS = 1000
 /** Repeats an action until the fault is undone, and ignores its outcome. */
 function repeatedly(everyMs: number, act: (site: Site, draws: SeededRandom) => Promise<unknown>) {
   return async (site: Site, draws: SeededRandom): Promise<Undo> => {
-    let isOver = false
-    const loop = async (): Promise<void> => {
-      while (!isOver) {
-        await act(site, draws).catch(() => undefined)
-        await site.elapse(everyMs)
-      }
-    }
-    const done = settled(loop())
-    await site.elapse(0)
-    return async () => {
-      isOver = true
-      await done()
-    }
+    return await untilUndone(site, async () => {
+      await act(site, draws).catch(() => undefined)
+      await site.elapse(everyMs)
+    })
   }
 }
 
@@ -55,9 +46,7 @@ async function replace(site: Site, draws: SeededRandom): Promise<Undo> {
     await addMember(site, { isLearner: false })
     await old.kill9()
   }
-  const done = settled(change())
-  await site.elapse(0)
-  return () => done()
+  return await inBackground(site, change())
 }
 
 async function learner(site: Site): Promise<Undo> {
@@ -65,9 +54,7 @@ async function learner(site: Site): Promise<Undo> {
     const { id } = await addMember(site, { isLearner: true })
     await promoteMember(site, id)
   }
-  const done = settled(change())
-  await site.elapse(0)
-  return () => done()
+  return await inBackground(site, change())
 }
 
 export const OPERATOR_FAULTS: readonly Fault[] = [

@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs'
 import type { SeededRandom } from '../support/seeded-random.ts'
 import type { ClusterMember } from '../support/cluster-member.ts'
 import { until } from '../support/until.ts'
+import { inBackground, untilUndone } from './background-work.ts'
 import type { Fault, Site, Undo } from './ports.ts'
 import { followerOf, leaderOf, othersThan } from './targets.ts'
 
@@ -69,28 +70,17 @@ async function rollingRestart(site: Site): Promise<Undo> {
       await until(`${member.name} answers`, () => member.status(), ANSWER_MS).catch(() => undefined)
     }
   }
-  const done = settled(restart())
-  await site.elapse(0)
-  return () => done()
+  return await inBackground(site, restart())
 }
 
 /** Kills and restarts one member many times, also while it is starting. */
 async function crashLoop(site: Site, draws: SeededRandom): Promise<Undo> {
   const victim = draws.pick(site.cluster.members)
-  let isOver = false
-  const loop = async (): Promise<void> => {
-    while (!isOver) {
-      await victim.kill9()
-      await startAgain(site, [victim])
-      await site.elapse(draws.between(50, 900))
-    }
-  }
-  const done = settled(loop())
-  await site.elapse(0)
-  return async () => {
-    isOver = true
-    await done()
-  }
+  return await untilUndone(site, async () => {
+    await victim.kill9()
+    await startAgain(site, [victim])
+    await site.elapse(draws.between(50, 900))
+  })
 }
 
 /** Stops the leader and then its successor, so that the first is needed while it is in an old term. */
@@ -119,12 +109,6 @@ async function forgetAll(site: Site): Promise<Undo> {
   await Promise.all(members.map((member) => member.kill9()))
   for (const { dataDirectory } of members) rmSync(dataDirectory, { recursive: true, force: true })
   return () => startAgain(site, members)
-}
-
-/** Defers the promise's error until the returned function is called. */
-export function settled(running: Promise<void>): () => Promise<void> {
-  running.catch(() => undefined) // thrown when the result is awaited
-  return () => running
 }
 
 export const PROCESS_FAULTS: readonly Fault[] = [

@@ -2,9 +2,9 @@
 
 import type { SeededRandom } from '../support/seeded-random.ts'
 import { until } from '../support/until.ts'
+import { untilUndone } from './background-work.ts'
 import { Guest } from './guest.ts'
 import type { Fault, Site, Undo } from './ports.ts'
-import { settled } from './process-faults.ts'
 import { STEPS_TO_RENEW, WORKER } from './security.ts'
 
 const PAUSE_MS = 100
@@ -13,7 +13,6 @@ const CALL_TIMEOUT_MS = 1000
 /** Ends certificates, CAs, tokens and permissions in turn. */
 async function rotateSecrets(site: Site, draws: SeededRandom): Promise<Undo> {
   const unauthorizedCalls: string[] = []
-  let isOver = false
   let rounds = 0
   let guests = 0
   const round = async (): Promise<void> => {
@@ -26,20 +25,13 @@ async function rotateSecrets(site: Site, draws: SeededRandom): Promise<Undo> {
     unauthorizedCalls.push(...guest.unauthorizedCalls)
     await site.elapse(PAUSE_MS)
   }
-  const loop = async (): Promise<void> => {
-    while (!isOver) await round()
+  return await untilUndone(site, round, async () => {
     await until('secrets of each kind have ended', async () => {
       if (guests > 0 && rounds >= STEPS_TO_RENEW) return true
       return await round()
     })
     if (unauthorizedCalls.length > 0) throw new Error(unauthorizedCalls.join('; '))
-  }
-  const done = settled(loop())
-  await site.elapse(0)
-  return async () => {
-    isOver = true
-    await done()
-  }
+  })
 }
 
 export const SECURITY_FAULTS: readonly Fault[] = [

@@ -4,14 +4,13 @@ import { LeaseRenewals } from '../../src/client/lease-renewals.ts'
 import { watchOnce } from '../../src/client/watch.ts'
 import { keyFromText } from '../../src/base/key.ts'
 import { startServer } from '../../src/embed.ts'
+import { clientOptions } from '../support/client-options.ts'
 import { PATIENCE_MS } from '../support/patience.ts'
 import { TcpRelay } from '../support/tcp-relay.ts'
 
 async function newClient(): Promise<EtcdClient> {
   const server = await startServer()
-  const times = { dialTimeoutMs: PATIENCE_MS, callTimeoutMs: PATIENCE_MS }
-  const { endpoints } = server
-  const client = new EtcdClient({ endpoints, tls: undefined, user: undefined, ...times })
+  const client = new EtcdClient(clientOptions(server.endpoints))
   onTestFinished(async () => {
     await client.close()
     await server.stop()
@@ -52,11 +51,7 @@ test('a stream that only listens notices that the other side has gone silent', a
   const server = await startServer({ grpcKeepaliveMinTime: '1ms' })
   using relay = await TcpRelay.start(server.endpoints[0] ?? '')
   const client = new EtcdClient({
-    endpoints: [relay.address],
-    tls: undefined,
-    user: undefined,
-    dialTimeoutMs: PATIENCE_MS,
-    callTimeoutMs: PATIENCE_MS,
+    ...clientOptions([relay.address]),
     keepalive: { intervalMs: 20, timeoutMs: 500 },
   })
   onTestFinished(async () => {

@@ -10,7 +10,7 @@ import { isTemporary } from '../../src/client/retry-policy.ts'
 import { watchAndResume, watchOnce } from '../../src/client/watch.ts'
 import { STATUS } from '../../src/rpc/status.ts'
 import { errorText, type ErrorName } from '../../src/server/errors.ts'
-import { PATIENCE_MS } from '../support/patience.ts'
+import { clientOptions } from '../support/client-options.ts'
 
 type Outcome = readonly [code: number, message: string] | 'reset' | 'silence'
 
@@ -51,14 +51,7 @@ async function setUp(
     onTestFinished(() => void server.close())
     endpoints.push(`127.0.0.1:${(server.address() as AddressInfo).port}`)
   }
-  const times = { dialTimeoutMs: PATIENCE_MS, callTimeoutMs: PATIENCE_MS }
-  const client = new EtcdClient({
-    endpoints,
-    tls: undefined,
-    user: undefined,
-    ...times,
-    ...options,
-  })
+  const client = new EtcdClient({ ...clientOptions(endpoints), ...options })
   onTestFinished(() => client.close())
   return { client, calls }
 }

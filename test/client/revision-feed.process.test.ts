@@ -11,13 +11,12 @@ import {
 import { decodeWatchResponse, encodeWatchResponse } from '../../src/codec/etcdserverpb.ts'
 import { encodeKeyValue } from '../../src/codec/mvccpb.ts'
 import { builtEmbed } from '../console/built-embed.ts'
+import { clientOptions } from '../support/client-options.ts'
 import { GrpcClient } from '../support/grpc-client.ts'
-import { PATIENCE_MS } from '../support/patience.ts'
 import { until } from '../support/until.ts'
 
 function clientOf(endpoints: readonly string[], user?: ClientOptions['user']): EtcdClient {
-  const times = { dialTimeoutMs: PATIENCE_MS, callTimeoutMs: PATIENCE_MS }
-  const client = new EtcdClient({ endpoints, tls: undefined, user, ...times })
+  const client = new EtcdClient(clientOptions(endpoints, user))
   onTestFinished(() => client.close())
   return client
 }

@@ -26,6 +26,11 @@ export function messageTypes(namespace: protobuf.NamespaceBase): protobuf.Type[]
   ])
 }
 
+/** Encodes with protobufjs. */
+export function encodeByOther(type: protobuf.Type, message: Fields): Uint8Array {
+  return type.encode(type.fromObject(message)).finish()
+}
+
 // Random messages, as protobufjs takes them.
 
 /** Fields that need all 64 bits. The others get only values that a double can hold. */

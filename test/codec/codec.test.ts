@@ -8,56 +8,25 @@ import protobuf from 'protobufjs'
 import { describe, expect, test } from 'vitest'
 import * as authpb from '../../src/codec/authpb.ts'
 import * as etcdserverpb from '../../src/codec/etcdserverpb.ts'
-import * as health from '../../src/codec/health.ts'
 import * as mvccpb from '../../src/codec/mvccpb.ts'
-import * as etcdpb from '../../src/codec/etcdpb.ts'
-import * as historypb from '../../src/codec/historypb.ts'
-import * as settingspb from '../../src/codec/settingspb.ts'
 import * as quoratepb from '../../src/codec/quoratepb.ts'
-import * as standbypb from '../../src/codec/standbypb.ts'
-import * as v3electionpb from '../../src/codec/v3electionpb.ts'
-import * as v3lockpb from '../../src/codec/v3lockpb.ts'
 import { CodecError } from '../../src/codec/wire.ts'
 import { TEST_FACTOR } from '../support/test-factor.ts'
 import { fieldValue } from '../support/message-fields.ts'
-import { arbitraryOf, loadRoot, messageTypes, type Fields } from './arbitrary-messages.ts'
-
-interface MessageCodec {
-  readonly type: protobuf.Type
-  decode(bytes: Uint8Array): Fields
-  encode(message: Fields): Uint8Array
-}
-
-const MODULES: Record<string, object> = {
-  mvccpb,
-  authpb,
-  etcdserverpb,
-  historypb,
-  settingspb,
-  v3lockpb,
-  v3electionpb,
-  'grpc.health.v1': health,
-  etcdpb,
-  quoratepb,
-  standbypb,
-}
+import {
+  arbitraryOf,
+  encodeByOther,
+  type Fields,
+  loadRoot,
+  messageTypes,
+} from './arbitrary-messages.ts'
+import { codecOf, type MessageCodec } from './message-codecs.ts'
 
 const root = loadRoot()
 const codecs = messageTypes(root).map((type) => codecOf(type))
 
-function codecOf(type: protobuf.Type): MessageCodec {
-  const module = MODULES[type.parent!.fullName.slice(1)] as Record<string, unknown>
-  const decode = module[`decode${type.name}`] as MessageCodec['decode']
-  const encode = module[`encode${type.name}`] as MessageCodec['encode']
-  return { type, decode, encode }
-}
-
 function codecNamed(name: string): MessageCodec {
   return codecs.find(({ type }) => type.fullName === `.${name}`)!
-}
-
-function encodeByOther(type: protobuf.Type, message: Fields): Uint8Array {
-  return type.encode(type.fromObject(message)).finish()
 }
 
 // One comparable form for both decoders' results.

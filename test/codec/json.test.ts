@@ -8,7 +8,13 @@ import { MESSAGES } from '../../src/codec/json-schema.ts'
 import { messageType } from '../../src/codec/json-types.ts'
 import { jsonOf, jsonPieces } from '../../src/codec/json-writer.ts'
 import { CodecError } from '../../src/codec/wire.ts'
-import { arbitraryOf, loadRoot, messageTypes, type Fields } from './arbitrary-messages.ts'
+import {
+  arbitraryOf,
+  encodeByOther,
+  type Fields,
+  loadRoot,
+  messageTypes,
+} from './arbitrary-messages.ts'
 
 /** The messages that clients send or receive. */
 const types = messageTypes(loadRoot()).filter(({ fullName }) => fullName.slice(1) in MESSAGES)
@@ -19,18 +25,14 @@ function jsonOfOther(type: protobuf.Type, bytes: Uint8Array): Fields {
   return type.toObject(type.decode(bytes), { longs: String, enums: String, bytes: String })
 }
 
-function encodedByOther(type: protobuf.Type, message: Fields): Uint8Array {
-  return type.encode(type.fromObject(message)).finish()
-}
-
 test.each(types.map((type) => [type.fullName.slice(1), type] as const))(
   '%s matches protobufjs and survives a round trip',
   (name, type) => {
     const known = messageType(name)
     fc.assert(
       fc.property(arbitraryOf(type), (message) => {
-        const expected = jsonOfOther(type, encodedByOther(type, message))
-        const text = jsonOf(known, encodedByOther(type, message))
+        const expected = jsonOfOther(type, encodeByOther(type, message))
+        const text = jsonOf(known, encodeByOther(type, message))
         expect(JSON.parse(text)).toEqual(expected)
         const again = jsonOfOther(type, encodeJson(known, text))
         expect(again).toEqual(expected)

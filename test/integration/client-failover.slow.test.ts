@@ -13,7 +13,7 @@ import {
   type Member,
 } from '../../src/embed.ts'
 import { Child } from '../support/child-process.ts'
-import { PATIENCE_MS } from '../support/patience.ts'
+import { clientOptions } from '../support/client-options.ts'
 import { serverCommand } from '../support/programs.ts'
 import { TcpRelay } from '../support/tcp-relay.ts'
 import { until } from '../support/until.ts'
@@ -33,8 +33,7 @@ const FAULTS: Record<string, Fault> = {
 }
 
 function clientOf(endpoints: readonly string[], { onTestFinished }: TestContext): EtcdClient {
-  const times = { dialTimeoutMs: PATIENCE_MS, callTimeoutMs: PATIENCE_MS }
-  const client = new EtcdClient({ endpoints, tls: undefined, user: undefined, ...times })
+  const client = new EtcdClient(clientOptions(endpoints))
   onTestFinished(() => client.close())
   return client
 }

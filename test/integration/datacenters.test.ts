@@ -2,9 +2,8 @@
 
 import { Resolver } from 'node:dns/promises'
 import { afterAll, expect, test } from 'vitest'
-import { Child } from '../support/child-process.ts'
+import type { Child } from '../support/child-process.ts'
 import { freePort } from '../support/free-port.ts'
-import { serverCommand } from '../support/programs.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
 
@@ -12,8 +11,7 @@ const bed = new TestBed()
 afterAll(() => bed.cleanUp())
 
 function quorate(...words: string[]): Child {
-  const [program, ...first] = serverCommand()
-  return bed.track(new Child(program, [...first, ...words]))
+  return bed.spawnQuorate(words)
 }
 
 test('a service that is gone locally resolves to the other cluster, and locally again when it is back', async () => {

@@ -56,8 +56,7 @@ afterAll(async () => {
 
 function service(...words: string[]): Child {
   const endpoints = cluster.members.map(({ endpoint }) => endpoint).join(',')
-  const [program, ...first] = serverCommand()
-  return bed.track(new Child(program, [...first, 'service', '--endpoints', endpoints, ...words]))
+  return bed.spawnQuorate(['service', '--endpoints', endpoints, ...words])
 }
 
 /** Returns the ports of a service's instances according to the member's DNS. */

@@ -2,9 +2,8 @@
 
 import { Resolver } from 'node:dns/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { Child } from '../support/child-process.ts'
+import type { Child } from '../support/child-process.ts'
 import { freePort } from '../support/free-port.ts'
-import { serverCommand } from '../support/programs.ts'
 import { TestBed, type RunningServer } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
 
@@ -28,10 +27,7 @@ beforeAll(async () => {
 afterAll(() => bed.cleanUp())
 
 function service(...words: string[]): Child {
-  const [program, ...first] = serverCommand()
-  return bed.track(
-    new Child(program, [...first, 'service', '--endpoints', server.endpoint, ...words]),
-  )
+  return bed.spawnQuorate(['service', '--endpoints', server.endpoint, ...words])
 }
 
 async function ports(name: string): Promise<number[]> {
@@ -49,14 +45,11 @@ describe('quorate service', () => {
   test('run lists a program while it is healthy', async () => {
     const port = await freePort()
     const url = `http://127.0.0.1:${port}/`
-    const [program, ...first] = serverCommand()
     const words = ['--name', 'web', '--port', String(port), '--check', url, '--interval', '50ms']
-    const runner = bed.track(
-      new Child(program, [
-        ...[...first, 'service', 'run', '--endpoints', server.endpoint, ...words],
-        ...['--', process.execPath, '-e', PROGRAM, String(port)],
-      ]),
-    )
+    const runner = bed.spawnQuorate([
+      ...['service', 'run', '--endpoints', server.endpoint, ...words],
+      ...['--', process.execPath, '-e', PROGRAM, String(port)],
+    ])
     await untilListed('web', [port])
     await fetch(`${url}503`)
     await untilListed('web', [])
@@ -89,7 +82,6 @@ describe('quorate service', () => {
   })
 
   test('a program runs even while no server is reachable', async () => {
-    const [program, ...first] = serverCommand()
     const words = [
       'service',
       'run',
@@ -98,12 +90,10 @@ describe('quorate service', () => {
       `--endpoints=127.0.0.1:${await freePort()}`,
     ]
     const code = `process.stdin.once('data', () => process.exit(3))`
-    const runner = bed.track(
-      new Child(program, [...first, ...words, '--', process.execPath, '-e', code], {
-        stdin: '',
-        holdsStdin: true,
-      }),
-    )
+    const runner = bed.spawnQuorate([...words, '--', process.execPath, '-e', code], {
+      stdin: '',
+      holdsStdin: true,
+    })
     await runner.waitForOutput(/a\/\S+ has a problem: no server answers/)
     runner.write('end\n')
     expect((await runner.waitForExit()).code).toBe(3)

@@ -4,9 +4,8 @@ import { execFileSync } from 'node:child_process'
 import { afterAll, expect, it } from 'vitest'
 import { readPage, sectionOf } from '../docs/pages.ts'
 import { installQuorate } from '../docs/quorate-command.ts'
-import { Child, cleanEnvironment } from '../support/child-process.ts'
+import { cleanEnvironment } from '../support/child-process.ts'
 import { freePort } from '../support/free-port.ts'
-import { serverCommand } from '../support/programs.ts'
 import { READY, TestBed } from '../support/test-bed.ts'
 
 const PAGE = 'docs/tls.md'
@@ -48,9 +47,9 @@ it('the commands of docs/tls.md create certificates, start members and serve a c
   const members = NAMES.map((name, i) => {
     const placed = flags.replaceAll('n1', name).replaceAll('10.0.0.1:', `10.0.0.${i + 1}:`)
     const words = local(`${placed} --initial-cluster ${cluster}`).split(/\s+/)
-    const [program, ...first] = serverCommand()
-    return bed.track(
-      new Child(program, [...first, ...words.filter((word) => word !== '')], { cwd }),
+    return bed.spawnQuorate(
+      words.filter((word) => word !== ''),
+      { cwd },
     )
   })
   for (const member of members) await member.waitForOutput(READY)

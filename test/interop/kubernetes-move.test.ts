@@ -7,7 +7,7 @@
 
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { Child } from '../support/child-process.ts'
+import type { Child } from '../support/child-process.ts'
 import { ClusterMember } from '../support/cluster-member.ts'
 import { etcdProgram } from '../support/cluster-program.ts'
 import { freePort } from '../support/free-port.ts'
@@ -92,8 +92,7 @@ describe.skipIf(isMissing(asked, etcd))(suiteName('a Kubernetes API server', ask
 })
 
 function quorate(...words: string[]): Child {
-  const [node, entry = ''] = serverCommand()
-  return bed.track(new Child(node, [entry, ...words]))
+  return bed.spawnQuorate(words)
 }
 
 async function finished(child: Child): Promise<string> {

@@ -47,6 +47,14 @@ function beat(commit: number, installing = false): Message {
   return { ...head, commit, installing }
 }
 
+/** Returns a leader that has started to send a snapshot to member 3. */
+function sendingLeader(): Member {
+  const member = compactedLeader()
+  member.raw.step(rejectedAt(3))
+  drain(member)
+  return member
+}
+
 function stateOf(member: Member): string | undefined {
   return member.raw.status().progress.get('3')?.state
 }
@@ -81,9 +89,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
   })
 
   test('a leader resumes replication after the snapshot once the follower has it', () => {
-    const member = compactedLeader()
-    member.raw.step(rejectedAt(3))
-    drain(member)
+    const member = sendingLeader()
     member.raw.reportSnapshot('3', true)
     member.raw.propose(bytes('x'))
     drain(member)
@@ -93,9 +99,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
   })
 
   test('a leader accepts a snapshot response that arrives before the report', () => {
-    const member = compactedLeader()
-    member.raw.step(rejectedAt(3))
-    drain(member)
+    const member = sendingLeader()
     member.raw.step(accepted('3', 2, 4))
     expect(stateOf(member)).toBe('StateReplicate')
     member.raw.reportSnapshot('3', true)
@@ -104,9 +108,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
   })
 
   test('a leader retries a failed snapshot when the follower answers a heartbeat', () => {
-    const member = compactedLeader()
-    member.raw.step(rejectedAt(3))
-    drain(member)
+    const member = sendingLeader()
     member.raw.reportSnapshot('3', false)
     member.raw.propose(bytes('x'))
     expect(member.raw.ready().snapshotsToSend).toEqual([])
@@ -115,9 +117,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
   })
 
   test('a leader retries a snapshot that is never acknowledged', () => {
-    const member = compactedLeader()
-    member.raw.step(rejectedAt(3))
-    drain(member)
+    const member = sendingLeader()
     member.raw.reportSnapshot('3', true)
     const due: number[] = []
     for (let tick = 1; tick <= 60; tick++) {
@@ -129,9 +129,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
   })
 
   test('a leader waits while the follower reports that it is installing', () => {
-    const member = compactedLeader()
-    member.raw.step(rejectedAt(3))
-    drain(member)
+    const member = sendingLeader()
     member.raw.reportSnapshot('3', true)
     const due: number[] = []
     for (let tick = 1; tick <= 260; tick++) {
@@ -154,9 +152,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
   })
 
   test('a leader probes when a heartbeat response shows that the snapshot was installed', () => {
-    const member = compactedLeader()
-    member.raw.step(rejectedAt(3))
-    drain(member)
+    const member = sendingLeader()
     member.raw.reportSnapshot('3', true)
     member.raw.step(beat(4))
     expect(member.raw.status().progress.get('3')).toMatchObject({ state: 'StateProbe', match: 0 })
@@ -166,9 +162,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
   })
 
   test('a leader sends a second snapshot if the log was compacted beyond the first', () => {
-    const member = compactedLeader()
-    member.raw.step(rejectedAt(3))
-    drain(member)
+    const member = sendingLeader()
     for (const data of ['x', 'y']) member.raw.propose(bytes(data))
     drain(member)
     member.raw.step(accepted('2', 2, 6))
@@ -182,9 +176,7 @@ describe('a leader that has discarded the next entry to send (§7)', () => {
   })
 
   test('a leader sends a second snapshot if the response is before its first entry', () => {
-    const member = compactedLeader()
-    member.raw.step(rejectedAt(3))
-    drain(member)
+    const member = sendingLeader()
     for (const data of ['x', 'y']) member.raw.propose(bytes(data))
     drain(member)
     member.raw.step(accepted('2', 2, 6))

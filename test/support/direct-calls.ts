@@ -4,16 +4,9 @@
  */
 
 import { Pending } from '../../src/base/pending.ts'
-import type { CallContext } from '../../src/rpc/engine.ts'
 import type { MemberServer } from '../../src/server/server.ts'
+import { CONTEXT } from './call-context.ts'
 import { loadMethods, type Message } from './grpc-client.ts'
-
-const CONTEXT: CallContext = {
-  metadata: () => undefined,
-  peerAddress: 'test:1',
-  cancelled: false,
-  onCancel: () => undefined,
-}
 
 /** `method` is a name such as "KV.Range". A failed call rejects. */
 export function callerOf(

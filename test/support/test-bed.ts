@@ -11,7 +11,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Child } from './child-process.ts'
-import type { ExitResult } from './child-process.ts'
+import type { ExitResult, SpawnOptions } from './child-process.ts'
 import { ProcessCluster, type ClusterOptions } from './cluster.ts'
 import { freePort } from './free-port.ts'
 import type { Program } from './programs.ts'
@@ -75,15 +75,18 @@ export class TestBed {
     return ProcessCluster.start(this, options)
   }
 
+  /** Starts the program under test with these arguments, and does not wait for it. */
+  spawnQuorate(args: readonly string[], options?: SpawnOptions): Child {
+    const [program, ...first] = serverCommand()
+    return this.track(new Child(program, [...first, ...args], options))
+  }
+
   /** Runs the server until it exits, for starts that must fail. */
   async runQuorate(
     args: readonly string[],
     env: Readonly<Record<string, string>> = {},
   ): Promise<{ result: ExitResult; child: Child }> {
-    const [program, ...first] = serverCommand()
-    const child = this.track(
-      new Child(program, [...first, ...args], { env, cwd: this.temporaryDirectory() }),
-    )
+    const child = this.spawnQuorate(args, { env, cwd: this.temporaryDirectory() })
     return { result: await child.waitForExit(), child }
   }
 

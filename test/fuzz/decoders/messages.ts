@@ -7,70 +7,21 @@
  */
 
 import fc from 'fast-check'
-import { readdirSync } from 'node:fs'
-import path from 'node:path'
 import protobuf from 'protobufjs'
-import * as authpb from '../../../src/codec/authpb.ts'
-import * as etcdpb from '../../../src/codec/etcdpb.ts'
-import * as etcdserverpb from '../../../src/codec/etcdserverpb.ts'
-import * as health from '../../../src/codec/health.ts'
-import * as mvccpb from '../../../src/codec/mvccpb.ts'
-import * as historypb from '../../../src/codec/historypb.ts'
-import * as settingspb from '../../../src/codec/settingspb.ts'
-import * as quoratepb from '../../../src/codec/quoratepb.ts'
-import * as standbypb from '../../../src/codec/standbypb.ts'
-import * as v3electionpb from '../../../src/codec/v3electionpb.ts'
-import * as v3lockpb from '../../../src/codec/v3lockpb.ts'
 import { CodecError } from '../../../src/codec/wire.ts'
+import { loadRoot, type Fields } from '../../codec/arbitrary-messages.ts'
+import { codecOf, type MessageCodec } from '../../codec/message-codecs.ts'
 import { hold, unlessRefused, type Decoder } from '../decoder.ts'
 import { varint } from '../protobuf-fields.ts'
 import { differenceOf } from './protobuf-reference.ts'
 
-export type Fields = Record<string, unknown>
-
-export interface MessageCodec {
-  readonly type: protobuf.Type
-  readonly decode: (bytes: Uint8Array) => Fields
-  readonly encode: (message: Fields) => Uint8Array
-}
-
-const MODULES: Record<string, object> = {
-  mvccpb,
-  authpb,
-  etcdpb,
-  etcdserverpb,
-  historypb,
-  settingspb,
-  v3lockpb,
-  v3electionpb,
-  'grpc.health.v1': health,
-  quoratepb,
-  standbypb,
-}
 const SEED_COUNT = 40
 const FULL_INPUTS = 1_000_000
 /** protobufjs is slow, so it checks only about one in this many accepted inputs. */
 const COMPARED_ONE_IN = 8
 
-export function loadProto(): protobuf.Root {
-  const folder = path.resolve('proto')
-  const loaded = new protobuf.Root()
-  loaded.resolvePath = (_origin, target) => `${folder}/${path.basename(target)}`
-  const files = readdirSync(folder).filter((file) => file.endsWith('.proto'))
-  loaded.loadSync(files.toSorted(), { keepCase: true })
-  loaded.resolveAll()
-  return loaded
-}
-
-export function codecOf(type: protobuf.Type): MessageCodec {
-  const module = MODULES[type.parent!.fullName.slice(1)] as Record<string, unknown>
-  const decode = module[`decode${type.name}`] as MessageCodec['decode']
-  const encode = module[`encode${type.name}`] as MessageCodec['encode']
-  return { type, decode, encode }
-}
-
 export function messageDecoders(): Decoder[] {
-  const root = loadProto()
+  const root = loadRoot()
   const types = within(root, protobuf.Type)
   const requests = new Set(
     within(root, protobuf.Service).flatMap((service) =>

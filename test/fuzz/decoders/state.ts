@@ -3,6 +3,7 @@
  * to the state machine and to a whole in-memory server.
  */
 
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { decodeMessages, packedMessages } from '../../../src/peer/message-codec.ts'
 import { packArray } from '../../../src/peer/packing.ts'
 import type { Entry, MemberId, Message } from '../../../src/raft/types.ts'
@@ -11,6 +12,8 @@ import { encodeInternalRequest, encodePeerRequest } from '../../../src/codec/quo
 import { CodecError } from '../../../src/codec/wire.ts'
 import type { CallContext } from '../../../src/rpc/engine.ts'
 import { STATUS, StatusError } from '../../../src/rpc/status.ts'
+import { loadRoot } from '../../codec/arbitrary-messages.ts'
+import { codecOf, type MessageCodec } from '../../codec/message-codecs.ts'
 import { sampled } from './peer.ts'
 import { bytes as latin1, putRequest } from '../../server/support/requests.ts'
 import { entryDraft, toEntry } from '../../server/support/arbitrary-entries.ts'
@@ -18,7 +21,7 @@ import { Member, MEMBER_ID } from '../../server/support/member.ts'
 import { TestServer } from '../../server/support/test-server.ts'
 import { messageArbitrary } from '../../peer/support/arbitrary-messages.ts'
 import { Finding, hold, isSame, type Decoder, unlessRefused } from '../decoder.ts'
-import { codecOf, loadProto, seedsOf, type MessageCodec } from './messages.ts'
+import { seedsOf } from './messages.ts'
 
 const INPUTS = 200_000
 /** The state is reset after this many inputs, so that it does not grow forever. */
@@ -110,7 +113,7 @@ function callsDecoder(): Decoder {
 }
 
 function unaryMethods(): Callable[] {
-  const root = loadProto()
+  const root = loadRoot()
   const services = ['KV', 'Lease', 'Cluster', 'Maintenance'].map((name) => `etcdserverpb.${name}`)
   return [...services, 'v3lockpb.Lock', 'v3electionpb.Election'].flatMap((service) =>
     root
@@ -171,10 +174,6 @@ async function checkAlive(server: TestServer): Promise<void> {
   await server.call('KV.Put', put)
 }
 
-function nextTurn(): Promise<void> {
-  return new Promise((resolve) => setImmediate(resolve))
-}
-
 // Input from other members.
 
 const PEER: MemberId = '00000000000000f0'
@@ -195,7 +194,7 @@ function peerInputDecoder(): Decoder {
   const messages = sampled(messageArbitrary, 150).map((message) => {
     return Buffer.concat([Buffer.of(0), packArray(packedMessages([message]))])
   })
-  const type = loadProto().lookupType('quoratepb.PeerRequest')
+  const type = loadRoot().lookupType('quoratepb.PeerRequest')
   const calls = [...seedsOf(type), encodePeerRequest({})].map((bytes) =>
     Buffer.concat([Buffer.of(1), bytes]),
   )

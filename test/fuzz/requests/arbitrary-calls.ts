@@ -4,7 +4,7 @@
 
 import fc from 'fast-check'
 import protobuf from 'protobufjs'
-import { loadProto } from '../decoders/messages.ts'
+import { loadRoot } from '../../codec/arbitrary-messages.ts'
 
 /** Stands for a number that is known only when the call is made. */
 export type Live = { readonly live: 'revision' | 'member'; readonly offset: number }
@@ -24,7 +24,7 @@ export interface Call {
 }
 
 /** The methods of etcd's API and of our own, by path. */
-export const RPCS: ReadonlyMap<string, protobuf.Method> = rpcsOf(loadProto())
+export const RPCS: ReadonlyMap<string, protobuf.Method> = rpcsOf(loadRoot())
 
 /** Every batch starts with these leases and keys. */
 export const LEASES = [1n, 2n, -1n, 2n ** 53n + 1n, 2n ** 63n - 1n]

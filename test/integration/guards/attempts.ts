@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs'
 import { createServer } from 'node:tls'
 import { Child } from '../../support/child-process.ts'
 import { freePort } from '../../support/free-port.ts'
-import { findEtcdctl, programOf, serverCommand } from '../../support/programs.ts'
+import { findEtcdctl, programOf } from '../../support/programs.ts'
 import { READY, serverArguments, type RunningServer, type TestBed } from '../../support/test-bed.ts'
 import { until } from '../../support/until.ts'
 import type { Identity } from './authority.ts'
@@ -96,8 +96,7 @@ export async function register(
   const discovery = [`--discovery-token=${token}`, `--discovery-endpoints=${registry.endpoint}`]
   const { args } = await serverArguments(bed.temporaryDirectory())
   const placed = args.slice(0, args.indexOf('--initial-cluster'))
-  const [node, ...entry] = serverCommand()
-  const child = bed.track(new Child(node, [...entry, ...placed, ...discovery, ...flags]))
+  const child = bed.spawnQuorate([...placed, ...discovery, ...flags])
   await child.waitForOutput(new RegExp(`${READY.source}|"reason":|"level":"error"`))
   await child.kill9()
   return READY.test(child.output) ? ADMITTED : child.output

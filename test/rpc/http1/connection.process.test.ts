@@ -1,6 +1,7 @@
 /** The lifetime of an HTTP/1.1 connection: pipelining, half-close, backpressure and shutdown. */
 
 import type { Socket } from 'node:net'
+import { text as readAll } from 'node:stream/consumers'
 import { afterEach, expect, test } from 'vitest'
 import { sendReply, type HttpResponse } from '../../../src/rpc/http-exchange.ts'
 import type { ListenerLimits } from '../../../src/rpc/listener.ts'
@@ -57,8 +58,10 @@ function ask(socket: Socket, path: string, more = ''): void {
   socket.write(`GET ${path} HTTP/1.1\r\nHost: x\r\n${more}\r\n`)
 }
 
-async function readAll(socket: Socket): Promise<string> {
-  return Buffer.concat((await socket.toArray()) as Buffer[]).toString()
+/** Completes a request on another connection, so that the server has seen all earlier input. */
+async function roundTrip(other: Socket): Promise<void> {
+  ask(other, '/other', 'Connection: close\r\n')
+  await readAll(other)
 }
 
 test('an idle connection is closed, but not one that is waiting for a response', async () => {
@@ -103,9 +106,7 @@ test('pipelined requests are answered after the pending one, in order', async ()
   const response = await held
   ask(one, '/second')
   ask(one, '/third', 'Connection: close\r\n')
-  const other = socket() // wait until the server has read them
-  ask(other, '/other', 'Connection: close\r\n')
-  await readAll(other)
+  await roundTrip(socket()) // wait until the server has read them
   sendReply(response, { status: 200, headers: {}, body: '/first' })
   expect((await answers).match(/\/\w+$|\/\w+(?=HTTP)/g)).toEqual(['/first', '/second', '/third'])
 })
@@ -120,9 +121,7 @@ test('the rest of a long body is read even if its start was pipelined', async ()
   one.write(
     `POST /long HTTP/1.1\r\nHost: x\r\nContent-Length: ${body.length}\r\n\r\n${body.slice(1)}`,
   )
-  const other = socket() // wait until the server has read it
-  ask(other, '/other', 'Connection: close\r\n')
-  await readAll(other)
+  await roundTrip(socket()) // wait until the server has read it
   sendReply(response, { status: 200, headers: {}, body: '/first' })
   one.write('x')
   ask(one, '/last', 'Connection: close\r\n')
@@ -141,9 +140,7 @@ test.each([
   const answers = readAll(one)
   for (const piece of [...pieces, ...pieces]) {
     one.write(piece)
-    const other = socket() // wait until the server has read it
-    ask(other, '/other', 'Connection: close\r\n')
-    await readAll(other)
+    await roundTrip(socket()) // wait until the server has read it
   }
   ask(one, '/last', 'Connection: close\r\n')
   expect((await answers).match(/\/\w+$|\/\w+(?=HTTP)/g)).toEqual(['/a', '/a', '/last'])
@@ -156,9 +153,7 @@ test('a client that does not read its responses is not served further', async ()
   const requests = 8
   for (let asked = 0; asked < requests; asked++) {
     ask(slow, '/large')
-    const other = socket() // wait until the server has read it
-    ask(other, '/other', 'Connection: close\r\n')
-    await readAll(other)
+    await roundTrip(socket()) // wait until the server has read it
   }
   expect(answered('/large')).toBeLessThan(requests)
   ask(slow, '/last', 'Connection: close\r\n')
@@ -174,9 +169,7 @@ test.each(['HTTP/1.1', 'HTTP/1.0'])(
     const answer = readAll(one)
     one.end(`GET /held ${version}\r\nHost: x\r\n\r\n`)
     const response = await held
-    const other = socket() // wait until the server has seen the half-close
-    ask(other, '/other', 'Connection: close\r\n')
-    await readAll(other)
+    await roundTrip(socket()) // wait until the server has seen the half-close
     sendReply(response, { status: 200, headers: {}, body: 'late' })
     expect(await answer).toMatch(/Connection: close\r\n[^]*late$/)
   },
@@ -195,9 +188,7 @@ test.each([
   ask(one, '/held')
   const response = await held
   one.end(second)
-  const other = socket() // wait until the server has seen the half-close
-  ask(other, '/other', 'Connection: close\r\n')
-  await readAll(other)
+  await roundTrip(socket()) // wait until the server has seen the half-close
   sendReply(response, { status: 200, headers: {}, body: '/first' })
   expect(await answers).toMatch(/keep-alive\r\n[^]*\/first[^]*\/second$/)
 })
@@ -207,9 +198,7 @@ test('unread small responses are bounded, however many the client requests', asy
   const greedy = socket()
   const requests = 1000
   greedy.write('GET /small HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(requests))
-  const other = socket() // wait until the server has read them
-  ask(other, '/other', 'Connection: close\r\n')
-  await readAll(other)
+  await roundTrip(socket()) // wait until the server has read them
   // The kernel buffers about 10 MiB of them.
   expect(answered('/small')).toBeLessThan(requests / 2)
   ask(greedy, '/last', 'Connection: close\r\n')
@@ -221,9 +210,7 @@ test('a half-close does not discard an unsent response', async () => {
   const { socket } = await serve({ halfClosedTimeoutMs: PATIENCE_MS })
   const one = socket()
   one.end('GET /large HTTP/1.1\r\nHost: x\r\n\r\n')
-  const other = socket() // wait until the server has seen the half-close
-  ask(other, '/other', 'Connection: close\r\n')
-  await readAll(other)
+  await roundTrip(socket()) // wait until the server has seen the half-close
   expect((await readAll(one)).length).toBeGreaterThan(LARGE.length)
 })
 
@@ -247,9 +234,7 @@ test('a partly received request is answered during shutdown', async () => {
   const one = socket()
   const answer = readAll(one)
   one.write('POST /a HTTP/1.1\r\nHost: x\r\nContent-Length: 4\r\n\r\n')
-  const other = socket() // wait until the server has read it
-  ask(other, '/other', 'Connection: close\r\n')
-  await readAll(other)
+  await roundTrip(socket()) // wait until the server has read it
   const closed = close()
   one.write('body')
   expect(await answer).toMatch(/Connection: close\r\n\r\n\/a$/)
@@ -260,9 +245,7 @@ test('input after the last response is discarded without truncating the response
   const { socket, answered, close } = await serve()
   const deaf = socket()
   ask(deaf, '/large')
-  const other = socket() // wait until the server has read it
-  ask(other, '/other', 'Connection: close\r\n')
-  await readAll(other)
+  await roundTrip(socket()) // wait until the server has read it
   const closed = close()
   const before = process.memoryUsage().arrayBuffers
   const requests = Buffer.from('GET /more HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(200_000))

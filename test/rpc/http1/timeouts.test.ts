@@ -2,6 +2,7 @@
 
 import { once } from 'node:events'
 import type { Socket } from 'node:net'
+import { text as readAll } from 'node:stream/consumers'
 import { afterEach, expect, test } from 'vitest'
 import type { ConnectionLimit } from '../../../src/rpc/connection-limits.ts'
 import { readBody, sendReply, type HttpHandler } from '../../../src/rpc/http-exchange.ts'
@@ -37,10 +38,6 @@ function send(text: string): Socket {
   const socket = harness.socket()
   socket.write(text)
   return socket
-}
-
-async function readAll(socket: Socket): Promise<string> {
-  return Buffer.concat((await socket.toArray()) as Buffer[]).toString()
 }
 
 const chunked = (path: string): string =>

@@ -18,7 +18,7 @@ import {
   type RegistryPorts,
 } from '../../../src/server/bootstrap/member-registry.ts'
 import { memberIdOf } from '../../../src/server/cluster/member-id.ts'
-import { PATIENCE_MS } from '../../support/patience.ts'
+import { clientOptions } from '../../support/client-options.ts'
 import { recordingLogger, turns } from '../support/doubles.ts'
 
 let server: Server
@@ -34,8 +34,7 @@ afterAll(async () => {
 })
 
 function newClient(): EtcdClient {
-  const times = { dialTimeoutMs: PATIENCE_MS, callTimeoutMs: PATIENCE_MS }
-  return new EtcdClient({ endpoints: server.endpoints, tls: undefined, user: undefined, ...times })
+  return new EtcdClient(clientOptions(server.endpoints))
 }
 
 async function put(path: string, value: string): Promise<void> {

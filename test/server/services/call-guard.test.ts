@@ -12,6 +12,7 @@ import {
 } from '../../../src/rpc/engine.ts'
 import { CallGuard } from '../../../src/server/services/call-guard.ts'
 import type { ErrorName } from '../../../src/server/errors.ts'
+import { CONTEXT } from '../../support/call-context.ts'
 import { ManualClock } from '../support/doubles.ts'
 
 const CODEC = { decode: () => ({}), encode: () => new Uint8Array(0) }
@@ -58,12 +59,7 @@ function call(
   metadata: Readonly<Record<string, string>> = {},
   request: object = {},
 ): string {
-  const context: CallContext = {
-    metadata: (name) => metadata[name],
-    peerAddress: 'test:1',
-    cancelled: false,
-    onCancel: () => undefined,
-  }
+  const context: CallContext = { ...CONTEXT, metadata: (name) => metadata[name] }
   const guarded = guard.guard(method) as { handle(...given: unknown[]): unknown }
   try {
     const streams = method.kind === 'unary' ? [] : [{}]
@@ -257,12 +253,7 @@ function openStream(
   }
   const define = kind === 'bidi' ? defineBidi : defineServerStream
   const method = define(path, CODEC, (_, stream, context) => serve(stream, context))
-  const context: CallContext = {
-    metadata: (name) => metadata[name],
-    peerAddress: 'test:1',
-    cancelled: false,
-    onCancel: () => undefined,
-  }
+  const context: CallContext = { ...CONTEXT, metadata: (name) => metadata[name] }
   const guarded = guard.guard(method) as { handle(...given: unknown[]): unknown }
   guarded.handle({}, seen.stream, context)
   return seen

@@ -1,6 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 
-import type { CallContext } from '../../../src/rpc/engine.ts'
 import { ConfChange_Type as ConfChangeType } from '../../../src/codec/quoratepb.ts'
 import { memberIdOf } from '../../../src/server/cluster/member-id.ts'
 import type { ReadOutcome } from '../../../src/server/consensus/read-index.ts'
@@ -16,19 +15,13 @@ import { ManualClock, recordingLogger } from '../support/doubles.ts'
 import { CLUSTER_ID, Member, MEMBER_ID } from '../support/member.ts'
 import type { Outcome } from '../../../src/server/errors.ts'
 import { IdentifiedCall, SERVER } from '../../../src/server/caller.ts'
+import { CONTEXT } from '../../support/call-context.ts'
 
 const OTHER_ID = '0000000000000002'
 const STRANGER_ID = '00000000000000ff'
 const WALL_MS = 1_795_444_570_999
 const TIMEOUT_MS = 7000
 const PAUSE_MS = 100
-
-const CONTEXT: CallContext = {
-  metadata: () => undefined,
-  peerAddress: 'test:1',
-  cancelled: false,
-  onCancel: () => undefined,
-}
 
 /** The service on an applier that applies every proposal at once. */
 class Subject {

@@ -6,6 +6,7 @@ import { crc32c } from '../../../src/base/crc32c.ts'
 import { DatabaseReader } from '../../../src/bbolt/database-reader.ts'
 import { keyFromBytes } from '../../../src/base/key.ts'
 import { sourceOf } from '../../bbolt/support.ts'
+import { CONTEXT } from '../../support/call-context.ts'
 import { download } from '../support/snapshot-download.ts'
 import { TestServer } from '../support/test-server.ts'
 import { Disks } from '../../support/disks.ts'
@@ -65,12 +66,7 @@ describe('a snapshot for a client', () => {
     const server = await TestServer.start({ disks })
     await fill(server, 100, 2000)
     let leave = (): void => undefined
-    const context = {
-      metadata: () => undefined,
-      peerAddress: 'test:1',
-      cancelled: false,
-      onCancel: (listener: () => void) => (leave = listener),
-    }
+    const context = { ...CONTEXT, onCancel: (listener: () => void) => (leave = listener) }
     let blobs = 0
     const stream = { send: () => ++blobs < 3, onDrain: () => undefined, end: fail, fail }
     server.serverStream('Maintenance.Snapshot', {}, stream, context)

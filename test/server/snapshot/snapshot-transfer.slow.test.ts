@@ -61,6 +61,17 @@ async function writeOn({ cluster, leader, far }: Lagging): Promise<void> {
   expect(far.logger.messages).not.toContain('receiving database snapshot')
 }
 
+/** Starts a transfer to the lagging member, whose disk holds it up. */
+async function receiving(): Promise<Lagging> {
+  const setting = await lagging()
+  const { cluster, far } = setting
+  await writeOn(setting)
+  cluster.heal()
+  far.stateDisk.hold()
+  await cluster.until(() => far.logger.messages.includes('receiving database snapshot'))
+  return setting
+}
+
 async function expectEqual(cluster: TestCluster): Promise<void> {
   await cluster.converge()
   const hashes = await Promise.all(cluster.members.map((member) => hashKv(member)))
@@ -286,12 +297,7 @@ describe('a follower behind the compacted log', () => {
   })
 
   test("applies a client's proposal made through it during the transfer", async () => {
-    const setting = await lagging()
-    const { cluster, far } = setting
-    await writeOn(setting)
-    cluster.heal()
-    far.stateDisk.hold()
-    await cluster.until(() => far.logger.messages.includes('receiving database snapshot'))
+    const { cluster, far } = await receiving()
     const call = follow(put(far, 'c'))
     await cluster.advance(300)
     far.stateDisk.release()
@@ -303,12 +309,7 @@ describe('a follower behind the compacted log', () => {
   })
 
   test('keeps the entries that the leader holds for it during the installation', async () => {
-    const setting = await lagging()
-    const { cluster, leader, far } = setting
-    await writeOn(setting)
-    cluster.heal()
-    far.stateDisk.hold()
-    await cluster.until(() => far.logger.messages.includes('receiving database snapshot'))
+    const { cluster, leader, far } = await receiving()
     // Enough entries for several checkpoints and log compactions.
     for (let i = 0; i < 40; i++) await cluster.run(put(leader, `c${i}`))
     far.stateDisk.release()
@@ -320,12 +321,7 @@ describe('a follower behind the compacted log', () => {
   })
 
   test('gets another snapshot if the first transfer breaks', async () => {
-    const setting = await lagging()
-    const { cluster, leader, far } = setting
-    await writeOn(setting)
-    cluster.heal()
-    far.stateDisk.hold()
-    await cluster.until(() => far.logger.messages.includes('receiving database snapshot'))
+    const { cluster, leader, far } = await receiving()
     cluster.network.cut(leader.id, far.id)
     await cluster.advance(100)
     far.stateDisk.release()
@@ -354,12 +350,7 @@ describe('a follower behind the compacted log', () => {
   })
 
   test('accepts one snapshot at a time', async () => {
-    const setting = await lagging()
-    const { cluster, leader, other, far } = setting
-    await writeOn(setting)
-    cluster.heal()
-    far.stateDisk.hold()
-    await cluster.until(() => far.logger.messages.includes('receiving database snapshot'))
+    const { cluster, leader, other, far } = await receiving()
     await cluster.run(moveLeader(leader, other.id))
     await cluster.until(() => far.logger.messages.includes('refused a snapshot'))
     far.stateDisk.release()

@@ -20,6 +20,7 @@ import { SeededRandom } from '../../support/seeded-random.ts'
 import { Disks, type DiskSchedule } from '../../support/disks.ts'
 import { PeerGateway } from '../../../src/server/cluster/peer-gateway.ts'
 import type { Transport } from '../../../src/peer/ports.ts'
+import { CONTEXT } from '../../support/call-context.ts'
 
 export function bootstrapOptions(fields: Partial<BootstrapOptions> = {}): BootstrapOptions {
   return {
@@ -103,13 +104,6 @@ export async function bootServer(
 interface StartOptions extends Partial<MemberOptions> {
   readonly disks?: Disks
   readonly schedule?: DiskSchedule
-}
-
-const CONTEXT: CallContext = {
-  metadata: () => undefined,
-  peerAddress: 'test:1',
-  cancelled: false,
-  onCancel: () => undefined,
 }
 
 export class TestServer {

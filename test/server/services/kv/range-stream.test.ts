@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 
-import type { CallContext, ResponseStream } from '../../../../src/rpc/engine.ts'
+import type { ResponseStream } from '../../../../src/rpc/engine.ts'
 import type { RangeRequest, RangeStreamResponseInput } from '../../../../src/codec/etcdserverpb.ts'
 import { applyPut } from '../../../../src/server/apply/apply-txn.ts'
 import { checkStreamable, streamRange } from '../../../../src/server/services/kv/range-stream.ts'
@@ -8,6 +8,7 @@ import type { ModelKv } from '../../model.ts'
 import { isSettled, turns } from '../../support/doubles.ts'
 import { MemoryKv } from '../../support/memory-kv.ts'
 import { plainKv } from '../../support/plain.ts'
+import { Caller } from '../../support/recipe-bench.ts'
 import { bytes, k, putRequest, rangeRequest } from '../../support/requests.ts'
 
 /** A client that reads when the test says so. */
@@ -16,13 +17,7 @@ class Client implements ResponseStream<RangeStreamResponseInput> {
   ended = false
   reads = true
   #onDrain: (() => void) | undefined
-  #onCancel: (() => void)[] = []
-  readonly context: CallContext = {
-    metadata: () => undefined,
-    peerAddress: 'test:1',
-    cancelled: false,
-    onCancel: (listener) => void this.#onCancel.push(listener),
-  }
+  readonly context = new Caller()
 
   send(message: RangeStreamResponseInput): boolean {
     this.messages.push(message)
@@ -38,8 +33,7 @@ class Client implements ResponseStream<RangeStreamResponseInput> {
   }
 
   cancel(): void {
-    Object.assign(this.context, { cancelled: true })
-    for (const listener of this.#onCancel) listener()
+    this.context.goAway()
   }
 
   end(): void {

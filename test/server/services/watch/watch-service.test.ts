@@ -16,7 +16,7 @@ import {
 } from '../../../../src/codec/etcdserverpb.ts'
 import { decodeKeyValue } from '../../../../src/codec/mvccpb.ts'
 import { atCallbackEnd } from '../../../../src/rpc/callback-end.ts'
-import type { CallContext, ResponseStream } from '../../../../src/rpc/engine.ts'
+import type { ResponseStream } from '../../../../src/rpc/engine.ts'
 import { STATUS, type StatusError } from '../../../../src/rpc/status.ts'
 import { ResponseHeaders } from '../../../../src/server/consensus/response-header.ts'
 import { WatchService } from '../../../../src/server/services/watch/watch-service.ts'
@@ -25,34 +25,25 @@ import { MemoryBackend } from '../../../support/memory-backend.ts'
 import { ManualClock, turns } from '../../support/doubles.ts'
 import { CLUSTER_ID, MEMBER_ID } from '../../support/member.ts'
 import { SeededRandom } from '../../../support/seeded-random.ts'
+import { Caller } from '../../support/recipe-bench.ts'
 
 /** A Watch client whose flow control the test operates. */
-class Client implements RequestStream<Uint8Array>, ResponseStream<Uint8Array>, CallContext {
+class Client extends Caller implements RequestStream<Uint8Array>, ResponseStream<Uint8Array> {
   readonly received: WatchResponse[] = []
   readonly messages: Uint8Array[] = []
   failed: StatusError | undefined
   isPaused = false
   reads = true
-  cancelled = false
-  readonly peerAddress = 'client:1'
   readonly identity = ANONYMOUS
   #onMessage: (bytes: Uint8Array) => void = () => undefined
   #onDrain: () => void = () => undefined
-  #onCancel: () => void = () => undefined
   #onEnd: () => void = () => undefined
-  readonly #metadata: Readonly<Record<string, string>>
 
   constructor(service: WatchService, metadata: Readonly<Record<string, string>> = {}) {
-    this.#metadata = metadata
+    super(metadata)
     service.watch(this, this, this)
   }
 
-  metadata(name: string): string | undefined {
-    return this.#metadata[name]
-  }
-  onCancel(listener: () => void): void {
-    this.#onCancel = listener
-  }
   onMessage(listener: (bytes: Uint8Array) => void): void {
     this.#onMessage = listener
   }
@@ -93,10 +84,6 @@ class Client implements RequestStream<Uint8Array>, ResponseStream<Uint8Array>, C
   }
   raw(bytes: Uint8Array): void {
     this.#onMessage(bytes)
-  }
-  goAway(): void {
-    this.cancelled = true
-    this.#onCancel()
   }
   halfClose(): void {
     this.#onEnd()
