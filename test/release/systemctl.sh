@@ -2,6 +2,7 @@
 # Stands in for systemctl in a scratch root. It runs quorate.service as systemd.exec(5) describes:
 # with the unit's user, folders, variables and read-only file system.
 set -eu
+shopt -s inherit_errexit
 PID=/run/quorate.pid
 LOG=/run/quorate.log
 
