@@ -1,7 +1,7 @@
 /** Suggests a known word for a mistyped one. */
 
 const EDITS_MAX = 3
-/** A suggestion keeps more than this share of the longer word. */
+/** More than this share of the longer word must need no edit, or the word is not suggested. */
 const SIMILARITY_MIN = 0.4
 
 /** Returns the word that needs the fewest edits, and the first in alphabetical order on a tie. */

@@ -1,4 +1,4 @@
-/** The port through which long work reports how far it is. */
+/** The port through which long work reports its progress. */
 
 export interface ProgressPort {
   /** False if nobody sees the progress, so that a costly total need not be counted. */
@@ -15,7 +15,7 @@ export const NO_PROGRESS: ProgressPort = {
   during: (work) => work(NO_PROGRESS),
 }
 
-/** Follows both passes over a snapshot file. `label` names the second. */
+/** Reports the progress of both passes over a snapshot file. `label` names the second pass. */
 export function readingProgress(
   progress: ProgressPort,
   label: string,

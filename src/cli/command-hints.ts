@@ -2,7 +2,7 @@
 
 import { nearestWord } from '../base/nearest-word.ts'
 
-/** The words of etcdctl 2, redis-cli, consul, git and the shell, by the advice that they get. */
+/** Maps each hint to the commands of etcdctl 2, redis-cli, consul, git or the shell that get it. */
 const HINTS = {
   '"quorate" alone starts the server': 'agent daemon dev etcd listen run serve server start up',
   'write a key with "quorate put KEY VALUE"': 'add create edit mk set update write',

@@ -40,7 +40,7 @@ interface Described {
   readonly summary: string
   /** Follows the summary in the command's own help. Indented lines are not wrapped. */
   readonly details?: string
-  /** Replaces both in the command's own help. */
+  /** Replaces the summary and the details in the command's own help. */
   readonly description?: string
   /** Marks a command that etcdctl lacks: it has no abbreviations, and a flag beats its variable. */
   readonly isExtension?: boolean
@@ -53,13 +53,13 @@ interface Described {
 export interface CommandSpec extends Described {
   readonly args?: readonly ValueSpec[]
   readonly flags?: readonly FlagSpec[]
-  /** The values of `--write-out`. If undefined, any is ignored; if empty, there is no such flag. */
+  /** The values of `--write-out`. The flag is ignored if this is undefined, and absent if empty. */
   readonly formats?: readonly Format[]
   /** etcdctl ignores surplus arguments of this command, so they only cause a warning. */
   readonly ignoresExtraArgs?: boolean
   /** The command calls no server: it accepts the connection flags and ignores them. */
   readonly isOffline?: boolean
-  /** The exit code of a failure, for a command whose 1 is a result. */
+  /** The exit code of a failure, for a command that uses code 1 to report a result. */
   readonly failureCode?: number
   readonly load: () => Promise<Action>
 }

@@ -15,7 +15,7 @@ const TEXT_LENGTH_MAX = 100
 /** The first moment of the year 10000. */
 const TIME_MS_MAX = 253_402_300_800_000
 
-/** A day, a reading of the clock and a zone. Each may be missing. */
+/** A date, a time of day and a zone. Each may be missing. */
 const READING = new RegExp(
   String.raw`^(?:(today|yesterday|\d{4}[-/]?\d\d[-/]?\d\d)(?:$|t(?=\d)|,? (?:at )?))?` +
     String.raw`(\d[\d:.,]*(?: ?[ap]\.?m\.?)?)? ?(z|utc|gmt|[+-]\d\d(?::?\d\d)?|[a-z]+/[\w/+-]+)?$`,
@@ -43,12 +43,12 @@ export function parseTimeFlag(text: string): number {
   return parseTime(text)
 }
 
-/** Every command that takes a time calls this before it acts: `9:41` may well be yesterday. */
+/** Prints how a time was understood before a command acts on it: `9:41` may mean yesterday. */
 export function showTime(flag: string, timeMs: number): void {
   warn(`${flag} means ${instantText(timeMs, Date.now())}`)
 }
 
-/** Takes the revision that a time has led to. Revision 1 is the empty store. */
+/** `revision` is the one that the user's time resolved to. Revision 1 is the empty store. */
 export function warnIfBeforeFirstWrite(revision: number): void {
   if (revision <= 1) warn("warning: that is before the cluster's first write, when it had no keys")
 }
@@ -130,7 +130,7 @@ function askForZone(problem: string): never {
   throw new InvalidArgumentError(`${problem}; add a zone, such as Z or +01:00.`)
 }
 
-/** Returns the moments at which the zone's clocks show a reading, which is encoded like UTC. */
+/** Returns the moments at which the zone has a given local time, which is passed as if in UTC. */
 function momentsOf(readingMs: number, zone: TimeZone): number[] {
   const offsets = new Set([zone(readingMs - DAY_MS), zone(readingMs + DAY_MS)])
   return [...offsets].flatMap((offset) =>

@@ -8,7 +8,7 @@ export const DEFAULT_ENDPOINTS: readonly string[] = ['127.0.0.1:2379']
 
 /** As in etcdctl, a repeated flag adds to the list. */
 export function parseEndpoints(text: string, earlier: readonly string[] = []): readonly string[] {
-  // etcdctl reads the list as CSV, and Docker's files of variables keep their quotes.
+  // etcdctl reads the list as CSV, and Docker's --env-file keeps the quotes around a value.
   const endpoints = listItems(text.replaceAll('"', ''))
   const found = endpoints.map(invisibleIn).find((one) => one !== undefined)
   if (found !== undefined) throw new InvalidArgumentError(`An endpoint has ${found}.`)

@@ -22,10 +22,10 @@ export interface DialOptions {
   readonly flagNames?: FlagNames
 }
 
-/** The flags that the advice in a failure names. */
+/** The names of the flags that error messages tell the user to check. */
 export interface FlagNames {
   readonly endpoints: string
-  /** Goes before `cacert`, `cert` and `key`. */
+  /** The start of the TLS flags' names: `--` for `--cacert`, `--from-` for `--from-cacert`. */
   readonly prefix: string
 }
 

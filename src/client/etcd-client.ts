@@ -79,7 +79,7 @@ export class EtcdClient implements Channel {
     return this.#endpoints.length
   }
 
-  /** Returns the methods of any service. A field for each would load all their codecs. */
+  /** Returns the methods of any service. A field for every service would load all the codecs. */
   service<Service extends ServiceMethods>(service: Service): Stub<Service> {
     return stubOf(this, service)
   }

@@ -4,7 +4,7 @@ import { Duplex } from 'node:stream'
 import { MessageChannel, type MessagePort } from 'node:worker_threads'
 import type { ClientOptions } from './etcd-client.ts'
 
-/** The server is busy, not gone, if it takes this long. */
+/** The limit is long, because a server in this process can be busy but never unreachable. */
 const TIMEOUT_MS = 30_000
 
 /** `accept` hands the other end of each new connection to the server. */

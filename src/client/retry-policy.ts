@@ -27,8 +27,8 @@ export function isRepeatable(path: string): boolean {
 }
 
 /**
- * The one rule for work that outlasts a single call: the same request may succeed later, without
- * help from an operator. A write that failed this way may have taken effect.
+ * Whether the same request may succeed later without help from an operator. All retry loops use
+ * this rule. A write that failed this way may have taken effect.
  */
 export function isTemporary(error: unknown): boolean {
   if (!(error instanceof CallError)) return error instanceof DialError

@@ -8,7 +8,7 @@ import type { EtcdClient } from './etcd-client.ts'
 const BATCH_KEYS = 500
 const BATCH_BYTES = 256 * 1024
 
-/** Returns one sentence for each bad value. etcd and older releases have no schemas, so none. */
+/** Returns one sentence for each bad value, and none from etcd or a release without schemas. */
 export async function schemaProblems(
   client: EtcdClient,
   values: readonly CheckedValue[],

@@ -71,7 +71,7 @@ export class WaitQueue {
     return this.#read({ ...this.#range, ...request, sortTarget, limit: 1 })
   }
 
-  /** Only the first read gives up on an outage: its endpoints may be wrong. */
+  /** Only the first read gives up during an outage, because the endpoints may be wrong. */
   async #read(request: pb.RangeRequestInput): Promise<pb.RangeResponse> {
     const read = (): Promise<pb.RangeResponse> => this.#client.kv.range(request)
     const response = await (this.#hasRead

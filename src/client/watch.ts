@@ -22,12 +22,12 @@ import type { StreamOptions } from './stubs.ts'
 
 export interface WatchAnswer {
   readonly response: WatchResponse
-  /** Asks the stream of this response for a revision up to which it has sent everything. */
+  /** Requests a progress notification on the stream that sent this response. */
   readonly askProgress: () => void
 }
 
 export interface WatchStreamOptions extends Pick<StreamOptions, 'metadata'> {
-  /** Fails the stream. */
+  /** Aborting it makes the stream throw. */
   readonly signal?: AbortSignal | undefined
   /** Asks for progress this often, while the caller waits for a response. */
   readonly progressMs?: number
@@ -67,9 +67,9 @@ export async function* watchOnce(
 }
 
 export interface ResumeOptions {
-  /** Ends the loop without an error. */
+  /** Aborting it ends the loop without an error. */
   readonly signal?: AbortSignal | undefined
-  /** Runs for each temporary failure, with the number of those just before it. It may throw. */
+  /** Runs for each temporary failure, with the count of earlier failures in a row. It may throw. */
   readonly onFailure: (error: unknown, earlierFailures: number) => void
 }
 

@@ -20,7 +20,7 @@ export interface PeerPages {
   readonly describeVersion?: () => object | undefined
 }
 
-/** A hello starts with a zero, and TLS with a control character. */
+/** HTTP starts with a capital letter, a peer's hello with 0, and TLS with a control character. */
 export function isHttp(firstByte: number): boolean {
   return /[A-Z]/.test(String.fromCharCode(firstByte))
 }

@@ -93,7 +93,7 @@ export async function finishCreation(member: string): Promise<void> {
   for (const complete of [join(member, UNFINISHED), join(member, RESTORING)]) {
     if ((await statOf(join(complete, FORMAT_FILE))) === undefined) continue
     const names = await readdir(complete)
-    // With the log in place, the member no longer counts as empty.
+    // The log moves first, so that the member no longer counts as empty after a crash.
     const others = names.filter((name) => name !== LOG && name !== FORMAT_FILE)
     for (const name of [...names.filter((one) => one === LOG), ...others, FORMAT_FILE]) {
       await rename(join(complete, name), join(member, name))

@@ -1,4 +1,4 @@
-/** Questions about paths that may not exist. Any other error, such as a refused read, is thrown. */
+/** Inspects paths that may not exist. Any other error, such as a denied read, is thrown. */
 
 import { readdir, readFile, realpath, stat } from 'node:fs/promises'
 import type { Stats } from 'node:fs'

@@ -40,7 +40,7 @@ export async function writeAtomically(
   }
 }
 
-/** Like `writeAtomically`, for a few bytes that may use the reserve. */
+/** Like `writeAtomically`, but for a few bytes, which may use the reserve of free disk space. */
 export function writeSmallFile(path: string, text: string): Promise<void> {
   return writeAtomically(path, [Buffer.from(text)], () => Promise.resolve())
 }

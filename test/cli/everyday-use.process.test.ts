@@ -1,4 +1,4 @@
-/** The forms and the slips of people who come from other tools, and output that nobody reads. */
+/** Tests the habits and typos of people who come from other tools, and closed or full outputs. */
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -45,12 +45,12 @@ describe('an endpoint', () => {
     expect(await run('health', endpoint)).toMatch(/ is healthy: took \S+\n$/)
   })
 
-  test('gets an explanation if it is no address', async () => {
+  test('is refused with an explanation if it is not an address', async () => {
     expect(await run('get k', '127.0.0.1:port')).toContain('is not an address such as')
   })
 })
 
-test('empty input is an empty value, and --ignore-value ignores one', async () => {
+test('put stores empty input as an empty value, and --ignore-value ignores a given value', async () => {
   expect([await run('put e'), await run('put e 1 --ignore-value')]).toEqual(['OK\n', 'OK\n'])
   expect(await run('get e')).toBe('e\n\n')
 })

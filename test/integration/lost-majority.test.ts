@@ -42,7 +42,9 @@ test.for([
   let output = ''
   await expect.poll(async () => (output = await run(line))).toContain('No leader is known')
   expect(output).toContain('There is no connection to m2 and m3.')
-  expect(output).toMatch(/--force-new-cluster, which loses least\. Restore a backup only if/)
+  expect(output).toMatch(
+    /--force-new-cluster, which loses the least data\. Restore a backup only if/,
+  )
   expect(output).not.toContain('quorate health')
   expect(output).toMatch(new RegExp(`exit ${code}$`))
 })

@@ -1,4 +1,4 @@
-/** A member is created wherever there is none, and a crash never leaves half of one. */
+/** A start creates a member in any empty place, and a crash never leaves a half-built one. */
 
 import { mkdir, readdir, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -23,7 +23,7 @@ const open = (disk?: string) => openDataDirectory(data, recordedLogger(), disk)
 const restore = (options = {}) =>
   buildDataDirectory(data, { logger: recordedLogger(), ...options }, async () => async () => {})
 
-test('an emptied member folder is an empty member, for a start and for a restore', async () => {
+test('a start and a restore both treat an emptied member folder as having no data', async () => {
   await open()
   for (const create of [open, restore]) {
     expect(await holdsMember(data)).toBe(true)

@@ -6,7 +6,7 @@
 
 import fc from 'fast-check'
 
-// Imported, so that it registers only once in each process.
+// A module of its own, so that its matcher is registered only once in each process.
 import './byte-equality.ts'
 import { TEST_FACTOR } from './test-factor.ts'
 import { TEST_SEED } from './test-seed.ts'

@@ -45,7 +45,7 @@ export async function history(invocation: HistoryInvocation): Promise<void> {
   const from = backupOf(flags)
   if (flags.since !== undefined) showTime('--since', flags.since)
   const maxValueBytes = isJson ? 0 : PREVIEW_BYTES
-  // Scripts get the values, as they always have.
+  // Secrets are masked only on a terminal, because scripts need the values.
   const masks = process.stdout.isTTY && !flags.showSecrets
   const widths = HEADINGS.map(() => 0)
   let [count, compacted] = [0, 0]

@@ -24,7 +24,7 @@ interface Healthy {
   readonly isStandby: boolean
 }
 
-/** The reason in /health, here and in etcd. */
+/** The reason that /health gives when there is no leader, in both Quorate and etcd. */
 const NO_LEADER = 'RAFT NO LEADER'
 
 export async function probe({ flags, options }: Invocation<[], ProbeFlags>): Promise<number> {

@@ -159,7 +159,7 @@ async function readAnonymously(endpoint: string, options: ClientOptions): Promis
 
 async function readAlarms(servers: readonly Server[], options: ClientOptions) {
   const leaders = servers.map(hasLeader)
-  // The request passes through the log, so it would only time out.
+  // Listing alarms goes through the Raft log, so without a leader it would only time out.
   if (leaders.includes(false) && !leaders.includes(true))
     throw new Error('listing them needs a leader')
   const alarms = await withClient(options, activeAlarms)

@@ -16,7 +16,7 @@ const CONTEXT_BYTES = 12
 const SIGNS = { restore: '+', change: '~', delete: '-' } as const
 
 export interface PreviewStyle {
-  /** The verb for a key that does not exist now. */
+  /** The verb that the preview uses for a key that will be created. */
   readonly create?: 'restore' | 'add'
   readonly isMasked?: (key: Key) => boolean
 }

@@ -35,7 +35,7 @@ export interface Goal {
 }
 
 export interface Review extends Preview {
-  /** The revision that the preview compared with. Keys that change after it are left. */
+  /** The revision that the preview compared with. Keys that change after it are skipped. */
   readonly base: number
   /** The number of keys in the range at that revision. */
   readonly keyCount: number
@@ -134,7 +134,7 @@ export async function writeReviewed(
   return left.length > 0 ? EXIT_KEYS_LEFT : 0
 }
 
-/** Repeats --endpoints, or the command would go to another cluster. It never repeats a password. */
+/** Includes --endpoints, so that the command goes to the same cluster, but never a password. */
 export function revertLine(
   { command, options }: Invocation<unknown>,
   key: string,
@@ -155,7 +155,7 @@ export function revertLine(
   return `quorate revert ${all.map(shellWord).join(' ')}`
 }
 
-/** Counts outcomes, and remembers the first keys that were left. */
+/** Counts outcomes, and remembers the first keys that were skipped. */
 class Tally {
   readonly #counts = { reverted: 0, conflict: 0, 'too-large': 0, leased: 0 }
   readonly #keys: Readonly<Partial<Record<RevertOutcome, Key[]>>> = {

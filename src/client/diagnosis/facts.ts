@@ -71,12 +71,12 @@ export interface MetricFacts {
   readonly jobs?: readonly JobFacts[]
 }
 
-/** A job that a member runs by itself. */
+/** A background job of a member, such as its backup. */
 export interface JobFacts {
   readonly name: string
   /** 0 unless the job is failing. */
   readonly failingMs: number
-  /** The metrics do not have it. */
+  /** The reason for the failure. Undefined if the facts come from metrics, which have no texts. */
   readonly problem?: string
 }
 

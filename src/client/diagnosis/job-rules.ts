@@ -3,7 +3,7 @@
 import type { ClusterFacts } from './facts.ts'
 import { critical, listed, serverName, warning, type Verdict } from './verdict.ts'
 
-/** A shorter failure may be a restart of the other side. */
+/** A job that fails for less time may only be waiting for a remote server to restart. */
 const CRITICAL_MS = 60_000
 
 export function jobs(facts: ClusterFacts): Verdict[] {

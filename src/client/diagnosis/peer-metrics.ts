@@ -5,7 +5,7 @@
 
 export interface PeerFacts {
   readonly hasLeader: boolean
-  /** The members without a connection: by name, or by ID for etcd and up to 0.3.0. */
+  /** The names of the unreachable members. etcd and releases up to 0.3.0 report only their IDs. */
   readonly missing: readonly string[]
 }
 

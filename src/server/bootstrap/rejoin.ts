@@ -235,7 +235,7 @@ export class Rejoin {
     const unlike = reports.filter(({ answer }) => answer.isNew && !answer.offer)
     if (seed?.mayFoundEmpty === false && unlike.length > 0) {
       logger.warn(
-        'waiting for members that would found an empty cluster: give all the same flags',
+        'waiting for members that would found an empty cluster: give all members the same flags',
         {
           urls: unlike.map(({ url }) => url),
         },

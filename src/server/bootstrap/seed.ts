@@ -1,10 +1,10 @@
 /**
- * Starts a new cluster with data, such as a backup's. When all members are empty, one of them
+ * Starts a new cluster from a seed, such as a backup. When all members are empty, one of them
  * creates a cluster of its own from the data. That cluster lists the others as removed, so they
  * rejoin it like members that lost their disks, and get the same data through Raft.
  *
  * Invariant: at most one member fills its directory. A member first claims that role, and then sees
- * that all others are still empty and claim nothing. Of two claims, the later one sees the earlier.
+ * that all others are still empty and claim nothing. If two claim, the later sees the earlier.
  */
 
 import type { InitialMember } from '../../config/initial-cluster.ts'

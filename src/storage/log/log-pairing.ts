@@ -5,7 +5,7 @@
  *   <member>/log-pairing   the token; two while it is being replaced
  *   <log>/pairing          the token, and the path of the member that wrote it
  *
- * A pair that no start has marked has neither file, and matches too.
+ * A member and a log that both lack their file match too: no start has paired them yet.
  */
 
 import { randomUUID } from 'node:crypto'

@@ -48,7 +48,7 @@ export async function findLog(search: LogSearch): Promise<FoundLog> {
     )
   }
   if (!(await isRival(linked, found, member))) return copyLog(found, wanted, search.logger)
-  // Releases up to 0.3.0 always followed the link, and left the copy that we found unused.
+  // Releases up to 0.3.0 always followed the link, so they never wrote to the copy in `found`.
   const isUnused = lastMember === undefined && isUniqueName(basename(found))
   if (isUnused && (await wasLastToOpen(member, linked)))
     return copyLog(linked, wanted, search.logger)
@@ -98,18 +98,21 @@ async function isUsedBy(other: string, log: string, member: string): Promise<boo
     if (await isSameFolder(other, member)) return false
     return (await isSameFolder(join(other, LOG), log)) && (await readPairing(other, log)).isMatch
   } catch {
-    return false // It is another user's now. The new token keeps it from starting with this log.
+    return false // It belongs to another user now. The new token locks it out of this log.
   }
 }
 
-/** Whether `other` matches the member too, but ends differently from `log`. */
+/** Whether `other` is a second log of this member, whose last write differs from that of `log`. */
 async function isRival(other: string, log: string, member: string): Promise<boolean> {
   if (!(await exists(other)) || (await isSameFolder(other, log))) return false
   const endOf = (one: string) => readFile(join(one, MARKER_NAME), 'hex').catch(() => '')
   return (await readPairing(member, other)).isMatch && (await endOf(other)) !== (await endOf(log))
 }
 
-/** A start opens the log and then the state, and LevelDB rewrites CURRENT whenever it opens. */
+/**
+ * Whether `member` was the last to open `log`. A start opens the log and then the state, and
+ * LevelDB rewrites CURRENT whenever it opens a database.
+ */
 async function wasLastToOpen(member: string, log: string): Promise<boolean> {
   const [ofLog, ofState] = await Promise.all(
     [log, join(member, 'state')].map((database) => statOf(join(database, 'CURRENT'))),

@@ -135,7 +135,7 @@ describe('members that are all new', () => {
 })
 
 describe('members with a seed', () => {
-  /** The member with the highest offer fills. Returns the identities that were filled in. */
+  /** Chooses the member with the highest offer. Returns the identities of the new directories. */
   function seed(
     processes: Processes,
     offers: Partial<Record<Name, number>>,
@@ -153,7 +153,7 @@ describe('members with a seed', () => {
     return filled
   }
 
-  test('let the chosen one start alone, with the others as former members', async () => {
+  test('let the chosen member start alone, and list the others as former members', async () => {
     const processes = new Processes()
     const filled = seed(processes, { a: 0, b: 7, c: 5 })
     const origins = await Promise.all(NAMES.map((name) => processes.start(name)))
@@ -180,7 +180,7 @@ describe('members with a seed', () => {
     expect([filled, ...origins]).toEqual([[], ...names.map(() => GIVEN_UP)])
   })
 
-  test('never fill twice, even if each of them chooses itself', async () => {
+  test('fill at most one data directory, even if each member chooses itself', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(fc.nat(3), { minLength: 1 }), async (turns) => {
         const processes = new Processes()

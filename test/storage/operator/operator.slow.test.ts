@@ -34,7 +34,7 @@ let source: RunningServer
 const snapshots: { readonly file: string; readonly keys: string[] }[] = []
 let restoreCount = 0
 
-/** Takes the snapshots in turn, so that two restores in a row differ only in their keys. */
+/** Alternates between the snapshots, so that two restores in a row differ only in their keys. */
 const restore: Restore = (by, dataDir, walDir) => {
   const { file, keys } = snapshots[restoreCount++ % SNAPSHOTS]!
   const flags = ['--data-dir', dataDir, ...(walDir === undefined ? [] : ['--wal-dir', walDir])]

@@ -127,7 +127,9 @@ describe.skipIf(spawnSync('env', [...AS_NOBODY, 'true']).status !== 0)('as root'
     await machine.start(site)
   })
 
-  it('a file system without a size is not full, and can be the member folder', async ({ skip }) => {
+  it('a file system that reports no size does not count as full, and can hold the member', async ({
+    skip,
+  }) => {
     const machine = new Machine(bed)
     const dataDir = machine.newPath('data')
     const member = join(dataDir, 'member')

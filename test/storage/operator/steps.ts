@@ -19,7 +19,7 @@ export type Step =
 
 interface Relocation {
   readonly kind: 'cp -a' | 'cp -r' | 'tar' | 'mv'
-  /** `along` takes a separate log folder along. A log inside the data directory always follows. */
+  /** `along` relocates a separate log folder too. A log inside the data directory always moves. */
   readonly walDir: 'along' | 'unchanged' | 'dropped' | 'new'
   readonly removesOld: boolean
 }
