@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { checkNode, ensureCompiled, ensurePackages } from './setup.mjs'
 import { runTool } from './tool.mjs'
 
-const SOURCES = ['src', 'test/server/support', 'test/support', 'test/peer/support']
+const SOURCES = ['src', 'test/codec', 'test/server/support', 'test/support', 'test/peer/support']
 
 checkNode()
 ensurePackages(true)

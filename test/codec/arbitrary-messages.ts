@@ -2,13 +2,14 @@
 
 import fc from 'fast-check'
 import { readdirSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
+import { resolve } from 'node:path'
 import protobuf from 'protobufjs'
 
 export type Fields = Record<string, unknown>
 
 export function loadRoot(): protobuf.Root {
-  const folder = fileURLToPath(new URL('../../proto', import.meta.url))
+  // The fuzzer runs a compiled copy of this file, so the path cannot be relative to it.
+  const folder = resolve('proto')
   const loaded = new protobuf.Root()
   loaded.resolvePath = (_origin, target) => `${folder}/${target.split('/').at(-1)}`
   const files = readdirSync(folder)
