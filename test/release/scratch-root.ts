@@ -7,6 +7,7 @@ import { spawnSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { onTestFinished } from 'vitest'
 import { Child } from '../support/child-process.ts'
+import { PATIENCE_MS } from '../support/patience.ts'
 import { temporaryDirectory } from '../support/storage.ts'
 
 const NAMESPACES = ['--mount', '--net', '--pid', '--fork', '--kill-child']
@@ -59,8 +60,10 @@ export async function scratchRoot(inputs: string): Promise<Shell> {
   const spaces = `/proc/${holder.pid}/ns`
   const enter = [`--mount=${spaces}/mnt`, `--net=${spaces}/net`, `--pid=${spaces}/pid_for_children`]
   return async (script) => {
-    const text = `trap 'tail -n 20 /run/quorate.log >&2' ERR; cd /mnt/inputs\n${script}`
-    const shell = ['env', '-i', `PATH=${PATH}`, 'bash', '-eo', 'pipefail', '-c', text]
+    const text = `trap 'tail -n 20 /run/quorate.log >&2' EXIT; cd /mnt/inputs\n${script}`
+    // Killing nsenter would leave the script running, so it gets a limit of its own.
+    const limit = ['timeout', String((0.9 * PATIENCE_MS) / 1000)]
+    const shell = ['env', '-i', `PATH=${PATH}`, ...limit, 'bash', '-eo', 'pipefail', '-c', text]
     const child = new Child('nsenter', [...enter, 'chroot', `${folder}/root`, ...shell])
     if ((await child.waitForExit()).code !== 0) throw new Error(child.tail(60))
     return child.stdout.toString()
