@@ -9,7 +9,7 @@ export function handleOutputErrors(): void {
 
 function exitAfter(error: NodeJS.ErrnoException): never {
   // A reader that closes the pipe, as `| head` does, has seen enough.
-  if (error.code === 'EPIPE' || error.code === 'ECONNRESET') process.exit(0)
+  if (error.code === 'EPIPE' || error.code === 'ECONNRESET') process.exit()
   process.stderr.write(`Error: cannot write the output: ${error.message}\n`)
   process.exit(1)
 }

@@ -18,6 +18,11 @@ async function run(): Promise<void> {
   const { main } = await import('./command.ts')
   const exitCode = await main()
   if (exitCode === undefined) return
+  process.exitCode = exitCode
   cache?.saveAfterCommand()
-  process.exit(exitCode)
+  // A pipe takes 64 KiB at once, and an exit would drop the rest.
+  for (const stream of [process.stdout, process.stderr]) {
+    if (stream.writableLength > 0) await new Promise((resolve) => stream.write('', resolve))
+  }
+  process.exit()
 }
