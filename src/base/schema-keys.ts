@@ -19,6 +19,7 @@ export function problemWithPattern(pattern: string): string | undefined {
   if (pattern === '' || pattern.length > PATTERN_BYTES_MAX) {
     return `a pattern needs 1 to ${PATTERN_BYTES_MAX} bytes`
   }
+  if (pattern.endsWith('/')) return 'a pattern cannot end in /; add ** for the keys of a folder'
   return pattern.slice(0, -1).includes('**') ? '** may only end a pattern' : undefined
 }
 

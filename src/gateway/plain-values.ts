@@ -22,7 +22,7 @@ import {
 } from '../rpc/http-exchange.ts'
 import { STATUS, StatusError } from '../rpc/status.ts'
 import type { Bytes } from '../transfer/byte-text.ts'
-import { FileError } from '../transfer/file-keys.ts'
+import { DEPTH_MAX, FileError } from '../transfer/file-keys.ts'
 import { nestedJson } from '../transfer/value-tree.ts'
 import { errorReply, NOT_ALLOWED } from './gateway-errors.ts'
 import { waitOf, type LocalKeys } from './local-keys.ts'
@@ -31,6 +31,11 @@ import { KEY_PATH, readTarget } from './request-target.ts'
 /** A folder is converted in one turn. */
 const FOLDER_KEYS = 10_000
 const FOLDER_BYTES = 4 * 1024 * 1024
+const FOLDER_SLASHES = 50_000
+const TOO_LARGE = new StatusError(
+  STATUS.INVALID_ARGUMENT,
+  'the folder has over 10,000 keys, 50,000 slashes or 4 MiB; read it in pages with /v3/kv/range',
+)
 /** A value is a user's text, so no browser may run it as a page or a script. */
 const HEADERS = {
   'x-content-type-options': 'nosniff',
@@ -72,7 +77,8 @@ export class PlainValues {
     const wait = waitOf(query)
     const endMs = performance.now() + wait.waitMs
     let found = await this.#read(name, request)
-    if (query.has('revision')) {
+    // A revision from the future means that the cluster was restored, so assume a change.
+    if (query.has('revision') && wait.revision <= found.revision) {
       await this.#keys.changed(found.ranges, wait, request, response)
       found = await this.#read(name, request)
     }
@@ -107,15 +113,8 @@ export class PlainValues {
         )
         revision ||= header?.revision ?? 0
         ranges.push(range)
-        if (
-          more ||
-          (kvs.reduce((sum, { length }) => sum + length, 0) > FOLDER_BYTES && kvs.length > 1)
-        ) {
-          throw new StatusError(
-            STATUS.INVALID_ARGUMENT,
-            'the folder has over 10,000 keys or 4 MiB; read it in pages with /v3/kv/range',
-          )
-        }
+        const bytes = kvs.reduce((sum, { length }) => sum + length, 0)
+        if (more || (bytes > FOLDER_BYTES && kvs.length > 1)) throw TOO_LARGE
         if (kvs.length > 0)
           return { reply: replyOf(key, kvs.map(decodeKeyValue)), revision, ranges }
       } catch (error) {
@@ -146,6 +145,9 @@ function folderJson(folder: Key, records: readonly KeyValue[]): Buffer {
     key: key.slice(folder.length) as Bytes,
     value: Buffer.from(value).toString('latin1') as Bytes,
   }))
+  // Each slash may start an object, with two indented lines.
+  const slashes = entries.reduce((sum, { key }) => sum + key.split('/', DEPTH_MAX).length - 1, 0)
+  if (slashes > FOLDER_SLASHES) throw TOO_LARGE
   try {
     return Buffer.from(nestedJson(entries))
   } catch (error) {

@@ -57,6 +57,8 @@ export function writeKeys(
 export interface PlacedKeys {
   /** In key order, by their full names. */
   readonly entries: readonly FileEntry[]
+  /** The keys that the file has but skips, by their full names. Pruning must leave them. */
+  readonly skipped: ReadonlySet<Bytes>
   /** The number of the file's keys that are outside `source`. */
   readonly outside: number
 }
@@ -67,17 +69,19 @@ export interface PlacedKeys {
  */
 export function placeKeys(file: FileKeys, folder: Bytes, source?: Bytes): PlacedKeys {
   const prefix = source ?? (file.isAbsolute ? folder : '')
-  const hasSlash = file.entries.some(({ key }) => key.startsWith('/'))
+  const hasSlash = [...file.leased, ...file.entries.map(({ key }) => key)].some((key) => key[0] === '/')
   const start = hasSlash ? prefix : prefix.replace(/^\//, '')
+  const place = (key: Bytes): Bytes => (folder + key.slice(start.length)) as Bytes
   const entries: FileEntry[] = []
   for (const { key, value } of file.entries) {
-    const placed = (folder + key.slice(start.length)) as Bytes
+    const placed = place(key)
     if (placed === '') throw new FileError('a key needs a name')
     if (key.startsWith(start)) entries.push({ key: placed, value })
     else if (source === undefined) throw new OutsideError(key, folder)
   }
   entries.sort((a, b) => (a.key < b.key ? -1 : 1))
-  return { entries, outside: file.entries.length - entries.length }
+  const skipped = new Set(file.leased.filter((key) => key.startsWith(start)).map(place))
+  return { entries, skipped, outside: file.entries.length - entries.length }
 }
 
 export class OutsideError extends FileError {

@@ -1,13 +1,14 @@
 /** Runs `export`, `diff` and `apply` against a server in this process, and against etcd. */
 
-import { execFileSync } from 'node:child_process'
+import { execFile, execFileSync } from 'node:child_process'
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { RemoteKeys } from '../../src/client/revert/remote-keys.ts'
 import { startServer, type Server } from '../../src/embed.ts'
 import { GrpcClient, type Message } from '../support/grpc-client.ts'
-import { findEtcd, findEtcdctl, isMissing, programOf, suiteName } from '../support/programs.ts'
+import { findEtcd, findEtcdctl, isMissing, programOf, serverCommand, suiteName } from '../support/programs.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { runInProcess } from './in-process.ts'
 
@@ -152,6 +153,23 @@ describe('with Quorate', () => {
     })
     expect((await quorate('apply', '/l/', file('r.env', 'raced=mine'), '--yes')).code).toBe(3)
     expect(await contents('/l/')).toEqual({ held: 'theirs', raced: 'theirs' })
+  })
+
+  test("--prune leaves a key that the console's old export has, but that looks like a lock", async () => {
+    for (const key of ['1767225600000', 'a', 'b', 'gone']) await put(`/old/${key}`, '1')
+    const items = ['1767225600000', 'a', 'b'].map((key) => ({ key: `/old/${key}`, value: '1' }))
+    await quorate('apply', '/old/', file('old.json', JSON.stringify(items)), '--prune', '--yes')
+    expect(Object.keys(await contents('/old/'))).toEqual(['1767225600000', 'a', 'b'])
+  })
+
+  test('the process exits only after a pipe has taken its whole output', async () => {
+    const value = 'x'.repeat(400_000)
+    await put('/piped/a', value)
+    const words = [...serverCommand(), 'export', '/piped/', '--endpoints', endpoint]
+    // The shell's `read` takes one byte at a time, so the pipe stays full.
+    const script = '"$@" | { read -r line; echo ${#line}; }'
+    const { stdout } = await promisify(execFile)('sh', ['-c', script, 'sh', ...words])
+    expect(Number(stdout)).toBe('a: '.length + value.length)
   })
 
   test('a faulty file changes nothing, and diff exits with 2 on every error', async () => {

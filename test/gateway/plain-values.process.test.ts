@@ -63,6 +63,17 @@ test('waits for a change after a revision, also of a key that does not exist yet
   expect(await waiting).toBe('here')
 })
 
+test('does not wait for a revision from before a restore', async () => {
+  expect(await textOf('c/db/é port?revision=999999&wait=10m')).toBe('010')
+})
+
+test('refuses a folder whose nesting would take long to write', async () => {
+  await client.putAll(Array.from({ length: 800 }, (_, i) => [`/deep/${i}${'/a'.repeat(62)}`, '']))
+  expect((await fetch(`${url}deep/`, { method: 'HEAD' })).status).toBe(200)
+  await client.putAll(Array.from({ length: 7 }, (_, i) => [`/deep/x${i}${'/a'.repeat(62)}`, '']))
+  expect(await textOf('deep/')).toContain('50,000 slashes')
+})
+
 test('answers 304 for a known ETag, or waits until the contents differ', async () => {
   const headers = { 'if-none-match': (await fetch(`${url}both`)).headers.get('etag')! }
   expect((await fetch(`${url}both`, { headers })).status).toBe(304)

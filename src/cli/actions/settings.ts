@@ -84,8 +84,12 @@ export async function checkSchemas({
   client,
 }: Invocation<readonly [string?]>): Promise<number> {
   await client.service(SettingsService).check({}).catch(explainAbsence)
+  const patterns = (await patternsOf(client)).filter(
+    (one) => pattern === undefined || one === keyOfText(pattern),
+  )
+  if (pattern !== undefined && patterns.length === 0) throw noSchema(pattern)
   let isSound = true
-  for (const one of pattern === undefined ? await patternsOf(client) : [keyOfText(pattern)]) {
+  for (const one of patterns) {
     if (!(await checkStored(client, one))) isSound = false
   }
   return isSound ? 0 : EXIT_INCOMPLETE

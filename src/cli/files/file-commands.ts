@@ -11,7 +11,7 @@ import type { KeyValue } from '../../codec/mvccpb.ts'
 import { visible } from '../../config/texts.ts'
 import type { Bytes } from '../../transfer/byte-text.ts'
 import { FileError, FileKeys, type FileEntry } from '../../transfer/file-keys.ts'
-import { OutsideError, placeKeys } from '../../transfer/formats.ts'
+import { OutsideError, placeKeys, type PlacedKeys } from '../../transfer/formats.ts'
 import { looksSecret } from '../../transfer/secret-names.ts'
 import { rangeOf } from '../actions/request.ts'
 import type { Invocation } from '../command-spec.ts'
@@ -132,21 +132,18 @@ async function readFolder({ client }: FileInvocation, folder: string): Promise<F
   return keys
 }
 
-async function entriesOf(invocation: FileInvocation): Promise<readonly FileEntry[]> {
+async function sourceOf(invocation: FileInvocation): Promise<PlacedKeys> {
   const { args, flags } = invocation
   const [folder, path] = [bytesOf(folderOf(args[0])), args[1]]
   const source = flags.fromPrefix === undefined ? undefined : folderOf(flags.fromPrefix)
   if (path === undefined) {
     if (source === undefined) throw new UsageError('name a file, or a folder with --from-prefix')
-    return placeKeys(await readFolder(invocation, source), folder).entries
+    return placeKeys(await readFolder(invocation, source), folder)
   }
   return inFile(path, async () => {
     const keys = await readLocal(path, flags.format)
-    const { entries, outside } = placeKeys(
-      keys,
-      folder,
-      source === undefined ? source : bytesOf(source),
-    )
+    const placed = placeKeys(keys, folder, source === undefined ? source : bytesOf(source))
+    const { entries, outside } = placed
     const leased = keys.leased.slice(0, 3) as string[] as Key[]
     listLines(
       `skipping ${keysText(keys.leased.length)} of leases or locks`,
@@ -155,12 +152,13 @@ async function entriesOf(invocation: FileInvocation): Promise<readonly FileEntry
     ).forEach(warn)
     if (outside > 0) warn(`skipping ${keysText(outside)} outside --from-prefix`)
     if (entries.length === 0) warn(`${path} has no keys`)
-    return entries
+    return placed
   })
 }
 
 async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<FolderGoal> {
-  const entries = await entriesOf(invocation)
+  const { entries, skipped } = await sourceOf(invocation)
+  const isPruned = (key: Key): boolean => prunes && !skipped.has(key as string as Bytes)
   const recordOf = ({ key, value }: FileEntry): KeyValue => ({
     ...UNWRITTEN,
     key: key as string as Key,
@@ -184,7 +182,7 @@ async function goalOf(invocation: FileInvocation, prunes: boolean): Promise<Fold
           if (past && kind === 'leased') blocked.add(key)
           else if (past) changed.set(key, past)
         }
-        yield page.filter(({ kind, past }) => prunes || past !== undefined || kind === 'leased')
+        yield page.filter(({ kind, key, past }) => past || kind === 'leased' || isPruned(key))
       }
     },
   }

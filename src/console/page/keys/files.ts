@@ -29,13 +29,13 @@ export async function importFile(file: File, folder: Bytes): Promise<void> {
   if (format === undefined) throw new Error(t('importFormats'))
   if (file.size > BYTES_MAX) throw tooLarge()
   const keys = readKeys(new Uint8Array(await file.arrayBuffer()), format)
-  const { entries } = placeKeys(keys, folder)
+  const { entries, skipped } = placeKeys(keys, folder)
   if (entries.length === 0) throw new Error(t('importEmpty'))
   const names = new Set(entries.map(({ key }) => key))
   // Pruning needs the whole folder; an import into a huge one still works without it.
   const present = mayReadPrefix(folder) ? await readFolder(folder, true).catch(() => []) : []
   const surplus = present
-    .filter(({ key, lease }) => lease === '' && !names.has(key))
+    .filter(({ key, lease }) => lease === '' && !names.has(key) && !skipped.has(key))
     .map(({ key }) => key)
   const [count, first] = [keys.leased.length, keys.leased[0]]
   const note = first && t('importLeased', { count, key: shown(first) })

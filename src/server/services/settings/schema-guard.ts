@@ -79,7 +79,7 @@ export class SchemaGuard {
   /** The caller's permissions must have been checked, because a problem reveals a schema's rules. */
   async check(puts: readonly CheckedValue[], caller: Caller): Promise<ValueCheckResult> {
     const { schemas: table, applier, reads } = this.#parts
-    const used: StoredSchema[] = []
+    const used = new Map<StoredSchema, number>()
     const problems: string[] = []
     const task = await reads.run(caller, async () => {
       const values = puts.flatMap(({ key, value }) => {
@@ -88,12 +88,12 @@ export class SchemaGuard {
         const problem = isSchema ? this.#problemWithSchema(key, value) : undefined
         if (problem !== undefined) problems.push(problem)
         const matching = table.all.filter((schema) => schema.matches(key))
-        used.push(...matching.filter((schema) => !used.includes(schema)))
-        const schemas = isSchema ? undefined : matching.map((schema) => used.indexOf(schema))
+        for (const schema of matching) if (!used.has(schema)) used.set(schema, used.size)
+        const schemas = isSchema ? undefined : matching.map((schema) => used.get(schema) ?? 0)
         // Copy the value: the thread would get the whole buffer behind a view.
         return { name: nameOf(key), value: new Uint8Array(value), schemas }
       })
-      const schemas = used.map(({ key, modRevision }) => ({
+      const schemas = [...used.keys()].map(({ key, modRevision }) => ({
         pattern: nameOf(key),
         text: new TextDecoder().decode(valueOf(applier.store.recordOnce(modRevision))),
       }))

@@ -24,8 +24,10 @@ export interface SettingsParts {
 }
 
 const { UNREACHABLE, OLDER, BEHIND } = pb.MissingMember_Reason
-/** Together they stay below a client's usual timeout of 5 seconds. */
-const AWAIT_ROUNDS = 30
+/** Each value is compared with every pattern, in one turn. */
+const VALUES_MAX = 2000
+/** A last round may add 2 seconds, and a client's usual timeout is 5. */
+const AWAIT_MS = 2500
 const AWAIT_PAUSE_MS = 100
 
 export class SettingsService {
@@ -39,7 +41,7 @@ export class SettingsService {
     const { check, awaitSchemas, watchers } = pb.SettingsService
     return [
       unary(check, ({ values }, call) => this.check(values, call)),
-      unary(awaitSchemas, (_request, call) => this.#awaitSchemas(call)),
+      unary(awaitSchemas, (_request, call) => this.awaitSchemas(call)),
       unary(watchers, async ({ key }, call) => {
         await this.#catchUp()
         return this.watchers(key, call)
@@ -50,6 +52,7 @@ export class SettingsService {
   /** A reader may check too, so that a pull request's job needs no right to write. */
   async check(values: readonly pb.CheckedValue[], caller: Caller): Promise<pb.CheckResponse> {
     const { access, schemas, schemaGuard } = this.#parts
+    if (values.length > VALUES_MAX) throw etcdError('too-many-ops')
     await this.#catchUp()
     for (const { key } of values) {
       const value = { key, rangeEnd: EMPTY_KEY, prevKv: false }
@@ -78,16 +81,20 @@ export class SettingsService {
     }
   }
 
-  async #awaitSchemas(caller: Caller): Promise<pb.AwaitSchemasResponse> {
+  async awaitSchemas(caller: Caller): Promise<pb.AwaitSchemasResponse> {
     await this.#catchUp()
     const revision = this.#parts.applier.store.currentRevision
+    const deadline = AbortSignal.timeout(AWAIT_MS)
     for (let round = 1; ; round++) {
       const missing = (await this.#reports()).flatMap(({ name, report, reason }) => {
         if (reason !== undefined) return { name, reason }
         return (report?.revision ?? 0) < revision ? { name, reason: BEHIND } : []
       })
-      const isOver = round === AWAIT_ROUNDS || caller.cancelled
-      if (isOver || missing.every(({ reason }) => reason !== BEHIND)) return { missing }
+      // A busy member may miss one report.
+      const mayFollow = missing.some(
+        ({ reason }) => reason === BEHIND || (reason === UNREACHABLE && round === 1),
+      )
+      if (!mayFollow || deadline.aborted || caller.cancelled) return { missing }
       await delay(AWAIT_PAUSE_MS)
     }
   }

@@ -26,8 +26,6 @@ export interface ValueCheckResult {
 
 interface Compiled {
   readonly validate: ValidateFunction
-  /** The schema asks for a string, so `10` and `true` are text. */
-  readonly wantsText: (text: string) => boolean
   readonly warnings: readonly string[]
 }
 
@@ -38,6 +36,10 @@ const COMPILED_MAX = 1000
 const MESSAGE_LENGTH = 300
 const YAML = { schema: CORE_SCHEMA.withTags(mergeTag), maxDepth: 2 * DEPTH_MAX }
 const DRAFTS = { '2020-12': Ajv2020, '2019-09': Ajv2019, 'draft-07': Ajv, 'draft-06': Ajv }
+/** Helm's charts name no draft in this way. */
+const ANY_DRAFT = /json-schema\.org\/schema#?$/
+const NO_TYPE = 'the schema has no "type", so values of other types pass its rules'
+const DOCUMENT_NAME = /\.(?:json|ya?ml)"$/i
 
 const compiled = new Map<string, Compiled>()
 
@@ -49,11 +51,9 @@ export function checkValues({ schemas, values }: CheckTask): ValueCheckResult {
       if (indexes === undefined) result.warnings.push(...compile(textOf(value)).warnings)
       for (const { pattern, text } of indexes?.flatMap((index) => schemas[index] ?? []) ?? []) {
         subject = `the schema ${pattern}, which covers ${name}, is invalid`
-        const { validate, wantsText } = compile(text)
+        const { validate } = compile(text)
         subject = `${name} breaks the schema ${pattern}`
-        if (!validate(bounded(parsed(name, textOf(value), wantsText)))) {
-          throw new Error(describe(validate.errors ?? []))
-        }
+        if (!admits(validate, name, value)) throw new Error(describe(validate.errors ?? []))
       }
     } catch (error) {
       const [reason = ''] = reasonOf(error).split('\n', 1)
@@ -63,29 +63,62 @@ export function checkValues({ schemas, values }: CheckTask): ValueCheckResult {
   return result
 }
 
+/** Throws for a syntax error. Without an extension, the value is text if the schema asks for that. */
+function admits(validate: ValidateFunction, name: string, value: Uint8Array): boolean {
+  if (DOCUMENT_NAME.test(name)) return validate(bounded(parsed(name, textOf(value))))
+  // A program would get the byte order mark, or the quotes of a JSON string, so they count.
+  const text = textOf(value, true)
+  let data: unknown
+  let syntaxError: string | undefined
+  try {
+    data = bounded(parsed(name, text))
+  } catch (error) {
+    syntaxError = reasonOf(error)
+  }
+  const isValid = validate(typeof data === 'string' ? text : data)
+  if (!isValid && validate.errors?.some((error) => asksFor(text, error))) return validate(text)
+  if (syntaxError !== undefined) throw new Error(syntaxError)
+  return isValid
+}
+
+/** Whether the broken rule asks for a string, or for this very text. */
+function asksFor(text: string, { instancePath, params }: ErrorObject): boolean {
+  const { type, allowedValues, allowedValue } = params as Record<string, unknown>
+  const texts = [allowedValues, allowedValue].flat()
+  return instancePath === '' && (String(type).includes('string') || texts.includes(text))
+}
+
 function compile(text: string): Compiled {
   const known = compiled.get(text)
   if (known !== undefined) return known
-  const { $schema = '2020-12', $async, ...schema } = objectOf(bounded(JSON.parse(text)))
-  const [, Draft] = Object.entries(DRAFTS).find(([name]) => String($schema).includes(name)) ?? []
-  if (Draft === undefined || $async)
-    throw new Error(`the drafts are ${Object.keys(DRAFTS).join(', ')}`)
+  // With $async, Ajv would return a promise, which counts as a pass.
+  const { $schema = '2020-12', $async: _, ...schema } = objectOf(bounded(JSON.parse(text)))
+  const draft = String($schema).replace(ANY_DRAFT, '2020-12')
+  const [, Draft] = Object.entries(DRAFTS).find(([name]) => draft.includes(name)) ?? []
+  if (Draft === undefined) throw new Error(`$schema must name ${Object.keys(DRAFTS).join(', ')}`)
   const warnings = new Set<string>()
-  const warn = (message: unknown): void =>
-    void warnings.add(String(message).replace('strict mode: ', ''))
+  const warn = (message: string): void => {
+    // Published schemas often omit a type further down, but at the top any text would pass.
+    if (/missing type .*#" \(strictTypes/.test(message)) warnings.add(NO_TYPE)
+    else if (!message.endsWith('(strictTypes)')) warnings.add(message.replace('strict mode: ', ''))
+  }
   const options: Options = {
-    ...{ strict: false, strictSchema: 'log', strictNumbers: true, ownProperties: true },
+    ...{ strict: false, strictSchema: 'log', strictTypes: 'log', strictNumbers: true },
+    ownProperties: true,
     logger: { log: warn, warn, error: warn },
     code: { regExp: Object.assign(linearPattern, { code: 'linearPattern' }) },
   }
   const ajv = formats.default(new Draft(options), { keywords: false })
-  // This format is in no draft, and its regular expression backtracks.
-  delete ajv.formats['url']
+  // Ajv would refuse an unknown format. `url` is in no draft, and its regular expression backtracks.
+  const get = (all: Ajv['formats'], name: string): unknown => {
+    if (Object.hasOwn(all, name) && name !== 'url') return all[name]
+    warnings.add(`unknown format: ${JSON.stringify(name)}`)
+    return true
+  }
+  Object.assign(ajv, { formats: new Proxy(ajv.formats, { get }) })
   const validate = ajv.compile(schema)
-  const texts = [schema['const'], schema['enum']].flat()
-  const wantsText = (value: string): boolean => schema['type'] === 'string' || texts.includes(value)
   if (compiled.size === COMPILED_MAX) compiled.clear()
-  const result = { validate, wantsText, warnings: [...warnings] }
+  const result = { validate, warnings: [...warnings] }
   compiled.set(text, result)
   return result
 }
@@ -102,25 +135,23 @@ function linearPattern(pattern: string): { test(text: string): boolean; toString
   return { test: (text) => expression.matcher(text).find(), toString: () => pattern }
 }
 
-function textOf(value: Uint8Array): string {
+function textOf(value: Uint8Array, ignoreBOM = false): string {
   try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(value)
+    return new TextDecoder('utf-8', { fatal: true, ignoreBOM }).decode(value)
   } catch {
     throw new Error('the value is not UTF-8')
   }
 }
 
-/** The key's extension decides the syntax. Without one, the schema and then the text decide. */
-function parsed(name: string, text: string, wantsText: Compiled['wantsText']): unknown {
+/** The key's extension decides the syntax. Without one, the text decides. */
+function parsed(name: string, text: string): unknown {
   if (/\.ya?ml"$/i.test(name)) return load(text, YAML)
-  const isNamedJson = /\.json"$/i.test(name)
-  if (!isNamedJson && wantsText(text)) return text
   try {
     return JSON.parse(text)
   } catch (error) {
     // The parser's message would quote the value, which may be a secret.
     const [place = ''] = / at position \d+/.exec(reasonOf(error)) ?? []
-    if (isNamedJson || /^\s*[[{]/.test(text)) throw new Error(`the value is not valid JSON${place}`)
+    if (DOCUMENT_NAME.test(name) || /^\s*[[{]/.test(text)) throw new Error(`the value is not valid JSON${place}`)
   }
   const isYaml = /^[ \t]*(?:- |[\w"'./-]+:(?:\s|$))/m.test(text)
   return isYaml ? load(text, YAML) : text

@@ -4,7 +4,11 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { optionsOfAddress } from '../../../../src/client/address-options.ts'
+import { EtcdClient } from '../../../../src/client/etcd-client.ts'
+import { SettingsService } from '../../../../src/codec/settingspb.ts'
 import type { Cluster } from '../../../../src/embed.ts'
+import { MANY_KEYS } from '../../../../src/server/apply/many-keys.ts'
 import { runInProcess } from '../../../cli/in-process.ts'
 import { builtEmbed } from '../../../console/built-embed.ts'
 import { base64, JsonClient } from '../../../console/json-client.ts'
@@ -16,7 +20,7 @@ const BROKEN = '"/c/a/workers" breaks the schema "/c/*/workers": the value must 
 let cluster: Cluster
 let endpoints: string[]
 beforeAll(async () => {
-  cluster = await builtEmbed().startCluster(3, { bcryptCost: 4 })
+  cluster = await builtEmbed().startCluster(3, { bcryptCost: 4, snapshotCount: 20, snapshotCatchupEntries: 5 })
   ;({ endpoints } = cluster)
 })
 afterAll(() => cluster.stop())
@@ -56,6 +60,7 @@ test('setting a schema lists the bad values, and every member then refuses them 
     1,
     expect.stringContaining(BROKEN),
   ])
+  expect(await quorate('schema check /typo')).toEqual([1, expect.stringContaining('no schema')])
   expect(await quorate('schema list')).toEqual([0, '/c/*/workers\n'])
   expect(await quorate('schema get /c/*/workers')).toEqual([0, `${WORKERS}\n`])
 })
@@ -66,6 +71,28 @@ test('diff and apply show the error before they write any key', async () => {
   expect(await quorate(`diff /c/a/ ${path}`)).toEqual([2, expect.stringContaining(BROKEN)])
   expect(await quorate(`apply /c/a/ ${path} --yes`)).toEqual([1, expect.stringContaining(BROKEN)])
   expect(await quorate('get /c/a/a0')).toEqual([0, ''])
+})
+
+test('an election and a transaction that compares many keys are checked too', async () => {
+  const client = new JsonClient(endpoints[0]!)
+  const [key, value] = [base64('/c/a/workers'), base64('0')]
+  const { kvs } = await client.call('v3/kv/range', { key })
+  const { ID: lease } = await client.call('v3/lease/grant', { TTL: 600 })
+  const leader = { key, lease, rev: kvs[0].create_revision }
+  await expect(client.call('v3/election/proclaim', { leader, value })).rejects.toThrow('>= 1')
+  await client.putAll(Array.from({ length: MANY_KEYS + 1 }, (_, i) => [`/many/${i}`, '']))
+  const compare = [{ key: base64('/many/'), range_end: base64('/many0'), version: 1 }]
+  const txn = { compare, success: [{ request_put: { key, value } }] }
+  await expect(client.call('v3/kv/txn', txn)).rejects.toThrow('>= 1')
+})
+
+test('a check takes at most 2,000 values', async () => {
+  const client = new EtcdClient(optionsOfAddress({ endpoints }))
+  onTestFinished(() => client.close())
+  const check = (length: number): Promise<unknown> =>
+    client.service(SettingsService).check({ values: Array(length).fill({ key: 'a' }) })
+  await expect(check(2000)).resolves.toMatchObject({ problems: [] })
+  await expect(check(2001)).rejects.toThrow('too many operations')
 })
 
 test('a check that takes exponential time fails alone, and the member goes on serving', async () => {
@@ -154,6 +181,29 @@ test('a restored cluster and a promoted standby check the same schemas', async (
   expect(await quorate('put /c/a/workers 0', '', standby.endpoints[0])).toEqual(refused)
 })
 
+test('a member that catches up by a snapshot checks the schemas in it', async () => {
+  const leader = await cluster.leader()
+  const behind = cluster.members.find((one) => one !== leader)!
+  const [near, far] = [new JsonClient(leader.endpoints[0]!), new JsonClient(behind.endpoints[0]!)]
+  await far.put('/installed', '0')
+  cluster.partition([behind], cluster.members.filter((one) => one !== behind))
+  await near.put('quorate/schemas//installed', WORKERS)
+  for (let i = 0; i < 100; i++) await near.put('/filler', '')
+  cluster.heal()
+  await expect.poll(() => far.get('quorate/schemas//installed')).toBe(WORKERS)
+  await expect(far.put('/installed', '0')).rejects.toThrow('must be >= 1')
+})
+
+test('a deletion of many keys ends the schemas among them', async () => {
+  const client = new JsonClient(endpoints[0]!)
+  await client.put('quorate/schemas/*-swept', WORKERS)
+  await client.putAll(Array.from({ length: MANY_KEYS + 1 }, (_, i) => [`quorate/a${i}`, '']))
+  await expect(client.put('a-swept', '0')).rejects.toThrow('must be >= 1')
+  const range = { key: base64('quorate/'), range_end: base64('quorate/schemas/+') }
+  await client.call('v3/kv/deleterange', range)
+  await client.put('a-swept', '0')
+})
+
 test('only root changes a schema, and an error reveals none to a user without rights', async () => {
   const root = new JsonClient(endpoints[0]!)
   await root.enableAuth('/c/', '/c0')
@@ -172,11 +222,21 @@ test('only root changes a schema, and an error reveals none to a user without ri
       expect.stringContaining('permission denied'),
     ])
   }
+  const { token } = await root.call('v3/auth/authenticate', { name: 'ann', password: 'ann' })
+  const check = async (key: string): Promise<number> => {
+    const body = JSON.stringify({ entries: [[base64(key), base64('0')]] })
+    const request = { method: 'POST', body, headers: { authorization: token, 'content-type': 'application/json' } }
+    return (await fetch(`${endpoints[0]}/ui/api/check`, request)).status
+  }
+  expect([await check('/c/a/workers'), await check('/late')]).toEqual([200, 403])
   expect((await quorate('del quorate/other --prefix --user ann:ann'))[0]).toBe(0)
   const { ID: lease } = await root.call('v3/lease/grant', { TTL: 60 })
   await expect(root.put('quorate/schemas//a', '{}', { lease })).rejects.toThrow(
     'cannot have a lease',
   )
+  const padded = (bytes: number): Promise<void> => root.put('quorate/schemas//a', '{}'.padEnd(bytes))
+  await padded(256 * 1024)
+  await expect(padded(256 * 1024 + 1)).rejects.toThrow('at most 256 KiB')
   await expect(root.put('quorate/schemas//a', '{')).rejects.toThrow('is invalid')
   expect((await quorate('del quorate/ --prefix --user root:root'))[0]).toBe(0)
   await root.put('/late', '0')

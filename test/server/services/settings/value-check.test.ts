@@ -35,6 +35,12 @@ test.each([
   [{ enum: ['debug', 'true', 3] }, '3'],
   [{ type: 'string', pattern: '^\\d\\.\\d+$' }, '1.10'],
   [{ type: 'string', format: 'uri' }, 'https://example.com/a'],
+  [{ type: ['string', 'null'] }, '8080'],
+  [{ anyOf: [{ type: 'string' }, { type: 'null' }] }, '[::1]:80'],
+  [{ $ref: '#/$defs/v', $defs: { v: { type: 'string' } } }, 'note: 1.10'],
+  [{ oneOf: [{ const: '1' }, { const: '2' }] }, '2'],
+  [{ $schema: 'http://json-schema.org/schema#', ...WORKERS }, '1'],
+  [{ type: 'integer', format: 'uint32' }, '1'],
   [LIMITS, '{"items": 5}'],
   [LIMITS, '# note\r\nitems: 5\r\n'],
   [
@@ -56,6 +62,12 @@ test.each([
   [{ type: 'number' }, '1e999', 'must be number'],
   [{ enum: ['debug', 'info'] }, 'Info', '(enum: ["debug","info"])'],
   [{ type: 'string', format: 'ipv4' }, '10.0.0.256', 'must match format "ipv4"'],
+  [{ enum: ['debug'] }, '"debug"', '(enum: ["debug"])'],
+  [{ enum: ['debug'] }, '\xef\xbb\xbfdebug', '(enum: ["debug"])'],
+  [{ type: 'string', maxLength: 2 }, '123', '(maxLength)'],
+  [{ type: ['integer', 'string'], minimum: 1 }, '0', '(minimum)'],
+  [{ properties: { a: { type: 'string' } } }, '{"a": 1}', 'the field /a must be string'],
+  [{ $async: true, ...WORKERS }, '0', '(minimum)'],
   [LIMITS, 'items: 0', 'the field /items must be >= 1 (minimum)'],
   [LIMITS, '{"items": 1, "itms": 2}', '(additionalProperties: "itms")'],
   [{ required: ['a'] }, '{"a": 1', 'the value is not valid JSON'],
@@ -69,6 +81,8 @@ test.each([
 
 test("a key's extension decides its syntax, and an error does not quote the value", () => {
   expect(problemOf(LIMITS, '{items: 5}', 'a.yaml')).toBeUndefined()
+  expect(problemOf({ enum: ['a'] }, '\xef\xbb\xbf"a"', 'a.json')).toBeUndefined()
+  expect(problemOf({ type: 'string' }, '5', 'a.json')).toContain('must be string')
   expect(problemOf(LIMITS, 'items: hunter2', 'a.JSON')).toMatch(
     /: the value is not valid JSON( at position \d+)?$/,
   )
@@ -78,17 +92,27 @@ test.each([
   ['{"type": "intger"}', 'schema is invalid'],
   ['{"$ref": "http://127.0.0.1:1/a.json"}', "can't resolve reference"],
   ['{"pattern": "(?=a)"}', 'error parsing regexp'],
-  ['{"$schema": "http://json-schema.org/draft-04/schema#"}', 'the drafts are'],
+  ['{"$schema": "http://json-schema.org/draft-04/schema#"}', '$schema must name'],
   ['[]', 'a schema is a JSON object'],
 ])('refuses the schema %s', (text, reason) => {
   expect(asSchema(text).problems).toEqual([expect.stringContaining(reason)])
 })
 
-test('warns of a keyword that it would ignore', () => {
-  expect(asSchema('{"maximun": 3}')).toEqual({
-    problems: [],
-    warnings: ['unknown keyword: "maximun"'],
-  })
+test.each([
+  ['{"maximun": 3}', ['unknown keyword: "maximun"']],
+  ['{"type": "string", "format": "emial"}', ['unknown format: "emial"']],
+  ['{"type": "string", "format": "url"}', ['unknown format: "url"']],
+  ['{"minimum": 1, "maximum": 3}', [expect.stringContaining('no "type"')]],
+  ['{"type": "object", "properties": {"a": {"minimum": 1}, "b": {"format": "uri"}}}', []],
+])('warns of the rules that would not work in %s', (text, warnings) => {
+  expect(asSchema(text)).toEqual({ problems: [], warnings })
+})
+
+test('refuses a pattern that names a folder but none of its keys', () => {
+  expect(['/a/', '/a/**'].map(problemWithPattern)).toEqual([
+    expect.stringContaining('add **'),
+    undefined,
+  ])
 })
 
 test('a pattern matches the same keys as its regular expression', () => {
