@@ -1,3 +1,6 @@
+import { once } from 'node:events'
+import { mkdirSync, readdirSync, statSync } from 'node:fs'
+import { createServer, type AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { expect, expectTypeOf, onTestFinished, test, vi } from 'vitest'
 import { z } from 'zod'
@@ -59,6 +62,8 @@ test('nests the keys, parses documents and lists, and leaves out leased keys', a
   expect(JSON.stringify(config.value)).toBe(
     '{"__proto__":{"polluted":"yes"},"a.yaml":{"n":1},"db":{"v":"1.10"},"hosts":["a"],"ini":"[x]"}',
   )
+  await client.call('v3/kv/deleterange', { key: base64('/c/db/v') })
+  await expect.poll(() => Object.keys(config.value)).not.toContain('db')
   await expect(watchConfig('/c/', { endpoints: server.endpoints, schema })).rejects.toThrow(
     'is rejected: min',
   )
@@ -80,6 +85,7 @@ test('starts from its cache while its member is down, and catches up over a comp
     ['/c/max', '2'],
   ])
   await using running = await watchConfig('/c/', options)
+  expect(statSync(options.cacheFile).mode & 0o777).toBe(0o600)
   await leader.kill()
   await using started = await watchConfig('/c/', options)
   expect(started.value).toEqual({ min: 1, max: 2 })
@@ -89,4 +95,26 @@ test('starts from its cache while its member is down, and catches up over a comp
   await client.call('v3/kv/compaction', { revision: header.revision })
   await leader.restart()
   await expect.poll(() => [running.value.max, started.value.max]).toEqual([3, 3])
+})
+
+test('reports a cache file that it cannot write, and leaves no copy of the values behind', async () => {
+  await using server = await startServer()
+  const [folder, onProblem] = [await temporaryDirectory(), vi.fn()]
+  const cacheFile = join(folder, 'cache')
+  mkdirSync(cacheFile)
+  await using config = await watchConfig('/c/', { endpoints: server.endpoints, cacheFile, onProblem })
+  expect([config.value, readdirSync(folder)]).toEqual([{}, ['cache']])
+  expect(onProblem.mock.calls).toEqual([[expect.stringContaining('EISDIR')]])
+})
+
+test('gives up the start by time, because each attempt may wait for a leader', async () => {
+  const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValueOnce(AbortSignal.abort())
+  onTestFinished(() => timeout.mockRestore())
+  let connections = 0
+  const listener = createServer((socket) => (connections++, socket.destroy())).listen(0, '127.0.0.1')
+  onTestFinished(() => void listener.close())
+  await once(listener, 'listening')
+  const endpoints = `127.0.0.1:${(listener.address() as AddressInfo).port}`
+  await expect(watchConfig('/c/', { endpoints })).rejects.toThrow(endpoints)
+  expect(connections).toBeLessThan(5)
 })

@@ -1,7 +1,7 @@
 /** `watchConfig`: a folder of keys as an object that is always current. */
 
 import { randomUUID } from 'node:crypto'
-import { readFile, rename, writeFile } from 'node:fs/promises'
+import { readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { setTimeout as elapse } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { keyFromText } from '../../base/key.ts'
@@ -47,8 +47,8 @@ export interface WatchedConfig<Value> {
   [Symbol.asyncDispose](): Promise<void>
 }
 
-/** Without a cache file, the start outlasts about as many seconds as an election takes. */
-const START_ATTEMPTS = 10
+/** Without a cache file, the start keeps trying for this long, which outlasts an election. */
+const START_MS = 7000
 
 /**
  * Resolves with the first good value: the cluster's, or else that of the cache file. It then follows
@@ -92,6 +92,7 @@ export async function watchConfig<Value = Record<string, unknown>>(
     else if (current !== undefined && isNew) report(error)
   }
   const follow = async (): Promise<void> => {
+    const deadline = AbortSignal.timeout(START_MS)
     for (let failures = 0; !stop.signal.aborted;) {
       try {
         for await (const state of folderStates(client, keyFromText(folder), stop.signal)) {
@@ -100,7 +101,7 @@ export async function watchConfig<Value = Record<string, unknown>>(
         }
       } catch (error) {
         if (stop.signal.aborted) return
-        await fail(error, !isTemporary(error) || failures >= START_ATTEMPTS, failures === 0)
+        await fail(error, !isTemporary(error) || deadline.aborted, failures === 0)
       }
       const pauseMs = retryPauseMs(++failures, 1)
       await elapse(pauseMs, undefined, { signal: stop.signal }).catch(() => undefined)
@@ -147,8 +148,12 @@ async function validated<Value>(
 /** Several processes may share the file, so each replaces it whole. The values may be secrets. */
 async function writeCache(path: string, folder: string, state: FolderState): Promise<void> {
   const temporary = `${path}.${randomUUID()}`
-  await writeFile(temporary, JSON.stringify({ folder, ...state }), { mode: 0o600, flush: true })
-  await rename(temporary, path)
+  try {
+    await writeFile(temporary, JSON.stringify({ folder, ...state }), { mode: 0o600, flush: true })
+    await rename(temporary, path)
+  } finally {
+    await rm(temporary, { force: true })
+  }
 }
 
 async function readCache(path: string, folder: string): Promise<FolderState | undefined> {
