@@ -69,7 +69,9 @@ export interface PlacedKeys {
  */
 export function placeKeys(file: FileKeys, folder: Bytes, source?: Bytes): PlacedKeys {
   const prefix = source ?? (file.isAbsolute ? folder : '')
-  const hasSlash = [...file.leased, ...file.entries.map(({ key }) => key)].some((key) => key[0] === '/')
+  const hasSlash = [...file.leased, ...file.entries.map(({ key }) => key)].some(
+    (key) => key[0] === '/',
+  )
   const start = hasSlash ? prefix : prefix.replace(/^\//, '')
   const place = (key: Bytes): Bytes => (folder + key.slice(start.length)) as Bytes
   const entries: FileEntry[] = []

@@ -8,7 +8,14 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 
 import { RemoteKeys } from '../../src/client/revert/remote-keys.ts'
 import { startServer, type Server } from '../../src/embed.ts'
 import { GrpcClient, type Message } from '../support/grpc-client.ts'
-import { findEtcd, findEtcdctl, isMissing, programOf, serverCommand, suiteName } from '../support/programs.ts'
+import {
+  findEtcd,
+  findEtcdctl,
+  isMissing,
+  programOf,
+  serverCommand,
+  suiteName,
+} from '../support/programs.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { runInProcess } from './in-process.ts'
 

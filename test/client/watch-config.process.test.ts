@@ -102,7 +102,11 @@ test('reports a cache file that it cannot write, and leaves no copy of the value
   const [folder, onProblem] = [await temporaryDirectory(), vi.fn()]
   const cacheFile = join(folder, 'cache')
   mkdirSync(cacheFile)
-  await using config = await watchConfig('/c/', { endpoints: server.endpoints, cacheFile, onProblem })
+  await using config = await watchConfig('/c/', {
+    endpoints: server.endpoints,
+    cacheFile,
+    onProblem,
+  })
   expect([config.value, readdirSync(folder)]).toEqual([{}, ['cache']])
   expect(onProblem.mock.calls).toEqual([[expect.stringContaining('EISDIR')]])
 })
@@ -111,7 +115,10 @@ test('gives up the start by time, because each attempt may wait for a leader', a
   const timeout = vi.spyOn(AbortSignal, 'timeout').mockReturnValueOnce(AbortSignal.abort())
   onTestFinished(() => timeout.mockRestore())
   let connections = 0
-  const listener = createServer((socket) => (connections++, socket.destroy())).listen(0, '127.0.0.1')
+  const listener = createServer((socket) => (connections++, socket.destroy())).listen(
+    0,
+    '127.0.0.1',
+  )
   onTestFinished(() => void listener.close())
   await once(listener, 'listening')
   const endpoints = `127.0.0.1:${(listener.address() as AddressInfo).port}`

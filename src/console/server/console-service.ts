@@ -16,7 +16,6 @@ import type { ConsolePath } from '../../server/services/auth/call-permissions.ts
 import type { MemberView } from '../../server/member-view.ts'
 import { unary, type ServiceMethod } from '../../server/services/rpc.ts'
 import type { WatchersResponse } from '../api-types.ts'
-import { STEP_KEYS } from '../revert-types.ts'
 import { viewDeletion } from './deletion-view.ts'
 import { viewDiagnosis, type Listening } from './diagnosis-view.ts'
 import { summarizeChanges } from './changes/change-summary.ts'
@@ -29,7 +28,7 @@ import { pairOfKey, pairOfPrefix, type KeyPair } from './prefix.ts'
 import { ConsoleRequest, invalidArgument } from './console-request.ts'
 import { ReadableKeys } from './readable-keys.ts'
 import { pastFolder } from './revert/past-folder.ts'
-import { previewStep, revertStep, type RevertPorts } from './revert/revert-steps.ts'
+import { previewStep, revertStep, valuesToWrite, type RevertPorts } from './revert/revert-steps.ts'
 import { viewServices } from './service-view.ts'
 import { viewSlow } from './slow-view.ts'
 import { viewTraffic } from './traffic-view.ts'
@@ -86,13 +85,9 @@ export class ConsoleService {
       own('/quorate.Keys/preview', (request, call) => previewStep(this.#ports, request, call)),
       own('/quorate.Keys/revert', (request, call) => revertStep(this.#ports, request, call)),
       own('/quorate.Keys/locks', (request, call) => viewLocks(this.#ports, request, call)),
-      own('/quorate.Keys/check', (request, call) => {
-        const entries = request.entries('entries', STEP_KEYS) ?? []
-        return settings.check(
-          entries.flatMap(([key, value]) => (value ? { key, value } : [])),
-          call,
-        )
-      }),
+      own('/quorate.Keys/check', async (request, call) =>
+        settings.check(await valuesToWrite(this.#ports, request, call), call),
+      ),
       own('/quorate.Keys/watchers', async (request, call): Promise<WatchersResponse> => {
         const { watches, count, missing } = await settings.watchers(request.key('key'), call)
         const rows = watches.map(({ member, address, user, isCurrent }) => ({

@@ -8,6 +8,7 @@ import { EMPTY_KEY, type Key } from '../../../base/key.ts'
 import { isWritten, type Difference } from '../../../client/revert/differences.ts'
 import { revert, type RevertOutcome } from '../../../client/revert/revert.ts'
 import type { Method } from '../../../rpc/engine.ts'
+import type { CheckedValue } from '../../../codec/settingspb.ts'
 import { StatusError } from '../../../rpc/status.ts'
 import type { ClientCall } from '../../../server/caller.ts'
 import { etcdError } from '../../../server/errors.ts'
@@ -92,6 +93,25 @@ export async function revertStep(
     error,
     next: next === undefined ? null : base64(next),
   }
+}
+
+/** Returns the entries that differ, so that a bad value that is already stored blocks no import. */
+export function valuesToWrite(
+  { applier: { store }, reads, access }: RevertPorts,
+  request: ConsoleRequest,
+  call: ClientCall,
+): Promise<CheckedValue[]> {
+  return reads.run(call, async (yieldTurn) => {
+    const allowed = access.readableKeys(call)
+    const values: CheckedValue[] = []
+    for (const [key, value] of request.entries('entries', STEP_KEYS) ?? []) {
+      if (!allowed.holds({ type: 'point', key })) throw etcdError('permission-denied')
+      const { differences } = await readEntries(store, [[key, value]], Infinity, yieldTurn)
+      if (value && differences.length > 0) values.push({ key, value })
+      await yieldTurn()
+    }
+    return values
+  })
 }
 
 /** Reads a step of the keys that the caller may read. Throws if there are none in the range. */

@@ -99,10 +99,7 @@ export class SettingsService {
     }
   }
 
-  #reports(watched?: {
-    key: Key
-    keyRevision: number
-  }): Promise<
+  #reports(watched?: { key: Key; keyRevision: number }): Promise<
     {
       name: string
       report: MemberReport | undefined

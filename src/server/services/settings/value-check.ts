@@ -151,7 +151,8 @@ function parsed(name: string, text: string): unknown {
   } catch (error) {
     // The parser's message would quote the value, which may be a secret.
     const [place = ''] = / at position \d+/.exec(reasonOf(error)) ?? []
-    if (DOCUMENT_NAME.test(name) || /^\s*[[{]/.test(text)) throw new Error(`the value is not valid JSON${place}`)
+    if (DOCUMENT_NAME.test(name) || /^\s*[[{]/.test(text))
+      throw new Error(`the value is not valid JSON${place}`)
   }
   const isYaml = /^[ \t]*(?:- |[\w"'./-]+:(?:\s|$))/m.test(text)
   return isYaml ? load(text, YAML) : text

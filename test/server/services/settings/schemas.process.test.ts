@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Etcd3 } from 'etcd3'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import type { Key } from '../../../../src/base/key.ts'
 import { optionsOfAddress } from '../../../../src/client/address-options.ts'
 import { EtcdClient } from '../../../../src/client/etcd-client.ts'
 import { SettingsService } from '../../../../src/codec/settingspb.ts'
@@ -20,7 +21,11 @@ const BROKEN = '"/c/a/workers" breaks the schema "/c/*/workers": the value must 
 let cluster: Cluster
 let endpoints: string[]
 beforeAll(async () => {
-  cluster = await builtEmbed().startCluster(3, { bcryptCost: 4, snapshotCount: 20, snapshotCatchupEntries: 5 })
+  cluster = await builtEmbed().startCluster(3, {
+    bcryptCost: 4,
+    snapshotCount: 20,
+    snapshotCatchupEntries: 5,
+  })
   ;({ endpoints } = cluster)
 })
 afterAll(() => cluster.stop())
@@ -43,6 +48,12 @@ test('setting a schema lists the bad values, and every member then refuses them 
     `Set the schema /c/*/workers.\n${BROKEN}\n/c/*/workers covers 1 key, with 1 bad value.\n`,
   ])
   const put = { key: base64('/c/a/workers'), value: base64('0') }
+  // The console's import leaves the stored value alone, so only another bad one stops it.
+  const problemsOf = async (value: string): Promise<unknown> => {
+    const entries = [[put.key, base64(value)]]
+    return (await new JsonClient(endpoints[0]!).call('ui/api/check', { entries }))['problems']
+  }
+  expect([await problemsOf('0'), await problemsOf('-1')]).toEqual([[], [BROKEN]])
   for (const endpoint of endpoints) {
     const [library, json] = [new Etcd3({ hosts: endpoint }), new JsonClient(endpoint)]
     onTestFinished(() => library.close())
@@ -186,7 +197,10 @@ test('a member that catches up by a snapshot checks the schemas in it', async ()
   const behind = cluster.members.find((one) => one !== leader)!
   const [near, far] = [new JsonClient(leader.endpoints[0]!), new JsonClient(behind.endpoints[0]!)]
   await far.put('/installed', '0')
-  cluster.partition([behind], cluster.members.filter((one) => one !== behind))
+  cluster.partition(
+    [behind],
+    cluster.members.filter((one) => one !== behind),
+  )
   await near.put('quorate/schemas//installed', WORKERS)
   for (let i = 0; i < 100; i++) await near.put('/filler', '')
   cluster.heal()
@@ -225,16 +239,27 @@ test('only root changes a schema, and an error reveals none to a user without ri
   const { token } = await root.call('v3/auth/authenticate', { name: 'ann', password: 'ann' })
   const check = async (key: string): Promise<number> => {
     const body = JSON.stringify({ entries: [[base64(key), base64('0')]] })
-    const request = { method: 'POST', body, headers: { authorization: token, 'content-type': 'application/json' } }
+    const request = {
+      method: 'POST',
+      body,
+      headers: { authorization: token, 'content-type': 'application/json' },
+    }
     return (await fetch(`${endpoints[0]}/ui/api/check`, request)).status
   }
   expect([await check('/c/a/workers'), await check('/late')]).toEqual([200, 403])
   expect((await quorate('del quorate/other --prefix --user ann:ann'))[0]).toBe(0)
+  const ann = new EtcdClient(
+    optionsOfAddress({ endpoints, user: { name: 'ann', password: 'ann' } }),
+  )
+  onTestFinished(() => ann.close())
+  const values = [{ key: '/late' as Key }]
+  await expect(ann.service(SettingsService).check({ values })).rejects.toThrow('permission denied')
   const { ID: lease } = await root.call('v3/lease/grant', { TTL: 60 })
   await expect(root.put('quorate/schemas//a', '{}', { lease })).rejects.toThrow(
     'cannot have a lease',
   )
-  const padded = (bytes: number): Promise<void> => root.put('quorate/schemas//a', '{}'.padEnd(bytes))
+  const padded = (bytes: number): Promise<void> =>
+    root.put('quorate/schemas//a', '{}'.padEnd(bytes))
   await padded(256 * 1024)
   await expect(padded(256 * 1024 + 1)).rejects.toThrow('at most 256 KiB')
   await expect(root.put('quorate/schemas//a', '{')).rejects.toThrow('is invalid')

@@ -24,7 +24,8 @@ test('waits for a member that lags or misses one report, and names those that ca
       },
       readIndex: { wait: async () => 'ready' },
       reports: {
-        of: async (id: string) => (answers[id]!.length > 1 ? answers[id]!.shift() : answers[id]![0]),
+        of: async (id: string) =>
+          answers[id]!.length > 1 ? answers[id]!.shift() : answers[id]![0],
         isOlder: async () => false,
       },
     }
