@@ -8,18 +8,17 @@ import { RPCS, type Call, type Fields } from './arbitrary-calls.ts'
 import { JSON_PATHS } from './client.ts'
 import { checkRequests, runBatch } from './property.ts'
 
-it('draws from all 58 RPCs, and each of etcd has a JSON path except RangeStream', async () => {
+it('draws from all RPCs, and each of etcd has a JSON path except RangeStream', async () => {
   const server = await newMemoryServer()
   await server.start()
   const served = server.methods().map(({ path }) => path)
   await server.stop()
   const paths = [...RPCS.keys()]
-  expect(paths).toHaveLength(58)
   expect(served.filter((path) => !path.startsWith('/grpc.health')).toSorted()).toEqual(
     paths.toSorted(),
   )
   expect(
-    paths.filter((path) => !JSON_PATHS.has(path) && !/^\/(standby|history)pb/.test(path)),
+    paths.filter((path) => !JSON_PATHS.has(path) && !/^\/(standby|history|settings)pb/.test(path)),
   ).toEqual(['/etcdserverpb.KV/RangeStream'])
 })
 
