@@ -179,6 +179,15 @@ describe('with Quorate', () => {
     expect(Number(stdout)).toBe('a: '.length + value.length)
   })
 
+  test('apply names a value that is too large for a request, and writes the others', async () => {
+    const path = file('large.env', `a=${'x'.repeat(3_000_000)}\nb=1`)
+    expect(await quorate('apply', '/large/', path, '--yes')).toMatchObject({
+      code: 3,
+      out: expect.stringMatching(/too large.*\n {2}\/large\/a\n/),
+    })
+    expect(await contents('/large/')).toEqual({ b: '1' })
+  })
+
   test('a faulty file changes nothing, and diff exits with 2 on every error', async () => {
     const twice = file('twice.yaml', 'a: 1\na: 2\n')
     expect(await quorate('apply', '/e/', twice, '--yes')).toEqual({
