@@ -9,7 +9,7 @@
  * Format: LevelDB 1.20, doc/log_format.txt, db/write_batch.cc.
  */
 
-import { rangeCrc32c, viewOf } from '../native-crc32c.ts'
+import { crc32c, rangeCrc32c, viewOf } from '../native-crc32c.ts'
 import { asBuffer } from '../uint64.ts'
 
 const BLOCK_BYTES = 32 * 1024
@@ -20,6 +20,11 @@ const FIRST = 2
 const MIDDLE = 3
 const LAST = 4
 const PUT = 1
+const VARINT_BYTES_MAX = 10
+/** A fragment's checksum continues from that of its type. */
+const TYPE_CHECKSUMS = Uint32Array.from({ length: LAST + 1 }, (_, type) =>
+  crc32c(Uint8Array.of(type)),
+)
 
 /** LevelDB stores checksums rotated, because a CRC over data that contains CRCs is weak. */
 export function masked(crc: number): number {
@@ -76,50 +81,55 @@ export function putRecord(
 export function recordPieces(offset: number, parts: readonly Buffer[]): Buffer[] {
   const pieces: Buffer[] = []
   let at = offset
-  for (const [i, data] of parts.entries()) {
-    const view = viewOf(data)
+  for (const [i, part] of parts.entries()) {
     let from = 0
     do {
       const left = BLOCK_BYTES - (at % BLOCK_BYTES)
-      if (left < HEADER_BYTES) {
-        pieces.push(Buffer.alloc(left))
-        at += left
-      }
-      const room = BLOCK_BYTES - (at % BLOCK_BYTES) - HEADER_BYTES
-      const end = Math.min(data.length, from + room)
+      const padding = left < HEADER_BYTES ? left : 0
+      const room = BLOCK_BYTES - ((at + padding) % BLOCK_BYTES) - HEADER_BYTES
+      const data = part.subarray(from, from + room)
       const isFirst = i === 0 && from === 0
-      const isLast = i === parts.length - 1 && end === data.length
-      const header = Buffer.allocUnsafe(HEADER_BYTES)
-      header[TYPE_AT] = isFirst ? (isLast ? WHOLE : FIRST) : isLast ? LAST : MIDDLE
-      const checksum = rangeCrc32c(
-        view,
-        from,
-        end,
-        rangeCrc32c(viewOf(header), TYPE_AT, HEADER_BYTES),
-      )
-      header.writeUInt32LE(masked(checksum), 0)
-      header.writeUInt16LE(end - from, 4)
-      pieces.push(header, data.subarray(from, end))
-      at += HEADER_BYTES + end - from
-      from = end
-    } while (from < data.length)
+      from += data.length
+      const isLast = i === parts.length - 1 && from === part.length
+      const type = isFirst ? (isLast ? WHOLE : FIRST) : isLast ? LAST : MIDDLE
+      pieces.push(headerOf(padding, type, data), data)
+      at += padding + HEADER_BYTES + data.length
+    } while (from < part.length)
   }
   return pieces
 }
 
+/** A fragment's header, after the zeros that fill the rest of the previous block. */
+function headerOf(padding: number, type: number, data: Buffer): Buffer {
+  const header = Buffer.allocUnsafe(padding + HEADER_BYTES).fill(0)
+  header.writeUInt32LE(masked(crc32c(data, TYPE_CHECKSUMS[type])), padding)
+  header.writeUInt16LE(data.length, padding + 4)
+  header[padding + TYPE_AT] = type
+  return header
+}
+
 /** The bytes before the value in a record that puts one entry. */
 function headOf(sequence: number, key: Uint8Array, valueBytes: number): Buffer {
-  const head = Buffer.alloc(13)
+  const head = Buffer.allocUnsafe(13 + key.length + 2 * VARINT_BYTES_MAX)
   head.writeUInt32LE(sequence % 2 ** 32, 0)
   head.writeUInt32LE(Math.floor(sequence / 2 ** 32), 4)
   head.writeUInt32LE(1, 8)
   head[12] = PUT
-  return Buffer.concat([head, varint(key.length), key, varint(valueBytes)])
+  const keyAt = writeVarint(head, 13, key.length)
+  head.set(key, keyAt)
+  return head.subarray(0, writeVarint(head, keyAt + key.length, valueBytes))
 }
 
 export function varint(value: number): Buffer {
-  const bytes: number[] = []
+  const bytes = Buffer.allocUnsafe(VARINT_BYTES_MAX)
+  return bytes.subarray(0, writeVarint(bytes, 0, value))
+}
+
+/** Returns the offset after the number. */
+function writeVarint(bytes: Buffer, start: number, value: number): number {
+  let at = start
   let rest = value
-  for (; rest >= 128; rest = Math.floor(rest / 128)) bytes.push((rest % 128) | 128)
-  return Buffer.from([...bytes, rest])
+  for (; rest >= 128; rest = Math.floor(rest / 128)) bytes[at++] = (rest % 128) | 128
+  bytes[at] = rest
+  return at + 1
 }

@@ -15,10 +15,9 @@
  * Every block repeats the hard state, so recovery needs only the newest block for it.
  */
 
-import { crc32 } from 'node:zlib'
-
 import { assert } from '../../base/assert.ts'
 import type { Entry, EntryType, HardState } from '../../raft/types.ts'
+import { crc32 } from '../native-crc32c.ts'
 import { asBuffer, readUint64, writeUint64 } from '../uint64.ts'
 
 const BLOCK_MAGIC = 0x514c_4231
