@@ -6,6 +6,7 @@
  */
 
 import { isBytes, isCount } from '../base/field.ts'
+import type { Packable } from './packer.ts'
 import { unpackArray } from './packing.ts'
 import type { CallResult } from './ports.ts'
 
@@ -14,11 +15,11 @@ export interface IncomingCall {
   readonly request: Uint8Array
 }
 
-export function packedCall(id: number, bytes: Uint8Array): readonly unknown[] {
+export function packedCall(id: number, bytes: Uint8Array): readonly Packable[] {
   return [id, bytes]
 }
 
-export function packedRefusal(id: number): readonly unknown[] {
+export function packedRefusal(id: number): readonly Packable[] {
   return [id]
 }
 

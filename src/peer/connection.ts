@@ -117,6 +117,15 @@ export class PeerConnection {
     return hasRoom
   }
 
+  /** Like `send`, for a frame in pieces. They leave in one write. */
+  sendPieces(pieces: readonly Uint8Array[]): boolean {
+    let hasRoom = false
+    this.#socket.cork()
+    for (const piece of pieces) hasRoom = this.send(piece)
+    this.#socket.uncork()
+    return hasRoom
+  }
+
   /** Stops delivering frames until `resume`. */
   pause(): void {
     this.#isPaused = true

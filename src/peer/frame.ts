@@ -9,7 +9,7 @@
  *          2  pong
  */
 
-import { packArray } from './packing.ts'
+import { packArray, packInPieces, type Packable, type Pieces } from './packer.ts'
 
 export const FRAME_HEAD_BYTES = 5
 
@@ -24,11 +24,25 @@ export interface Frame {
   readonly body: Uint8Array
 }
 
-export function dataFrame(value: readonly unknown[]): Buffer {
-  const frame = packArray(value, FRAME_HEAD_BYTES)
-  frame.writeUInt32BE(frame.length - FRAME_HEAD_BYTES, 0)
-  frame[4] = TYPES.indexOf('data')
-  return frame
+export function dataFrame(value: readonly Packable[]): Buffer {
+  return framed([packArray(value, FRAME_HEAD_BYTES)])[0]
+}
+
+/** Like `dataFrame`, but shares long byte strings, which must never change afterwards. */
+export function dataFramePieces(value: readonly Packable[]): Pieces {
+  return framed(packInPieces(value, FRAME_HEAD_BYTES))
+}
+
+export function sizeOfPieces(pieces: readonly Uint8Array[]): number {
+  let bytes = 0
+  for (const { length } of pieces) bytes += length
+  return bytes
+}
+
+function framed(pieces: Pieces): Pieces {
+  pieces[0].writeUInt32BE(sizeOfPieces(pieces) - FRAME_HEAD_BYTES, 0)
+  pieces[0][4] = TYPES.indexOf('data')
+  return pieces
 }
 
 export function probeFrame(type: 'ping' | 'pong', number: number): Buffer {
@@ -116,7 +130,8 @@ export class PeerFrameReader {
   }
 
   #gather(length: number): Uint8Array {
-    const result = new Uint8Array(length)
+    // The loop fills all of it, so it need not be zeroed first.
+    const result = new Uint8Array(Buffer.allocUnsafeSlow(length).buffer)
     let filled = 0
     let used = 0
     while (filled < length) {

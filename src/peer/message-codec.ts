@@ -36,6 +36,7 @@ import type {
   ProposedEntry,
 } from '../raft/types.ts'
 import { isBytes, isCount, isFlag, isIdList, isText } from '../base/field.ts'
+import type { Packable } from './packer.ts'
 import { unpackArray } from './packing.ts'
 
 /** Every message except MsgSnap, which travels at the head of a snapshot. */
@@ -55,7 +56,7 @@ export interface PeerRoute {
 }
 
 /** Returns the value to send as one frame. */
-export function packedMessages(messages: readonly StreamMessage[]): readonly unknown[] {
+export function packedMessages(messages: readonly StreamMessage[]): readonly Packable[] {
   return messages.map(packedMessage)
 }
 
@@ -89,7 +90,7 @@ export function messageBytes(message: StreamMessage): number {
   return bytes
 }
 
-function packedMessage(message: StreamMessage): readonly unknown[] {
+function packedMessage(message: StreamMessage): readonly Packable[] {
   switch (message.type) {
     case 'MsgApp':
       return packedAppend(message)
@@ -124,7 +125,7 @@ function packedMessage(message: StreamMessage): readonly unknown[] {
   }
 }
 
-function packedAppend(message: MsgApp): readonly unknown[] {
+function packedAppend(message: MsgApp): readonly Packable[] {
   const { term, index, logTerm, commit, entries } = message
   const runs: number[] = []
   const data: Uint8Array[] = []
@@ -144,7 +145,7 @@ function packedAppend(message: MsgApp): readonly unknown[] {
   return [1, term, index, logTerm, commit, runs, data]
 }
 
-function packedProposals({ forwardId, entries }: MsgProp): readonly unknown[] {
+function packedProposals({ forwardId, entries }: MsgProp): readonly Packable[] {
   const types = entries.map((entry) => ENTRY_TYPES.indexOf(entry.type))
   return [9, forwardId, types, entries.map((entry) => entry.data)]
 }
@@ -307,7 +308,7 @@ function timeoutNowOf([, term]: readonly unknown[], route: PeerRoute): StreamMes
 
 const TAG_SNAPSHOT = 14
 
-export function packedSnapshotMessage(message: MsgSnap): readonly unknown[] {
+export function packedSnapshotMessage(message: MsgSnap): readonly Packable[] {
   const { index, term, confState } = message.snapshot
   const { voters, learners } = confState
   return [TAG_SNAPSHOT, message.term, index, term, voters, [], learners, [], false]

@@ -12,6 +12,7 @@
 
 import type { MemberId } from '../raft/types.ts'
 import { isFlag, isId, isText, isTextList } from '../base/field.ts'
+import type { Packable } from './packer.ts'
 
 export type NewcomerQuestion =
   /** "Is your data directory as empty as mine?" The nonce identifies the asking process. */
@@ -59,7 +60,7 @@ const MAX_URL_LENGTH = 1024
 const MAX_REASON_LENGTH = 4096
 const MAX_OFFER_LENGTH = 1024
 
-export function packQuestion(question: NewcomerQuestion): readonly unknown[] {
+export function packQuestion(question: NewcomerQuestion): readonly Packable[] {
   return question.type === 'founding'
     ? [question.type, question.clusterId, question.nonce]
     : [question.type, question.formerId, question.name, question.peerUrls]
@@ -79,7 +80,7 @@ export function questionOf(value: unknown): NewcomerQuestion | undefined {
   return { type, formerId: id, name: text, peerUrls }
 }
 
-export function packNewcomerAnswer(answer: NewcomerAnswer): readonly unknown[] {
+export function packNewcomerAnswer(answer: NewcomerAnswer): readonly Packable[] {
   switch (answer.type) {
     case 'founding': {
       const { type, nonce, isNew, knowsAsker, offer } = answer

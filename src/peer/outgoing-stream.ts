@@ -17,7 +17,7 @@ import type { Clock, Random } from '../base/ports.ts'
 import { Backoff } from './backoff.ts'
 import type { PeerConnection } from './connection.ts'
 import { dial, type Dialed, type PeerDialOptions } from './dial.ts'
-import { dataFrame, FRAME_HEAD_BYTES } from './frame.ts'
+import { dataFramePieces, FRAME_HEAD_BYTES, sizeOfPieces } from './frame.ts'
 import type { MemberHello, HandshakeRefusal } from './handshake.ts'
 import { FRAME_TARGET_BYTES, MAX_FRAME_BYTES, type PeerLimits, type QueueLimits } from './limits.ts'
 import { messageBytes, packedMessages, type StreamMessage } from './message-codec.ts'
@@ -222,9 +222,9 @@ export class OutgoingStream {
     this.#isFlushDue = false
     while (this.#connection !== undefined && !this.#isBlocked && this.#queue.length > 0) {
       const batch = this.#takeBatch()
-      const frame = dataFrame(packedMessages(batch))
-      if (frame.length > MAX_FRAME_BYTES) this.#onLost(batch.length)
-      else if (!this.#connection.send(frame)) this.#isBlocked = true
+      const frame = dataFramePieces(packedMessages(batch))
+      if (sizeOfPieces(frame) > MAX_FRAME_BYTES) this.#onLost(batch.length)
+      else if (!this.#connection.sendPieces(frame)) this.#isBlocked = true
     }
     if (this.#connection !== undefined && this.#queue.length === 0) this.#isLossReported = false
   }

@@ -7,20 +7,14 @@
  * floats, exact up to 2^53; 64-bit integers would decode as bigint and are refused.
  */
 
-import { Packr, RESERVE_START_SPACE, Unpackr } from 'msgpackr'
+import { Unpackr } from 'msgpackr'
 
-const packr = new Packr({ useRecords: false })
 const unpackr = new Unpackr({ useRecords: false })
 
 /** The maximum nesting of arrays. No message needs more than four levels. */
 const MAX_DEPTH = 6
 /** Limits the values in one frame, so that a frame of tiny values cannot become a huge array. */
 const MAX_VALUES = 1 << 21
-
-/** Packs an array, leaving `headroom` (at most 255) bytes before it for the caller to fill in. */
-export function packArray(value: readonly unknown[], headroom = 0): Buffer {
-  return packr.pack(value, RESERVE_START_SPACE | headroom)
-}
 
 /** Returns the array in `bytes`, or undefined. Its byte strings are views into `bytes`. */
 export function unpackArray(bytes: Uint8Array): readonly unknown[] | undefined {

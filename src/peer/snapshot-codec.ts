@@ -16,6 +16,7 @@ import type { BackendRecord } from '../base/ports.ts'
 import type { MsgSnap } from '../raft/types.ts'
 import { isBytes, isCount } from '../base/field.ts'
 import { packedSnapshotMessage, type PeerRoute, snapshotMessageOf } from './message-codec.ts'
+import type { Packable } from './packer.ts'
 import { unpackArray } from './packing.ts'
 
 export const DIGEST_ALGORITHM = 'sha256'
@@ -45,14 +46,14 @@ export type SnapshotPart =
 const VERDICTS = ['go', 'refused', 'done', 'failed'] as const
 export type SnapshotVerdict = (typeof VERDICTS)[number]
 
-export function packedPart(part: SnapshotPart): readonly unknown[] {
+export function packedPart(part: SnapshotPart): readonly Packable[] {
   switch (part.type) {
     case 'head':
       return [0, packedSnapshotMessage(part.message), part.checkpointBytes, part.bytes]
     case 'checkpoint':
       return [1, part.piece]
     case 'records': {
-      const values: unknown[] = [2]
+      const values: Packable[] = [2]
       for (const { key, value } of part.records) values.push(key, value)
       return values
     }
@@ -106,7 +107,7 @@ function tailOf(values: readonly unknown[]): SnapshotPart | undefined {
   return { type: 'tail', digest, records, recordBytes }
 }
 
-export function packedVerdict(verdict: SnapshotVerdict): readonly unknown[] {
+export function packedVerdict(verdict: SnapshotVerdict): readonly Packable[] {
   return [verdict]
 }
 

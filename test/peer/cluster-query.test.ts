@@ -2,6 +2,7 @@ import { createServer, type AddressInfo, type Server, type Socket } from 'node:n
 import { afterEach, describe, expect, test } from 'vitest'
 import { type ClusterDescription, queryCluster } from '../../src/peer/cluster-query.ts'
 import { dataFrame } from '../../src/peer/frame.ts'
+import type { Packable } from '../../src/peer/packer.ts'
 import { TcpTransport } from '../../src/peer/tcp-transport.ts'
 import { NO_OBSERVER } from './support/no-observer.ts'
 import { Recorder } from './support/recorder.ts'
@@ -100,10 +101,10 @@ describe('a cluster query', () => {
     expect(wrong).toMatchObject({ ok: false, error: 'unreachable' })
   })
 
-  const good: readonly unknown[] = [A, 'infra0', ['http://127.0.0.1:2380'], [], false]
-  const spoilt = (at: number, value: unknown): unknown[] => good.with(at, value)
+  const good: readonly Packable[] = [A, 'infra0', ['http://127.0.0.1:2380'], [], false]
+  const spoilt = (at: number, value: Packable): Packable[] => good.with(at, value)
 
-  test.each<[string, unknown[]]>([
+  test.each<[string, Packable[]]>([
     ['something else', ['no']],
     ['no description', ['ok']],
     ['an invalid cluster id', ['ok', ['x', [good], []]]],

@@ -1,4 +1,5 @@
 import fc from 'fast-check'
+import { Packr } from 'msgpackr'
 import { describe, expect, test } from 'vitest'
 import { AssertionError } from '../../src/base/assert.ts'
 import {
@@ -8,7 +9,8 @@ import {
   snapshotMessageOf,
   type StreamMessage,
 } from '../../src/peer/message-codec.ts'
-import { packArray, unpackArray } from '../../src/peer/packing.ts'
+import { packArray } from '../../src/peer/packer.ts'
+import { unpackArray } from '../../src/peer/packing.ts'
 import type { MsgApp } from '../../src/raft/types.ts'
 import {
   FROM,
@@ -24,8 +26,9 @@ function encoded(messages: readonly StreamMessage[]): Uint8Array {
   return new Uint8Array(packArray(packedMessages(messages)))
 }
 
+/** The library also packs the values that a member never sends. */
 function packed(value: readonly unknown[]): Uint8Array {
-  return new Uint8Array(packArray(value))
+  return new Uint8Array(new Packr({ useRecords: false }).pack(value))
 }
 
 function decoded(...message: unknown[]): StreamMessage[] | undefined {

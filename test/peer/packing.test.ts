@@ -1,7 +1,8 @@
 import fc from 'fast-check'
 import { Packr } from 'msgpackr'
 import { describe, expect, test } from 'vitest'
-import { isPlain, packArray, unpackArray } from '../../src/peer/packing.ts'
+import { packArray, packInPieces, type Packable } from '../../src/peer/packer.ts'
+import { isPlain, unpackArray } from '../../src/peer/packing.ts'
 
 const plain = fc.letrec((tie) => ({
   value: fc.oneof(
@@ -13,7 +14,7 @@ const plain = fc.letrec((tie) => ({
     fc.uint8Array({ maxLength: 300 }),
     fc.array(tie('value'), { maxLength: 20 }),
   ),
-})).value
+})).value as fc.Arbitrary<Packable>
 
 function bytesOf(...bytes: number[]): Uint8Array {
   return new Uint8Array(bytes)
@@ -26,6 +27,36 @@ describe('packing', () => {
         expect(unpackArray(new Uint8Array(packArray(value)))).toEqual(value)
       }),
     )
+  })
+
+  test('writes the same bytes as msgpackr, whole and in pieces', () => {
+    const sizes = fc.constantFrom(0, 15, 16, 31, 32, 127, 128, 255, 256, 4095, 4096, 65_535, 65_536)
+    const atLimit = fc.oneof(
+      sizes,
+      fc.constantFrom(2 ** 32 - 1, 2 ** 32),
+      sizes.map((size) => 'x'.repeat(size)),
+      sizes.map((size) => 'é'.repeat(size)),
+      sizes.map((size) => Buffer.alloc(size, size + 1)),
+      sizes.map((size) => Array.from({ length: size }, () => true)),
+    )
+    const packr = new Packr({ useRecords: false })
+    fc.assert(
+      fc.property(fc.array(fc.oneof(plain, atLimit), { maxLength: 6 }), (value) => {
+        const expected = packr.pack(value)
+        expect(expected.equals(packArray(value))).toBe(true)
+        expect(expected.equals(Buffer.concat(packInPieces(value, 5)).subarray(5))).toBe(true)
+      }),
+      { numRuns: 200 },
+    )
+  })
+
+  test('shares a long byte string instead of copying it, but only in pieces', () => {
+    const long = Buffer.alloc(5000, 1)
+    const pieces = packInPieces([1, long, Buffer.alloc(100), long])
+    expect(pieces.map((piece) => piece === long)).toEqual([false, true, false, true])
+    const whole = packArray([long])
+    long.fill(2)
+    expect(whole.at(-1)).toBe(1)
   })
 
   test('leaves headroom before the array', () => {

@@ -17,7 +17,8 @@ import {
   type NewcomerAnswer,
   type NewcomerQuestion,
 } from '../../../src/peer/newcomer-codec.ts'
-import { isPlain, packArray, unpackArray } from '../../../src/peer/packing.ts'
+import { packArray, type Packable } from '../../../src/peer/packer.ts'
+import { isPlain, unpackArray } from '../../../src/peer/packing.ts'
 import {
   decodePart,
   packedPart,
@@ -177,7 +178,7 @@ function otherDecoders(): Decoder[] {
     packed('peer/packing', [...parts, call], (bytes) => {
       const values = unpackArray(bytes)
       hold(values === undefined || isPlain(bytes), 'the unpacked data exceeds its limit')
-      return values && [values, unpackArray(packArray(values))]
+      return values && [values, unpackArray(packArray(values as Packable[]))]
     }),
   ]
 }

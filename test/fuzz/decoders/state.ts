@@ -5,7 +5,7 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { decodeMessages, packedMessages } from '../../../src/peer/message-codec.ts'
-import { packArray } from '../../../src/peer/packing.ts'
+import { packArray } from '../../../src/peer/packer.ts'
 import type { Entry, MemberId, Message } from '../../../src/raft/types.ts'
 import { AssertionError } from '../../../src/base/assert.ts'
 import { encodeInternalRequest, encodePeerRequest } from '../../../src/codec/quoratepb.ts'
