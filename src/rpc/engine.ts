@@ -67,6 +67,8 @@ export type Method<Context = CallContext> =
       readonly isRead?: boolean | ((request: unknown) => boolean)
       /** Identifies writes whose response may be large. They wait while the client is slow. */
       readonly returnsRecords?: (request: unknown) => boolean
+      /** Whether the request's bytes may be overwritten once the handler has succeeded. */
+      readonly copiesRequest?: boolean
       /**
        * Returns the response, or a Promise or Pending of it. Expected failures are StatusErrors;
        * anything else is a bug.
@@ -111,6 +113,11 @@ export function returningRecords<Context>(
 ): Method<Context> {
   if (method.kind !== 'unary') return method
   return { ...method, returnsRecords: returnsRecords as (request: unknown) => boolean }
+}
+
+/** Marks a unary method that leaves no view of its request behind, not even in its response. */
+export function copyingRequest<Context>(method: Method<Context>): Method<Context> {
+  return method.kind === 'unary' ? { ...method, copiesRequest: true } : method
 }
 
 /** `path` is exact, for example "/etcdserverpb.KV/Put". */

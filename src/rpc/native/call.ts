@@ -19,6 +19,7 @@ import { STATUS, StatusError } from '../status.ts'
 import { BidiRequests, type BidiHost } from '../bidi-requests.ts'
 import type { Decompressor } from './compression.ts'
 import { NO_SLOT, type DeadlineWheel, type Timed } from './deadline-wheel.ts'
+import type { RequestBuffers } from './request-buffers.ts'
 import { NO_TIMEOUT, type RequestHead } from './request-head.ts'
 import { RequestMessages, type MessageSink } from './request-messages.ts'
 import type { Stream, StreamListener } from './stream.ts'
@@ -28,6 +29,7 @@ export interface CallHost {
   readonly options: EngineOptions
   readonly deadlines: DeadlineWheel
   readonly decompressor: Decompressor
+  readonly requestBuffers: RequestBuffers
   readonly responseBudget: ResponseBudget
   /** Whether enough responses are pending that small ones also count against the budget. */
   readonly hasManySmallResponses: boolean
@@ -189,6 +191,12 @@ export class Call
     return this.#state.isFinished
   }
 
+  get requestBuffers(): RequestBuffers | undefined {
+    const method = this.#method
+    const isCopied = method.kind === 'unary' && method.copiesRequest === true
+    return isCopied ? this.#host.requestBuffers : undefined
+  }
+
   onRequestMessage(bytes: Buffer): void {
     if (this.#requests !== undefined) this.#requests.add(bytes)
     else if (this.#request === undefined) {
@@ -289,6 +297,7 @@ export class Call
     if (!this.#state.finish(STATUS.OK)) return
     this.#release()
     this.#stream.respond(message)
+    this.#messages.recycle()
   }
 
   /** Returns false if a read's response exceeds the budget and must be discarded. */

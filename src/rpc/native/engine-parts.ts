@@ -7,6 +7,7 @@ import type { DeadlineWheel } from './deadline-wheel.ts'
 import type { FlushQueue } from './flush-queue.ts'
 import type { HeaderField } from './header-field.ts'
 import type { HuffmanDecoder } from './huffman.ts'
+import type { RequestBuffers } from './request-buffers.ts'
 import type { SendTurns } from './send-turns.ts'
 import type { SlabPool } from './slab-pool.ts'
 
@@ -20,6 +21,7 @@ export interface EngineParts {
   readonly staticFields: readonly HeaderField[]
   readonly huffman: HuffmanDecoder
   readonly slabs: SlabPool
+  readonly requestBuffers: RequestBuffers
   readonly decompressor: Decompressor
   nowMs(): number
 }

@@ -14,6 +14,7 @@ import type { EngineParts } from './engine-parts.ts'
 import { FlushQueue } from './flush-queue.ts'
 import { staticTable } from './header-table.ts'
 import { HuffmanDecoder } from './huffman.ts'
+import { RequestBuffers } from './request-buffers.ts'
 import { SendTurns } from './send-turns.ts'
 import { SlabPool } from './slab-pool.ts'
 
@@ -40,6 +41,7 @@ export class NativeEngine implements Engine {
       staticFields: staticTable(),
       huffman: new HuffmanDecoder(),
       slabs: new SlabPool(),
+      requestBuffers: new RequestBuffers(),
       decompressor: new Decompressor(),
       nowMs: () => performance.now(),
     }
@@ -77,6 +79,7 @@ export class NativeEngine implements Engine {
   #tick(): void {
     const nowMs = this.#parts.nowMs()
     for (const connection of this.#connections) connection.tick(nowMs)
+    this.#parts.requestBuffers.clear()
   }
 
   #forget(connection: Http2Connection): void {
@@ -84,6 +87,7 @@ export class NativeEngine implements Engine {
     if (this.#connections.size > 0) return
     clearInterval(this.#ticker)
     this.#ticker = undefined
+    this.#parts.requestBuffers.clear()
     if (!this.#isDraining) return
     const waiters = this.#drainWaiters
     this.#drainWaiters = []

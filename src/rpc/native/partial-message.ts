@@ -1,6 +1,7 @@
 /** Reassembles a gRPC message, prefix and body, that spans several DATA frames. */
 
 import { MESSAGE_PREFIX_BYTES } from './protocol.ts'
+import type { RequestBuffers } from './request-buffers.ts'
 
 const NOTHING = Buffer.alloc(0)
 /** The initial buffer is capped at this size, whatever length the prefix announces. */
@@ -9,10 +10,15 @@ const FIRST_BYTES = 16 * 1024
 const TRUSTED_SHARE = 1 / 16
 
 export class PartialMessage {
+  readonly #buffers: RequestBuffers | undefined
   readonly #prefix = Buffer.alloc(MESSAGE_PREFIX_BYTES)
   #prefixBytes = 0
   #body: Buffer = NOTHING
   #bodyBytes = 0
+
+  constructor(buffers?: RequestBuffers) {
+    this.#buffers = buffers
+  }
 
   get hasPrefix(): boolean {
     return this.#prefixBytes === MESSAGE_PREFIX_BYTES
@@ -35,9 +41,15 @@ export class PartialMessage {
     return this.#body.subarray(0, this.#bodyBytes)
   }
 
-  /** The allocated size of the buffer. */
+  /** The part of the buffer that is reserved for this message. */
   get heldBytes(): number {
-    return this.#body.length
+    return Math.min(this.#body.length, this.messageBytes)
+  }
+
+  /** Lets a later request overwrite the message. */
+  recycle(): void {
+    this.#buffers?.giveBack(this.#body)
+    this.#body = NOTHING
   }
 
   /** Consumes prefix bytes from [at, end). Returns the offset after them. */
@@ -56,7 +68,8 @@ export class PartialMessage {
     if (needed > this.#body.length) {
       const isTrusted = needed >= messageBytes * TRUSTED_SHARE || messageBytes <= FIRST_BYTES
       const capacity = isTrusted ? messageBytes : Math.max(needed * 2, FIRST_BYTES)
-      const grown = Buffer.allocUnsafeSlow(capacity)
+      const buffers = isTrusted ? this.#buffers : undefined
+      const grown = buffers?.take(capacity) ?? Buffer.allocUnsafeSlow(capacity)
       this.#body.copy(grown, 0, 0, this.#bodyBytes)
       this.#body = grown
     }

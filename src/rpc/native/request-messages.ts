@@ -10,10 +10,13 @@ import {
 } from './compression.ts'
 import { PartialMessage } from './partial-message.ts'
 import { MESSAGE_PREFIX_BYTES } from './protocol.ts'
+import type { RequestBuffers } from './request-buffers.ts'
 
 export interface MessageSink {
   /** True once no more messages are accepted. */
   readonly isOver: boolean
+  /** Set if the sink calls `recycle` when it is done with its message. */
+  readonly requestBuffers?: RequestBuffers | undefined
   /** `bytes` may be a view into the chunk that was read. */
   onRequestMessage(bytes: Buffer): void
   /** Called after `end`, once all messages have been delivered. */
@@ -36,6 +39,8 @@ export class RequestMessages {
   readonly #encoding: string | undefined
   readonly #decompressor: Decompressor | undefined
   #partial: PartialMessage | undefined
+  /** The reassembled message that `recycle` gives back. */
+  #lent: PartialMessage | undefined
   #heldBytes = 0
   /** Set while a large message is being decompressed. */
   #backlog: Backlog | undefined
@@ -84,6 +89,12 @@ export class RequestMessages {
     this.#backlog = undefined
   }
 
+  /** Call only when nothing will read the delivered message again. */
+  recycle(): void {
+    this.#lent?.recycle()
+    this.#lent = undefined
+  }
+
   #dropPartial(): void {
     if (this.#heldBytes > 0) this.#sink.hold(-this.#heldBytes)
     this.#heldBytes = 0
@@ -92,7 +103,7 @@ export class RequestMessages {
 
   #addToPartial(bytes: Buffer, start: number, end: number): number {
     let at = start
-    const partial = (this.#partial ??= new PartialMessage())
+    const partial = (this.#partial ??= new PartialMessage(this.#sink.requestBuffers))
     if (!partial.hasPrefix) {
       at = partial.takePrefix(bytes, at, end)
       if (!partial.hasPrefix) return at
@@ -101,6 +112,7 @@ export class RequestMessages {
     at = partial.takeBody(bytes, at, end)
     if (partial.isComplete) {
       this.#dropPartial()
+      if (this.#sink.requestBuffers !== undefined) this.#lent = partial
       this.#pass(partial.message, partial.isCompressed)
     } else this.#account(partial.heldBytes)
     return at

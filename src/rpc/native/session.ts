@@ -34,6 +34,7 @@ import {
   sizeError,
   type ErrorCode,
 } from './protocol.ts'
+import type { RequestBuffers } from './request-buffers.ts'
 import type { RequestHead } from './request-head.ts'
 import { HeaderEncoder } from './response-headers.ts'
 import { SendFlow } from './send-flow.ts'
@@ -72,6 +73,7 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
   readonly #guard: FloodGuard
   readonly #control: ControlFrames
   readonly flow: SendFlow
+  readonly requestBuffers: RequestBuffers
   readonly responseHeaders = new HeaderEncoder()
   readonly receiveWindowBytes = STREAM_WINDOW_BYTES
   /** The stream whose header block is incomplete, or 0. */
@@ -92,6 +94,7 @@ export class Session implements FrameListener, Http2StreamHost, CallHost, Contro
     this.#guard = new FloodGuard(() => parts.nowMs())
     this.#control = new ControlFrames(this, parts, writer, this.#streams)
     this.flow = new SendFlow(writer, parts.sendTurns)
+    this.requestBuffers = parts.requestBuffers
   }
 
   get options(): EngineOptions {

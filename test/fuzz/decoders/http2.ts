@@ -21,6 +21,7 @@ import { HuffmanDecoder } from '../../../src/rpc/native/huffman.ts'
 import { ConnectionError, ERROR, FLAG, FRAME, PREFACE } from '../../../src/rpc/native/protocol.ts'
 import { RequestHead } from '../../../src/rpc/native/request-head.ts'
 import { RequestMessages } from '../../../src/rpc/native/request-messages.ts'
+import { RequestBuffers } from '../../../src/rpc/native/request-buffers.ts'
 import { SendTurns } from '../../../src/rpc/native/send-turns.ts'
 import { SlabPool } from '../../../src/rpc/native/slab-pool.ts'
 import { CodecError } from '../../../src/codec/wire.ts'
@@ -360,6 +361,7 @@ function converse(chunks: readonly Buffer[]): { socket: FakeSocket; isEnded: boo
       staticFields: STATIC_FIELDS,
       huffman: HUFFMAN,
       slabs: SLABS,
+      requestBuffers: new RequestBuffers(),
       decompressor: new Decompressor(),
       nowMs: clock,
     },

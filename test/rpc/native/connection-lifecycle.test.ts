@@ -11,6 +11,7 @@ import { FlushQueue } from '../../../src/rpc/native/flush-queue.ts'
 import { staticTable } from '../../../src/rpc/native/header-table.ts'
 import { HuffmanDecoder } from '../../../src/rpc/native/huffman.ts'
 import { ERROR, FLAG, FRAME, PREFACE } from '../../../src/rpc/native/protocol.ts'
+import { RequestBuffers } from '../../../src/rpc/native/request-buffers.ts'
 import { SendTurns } from '../../../src/rpc/native/send-turns.ts'
 import { SlabPool } from '../../../src/rpc/native/slab-pool.ts'
 import { recordingLogger, TEXT_CODEC } from '../engine-harness.ts'
@@ -72,6 +73,7 @@ function connect(nowMs = (): number => 0): {
       staticFields: staticTable(),
       huffman: new HuffmanDecoder(),
       slabs: new SlabPool(),
+      requestBuffers: new RequestBuffers(),
       decompressor: new Decompressor(),
       nowMs,
     },

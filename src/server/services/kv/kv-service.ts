@@ -58,7 +58,7 @@ import {
   type Steppable,
 } from './read-txn.ts'
 import type { Caller, ClientCall } from '../../caller.ts'
-import { returningRecords } from '../../../rpc/engine.ts'
+import { copyingRequest, returningRecords } from '../../../rpc/engine.ts'
 import { txnReturnsRecords, wantsPrevKv } from './record-writes.ts'
 import { read, type Rpc as RpcMethod, serverStream, type ServiceMethod, unary } from '../rpc.ts'
 
@@ -117,9 +117,10 @@ export class KvService {
       serverStream(rangeStream, (request, stream, call) => {
         void this.rangeStream(request, stream, call)
       }),
+      // The proposer copies a write into its log entry, and responses are made of stored records.
       returningRecords(
         wantsPrevKv,
-        unary(put, (request, call) => this.put(request, call)),
+        copyingRequest(unary(put, (request, call) => this.put(request, call))),
       ),
       returningRecords(
         wantsPrevKv,
@@ -127,7 +128,7 @@ export class KvService {
       ),
       returningRecords(
         txnReturnsRecords,
-        read(inParts(txn), (request, call) => this.txn(request, call), isReadOnly),
+        copyingRequest(read(inParts(txn), (request, call) => this.txn(request, call), isReadOnly)),
       ),
       unary(compact, (request, call) => this.compact(request, call)),
     ]
