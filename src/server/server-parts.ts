@@ -173,6 +173,7 @@ function buildLeaseLoop(core: Core, { calls }: Peers, options: MemberOptions): L
       leadingTerm: () => consensus.leadingTerm,
       heldBefore: () => applier.standby.heldBefore,
       confirmRead: () => readIndex.wait(),
+      isConfirmed: () => readIndex.isCurrent,
       propose: (request) => proposer.propose(request, SERVER, 'upkeep'),
       onGranted: (ttl) => metrics.leaseTtl.observe(ttl),
       remoteLeader: () => consensus.remoteLeader,

@@ -32,6 +32,8 @@ export interface LeaseLoopPorts {
   readonly heldBefore: () => number
   /** Resolves once a quorum has confirmed the leader and its committed entries are applied. */
   readonly confirmRead: () => Promise<ReadOutcome>
+  /** Whether `confirmRead` is unnecessary, because this member is its own quorum and up to date. */
+  readonly isConfirmed: () => boolean
   readonly propose: (request: ProposedRequest) => Promise<Outcome<object>>
   /** Called with the TTL of each granted lease. */
   readonly onGranted: (ttl: number) => void
@@ -168,11 +170,20 @@ export class LeaseLoop {
    * Resets the lease to its full TTL, here or on the leader. An expired lease is not renewed, and
    * the call waits until it has been revoked.
    */
-  async renew(id: bigint): Promise<RenewOutcome> {
+  renew(id: bigint): Promise<RenewOutcome> {
     return this.#runOnLeader(
       (leader) => this.#ports.renewAt(leader, id),
       (deadlineMs) => this.#renewHere(id, deadlineMs),
     )
+  }
+
+  /** Returns the lease's TTL if it could be renewed without a wait. Otherwise call `renew`. */
+  renewAtOnce(id: bigint): number | undefined {
+    if (!this.#ports.isConfirmed()) return undefined
+    const renewal = this.#lessor.renew(id)
+    if (!renewal.ok || renewal.mustClearCheckpoint) return undefined
+    this.#renewedCount++
+    return renewal.lease.ttl
   }
 
   /** Handles a renewal forwarded by another member. Gives 'not-leader' unless this one leads. */

@@ -39,6 +39,7 @@ class Subject implements LeaseLoopPorts {
     this.loop.onAdvanced()
   }
 
+  isConfirmed = (): boolean => false
   heldBefore = (): number => 0
   leadingTerm = (): number | undefined => this.term
 
@@ -270,6 +271,25 @@ describe('a renewal', () => {
     subject.lead(2)
     expect(await renewal).toEqual({ ok: true, ttl: 2 })
     expect(await lookup).toMatchObject({ ok: true, remainingMs: 3000 })
+  })
+
+  test('renews at once only on a confirmed leader, and only a live lease without a checkpoint', () => {
+    const subject = new Subject()
+    for (const id of [1n, 2n, 3n]) subject.grant(id, 2)
+    subject.table.checkpoint(2n, 1)
+    subject.advance(1500)
+    expect(subject.loop.renewAtOnce(3n)).toBeUndefined()
+    subject.isConfirmed = () => true
+    expect([1n, 2n, 4n].map((id) => subject.loop.renewAtOnce(id))).toEqual([
+      2,
+      undefined,
+      undefined,
+    ])
+    subject.advance(1000)
+    expect([1n, 3n].map((id) => subject.loop.renewAtOnce(id))).toEqual([2, undefined])
+    expect(subject.loop.renewedCount).toBe(2)
+    subject.lead(undefined)
+    expect(subject.loop.renewAtOnce(1n)).toBeUndefined()
   })
 
   test("responds only after the lease's checkpoint is cleared in the log", async () => {

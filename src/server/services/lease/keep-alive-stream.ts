@@ -16,8 +16,10 @@ import type { ClientCall } from '../../caller.ts'
 /** Reading pauses at this many pending requests. */
 const UNANSWERED_MAX = 1000
 
-/** Rejects with a StatusError, which ends the stream. */
-export type KeepAlive = (id: bigint) => Promise<LeaseKeepAliveResponseInput>
+/** Throws or rejects with a StatusError, which ends the stream. */
+export type KeepAlive = (
+  id: bigint,
+) => LeaseKeepAliveResponseInput | Promise<LeaseKeepAliveResponseInput>
 
 type Answer = LeaseKeepAliveResponseInput | StatusError
 
@@ -90,7 +92,8 @@ export class KeepAliveStream {
 
   async #answer(slot: Slot, id: bigint): Promise<void> {
     try {
-      slot.answer = await this.#keepAlive(id)
+      const answer = this.#keepAlive(id)
+      slot.answer = answer instanceof Promise ? await answer : answer
     } catch (error) {
       if (!(error instanceof StatusError)) throw error
       slot.answer = error

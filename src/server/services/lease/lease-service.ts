@@ -16,7 +16,7 @@ import {
 } from '../../../codec/etcdserverpb.ts'
 import type { Standby } from '../../apply/standby.ts'
 import { etcdError } from '../../errors.ts'
-import { KeepAliveStream } from './keep-alive-stream.ts'
+import { KeepAliveStream, type KeepAlive } from './keep-alive-stream.ts'
 import type { LeaseLoop } from '../../upkeep/lease-loop.ts'
 import type { Proposer } from '../../consensus/proposer.ts'
 import type { ResponseHeaders } from '../../consensus/response-header.ts'
@@ -54,8 +54,7 @@ export class LeaseService {
       unary(leaseGrant, (request, call) => this.grant(request, call)),
       unary(leaseRevoke, (request, call) => this.revoke(request, call)),
       bidi(leaseKeepAlive, (requests, responses, call) => {
-        const keepAlive = (id: bigint): Promise<LeaseKeepAliveResponseInput> =>
-          this.keepAlive(id, call)
+        const keepAlive: KeepAlive = (id) => this.keepAlive(id, call)
         const stream = new KeepAliveStream(requests, responses, call, keepAlive)
         this.#streams.add(stream)
         stream.onOver(() => this.#streams.delete(stream))
@@ -108,19 +107,23 @@ export class LeaseService {
    * A missing lease is not an error; it gets a TTL of 0. The header is built first, so that a
    * client never sees a lease alive at a revision where it was already gone.
    */
-  async keepAlive(id: bigint, caller: ClientCall): Promise<LeaseKeepAliveResponseInput> {
+  keepAlive(id: bigint, caller: ClientCall): ReturnType<KeepAlive> {
     const { store, standby, loop, headers, access } = this.#parts
     access.check({ case: 'leaseRevoke', value: { lease: id } }, caller)
     // The source would not learn of the renewal, and would give the client's lock away.
     if (standby.isFollowing) throw etcdError('standby')
     const header = headers.at(store.currentRevision)
-    const renewed = await loop.renew(id)
-    if (renewed.ok) {
+    const onRenewed = (ttl: number): LeaseKeepAliveResponseInput => {
       this.#noteHolder(id, caller)
-      return { header, id, ttl: renewed.ttl }
+      return { header, id, ttl }
     }
-    if (renewed.error !== 'lease-not-found') throw etcdError(renewed.error)
-    return { header, id, ttl: 0 }
+    const ttl = loop.renewAtOnce(id)
+    if (ttl !== undefined) return onRenewed(ttl)
+    return loop.renew(id).then((renewed) => {
+      if (renewed.ok) return onRenewed(renewed.ttl)
+      if (renewed.error !== 'lease-not-found') throw etcdError(renewed.error)
+      return { header, id, ttl: 0 }
+    })
   }
 
   async timeToLive(
