@@ -6,6 +6,7 @@ import { backupTable, benchBackup } from './backup.ts'
 import { withTls } from './certificate.ts'
 import { comparisonTable } from './comparison.ts'
 import { benchContinuous, continuousTable } from './continuous-backup.ts'
+import { benchControlPlane, controlPlaneTable } from './control-plane/scenario.ts'
 import { benchDns, dnsTable } from './dns.ts'
 import { benchEmbedded, embeddedTable } from './embedded.ts'
 import { benchEtcdTool } from './etcd-tool/rows.ts'
@@ -106,6 +107,10 @@ const benchmarks: Readonly<
     const samples = await benchKubernetes(targets, options)
     return { samples, text: kubernetesTable(targets, samples) }
   },
+  async 'control-plane'(targets, options) {
+    const samples = await benchControlPlane(targets, options)
+    return { samples, text: controlPlaneTable(samples) }
+  },
   async idle(targets, options) {
     const samples = await benchIdle(targets, options)
     return { samples, text: idleTable(targets, options, samples) }
@@ -162,6 +167,7 @@ const defaults: Readonly<Record<string, readonly string[]>> = {
   ],
   dns: ['--only', 'quorate', '--clients', '20,200'],
   kubernetes: ['--seconds', '120'],
+  'control-plane': ['--keys', '5000', '--seconds', '10', '--warm-up', '20', '--rounds', '1'],
   idle: ['--seconds', '60', '--rounds', '1'],
   services: [
     ...['--only', 'quorate', '--nodes', '3', '--keys', '10000'],

@@ -60,14 +60,14 @@ npm run bench -- report FILE       draw the report from the output of "all --jso
 npm run bench -- etcd-tool         the rows that etcd's own benchmark tool drives
 npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fanout |
                  watch-memory | size | backup | soak | h2load | kubernetes | json | dns | services |
-                 continuous | embedded | idle | fail-over [options]
+                 continuous | control-plane | embedded | idle | fail-over [options]
 
   --clients 1,32,256     numbers of clients to measure (watch-…: of watchers)
   --rounds 3             runs per server, alternating (fail-over: 50 fail-overs each)
   --nodes 1              members of each cluster (put, range, lease, idle; fail-over: 3)
   --tls                  clients use TLS (put, range, txn, lease)
   --short                (continuous) measure only --backup-to, in three rounds: about a minute
-  --seconds 5            length of one measurement (soak: 1500)
+  --seconds 5            length of one measurement (soak: 1500; control-plane: 10 for each rate)
   --warm-up 3            unmeasured seconds before it (four times as long for a single client)
   --value-bytes 256      size of a value
   --keys 100000          key space (responsive: 200000; lease: 10000; size, backup, continuous: 1000000)

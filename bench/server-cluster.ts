@@ -19,10 +19,23 @@ export class ServerCluster implements Server {
     this.members = members
   }
 
-  /** Resolves when all members are ready and agree on a leader. */
-  static async start(target: Target, parentDir: string, nodes: number): Promise<ServerCluster> {
+  /**
+   * Resolves when all members are ready and agree on a leader. `relay` returns the port at which the
+   * others reach a member's peer port.
+   */
+  static async start(
+    target: Target,
+    parentDir: string,
+    nodes: number,
+    relay?: (peerPort: number) => Promise<number>,
+  ): Promise<ServerCluster> {
     const places: Place[] = []
-    for (let n = 1; n <= nodes; n++) places.push(await newPlace(`bench${n}`, parentDir))
+    for (let n = 1; n <= nodes; n++) {
+      const place = await newPlace(`bench${n}`, parentDir)
+      places.push(
+        relay === undefined ? place : { ...place, relayPort: await relay(place.peerPort) },
+      )
+    }
     const members = places.map((place) => new ServerProcess(target, place, places))
     const cluster = new ServerCluster(members)
     try {

@@ -51,6 +51,8 @@ export interface Place {
   readonly dataDir: string
   readonly port: number
   readonly peerPort: number
+  /** If set, the other members connect to this port, which leads to `peerPort`. */
+  readonly relayPort?: number
 }
 
 export interface Usage {
@@ -213,7 +215,7 @@ function flags(
     `--data-dir=${path.join(place.dataDir, 'data')}`,
     `--listen-client-urls=${client}`,
     `--advertise-client-urls=${client}`,
-    `--listen-peer-urls=${peerUrl(place)}`,
+    `--listen-peer-urls=http://127.0.0.1:${place.peerPort}`,
     `--initial-advertise-peer-urls=${peerUrl(place)}`,
     `--initial-cluster=${members.map((member) => `${member.name}=${peerUrl(member)}`).join(',')}`,
     '--quota-backend-bytes=8589934592',
@@ -221,8 +223,8 @@ function flags(
   ]
 }
 
-function peerUrl({ peerPort }: Place): string {
-  return `http://127.0.0.1:${peerPort}`
+function peerUrl({ peerPort, relayPort = peerPort }: Place): string {
+  return `http://127.0.0.1:${relayPort}`
 }
 
 /** Stay below the ephemeral port range, where an outgoing connection could take a server's port. */

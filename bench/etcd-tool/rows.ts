@@ -13,7 +13,7 @@ import { inTurns } from '../turns.ts'
 import * as loads from './loads.ts'
 import { Measurement, type Sample } from './measurement.ts'
 import { builtTool } from './program.ts'
-import { canSlowDisk, withSlowDisk } from './slow-disk.ts'
+import { canSlowDisk, SYNC_MS, withSlowDisk } from './slow-disk.ts'
 
 /** The measurements that share one fresh cluster. */
 type Session = (measurement: Measurement, endpoint: Endpoint, target: Target) => Promise<void>
@@ -46,10 +46,11 @@ export async function benchEtcdTool(targets: readonly Target[], options: Options
     })
     return rowsOf(samples, `etcd's tool, ${nodes} ${nodes === 1 ? 'member' : 'members'}`)
   }
+  const slowed = targets.map((target) => withSlowDisk(target, SYNC_MS))
   const rows: Row[] = []
   for (const nodes of [1, 3]) {
     rows.push(...(await measure(targets, nodes, fastDisk)))
-    if (hasSlowDisk) rows.push(...(await measure(targets.map(withSlowDisk), nodes, slowDisk)))
+    if (hasSlowDisk) rows.push(...(await measure(slowed, nodes, slowDisk)))
     if (nodes === 1) rows.push(...(await measure(targets, nodes, fullStore(options))))
   }
   return rows

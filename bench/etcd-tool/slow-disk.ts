@@ -20,14 +20,17 @@ const STRACE = [
   '--seccomp-bpf',
   '--output=/dev/null',
   `--trace=${SYNCS}`,
-  `--inject=${SYNCS}:delay_exit=${SYNC_MS}ms`,
 ] as const
 
 export function canSlowDisk(): boolean {
   const [program, ...words] = STRACE
-  return spawnSync(program, [...words, 'true']).status === 0
+  return spawnSync(program, [...words, delayOf(SYNC_MS), 'true']).status === 0
 }
 
-export function withSlowDisk(target: Target): Target {
-  return { ...target, command: [...STRACE, ...target.command] }
+export function withSlowDisk(target: Target, syncMs: number): Target {
+  return { ...target, command: [...STRACE, delayOf(syncMs), ...target.command] }
+}
+
+function delayOf(syncMs: number): string {
+  return `--inject=${SYNCS}:delay_exit=${syncMs}ms`
 }

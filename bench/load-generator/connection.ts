@@ -1,5 +1,5 @@
 /**
- * A minimal HTTP/2 client connection for gRPC calls with small requests, which costs a fraction of
+ * A minimal HTTP/2 client connection for gRPC calls of up to 64 KiB, which costs a fraction of
  * the server's CPU time. Calls started in one turn are sent in one write. The receive windows are
  * as large as the protocol allows, so this client never slows the server down. It obeys the
  * server's windows and stream limit.
@@ -16,6 +16,7 @@ import {
   encodeSettings,
   encodeWindowUpdate,
   frameFlag,
+  frameHeaderBytes,
   frameType,
   settingId,
 } from './frames.ts'
@@ -58,10 +59,7 @@ interface Stream {
   bytes: number
 }
 
-interface WaitingCall {
-  readonly frames: Buffer
-  readonly dataOffset: number
-  readonly flowBytes: number
+interface WaitingCall extends Request {
   readonly listener: CallListener
 }
 
@@ -70,6 +68,8 @@ export class GrpcConnection {
   readonly #hpack = new HpackDecoder()
   readonly #streams = new Map<number, Stream>()
   readonly #waiting: WaitingCall[] = []
+  /** The later frames of a long request, while they wait for the connection's window. */
+  readonly #unsent: { readonly streamId: number; readonly frame: Buffer }[] = []
   readonly #onSettings: () => void
   #nextStreamId = 1
   #closedBy: string | undefined
@@ -160,14 +160,16 @@ export class GrpcConnection {
 
   /** Starts a call; the request's bytes are copied at once and may be changed afterwards. */
   call(request: Request, listener: CallListener): void {
-    assert(request.flowBytes <= this.#streamWindow, 'the request fits the stream window')
+    let bytes = request.flowBytes
+    for (const { length } of request.moreFrames) bytes += length - frameHeaderBytes
+    assert(bytes <= this.#streamWindow, 'the request fits the stream window')
     const closedBy = this.#closedBy ?? this.#leavingBy
     if (closedBy !== undefined) {
       listener.onEnd(statusUnavailable, closedBy, 0, performance.now())
     } else if (this.#waiting.length > 0 || !this.#canSend(request.flowBytes)) {
       this.#waiting.push({ ...request, frames: Buffer.from(request.frames), listener })
     } else {
-      this.#send(request.frames, request.dataOffset, request.flowBytes, listener)
+      this.#send(request, listener)
     }
   }
 
@@ -181,7 +183,7 @@ export class GrpcConnection {
     const flagsAt = request.dataOffset + 4
     const frames = Buffer.from(request.frames)
     frames[flagsAt] = 0
-    this.#send(frames, request.dataOffset, request.flowBytes, listener)
+    this.#send({ ...request, frames }, listener)
     return { send: (next) => this.#sendMessage(streamId, next) }
   }
 
@@ -192,10 +194,11 @@ export class GrpcConnection {
   }
 
   #canSend(flowBytes: number): boolean {
+    if (this.#unsent.length > 0) return false
     return flowBytes <= this.#sendWindow && this.#streams.size < this.#maxConcurrentStreams
   }
 
-  #send(frames: Buffer, dataOffset: number, flowBytes: number, listener: CallListener): void {
+  #send({ frames, dataOffset, flowBytes, moreFrames }: Request, listener: CallListener): void {
     const streamId = this.#nextStreamId
     this.#nextStreamId += 2
     this.#sendWindow -= flowBytes
@@ -204,6 +207,19 @@ export class GrpcConnection {
     frames.copy(this.#output, at)
     this.#output.writeUInt32BE(streamId, at + 5)
     this.#output.writeUInt32BE(streamId, at + dataOffset + 5)
+    for (const frame of moreFrames) this.#unsent.push({ streamId, frame })
+    this.#sendUnsent()
+  }
+
+  #sendUnsent(): void {
+    while (this.#unsent.length > 0) {
+      const { streamId, frame } = this.#unsent[0]!
+      if (frame.length - frameHeaderBytes > this.#sendWindow) return
+      this.#unsent.shift()
+      this.#sendWindow -= frame.length - frameHeaderBytes
+      this.#write(frame)
+      this.#output.writeUInt32BE(streamId, this.#outputEnd - frame.length + 5)
+    }
   }
 
   #sendMessage(streamId: number, { frames, dataOffset, flowBytes }: Request): void {
@@ -216,11 +232,11 @@ export class GrpcConnection {
   }
 
   #sendWaiting(): void {
+    this.#sendUnsent()
     let sent = 0
     while (sent < this.#waiting.length && this.#canSend(this.#waiting[sent]!.flowBytes)) {
-      const { frames, dataOffset, flowBytes, listener } = this.#waiting[sent]!
-      this.#send(frames, dataOffset, flowBytes, listener)
-      sent++
+      const call = this.#waiting[sent++]!
+      this.#send(call, call.listener)
     }
     this.#waiting.splice(0, sent)
   }

@@ -3,7 +3,7 @@
  * buffer, with only the stream id (and, between calls, some key bytes) left to fill in.
  *
  * The header block uses the static table and literals without indexing, so it needs no state of the
- * connection and is the same for every call. Messages here are smaller than one frame.
+ * connection and is the same for every call.
  */
 
 import { assert } from '../../src/base/assert.ts'
@@ -28,8 +28,10 @@ export interface Request {
   readonly dataOffset: number
   /** Where the protobuf message begins. */
   readonly messageOffset: number
-  /** The bytes that the call consumes from the flow-control windows. */
+  /** The bytes that `frames` consume from the flow-control windows. */
   readonly flowBytes: number
+  /** Further DATA frames, if the message does not fit in one. They must not be changed. */
+  readonly moreFrames: readonly Buffer[]
 }
 
 /** An authority such as "127.0.0.1:2379", optionally with a user's token. */
@@ -50,13 +52,18 @@ export function encodeRequest(path: string, to: Recipient, message: Uint8Array):
   const body = Buffer.alloc(messagePrefixBytes + message.length)
   body.writeUInt32BE(message.length, 1)
   body.set(message, messagePrefixBytes)
-  assert(body.length <= defaultMaxFrameBytes, 'the request fits one frame')
-  const data = encodeFrame(frameType.data, frameFlag.endStream, 0, body)
+  const data: Buffer[] = []
+  for (let at = 0; at < body.length; at += defaultMaxFrameBytes) {
+    const end = at + defaultMaxFrameBytes
+    const flags = end >= body.length ? frameFlag.endStream : 0
+    data.push(encodeFrame(frameType.data, flags, 0, body.subarray(at, end)))
+  }
   return {
-    frames: Buffer.concat([headers, data]),
+    frames: Buffer.concat([headers, data[0]!]),
     dataOffset: headers.length,
     messageOffset: headers.length + frameHeaderBytes + messagePrefixBytes,
-    flowBytes: body.length,
+    flowBytes: Math.min(body.length, defaultMaxFrameBytes),
+    moreFrames: data.slice(1),
   }
 }
 

@@ -3,6 +3,7 @@
  * responds with Huffman strings and a dynamic table.
  */
 
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import http2 from 'node:http2'
 import net from 'node:net'
@@ -184,6 +185,11 @@ test('a reset stream fails only its own call', async () => {
   expect((await good).message.toString()).toBe('fine')
 })
 
-test('encoding a request that exceeds one frame throws', () => {
-  expect(() => encodeRequest('/a/b', 'bench', Buffer.alloc(16_384))).toThrow('fits one frame')
+test("requests of several frames arrive whole, though together they exceed the connection's window", async () => {
+  const { connection } = await connectTo((stream, _path, body) =>
+    answerOk(stream, body.subarray(5)),
+  )
+  const sent = [16_379, 16_380, 50_000, 60_000, 10, 60_000].map((bytes) => randomBytes(bytes))
+  const results = await Promise.all(sent.map((bytes) => callOnce(connection, '/a/b', bytes)))
+  expect(results.map(({ message }) => message)).toEqual(sent)
 })

@@ -1,0 +1,83 @@
+/**
+ * control-plane: three members with slow disks and a network between them, under a Kubernetes-like mix
+ * of calls (traffic.ts) at fixed rates.
+ */
+
+import { canSlowDisk, withSlowDisk } from '../etcd-tool/slow-disk.ts'
+import type { Options } from '../options.ts'
+import { ServerCluster } from '../server-cluster.ts'
+import type { Target } from '../server-process.ts'
+import { count, fixed, table } from '../table.ts'
+import { inTurns } from '../turns.ts'
+import { FIRST_RATE, highestRate, nextRate, P99_LIMIT_MS, type Step } from './rate-search.ts'
+import { SlowLinks } from './slow-links.ts'
+import { Traffic } from './traffic.ts'
+
+export interface ControlPlaneSample {
+  readonly target: string
+  /** In the order in which they were measured. */
+  readonly steps: readonly Step[]
+}
+
+const MEMBERS = 3
+const SYNC_MS = 2
+const LINK_MS = 1
+const STEPS = 8
+
+export function benchControlPlane(
+  targets: readonly Target[],
+  options: Options,
+): Promise<ControlPlaneSample[]> {
+  if (!canSlowDisk()) throw new Error('control-plane needs strace, to slow down the syncs')
+  return inTurns(targets, options, async (target) => {
+    const links = new SlowLinks(LINK_MS)
+    let cluster: ServerCluster | undefined
+    try {
+      const slowed = withSlowDisk(target, SYNC_MS)
+      cluster = await ServerCluster.start(slowed, options.dataDir, MEMBERS, (to) => links.open(to))
+      return [{ target: target.label, steps: await search(cluster, target.label, options) }]
+    } finally {
+      await cluster?.stop()
+      links.close()
+    }
+  })
+}
+
+async function search(cluster: ServerCluster, label: string, options: Options): Promise<Step[]> {
+  const traffic = await Traffic.open(cluster.endpoints, options.keys)
+  try {
+    await traffic.run(FIRST_RATE, options.warmUpSeconds)
+    const steps: Step[] = []
+    while (steps.length < STEPS) {
+      const rate = nextRate(steps)
+      const [startMs, before] = [performance.now(), cluster.usage()]
+      const result = await traffic.run(rate, options.seconds)
+      const { cpuSeconds, rssBytes } = cluster.usage()
+      const cores = ((cpuSeconds - before.cpuSeconds) * 1000) / (performance.now() - startMs)
+      const step = { rate, ...result, cores, rssBytes }
+      const cells = cellsOf(step).map((cell, i) => `${COLUMNS[i]} ${cell}`)
+      console.error(`${label}: ${[...cells, step.problem ?? []].flat().join(', ')}`)
+      steps.push(step)
+    }
+    return steps
+  } finally {
+    traffic.close()
+  }
+}
+
+const COLUMNS = ['writes/s', 'p50 ms', 'p99 ms', 'cores', 'RSS MiB']
+
+function cellsOf({ rate, p50Ms, p99Ms, cores, rssBytes, problem }: Step): string[] {
+  const times = [p50Ms, p99Ms].map((ms) => (problem === undefined ? fixed(ms, 1) : 'failed'))
+  return [count(rate), ...times, fixed(cores, 2), count(rssBytes / 2 ** 20)]
+}
+
+export function controlPlaneTable(samples: readonly ControlPlaneSample[]): string {
+  const first = samples.map(({ target, steps }) => ['the same load', target, ...cellsOf(steps[0]!)])
+  const highest = samples.map(({ target, steps }) => {
+    const best = steps.findLast(({ rate }) => rate === highestRate(steps))
+    const cells = best === undefined ? ['none', '-', '-', '-', '-'] : cellsOf(best)
+    return [`highest rate with p99 < ${P99_LIMIT_MS} ms`, target, ...cells]
+  })
+  return table(['', 'server', ...COLUMNS], [...first, ...highest], { names: 2 })
+}
