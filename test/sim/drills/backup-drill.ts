@@ -208,6 +208,8 @@ class BackupDrill implements Site {
     const { condition } = this.cluster
     this.cluster.condition = 'down'
     await this.#pass(1)
+    // The point may have been restored before, and then the docs ask for another token.
+    laws.token++
     let first = await laws.restore(target, true)
     if (typeof first === 'string') {
       const choices = [...first.matchAll(/--history (\d+)/g)].map(([, number]) => Number(number))

@@ -42,6 +42,8 @@ export class BackupLaws {
   /** Every state by its id, with the cluster that made it and the true time. */
   readonly states = new Map<number, Served & { readonly atMs: number }>()
   newest: Served | undefined
+  /** The operator's --initial-cluster-token. */
+  token = 0
   readonly counts = { restores: 0, refusals: 0, breaks: 0 }
   readonly #site: Site
   readonly #ends: End[] = []
@@ -91,7 +93,10 @@ export class BackupLaws {
       return restoreHistory(readInto, { ...options, isDryRun: true }, logger)
     }
     const identityOf = (suffix: string) => {
-      const clusterId = createHash('sha256').update(suffix).digest('hex').slice(0, 16)
+      const clusterId = createHash('sha256')
+        .update(`${this.token} ${suffix}`)
+        .digest('hex')
+        .slice(0, 16)
       return { clusterId, memberId: MEMBERS[0]?.id ?? '', members: MEMBERS }
     }
     const options = { bumpRevision: undefined, ...target, dataDirectory: '', identityOf }
