@@ -1,6 +1,14 @@
 /** Backs up real servers through the disasters after which a restore once chose the wrong state. */
 
-import { readdirSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import {
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import type { BackupClock } from '../../src/backup/ports.ts'
@@ -251,6 +259,7 @@ test.for([
 ] as const)('a stopped backup exits with %s', async ([, isBlocked, code, stderr]) => {
   const [source, parent] = [await startSource(), await temporaryDirectory()]
   const folder = join(parent, 'backups')
+  symlinkSync(await temporaryDirectory(), folder)
   const words = ['backup', folder, '--continuous', '--endpoints', source.endpoints.join()]
   const child = new Child(process.execPath, ['dist/server', ...words])
   onTestFinished(() => child.signal('SIGKILL'))
@@ -259,8 +268,9 @@ test.for([
     () => child.stdout.includes('saved') && filesIn(folder, '.revisions').length > 0,
   )
   if (isBlocked) {
-    renameSync(folder, `${folder}.old`)
-    writeFileSync(folder, '')
+    // A file replaces the link in one step, so the backup cannot create the folder again.
+    writeFileSync(`${folder}.file`, '')
+    renameSync(`${folder}.file`, folder)
   }
   await source.put('a')
   await until('the attempt to write', () =>

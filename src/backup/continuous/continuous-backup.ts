@@ -95,6 +95,7 @@ export class ContinuousBackup {
     const isRecording = recorder !== undefined && recorder.break === undefined
     const isLosing =
       (recorder?.log.received.revision ?? 0) > revision ||
+      this.#failures.has('write') ||
       (!isRecording && this.#failures.has('snapshot'))
     const last = revision === 0 ? 'nothing was saved' : `the last saved revision is ${revision}`
     const problems = this.#failures.current
