@@ -74,18 +74,18 @@ export class StandbyService {
 
   #promotion(): ServiceMethod {
     return bidi(PromotionService.run, (requests, responses, call) => {
-      const { promoter } = this
-      if (promoter === undefined) {
-        return responses.fail(
-          new StatusError(STATUS.UNIMPLEMENTED, 'this member has no --standby-of'),
-        )
-      }
       const abort = new AbortController()
       const interrupt = (): void => abort.abort(new Error('the promotion was interrupted'))
       const send = (isWarning: boolean) => (text: string) =>
         void responses.send({ text, isWarning })
       let running: Promise<void> | undefined
       requests.onMessage((request) => {
+        const { promoter } = this
+        if (promoter === undefined) {
+          return responses.fail(
+            new StatusError(STATUS.UNIMPLEMENTED, 'this member has no --standby-of'),
+          )
+        }
         running ??= promoter(request, { report: send(false), warn: send(true) }, abort.signal).then(
           () => responses.end(),
           (error) => responses.fail(new StatusError(STATUS.FAILED_PRECONDITION, reasonOf(error))),
