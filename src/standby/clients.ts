@@ -17,13 +17,13 @@ import { grantedTtls, listLeases } from '../client/lease-queries.ts'
 import { isRefusal } from '../client/refusals.ts'
 import { isStaleLogin } from '../client/retry-policy.ts'
 import { currentRevision, followRevisions } from '../client/revision-feed.ts'
+import { standbyPhaseOf } from '../client/standby-phase.ts'
 import { watchOnce } from '../client/watch.ts'
 import { AlarmRequest_AlarmAction, AlarmType } from '../codec/etcdserverpb.ts'
 import { decodeKeyValue, encodeKeyValue } from '../codec/mvccpb.ts'
 import { StandbyService } from '../codec/standbypb.ts'
 import type { HistoryHash } from '../mvcc/recent-hashes.ts'
 import { STATUS } from '../rpc/status.ts'
-import { errorText } from '../server/errors.ts'
 import { usersIn } from '../server/etcd-files/snapshot-users.ts'
 import {
   CallFailure,
@@ -52,11 +52,7 @@ export function sourceOver(client: EtcdClient, options: ClientOptions, folder?: 
   const calls = withFailures<Omit<Source, 'follow' | 'endpoints'>>('source', {
     position,
     urls: () => sourceUrls(client, options),
-    hasOwnSource: async () => {
-      // etcd's status has no field for this, so Quorate lists it among the errors.
-      const { errors } = await client.maintenance.status({})
-      return errors.includes(errorText('standby')) || errors.includes(errorText('leases-held'))
-    },
+    hasOwnSource: async () => standbyPhaseOf(await client.maintenance.status({})) !== undefined,
     revision: () => currentRevision(client),
     compactedRevision: (known) => compactedRevisionOf(client, known),
     leaseIds: () => listLeases(client),
