@@ -3,7 +3,7 @@
  * to its own loopback addresses, and the ports to free ones.
  */
 
-import { copyFileSync, readdirSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { commandsIn, Shell } from '../docs/shell.ts'
@@ -14,6 +14,7 @@ import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
 
 const PAGE = 'docs/backup.md'
+const OUTSIDE = 'Back up from outside'
 const etcd = findEtcd()
 const etcdctl = findEtcdctl()
 
@@ -57,23 +58,27 @@ describe('the commands of docs/backup.md', () => {
     const client = shell.client()
     await fill(client)
     const contents = await contentsOf(client)
-    await shell.run(commandsOf('Save'))
-    const [backup = ''] = readdirSync(join(shell.folder, 'backups'))
-    copyFileSync(join(shell.folder, 'backups', backup), join(shell.folder, 'backup.db'))
+    await shell.run([commandsOf(OUTSIDE)[0]!, ...commandsOf('Restore', 2)])
     await server.stop()
 
-    const alone = await shell.run(commandsOf('Restore'))
+    const alone = await shell.startServer('quorate --data-dir new.etcd')
     expect(await contentsOf(client)).toEqual(contents)
-    await alone?.stop()
+    await alone.stop()
 
     const [restore = ''] = commandsOf('Restore', 1)
     const names = ['n1', 'n2', 'n3']
     const [cluster = ''] = /--initial-cluster \S+/.exec(restore) ?? []
-    const members = names.map(async (name, i) => {
+    const first = shell.start(restore)
+    expect((await first.waitForExit()).code, first.output).toBe(0)
+    const printed = first.output.match(/quorate restore .*/g) ?? []
+    expect(printed, first.output).toHaveLength(2)
+    await shell.run(printed)
+    const members = names.map((name, i) => {
       const url = `--initial-advertise-peer-urls http://10.0.0.${i + 1}:2380`
-      const flags = `--name ${name} --data-dir ${name}.etcd ${cluster} ${url}`
-      await shell.run([`quorate restore backup.db ${flags}`])
-      return shell.startServer(`quorate ${flags}`, i + 1)
+      return shell.startServer(
+        `quorate --name ${name} --data-dir ${name}.etcd ${cluster} ${url}`,
+        i + 1,
+      )
     })
     await Promise.all(members)
     for (const host of [1, 2, 3]) {
@@ -86,7 +91,7 @@ describe('the commands of docs/backup.md', () => {
 
   it('save regularly, continue after a failure, and report the age of the last backup', async () => {
     const server = await shell.startServer('quorate --data-dir old.etcd')
-    const [command = ''] = commandsOf('Save regularly')
+    const command = `${commandsOf(OUTSIDE)[1]} --listen-metrics-url http://127.0.0.1:9379`
     // Keeps one per period, because an hour may end between two backups.
     const keepOne = '--keep-hourly 1 --keep-daily 1 --keep-weekly 1'
     const often = shell.start(`${command.replace('1h', '1s')} ${keepOne}`)
@@ -98,13 +103,14 @@ describe('the commands of docs/backup.md', () => {
     await scrape.waitForExit()
     expect(scrape.output).toMatch(/^quorate_backup_last_success_timestamp_seconds 1\d{9}/m)
     expect((await often.stop()).code).toBe(0)
-    expect(readdirSync(join(shell.folder, 'backups'))).toHaveLength(1)
+    const names = readdirSync(join(shell.folder, 'backups'))
+    expect(names.filter((name) => name.endsWith('.db'))).toHaveLength(1)
   })
 
   it('save every revision across a kill -9, and restore to a time before a deletion', async () => {
     const server = await shell.startServer('quorate --data-dir old.etcd')
     const client = shell.client()
-    const [command = ''] = commandsOf('Save every revision')
+    const [, , command = ''] = commandsOf(OUTSIDE)
     const first = shell.start(command)
     await first.waitForOutput(/saved /)
     await fill(client)
@@ -125,7 +131,8 @@ describe('the commands of docs/backup.md', () => {
     expect((await second.stop()).code).toBe(0)
     await server.stop()
     const time = new Date(timeMs).toISOString()
-    await shell.run(commandsOf('Restore to any second').map((line) => line.replace('9:41', time)))
+    await shell.run(commandsOf('Look before you restore').map((line) => line.replace('1206', '22')))
+    await shell.run(commandsOf('Restore').map((line) => line.replace('9:41', time)))
     expect(await contentsOf(client)).toEqual(contents)
     client.close()
   })
