@@ -45,7 +45,7 @@ describe('an endpoint', () => {
     expect(await run('health', endpoint)).toMatch(/ is healthy: took \S+\n$/)
   })
 
-  test('is refused with an explanation if it is not an address', async () => {
+  test('fails with an explanation if it is not an address', async () => {
     expect(await run('get k', '127.0.0.1:port')).toContain('is not an address such as')
   })
 })

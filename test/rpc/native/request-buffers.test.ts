@@ -7,7 +7,7 @@ import { EngineHarness } from '../engine-harness.ts'
 import { data, frame, headers, message, RawClient, uint32 } from './raw-client.ts'
 
 describe('request buffers', () => {
-  test('are reused once, and only for a request that fills at least half', () => {
+  test('a buffer is reused once, and only for a request that fills at least half', () => {
     const buffers = new RequestBuffers()
     const first = buffers.take(20_000)
     buffers.giveBack(first)
@@ -20,7 +20,7 @@ describe('request buffers', () => {
   test.each([
     [1024, 32],
     [2 ** 20, 16],
-  ])('of %i bytes are kept up to %i', (bytes, keptCount) => {
+  ])('with %i bytes each, at most %i are kept', (bytes, keptCount) => {
     const buffers = new RequestBuffers()
     const takeMany = (): Buffer[] => Array.from({ length: 40 }, () => buffers.take(bytes))
     const taken = takeMany()

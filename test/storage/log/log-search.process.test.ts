@@ -71,7 +71,7 @@ describe('a log inside the data directory', () => {
 describe('a log outside the data directory', () => {
   beforeEach(async () => void (await start('D', 'W', 'a')))
 
-  test('is refused to a copy of the data directory until the original is gone', async () => {
+  test('a copy of the data directory cannot use it until the original is gone', async () => {
     await copy('D', 'E')
     for (const disk of ['W', undefined]) {
       expect(await start('E', disk)).toMatch(/^data directory E is a copy.+ move D\/member away/)
@@ -88,7 +88,7 @@ describe('a log outside the data directory', () => {
     expect(await start('E', undefined)).toBe('ae')
   })
 
-  test('is refused if it is an older copy, until the operator overrides the check', async () => {
+  test('the server refuses an older copy of it, until the operator overrides the check', async () => {
     await copy('W', 'X')
     await start('D', 'W', 'b')
     const refusal = await start('D', 'X')
