@@ -52,7 +52,6 @@ const CHUNKS = [
   },
   { name: 'client', test: /\/src\/client\/etcd-client\.ts$/ },
   { name: 'cli', test: /\/src\/cli\/(dispatch|actions\/keys)\.ts$/ },
-  { name: 'compiled-code', test: /\/src\/main\/(compiled-code|v8-flags)\.ts$/ },
   { name: 'aws-sdk', test: /\/node_modules\/@(aws|aws-sdk|smithy)\// },
 ]
 

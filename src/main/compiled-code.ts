@@ -25,7 +25,6 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { cachedDataVersionTag } from 'node:v8'
 import { Script } from 'node:vm'
-import { withStartFlags } from './v8-flags.ts'
 
 /** By this time startup has finished, and the functions it called are compiled. */
 const SAVE_AFTER_MS = 2000
@@ -82,7 +81,7 @@ class Loader implements CodeCache {
   readonly #scripts: LoadedScript[] = []
   /** Whether a second save is scheduled. */
   #savesAgain = false
-  /** Changes if other code sets V8's flags. The next start would reject such code. */
+  /** Changes with V8's flags (heap-headroom.ts). The next start would reject such code. */
   readonly #versionTag = cachedDataVersionTag()
 
   /** `folder` holds the cache. */
@@ -110,10 +109,10 @@ class Loader implements CodeCache {
     const run = script.runInThisContext() as (...words: unknown[]) => void
     run.call(module.exports, module.exports, require, module, path, dirname(path))
     module.loaded = true
-    if (!(loaded.uses & USES.start)) saveAfter(SAVE_AFTER_MS, () => this.#save(USES.start))
+    if (!(loaded.uses & USES.start)) setTimeout(() => this.#save(USES.start), SAVE_AFTER_MS).unref()
     if (loaded.uses & USES.calls || this.#savesAgain) return
     this.#savesAgain = true
-    saveAfter(SAVE_AGAIN_AFTER_MS, () => this.#saveAgain())
+    setTimeout(() => this.#saveAgain(), SAVE_AGAIN_AFTER_MS).unref()
   }
 
   saveAfterCommand(): void {
@@ -160,8 +159,7 @@ class Loader implements CodeCache {
     const require = createRequire(path)
     const withCache = (id: string): unknown => {
       const file = id.startsWith('./') ? join(dirname(path), id) : ''
-      if (file.endsWith('.js') && require.cache[file] === undefined)
-        withStartFlags(() => this.load(file))
+      if (file.endsWith('.js') && require.cache[file] === undefined) this.load(file)
       return require(id)
     }
     return Object.assign(withCache, require)
@@ -212,10 +210,6 @@ class Loader implements CodeCache {
     this.#room = new WeakRef(room)
     return room
   }
-}
-
-function saveAfter(ms: number, save: () => void): void {
-  setTimeout(() => withStartFlags(save), ms).unref()
 }
 
 function sizeOf<Key extends string>(

@@ -6,8 +6,7 @@
  * time. V8's minimum heap size cannot be set at run time, but its growth factor can.
  */
 
-import { getHeapStatistics } from 'node:v8'
-import { setV8Flag } from './v8-flags.ts'
+import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 
 /** V8 starts a full GC after 64 MiB of new buffers in any case, so much more would not help. */
 const HEADROOM_BYTES = 96 * 1024 * 1024
@@ -37,7 +36,7 @@ export function keepHeapHeadroom(): void {
   let percent = V8_DECIDES
   afterEachFullGc(() => {
     const next = growth.onFullGc(getHeapStatistics().used_heap_size, performance.now())
-    if (next !== percent) setV8Flag('--heap-growing-percent', next, V8_DECIDES)
+    if (next !== percent) setFlagsFromString(`--heap-growing-percent=${next}`)
     percent = next
   })
 }

@@ -13,7 +13,6 @@ import { EXPOSED, exposedUrls } from '../config/exposure.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import { notifySystemd } from '../server/monitoring/readiness.ts'
 import { firstSteps } from './first-steps.ts'
-import { optimizeEarly } from './early-optimization.ts'
 import { keepHeapHeadroom } from './heap-headroom.ts'
 import { Shutdown } from './shutdown.ts'
 
@@ -89,7 +88,6 @@ async function runServer(config: Config, log: Log): Promise<void> {
   if (!started.ok) return exit(started.message)
   shutdown.server = started.server
   keepHeapHeadroom()
-  optimizeEarly()
   notifySystemd(process.env, logger)
   const { config: bound, server } = started.server
   const urls = exposedUrls(bound, server.isAuthEnabled)

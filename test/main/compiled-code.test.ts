@@ -6,7 +6,6 @@ import { pathToFileURL } from 'node:url'
 import { setFlagsFromString } from 'node:v8'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { loadCompiled } from '../../src/main/compiled-code.ts'
-import { setV8Flag } from '../../src/main/v8-flags.ts'
 
 const LARGE = 'x'.repeat(2 ** 21)
 
@@ -107,24 +106,4 @@ test("code is not cached after V8's flags have changed, because no start could u
   vi.runAllTimers()
   setFlagsFromString('--heap-growing-percent=0')
   expect(readdirSync(folder)).not.toContain('.cache')
-})
-
-test("code is cached and reused while the server's own flags are in effect", () => {
-  const files = (): number[] => kept().map((path) => statSync(path).ino)
-  const run = (): void => {
-    const path = join(folder, 'second.js')
-    const require = createRequire(path)
-    for (const name of ['second', 'third']) delete require.cache[join(folder, `${name}.js`)]
-    loadCompiled(pathToFileURL(path))
-    setV8Flag('--heap-growing-percent', 300, 0)
-    ;(require(path) as { name: () => string }).name()
-    vi.advanceTimersByTime(10_000)
-    vi.clearAllTimers()
-    setV8Flag('--heap-growing-percent', 0, 0)
-  }
-  run()
-  const saved = files()
-  expect(saved).toHaveLength(2)
-  run()
-  expect(files()).toEqual(saved)
 })
