@@ -27,6 +27,6 @@ test("CRC-32 is zlib's at every length and with every seed", () => {
       const rest = whole.subarray(skip)
       expect(crc32(rest, previous)).toBe(zlibCrc32(rest, previous))
     }),
-    { numRuns: 30 },
+    { numRuns: 30, endOnFailure: true },
   )
 })
