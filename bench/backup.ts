@@ -91,7 +91,7 @@ type Restored = Pick<BackupSample, 'fileBytes' | 'restoreMs' | 'restoreRssBytes'
 
 /** Restores the snapshot in `folder` with the target's own tool, then removes the result. */
 export async function measureRestore(target: Target, folder: string): Promise<Restored> {
-  const [name = ''] = readdirSync(folder)
+  const [name = ''] = readdirSync(folder).filter((one) => one.endsWith('.db'))
   const file = path.join(folder, name)
   const restored = path.join(folder, 'restored')
   const into = ['--data-dir', restored]
