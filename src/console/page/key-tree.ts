@@ -109,6 +109,8 @@ export class KeyTree {
 
   /** Opens the folders above a key, and the key itself if it is a folder. */
   async reveal(key: Bytes): Promise<void> {
+    // The key may be newer than the open folders' entries.
+    if (!this.#rows.value?.some((row) => 'key' in row && row.key === key)) await this.refresh()
     await this.open(NO_BYTES)
     for (;;) {
       const next = this.#rows.value?.find(
