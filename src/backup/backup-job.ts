@@ -9,7 +9,7 @@
 import { sizeText } from '../base/amounts.ts'
 import { NO_PROGRESS, readingProgress, type ProgressPort } from '../base/progress.ts'
 import { reasonOf } from '../base/reason.ts'
-import { headOf, readCatalog, type Catalog } from './chain/catalog.ts'
+import { headOf, listWithRecords, readCatalog, type Catalog } from './chain/catalog.ts'
 import { checksumOf, summarize } from './chain/chain-check.ts'
 import { randomId } from './chain/chain-names.ts'
 import { parsePlainName, plainName, positionName, REASONS } from './chain/history-names.ts'
@@ -141,7 +141,7 @@ export class BackupJob {
     for (; ; await clock.sleep(1000)) {
       const timeMs = Math.floor(clock.wallMs() / 1000) * 1000
       const start = plainName({ clusterId, timeMs }).replace(/\.db$/, '')
-      if ((await store.list(start)).length === 0) return timeMs
+      if ((await listWithRecords(store, start)).length === 0) return timeMs
     }
   }
 }

@@ -167,7 +167,7 @@ function leftovers(catalog: Catalog, own: Timeline): string[] {
   const firstMs = Math.min(...times) - 1000
   const prefixes = gone.map(({ clusterId, chainId }) => `quorate-${clusterId}-${chainId}-`)
   return [
-    ...[...names].filter((name) => prefixes.some((prefix) => name.startsWith(prefix))),
+    ...[...names].filter((name) => prefixes.some((prefix) => name.includes(prefix))),
     // The records of restores hold a family together.
     ...gone.filter(({ reason }) => reason !== 'restored').map(recordName),
     ...notes

@@ -56,8 +56,9 @@ function newJob(endpoint: string, folder: string): Tested {
   return { job, messages, metric }
 }
 
+/** Lists the folder like `ls`, from which users' scripts pick a snapshot. */
 function snapshotsIn(folder: string): string[] {
-  return readdirSync(folder).filter((name) => name.endsWith('.db'))
+  return readdirSync(folder).filter((name) => !name.startsWith('.'))
 }
 
 async function newServer(): Promise<string> {
@@ -118,7 +119,9 @@ describe('a backup', () => {
     await job.run()
     expect(readdirSync(folder)).toEqual(expect.arrayContaining(['precious', 'quorate-2026.db']))
     expect(existsSync(abandoned)).toBe(false)
-    const left = snapshotsIn(folder).filter((name) => name !== 'quorate-2026.db')
+    const left = snapshotsIn(folder).filter(
+      (name) => name !== 'precious' && name !== 'quorate-2026.db',
+    )
     expect(left).toEqual([
       names[1],
       expect.stringMatching(/^quorate-[0-9a-f]{16}-\d{8}T\d{6}Z\.db$/),

@@ -6,7 +6,7 @@
  *     timeline                   └──────────────── 4 ────►   4: restored, so it closes the others
  */
 
-import type { BackupStore, SmallFiles } from '../backup-store.ts'
+import type { BackupStore, SmallFiles, StoredFile } from '../backup-store.ts'
 import { parseChainName, type ChainId } from './chain-names.ts'
 import {
   parseNote,
@@ -53,7 +53,7 @@ export async function readCatalog(
   store: BackupStore,
   clusterOf?: (name: string) => Promise<string>,
 ): Promise<Catalog> {
-  const files = await store.list('quorate-')
+  const files = await listWithRecords(store, 'quorate-')
   const names = files.map(({ name }) => name)
   const plain: PlainFile[] = []
   for (const file of files) {
@@ -90,7 +90,12 @@ export async function readCatalog(
   }
 }
 
-/** Lists the files of one continuous backup. */
+/** A record is written before its data, so listing it afterwards finds one for all data. */
+export async function listWithRecords(store: SmallFiles, prefix: string): Promise<StoredFile[]> {
+  return [...(await store.list(prefix)), ...(await store.list(`.${prefix}`))]
+}
+
+/** Lists the data files of one continuous backup. */
 export async function readChain(store: SmallFiles, id: ChainId): Promise<Chain> {
   return chainIn(chainsOf(await store.list(`quorate-${keyOf(id)}-`)), id)
 }
@@ -110,7 +115,7 @@ export function keyOf({ clusterId, chainId }: ChainId): string {
 }
 
 /** The listing is sorted by name, and so by time within a chain. */
-function chainsOf(files: readonly { name: string; bytes: number }[]): Map<string, Chain> {
+function chainsOf(files: readonly StoredFile[]): Map<string, Chain> {
   const chains = new Map<string, Chain>()
   for (const { name, bytes } of files) {
     const file = parseChainName(name)

@@ -5,7 +5,7 @@
  *     quorate-CLUSTER-CHAIN-FROM-TO-WRITER.revisions   everything received between two positions
  *     quorate-CLUSTER-CHAIN-FROM-TO-WRITER.silence     a time without contact to the source
  *     quorate-CLUSTER-CHAIN-POSITION.rejected          the chain failed a check after this position
- *     quorate-CLUSTER-CHAIN-POSITION-NUMBER.closed     the history with this number replaced the chain
+ *     .quorate-CLUSTER-CHAIN-POSITION-NUMBER.closed    the history with this number replaced the chain
  */
 
 import { randomBytes } from 'node:crypto'
@@ -33,7 +33,7 @@ export interface LogFile extends ChainId {
   readonly writer: string
 }
 
-const CHAIN = '^quorate-([0-9a-f]{16})-([0-9a-f]{8})'
+const CHAIN = '^[.]?quorate-([0-9a-f]{16})-([0-9a-f]{8})'
 const POSITION = String.raw`(\d{8}T\d{9}Z-r\d{1,16})`
 const POINT_NAME = new RegExp(
   String.raw`${CHAIN}-${POSITION}(?:-(\d{1,15}))?\.(db|rejected|closed)$`,
@@ -53,7 +53,7 @@ export function pointFile(chain: ChainId, kind: PointFile['kind'], at: Position)
 }
 
 export function closingName(chain: ChainId, at: Position, closedBy: number): string {
-  return `${nameStart(chain, at)}-${closedBy}.closed`
+  return `.${nameStart(chain, at)}-${closedBy}.closed`
 }
 
 export function logFile(fields: Omit<LogFile, 'name'>): LogFile {

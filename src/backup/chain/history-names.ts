@@ -1,11 +1,12 @@
 /**
  * The names that record how histories relate, and those of plain snapshots. The record is the name
- * itself, so one listing shows it all. ORIGIN is `CLUSTER-CHAIN-rREVISION-plusBUMP`.
+ * itself, so a listing shows it all. It is hidden, because scripts pick a snapshot from `ls`.
+ * ORIGIN is `CLUSTER-CHAIN-rREVISION-plusBUMP`.
  *
- *     quorate-CLUSTER-NUMBER-CHAIN-REASON[-ORIGIN].history   the start of a history
- *     quorate-CLUSTER-000000-TIME-ORIGIN.restored            a restore has created this cluster
- *     quorate-CLUSTER-TIME.db                                a plain snapshot
- *     quorate-CLUSTER-TIME-CHAIN-rREVISION-CHECKSUM.position its place in a history
+ *     .quorate-CLUSTER-NUMBER-CHAIN-REASON[-ORIGIN].history    the start of a history
+ *     .quorate-CLUSTER-TIME-ORIGIN.restored                    a restore has created this cluster
+ *     quorate-CLUSTER-TIME.db                                  a plain snapshot
+ *     .quorate-CLUSTER-TIME-CHAIN-rREVISION-CHECKSUM.position  its place in a history
  */
 
 import type { ChainId } from './chain-names.ts'
@@ -63,19 +64,19 @@ export interface PlainPosition extends PlainName, ChainId {
 
 const [CLUSTER, CHAIN, TIME] = ['([0-9a-f]{16})', '([0-9a-f]{8})', String.raw`(\d{8}T\d{6}Z)`]
 const ORIGIN = String.raw`${CLUSTER}-${CHAIN}-r(\d{1,16})-plus(\d{1,16})`
-const named = (pattern: string): RegExp => new RegExp(`^quorate-${pattern}$`)
-const RECORD = named(String.raw`${CLUSTER}-(\d{6,15})-${CHAIN}-([a-z-]+?)(?:-${ORIGIN})?\.history`)
-const NOTE = named(String.raw`${CLUSTER}-000000-${TIME}-${ORIGIN}\.restored`)
-const PLAIN = named(String.raw`(?:${CLUSTER}-)?${TIME}\.db`)
-const POSITION = named(String.raw`${CLUSTER}-${TIME}-${CHAIN}-r(\d{1,16})-(\d{1,10})\.position`)
+const hidden = (pattern: string): RegExp => new RegExp(`^[.]quorate-${pattern}$`)
+const RECORD = hidden(String.raw`${CLUSTER}-(\d{6,15})-${CHAIN}-([a-z-]+?)(?:-${ORIGIN})?\.history`)
+const NOTE = hidden(String.raw`${CLUSTER}-${TIME}-${ORIGIN}\.restored`)
+const PLAIN = new RegExp(String.raw`^quorate-(?:${CLUSTER}-)?${TIME}\.db$`)
+const POSITION = hidden(String.raw`${CLUSTER}-${TIME}-${CHAIN}-r(\d{1,16})-(\d{1,10})\.position`)
 
 export function recordName({ clusterId, number, chainId, reason, parent }: HistoryRecord): string {
   const origin = parent === undefined ? '' : `-${originText(parent)}`
-  return `quorate-${clusterId}-${String(number).padStart(6, '0')}-${chainId}-${reason}${origin}.history`
+  return `.quorate-${clusterId}-${String(number).padStart(6, '0')}-${chainId}-${reason}${origin}.history`
 }
 
 export function noteName({ clusterId, timeMs, parent }: RestoreNote): string {
-  return `quorate-${clusterId}-000000-${secondText(timeMs)}-${originText(parent)}.restored`
+  return `.quorate-${clusterId}-${secondText(timeMs)}-${originText(parent)}.restored`
 }
 
 export function plainName({ clusterId, timeMs }: PlainName): string {
@@ -83,8 +84,8 @@ export function plainName({ clusterId, timeMs }: PlainName): string {
 }
 
 export function positionName(position: PlainPosition): string {
-  const { chainId, revision, checksum } = position
-  return plainName(position).replace(/\.db$/, `-${chainId}-r${revision}-${checksum}.position`)
+  const { clusterId, timeMs, chainId, revision, checksum } = position
+  return `.quorate-${clusterId}-${secondText(timeMs)}-${chainId}-r${revision}-${checksum}.position`
 }
 
 /** A reason of a later release counts as a rollback, which makes a restore ask. */
