@@ -24,7 +24,7 @@ export type WorkerMessage =
 
 const STATUS_MS = 250
 /** A stop waits this long for the member's last revisions. */
-const CATCH_UP_MS = 500
+const CATCH_UP_MS = 3000
 
 function post(message: WorkerMessage): void {
   parentPort?.postMessage(message, 'port' in message ? [message.port] : [])

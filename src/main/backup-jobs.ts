@@ -12,13 +12,11 @@ import { openBackupStore } from '../backup/store-opening.ts'
 import type { Logger } from '../base/ports.ts'
 import type { BackupSettings } from '../config/backup-settings.ts'
 import type { MemberServer } from '../server/server.ts'
-import type { SetProblem, SupervisedJob } from '../server/supervisor.ts'
+import { JOB_STOP_MS, type SetProblem, type SupervisedJob } from '../server/supervisor.ts'
 import { localPort } from './local-port.ts'
 
 /** A backup that is this far behind is failing, even without an error: a write may hang. */
 const LONGEST_LAG_MS = 60_000
-/** An aborted backup may take this long to write its last revisions. */
-const STOP_MS = 5000
 /** Writing the note again shows a follower's expired credentials before it leads. */
 const NOTE_MS = 3_600_000
 
@@ -75,7 +73,7 @@ class LeaderBackup implements SupervisedJob {
     const timers = [setInterval(check, 1000)]
     signal.addEventListener('abort', () => {
       worker.postMessage(applier.store.currentRevision, [])
-      timers.push(setTimeout(() => void worker.terminate(), STOP_MS).unref())
+      timers.push(setTimeout(() => void worker.terminate(), JOB_STOP_MS).unref())
     })
     await once(worker, 'exit').finally(() => {
       for (const timer of timers) clearTimeout(timer)

@@ -4,7 +4,8 @@ import { randomUUID } from 'node:crypto'
 import type { Logger } from '../base/ports.ts'
 import type { Config } from '../config/config.ts'
 import type { NewcomerListener } from '../peer/newcomer-listener.ts'
-import { FoundingWitness } from '../server/bootstrap/founding-witness.ts'
+import type { Checkpoint } from '../server/apply/checkpoint.ts'
+import { FoundingWitness, restoredHashOf } from '../server/bootstrap/founding-witness.ts'
 import type { SearchResult } from '../server/bootstrap/member-search.ts'
 import { resolveOrigin, type Origin } from '../server/bootstrap/origin.ts'
 import { Rejoin } from '../server/bootstrap/rejoin.ts'
@@ -16,6 +17,7 @@ import type { Surroundings } from './surroundings.ts'
 
 /** The pause between two rounds of polling the other members. */
 const REJOIN_PAUSE_MS = 250
+const COMPARE_TIMEOUT_MS = 1000
 
 export class OriginSearch {
   /** Answers other members that ask whether this one has data. */
@@ -81,6 +83,29 @@ export class OriginSearch {
     if (config.backup?.restoresIfEmpty !== true) return undefined
     const { backupSeed } = await import('./backup-start.ts')
     return backupSeed(config, config.backup, this.#logger)
+  }
+
+  /**
+   * Returns a sentence if another founder was restored from other data. Call it while the witness
+   * is reachable, so that one of two members that start at once sees the other.
+   */
+  async compareRestores(checkpoint: Checkpoint): Promise<string | undefined> {
+    const { clusterId, memberId, membership } = checkpoint
+    const stateHash = restoredHashOf(checkpoint)
+    if (stateHash === undefined) return undefined
+    const question = { type: 'restored', clusterId, stateHash } as const
+    const others = membership.members.filter(({ id }) => id !== memberId)
+    const asked = others.flatMap(({ name, peerUrls }) =>
+      peerUrls.map(async (url) => {
+        const answer = await this.#surroundings.newcomers?.ask(url, question, COMPARE_TIMEOUT_MS)
+        return answer?.type === 'restored' && answer.differs ? name : undefined
+      }),
+    )
+    const other = (await Promise.all(asked)).find((name) => name !== undefined)
+    return (
+      other &&
+      `this member and ${other} were restored from different data: restore all from the same file`
+    )
   }
 
   /** Stops searching, and frees the peer ports for the transport. */

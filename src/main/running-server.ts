@@ -14,13 +14,14 @@ import {
   type BootstrapResult,
   type OpenedStorage,
 } from '../server/bootstrap/bootstrap.ts'
-import { isStillNew } from '../server/bootstrap/founding-witness.ts'
+import { isStillNew, restoredHashOf } from '../server/bootstrap/founding-witness.ts'
 import { identityBySettings } from '../server/bootstrap/origin.ts'
 import { PeerGateway } from '../server/cluster/peer-gateway.ts'
 import type { Log } from '../server/monitoring/logger.ts'
 import { PeerMetrics } from '../server/monitoring/peer-metrics.ts'
 import { ProcessMetrics } from '../server/monitoring/process-metrics.ts'
 import { MemberServer } from '../server/server.ts'
+import { JOB_STOP_MS } from '../server/supervisor.ts'
 import { delay } from '../server/turn.ts'
 import { Addresses } from './addresses.ts'
 import { clientApi } from './client-api.ts'
@@ -59,8 +60,6 @@ interface OpenParts {
 
 /** How long calls in flight may take to finish when the server stops. */
 const DRAIN_LIMIT_MS = 700
-/** How long supervised jobs may take to finish, such as a backup that writes its last revisions. */
-const JOBS_LIMIT_MS = 1000
 /** How long a server may take to stop after its disk has failed. */
 const ABANDON_LIMIT_MS = 200
 
@@ -114,6 +113,11 @@ export class RunningServer {
     const { setAsideIfReplaced } = await import('./replaced-member.ts')
     const isEmpty = await setAsideIfReplaced(config, checkpoint, surroundings, log.logger('server'))
     return isEmpty ? new StartAttempt(log, events, surroundings).run(config) : started
+  }
+
+  /** The longest time that a stop waits for the jobs. */
+  get jobStopMs(): number {
+    return this.server.jobs.length > 0 ? JOB_STOP_MS : 0
   }
 
   /**
@@ -224,13 +228,18 @@ class StartAttempt {
     const { checkpoint, raw } = booted.member
     const { clusterId } = checkpoint
     const { witness } = this.#search
-    witness.watch(() => ({ clusterId, isNew: isStillNew(checkpoint, raw.status()) }))
+    const restoredHash = restoredHashOf(checkpoint)
+    witness.watch(() => ({ clusterId, restoredHash, isNew: isStillNew(checkpoint, raw.status()) }))
     await this.#search.close()
     const gateway = new PeerGateway()
     const observer = new PeerMetrics(checkpoint.memberId)
     const local = { identity: checkpoint, config, addresses, gateway, witness, observer }
     const peers = await this.#surroundings.openTransport(local)
     if (!peers.ok) return { ...peers, code: 'EADDRINUSE' }
+    this.#closers.push(() => peers.transport.stop())
+    const difference = await this.#search.compareRestores(checkpoint)
+    if (difference !== undefined) return { ok: false, code: 'ERR_CLUSTER', message: difference }
+    if (this.#isOver) return this.#interrupted
     const server = new MemberServer(
       storage,
       booted.member,
@@ -360,7 +369,7 @@ async function abandon({ server, storage }: Pick<OpenParts, 'server' | 'storage'
 
 async function stopJobs({ jobs }: MemberServer): Promise<void> {
   const ended = Promise.all(jobs.map((job) => job.stop()))
-  await Promise.race([ended, elapse(JOBS_LIMIT_MS, undefined, { ref: false })])
+  await Promise.race([ended, elapse(JOB_STOP_MS, undefined, { ref: false })])
 }
 
 async function closeStorage({ log, state }: OpenedStorage): Promise<void> {

@@ -15,7 +15,7 @@ const [STDIN, STDERR] = [0, 2]
 
 export class Shutdown {
   /** Set once the server has started. Until then it has acknowledged nothing, and can just exit. */
-  server: { stop(): Promise<void> } | undefined
+  server: { readonly jobStopMs: number; stop(): Promise<void> } | undefined
   readonly #log: Log
   readonly #logger: Logger
   #sinceMs: number | undefined
@@ -36,7 +36,7 @@ export class Shutdown {
   begin(): void {
     if (this.#sinceMs !== undefined) return
     this.#sinceMs = performance.now()
-    setTimeout(() => this.#exit(), STOP_LIMIT_MS)
+    setTimeout(() => this.#exit(), STOP_LIMIT_MS + (this.server?.jobStopMs ?? 0))
     if (this.server === undefined) this.#exit()
     else void this.server.stop().then(() => this.#exit())
   }

@@ -134,7 +134,7 @@ async function listenForPeers(
     describeCluster: () => gateway.describeCluster(),
     describeVersion: () => gateway.describeVersion(),
     answerNewcomer: async (question) =>
-      question.type === 'founding' ? witness.answer(question) : gateway.readmit(question),
+      question.type === 'readmission' ? gateway.readmit(question) : witness.answer(question),
     clock: CLOCK,
     random: RANDOM,
     logger: log.logger('peer'),

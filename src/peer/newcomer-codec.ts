@@ -1,22 +1,26 @@
 /**
- * The questions that a process without data asks the cluster's members before it becomes one, and
- * their answers.
+ * The questions that a process asks the cluster's members before it first takes part, and their
+ * answers.
  *
  *     question: ['founding', clusterId, nonce]
  *               ['readmission', formerId, name, peerUrls]
+ *               ['restored', clusterId, stateHash]
  *     answer:   ['founding', nonce, isNew, knowsAsker]
  *               ['founding', nonce, isNew, knowsAsker, offer, isClaiming]
  *               ['readmitted', memberId]
+ *               ['restored', differs]
  *               ['refused', reason]
  */
 
 import type { MemberId } from '../raft/types.ts'
-import { isFlag, isId, isText, isTextList } from '../base/field.ts'
+import { isCount, isFlag, isId, isText, isTextList } from '../base/field.ts'
 import type { Packable } from './packer.ts'
 
 export type NewcomerQuestion =
   /** "Is your data directory as empty as mine?" The nonce identifies the asking process. */
   | { readonly type: 'founding'; readonly clusterId: string; readonly nonce: string }
+  /** "Were you restored from the same data as I was?" */
+  | { readonly type: 'restored'; readonly clusterId: string; readonly stateHash: number }
   /** "Member `formerId` lost its data. Remove it from the cluster, and add me as a learner." */
   | {
       readonly type: 'readmission'
@@ -25,7 +29,7 @@ export type NewcomerQuestion =
       readonly peerUrls: readonly string[]
     }
 
-export type FoundingQuestion = Extract<NewcomerQuestion, { type: 'founding' }>
+export type FounderQuestion = Exclude<NewcomerQuestion, { type: 'readmission' }>
 export type ReadmissionQuestion = Extract<NewcomerQuestion, { type: 'readmission' }>
 
 export interface FoundingAnswer {
@@ -49,6 +53,7 @@ export interface SeedOffer {
 
 export type NewcomerAnswer =
   | FoundingAnswer
+  | { readonly type: 'restored'; readonly differs: boolean }
   /** The asker's new id. */
   | { readonly type: 'readmitted'; readonly memberId: MemberId }
   | { readonly type: 'refused'; readonly reason: string }
@@ -61,6 +66,7 @@ const MAX_REASON_LENGTH = 4096
 const MAX_OFFER_LENGTH = 1024
 
 export function packQuestion(question: NewcomerQuestion): readonly Packable[] {
+  if (question.type === 'restored') return [question.type, question.clusterId, question.stateHash]
   return question.type === 'founding'
     ? [question.type, question.clusterId, question.nonce]
     : [question.type, question.formerId, question.name, question.peerUrls]
@@ -72,6 +78,9 @@ export function questionOf(value: unknown): NewcomerQuestion | undefined {
   if (!isId(id)) return undefined
   if (type === 'founding' && value.length === 3 && isText(text, MAX_NONCE_LENGTH)) {
     return { type, clusterId: id, nonce: text }
+  }
+  if (type === 'restored' && value.length === 3 && isCount(text)) {
+    return { type, clusterId: id, stateHash: text }
   }
   if (type !== 'readmission' || value.length !== 4 || !isText(text, MAX_NAME_LENGTH)) {
     return undefined
@@ -86,6 +95,8 @@ export function packNewcomerAnswer(answer: NewcomerAnswer): readonly Packable[] 
       const { type, nonce, isNew, knowsAsker, offer } = answer
       return [type, nonce, isNew, knowsAsker, ...(offer ? [offer.text, offer.isClaiming] : [])]
     }
+    case 'restored':
+      return [answer.type, answer.differs]
     case 'readmitted':
       return [answer.type, answer.memberId]
     case 'refused':
@@ -97,6 +108,7 @@ export function newcomerAnswerOf(value: unknown): NewcomerAnswer | undefined {
   if (!Array.isArray(value)) return undefined
   const [type, first, isNew, knowsAsker, text, isClaiming] = value as readonly unknown[]
   if (type === 'readmitted' && value.length === 2 && isId(first)) return { type, memberId: first }
+  if (type === 'restored' && value.length === 2 && isFlag(first)) return { type, differs: first }
   if (type === 'refused' && value.length === 2 && isText(first, MAX_REASON_LENGTH)) {
     return { type, reason: first }
   }

@@ -21,6 +21,8 @@ export interface SupervisedJob {
   readonly run: (signal: AbortSignal, setProblem: SetProblem) => Promise<void>
 }
 
+/** An aborted run may take this long to finish, such as a backup that writes its last revisions. */
+export const JOB_STOP_MS = 5000
 const CHECK_MS = 100
 /** The pause after a failed run starts here, and doubles up to the limit. */
 const FIRST_PAUSE_MS = 500

@@ -2,8 +2,9 @@
 
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, expect, test } from 'vitest'
 import { builtEmbed } from '../console/built-embed.ts'
+import { stoppedWithTest } from '../standby/sides.ts'
 import { readyToServe } from '../support/cluster.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
@@ -20,44 +21,37 @@ async function run(...args: string[]): Promise<[code: number | null, output: str
   return [result.code, child.output]
 }
 
-// A stop waits only a second for the backup, which a busy machine may miss.
-test(
-  'a member needs no login for its backup, saves its last write, and never starts over it',
-  { retry: 2 },
-  async (test) => {
-    const place = newPlace()
-    const member = (await bed.startCluster({ test, size: 1, args: ['--backup-to', place] })).member(
-      0,
-    )
-    await member.ok('Auth.UserAdd', { name: 'root', password: 'secret' })
-    await member.ok('Auth.UserGrantRole', { user: 'root', role: 'root' })
-    await member.ok('Auth.AuthEnable', {})
-    await member.terminate()
-    member.relaunch()
-    const { token } = await until('a login', () =>
-      member.ok('Auth.Authenticate', { name: 'root', password: 'secret' }),
-    )
-    const putAsRoot = (key: string) =>
-      member.client.ok('KV.Put', { key: Buffer.from(key) }, { metadata: { token } })
-    await putAsRoot('first')
-    await saved(member, 2)
-    await putAsRoot('last')
-    expect(await member.terminate()).toMatchObject({ code: 0 })
+test('a member needs no login for its backup, saves its last write, and never starts over it', async (test) => {
+  const place = newPlace()
+  const member = (await bed.startCluster({ test, size: 1, args: ['--backup-to', place] })).member(0)
+  await member.ok('Auth.UserAdd', { name: 'root', password: 'secret' })
+  await member.ok('Auth.UserGrantRole', { user: 'root', role: 'root' })
+  await member.ok('Auth.AuthEnable', {})
+  await member.terminate()
+  member.relaunch()
+  const { token } = await until('a login', () =>
+    member.ok('Auth.Authenticate', { name: 'root', password: 'secret' }),
+  )
+  const putAsRoot = (key: string) =>
+    member.client.ok('KV.Put', { key: Buffer.from(key) }, { metadata: { token } })
+  await putAsRoot('first')
+  await saved(member, 2)
+  await putAsRoot('last')
+  expect(await member.terminate()).toMatchObject({ code: 0 })
 
-    await loseVolumes([member])
-    member.relaunch()
-    expect(await member.exited()).toMatchObject({ code: 1 })
-    expect(member.output).toMatch(/has no data, but a cluster has used .* add --restore-if-empty/)
-    expect(await run('restore', place, '--data-dir', member.dataDirectory)).toEqual([
-      0,
-      expect.stringContaining('revision 3 with 2 keys'),
-    ])
-    expect(await run('history', 'last', '--from', place)).toEqual([
-      0,
-      expect.stringContaining('root'),
-    ])
-  },
-)
+  await loseVolumes([member])
+  member.relaunch()
+  expect(await member.exited()).toMatchObject({ code: 1 })
+  expect(member.output).toMatch(/has no data, but a cluster has used .* add --restore-if-empty/)
+  expect(await run('restore', place, '--data-dir', member.dataDirectory)).toEqual([
+    0,
+    expect.stringContaining('revision 3 with 2 keys'),
+  ])
+  expect(await run('history', 'last', '--from', place)).toEqual([
+    0,
+    expect.stringContaining('root'),
+  ])
+})
 
 test('a failing backup shows in the metrics, the doctor and the console, and recovers', async (test) => {
   const place = newPlace()
@@ -120,16 +114,36 @@ test('an embedded server backs itself up, and restores into an empty folder', as
   const { startServer } = builtEmbed()
   const options = { backupTo: newPlace(), restoreIfEmpty: true }
   await expect(startServer(options)).rejects.toMatchObject({ code: 'ERR_OPTION' })
-  const first = await startServer({ ...options, dataDir: bed.temporaryDirectory() })
-  onTestFinished(() => first.stop())
+  const start = () =>
+    stoppedWithTest(startServer({ ...options, dataDir: bed.temporaryDirectory() }))
+  const first = await start()
   const [clientUrl = ''] = first.endpoints
   await run('put', 'key', 'value', '--endpoints', clientUrl)
   await saved({ name: 'the server', clientUrl }, 2)
   await first.stop()
-  const second = await startServer({ ...options, dataDir: bed.temporaryDirectory() })
-  onTestFinished(() => second.stop())
+  const second = await start()
   expect(await run('get', 'key', '--endpoints', second.endpoints.join())).toEqual([
     0,
     'key\nvalue\n',
   ])
+})
+
+test('a standby backs itself up across its promotion, and is then never created again', async () => {
+  const { startServer } = builtEmbed()
+  const source = await stoppedWithTest(startServer())
+  const [dataDir, backupTo] = [bed.temporaryDirectory(), newPlace()]
+  const options = { standbyOf: source.endpoints, dataDir, backupTo }
+  const standby = await stoppedWithTest(startServer(options))
+  const [clientUrl = ''] = standby.endpoints
+  await run('put', 'key', 'copied', '--endpoints', source.endpoints.join())
+  await saved({ name: 'the standby', clientUrl }, 2)
+  await run('promote', '--endpoints', clientUrl)
+  await run('put', 'key', 'own', '--endpoints', clientUrl)
+  await standby.stop()
+  expect(await run('history', 'key', '--from', backupTo)).toEqual([
+    0,
+    expect.stringMatching(/own.*copied/s),
+  ])
+  rmSync(dataDir, { recursive: true })
+  await expect(startServer(options)).rejects.toThrow(/has no data, but a cluster has used/)
 })

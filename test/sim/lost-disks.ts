@@ -115,7 +115,7 @@ export class LostDisks {
     await env.world.sleep(draws.exponential(1))
     const witness = this.#joiners.get(url)
     const running = this.#runningAt(url)
-    if (question.type === 'founding') {
+    if (question.type !== 'readmission') {
       if (isUnheard) return undefined
       if (witness !== undefined) return witness.answer(question)
       const nonce = running?.owner?.name

@@ -1,12 +1,12 @@
 /**
  * Tells other would-be founders whether this process has promised anything yet, and with whom it
- * founded the cluster.
+ * founded the cluster, or from which data it was restored.
  *
  * A data directory never becomes new again while its process lives, so two "new" responses from one
  * process cover all the time between them.
  */
 
-import type { FoundingAnswer, FoundingQuestion, SeedOffer } from '../../peer/newcomer-codec.ts'
+import type { FounderQuestion, NewcomerAnswer, SeedOffer } from '../../peer/newcomer-codec.ts'
 import { NO_MEMBER } from '../../raft/types.ts'
 import type { RaftStatus } from '../../raft/status.ts'
 import { CHECKPOINT_FORMAT, type Checkpoint } from '../apply/checkpoint.ts'
@@ -16,6 +16,8 @@ export interface FoundingState {
   /** Neither a vote nor an entry has been promised. */
   readonly isNew: boolean
   readonly offer?: SeedOffer | undefined
+  /** Set if this process is the first to start from a restored directory. */
+  readonly restoredHash?: number | undefined
 }
 
 /**
@@ -27,6 +29,11 @@ export function isStillNew(
   { term, vote }: Pick<RaftStatus, 'term' | 'vote'>,
 ): boolean {
   return revision === 1 && format === CHECKPOINT_FORMAT && term === 1 && vote === NO_MEMBER
+}
+
+/** A snapshot from a leader is installed too, but no leader has term 1. */
+export function restoredHashOf(checkpoint: Checkpoint): number | undefined {
+  return checkpoint.installed && checkpoint.appliedTerm === 1 ? checkpoint.stateHash : undefined
 }
 
 export class FoundingWitness {
@@ -54,14 +61,18 @@ export class FoundingWitness {
     this.#founders = founders
   }
 
-  answer({ clusterId, nonce }: FoundingQuestion): FoundingAnswer {
+  answer(question: FounderQuestion): NewcomerAnswer {
     const state = this.#state()
-    const isSame = state?.clusterId === clusterId
+    const isSame = state?.clusterId === question.clusterId
+    if (question.type === 'restored') {
+      const own = isSame ? state.restoredHash : undefined
+      return { type: 'restored', differs: own !== undefined && own !== question.stateHash }
+    }
     return {
       type: 'founding',
       nonce: this.nonce,
       isNew: isSame && state.isNew,
-      knowsAsker: isSame && this.#founders.includes(nonce),
+      knowsAsker: isSame && this.#founders.includes(question.nonce),
       ...(isSame && state.offer && { offer: state.offer }),
     }
   }

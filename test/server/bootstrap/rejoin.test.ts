@@ -85,7 +85,7 @@ class Processes {
         await this.delay()
         const asked = this.witnesses.get(url)
         if (asked === undefined) return undefined
-        if (question.type === 'founding') return asked.answer(question)
+        if (question.type !== 'readmission') return asked.answer(question)
         this.readmissions.push(question)
         return this.readmit(question)
       },
