@@ -66,7 +66,7 @@ npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fa
   --rounds 3             runs per server, alternating (fail-over: 50 fail-overs each)
   --nodes 1              members of each cluster (put, range, lease, idle; fail-over: 3)
   --tls                  clients use TLS (put, range, txn, lease)
-  --short                (continuous) measure only --backup-to, in three rounds: about a minute
+  --short                (continuous) measure only --backup-to
   --seconds 5            length of one measurement (soak: 1500; control-plane: 10 for each rate)
   --warm-up 3            unmeasured seconds before it (four times as long for a single client)
   --value-bytes 256      size of a value

@@ -1,16 +1,16 @@
 /**
- * Measures puts with and without --backup-to. The backup's thread belongs to the server, so fresh
- * servers take turns, and each has all cores.
+ * Measures puts with and without --backup-to. The machine's speed varies by more than the backup
+ * costs, so both servers are loaded at once, and signals let each run alone for a moment in turn.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import path from 'node:path'
-import { measure, report, type Sample } from './comparison.ts'
+import { measure, report, type Case, type Sample } from './comparison.ts'
 import type { Options } from './options.ts'
 import { putCases } from './put.ts'
-import { readUsage, type Target } from './server-process.ts'
+import { readUsage, type ServerProcess, type Target } from './server-process.ts'
 import { count, fixed, median, table } from './table.ts'
-import { inTurns, withServer } from './turns.ts'
+import { withServer } from './turns.ts'
 
 export interface OwnBackupSample extends Sample {
   /** The part of the server's CPU time that its main thread took. */
@@ -20,51 +20,78 @@ export interface OwnBackupSample extends Sample {
 const LABELS = ['alone', '--backup-to'] as const
 const KEYS = 100_000
 /** Covers the JIT compiler's first work and the first snapshot. */
-const WARM_UP_SECONDS = 2
+const WARM_UP_SECONDS = 8
+const TURN_MS = 50
 
-export function benchOwnBackup(target: Target, given: Options): Promise<OwnBackupSample[]> {
+export async function benchOwnBackup(target: Target, given: Options): Promise<OwnBackupSample[]> {
   const options = { ...given, keys: KEYS, warmUpSeconds: WARM_UP_SECONDS }
-  const targets = LABELS.map((label) => ({ ...target, label }))
-  return inTurns(targets, options, async (turn, round) => {
+  const samples: OwnBackupSample[] = []
+  // Two processes of one build can differ by a tenth, so each round has new ones.
+  for (let round = 1; round <= options.rounds; round++) {
     const folder = mkdtempSync(path.join(options.dataDir, 'quorate-bench-'))
-    const command = [...turn.command, ...(turn.label === 'alone' ? [] : ['--backup-to', folder])]
-    try {
-      return await measureTurn({ ...turn, command }, round, options)
-    } finally {
-      rmSync(folder, { recursive: true })
-    }
-  })
-}
-
-function measureTurn(target: Target, round: number, options: Options): Promise<OwnBackupSample[]> {
-  return withServer(target, options, async (server) => {
-    const samples: OwnBackupSample[] = []
-    for (const it of putCases(options)) {
-      const mainThread = `${server.pid}/task/${server.pid}`
-      const readings: (readonly [all: number, main: number])[] = []
-      const usage = () => {
-        const all = server.usage()
-        readings.push([all.cpuSeconds, readUsage(mainThread).cpuSeconds])
-        return all
+    const backedUp = { ...target, command: [...target.command, '--backup-to', folder] }
+    const measureBoth = async (servers: readonly ServerProcess[]): Promise<void> => {
+      for (const it of putCases(options)) {
+        const both = servers.map((server, i) =>
+          measureOne(server, { ...target, label: LABELS[i]! }, it, round, options),
+        )
+        samples.push(...(await runningInTurns(servers, Promise.all(both))))
       }
-      const observed = { endpoints: server.endpoints, usage, stop: () => server.stop() }
-      const sample = await measure(observed, target, it, round, options)
-      const [before = [0, 0], after = [0, 0]] = readings
-      report(sample)
-      samples.push({ ...sample, mainShare: (after[1] - before[1]) / (after[0] - before[0]) })
     }
-    return samples
-  })
+    await withServer(target, options, (first) =>
+      withServer(backedUp, options, (second) => measureBoth([first, second])),
+    ).finally(() => rmSync(folder, { recursive: true }))
+  }
+  return samples
 }
 
-/** Shows medians over the rounds. */
+async function runningInTurns<Result>(
+  servers: readonly ServerProcess[],
+  work: Promise<Result>,
+): Promise<Result> {
+  let turn = 0
+  const timer = setInterval(() => {
+    process.kill(servers[turn % 2]!.pid, 'SIGSTOP')
+    process.kill(servers[++turn % 2]!.pid, 'SIGCONT')
+  }, TURN_MS)
+  try {
+    return await work
+  } finally {
+    clearInterval(timer)
+    for (const { pid } of servers) process.kill(pid, 'SIGCONT')
+  }
+}
+
+async function measureOne(
+  server: ServerProcess,
+  target: Target,
+  it: Case,
+  round: number,
+  options: Options,
+): Promise<OwnBackupSample> {
+  const mainThread = `${server.pid}/task/${server.pid}`
+  const readings: (readonly [all: number, main: number])[] = []
+  const usage = () => {
+    const all = server.usage()
+    readings.push([all.cpuSeconds, readUsage(mainThread).cpuSeconds])
+    return all
+  }
+  const observed = { endpoints: server.endpoints, usage, stop: () => server.stop() }
+  const sample = await measure(observed, target, it, round, options)
+  const [before = [0, 0], after = [0, 0]] = readings
+  report(sample)
+  return { ...sample, mainShare: (after[1] - before[1]) / (after[0] - before[0]) }
+}
+
+/** Shows medians over the rounds. A ratio is the median of each round's. */
 export function ownBackupTable({ clients }: Options, samples: readonly OwnBackupSample[]): string {
   const rows = clients.map((number) => {
     const columns = (pick: (one: OwnBackupSample) => number, format: (value: number) => string) => {
-      const [without = 0, withBackup = 0] = LABELS.map((label) =>
-        median(samples.filter((it) => it.clients === number && it.target === label).map(pick)),
+      const [without = [], withBackup = []] = LABELS.map((label) =>
+        samples.filter((it) => it.clients === number && it.target === label).map(pick),
       )
-      return [format(without), format(withBackup), fixed(withBackup / without, 2)]
+      const ratio = median(withBackup.map((value, round) => value / without[round]!))
+      return [format(median(without)), format(median(withBackup)), fixed(ratio, 2)]
     }
     const cpu = (one: Sample): number => 1000 * one.serverCpuSecondsPerThousand
     const micros = (value: number): string => fixed(value, 1)

@@ -12,7 +12,7 @@ import type { BackupSource, SourceBatch, StampRun } from './ports.ts'
 import type { Tail, TailRequest } from './revision-tail.ts'
 import { SYSTEM_CLOCK } from './system-clock.ts'
 
-const TAKE_MS = 100
+const TAKE_MS = 200
 
 /** `openTail` hands a port to a new `RevisionTail`. */
 export function ownFeed(
@@ -66,9 +66,10 @@ async function* followOnce(
   }
 }
 
-function batchOf({ start, last: revision, bytes, lastAt, leases, stamps }: Tail): SourceBatch {
+function batchOf({ start, last: revision, lastAt, leases, stamps, ...tail }: Tail): SourceBatch {
   const progress = { revision, sourceRevision: revision }
   if (revision === start) return { ...progress, revisions: [] }
+  const bytes = Buffer.from(tail.bytes)
   const changes = (unpack(bytes.subarray(lastAt)) as Uint8Array[]).map((record) => {
     const [key, lease] = [keyOf(record), leaseOf(record)]
     return { key, isDeletion: isTombstoneRecord(record), lease, record }

@@ -1,6 +1,7 @@
 /**
  * The main thread's side of a member's own backup. It copies each new revision into a buffer, in the
- * form of the backup's log, so that neither thread needs an object for it.
+ * form of the backup's log, so that neither thread needs an object for it. The buffers are reused: a
+ * new one for each take would cause full GCs, which cost more than the rest of the backup.
  */
 
 import type { MessagePort } from 'node:worker_threads'
@@ -17,7 +18,7 @@ export type TailRequest = 'take' | { readonly start: number; readonly last: numb
 export interface Tail {
   readonly start: number
   readonly last: number
-  /** A MessagePack array of records for each revision. */
+  /** A MessagePack array of records for each revision. The next take may overwrite it. */
   readonly bytes: Uint8Array
   /** The offset of the last revision. */
   readonly lastAt: number
@@ -29,26 +30,24 @@ export interface Tail {
 const MAX_BYTES = 16 * 1024 * 1024
 const [FIXARRAY, ARRAY_32, BIN_32] = [0x90, 0xdd, 0xc6]
 const HEAD_BYTES = 5
-const EMPTY = Buffer.alloc(0)
 
 export class RevisionTail {
   readonly #state: Pick<AppliedState, 'store' | 'stamps'>
   readonly #leases = new Set<bigint>()
-  #bytes = EMPTY
+  #bytes = Buffer.alloc(0)
+  /** Takes all bytes at once, because V8 copies a record into shared memory byte by byte. */
+  #shared = new SharedArrayBuffer(0)
   #used = 0
   #lastAt = 0
   #start = 0
   #last = 0
-  /** The size of the next buffer. */
-  #expectedBytes = 0
 
   /** Answers the requests that arrive at `port`. */
   constructor(state: Pick<AppliedState, 'store' | 'stamps'>, port: MessagePort) {
     this.#state = state
     port.on('message', (request: TailRequest) => {
-      if (request !== 'take') return port.postMessage(this.#stamps(request.start, request.last))
-      const tail = this.#take()
-      port.postMessage(tail, [tail.bytes.buffer as ArrayBuffer])
+      const isTake = request === 'take'
+      port.postMessage(isTake ? this.#take() : this.#stamps(request.start, request.last), [])
     })
   }
 
@@ -77,10 +76,11 @@ export class RevisionTail {
     const { currentRevision } = this.#state.store
     if (currentRevision !== this.#last) this.#restart(currentRevision)
     const [start, last, lastAt] = [this.#start, this.#last, this.#lastAt]
-    const bytes = this.#used === 0 ? new Uint8Array(0) : this.#bytes.subarray(0, this.#used)
+    if (this.#used > this.#shared.byteLength)
+      this.#shared = new SharedArrayBuffer(this.#bytes.length)
+    const bytes = new Uint8Array(this.#shared, 0, this.#used)
+    this.#bytes.copy(bytes)
     const leases = [...this.#leases]
-    this.#expectedBytes = 2 * this.#used
-    this.#bytes = EMPTY
     this.#restart(last)
     return { start, last, bytes, lastAt, leases, stamps: this.#stamps(start, last) }
   }
@@ -100,8 +100,7 @@ export class RevisionTail {
     const needed = this.#used + count
     if (needed <= this.#bytes.length) return true
     if (needed > MAX_BYTES) return false
-    const size = Math.min(Math.max(2 * needed, this.#expectedBytes), MAX_BYTES)
-    const larger = Buffer.allocUnsafeSlow(size)
+    const larger = Buffer.allocUnsafeSlow(Math.min(2 * needed, MAX_BYTES))
     this.#bytes.copy(larger, 0, 0, this.#used)
     this.#bytes = larger
     return true

@@ -23,10 +23,11 @@ export function streamOver(port: MessagePort): Duplex {
   const stream = new Duplex({
     read: () => undefined,
     writev: (writes: { chunk: Buffer }[], done) => {
-      // The copy can be moved to another thread, and lets the writer reuse its buffers.
+      // A message copies all of a view's buffer, so this one is exact.
       const bytes = Buffer.allocUnsafeSlow(writes.reduce((sum, { chunk }) => sum + chunk.length, 0))
       writes.reduce((at, { chunk }) => at + chunk.copy(bytes, at), 0)
-      port.postMessage(bytes.buffer, [bytes.buffer])
+      // After the first transfer of any buffer, V8 checks every access to a typed array for one.
+      port.postMessage(bytes.buffer, [])
       done()
     },
     final: (done) => {

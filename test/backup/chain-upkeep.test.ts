@@ -56,6 +56,14 @@ describe('merging', () => {
     }
   })
 
+  test('leaves files of a megabyte as they are', async () => {
+    const store = new MemoryStore()
+    const files = new ChainFiles(store)
+    for (const key of ['a', 'b']) await files.put(1000, key.repeat(2 ** 20))
+    await mergeAll(store, NINE + HOUR)
+    expect(store.files.size).toBe(2)
+  })
+
   test('keeps a silence visible, and reports a damaged file instead of merging it', async () => {
     const store = new MemoryStore()
     const files = new ChainFiles(store)

@@ -9,6 +9,8 @@ import { FILE_BYTES } from './log-writer.ts'
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
 const READS_AT_ONCE = 16
+/** Joining larger files would write a busy log twice, and save few files. */
+const SMALL_BYTES = FILE_BYTES / 8
 
 type Files = Chain['log']
 type OnDamage = (name: string, phrase: string) => void
@@ -32,7 +34,8 @@ export async function mergeLog(
       if (!(await store.remove(file.name))) return
       continue
     }
-    const period = file.kind === 'silence' ? undefined : periodOf(file.to.timeMs, nowMs)
+    const isSmall = file.kind === 'revisions' && file.bytes < SMALL_BYTES
+    const period = isSmall ? periodOf(file.to.timeMs, nowMs) : undefined
     const follows = period !== undefined && period === lastPeriod && file.from.timeMs === untilMs
     groupBytes += file.bytes
     if (follows && groupBytes <= FILE_BYTES) groups.at(-1)?.push(file)

@@ -18,8 +18,9 @@ export function withRecentFiles(store: BackupStore): SmallFiles {
     async write(name, contents) {
       await store.write(name, contents)
       forget(name)
-      // A copy of its own, because a small Buffer keeps its whole pool alive.
-      recent.set(name, Buffer.from(new Uint8Array(contents).buffer))
+      // A small Buffer is copied, because it keeps its whole pool alive.
+      const isPooled = contents.length < contents.buffer.byteLength
+      recent.set(name, Buffer.from((isPooled ? new Uint8Array(contents) : contents).buffer))
       bytes += contents.length
       for (const oldest of recent.keys()) if (bytes > FILE_BYTES) forget(oldest)
     },
