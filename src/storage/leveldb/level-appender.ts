@@ -2,14 +2,15 @@
  * Appends entries to the log file of a closed LevelDB database, in LevelDB's own format. LevelDB
  * finds them the next time it opens the database.
  *
- * A synced put through the package takes 150 µs, 80 of them CPU time; this takes 110 and 55.
- * LevelDB would also keep the entries in memory, although nothing reads them.
+ * Nothing reads the entries until then, so they need no place in LevelDB's memory, and none in the
+ * page cache. Past the cache, a write of 160 kB takes a quarter of the CPU time.
  */
 
 import { constants, fdatasync, writev, writevSync } from 'node:fs'
 import { open, readdir, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 
+import { alignedZeros, LastPages, PAGE_BYTES } from './last-pages.ts'
 import { newestLogFile } from './level-files.ts'
 import { putRecord } from './level-log.ts'
 
@@ -35,12 +36,29 @@ export const SYNC: Sync = process.platform === 'linux' ? 'with-write' : 'after-w
 export async function openAppender(directory: string, sync: Sync): Promise<LevelAppender> {
   const name = newestLogFile(await readdir(directory))
   if (name === undefined) throw new Error(`${directory} has no log file`)
+  const path = join(directory, name)
   const flags = constants.O_RDWR | (sync === 'with-write' ? constants.O_DSYNC : 0)
-  const file = await open(join(directory, name), flags)
+  const file = await open(path, flags)
   const { buffer } = await file.read(Buffer.alloc(EMPTY.length), 0, EMPTY.length, 0)
-  if (buffer.equals(EMPTY)) return new FileAppender(file, sync)
-  await file.close()
-  throw new Error(`${name} in ${directory} is not empty`)
+  if (!buffer.equals(EMPTY)) {
+    await file.close()
+    throw new Error(`${name} in ${directory} is not empty`)
+  }
+  const direct = sync === 'with-write' ? await openDirect(path, flags) : undefined
+  if (direct !== undefined) await file.close()
+  return new FileAppender(direct ?? file, sync)
+}
+
+/** Returns undefined if the file system has no direct writes. Some refuse only the write. */
+async function openDirect(path: string, flags: number): Promise<FileHandle | undefined> {
+  const file = await open(path, flags | constants.O_DIRECT).catch(() => undefined)
+  try {
+    await file?.write(ZEROS, 0, PAGE_BYTES, 0)
+    return file
+  } catch {
+    await file?.close()
+    return undefined
+  }
 }
 
 /** The first bytes of an unused log file, even a preallocated one. */
@@ -50,14 +68,15 @@ const EMPTY = Buffer.alloc(7)
  * Padding after an entry that reaches into unwritten space. Overwriting zeros halves the sync time
  * of a 5 KB entry, because the file system has no new block to record.
  */
-const ZEROS = Buffer.alloc(256 * 1024)
+const ZEROS = alignedZeros(256 * 1024)
+const NO_ZEROS = ZEROS.subarray(0, 0)
 /** After longer entries, the zeros cost as much as they save. */
 const LONG_BYTES = 64 * 1024
 
 class FileAppender implements LevelAppender {
   readonly #file: FileHandle
   readonly #sync: Sync
-  #offset: number
+  readonly #pages = new LastPages()
   /** The end of the written part of the file, including zeros. */
   #written: number
   #writing: Promise<void>
@@ -65,20 +84,15 @@ class FileAppender implements LevelAppender {
   constructor(file: FileHandle, sync: Sync) {
     this.#file = file
     this.#sync = sync
-    this.#offset = 0
     this.#written = 0
     this.#writing = Promise.resolve()
   }
 
   put(sequence: number, key: Uint8Array, value: Uint8Array, mayBlock = false): Promise<void> {
-    const offset = this.#offset
-    const pieces = putRecord(offset, sequence, key, value)
-    const bytes = sizeOf(pieces)
-    this.#offset += bytes
-    if (this.#offset > this.#written && bytes < LONG_BYTES) {
-      pieces.push(ZEROS)
-      this.#written = this.#offset + ZEROS.length
-    }
+    const pages = this.#pages.append(putRecord(this.#pages.end, sequence, key, value))
+    const { start, end } = this.#pages
+    const zeros = end > this.#written && value.length < LONG_BYTES ? ZEROS : NO_ZEROS
+    if (zeros === ZEROS) this.#written = start + pages.length + ZEROS.length
     this.#writing = new Promise((resolve, reject) => {
       const onSynced = (error: Error | null): void => (error === null ? resolve() : reject(error))
       const onWritten = (error: Error | null): void => {
@@ -86,42 +100,34 @@ class FileAppender implements LevelAppender {
         else fdatasync(this.#file.fd, onSynced)
       }
       // An exception here rejects the promise.
-      const written = mayBlock ? writevSync(this.#file.fd, pieces, offset) : 0
-      this.#write(pieces, bytes, offset, written, onWritten)
+      const written = mayBlock ? writevSync(this.#file.fd, [pages, zeros], start) : 0
+      this.#write(pages, zeros, written, onWritten)
     })
     return this.#writing
   }
 
-  /**
-   * Writes the rest of the first `bytes` of `pieces`, of which `written` are already in the file.
-   */
+  /** Writes the rest of `pages`, of which `written` bytes are already in the file. */
   #write(
-    pieces: readonly Buffer[],
-    bytes: number,
-    offset: number,
+    pages: Uint8Array,
+    zeros: Uint8Array,
     written: number,
     done: (error: Error | null) => void,
   ): void {
-    if (written >= bytes) return done(null)
+    if (written >= pages.length) return done(null)
     // After a short write, writing the rest produces the actual error.
-    const rest = written === 0 ? pieces : [Buffer.concat(pieces).subarray(written, bytes)]
-    writev(this.#file.fd, rest, offset + written, (error, count) => {
+    const rest = written === 0 ? [pages, zeros] : [pages.subarray(written)]
+    writev(this.#file.fd, rest, this.#pages.start + written, (error, count) => {
       if (error !== null) done(error)
-      else this.#write(rest, bytes - written, offset + written, count, done)
+      else this.#write(pages, zeros, written + count, done)
     })
   }
 
   /** Waits for the write in flight, which could otherwise hit a reused file descriptor. */
   async close(): Promise<void> {
     await this.#writing.catch(() => undefined)
+    this.#pages.release()
     // The next start reads the whole file twice, and 20 MiB of zeros cost 30 ms of CPU time.
-    await this.#file.truncate(this.#offset).catch(() => undefined)
+    await this.#file.truncate(this.#pages.end).catch(() => undefined)
     await this.#file.close()
   }
-}
-
-function sizeOf(pieces: readonly Buffer[]): number {
-  let bytes = 0
-  for (const { length } of pieces) bytes += length
-  return bytes
 }

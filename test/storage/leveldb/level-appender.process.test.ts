@@ -1,11 +1,12 @@
 /** LevelDB finds exactly the entries that were appended without it. */
 
-import { readdir, rm, stat, symlink, truncate } from 'node:fs/promises'
+import { constants, readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { mkdtemp, open as openFile, readdir, rm, stat, symlink, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 
 import fc from 'fast-check'
-import { describe, expect, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 
 import { openAppender, SYNC } from '../../../src/storage/leveldb/level-appender.ts'
 import { extendLogFile, newestLogFile } from '../../../src/storage/leveldb/level-files.ts'
@@ -101,17 +102,14 @@ test.each([false, true])('reports a full disk (blocking: %s)', async (mayBlock) 
   await appender.close()
 })
 
-test.each([false, true])(
-  'writes an entry that has more pieces than one writev takes (blocking: %s)',
-  async (mayBlock) => {
-    const directory = await newDatabase()
-    const appender = await openAppender(directory, SYNC)
-    const value = Buffer.alloc(40 * 1024 * 1024, 'large ')
-    await appender.put(1, Buffer.from('large'), value, mayBlock)
-    await appender.close()
-    expect(await entriesIn(directory)).toEqual([entry('large', value)])
-  },
-)
+test.each([false, true])('writes an entry of 40 MiB (blocking: %s)', async (mayBlock) => {
+  const directory = await newDatabase()
+  const appender = await openAppender(directory, SYNC)
+  const value = Buffer.alloc(40 * 1024 * 1024, 'large ')
+  await appender.put(1, Buffer.from('large'), value, mayBlock)
+  await appender.close()
+  expect(await entriesIn(directory)).toEqual([entry('large', value)])
+})
 
 test('rejects a log file that already has entries, whatever its length', async () => {
   const directory = await newDatabase()
@@ -155,3 +153,44 @@ test('writes zeros ahead, so that later syncs record no new blocks', async () =>
   await appender.close()
   expect(await entriesIn(directory)).toHaveLength(100)
 })
+
+function isWrittenDirectly(directory: string): boolean {
+  return readdirSync('/proc/self/fd').some((fd) => {
+    try {
+      const [, flags = ''] =
+        /flags:\s+(\d+)/.exec(readFileSync(`/proc/self/fdinfo/${fd}`, 'utf8')) ?? []
+      const isDirect = (Number.parseInt(flags, 8) & constants.O_DIRECT) !== 0
+      return isDirect && readlinkSync(`/proc/self/fd/${fd}`).startsWith(directory)
+    } catch {
+      return false
+    }
+  })
+}
+
+const takesDirect =
+  process.platform === 'linux' &&
+  (await openFile(import.meta.filename, constants.O_DIRECT).then(
+    (file) => file.close().then(() => true),
+    () => false,
+  ))
+
+test.runIf(takesDirect).each([true, false])(
+  'writes past the page cache if the file system takes that (%s)',
+  async (isTaken) => {
+    // The usual temporary folder is in memory, where alignment does not matter.
+    const directory = await mkdtemp(join(import.meta.dirname, '../../../node_modules/.direct-'))
+    onTestFinished(() => rm(directory, { recursive: true }))
+    await (await open(directory)).close()
+    const handle = await openFile(directory)
+    await handle.close()
+    const write = vi.spyOn(Object.getPrototypeOf(handle), 'write')
+    onTestFinished(() => write.mockRestore())
+    if (!isTaken) write.mockRejectedValueOnce(new Error('EINVAL'))
+    const appender = await openAppender(directory, SYNC)
+    expect(isWrittenDirectly(directory)).toBe(isTaken)
+    const values = [5, 100_000, 5000].map((bytes) => Buffer.alloc(bytes, 'value'))
+    for (const [i, value] of values.entries()) await appender.put(i + 1, Buffer.from(`${i}`), value)
+    await appender.close()
+    expect(await entriesIn(directory)).toEqual(values.map((value, i) => entry(`${i}`, value)))
+  },
+)
