@@ -4,7 +4,7 @@
  */
 
 import { assert } from '../../base/assert.ts'
-import { crc32c } from '../../base/crc32c.ts'
+import { rangeCrc32c } from '../../base/crc32c.ts'
 import type { BackendRecord } from '../../base/ports.ts'
 import { isRevisionMark, StoredFields } from '../../mvcc/kv.ts'
 import { decodeRevision } from '../../mvcc/revision.ts'
@@ -24,6 +24,7 @@ export class HistoryCheck {
   /** The checksum of each key's newest record, or 0 if it is deleted. */
   readonly #checksums: number[] = []
   readonly #fields = new StoredFields()
+  #view: DataView = new DataView(new ArrayBuffer(0))
   #last = { main: -1, sub: 0 }
 
   /** The number of keys that are not deleted. */
@@ -62,7 +63,13 @@ export class HistoryCheck {
     if (!tombstone) this.#versions[number] = version
     else this.#versions[number] = main < compactedRevision ? UNKNOWN : DELETED
     this.#createRevisions[number] = createRevision
-    this.#checksums[number] = tombstone ? 0 : crc32c(value) | 0
+    this.#checksums[number] = tombstone ? 0 : this.#checksumOf(value)
     this.#leases[number] = lease === 0n ? undefined : lease
+  }
+
+  /** Most records share a buffer with the one before, and a view of it saves a third of the time. */
+  #checksumOf({ buffer, byteOffset, length }: Uint8Array): number {
+    if (this.#view.buffer !== buffer) this.#view = new DataView(buffer)
+    return rangeCrc32c(this.#view, byteOffset, byteOffset + length) | 0
   }
 }
