@@ -80,8 +80,7 @@ const benchmarks: Readonly<
     return { samples, text: backupTable(targets, samples) }
   },
   async continuous(targets, options) {
-    const rounds = options.isShort ? Math.min(options.rounds, 3) : options.rounds
-    const own = await benchOwnBackup(targets[0]!, { ...options, rounds })
+    const own = await benchOwnBackup(targets[0]!, options)
     const text = ownBackupTable(options, own)
     if (options.isShort) return { samples: own, text }
     const result = await benchContinuous(targets, options)
@@ -163,11 +162,11 @@ const defaults: Readonly<Record<string, readonly string[]>> = {
   backup: ['--keys', '1000000', '--rounds', '1'],
   continuous: [
     ...['--only', 'quorate', '--keys', '1000000', '--clients', '256,32'],
-    ...['--seconds', '3', '--warm-up', '0.3', '--rounds', '10'],
+    ...['--seconds', '8', '--warm-up', '0.3', '--rounds', '5'],
   ],
   dns: ['--only', 'quorate', '--clients', '20,200'],
   kubernetes: ['--seconds', '120'],
-  'control-plane': ['--keys', '5000', '--seconds', '10', '--warm-up', '20', '--rounds', '1'],
+  'control-plane': ['--keys', '5000', '--seconds', '10', '--warm-up', '75', '--rounds', '1'],
   idle: ['--seconds', '60', '--rounds', '1'],
   services: [
     ...['--only', 'quorate', '--nodes', '3', '--keys', '10000'],

@@ -98,7 +98,7 @@ export const KV_MUTANTS: readonly Mutant[] = [
     file: 'server/upkeep/compactor.ts',
     was: 'await this.#snapshotter.barrier()',
     // Long enough for a flush.
-    is: 'await delay(2 * BLOCKED_RETRY_MS)',
+    is: 'await delay(11 * BLOCKED_RETRY_MS)',
     uses: ["step === 'blocked' ? delay(BLOCKED_RETRY_MS)"],
     profile: 'crash-storm',
   },
