@@ -1,11 +1,11 @@
 /** The commands for applications' settings. */
 
 import type { CommandEntry, FlagSpec, ValueSpec } from '../command-spec.ts'
-import type * as Settings from '../actions/settings.ts'
+import type * as Schemas from '../actions/schemas.ts'
 import type * as Files from '../files/file-commands.ts'
 
 const files = (): Promise<typeof Files> => import('../files/file-commands.ts')
-const settings = (): Promise<typeof Settings> => import('../actions/settings.ts')
+const schemas = (): Promise<typeof Schemas> => import('../actions/schemas.ts')
 
 const PATTERN: ValueSpec = {
   syntax: '<pattern>',
@@ -93,31 +93,31 @@ export const SETTINGS_COMMANDS = {
           { syntax: '<file>', help: 'the schema, or - for standard input', kind: 'file' },
         ],
         ...OWN,
-        load: async () => (await settings()).setSchema,
+        load: async () => (await schemas()).setSchema,
       },
       get: {
         summary: 'Print a schema',
         args: [PATTERN],
         ...OWN,
-        load: async () => (await settings()).getSchema,
+        load: async () => (await schemas()).getSchema,
       },
       list: {
         summary: 'List the patterns that have a schema',
         ...OWN,
-        load: async () => (await settings()).listSchemas,
+        load: async () => (await schemas()).listSchemas,
       },
       delete: {
         summary: 'Delete a schema',
         args: [PATTERN],
         ...OWN,
-        load: async () => (await settings()).deleteSchema,
+        load: async () => (await schemas()).deleteSchema,
       },
       check: {
         summary: 'List the stored values that break a schema',
         details: 'Exits with 3 if there are any.',
         args: [{ ...PATTERN, syntax: '[pattern]' }],
         ...OWN,
-        load: async () => (await settings()).checkSchemas,
+        load: async () => (await schemas()).checkSchemas,
       },
     },
   },
@@ -126,6 +126,6 @@ export const SETTINGS_COMMANDS = {
     args: [{ syntax: '<key>', help: 'the key', kind: 'key' }],
     ...OWN,
     formats: ['simple', 'json'],
-    load: async () => (await settings()).listWatchers,
+    load: async () => (await import('../actions/watchers.ts')).listWatchers,
   },
 } satisfies Record<string, CommandEntry>

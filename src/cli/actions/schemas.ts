@@ -1,38 +1,24 @@
-/** `schema` and `watchers`. */
+/** `schema`: sets, shows, deletes and checks the schemas of values. */
 
 import { readFile } from 'node:fs/promises'
 import { counted, keysText } from '../../base/amounts.ts'
-import { endOfPrefix } from '../../base/key-range.ts'
-import { ZERO_KEY, type Key } from '../../base/key.ts'
+import type { Key } from '../../base/key.ts'
 import { keyPattern, SCHEMA_PREFIX } from '../../base/schema-keys.ts'
-import { hasCode } from '../../client/client-call.ts'
 import type { EtcdClient } from '../../client/etcd-client.ts'
 import { RemoteKeys } from '../../client/revert/remote-keys.ts'
 import { schemaProblems } from '../../client/schema-check.ts'
 import { decodeKeyValue } from '../../codec/mvccpb.ts'
-import {
-  MissingMember_Reason as Reason,
-  SettingsService,
-  type KeyWatch,
-  type MissingMember,
-} from '../../codec/settingspb.ts'
+import { MissingMember_Reason as Reason, SettingsService } from '../../codec/settingspb.ts'
 import { visible } from '../../config/texts.ts'
-import { STATUS } from '../../rpc/status.ts'
 import { textOfFile } from '../../transfer/file-text.ts'
 import type { Invocation } from '../command-spec.ts'
-import { tableLines } from '../formats/table.ts'
 import { print, warn } from '../output.ts'
 import { keyOfText, textOfKey } from '../raw-text.ts'
 import { keyText } from '../revert/revert-text.ts'
 import { rangeOf } from './request.ts'
+import { explainAbsence, warnOfMissing } from './settings-gaps.ts'
 
 const EXIT_INCOMPLETE = 3
-const REASONS = {
-  [Reason.UNREACHABLE]: 'is unreachable',
-  [Reason.OLDER]: 'runs a release before 0.4.0',
-  [Reason.BEHIND]: 'has not caught up',
-} as Readonly<Record<number, string>>
-
 export async function setSchema({
   args: [pattern, path],
   client,
@@ -95,38 +81,6 @@ export async function checkSchemas({
   return isSound ? 0 : EXIT_INCOMPLETE
 }
 
-export async function listWatchers({
-  args: [key],
-  flags,
-  client,
-}: Invocation<readonly [string]>): Promise<void> {
-  const request = { key: keyOfText(key) }
-  const { revision, watches, count, missing } = await client
-    .service(SettingsService)
-    .watchers(request)
-    .catch(explainAbsence)
-  const rows = watches.map((watch) => {
-    const { member, address, user, isCurrent } = watch
-    return { member, address, user, watches: rangeText(watch), current: isCurrent }
-  })
-  warnOfMissing(missing, 'so its watches are not listed')
-  if (flags.writeOut === 'json') {
-    return print([
-      JSON.stringify({ revision, count, watches: rows, missing: missing.map(({ name }) => name) }),
-    ])
-  }
-  const headings = ['member', 'address', 'user', 'watches', `revision ${revision}`]
-  const cells = rows.map((row) => [
-    visible(row.member),
-    row.address,
-    visible(row.user || '-'),
-    row.watches,
-    row.current ? 'sent' : 'NOT SENT',
-  ])
-  print(count === 0 ? ['Nobody watches this key.'] : tableLines({ headings, rows: cells }))
-  if (count > rows.length) warn(`showing ${rows.length} of ${count} watches`)
-}
-
 /** Prints the stored values that break a schema, and returns whether there are none. */
 async function checkStored(client: EtcdClient, text: Key): Promise<boolean> {
   const pattern = keyPattern(text)
@@ -159,21 +113,4 @@ function keyOf(pattern: string): Key {
 
 function noSchema(pattern: string): Error {
   return new Error(`there is no schema ${pattern}; "quorate schema list" shows the patterns`)
-}
-
-function rangeText({ key, rangeEnd }: KeyWatch): string {
-  if (rangeEnd === '') return keyText(key)
-  if (rangeEnd === endOfPrefix(key)) return `${keyText(key)}*`
-  if (rangeEnd !== ZERO_KEY) return `${keyText(key)} to ${keyText(rangeEnd)}`
-  return key <= ZERO_KEY ? 'all keys' : `from ${keyText(key)}`
-}
-
-function warnOfMissing(missing: readonly MissingMember[], consequence: string): void {
-  for (const { name, reason } of missing)
-    warn(`Warning: ${visible(name)} ${REASONS[reason]}, ${consequence}`)
-}
-
-function explainAbsence(error: unknown): never {
-  if (!hasCode(error, STATUS.UNIMPLEMENTED)) throw error
-  throw new Error('this needs Quorate 0.4.0 or later, and the server is etcd or an older release')
 }
