@@ -7,7 +7,7 @@
  */
 
 import { constants, fdatasync, writev, writevSync } from 'node:fs'
-import { open, readdir, type FileHandle } from 'node:fs/promises'
+import { open, readdir, statfs, type FileHandle } from 'node:fs/promises'
 import { join } from 'node:path'
 
 import { alignedZeros, LastPages, PAGE_BYTES } from './last-pages.ts'
@@ -49,11 +49,16 @@ export async function openAppender(directory: string, sync: Sync): Promise<Level
   return new FileAppender(direct ?? file, sync)
 }
 
-/** Returns undefined if the file system has no direct writes. Some refuse only the write. */
+/** The types of ext4 and XFS. On Btrfs, a short direct write takes half as long again. */
+export const DIRECT_FILE_SYSTEMS = new Set([0xef53, 0x5846_5342])
+
+/** Returns undefined if direct writes would be slow, or are refused. */
 async function openDirect(path: string, flags: number): Promise<FileHandle | undefined> {
-  const file = await open(path, flags | constants.O_DIRECT).catch(() => undefined)
+  let file: FileHandle | undefined
   try {
-    await file?.write(ZEROS, 0, PAGE_BYTES, 0)
+    if (!DIRECT_FILE_SYSTEMS.has((await statfs(path)).type)) return undefined
+    file = await open(path, flags | constants.O_DIRECT)
+    await file.write(ZEROS, 0, PAGE_BYTES, 0)
     return file
   } catch {
     await file?.close()

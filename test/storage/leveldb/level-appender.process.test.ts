@@ -1,14 +1,27 @@
 /** LevelDB finds exactly the entries that were appended without it. */
 
 import { constants, readdirSync, readFileSync, readlinkSync } from 'node:fs'
-import { mkdtemp, open as openFile, readdir, rm, stat, symlink, truncate } from 'node:fs/promises'
+import {
+  mkdtemp,
+  open as openFile,
+  readdir,
+  rm,
+  stat,
+  statfs,
+  symlink,
+  truncate,
+} from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 
 import fc from 'fast-check'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 
-import { openAppender, SYNC } from '../../../src/storage/leveldb/level-appender.ts'
+import {
+  DIRECT_FILE_SYSTEMS,
+  openAppender,
+  SYNC,
+} from '../../../src/storage/leveldb/level-appender.ts'
 import { extendLogFile, newestLogFile } from '../../../src/storage/leveldb/level-files.ts'
 import { openLevel, type LevelDatabase } from '../../../src/storage/leveldb/level.ts'
 import { temporaryDirectory } from '../../support/storage.ts'
@@ -167,12 +180,7 @@ function isWrittenDirectly(directory: string): boolean {
   })
 }
 
-const takesDirect =
-  process.platform === 'linux' &&
-  (await openFile(import.meta.filename, constants.O_DIRECT).then(
-    (file) => file.close().then(() => true),
-    () => false,
-  ))
+const takesDirect = DIRECT_FILE_SYSTEMS.has((await statfs(import.meta.dirname)).type)
 
 test.runIf(takesDirect).each([true, false])(
   'writes past the page cache if the file system takes that (%s)',
