@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { builtEmbed } from '../console/built-embed.ts'
-import { stoppedWithTest } from '../standby/sides.ts'
+import { start, stoppedWithTest } from '../standby/sides.ts'
 import { readyToServe } from '../support/cluster.ts'
 import { TestBed } from '../support/test-bed.ts'
 import { until } from '../support/until.ts'
@@ -76,6 +76,14 @@ test('a failing backup shows in the metrics, the doctor and the console, and rec
   await until('a recovery', async () => (await metricOf(member, FAILING)) === 0)
 })
 
+test('a backup thread that keeps crashing shows in the metrics, and the server serves on', async () => {
+  // Only the build has the thread's file, so it crashes in a server from the sources.
+  const server = await start({ dataDir: bed.temporaryDirectory(), backupTo: newPlace() })
+  const [clientUrl = ''] = server.endpoints
+  await until('a second crash', async () => ((await metricOf({ clientUrl }, FAILING)) ?? 0) > 1)
+  expect(await run('put', 'key', 'value', '--endpoints', clientUrl)).toEqual([0, 'OK\n'])
+})
+
 test('a new leader continues the backup without a new snapshot', async (test) => {
   const place = newPlace()
   const cluster = await bed.startCluster({ test, args: ['--backup-to', place] })
@@ -114,14 +122,14 @@ test('an embedded server backs itself up, and restores into an empty folder', as
   const { startServer } = builtEmbed()
   const options = { backupTo: newPlace(), restoreIfEmpty: true }
   await expect(startServer(options)).rejects.toMatchObject({ code: 'ERR_OPTION' })
-  const start = () =>
+  const startEmpty = () =>
     stoppedWithTest(startServer({ ...options, dataDir: bed.temporaryDirectory() }))
-  const first = await start()
+  const first = await startEmpty()
   const [clientUrl = ''] = first.endpoints
   await run('put', 'key', 'value', '--endpoints', clientUrl)
   await saved({ name: 'the server', clientUrl }, 2)
   await first.stop()
-  const second = await start()
+  const second = await startEmpty()
   expect(await run('get', 'key', '--endpoints', second.endpoints.join())).toEqual([
     0,
     'key\nvalue\n',
