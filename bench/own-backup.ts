@@ -19,21 +19,22 @@ export interface OwnBackupSample extends Sample {
 
 const LABELS = ['alone', '--backup-to'] as const
 const KEYS = 100_000
-/** Covers the JIT compiler's first work and the first snapshot. */
-const WARM_UP_SECONDS = 8
+/** Covers the first snapshot, and the JIT compiler's work on both threads. */
+const WARM_UP_SECONDS = 25
 const TURN_MS = 50
 
 export async function benchOwnBackup(target: Target, given: Options): Promise<OwnBackupSample[]> {
-  const options = { ...given, keys: KEYS, warmUpSeconds: WARM_UP_SECONDS }
+  const options = { ...given, keys: KEYS }
   const samples: OwnBackupSample[] = []
   // Two processes of one build can differ by a tenth, so each round has new ones.
   for (let round = 1; round <= options.rounds; round++) {
     const folder = mkdtempSync(path.join(options.dataDir, 'quorate-bench-'))
     const backedUp = { ...target, command: [...target.command, '--backup-to', folder] }
     const measureBoth = async (servers: readonly ServerProcess[]): Promise<void> => {
-      for (const it of putCases(options)) {
+      for (const [at, it] of putCases(options).entries()) {
+        const paced = { ...options, warmUpSeconds: at === 0 ? WARM_UP_SECONDS : 2 }
         const both = servers.map((server, i) =>
-          measureOne(server, { ...target, label: LABELS[i]! }, it, round, options),
+          measureOne(server, { ...target, label: LABELS[i]! }, it, round, paced),
         )
         samples.push(...(await runningInTurns(servers, Promise.all(both))))
       }

@@ -4,13 +4,11 @@ import type { SmallFiles } from '../backup-store.ts'
 import { logFile } from '../chain/chain-names.ts'
 import { decodeLog, encodeLog, LogFormatError, type LogBody } from '../chain/log-format.ts'
 import type { Chain } from '../chain/spans.ts'
-import { FILE_BYTES } from './log-writer.ts'
+import { FILE_BYTES, SMALL_BYTES } from './log-writer.ts'
 
 const MINUTE_MS = 60_000
 const HOUR_MS = 60 * MINUTE_MS
 const READS_AT_ONCE = 16
-/** Joining larger files would write a busy log twice, and save few files. */
-const SMALL_BYTES = FILE_BYTES / 8
 
 type Files = Chain['log']
 type OnDamage = (name: string, phrase: string) => void

@@ -33,6 +33,8 @@ export interface LogWriterParts {
 
 /** At this size a file is written at once, and the source waits until it is. */
 export const FILE_BYTES = 8 * 1024 * 1024
+/** Only smaller files are merged and remembered: otherwise a busy log would be written twice. */
+export const SMALL_BYTES = FILE_BYTES / 8
 /** The memory that a record takes in addition to its bytes. */
 const RECORD_OVERHEAD_BYTES = 100
 /** The source reports its progress twice per poll, so this many polls without it are a silence. */

@@ -1,7 +1,7 @@
-/** Remembers a writer's newest log files, so that merging and checking them downloads nothing. */
+/** Remembers a writer's newest small log files, so that merging and checking them downloads nothing. */
 
 import type { BackupStore, SmallFiles } from '../backup-store.ts'
-import { FILE_BYTES } from './log-writer.ts'
+import { FILE_BYTES, SMALL_BYTES } from './log-writer.ts'
 
 /** Keeps as many bytes as one merged file has. */
 export function withRecentFiles(store: BackupStore): SmallFiles {
@@ -18,9 +18,9 @@ export function withRecentFiles(store: BackupStore): SmallFiles {
     async write(name, contents) {
       await store.write(name, contents)
       forget(name)
-      // A small Buffer is copied, because it keeps its whole pool alive.
-      const isPooled = contents.length < contents.buffer.byteLength
-      recent.set(name, Buffer.from((isPooled ? new Uint8Array(contents) : contents).buffer))
+      if (contents.length >= SMALL_BYTES) return
+      // A copy of its own, because a small Buffer keeps its whole pool alive.
+      recent.set(name, Buffer.from(new Uint8Array(contents).buffer))
       bytes += contents.length
       for (const oldest of recent.keys()) if (bytes > FILE_BYTES) forget(oldest)
     },
