@@ -32,7 +32,7 @@ const [FIXARRAY, ARRAY_32, BIN_32] = [0x90, 0xdd, 0xc6]
 const HEAD_BYTES = 5
 
 export class RevisionTail {
-  readonly #state: Pick<AppliedState, 'store' | 'stamps'>
+  readonly #state: Pick<AppliedState, 'store' | 'stamps' | 'leases'>
   readonly #leases = new Set<bigint>()
   #bytes = Buffer.alloc(0)
   /** Takes all bytes at once, because V8 copies a record into shared memory byte by byte. */
@@ -43,7 +43,7 @@ export class RevisionTail {
   #last = 0
 
   /** Answers the requests that arrive at `port`. */
-  constructor(state: Pick<AppliedState, 'store' | 'stamps'>, port: MessagePort) {
+  constructor(state: Pick<AppliedState, 'store' | 'stamps' | 'leases'>, port: MessagePort) {
     this.#state = state
     port.on('message', (request: TailRequest) => {
       const isTake = request === 'take'
@@ -66,7 +66,7 @@ export class RevisionTail {
       this.#head(BIN_32, record.length)
       this.#bytes.set(record, this.#used)
       this.#used += record.length
-      const lease = leaseOf(record)
+      const lease = this.#state.leases.size > 0 ? leaseOf(record) : 0n
       if (lease !== 0n) this.#leases.add(lease)
     }
   }
