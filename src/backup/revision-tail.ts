@@ -1,7 +1,7 @@
 /**
  * The main thread's side of a member's own backup. It copies each new revision into a buffer, in the
- * form of the backup's log, so that neither thread needs an object for it. The buffers are reused: a
- * new one for each take would cause full GCs, which cost more than the rest of the backup.
+ * form of the backup's log, so that neither thread needs an object for it. The buffers are reused,
+ * because every new one brings the main thread's next full GC closer.
  */
 
 import type { MessagePort } from 'node:worker_threads'
