@@ -12,19 +12,14 @@
  */
 
 import type { Clock, Logger } from '../../base/ports.ts'
-import type { Compaction, CompactionStep } from '../../mvcc/compaction.ts'
 import type { Store } from '../../mvcc/store.ts'
 import type { StateStore } from '../../storage/ports.ts'
 import type { Snapshotter } from './snapshotter.ts'
 import { Job } from '../job.ts'
 import { delay, nextTurnWithRoom } from '../turn.ts'
 
-/** Keys visited and records deleted between two looks at the clock, and at most in one slice. */
-const [STEP_WORK, SLICE_WORK] = [5, 100]
-/** A deletion reads its record, so 100 large ones would delay every step of a write by 5 ms and more. */
-const SLICE_MS = 0.3
-/** On a busy member, a slice may take this share of the time since the last one, to keep up. */
-const BUSY_SHARE = 0.25
+/** Keys visited and records deleted per slice: about half a millisecond of work. */
+const SLICE_WORK = 100
 /** How often a cut that is waiting for reads checks whether it should stop. */
 const READ_RETRY_MS = 100
 /** How often a blocked cut checks whether it can continue. */
@@ -37,7 +32,6 @@ export class Compactor {
   readonly #clock: Clock
   readonly #logger: Logger
   readonly #onFinished: (tookMs: number, records: number) => void
-  #slicedAtMs = 0
   readonly #job = new Job(
     'the compaction',
     () => this.#run(),
@@ -102,7 +96,7 @@ export class Compactor {
         await this.#state.readsEnded(READ_RETRY_MS)
         continue
       }
-      const step = this.#slice(compaction)
+      const step = compaction.step(SLICE_WORK)
       if (step === 'done') break
       if (step === 'barrier') {
         await this.#snapshotter.barrier()
@@ -117,15 +111,5 @@ export class Compactor {
       'compact-revision': revision,
       'took-ms': Math.round(tookMs),
     })
-  }
-
-  #slice(compaction: Compaction): CompactionStep {
-    const startMs = this.#clock.nowMs()
-    const endMs = startMs + Math.max(SLICE_MS, BUSY_SHARE * (startMs - this.#slicedAtMs))
-    for (let work = STEP_WORK; ; work += STEP_WORK) {
-      const step = compaction.step(STEP_WORK)
-      this.#slicedAtMs = this.#clock.nowMs()
-      if (step !== 'progress' || work >= SLICE_WORK || this.#slicedAtMs >= endMs) return step
-    }
   }
 }

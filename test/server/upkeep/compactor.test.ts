@@ -1,4 +1,4 @@
-import { describe, expect, test, vi } from 'vitest'
+import { describe, expect, test } from 'vitest'
 
 import { decodeCheckpoint } from '../../../src/server/apply/checkpoint.ts'
 import { Compactor } from '../../../src/server/upkeep/compactor.ts'
@@ -12,7 +12,6 @@ import { snapshotterOptions } from '../support/snapshotter.ts'
 class Harness {
   readonly member: Member
   readonly compactor: Compactor
-  readonly clock = new ManualClock()
   readonly #steps: (() => void)[]
 
   constructor(member: Member) {
@@ -23,7 +22,7 @@ class Harness {
     const forget = async (): Promise<void> => undefined
     const snapshotter = new Snapshotter(member.applier, state, forget, snapshotterOptions(), logger)
     const { store } = member.applier
-    this.compactor = new Compactor(store, state, snapshotter, this.clock, logger)
+    this.compactor = new Compactor(store, state, snapshotter, new ManualClock(), logger)
   }
 
   /** `keys` keys, each put `versions` times. */
@@ -79,25 +78,6 @@ class Harness {
 }
 
 describe('removing compacted history', () => {
-  test.each([
-    ['5 slow records on an idle member', 0, 5],
-    ['100 of them if other work fills its turns', 400, 100],
-  ])('deletes %s in one slice', async (_name, otherWorkMs, expected) => {
-    const harness = await Harness.filled(1, 500)
-    const { state } = harness.member
-    const remove = state.delete.bind(state)
-    vi.spyOn(state, 'delete').mockImplementation((key) => {
-      harness.clock.advance(1)
-      remove(key)
-    })
-    harness.compact(501)
-    await harness.runUntil(() => harness.records < 500)
-    const before = harness.records
-    harness.clock.advance(otherWorkMs)
-    await harness.runUntil(() => harness.records < before)
-    expect(before - harness.records).toBe(expected)
-  })
-
   test('starts only when a checkpoint with the compaction is on disk', async () => {
     const harness = await Harness.filled(3, 3)
     harness.compact(10)
