@@ -69,6 +69,7 @@ async function* followOnce(
 function batchOf({ start, last: revision, lastAt, leases, stamps, ...tail }: Tail): SourceBatch {
   const progress = { revision, sourceRevision: revision }
   if (revision === start) return { ...progress, revisions: [] }
+  // The log keeps the bytes for longer than the tail does.
   const bytes = Buffer.from(tail.bytes)
   const changes = (unpack(bytes.subarray(lastAt)) as Uint8Array[]).map((record) => {
     const [key, lease] = [keyOf(record), leaseOf(record)]

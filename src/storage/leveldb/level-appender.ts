@@ -3,7 +3,7 @@
  * finds them the next time it opens the database.
  *
  * Nothing reads the entries until then, so they need no place in LevelDB's memory, and none in the
- * page cache. Past the cache, a write of 160 kB takes a quarter of the CPU time.
+ * page cache. Past the cache, a write of 160 kB takes 40 to 75% less CPU time.
  */
 
 import { constants, fdatasync, writev, writevSync } from 'node:fs'
@@ -74,6 +74,7 @@ const EMPTY = Buffer.alloc(7)
  * of a 5 KB entry, because the file system has no new block to record.
  */
 const ZEROS = alignedZeros(256 * 1024)
+/** With two buffers, every append is a pwritev, which is the call that the slow-disk bench delays. */
 const NO_ZEROS = ZEROS.subarray(0, 0)
 /** After longer entries, the zeros cost as much as they save. */
 const LONG_BYTES = 64 * 1024
