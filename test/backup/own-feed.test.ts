@@ -59,12 +59,13 @@ test('the feed gives what a watch gives, with times, across sweeps and overflows
   )
   const [own, watched] = [feed, remote.follow.bind(remote)].map((follow) => {
     const batches = follow({ revision: 1 }, { signal: stop.signal })[Symbol.asyncIterator]()
-    const seen: Seen[] = []
+    // They are read only at the end, because the log holds them across later batches too.
+    const seen: SourceBatch[] = []
     const leases = new Set<bigint>()
     const catchUp = () =>
       until('the feed has caught up', async () => {
         const batch = (await batches.next()).value as SourceBatch
-        seen.push(...revisionsIn(batch))
+        seen.push(batch)
         for (const id of batch.packed?.leases ?? []) leases.add(id)
         return batch.revision === applier.store.currentRevision
       })
@@ -105,7 +106,9 @@ test('the feed gives what a watch gives, with times, across sweeps and overflows
 
   await watched?.catchUp()
   const timeOf = (at: number) => applier.stamps.timeOf(2 + at) ?? 'no time'
-  expect(own?.seen).toEqual(watched?.seen.map((one, at) => ({ ...one, timeMs: timeOf(at) })))
+  expect(own?.seen.flatMap(revisionsIn)).toEqual(
+    watched?.seen.flatMap(revisionsIn).map((one, at) => ({ ...one, timeMs: timeOf(at) })),
+  )
 })
 
 test('packed revisions are read back like any others', () => {
