@@ -15,6 +15,7 @@ import { pointFile, randomId } from '../src/backup/chain/chain-names.ts'
 import { LogWriter } from '../src/backup/continuous/log-writer.ts'
 import { FolderStore } from '../src/backup/folder-store.ts'
 import { SYSTEM_CLOCK } from '../src/backup/system-clock.ts'
+import type { WholeRevision } from '../src/client/revision-feed.ts'
 import { decodeRangeResponse, encodeRangeRequest, KVService } from '../src/codec/etcdserverpb.ts'
 import { encodeFields } from '../src/mvcc/kv.ts'
 import { encodeRevisionParts, REVISION_BYTES } from '../src/mvcc/revision.ts'
@@ -155,10 +156,13 @@ async function generateBackup(folder: string, { keys, valueBytes }: Options): Pr
     at,
     '',
   )
+  const revisions: WholeRevision[] = []
   for (let n = 0; n < keys; n++) {
     const revision = at.revision + 1 + n
     const change = { key: keyOf(n), isDeletion: false, lease: 0n, record: recordOf(n, revision, 2) }
-    await log.addRevisions([{ revision, changes: [change] }])
+    revisions.push({ revision, changes: [change] })
+    if (revisions.length < 1000 && n < keys - 1) continue
+    await log.addRevisions({ revision, sourceRevision: revision, revisions: revisions.splice(0) })
   }
   await log.flush()
 }

@@ -65,7 +65,7 @@ export async function readBackupChanges(
   const onRevision: PointSink['onRevision'] = (revision, receivedMs, stamp) => {
     // An upper bound stays true when it is shown in seconds.
     const boundMs = Math.ceil(receivedMs / 1000) * 1000
-    const [timeMs, user] = stamp ?? [boundMs, '']
+    const [, , timeMs = boundMs, user] = stamp ?? []
     const origin = stamp === undefined ? UNKNOWN : user === null ? LEASE_EXPIRY : REQUEST
     stamps.set(revision, { timeMs, user: user ?? '', origin })
     snapshotMs ??= boundMs

@@ -22,9 +22,9 @@ export interface BackupStore {
   list(prefix?: string): Promise<readonly StoredFile[]>
   /** Reads a small file. A missing file rejects with the code ENOENT. */
   read(name: string): Promise<Buffer>
-  /** Writes a small file, replacing one of the same name. Resolves once it is durable. */
+  /** Writes or replaces a small file. Resolves once it is durable, and `bytes` may be reused. */
   write(name: string, bytes: Uint8Array): Promise<void>
-  /** Lends `use` a local path at which it can create a large file for `store`. */
+  /** Lends `use` a local path at which it creates a large file. It must call `store`, or reject. */
   withScratch<Result>(name: string, use: FileUser<Result>): Promise<Result>
   /** Like `write`, for a synced file at the path from `withScratch`. The two names may differ. */
   store(name: string, scratchPath: string): Promise<void>

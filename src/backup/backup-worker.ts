@@ -3,26 +3,28 @@
  * request, and a bug ends only the thread.
  */
 
-import { parentPort, workerData, type MessagePort } from 'node:worker_threads'
+import { MessageChannel, parentPort, workerData, type MessagePort } from 'node:worker_threads'
 import { EtcdClient } from '../client/etcd-client.ts'
 import { localClientOptions } from '../client/local-client.ts'
 import type { BackupSettings } from '../config/backup-settings.ts'
 import { schemeOf } from './backup-store.ts'
 import { ContinuousBackup } from './continuous/continuous-backup.ts'
 import { FolderStore } from './folder-store.ts'
+import type { MemberPolls } from './member-polls.ts'
 import { ownFeed } from './own-feed.ts'
-import type { BackupStatus } from './ports.ts'
+import { callsOver } from './port-calls.ts'
+import type { BackupSource, BackupStatus } from './ports.ts'
 import { remoteSource } from './remote-source.ts'
 import { openBackupStore } from './store-opening.ts'
 import { SYSTEM_CLOCK as clock } from './system-clock.ts'
 
 /** The only message in the other direction is a revision, after which the backup stops. */
 export type WorkerMessage =
-  | { readonly type: 'connection' | 'tail'; readonly port: MessagePort }
+  | { readonly type: 'connection' | 'tail' | 'polls'; readonly port: MessagePort }
   | { readonly type: 'report'; readonly text: string; readonly isFailure: boolean }
   | { readonly type: 'status'; readonly status: BackupStatus }
 
-const STATUS_MS = 250
+const STATUS_MS = 500
 /** A stop waits this long for the member's last revisions. */
 const CATCH_UP_MS = 3000
 
@@ -44,7 +46,16 @@ async function keepBackup(settings: BackupSettings): Promise<void> {
       received = batch.revision
     }
   }
-  const source = { ...remote, follow }
+  const { port1, port2 } = new MessageChannel()
+  post({ type: 'polls', port: port2 })
+  const poll = callsOver<MemberPolls>(port1)
+  const source: BackupSource = {
+    ...remote,
+    follow,
+    leaseIds: () => poll('leaseIds'),
+    grantedTtls: (ids) => poll('grantedTtls', [...ids]),
+    usersVersion: () => poll('usersVersion'),
+  }
   const isFailure = (text: string): boolean =>
     backup.status.log?.problems.some((problem) => text.startsWith(problem)) === true
   // A failure is reported before the status has it.

@@ -1,11 +1,6 @@
 /** The cluster and the clock, as a backup sees them, and the state that it reports. */
 
-import type {
-  FeedBatch,
-  FeedOptions,
-  FeedPosition,
-  WholeRevision,
-} from '../client/revision-feed.ts'
+import type { FeedBatch, FeedOptions, FeedPosition } from '../client/revision-feed.ts'
 
 export interface BackupSource {
   /** Asks one member, which may lag or have no leader. */
@@ -31,35 +26,32 @@ export interface SourcePosition {
   readonly revision: number
 }
 
+/** Only a backup inside the server gets the optional fields. */
 export interface SourceBatch extends FeedBatch {
-  /** Comes before `revisions`, which then has at least one. */
+  /** Replaces `revisions`. */
   readonly packed?: PackedRevisions
-  readonly revisions: readonly StampedRevision[]
+  readonly stamps?: readonly StampRun[]
 }
 
-/** Consecutive revisions in the form of the log, which only a backup inside the server can make. */
+/** The revisions up to a batch's last one, in the form of the log. */
 export interface PackedRevisions {
-  readonly first: number
-  readonly count: number
-  /** A MessagePack array of records for each revision. */
+  readonly length: number
+  /** A MessagePack array of records for each revision. The next batch overwrites it. */
   readonly bytes: Uint8Array
-  readonly stamps: readonly StampRun[]
-  /** The leases of the records. */
+  readonly lastRecords: readonly Uint8Array[]
+  /** The leases of all records. */
   readonly leases: readonly bigint[]
 }
 
-export type StampRun = readonly [revisions: number, stamp: RevisionStamp | undefined]
+/** The server's own time and user of some revisions. The user is null for the expiry of a lease. */
+export type StampRun = readonly [first: number, last: number, timeMs: number, user: string | null]
 
-export interface StampedRevision extends WholeRevision {
-  /** Only a backup inside the server knows it. */
-  readonly stamp?: RevisionStamp | undefined
-}
-
-export interface RevisionStamp {
-  readonly timeMs: number
-  /** Empty if authentication was off. */
-  readonly user: string
-  readonly isExpiry: boolean
+/** Returns the records of the batch's last revision, if it has any. */
+export function lastRecordsOf({
+  packed,
+  revisions,
+}: SourceBatch): readonly Uint8Array[] | undefined {
+  return packed?.lastRecords ?? revisions.at(-1)?.changes.map(({ record }) => record)
 }
 
 export interface BackupClock {

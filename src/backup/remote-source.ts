@@ -6,6 +6,7 @@ import type { EtcdClient } from '../client/etcd-client.ts'
 import { grantedTtls, listLeases } from '../client/lease-queries.ts'
 import { currentRevision, followRevisions } from '../client/revision-feed.ts'
 import { STATUS } from '../rpc/status.ts'
+import { usersVersionOf } from './member-polls.ts'
 import type { BackupSource } from './ports.ts'
 import { downloadSnapshot } from './snapshot-download.ts'
 
@@ -33,7 +34,7 @@ export function remoteSource(
     async usersVersion() {
       try {
         const { enabled, authRevision } = await client.auth.authStatus({})
-        return `${authRevision} ${enabled ? 'on' : 'off'}`
+        return usersVersionOf(authRevision, enabled)
       } catch (error) {
         if (hasCode(error, STATUS.UNIMPLEMENTED)) return undefined
         throw error

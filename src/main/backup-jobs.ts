@@ -6,6 +6,8 @@ import { backupMetrics } from '../backup/backup-metrics.ts'
 import type { BackupStore } from '../backup/backup-store.ts'
 import type { WorkerMessage } from '../backup/backup-worker.ts'
 import { writeNote } from '../backup/member-notes.ts'
+import { memberPolls } from '../backup/member-polls.ts'
+import { answerCalls } from '../backup/port-calls.ts'
 import type { BackupStatus } from '../backup/ports.ts'
 import { RevisionTail } from '../backup/revision-tail.ts'
 import { openBackupStore } from '../backup/store-opening.ts'
@@ -93,11 +95,14 @@ class LeaderBackup implements SupervisedJob {
     else if (message.type === 'status') this.#status = message.status
     else if (message.type === 'report')
       this.#logger[message.isFailure ? 'warn' : 'info'](message.text)
+    else if (message.type === 'polls')
+      answerCalls(message.port, memberPolls(this.#server.view.applier))
     else this.#addTail(message.port)
   }
 
   #addTail(port: MessagePort): void {
-    const tail = new RevisionTail(this.#server.view.applier, port)
+    const tail = new RevisionTail(this.#server.view.applier)
+    answerCalls(port, tail)
     this.#tails = [...this.#tails, tail]
     port.on('close', () => (this.#tails = this.#tails.filter((other) => other !== tail)))
   }

@@ -1,10 +1,15 @@
 /** The feed of a member's own backup, against an in-memory member and the client's watch. */
 
-import { pack, unpack } from 'msgpackr'
 import { expect, onTestFinished, test } from 'vitest'
-import { decodeLog, encodeLog } from '../../src/backup/chain/log-format.ts'
+import {
+  decodeLog,
+  LogEncoder,
+  stampsOf,
+  type RevisionsEntry,
+} from '../../src/backup/chain/log-format.ts'
 import { ownFeed } from '../../src/backup/own-feed.ts'
-import type { SourceBatch } from '../../src/backup/ports.ts'
+import { answerCalls } from '../../src/backup/port-calls.ts'
+import { lastRecordsOf, type SourceBatch } from '../../src/backup/ports.ts'
 import { remoteSource } from '../../src/backup/remote-source.ts'
 import { RevisionTail } from '../../src/backup/revision-tail.ts'
 import { keyFromText as keyOf } from '../../src/base/key.ts'
@@ -22,19 +27,17 @@ interface Seen {
 
 const hex = (record: Uint8Array): string => Buffer.from(record).toString('hex').slice(0, 200)
 
-function revisionsIn({ packed, revisions }: SourceBatch): Seen[] {
-  const head = Buffer.from([0xdc, (packed?.count ?? 0) >> 8, packed?.count ?? 0])
-  const early = unpack(Buffer.concat([head, packed?.bytes ?? head.subarray(3)])) as Uint8Array[][]
-  const stamps = packed?.stamps.flatMap(([count, stamp]) =>
-    Array.from({ length: count }, () => stamp),
-  )
-  expect(stamps?.length ?? 0).toBe(early.length)
-  return [
-    ...early.map((records, at) => ({ records: records.map(hex), timeMs: stamps?.[at]?.timeMs })),
-    ...revisions.map(({ changes, stamp }) => {
-      return { records: changes.map(({ record }) => hex(record)), timeMs: stamp?.timeMs }
-    }),
-  ]
+/** Passes the batch through the log's format, as the writer does before it asks for the next. */
+function revisionsIn({ packed, revisions: whole, revision, stamps }: SourceBatch): Seen[] {
+  const revisions = packed ?? whole.map(({ changes }) => changes.map(({ record }) => record))
+  const first = revision + 1 - revisions.length
+  const encoder = new LogEncoder()
+  encoder.add({ type: 'revisions', time: 0, first, revisions, stamps })
+  const entry = decodeLog('', encoder.finish('', '')).entries[0] as RevisionsEntry
+  return entry.revisions.map((records, at) => ({
+    records: records.map(hex),
+    timeMs: stampsOf(entry)[at]?.[2],
+  }))
 }
 
 test('the feed gives what a watch gives, with times, across sweeps and overflows', async () => {
@@ -53,23 +56,27 @@ test('the feed gives what a watch gives, with times, across sweeps and overflows
   const feed = ownFeed(
     (...args) => (watches++, remote.follow(...args)),
     (port) => {
-      const tail = new RevisionTail(applier, port)
+      const tail = new RevisionTail(applier)
+      answerCalls(port, tail)
       onCommit((commit) => tail.onCommit(commit))
     },
   )
   const [own, watched] = [feed, remote.follow.bind(remote)].map((follow) => {
     const batches = follow({ revision: 1 }, { signal: stop.signal })[Symbol.asyncIterator]()
-    // They are read only at the end, because the log holds them across later batches too.
-    const seen: SourceBatch[] = []
+    const seen: Seen[] = []
+    // These are read only at the end, because they outlive their batch.
+    const lastRecords = new Map<number, readonly Uint8Array[]>()
     const leases = new Set<bigint>()
     const catchUp = () =>
       until('the feed has caught up', async () => {
         const batch = (await batches.next()).value as SourceBatch
-        seen.push(batch)
+        seen.push(...revisionsIn(batch))
+        const records = lastRecordsOf(batch)
+        if (records !== undefined) lastRecords.set(batch.revision, records)
         for (const id of batch.packed?.leases ?? []) leases.add(id)
         return batch.revision === applier.store.currentRevision
       })
-    return { seen, leases, catchUp }
+    return { seen, lastRecords, leases, catchUp }
   })
   const put = (key: string, value = Buffer.from(key), lease = 0n) =>
     client.kv.put({ key: keyOf(key), value, lease })
@@ -102,33 +109,13 @@ test('the feed gives what a watch gives, with times, across sweeps and overflows
     for (let n = 0; n < 17; n++) await put('large', Buffer.alloc(1024 * 1024, n))
   }
   expect(await step(large)).toBe(3)
-  expect(await step(() => put('last'))).toBe(3)
+  for (const key of ['next', 'last']) expect(await step(() => put(key))).toBe(3)
 
   await watched?.catchUp()
   const timeOf = (at: number) => applier.stamps.timeOf(2 + at) ?? 'no time'
-  expect(own?.seen.flatMap(revisionsIn)).toEqual(
-    watched?.seen.flatMap(revisionsIn).map((one, at) => ({ ...one, timeMs: timeOf(at) })),
-  )
-})
-
-test('packed revisions are read back like any others', () => {
-  const revisions = [[Buffer.from('a')], [Buffer.from('b'), Buffer.from('c')], [Buffer.from('d')]]
-  const bytes = Buffer.concat(revisions.map((records) => pack(records)))
-  const stamp = { timeMs: 1e12, user: 'ann', isExpiry: false }
-  const stamps = [
-    [2, stamp],
-    [1, undefined],
-    [0, stamp],
-  ] as const
-  const entry = { type: 'packed', time: 5, first: 7, count: 3, bytes, stamps, leases: [] } as const
-  const file = encodeLog({ name: 'f', usersVersion: '', entries: [entry] })
-  expect(decodeLog('f', file).entries).toEqual([
-    {
-      type: 'revisions',
-      time: 5,
-      first: 7,
-      revisions,
-      stamps: [[1e12, 'ann'], [1e12, 'ann'], null],
-    },
-  ])
+  expect(own?.seen).toEqual(watched?.seen.map((one, at) => ({ ...one, timeMs: timeOf(at) })))
+  expect(own?.lastRecords.size).toBeGreaterThan(4)
+  for (const [revision, records] of own?.lastRecords ?? []) {
+    expect(records.map(hex)).toEqual(watched?.seen[revision - 2]?.records)
+  }
 })

@@ -1,15 +1,15 @@
 /** The contract of a backup store, on a folder and on a real S3 server. */
 
 import { createHash, randomUUID } from 'node:crypto'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ListObjectsV2Command } from '@aws-sdk/client-s3'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import type { BackupStore } from '../../src/backup/backup-store.ts'
 import { openBackupStore } from '../../src/backup/store-opening.ts'
+import { alignedZeros } from '../../src/storage/leveldb/last-pages.ts'
 import { isMissing, suiteName } from '../support/programs.ts'
 import { BUCKET, SeaweedFs, stubS3Environment, WEED } from '../support/seaweedfs.ts'
-import { temporaryDirectory } from '../support/storage.ts'
 
 const TEXT = Buffer.from('text')
 
@@ -44,6 +44,18 @@ function contract(newLocation: () => Promise<string>): void {
     await store.remove('file')
     await store.remove('file')
     expect(await store.list()).toEqual([])
+  })
+
+  test.for([
+    [0, 0],
+    [0, 7],
+    [1, 7],
+  ] as const)('writes whole pages from offset %i, and %i more bytes', async ([offset, more]) => {
+    const store = await newStore()
+    const memory = alignedZeros(2 * 1024 * 1024).buffer
+    const bytes = Buffer.from(memory, offset, 1024 * 1024 + more).fill('thirteen byte')
+    await store.write('file', bytes)
+    expect(digest(await store.read('file'))).toBe(digest(bytes))
   })
 
   test('reports a missing file with ENOENT and its location', async () => {
@@ -103,7 +115,12 @@ function contract(newLocation: () => Promise<string>): void {
 }
 
 describe('a folder', () => {
-  contract(async () => join(await temporaryDirectory(), 'backups'))
+  contract(async () => {
+    // The usual temporary folder is in memory, which never refuses a direct write.
+    const parent = mkdtempSync(join(import.meta.dirname, '../../node_modules/.backup-store-'))
+    onTestFinished(() => rmSync(parent, { recursive: true }))
+    return join(parent, 'backups')
+  })
 })
 
 describe.skipIf(isMissing(WEED))(suiteName('a prefix in S3', WEED), () => {

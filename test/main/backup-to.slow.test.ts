@@ -53,6 +53,29 @@ test('a member needs no login for its backup, saves its last write, and never st
   ])
 })
 
+test('the backup has the leases and the users that came after its first snapshot', async (test) => {
+  const args = ['--backup-to', newPlace(), '--restore-if-empty']
+  const member = (await bed.startCluster({ test, size: 1, args })).member(0)
+  await saved(member, 1)
+  await member.ok('Auth.UserAdd', { name: 'ann', password: 'secret' })
+  await until('a snapshot with the user', () => member.output.includes('matches the revisions'))
+  const grant = (ID: number) => member.ok('Lease.LeaseGrant', { ID, TTL: 1000 * ID })
+  await Promise.all([1, 2].map(grant))
+  await member.ok('KV.Put', { key: Buffer.from('leased'), lease: 1 })
+  await until('both leases in the backup', async () => {
+    const [, output] = await run('restore', args[1] ?? '', '--dry-run')
+    return output.includes('1 key and 2 leases')
+  })
+
+  await loseVolumes([member])
+  member.relaunch()
+  await readyToServe(member)
+  const ttlOf = async (ID: number) =>
+    (await member.ok('Lease.LeaseTimeToLive', { ID }))['grantedTTL']
+  expect(await Promise.all([1, 2].map(ttlOf))).toEqual(['1000', '2000'])
+  expect(await member.ok('Auth.UserList', {})).toMatchObject({ users: ['ann'] })
+})
+
 test('a failing backup shows in the metrics, the doctor and the console, and recovers', async (test) => {
   const place = newPlace()
   const member = (await bed.startCluster({ test, size: 1, args: ['--backup-to', place] })).member(0)

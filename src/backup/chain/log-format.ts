@@ -6,25 +6,18 @@
 
 import { createHash } from 'node:crypto'
 import { Packr } from 'msgpackr'
-import type { PackedRevisions, RevisionStamp } from '../ports.ts'
+import { alignedZeros } from '../../storage/leveldb/last-pages.ts'
+import { PackBuffer } from '../pack-buffer.ts'
+import type { PackedRevisions, StampRun } from '../ports.ts'
 
 /** Consecutive revisions, each a list of stored records in the order of their sub-revisions. */
-export interface RevisionsEntry {
+export interface RevisionsEntry<Revisions = readonly (readonly Uint8Array[])[]> {
   readonly type: 'revisions'
   readonly time: number
   readonly first: number
-  readonly revisions: readonly (readonly Uint8Array[])[]
-  /** One for each revision, if the source has them. */
-  readonly stamps?: readonly (LogStamp | null)[] | undefined
-}
-
-/** The server's own time and user of a revision. The user is null for the expiry of a lease. */
-export type LogStamp = readonly [time: number, user: string | null]
-
-/** It is written as a `RevisionsEntry`. */
-export interface PackedEntry extends PackedRevisions {
-  readonly type: 'packed'
-  readonly time: number
+  readonly revisions: Revisions
+  /** Ascending, if the source has them. They may omit revisions, and cover others. */
+  readonly stamps?: readonly StampRun[] | undefined
 }
 
 export interface LeasesEntry {
@@ -47,12 +40,14 @@ export interface UsersEntry {
 
 export type LogEntry = RevisionsEntry | LeasesEntry | UsersEntry
 
-export interface LogBody<Entry = LogEntry> {
+export type NewEntry = LogEntry | RevisionsEntry<RevisionsEntry['revisions'] | PackedRevisions>
+
+export interface LogBody {
   /** The file's own name, which puts the name under the checksum. */
   readonly name: string
   /** Changes with the users, so that a restarted backup knows whether it has the latest. */
   readonly usersVersion: string
-  readonly entries: readonly Entry[]
+  readonly entries: readonly LogEntry[]
 }
 
 /** The message is a phrase that continues the file's name: "is damaged". */
@@ -63,52 +58,72 @@ export class LogFormatError extends Error {
 const VERSION = 1
 const HEAD = Buffer.from(`quorate revisions ${VERSION}\n`)
 const HASH_BYTES = 32
-/** MessagePack's markers. */
-const [MAP_OF_3, MAP_OF_5, ARRAY_32] = [Buffer.of(0x83), Buffer.of(0x85), 0xdd]
+const MAP_OF_3 = 0x83
 const packer = new Packr({ useRecords: false, variableMapSize: true })
 
-export function logStamp(stamp: RevisionStamp | undefined): LogStamp | null {
-  return stamp === undefined ? null : [stamp.timeMs, stamp.isExpiry ? null : stamp.user]
+/** Encodes each entry at once, and can reuse its memory for the next file. */
+export class LogEncoder {
+  /** The number of entries. */
+  count = 0
+  /** A folder can write aligned memory past the page cache. */
+  readonly #output = new PackBuffer((length) => alignedZeros(length).buffer)
+  readonly #countAt: number
+
+  constructor() {
+    this.#output.append(HEAD)
+    this.#output.append(Buffer.of(MAP_OF_3))
+    this.#output.append(packer.pack('entries'))
+    this.#output.arrayHead(2 ** 32 - 1)
+    this.#countAt = this.#output.size - 4
+  }
+
+  get size(): number {
+    return this.#output.size
+  }
+
+  add(entry: NewEntry): void {
+    const output = this.#output
+    this.count++
+    if (entry.type !== 'revisions' || !('bytes' in entry.revisions)) {
+      return output.append(packer.pack(entry))
+    }
+    const { revisions, ...fields } = entry
+    // The map ends with the one byte of an empty array.
+    output.append(packer.pack({ ...fields, revisions: [] }).subarray(0, -1))
+    output.arrayHead(revisions.length)
+    output.append(revisions.bytes)
+  }
+
+  /** Returns the file, which is valid until the next `add`. */
+  finish(name: string, usersVersion: string): Buffer {
+    const output = this.#output
+    output.bytes.writeUInt32BE(this.count, this.#countAt)
+    for (const text of ['name', name, 'usersVersion', usersVersion])
+      output.append(packer.pack(text))
+    output.append(createHash('sha256').update(output.bytes).digest())
+    const { bytes } = output
+    output.size = this.#countAt + 4
+    this.count = 0
+    return bytes
+  }
 }
 
-export function encodeLog({
-  name,
-  usersVersion,
-  entries,
-}: LogBody<LogEntry | PackedEntry>): Buffer {
-  const parts = [
-    HEAD,
-    MAP_OF_3,
-    ...['name', name, 'usersVersion', usersVersion].map((one) => packer.pack(one)),
-    ...arrayField('entries', entries.length),
-    ...entries.flatMap((entry) => (entry.type === 'packed' ? partsOf(entry) : packer.pack(entry))),
-  ]
-  const hash = createHash('sha256')
-  for (const part of parts) hash.update(part)
-  return Buffer.concat([...parts, hash.digest()])
+export function encodeLog({ name, usersVersion, entries }: LogBody): Buffer {
+  const encoder = new LogEncoder()
+  for (const entry of entries) encoder.add(entry)
+  return encoder.finish(name, usersVersion)
 }
 
-function partsOf({ time, first, count, bytes, stamps }: PackedEntry): Uint8Array[] {
-  const list = stamps.map(([revisions, stamp]) => {
-    const one = packer.pack(logStamp(stamp))
-    return Buffer.allocUnsafe(revisions * one.length).fill(one)
-  })
-  const fields = ['type', 'revisions', 'time', time, 'first', first].map((one) => packer.pack(one))
-  return [
-    MAP_OF_5,
-    ...fields,
-    ...arrayField('revisions', count),
-    bytes,
-    ...arrayField('stamps', count),
-    Buffer.concat(list),
-  ]
-}
-
-/** Returns a map's key, and the head of its value: an array whose items follow. */
-function arrayField(key: string, length: number): Uint8Array[] {
-  const head = Buffer.alloc(5, ARRAY_32)
-  head.writeUInt32BE(length, 1)
-  return [packer.pack(key), head]
+/** Returns the run of each of the entry's revisions. */
+export function stampsOf({
+  first,
+  revisions,
+  stamps = [],
+}: RevisionsEntry): (StampRun | undefined)[] {
+  const runs = revisions.map((): StampRun | undefined => undefined)
+  const offsetOf = (revision: number): number => Math.max(revision - first, 0)
+  for (const run of stamps) runs.fill(run, offsetOf(run[0]), offsetOf(run[1] + 1))
+  return runs
 }
 
 /** The records are views of `bytes`. */

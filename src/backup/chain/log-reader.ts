@@ -129,8 +129,7 @@ export class LogReader {
       const revisions = fresh.length > trusted ? fresh.slice(0, trusted) : fresh
       const first = this.#reached.revision + 1
       this.#reached = { revision: first + revisions.length - 1, timeMs: this.#reached.timeMs }
-      const stamps = entry.stamps?.slice(first - entry.first)
-      if (revisions.length > 0) accepted.push({ ...entry, first, revisions, stamps })
+      if (revisions.length > 0) accepted.push({ ...entry, first, revisions })
       if (rejection !== undefined && revisions !== fresh) {
         const mark = this.#store.locationOf(rejection.name)
         throw new ChainDamage(`the later revisions failed a check, as ${mark} says`, rejection.at)

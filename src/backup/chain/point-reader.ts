@@ -12,8 +12,9 @@ import {
 import { SnapshotFile, type OnRead } from '../../server/etcd-files/snapshot-file.ts'
 import { isNotFound } from '../../storage/failure.ts'
 import type { BackupStore, SmallFiles } from '../backup-store.ts'
+import type { StampRun } from '../ports.ts'
 import { Ledger } from './ledger.ts'
-import type { LogEntry, LogStamp } from './log-format.ts'
+import { stampsOf, type LogEntry } from './log-format.ts'
 import { ChainDamage, LogReader } from './log-reader.ts'
 import type { Position } from './position.ts'
 import type { Chain, Snapshot } from './spans.ts'
@@ -48,7 +49,7 @@ export interface PointSink {
   readonly leasesInUse?: () => ReadonlySet<bigint>
   readonly onRead?: OnRead | undefined
   /** Runs after the snapshot and before each revision, with the time at which the backup received it. */
-  readonly onRevision?: (revision: number, timeMs: number, stamp: LogStamp | undefined) => void
+  readonly onRevision?: (revision: number, timeMs: number, stamp: StampRun | undefined) => void
   readonly warn?: ((text: string) => void) | undefined
 }
 
@@ -220,9 +221,10 @@ class Replay {
         this.readUntilMs = Math.max(this.readUntilMs, entry.time)
         continue
       }
+      const stamps = stampsOf(entry)
       for (const [offset, records] of entry.revisions.entries()) {
-        const stamp = entry.stamps?.[offset] ?? undefined
-        const revisionMs = Math.min(entry.time, stamp?.[0] ?? Infinity)
+        const stamp = stamps[offset]
+        const revisionMs = Math.min(entry.time, stamp?.[2] ?? Infinity)
         if (this.revision === last || revisionMs > timeMs) return entries.slice(index)
         this.revisionMs = revisionMs
         this.readUntilMs = Math.max(this.readUntilMs, revisionMs)

@@ -5,17 +5,9 @@
 
 import type { SmallFiles } from '../backup-store.ts'
 import { logFile, type ChainId, type LogFile } from '../chain/chain-names.ts'
-import {
-  encodeLog,
-  logStamp,
-  type LeasesEntry,
-  type LogEntry,
-  type LogStamp,
-  type PackedEntry,
-  type UsersEntry,
-} from '../chain/log-format.ts'
+import { LogEncoder, type LeasesEntry, type UsersEntry } from '../chain/log-format.ts'
 import type { Position } from '../chain/position.ts'
-import type { BackupClock, PackedRevisions, StampedRevision } from '../ports.ts'
+import type { BackupClock, PackedRevisions, SourceBatch } from '../ports.ts'
 
 export interface LogWriterParts {
   readonly store: SmallFiles
@@ -35,8 +27,6 @@ export interface LogWriterParts {
 export const FILE_BYTES = 8 * 1024 * 1024
 /** Only smaller files are merged and remembered: otherwise a busy log would be written twice. */
 export const SMALL_BYTES = FILE_BYTES / 8
-/** The memory that a record takes in addition to its bytes. */
-const RECORD_OVERHEAD_BYTES = 100
 /** The source reports its progress twice per poll, so this many polls without it are a silence. */
 const SILENCE_POLLS = 3
 /** An idle source gets a file after this many polls, which proves that nothing has happened. */
@@ -53,9 +43,10 @@ export class LogWriter {
   readonly #paceMs: number
   /** The start of the file that is being filled. */
   #from: Position
-  #entries: (LogEntry | PackedEntry)[] = []
-  #bytes = 0
-  readonly #sealed: { readonly file: LogFile; readonly bytes: Uint8Array }[] = []
+  #encoder = new LogEncoder()
+  /** The encoder of a written file. New memory for each file would slow the whole server down. */
+  #spare: LogEncoder | undefined
+  readonly #sealed: { file: LogFile; bytes: Uint8Array; encoder: LogEncoder }[] = []
   #writing: Promise<void> = Promise.resolve()
 
   constructor(parts: LogWriterParts, from: Position, usersVersion: string) {
@@ -67,55 +58,39 @@ export class LogWriter {
 
   /** Whether anything but idle time is not durable yet. */
   get hasPending(): boolean {
-    return this.#entries.length > 0 || this.#sealed.length > 0
+    return this.#encoder.count > 0 || this.#sealed.length > 0
   }
 
   get isFull(): boolean {
-    return this.#bytes >= FILE_BYTES
+    return this.#encoder.size >= FILE_BYTES
   }
 
   /** Records contact to the source, with any new revisions. Resolves when there is room for more. */
-  async addRevisions(received: readonly StampedRevision[]): Promise<void> {
-    let time = this.#entryTime()
-    let revisions: Uint8Array[][] | undefined
-    let stamps: (LogStamp | null)[] = []
-    const hasStamps = received.some(({ stamp }) => stamp !== undefined)
-    for (const { revision: first, changes, stamp } of received) {
-      if (revisions === undefined || this.#entries.length === 0) {
-        time = this.#entryTime()
-        revisions = []
-        stamps = []
-        this.#entries.push({
-          type: 'revisions',
-          time,
-          first,
-          revisions,
-          ...(hasStamps && { stamps }),
-        })
-      }
-      revisions.push(changes.map(({ record }) => record))
-      stamps.push(logStamp(stamp))
-      for (const { record } of changes) this.#bytes += record.length + RECORD_OVERHEAD_BYTES
-      this.received = { revision: first, timeMs: time }
-      if (!this.isFull) continue
-      revisions = undefined
-      await this.flush()
-      if (this.#parts.signal.aborted) return
+  async addRevisions(batch: SourceBatch): Promise<void> {
+    const { revisions: whole, packed, stamps } = batch
+    const append = async (last: number, revisions: Uint8Array[][] | PackedRevisions) => {
+      const [time, first] = [this.#entryTime(), last + 1 - revisions.length]
+      this.#encoder.add({ type: 'revisions', time, first, revisions, ...(stamps && { stamps }) })
+      this.received = { revision: last, timeMs: time }
+      if (this.isFull) await this.flush()
     }
-  }
-
-  /** `addRevisions` must follow, which waits for room. */
-  addPacked(packed: PackedRevisions): void {
-    const time = this.#entryTime()
-    this.#entries.push({ ...packed, type: 'packed', time })
-    this.#bytes += packed.bytes.length
-    this.received = { revision: packed.first + packed.count - 1, timeMs: time }
+    this.#entryTime()
+    if (packed !== undefined) return append(batch.revision, packed)
+    const revisions: Uint8Array[][] = []
+    let bytes = 0
+    for (const one of whole) {
+      revisions.push(one.changes.map(({ record }) => record))
+      for (const { record } of one.changes) bytes += record.length
+      if (one !== whole.at(-1) && this.#encoder.size + bytes < FILE_BYTES) continue
+      await append(one.revision, revisions.splice(0))
+      if (this.#parts.signal.aborted) return
+      bytes = 0
+    }
   }
 
   add(entry: Omit<LeasesEntry, 'time'> | Omit<UsersEntry, 'time'>): void {
     const time = this.#entryTime()
-    this.#entries.push({ ...entry, time })
-    this.#bytes += RECORD_OVERHEAD_BYTES * (entry.type === 'leases' ? 1 + entry.granted.length : 1)
+    this.#encoder.add({ ...entry, time })
   }
 
   /** Writes a file if there is news, or if the source has been idle for long enough. */
@@ -157,11 +132,11 @@ export class LogWriter {
     if (this.received.timeMs === this.#from.timeMs) return
     const { chain, writer } = this.#parts
     const file = logFile({ ...chain, writer, kind, from: this.#from, to: this.received })
-    const body = { name: file.name, usersVersion: this.usersVersion, entries: this.#entries }
-    this.#sealed.push({ file, bytes: encodeLog(body) })
+    const encoder = this.#encoder
+    this.#sealed.push({ file, bytes: encoder.finish(file.name, this.usersVersion), encoder })
     this.#from = this.received
-    this.#entries = []
-    this.#bytes = 0
+    this.#encoder = this.#spare ?? new LogEncoder()
+    this.#spare = undefined
   }
 
   async #drain(): Promise<void> {
@@ -171,6 +146,7 @@ export class LogWriter {
         await store.write(next.file.name, next.bytes)
         this.#sealed.shift()
         this.stored = next.file.to
+        if (next.bytes.length < 2 * FILE_BYTES) this.#spare = next.encoder
         onWrite(undefined)
       } catch (error) {
         onWrite(error)

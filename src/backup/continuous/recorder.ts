@@ -8,7 +8,7 @@ import type { ChainId } from '../chain/chain-names.ts'
 import { usersEntry } from '../chain/ledger.ts'
 import { isBeyond, type Position } from '../chain/position.ts'
 import type { Break, Tip } from '../history-start.ts'
-import type { BackupClock, BackupSource } from '../ports.ts'
+import { lastRecordsOf, type BackupClock, type BackupSource } from '../ports.ts'
 import type { FailureLog } from './failure-log.ts'
 import { LeaseTracker } from './lease-tracker.ts'
 import { LogWriter } from './log-writer.ts'
@@ -180,13 +180,12 @@ export class Recorder {
       if (this.break !== undefined) return
       failures.set('follow', undefined)
       this.#sourceRevision = batch.sourceRevision
-      this.#hasFollowed ||= batch.revisions.length > 0
+      this.#hasFollowed ||= batch.revision > this.#recordsAt
       if (!this.log.hasPending) this.#idleMs = this.#inStepMs
       this.#leases.notice(batch.revisions, batch.packed?.leases)
-      if (batch.packed !== undefined) this.log.addPacked(batch.packed)
-      await this.log.addRevisions(batch.revisions)
+      await this.log.addRevisions(batch)
       if (signal.aborted) return
-      this.#records = batch.revisions.at(-1)?.changes.map(({ record }) => record) ?? this.#records
+      this.#records = lastRecordsOf(batch) ?? this.#records
       this.#recordsAt = batch.revision
       if (batch.revision >= batch.sourceRevision) this.#inStepMs = nowMs
     }

@@ -1,0 +1,22 @@
+/** Answers the backup's polls from the leader's own state, which costs far less than an RPC. */
+
+import type { AppliedState } from '../server/member-view.ts'
+
+export interface MemberPolls {
+  leaseIds(): bigint[]
+  grantedTtls(ids: readonly bigint[]): Map<bigint, number>
+  usersVersion(): string
+}
+
+export function memberPolls(state: Pick<AppliedState, 'leases' | 'auth'>): MemberPolls {
+  return {
+    leaseIds: () => Array.from(state.leases.all(), ({ id }) => id),
+    grantedTtls: (ids) =>
+      new Map(ids.flatMap((id) => state.leases.get(id) ?? []).map(({ id, ttl }) => [id, ttl])),
+    usersVersion: () => usersVersionOf(state.auth.revision, state.auth.enabled),
+  }
+}
+
+export function usersVersionOf(revision: number, isEnabled: boolean): string {
+  return `${revision} ${isEnabled ? 'on' : 'off'}`
+}

@@ -1,0 +1,54 @@
+/** A growing buffer for MessagePack that is put together from parts, which msgpackr cannot do. */
+
+const [FIXARRAY, ARRAY_32, BIN_32] = [0x90, 0xdd, 0xc6]
+const LONG_BYTES = 4096
+
+export class PackBuffer {
+  /** Lower it to drop the end. The memory is kept. */
+  size = 0
+  readonly #allocate: (length: number) => ArrayBufferLike
+  #memory: Buffer = Buffer.alloc(0)
+
+  constructor(allocate: (length: number) => ArrayBufferLike) {
+    this.#allocate = allocate
+  }
+
+  /** A view of the contents. */
+  get bytes(): Buffer {
+    return this.#memory.subarray(0, this.size)
+  }
+
+  append(bytes: Uint8Array): void {
+    this.#reserve(bytes.length)
+    // `fill` costs more per call, but `set` copies shared memory byte by byte.
+    if (bytes.length < LONG_BYTES) this.#memory.set(bytes, this.size)
+    else this.#memory.fill(bytes, this.size, this.size + bytes.length)
+    this.size += bytes.length
+  }
+
+  /** Starts an array, whose items must follow. */
+  arrayHead(length: number): void {
+    if (length >= 16) return this.#head(ARRAY_32, length)
+    this.#reserve(1)
+    this.#memory[this.size++] = FIXARRAY + length
+  }
+
+  binary(bytes: Uint8Array): void {
+    this.#head(BIN_32, bytes.length)
+    this.append(bytes)
+  }
+
+  #head(type: number, length: number): void {
+    this.#reserve(5)
+    this.#memory[this.size] = type
+    this.size = this.#memory.writeUInt32BE(length, this.size + 1)
+  }
+
+  #reserve(count: number): void {
+    if (this.size + count <= this.#memory.length) return
+    const length = Math.max(Math.ceil(1.5 * (this.size + count)), LONG_BYTES)
+    const larger = Buffer.from(this.#allocate(length), 0, length)
+    this.#memory.copy(larger, 0, 0, this.size)
+    this.#memory = larger
+  }
+}
