@@ -28,6 +28,8 @@ const DIRECT_BYTES_MIN = 1024 * 1024
 export class FolderStore implements BackupStore {
   readonly location: string
   readonly writeIntervalMs = 500
+  /** The files of the last listing. A busy day has 170,000, and a stat of each would take seconds. */
+  #listed = new Map<string, StoredFile>()
 
   constructor(path: string) {
     this.location = path
@@ -38,13 +40,14 @@ export class FolderStore implements BackupStore {
   }
 
   async list(prefix = ''): Promise<readonly StoredFile[]> {
-    const files: StoredFile[] = []
+    const listed = new Map<string, StoredFile>()
     for (const name of await this.#names()) {
-      if (!name.startsWith(prefix) || name.endsWith(PART)) continue
-      const found = await stat(this.locationOf(name)).catch(ignoreMissing)
-      if (found?.isFile() === true) files.push({ name, bytes: found.size })
+      const isWanted = name.startsWith(prefix) && !name.endsWith(PART)
+      const file = this.#listed.get(name) ?? (isWanted ? await this.#stat(name) : undefined)
+      if (file !== undefined) listed.set(name, file)
     }
-    return files
+    this.#listed = listed
+    return [...listed.values()].filter(({ name }) => name.startsWith(prefix))
   }
 
   read(name: string): Promise<Buffer> {
@@ -74,6 +77,7 @@ export class FolderStore implements BackupStore {
 
   async store(name: string, scratchPath: string): Promise<void> {
     await rename(scratchPath, this.locationOf(name))
+    this.#listed.delete(name)
     await syncPath(this.location)
   }
 
@@ -94,6 +98,11 @@ export class FolderStore implements BackupStore {
       const found = await stat(this.locationOf(name)).catch(ignoreMissing)
       if (found !== undefined && Date.now() - found.mtimeMs > ABANDONED_MS) await this.remove(name)
     }
+  }
+
+  async #stat(name: string): Promise<StoredFile | undefined> {
+    const found = await stat(this.locationOf(name)).catch(ignoreMissing)
+    return found?.isFile() === true ? { name, bytes: found.size } : undefined
   }
 
   async #names(): Promise<readonly string[]> {

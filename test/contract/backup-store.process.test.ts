@@ -39,8 +39,10 @@ function contract(newLocation: () => Promise<string>): void {
   test('replaces and removes a file, and removing it again is no error', async () => {
     const store = await newStore()
     await store.write('file', Buffer.from('older and longer'))
+    expect(await store.list()).toEqual([{ name: 'file', bytes: 16 }])
     await store.write('file', TEXT)
     expect(await store.read('file')).toEqual(TEXT)
+    expect(await store.list()).toEqual([{ name: 'file', bytes: 4 }])
     await store.remove('file')
     await store.remove('file')
     expect(await store.list()).toEqual([])
