@@ -104,7 +104,7 @@ export class OriginSearch {
     const other = (await Promise.all(asked)).find((name) => name !== undefined)
     return (
       other &&
-      `this member and ${other} were restored from different data: restore all from the same file`
+      `this member and ${other} were restored from different data: restore all from one file, with one --bump-revision`
     )
   }
 

@@ -6,6 +6,8 @@
  * process cover all the time between them.
  */
 
+import { pack } from 'msgpackr'
+import { crc32c } from '../../base/crc32c.ts'
 import type { FounderQuestion, NewcomerAnswer, SeedOffer } from '../../peer/newcomer-codec.ts'
 import { NO_MEMBER } from '../../raft/types.ts'
 import type { RaftStatus } from '../../raft/status.ts'
@@ -33,7 +35,11 @@ export function isStillNew(
 
 /** A snapshot from a leader is installed too, but no leader has term 1. */
 export function restoredHashOf(checkpoint: Checkpoint): number | undefined {
-  return checkpoint.installed && checkpoint.appliedTerm === 1 ? checkpoint.stateHash : undefined
+  const { installed, appliedTerm, stateHash, revision, compactedRevision, leases, auth } =
+    checkpoint
+  if (!installed || appliedTerm !== 1) return undefined
+  const ttls = leases.map(({ id, ttl }) => [id, ttl])
+  return crc32c(pack([stateHash, revision, compactedRevision, ttls, auth])) >>> 0
 }
 
 export class FoundingWitness {
