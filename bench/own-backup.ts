@@ -8,12 +8,12 @@ import path from 'node:path'
 import { measure, report, type Case, type Sample } from './comparison.ts'
 import type { Options } from './options.ts'
 import { putCases } from './put.ts'
-import { readUsage, type ServerProcess, type Target } from './server-process.ts'
+import { ServerCluster } from './server-cluster.ts'
+import { readUsage, type Target } from './server-process.ts'
 import { count, fixed, median, table } from './table.ts'
-import { withServer } from './turns.ts'
 
 export interface OwnBackupSample extends Sample {
-  /** The part of the server's CPU time that its main thread took. */
+  /** The part of the server's CPU time that its main threads took. */
   readonly mainShare: number
 }
 
@@ -30,7 +30,7 @@ export async function benchOwnBackup(target: Target, given: Options): Promise<Ow
   for (let round = 1; round <= options.rounds; round++) {
     const folder = mkdtempSync(path.join(options.dataDir, 'quorate-bench-'))
     const backedUp = { ...target, command: [...target.command, '--backup-to', folder] }
-    const measureBoth = async (servers: readonly ServerProcess[]): Promise<void> => {
+    const measureBoth = async (servers: readonly ServerCluster[]): Promise<void> => {
       for (const [at, it] of putCases(options).entries()) {
         const paced = { ...options, warmUpSeconds: at === 0 ? WARM_UP_SECONDS : 2 }
         const both = servers.map((server, i) =>
@@ -39,42 +39,52 @@ export async function benchOwnBackup(target: Target, given: Options): Promise<Ow
         samples.push(...(await runningInTurns(servers, Promise.all(both))))
       }
     }
-    await withServer(target, options, (first) =>
-      withServer(backedUp, options, (second) => measureBoth([first, second])),
-    ).finally(() => rmSync(folder, { recursive: true }))
+    const servers: ServerCluster[] = []
+    try {
+      for (const one of [target, backedUp])
+        servers.push(await ServerCluster.start(one, options.dataDir, options.nodes))
+      await measureBoth(servers)
+    } finally {
+      await Promise.all(servers.map((server) => server.stop()))
+      rmSync(folder, { recursive: true })
+    }
   }
   return samples
 }
 
 async function runningInTurns<Result>(
-  servers: readonly ServerProcess[],
+  servers: readonly ServerCluster[],
   work: Promise<Result>,
 ): Promise<Result> {
   let turn = 0
   const timer = setInterval(() => {
-    process.kill(servers[turn % 2]!.pid, 'SIGSTOP')
-    process.kill(servers[++turn % 2]!.pid, 'SIGCONT')
+    signal(servers[turn % 2]!, 'SIGSTOP')
+    signal(servers[++turn % 2]!, 'SIGCONT')
   }, TURN_MS)
   try {
     return await work
   } finally {
     clearInterval(timer)
-    for (const { pid } of servers) process.kill(pid, 'SIGCONT')
+    for (const server of servers) signal(server, 'SIGCONT')
   }
 }
 
+function signal({ members }: ServerCluster, name: NodeJS.Signals): void {
+  for (const { pid } of members) process.kill(pid, name)
+}
+
 async function measureOne(
-  server: ServerProcess,
+  server: ServerCluster,
   target: Target,
   it: Case,
   round: number,
   options: Options,
 ): Promise<OwnBackupSample> {
-  const mainThread = `${server.pid}/task/${server.pid}`
   const readings: (readonly [all: number, main: number])[] = []
   const usage = () => {
     const all = server.usage()
-    readings.push([all.cpuSeconds, readUsage(mainThread).cpuSeconds])
+    const mains = server.members.map(({ pid }) => readUsage(`${pid}/task/${pid}`).cpuSeconds)
+    readings.push([all.cpuSeconds, mains.reduce((sum, seconds) => sum + seconds)])
     return all
   }
   const observed = { endpoints: server.endpoints, usage, stop: () => server.stop() }
