@@ -44,7 +44,7 @@ export class LogWriter {
   /** The start of the file that is being filled. */
   #from: Position
   #encoder = new LogEncoder()
-  /** The encoder of a written file. New memory for each file would cause many full GCs. */
+  /** The encoder of a written file. Reusing its memory saves page faults and full GCs. */
   #spare: LogEncoder | undefined
   readonly #sealed: { file: LogFile; bytes: Uint8Array; encoder: LogEncoder }[] = []
   #writing: Promise<void> = Promise.resolve()
