@@ -24,7 +24,7 @@ export interface BackupStore {
   read(name: string): Promise<Buffer>
   /** Writes or replaces a small file. Resolves once it is durable, and `bytes` may be reused. */
   write(name: string, bytes: Uint8Array): Promise<void>
-  /** Lends `use` a local path at which it creates a large file. It must call `store`, or reject. */
+  /** Lends `use` a local path at which it can create a large file for `store`. */
   withScratch<Result>(name: string, use: FileUser<Result>): Promise<Result>
   /** Like `write`, for a synced file at the path from `withScratch`. The two names may differ. */
   store(name: string, scratchPath: string): Promise<void>

@@ -69,9 +69,8 @@ export class FolderStore implements BackupStore {
     const path = this.locationOf(name + PART)
     try {
       return await use(path)
-    } catch (error) {
+    } finally {
       await rm(path, { force: true })
-      throw error
     }
   }
 
@@ -116,10 +115,10 @@ export class FolderStore implements BackupStore {
  */
 async function writeSynced(path: string, bytes: Uint8Array): Promise<void> {
   const pages = bytes.subarray(0, bytes.length - (bytes.length % PAGE_BYTES))
-  const isDone =
+  const hasPages =
     pages.length >= DIRECT_BYTES_MIN && (await writeDirect(path, pages).catch(() => false))
-  const rest = isDone ? bytes.subarray(pages.length) : bytes
-  await writeFile(path, rest, { mode: 0o600, flag: isDone ? 'a' : 'w', flush: true })
+  const rest = hasPages ? bytes.subarray(pages.length) : bytes
+  await writeFile(path, rest, { mode: 0o600, flag: hasPages ? 'a' : 'w', flush: true })
 }
 
 async function writeDirect(path: string, pages: Uint8Array): Promise<boolean> {

@@ -91,9 +91,9 @@ export class OriginSearch {
    */
   async compareRestores(checkpoint: Checkpoint): Promise<string | undefined> {
     const { clusterId, memberId, membership } = checkpoint
-    const stateHash = restoredHashOf(checkpoint)
-    if (stateHash === undefined) return undefined
-    const question = { type: 'restored', clusterId, stateHash } as const
+    const restoredHash = restoredHashOf(checkpoint)
+    if (restoredHash === undefined) return undefined
+    const question = { type: 'restored', clusterId, restoredHash } as const
     const others = membership.members.filter(({ id }) => id !== memberId)
     const asked = others.flatMap(({ name, peerUrls }) =>
       peerUrls.map(async (url) => {

@@ -4,7 +4,7 @@
  *
  *     question: ['founding', clusterId, nonce]
  *               ['readmission', formerId, name, peerUrls]
- *               ['restored', clusterId, stateHash]
+ *               ['restored', clusterId, restoredHash]
  *     answer:   ['founding', nonce, isNew, knowsAsker]
  *               ['founding', nonce, isNew, knowsAsker, offer, isClaiming]
  *               ['readmitted', memberId]
@@ -20,7 +20,7 @@ export type NewcomerQuestion =
   /** "Is your data directory as empty as mine?" The nonce identifies the asking process. */
   | { readonly type: 'founding'; readonly clusterId: string; readonly nonce: string }
   /** "Were you restored from the same data as I was?" */
-  | { readonly type: 'restored'; readonly clusterId: string; readonly stateHash: number }
+  | { readonly type: 'restored'; readonly clusterId: string; readonly restoredHash: number }
   /** "Member `formerId` lost its data. Remove it from the cluster, and add me as a learner." */
   | {
       readonly type: 'readmission'
@@ -66,7 +66,8 @@ const MAX_REASON_LENGTH = 4096
 const MAX_OFFER_LENGTH = 1024
 
 export function packQuestion(question: NewcomerQuestion): readonly Packable[] {
-  if (question.type === 'restored') return [question.type, question.clusterId, question.stateHash]
+  if (question.type === 'restored')
+    return [question.type, question.clusterId, question.restoredHash]
   return question.type === 'founding'
     ? [question.type, question.clusterId, question.nonce]
     : [question.type, question.formerId, question.name, question.peerUrls]
@@ -80,7 +81,7 @@ export function questionOf(value: unknown): NewcomerQuestion | undefined {
     return { type, clusterId: id, nonce: text }
   }
   if (type === 'restored' && value.length === 3 && isCount(text)) {
-    return { type, clusterId: id, stateHash: text }
+    return { type, clusterId: id, restoredHash: text }
   }
   if (type !== 'readmission' || value.length !== 4 || !isText(text, MAX_NAME_LENGTH)) {
     return undefined

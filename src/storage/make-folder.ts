@@ -11,7 +11,6 @@ import type { Owner } from './ownership.ts'
 
 /** Other processes may be creating the same folders. `owner` gets those that this call creates. */
 export async function makeFolder(path: string, owner?: Owner): Promise<void> {
-  if (await isFolder(path)) return
   try {
     await make(path, owner)
   } catch (error) {

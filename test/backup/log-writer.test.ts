@@ -101,6 +101,6 @@ test('a revision gets the stamp of the run that covers it, or none', () => {
     [7, 12, 30, null],
   ] as const
   const revisions = [[], [], [], []]
-  const stamps = stampsOf({ type: 'revisions', time: 0, first: 5, revisions, stamps: runs })
+  const stamps = stampsOf({ type: 'revisions', time: 0, first: 5, revisions, stampRuns: runs })
   expect(stamps).toEqual([runs[1], undefined, runs[2], runs[2]])
 })

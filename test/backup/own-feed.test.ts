@@ -32,7 +32,7 @@ function revisionsIn({ packed, revisions: whole, revision, stamps }: SourceBatch
   const revisions = packed ?? whole.map(({ changes }) => changes.map(({ record }) => record))
   const first = revision + 1 - revisions.length
   const encoder = new LogEncoder()
-  encoder.add({ type: 'revisions', time: 0, first, revisions, stamps })
+  encoder.add({ type: 'revisions', time: 0, first, revisions, stampRuns: stamps })
   const entry = decodeLog('', encoder.finish('', '')).entries[0] as RevisionsEntry
   return entry.revisions.map((records, at) => ({
     records: records.map(hex),

@@ -17,7 +17,7 @@ export interface RevisionsEntry<Revisions = readonly (readonly Uint8Array[])[]> 
   readonly first: number
   readonly revisions: Revisions
   /** Ascending, if the source has them. They may omit revisions, and cover others. */
-  readonly stamps?: readonly StampRun[] | undefined
+  readonly stampRuns?: readonly StampRun[] | undefined
 }
 
 export interface LeasesEntry {
@@ -73,6 +73,7 @@ export class LogEncoder {
     this.#output.append(HEAD)
     this.#output.append(Buffer.of(MAP_OF_3))
     this.#output.append(packer.pack('entries'))
+    // This reserves four bytes, in which `finish` stores the number of entries.
     this.#output.arrayHead(2 ** 32 - 1)
     this.#countAt = this.#output.size - 4
   }
@@ -118,11 +119,11 @@ export function encodeLog({ name, usersVersion, entries }: LogBody): Buffer {
 export function stampsOf({
   first,
   revisions,
-  stamps = [],
+  stampRuns = [],
 }: RevisionsEntry): (StampRun | undefined)[] {
   const runs = revisions.map((): StampRun | undefined => undefined)
   const offsetOf = (revision: number): number => Math.max(revision - first, 0)
-  for (const run of stamps) runs.fill(run, offsetOf(run[0]), offsetOf(run[1] + 1))
+  for (const run of stampRuns) runs.fill(run, offsetOf(run[0]), offsetOf(run[1] + 1))
   return runs
 }
 

@@ -68,9 +68,10 @@ export class LogWriter {
   /** Records contact to the source, with any new revisions. Resolves when there is room for more. */
   async addRevisions(batch: SourceBatch): Promise<void> {
     const { revisions: whole, packed, stamps } = batch
+    const stamped = stamps && { stampRuns: stamps }
     const append = async (last: number, revisions: Uint8Array[][] | PackedRevisions) => {
       const [time, first] = [this.#entryTime(), last + 1 - revisions.length]
-      this.#encoder.add({ type: 'revisions', time, first, revisions, ...(stamps && { stamps }) })
+      this.#encoder.add({ type: 'revisions', time, first, revisions, ...stamped })
       this.received = { revision: last, timeMs: time }
       if (this.isFull) await this.flush()
     }

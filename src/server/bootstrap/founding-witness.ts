@@ -33,7 +33,7 @@ export function isStillNew(
   return revision === 1 && format === CHECKPOINT_FORMAT && term === 1 && vote === NO_MEMBER
 }
 
-/** A snapshot from a leader is installed too, but no leader has term 1. */
+/** Returns a checksum of a restored member's data. A leader's snapshot never has term 1. */
 export function restoredHashOf(checkpoint: Checkpoint): number | undefined {
   const { installed, appliedTerm, stateHash, revision, compactedRevision, leases, auth } =
     checkpoint
@@ -72,7 +72,7 @@ export class FoundingWitness {
     const isSame = state?.clusterId === question.clusterId
     if (question.type === 'restored') {
       const own = isSame ? state.restoredHash : undefined
-      return { type: 'restored', differs: own !== undefined && own !== question.stateHash }
+      return { type: 'restored', differs: own !== undefined && own !== question.restoredHash }
     }
     return {
       type: 'founding',
