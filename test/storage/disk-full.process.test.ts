@@ -27,6 +27,8 @@ test('a raft log on a full disk fails once, stops, and has every acknowledged en
   const ballast = join(mount.path, 'ballast')
   await writeFile(ballast, Buffer.alloc(2 * 1024 * 1024))
   const directory = join(mount.path, 'log')
+  // Closing writes the durable mark. Its first write needs a page, and could be the one that fails.
+  await (await mustOpenLog(directory)).store.close()
   const { onFatal, fatal, calls } = fatalTrap()
   const opened = await openRaftLogStore(directory, quietOptions(onFatal))
   if (!opened.ok) throw new Error(opened.message)
