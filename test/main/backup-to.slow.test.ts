@@ -2,7 +2,8 @@
 
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import type { Worker } from 'node:worker_threads'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { builtEmbed } from '../console/built-embed.ts'
 import { start, stoppedWithTest } from '../standby/sides.ts'
 import { readyToServe } from '../support/cluster.ts'
@@ -105,6 +106,27 @@ test('a backup thread that keeps crashing shows in the metrics, and the server s
   const [clientUrl = ''] = server.endpoints
   await until('a second crash', async () => ((await metricOf({ clientUrl }, FAILING)) ?? 0) > 1)
   expect(await run('put', 'key', 'value', '--endpoints', clientUrl)).toEqual([0, 'OK\n'])
+})
+
+test('a backup continues after a crash of its thread, but does not look healthy at once', async () => {
+  let thread: Worker | undefined
+  const onWorker = (worker: Worker): void => {
+    worker.on('message', (message: { type?: string }) => {
+      if (message.type === 'status') thread = worker
+    })
+  }
+  process.on('worker', onWorker)
+  onTestFinished(() => void process.off('worker', onWorker))
+  const options = { dataDir: bed.temporaryDirectory(), backupTo: newPlace() }
+  const [clientUrl = ''] = (await stoppedWithTest(builtEmbed().startServer(options))).endpoints
+  await saved({ name: 'the server', clientUrl }, 1)
+  await (await until("the backup's thread", () => thread)).terminate()
+  await run('put', 'key', 'value', '--endpoints', clientUrl)
+  await saved({ name: 'the server', clientUrl }, 2)
+  // The new thread starts after half a second, and its health is first checked a second later.
+  await until('a failure that outlasts the first check', async () => {
+    return ((await metricOf({ clientUrl }, FAILING)) ?? 0) > 3
+  })
 })
 
 test('a new leader continues the backup without a new snapshot', async (test) => {
