@@ -64,7 +64,8 @@ npm run bench -- put | range | list | txn | lease | auth | responsive | watch-fa
 
   --clients 1,32,256     numbers of clients to measure (watch-…: of watchers)
   --rounds 3             runs per server, alternating (fail-over: 50 fail-overs each)
-  --nodes 1              members of each cluster (put, range, lease, idle, continuous --short; fail-over: 3)
+  --nodes 1              members of each cluster (put, range, lease, idle, continuous --short;
+                         fail-over: 3)
   --tls                  clients use TLS (put, range, txn, lease)
   --short                (continuous) measure only --backup-to
   --seconds 5            length of one measurement (soak: 1500; control-plane: 10 for each rate)
