@@ -1,29 +1,17 @@
 /** Keeps backup files in a local folder. A file is written as `NAME.part`, synced and renamed. */
 
-import {
-  access,
-  constants,
-  open,
-  readdir,
-  readFile,
-  rename,
-  rm,
-  stat,
-  writeFile,
-} from 'node:fs/promises'
+import { access, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { reasonOf } from '../base/reason.ts'
 import { isNotFound } from '../storage/failure.ts'
 import { checkFreeSpace } from '../storage/free-space.ts'
 import { syncPath } from '../storage/fsync.ts'
-import { PAGE_BYTES } from '../storage/leveldb/last-pages.ts'
 import { makeFolder } from '../storage/make-folder.ts'
 import type { BackupStore, FileUser, StoredFile } from './backup-store.ts'
 
 const PART = '.part'
 /** A partial file untouched for this long is abandoned: servers drop a stalled reader sooner. */
 const ABANDONED_MS = 600_000
-const DIRECT_BYTES_MIN = 1024 * 1024
 
 export class FolderStore implements BackupStore {
   readonly location: string
@@ -57,7 +45,7 @@ export class FolderStore implements BackupStore {
   write(name: string, bytes: Uint8Array): Promise<void> {
     return this.withScratch(name, async (path) => {
       await checkFreeSpace(this.location, bytes.length)
-      await writeSynced(path, bytes)
+      await writeFile(path, bytes, { mode: 0o600, flush: true })
       await this.store(name, path)
     })
   }
@@ -106,28 +94,6 @@ export class FolderStore implements BackupStore {
 
   async #names(): Promise<readonly string[]> {
     return (await readdir(this.location).catch(ignoreMissing))?.toSorted() ?? []
-  }
-}
-
-/**
- * A busy log would push everything else out of the page cache, so its whole pages are written
- * directly. If the memory or the file system does not allow that, all is written as usual.
- */
-async function writeSynced(path: string, bytes: Uint8Array): Promise<void> {
-  const pages = bytes.subarray(0, bytes.length - (bytes.length % PAGE_BYTES))
-  const hasPages =
-    pages.length >= DIRECT_BYTES_MIN && (await writeDirect(path, pages).catch(() => false))
-  const rest = hasPages ? bytes.subarray(pages.length) : bytes
-  await writeFile(path, rest, { mode: 0o600, flag: hasPages ? 'a' : 'w', flush: true })
-}
-
-async function writeDirect(path: string, pages: Uint8Array): Promise<boolean> {
-  const { O_CREAT, O_DIRECT, O_TRUNC, O_WRONLY } = constants
-  const file = await open(path, O_WRONLY | O_CREAT | O_TRUNC | O_DIRECT, 0o600)
-  try {
-    return (await file.write(pages)).bytesWritten === pages.length
-  } finally {
-    await file.close()
   }
 }
 
