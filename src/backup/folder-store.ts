@@ -1,6 +1,16 @@
 /** Keeps backup files in a local folder. A file is written as `NAME.part`, synced and renamed. */
 
-import { access, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import {
+  access,
+  chmod,
+  chown,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  stat,
+  writeFile,
+} from 'node:fs/promises'
 import { join } from 'node:path'
 import { reasonOf } from '../base/reason.ts'
 import { isNotFound } from '../storage/failure.ts'
@@ -12,12 +22,19 @@ import type { BackupStore, FileUser, StoredFile } from './backup-store.ts'
 const PART = '.part'
 /** A partial file untouched for this long is abandoned: servers drop a stalled reader sooner. */
 const ABANDONED_MS = 600_000
+/** A listing renews this many of the sizes that it remembers, the oldest first. */
+const RENEWED_SIZES = 1000
+const GROUP_RIGHTS = 0o070
+const STICKY = 0o1000
 
 export class FolderStore implements BackupStore {
   readonly location: string
   readonly writeIntervalMs = 500
-  /** The files of the last listing. A busy day has 170,000, and a stat of each would take seconds. */
-  #listed = new Map<string, StoredFile>()
+  /**
+   * Remembered sizes, the oldest first. A busy day has 170,000 files, and a stat of each would take
+   * seconds. Names and contents always come from the disk.
+   */
+  readonly #sizes = new Map<string, number>()
 
   constructor(path: string) {
     this.location = path
@@ -28,17 +45,20 @@ export class FolderStore implements BackupStore {
   }
 
   async list(prefix = ''): Promise<readonly StoredFile[]> {
-    const listed = new Map<string, StoredFile>()
-    for (const name of await this.#names()) {
-      const isWanted = name.startsWith(prefix) && !name.endsWith(PART)
-      const file = this.#listed.get(name) ?? (isWanted ? await this.#stat(name) : undefined)
-      if (file !== undefined) listed.set(name, file)
+    const names = (await this.#names()).filter(
+      (name) => name.startsWith(prefix) && !name.endsWith(PART),
+    )
+    this.#forgetSizes(prefix, new Set(names))
+    const files: StoredFile[] = []
+    for (const name of names) {
+      const bytes = this.#sizes.get(name) ?? (await this.#readSize(name))
+      if (bytes !== undefined) files.push({ name, bytes })
     }
-    this.#listed = listed
-    return [...listed.values()].filter(({ name }) => name.startsWith(prefix))
+    return files
   }
 
   read(name: string): Promise<Buffer> {
+    this.#sizes.delete(name)
     return readFile(this.locationOf(name))
   }
 
@@ -63,13 +83,15 @@ export class FolderStore implements BackupStore {
   }
 
   async store(name: string, scratchPath: string): Promise<void> {
+    await shareWithGroup(scratchPath, this.location)
     await rename(scratchPath, this.locationOf(name))
-    this.#listed.delete(name)
+    this.#sizes.delete(name)
     await syncPath(this.location)
   }
 
   async withFile<Result>(name: string, use: FileUser<Result>): Promise<Result> {
     const path = this.locationOf(name)
+    this.#sizes.delete(name)
     await access(path)
     return use(path)
   }
@@ -87,13 +109,43 @@ export class FolderStore implements BackupStore {
     }
   }
 
-  async #stat(name: string): Promise<StoredFile | undefined> {
+  /** Forgets the files that are gone, and the oldest sizes: a file may have been cut or replaced. */
+  #forgetSizes(prefix: string, present: ReadonlySet<string>): void {
+    let renewed = 0
+    for (const name of this.#sizes.keys()) {
+      if (!name.startsWith(prefix)) continue
+      if (!present.has(name)) this.#sizes.delete(name)
+      else if (renewed < RENEWED_SIZES) {
+        this.#sizes.delete(name)
+        renewed++
+      }
+    }
+  }
+
+  async #readSize(name: string): Promise<number | undefined> {
     const found = await stat(this.locationOf(name)).catch(ignoreMissing)
-    return found?.isFile() === true ? { name, bytes: found.size } : undefined
+    if (found?.isFile() !== true) return undefined
+    this.#sizes.set(name, found.size)
+    return found.size
   }
 
   async #names(): Promise<readonly string[]> {
     return (await readdir(this.location).catch(ignoreMissing))?.toSorted() ?? []
+  }
+}
+
+/**
+ * Lets the folder's group read a file, if that group may write to the folder. Backups hold password
+ * hashes, so the default mode 755 shares nothing, and neither does a sticky folder such as /tmp.
+ */
+async function shareWithGroup(path: string, folder: string): Promise<void> {
+  const { mode, gid } = await stat(folder)
+  if ((mode & GROUP_RIGHTS) !== GROUP_RIGHTS || (mode & STICKY) !== 0) return
+  try {
+    if ((await stat(path)).gid !== gid) await chown(path, -1, gid)
+    await chmod(path, 0o640)
+  } catch {
+    // The process is not in that group, or the file system has no rights. The file stays private.
   }
 }
 
