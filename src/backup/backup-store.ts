@@ -42,6 +42,8 @@ export type SmallFiles = Pick<BackupStore, 'list' | 'read' | 'write' | 'remove' 
 export interface StoreOptions {
   /** The URL of an S3-compatible server. It overrides the `AWS_*` variables. */
   readonly s3Endpoint?: string | undefined
+  /** An S3 store passes snapshots through this folder. The default is the system's temporary one. */
+  readonly scratchFolder?: string | undefined
 }
 
 /** Returns the scheme of a URL in lower case, or undefined for a path. */

@@ -14,8 +14,9 @@ import {
 } from '@aws-sdk/client-s3'
 import { Upload } from '@aws-sdk/lib-storage'
 import { FreeSpaceCheck } from '../storage/free-space.ts'
+import { makeFolder } from '../storage/make-folder.ts'
 import { UsageError } from '../base/usage-error.ts'
-import type { BackupStore, FileUser, StoredFile } from './backup-store.ts'
+import type { BackupStore, FileUser, StoredFile, StoreOptions } from './backup-store.ts'
 import { connectS3, type S3Connection, type S3Options } from './s3-client.ts'
 import { isDenied, isMissingFile, isUnavailable, NotS3Error, s3Failure } from './s3-errors.ts'
 import { removeAbandonedTemporaryFiles, withTemporaryFile } from './temporary-file.ts'
@@ -28,6 +29,8 @@ const DENIAL_MS = 24 * 3_600_000
 /** A download fails after this many responses in a row that break off before their first byte. */
 const FRUITLESS_RESPONSES = 3
 
+type S3StoreOptions = S3Options & Pick<StoreOptions, 'scratchFolder'>
+
 export class S3Store implements BackupStore {
   readonly location: string
   /** Requests cost money, and every file is another request at a restore. */
@@ -37,13 +40,14 @@ export class S3Store implements BackupStore {
   readonly #bucket: string
   /** Empty, or ends in "/". */
   readonly #prefix: string
+  readonly #scratchFolder: string | undefined
   #denied = { names: new Set<string>(), sinceMs: 0 }
 
-  static async open(location: string, options: S3Options = {}): Promise<S3Store> {
-    return new S3Store(location, await connectS3(options))
+  static async open(location: string, options: S3StoreOptions = {}): Promise<S3Store> {
+    return new S3Store(location, await connectS3(options), options.scratchFolder)
   }
 
-  private constructor(location: string, { client, server }: S3Connection) {
+  private constructor(location: string, { client, server }: S3Connection, scratchFolder?: string) {
     const [, bucket, path = ''] = LOCATION.exec(location) ?? []
     const folders = path.split('/').filter((folder) => folder !== '')
     if (bucket === undefined || folders.includes('.') || folders.includes('..')) {
@@ -56,6 +60,7 @@ export class S3Store implements BackupStore {
     this.#client = client
     this.#server = server
     this.#bucket = bucket
+    this.#scratchFolder = scratchFolder
     this.#prefix = folders.map((folder) => `${folder}/`).join('')
   }
 
@@ -91,7 +96,7 @@ export class S3Store implements BackupStore {
   }
 
   withScratch<Result>(_name: string, use: FileUser<Result>): Promise<Result> {
-    return withTemporaryFile(use)
+    return this.#withLocalFile(use)
   }
 
   store(name: string, scratchPath: string): Promise<void> {
@@ -100,7 +105,7 @@ export class S3Store implements BackupStore {
 
   withFile<Result>(name: string, use: FileUser<Result>): Promise<Result> {
     const download = this.#download(name)
-    return withTemporaryFile(async (path) => {
+    return this.#withLocalFile(async (path) => {
       async function* chunks(): AsyncGenerator<Buffer, void> {
         const room = new FreeSpaceCheck(dirname(path))
         for await (const [chunk, laterBytes] of download) {
@@ -130,7 +135,7 @@ export class S3Store implements BackupStore {
 
   /** Handles one page of unfinished uploads; a later call takes the next. */
   async removeAbandoned(isOwn: (name: string) => boolean): Promise<void> {
-    await removeAbandonedTemporaryFiles()
+    await removeAbandonedTemporaryFiles(this.#scratchFolder)
     try {
       const request = { Bucket: this.#bucket, Prefix: this.#prefix }
       const { Uploads = [] } = await this.#client.send(new ListMultipartUploadsCommand(request))
@@ -146,6 +151,11 @@ export class S3Store implements BackupStore {
       // Backups work without this feature and its permissions.
       if (!isUnavailable(error)) throw this.#failure('list', '', error)
     }
+  }
+
+  async #withLocalFile<Result>(use: FileUser<Result>): Promise<Result> {
+    if (this.#scratchFolder !== undefined) await makeFolder(this.#scratchFolder)
+    return withTemporaryFile(use, this.#scratchFolder)
   }
 
   /** Sends a large body in parts of 5 MiB, four at a time, and retries each part on its own. */

@@ -7,7 +7,7 @@ import { FolderStore } from './folder-store.ts'
 /** Opens a folder, which the first write creates, or `s3://bucket/prefix`. Sends no request. */
 export async function openBackupStore(
   location: string,
-  { s3Endpoint }: StoreOptions = {},
+  { s3Endpoint, scratchFolder }: StoreOptions = {},
 ): Promise<BackupStore> {
   const scheme = schemeOf(location)
   if (scheme === undefined) return new FolderStore(location)
@@ -15,5 +15,5 @@ export async function openBackupStore(
     throw new UsageError(`${scheme}:// is not supported; name a folder, or s3://bucket/prefix`)
   }
   const { S3Store } = await import('./s3-store.ts')
-  return S3Store.open(location, { endpoint: s3Endpoint })
+  return S3Store.open(location, { endpoint: s3Endpoint, scratchFolder })
 }

@@ -2,11 +2,11 @@
 
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdirSync, readdirSync, readFileSync, utimesSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { connectS3 } from '../../src/backup/s3-client.ts'
@@ -300,6 +300,17 @@ describe('an S3 store', () => {
     expect(await store.withFile('f', async (path) => readFileSync(path))).toEqual(TEXT)
     expect(readdirSync(folder)).toEqual([])
     expect(requests.at(-1)?.headers).toMatchObject({ range: 'bytes=4-', 'if-match': '"v1"' })
+  })
+
+  test('passes large files through its scratch folder, which it creates', async () => {
+    await serve((response) => response.end(TEXT))
+    const scratchFolder = join(await temporaryDirectory(), 'member', 'scratch')
+    const store = await openBackupStore(LOCATION, { scratchFolder })
+    const folderOf = async (path: string): Promise<string> => dirname(dirname(path))
+    expect(await store.withScratch('f', folderOf)).toBe(scratchFolder)
+    rmSync(scratchFolder, { recursive: true })
+    expect(await store.withFile('f', folderOf)).toBe(scratchFolder)
+    expect(readdirSync(scratchFolder)).toEqual([])
   })
 
   test('gives up on a download that makes no progress', async () => {
