@@ -17,7 +17,7 @@ import {
   type Restored,
   type RestoreOptions,
 } from '../server/etcd-files/etcd-restore.ts'
-import { sourceUrls } from './clients.ts'
+import { sourceUrls } from './source-client.ts'
 
 export interface CreationOptions extends Pick<
   RestoreOptions,

@@ -3,7 +3,7 @@
 import { createSecureServer, createServer } from 'node:http2'
 import { createServer as createTcpServer, type AddressInfo, type Server } from 'node:net'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { sourceOver } from '../../src/standby/clients.ts'
+import { sourceOver } from '../../src/standby/source-client.ts'
 import { EtcdClient } from '../../src/client/etcd-client.ts'
 import {
   CallFailure,

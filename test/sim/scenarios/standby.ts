@@ -8,7 +8,8 @@
 
 import { reasonOf } from '../../../src/base/reason.ts'
 import { isRefusal } from '../../../src/client/refusals.ts'
-import { REAL_TIME, standbyOver } from '../../../src/standby/clients.ts'
+import { REAL_TIME } from '../../../src/standby/real-time.ts'
+import { standbyOver } from '../../../src/standby/standby-client.ts'
 import { BrokenStandby } from '../../../src/standby/comparison.ts'
 import { Follower } from '../../../src/standby/follower.ts'
 import { mayRetry, type StandbyPorts } from '../../../src/standby/ports.ts'

@@ -1,0 +1,105 @@
+/** The source, over gRPC. */
+
+import { downloadSnapshot } from '../backup/snapshot-download.ts'
+import { withTemporaryFile } from '../backup/temporary-file.ts'
+import { ZERO_KEY } from '../base/key.ts'
+import { NO_PROGRESS, type ProgressPort } from '../base/progress.ts'
+import { hasCode } from '../client/client-call.ts'
+import type { ClientOptions, EtcdClient } from '../client/etcd-client.ts'
+import { grantedTtls, listLeases } from '../client/lease-queries.ts'
+import { isRefusal } from '../client/refusals.ts'
+import { currentRevision, followRevisions } from '../client/revision-feed.ts'
+import { standbyPhaseOf } from '../client/standby-phase.ts'
+import { watchOnce } from '../client/watch.ts'
+import { AlarmRequest_AlarmAction, AlarmType } from '../codec/etcdserverpb.ts'
+import { STATUS } from '../rpc/status.ts'
+import { usersIn } from '../server/etcd-files/snapshot-users.ts'
+import { failureOf, withFailures } from './call-failures.ts'
+import { hashOf, headerOf, keysDigestOf } from './cluster-reads.ts'
+import type { Source } from './ports.ts'
+import { probe } from './probe.ts'
+
+const { GET, ACTIVATE, DEACTIVATE } = AlarmRequest_AlarmAction
+const alarm = AlarmType.CORRUPT
+
+/** Snapshots pass through `folder`, which defaults to the system's temporary one. */
+export function sourceOver(client: EtcdClient, options: ClientOptions, folder?: string): Source {
+  const { endpoints, callTimeoutMs: timeoutMs } = options
+  const position: Source['position'] = async () => {
+    const { alarms, header } = await client.maintenance.alarm({ alarm, action: GET })
+    const { clusterId, revision } = header ?? (await headerOf(client))
+    return { clusterId, revision, fences: alarms.map(({ memberId }) => memberId) }
+  }
+  const calls = withFailures<Omit<Source, 'follow' | 'endpoints'>>('source', {
+    position,
+    urls: () => sourceUrls(client, options),
+    hasOwnSource: async () => standbyPhaseOf(await client.maintenance.status({})) !== undefined,
+    revision: () => currentRevision(client),
+    compactedRevision: (known) => compactedRevisionOf(client, known),
+    leaseIds: () => listLeases(client),
+    grantedTtls: (ids) => grantedTtls(client, ids),
+    authMark: () => authMarkOf(client),
+    users: (signal) =>
+      withTemporaryFile(async (file) => {
+        // A member that lags would send outdated users.
+        await position()
+        await downloadSnapshot(client, file, abortingOn(signal))
+        return usersIn(file)
+      }, folder),
+    hash: (revision) => hashOf(client, revision),
+    keysDigest: (revision) => keysDigestOf(client, revision),
+    setFence: async (memberId, isRaised) => {
+      const action = isRaised ? ACTIVATE : DEACTIVATE
+      await client.maintenance.alarm({ alarm, action, memberId }, { timeoutMs })
+    },
+    probe: (url) => probe(options, url),
+  })
+  const onOutage = (error: unknown): never => {
+    throw error
+  }
+  async function* follow(...[from, signal]: Parameters<Source['follow']>) {
+    try {
+      yield* followRevisions(client, from, { signal, onOutage })
+    } catch (error) {
+      throw failureOf('source', error)
+    }
+  }
+  return { ...calls, endpoints, follow }
+}
+
+export async function sourceUrls(client: EtcdClient, options: ClientOptions): Promise<string[]> {
+  const { members } = await client.cluster.memberList({})
+  return [...new Set([...options.endpoints, ...members.flatMap(({ clientUrls }) => clientUrls)])]
+}
+
+/** Ends a download at its next piece once `signal` aborts. */
+export function abortingOn(signal: AbortSignal): ProgressPort {
+  return { ...NO_PROGRESS, add: () => signal.throwIfAborted() }
+}
+
+/** Reads first, because etcd blocks its writers while a watch scans old revisions. */
+async function compactedRevisionOf(client: EtcdClient, known: number): Promise<number> {
+  const revision = Math.max(known, 1)
+  try {
+    await client.kv.range({ key: ZERO_KEY, revision, countOnly: true, serializable: true })
+    return known
+  } catch (error) {
+    if (!isRefusal(error, 'compacted')) throw error
+  }
+  // Progress notifications end the wait on a member that has not compacted yet.
+  const watch = { key: ZERO_KEY, startRevision: revision, progressNotify: true }
+  for await (const { response } of watchOnce(client, [watch])) {
+    if (response.canceled || !response.created) return Math.max(known, response.compactRevision)
+  }
+  return known
+}
+
+async function authMarkOf(client: EtcdClient): ReturnType<Source['authMark']> {
+  try {
+    const { enabled, authRevision } = await client.auth.authStatus({})
+    return { enabled, revision: Math.max(authRevision, 1) }
+  } catch (error) {
+    if (hasCode(error, STATUS.UNIMPLEMENTED)) return undefined
+    throw error
+  }
+}

@@ -1,0 +1,42 @@
+/** The standby, over gRPC. */
+
+import type { Key } from '../base/key.ts'
+import type { EtcdClient } from '../client/etcd-client.ts'
+import { isRefusal } from '../client/refusals.ts'
+import { decodeKeyValue } from '../codec/mvccpb.ts'
+import { StandbyService } from '../codec/standbypb.ts'
+import { withFailures } from './call-failures.ts'
+import { hashOf, headerOf, keysDigestOf } from './cluster-reads.ts'
+import type { StandbyCluster } from './ports.ts'
+
+/** `spare` has another login, and replaces `client` once the standby refuses its password. */
+export function standbyOver(client: EtcdClient, spare?: EtcdClient): StandbyCluster {
+  const rpc = () => client.service(StandbyService)
+  const calls: StandbyCluster = {
+    status: (request = {}) => rpc().status(request),
+    append: (request) => rpc().append(request),
+    setUsers: (request) => rpc().setUsers(request),
+    compact: (revision) => rpc().compact({ revision }),
+    prepare: () => rpc().prepare({}),
+    promote: (request) => rpc().promote(request),
+    releaseLeases: () => rpc().releaseLeases({}),
+    clusterId: async () => (await headerOf(client)).clusterId,
+    hash: (revision) => hashOf(client, revision),
+    keysDigest: (revision) => keysDigestOf(client, revision),
+    count: async (key, rangeEnd) =>
+      (await client.kv.range({ key, rangeEnd, countOnly: true })).count,
+    leaseOf: (key) => leaseOf(client, key),
+  }
+  return withFailures('standby', calls, (error) => {
+    if (spare === undefined || !isRefusal(error, 'auth-failed')) return false
+    client = spare
+    return true
+  })
+}
+
+async function leaseOf(client: EtcdClient, key: Key): ReturnType<StandbyCluster['leaseOf']> {
+  const [kv] = (await client.kv.range({ key, keysOnly: true })).kvs
+  const id = kv === undefined ? 0n : decodeKeyValue(kv).lease
+  if (id === 0n) return undefined
+  return { id, keys: (await client.lease.leaseTimeToLive({ id, keys: true })).keys }
+}
