@@ -1,12 +1,23 @@
-/** Recognizes a promotion's fence among a cluster's alarms. */
+/**
+ * A promotion's fence is a CORRUPT alarm for a member that does not exist. Its id consists of "fe",
+ * the first six digits of the standby's cluster id, and the attempt's number in eight digits.
+ */
 
 import { AlarmType } from '../codec/etcdserverpb.ts'
 
-/** `quorate promote` fences a source with a CORRUPT alarm for a made-up id with this prefix. */
-export const FENCE_START = 'fe'
+/** Attempts are few, so their number starts with four zeros. A real id hardly ever has both marks. */
+const FENCE_ID = /^fe[\da-f]{6}0000/
 
-/** A fence's id ends with a small attempt number in eight digits, so it has four zeros there. */
 export function isFence(memberId: string, alarm: number): boolean {
-  const isMadeUp = memberId.startsWith(FENCE_START) && memberId.slice(8, 12) === '0000'
-  return alarm === AlarmType.CORRUPT && isMadeUp
+  return alarm === AlarmType.CORRUPT && FENCE_ID.test(memberId)
+}
+
+/** Later attempts of one standby get higher ids. */
+export function fenceOf(clusterId: string, attempt: number): string {
+  return `fe${clusterId.slice(0, 6)}${attempt.toString(16).padStart(8, '0')}`
+}
+
+/** Whether a CORRUPT alarm with this id is a fence that the standby `clusterId` has raised. */
+export function isFenceOf(clusterId: string, memberId: string): boolean {
+  return isFence(memberId, AlarmType.CORRUPT) && memberId.slice(2, 8) === clusterId.slice(0, 6)
 }

@@ -10,7 +10,7 @@
  */
 
 import { reasonOf } from '../base/reason.ts'
-import { FENCE_START } from '../client/fence.ts'
+import { fenceOf, isFenceOf } from '../client/fence.ts'
 import { isRefusal } from '../client/refusals.ts'
 import type { FencedSource, StandbyStatus } from '../codec/standbypb.ts'
 import { leaseDigest } from '../lease/lease-digest.ts'
@@ -76,9 +76,9 @@ async function keepFenced(
 
 /** An ordinary cluster has forgotten its source, so only its fence shows that it was promoted. */
 async function checkFormerStandby({ source, standby, warn }: StandbyPorts): Promise<void> {
-  const own = fencePrefix(await standby.clusterId())
+  const clusterId = await standby.clusterId()
   const position = await source.position().catch(() => undefined)
-  if (position?.fences.some((id) => id.startsWith(own))) return
+  if (position?.fences.some((id) => isFenceOf(clusterId, id))) return
   if (position) warn('the source is not fenced: if this cluster was promoted from it, stop it now')
   // Fails with "not a standby".
   await standby.status()
@@ -167,7 +167,7 @@ class Attempt {
   /** Throws if the source has an alarm that this standby did not raise. */
   async #sourceRevision(mustBeFenced = false): Promise<number> {
     const { revision, fences } = await this.#ports.source.position()
-    if (fences.some((id) => !id.startsWith(fencePrefix(this.#clusterId)))) {
+    if (fences.some((id) => !isFenceOf(this.#clusterId, id))) {
       throw new Error(
         'the source has a CORRUPT alarm: it is damaged, or another standby has fenced it',
       )
@@ -232,7 +232,7 @@ class Attempt {
   async #liftFences(): Promise<number> {
     const { source } = this.#ports
     const own = (await source.position()).fences.filter(
-      (id) => id.startsWith(fencePrefix(this.#clusterId)) && id <= this.#fence,
+      (id) => isFenceOf(this.#clusterId, id) && id <= this.#fence,
     )
     for (const id of own) await source.setFence(id, false)
     return own.length
@@ -264,13 +264,4 @@ export function stillFenced(error: unknown, why: string): Error {
     `${reasonOf(error)}; the source may still be fenced (${why}): run "quorate promote" again to ` +
       'finish the promotion, or with --abort to lift the fence',
   )
-}
-
-/** A fence names a member that does not exist: a fixed start, part of the standby's id, and the attempt. */
-function fenceOf(clusterId: string, attempt: number): string {
-  return fencePrefix(clusterId) + attempt.toString(16).padStart(8, '0')
-}
-
-function fencePrefix(clusterId: string): string {
-  return `${FENCE_START}${clusterId.slice(0, 6)}`
 }

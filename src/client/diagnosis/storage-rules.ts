@@ -1,7 +1,8 @@
 /** The rules about disks, space and alarms. */
 
 import { grouped } from '../../base/amounts.ts'
-import { FENCE_START } from '../fence.ts'
+import { AlarmType } from '../../codec/etcdserverpb.ts'
+import { isFence } from '../fence.ts'
 import { SLOW_SYNC_MS, type ClusterFacts } from './facts.ts'
 import { critical, eachServer, listed, memberName, warning, type Verdict } from './verdict.ts'
 
@@ -99,11 +100,9 @@ const FENCED = critical(
 
 export function alarms(facts: ClusterFacts): Verdict[] {
   if (!facts.alarms.ok) return [{ reason: facts.alarms.reason }]
-  const members = facts.members.ok ? facts.members.value : undefined
-  const active = facts.alarms.value.filter(({ name, memberId }) => {
-    const isMadeUp = members?.every(({ id }) => id !== memberId) === true
-    return !(name === 'CORRUPT' && isMadeUp && memberId.startsWith(FENCE_START))
-  })
+  const active = facts.alarms.value.filter(
+    ({ name, memberId }) => !(name === 'CORRUPT' && isFence(memberId, AlarmType.CORRUPT)),
+  )
   const fenced = active.length < facts.alarms.value.length ? [FENCED] : []
   const others = [...new Set(active.map(({ name }) => name))].map((alarm) => {
     const names = active
