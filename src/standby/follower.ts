@@ -145,14 +145,18 @@ export class Follower {
     const { nowMs, sleep } = this.#ports
     const start = (job: Job): void => void this.#repeat(job, signal).catch(fail)
     const step = (run: () => Promise<void>) => this.#repeat(() => run().then(() => 'done'), signal)
-    const [lag, { revision }] = [new Lag(nowMs), replicator]
-    // The first report needs the margin.
+    const lag = new Lag(nowMs)
+    const comparedRevision = replicator.revision
+    // The first sample prints the distance to the source's compaction, so that must be known by then.
     await step(() => this.#copyCompaction(replicator))
     start(() => this.#sample(replicator, lag))
     // The standby must not be recorded as in step before its users are known to be equal.
-    await step(() => this.#finishComparison(replicator, revision))
+    await step(() => this.#finishComparison(replicator, comparedRevision))
     start(() => this.#poll(replicator, lag))
-    void sleep(MINUTE_MS, signal).then(() => signal.aborted || (this.#restMs = 0))
+    void sleep(MINUTE_MS, signal).then(() => {
+      // A session that has lasted a minute did not fail early.
+      if (!signal.aborted) this.#restMs = 0
+    })
     await sleep(this.#compareEveryMs, signal)
     start(async () => {
       await this.#finishComparison(replicator, await replicator.compareKeys())
@@ -175,8 +179,9 @@ export class Follower {
     const { standby, nowMs } = this.#ports
     const isFirst = this.#clusterId === undefined
     const status = await (isFirst ? standby.status() : statusIfStandby(standby))
-    if (status?.isPromoted ?? (await standby.clusterId()) === this.#clusterId) throw new Promoted()
+    if (status?.isPromoted === true) throw new Promoted()
     if (status === undefined) {
+      if ((await standby.clusterId()) === this.#clusterId) throw new Promoted()
       throw new Error(
         'the standby has lost its data, and an empty cluster that accepts writes has replaced it: ' +
           'stop that, remove its data directories, and start it with --standby-of',

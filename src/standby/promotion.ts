@@ -9,6 +9,7 @@
  * flight, or a second `quorate promote`, cannot leave two clusters that accept writes.
  */
 
+import { assert } from '../base/assert.ts'
 import { reasonOf } from '../base/reason.ts'
 import { fenceOf, isFenceOf } from '../client/fence.ts'
 import { isRefusal } from '../client/refusals.ts'
@@ -92,8 +93,9 @@ class Attempt {
   #clusterId = ''
   #number = 0
   #hasAskedForFence = false
-  /** A request for the fence got no response, and may still arrive. */
-  #isFenceInFlight = false
+  /** Requests for the fence that got no response, and may still arrive. */
+  #unansweredFences = 0
+  /** A request to promote was sent, and no later attempt has cancelled it. */
   #hasAskedForPromotion = false
 
   constructor(ports: StandbyPorts, interrupted: AbortSignal) {
@@ -103,6 +105,7 @@ class Attempt {
   }
 
   get #fence(): string {
+    assert(this.#number > 0, 'an attempt is prepared before it has a fence')
     return fenceOf(this.#clusterId, this.#number)
   }
 
@@ -152,16 +155,17 @@ class Attempt {
     await replicator.copyUsers(true)
     await replicator.copyRevisions(await this.#sourceRevision())
     await replicator.copyCompaction().catch((error: unknown) => {
-      // A killed attempt has left its fence. The comparison finds the compaction too.
+      // The fence of an earlier attempt that was killed makes the source refuse this read. The
+      // final comparison then learns the compacted revision from the source's hash.
       if (!isFenced(error)) throw error
     })
   }
 
   async #raiseFence(): Promise<void> {
-    const wasInFlight = this.#isFenceInFlight
-    this.#hasAskedForFence = this.#isFenceInFlight = true
+    this.#hasAskedForFence = true
+    this.#unansweredFences++
     await this.#ports.source.setFence(this.#fence, true)
-    this.#isFenceInFlight = wasInFlight
+    this.#unansweredFences--
   }
 
   /** Throws if the source has an alarm that this standby did not raise. */
@@ -177,6 +181,7 @@ class Attempt {
   }
 
   async #takeOver(): Promise<number> {
+    assert(this.#hasAskedForFence, 'the source is fenced before the standby is promoted')
     const value = await this.#finalState()
     this.#signal.throwIfAborted()
     this.#hasAskedForPromotion = true
@@ -209,7 +214,9 @@ class Attempt {
   async #giveUp(error: unknown): Promise<Promoted> {
     try {
       if (this.#hasAskedForPromotion || isRefusal(error, 'not-standby')) {
+        // A new attempt makes a request that is still in flight fail, so the fence may go.
         await this.#retry(() => this.#prepare(), false)
+        this.#hasAskedForPromotion = false
       }
       if (this.#hasAskedForFence) await this.#retry(() => this.#liftFences(), false)
       else await this.#liftFences()
@@ -223,13 +230,15 @@ class Attempt {
       }
       throw stillFenced(error, reasonOf(failure))
     }
-    if (this.#isFenceInFlight) throw stillFenced(error, 'a request for the fence may arrive late')
+    if (this.#unansweredFences > 0)
+      throw stillFenced(error, 'a request for the fence may arrive late')
     if (this.#hasAskedForFence) this.#ports.report('lifted the fence; nothing was promoted')
     throw error
   }
 
   /** Includes the fences of earlier attempts, which may have been killed. */
   async #liftFences(): Promise<number> {
+    assert(!this.#hasAskedForPromotion, 'a fence stays while its promotion may still succeed')
     const { source } = this.#ports
     const own = (await source.position()).fences.filter(
       (id) => isFenceOf(this.#clusterId, id) && id <= this.#fence,

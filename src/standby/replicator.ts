@@ -6,6 +6,7 @@
  * copies anything, and uses a new replicator after an outage of the watch.
  */
 
+import { assert } from '../base/assert.ts'
 import { UNKNOWN_LEASE_TTL } from '../client/lease-queries.ts'
 import { isRefusal, REFUSAL_TEXTS } from '../client/refusals.ts'
 import { FeedBreak, type WholeRevision } from '../client/revision-feed.ts'
@@ -26,6 +27,7 @@ import { CallFailure, type AuthMark, type StandbyPorts } from './ports.ts'
 
 /** One request takes a few milliseconds to apply, and fits under any --max-request-bytes. */
 const REQUEST_LIMITS = { changes: MANY_KEYS, bytes: 256 * 1024 }
+const FIRST_AUTH_REVISION = 1
 const LEASES_PER_REQUEST = 5000
 /** The source is read this far ahead while the standby writes. */
 const READ_AHEAD_BYTES = 16 * 1024 * 1024
@@ -100,7 +102,8 @@ export class Replicator {
     const failed = new AbortController()
     const signal = AbortSignal.any([this.#signal, failed.signal])
     const queue: WholeRevision[] = []
-    let [queuedBytes, fedRevision] = [0, revision]
+    let queuedBytes = 0
+    let fedRevision = revision
     const writeQueue = (): Promise<void> => {
       queuedBytes = 0
       return this.#write(queue.splice(0))
@@ -119,7 +122,7 @@ export class Replicator {
         }
         for (const whole of batch.revisions) {
           queue.push(whole)
-          queuedBytes += bytesOf(whole)
+          queuedBytes += recordBytesOf(whole)
         }
         if (batch.revision >= last) break
         if (queuedBytes > READ_AHEAD_BYTES) await written
@@ -148,7 +151,8 @@ export class Replicator {
     const granted = asked.filter(({ id, ttl }) => own.get(id) !== ttl)
     const ended = leases.filter(({ id }) => !ids.has(id))
     while (granted.length + ended.length > 0) {
-      const [leases, endedLeases] = [granted, ended].map((all) => all.splice(0, LEASES_PER_REQUEST))
+      const leases = granted.splice(0, LEASES_PER_REQUEST)
+      const endedLeases = ended.splice(0, LEASES_PER_REQUEST)
       await this.#exclusively(() => this.#append({ leases, endedLeases }))
     }
     return asked
@@ -163,16 +167,12 @@ export class Replicator {
     let mark: AuthMark | undefined
     await confirmEqual(this.#ports, this.#signal, async () => {
       const own = await this.#status({ withUsers: isThorough })
-      // Enabling authentication is the only change that keeps the revision.
-      const leadOf = ({ revision, enabled }: AuthMark): number =>
-        revision - own.authRevision || Number(enabled) - Number(own.authEnabled)
       mark = await source.authMark()
-      const isSettled = this.#hasComparedUsers || mark?.revision === 1
-      const isEqual = mark !== undefined && leadOf(mark) === 0 && isSettled
-      if (isThorough ? isEqual : mark === undefined || leadOf(mark) <= 0) return undefined
-      const users = (mark = await source.users(this.#signal))
+      if (!this.#needsUsers(mark, own, isThorough)) return undefined
+      const users = await source.users(this.#signal)
+      mark = users
       this.#signal.throwIfAborted()
-      if (leadOf(users) > 0) {
+      if (leadOf(users, own) > 0) {
         const roles = users.roles.map(({ name, permissions }) => {
           return { name, permissions: permissions.map(wirePermission) }
         })
@@ -225,6 +225,18 @@ export class Replicator {
     await this.record(() => ({ isFollowed: true, broken: error.reason }))
   }
 
+  /** Whether to download the source's users, which costs a whole snapshot. */
+  #needsUsers(mark: AuthMark | undefined, own: StandbyStatus, isThorough: boolean): boolean {
+    // etcd 3.4 has no mark, so only a download can show a change.
+    if (mark === undefined) return isThorough
+    const lead = leadOf(mark, own)
+    if (!isThorough) return lead > 0
+    if (lead !== 0) return true
+    // A restored source may have other users under the same mark, unless it never had any.
+    const hasHadUsers = mark.revision !== FIRST_AUTH_REVISION
+    return hasHadUsers && !this.#hasComparedUsers
+  }
+
   async #status(request: StatusRequestInput = {}): Promise<StandbyStatus> {
     const status = await this.#ports.standby.status(request)
     // Its revisions are its own now, so they say nothing about the source.
@@ -255,8 +267,11 @@ export class Replicator {
 
   /** Skips the revisions that another process has written in the meantime. */
   async #write(revisions: readonly WholeRevision[]): Promise<void> {
-    const first = revisions[0]?.revision ?? 0
-    while (this.revision < first + revisions.length - 1) {
+    const first = revisions[0]?.revision
+    if (first === undefined) return
+    const last = first + revisions.length - 1
+    assert(revisions.at(-1)?.revision === last, 'the feed yields consecutive revisions')
+    while (this.revision < last) {
       const before = this.revision
       try {
         await this.#exclusively(() => this.#writeNext(revisions, this.revision + 1 - first))
@@ -276,6 +291,7 @@ export class Replicator {
   /** Sends as many revisions from `start` as fit in a request. */
   async #writeNext(revisions: readonly WholeRevision[], start: number): Promise<void> {
     const { source, standby, limits = REQUEST_LIMITS } = this.#ports
+    assert(start >= 0, 'the standby has every revision before those in the queue')
     const first = revisions[start]
     if (first === undefined) return
     const count = countThatFits(revisions, start, limits)
@@ -316,21 +332,30 @@ export class Replicator {
   }
 }
 
+/** Positive if the source's users are newer than the standby's, and negative if they are older. */
+function leadOf({ revision, enabled }: AuthMark, own: StandbyStatus): number {
+  if (revision !== own.authRevision) return revision - own.authRevision
+  // Enabling authentication is the only change that keeps the revision.
+  return Number(enabled) - Number(own.authEnabled)
+}
+
 /** Returns 0 if even the revision at `start` is too large. */
 function countThatFits(
   revisions: readonly WholeRevision[],
   start: number,
   limits: typeof REQUEST_LIMITS,
 ): number {
-  let [changes, bytes, end] = [0, 0, start]
+  let changes = 0
+  let bytes = 0
+  let end = start
   for (let next = revisions[end]; next !== undefined; next = revisions[++end]) {
     changes += next.changes.length
-    bytes += bytesOf(next)
+    bytes += recordBytesOf(next)
     if (changes >= limits.changes || bytes > limits.bytes) break
   }
   return end - start
 }
 
-function bytesOf({ changes }: WholeRevision): number {
+function recordBytesOf({ changes }: WholeRevision): number {
   return changes.reduce((sum, { record }) => sum + record.length, 0)
 }
