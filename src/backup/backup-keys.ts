@@ -10,8 +10,9 @@ import type { AddHistory, EtcdState } from '../server/etcd-files/etcd-state.ts'
 import { nextTurn } from '../server/turn.ts'
 import { kindOfBackup, MISSING, withSnapshotAt } from './backup-location.ts'
 import type { StoreOptions } from './backup-store.ts'
-import { choosePoint, type BackupTarget } from './chain/point-choice.ts'
+import { choosePoint } from './chain/point-choice.ts'
 import { readSnapshot, type PointSink } from './chain/point-reader.ts'
+import type { BackupTarget } from './chain/restore-plan.ts'
 import { openBackupStore } from './store-opening.ts'
 
 export interface BackupKeysOptions

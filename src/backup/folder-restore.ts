@@ -17,8 +17,9 @@ import type { BackupStore } from './backup-store.ts'
 import { headOf } from './chain/catalog.ts'
 import { noteName, type RestoreNote } from './chain/history-names.ts'
 import { usersEntry } from './chain/ledger.ts'
-import { choosePoint, type BackupTarget, type ChosenPoint } from './chain/point-choice.ts'
+import { choosePoint, type ChosenPoint } from './chain/point-choice.ts'
 import type { PointState } from './chain/point-reader.ts'
+import type { BackupTarget } from './chain/restore-plan.ts'
 import { membersOf, readNotes } from './member-notes.ts'
 
 export interface FolderRestoreOptions

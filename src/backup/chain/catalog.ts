@@ -6,6 +6,7 @@
  *     timeline                   └──────────────── 4 ────►   4: restored, so it closes the others
  */
 
+import { assert } from '../../base/assert.ts'
 import type { BackupStore, SmallFiles, StoredFile } from '../backup-store.ts'
 import { parseChainName, type ChainId } from './chain-names.ts'
 import {
@@ -103,6 +104,34 @@ export async function readChain(store: SmallFiles, id: ChainId): Promise<Chain> 
 /** Returns the timeline that a backup of this cluster continues. */
 export function headOf({ timelines }: Catalog, clusterId: string): Timeline | undefined {
   return timelines.findLast(({ root }) => root.clusterId === clusterId)
+}
+
+/** Returns the history that a plan of this catalog names. */
+export function historyIn({ timelines }: Catalog, id: ChainId): History {
+  const histories = timelines.flatMap((timeline) => timeline.histories)
+  const history = histories.find((one) => keyOf(one) === keyOf(id))
+  assert(history !== undefined, 'a plan is read with its own catalog', { chain: keyOf(id) })
+  return history
+}
+
+/**
+ * Returns the family of a cluster, as `Timeline.family` names it. A restored cluster that has saved
+ * nothing yet is known from its record or its note, and an unknown cluster is a family of its own.
+ */
+export function familyOf({ timelines, records, notes }: Catalog, clusterId: string): string {
+  const origins = [...records, ...notes]
+  const seen = new Set<string>()
+  let id = clusterId
+  while (!seen.has(id)) {
+    seen.add(id)
+    const timeline = timelines.find(({ root }) => root.clusterId === id)
+    if (timeline !== undefined) return timeline.family
+    const origin = origins.find(
+      (one) => one.clusterId === id && one.parent !== undefined && one.parent.clusterId !== id,
+    )
+    id = origin?.parent?.clusterId ?? id
+  }
+  return id
 }
 
 export function spansOfCluster({ timelines }: Catalog, clusterId: string): Span[] {

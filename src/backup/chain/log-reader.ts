@@ -4,8 +4,9 @@ import { crc32c } from '../../base/crc32c.ts'
 import { isNotFound } from '../../storage/failure.ts'
 import type { SmallFiles } from '../backup-store.ts'
 import { readChain } from './catalog.ts'
-import { logFile, nameStart, type LogFile } from './chain-names.ts'
+import type { LogFile } from './chain-names.ts'
 import { decodeLog, LogFormatError, type LogEntry, type RevisionsEntry } from './log-format.ts'
+import { missingLogName } from './log-walk.ts'
 import { furthest, isBeyond, type Position } from './position.ts'
 import { rejectionAfter, type Chain } from './spans.ts'
 
@@ -170,11 +171,7 @@ export class LogReader {
     const reached = this.#reached
     const damaged = this.#damaged.find(({ file }) => isBeyond(file.to, reached))
     if (damaged !== undefined) return this.#contradiction(damaged.file, damaged.phrase, reached)
-    const next = this.#chain.log.find(({ from }) => isBeyond(from, reached))
-    const name =
-      next === undefined
-        ? `${nameStart(this.#chain, reached)}-*`
-        : logFile({ ...next, kind: 'revisions', from: reached, to: next.from }).name
+    const name = missingLogName(this.#chain, reached)
     return new ChainDamage(`${this.#store.locationOf(name)} is missing`, reached)
   }
 }

@@ -17,12 +17,8 @@ import { Ledger } from './ledger.ts'
 import { stampsOf, type LogEntry } from './log-format.ts'
 import { ChainDamage, LogReader } from './log-reader.ts'
 import type { Position } from './position.ts'
+import type { Target } from './restore-plan.ts'
 import type { Chain, Snapshot } from './spans.ts'
-
-export interface Target {
-  readonly revision?: number | undefined
-  readonly timeMs?: number | undefined
-}
 
 /** Without a revision or a time, it is the end of the chain. */
 export interface Point extends Target {

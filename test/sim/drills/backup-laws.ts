@@ -9,7 +9,7 @@
 import { createHash } from 'node:crypto'
 import { readCatalog } from '../../../src/backup/chain/catalog.ts'
 import { decodeLog } from '../../../src/backup/chain/log-format.ts'
-import type { BackupTarget } from '../../../src/backup/chain/point-choice.ts'
+import type { BackupTarget } from '../../../src/backup/chain/restore-plan.ts'
 import { restoreFolder, type RestoredState } from '../../../src/backup/folder-restore.ts'
 import type { Key } from '../../../src/base/key.ts'
 import { isRevisionMark, isTombstoneRecord, keyOf } from '../../../src/mvcc/kv.ts'

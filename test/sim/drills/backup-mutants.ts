@@ -16,7 +16,7 @@ export const BACKUP_MUTANTS: readonly (Mutant & { readonly seed: number })[] = [
     name: 'empty-wins',
     seed: 1,
     bug: 'a restore takes the last history, even that of a cluster that has lost its data',
-    file: 'backup/chain/point-choice.ts',
+    file: 'backup/chain/restore-planner.ts',
     was: 'return open.length > 0 ? open : timelines',
     is: 'return timelines.slice(-1)',
   },

@@ -1,0 +1,52 @@
+/** Carries out what `planRestore` has chosen. */
+
+import { checkSnapshot } from '../../server/etcd-files/snapshot-check.ts'
+import type { BackupStore } from '../backup-store.ts'
+import { historyIn, type Catalog } from './catalog.ts'
+import { ChainDamage } from './log-reader.ts'
+import { adviceText, warningText } from './plan-texts.ts'
+import { readPoint, type PointSink, type PointState } from './point-reader.ts'
+import type { Refusal, RestorePlan, SnapshotSearch } from './restore-plan.ts'
+
+/** Opens the candidates' snapshots in turn, until one has the revision. */
+export async function searchSnapshots(
+  store: BackupStore,
+  { revision, candidates, otherwise }: SnapshotSearch,
+): Promise<RestorePlan | Refusal> {
+  for (const plan of candidates) {
+    for (const { name, at } of plan.snapshots) {
+      const found = await store.withFile(name, checkSnapshot).catch(() => undefined)
+      if (found === undefined || found.revision < revision) continue
+      // Later snapshots are compacted at least as far.
+      if (found.compactedRevision > revision) return otherwise
+      if (found.revision === revision) return plan
+      const later = { revision: found.revision, timeMs: at.timeMs }
+      return { ...plan, warnings: [{ kind: 'later-snapshot', at: later }] }
+    }
+  }
+  return otherwise
+}
+
+/**
+ * Starts from the plan's best snapshot, or with `isFromStart` from the first that the log connects.
+ * Rejects with one sentence, which names a damaged or missing file.
+ */
+export async function readPlan(
+  store: BackupStore,
+  catalog: Catalog,
+  plan: RestorePlan,
+  sink: PointSink,
+  isFromStart = false,
+): Promise<PointState> {
+  for (const warning of plan.warnings) sink.warn?.(warningText(warning))
+  const bases = isFromStart ? plan.snapshots.toReversed() : plan.snapshots
+  const chain = plan.log === undefined ? undefined : historyIn(catalog, plan)
+  try {
+    return await readPoint(store, { ...plan.until, bases, chain }, sink)
+  } catch (error) {
+    if (!(error instanceof ChainDamage)) throw error
+    const { reached } = error
+    const before = reached ? { history: plan.history, revision: reached.revision } : plan.fallback
+    throw new Error(`${error.message}; ${adviceText(catalog, before)}`, { cause: error })
+  }
+}

@@ -1,0 +1,93 @@
+/** Words the warnings and refusals of a plan for the commands. "It" is the place. */
+
+import { unreachable } from '../../base/assert.ts'
+import type { Catalog } from './catalog.ts'
+import { REASONS } from './history-names.ts'
+import { timeText } from './position.ts'
+import type {
+  Disagreement,
+  Obstacle,
+  PlanWarning,
+  Refusal,
+  RivalHistory,
+  SavedRevision,
+} from './restore-plan.ts'
+
+/** Describes the last state of a history. */
+export type DescribeHistory = (history: RivalHistory) => string
+
+const SEE_LIST = 'see "quorate backup FOLDER --list"'
+
+export function refusalText(
+  catalog: Catalog,
+  refusal: Refusal,
+  describe: DescribeHistory = ({ revision }) => `revision ${revision}`,
+): string {
+  switch (refusal.kind) {
+    case 'no-backups':
+      return 'it has no backups'
+    case 'unknown-cluster':
+      return `it has no backups of cluster ${refusal.clusterId}; ${SEE_LIST}`
+    case 'unknown-history':
+      return `it has no history ${refusal.history}; ${SEE_LIST}`
+    case 'several-clusters':
+      return `it has backups of several clusters (${refusal.clusterIds.join(', ')}); choose one with --cluster-id`
+    case 'disagreement':
+      return disagreementText(refusal, describe)
+    case 'no-revision':
+      return `it does not have revision ${refusal.revision}; ${adviceText(catalog, refusal.before)}`
+    case 'too-early':
+      // Rounds up, so that the time works with --at.
+      return `it begins at ${timeText(refusal.firstMs + 999)}, after ${timeText(refusal.targetMs)}`
+    case 'hole': {
+      const between = `from ${timeText(refusal.fromMs)} to ${timeText(refusal.toMs)}`
+      return `it has a hole ${between}; ${adviceText(catalog, refusal.before)}`
+    }
+    case 'broken':
+      return `${obstacleText(refusal.obstacle)}; ${adviceText(catalog, refusal.obstacle.before)}`
+    default:
+      return unreachable(refusal)
+  }
+}
+
+export function warningText(warning: PlanWarning): string {
+  switch (warning.kind) {
+    case 'stale':
+      return staleText(warning.targetMs, warning.stateMs)
+    case 'silence':
+      return `the backup had no contact to the source: ${staleText(warning.targetMs, warning.sinceMs)}`
+    case 'later-snapshot':
+      return `the users and leases are those of ${timeText(warning.at.timeMs)}, at revision ${warning.at.revision}`
+    default:
+      return unreachable(warning)
+  }
+}
+
+/** Advises the flags that restore the last state before a problem. */
+export function adviceText(catalog: Catalog, before: SavedRevision | undefined): string {
+  if (before === undefined) return SEE_LIST
+  const { history, revision } = before
+  const flag = catalog.timelines.length > 1 ? `--history ${history} ` : ''
+  return `the last revision before that is ${revision}: use ${flag}--rev ${revision}`
+}
+
+function disagreementText({ target, candidates }: Disagreement, describe: DescribeHistory): string {
+  const choices = candidates.map((candidate) => {
+    const { history, timeMs, reason } = candidate
+    const since = reason === undefined ? '' : `, since ${REASONS[reason]}`
+    return `--history ${history} (${describe(candidate)}, saved ${timeText(timeMs)}${since})`
+  })
+  let subject = 'the newest state'
+  if (target.revision !== undefined) subject = `revision ${target.revision}`
+  else if (target.timeMs !== undefined) subject = 'that time'
+  return `its histories disagree on ${subject}; choose ${choices.join(' or ')}`
+}
+
+function obstacleText({ kind, name }: Obstacle): string {
+  if (kind === 'missing') return `${name} is missing`
+  return `the later revisions failed a check, as ${name} says`
+}
+
+function staleText(targetMs: number, stateMs: number): string {
+  return `the last state before ${timeText(targetMs)} is that of ${timeText(stateMs)}`
+}

@@ -1,0 +1,326 @@
+/**
+ * Chooses the state that a restore gets, and the files that it reads. The choice is a pure function
+ * of the names in a place:
+ *
+ *     one family ─► one timeline ─► one span ─► a snapshot, and the log after it
+ */
+
+import { assert } from '../../base/assert.ts'
+import { familyOf, type Catalog, type History, type Timeline } from './catalog.ts'
+import { pointFile } from './chain-names.ts'
+import { walkLog } from './log-walk.ts'
+import { isBeyond, type Position } from './position.ts'
+import type {
+  BackupTarget,
+  BrokenPlan,
+  Disagreement,
+  PlanWarning,
+  Refusal,
+  RestorePlan,
+  RivalHistory,
+  SavedRevision,
+  SnapshotSearch,
+  Target,
+} from './restore-plan.ts'
+import { endOf, holesOf, silencesOf, type Snapshot, type Span } from './spans.ts'
+
+/** An idle backup logs its progress every 10 seconds, so a shorter distance is no news. */
+const STALE_MS = 15_000
+
+export function planRestore(
+  catalog: Catalog,
+  target: BackupTarget & { readonly revision?: undefined },
+): RestorePlan | Refusal
+export function planRestore(
+  catalog: Catalog,
+  target: BackupTarget,
+): RestorePlan | SnapshotSearch | Refusal
+export function planRestore(
+  catalog: Catalog,
+  target: BackupTarget,
+): RestorePlan | SnapshotSearch | Refusal {
+  const family = oneFamily(catalog, target)
+  if (!Array.isArray(family)) return family
+
+  const candidates = timelinesWith(family, target)
+  if (candidates.length > 1) return disagreement(candidates, target)
+  const [timeline] = candidates
+  assert(timeline !== undefined, 'a family has a timeline')
+
+  if (target.revision !== undefined) return planRevision(timeline, target.revision, target.timeMs)
+  if (target.timeMs !== undefined) return planTime(timeline, target.timeMs)
+  return planNewest(timeline.histories, timeline.last)
+}
+
+/** Returns the timelines of one family, cut down to the cluster and history that the target names. */
+function oneFamily(catalog: Catalog, target: BackupTarget): Timeline[] | Refusal {
+  const { clusterId, family, history } = target
+  let timelines = [...catalog.timelines]
+  if (timelines.length === 0) return { kind: 'no-backups' }
+
+  // The snapshots of release 0.1.0 name no cluster. Beside newer files, only their number selects them.
+  const named = timelines.filter((timeline) => timeline.family !== '')
+  if (named.length > 0 && history === undefined) timelines = named
+
+  if (family !== undefined) {
+    const wanted = familyOf(catalog, family)
+    timelines = timelines.filter((timeline) => timeline.family === wanted)
+    if (timelines.length === 0) return { kind: 'unknown-cluster', clusterId: family }
+  }
+  if (clusterId !== undefined) {
+    timelines = timelines.filter(({ root }) => root.clusterId === clusterId)
+    if (timelines.length === 0) return { kind: 'unknown-cluster', clusterId }
+  }
+  if (history !== undefined) {
+    timelines = timelines.flatMap((timeline) => withOnlyHistory(timeline, history) ?? [])
+    if (timelines.length === 0) return { kind: 'unknown-history', history }
+  }
+
+  if (new Set(timelines.map((timeline) => timeline.family)).size === 1) return timelines
+  const clusterIds = new Set(timelines.map(({ root }) => root.clusterId))
+  return { kind: 'several-clusters', clusterIds: [...clusterIds].toSorted() }
+}
+
+function withOnlyHistory(timeline: Timeline, number: number): Timeline | undefined {
+  const histories = timeline.histories.filter((history) => history.number === number)
+  const last = histories.at(-1)
+  return last && { ...timeline, histories, last }
+}
+
+/** Returns the timelines that the target may mean, or one whose refusal explains why none has it. */
+function timelinesWith(timelines: Timeline[], { revision, timeMs }: Target): Timeline[] {
+  if (revision !== undefined) {
+    const passed = timelines.filter((timeline) => hasPassed(timeline, revision))
+    return passed.length > 0 ? passed : timelines.slice(-1)
+  }
+  if (timeMs !== undefined) return timelinesAt(timelines, timeMs)
+  const open = timelines.filter(({ closedBy }) => closedBy === undefined)
+  return open.length > 0 ? open : timelines
+}
+
+/** Whether the timeline's cluster has written the revision itself, or may have. */
+function hasPassed({ root, last }: Timeline, revision: number): boolean {
+  if (root.reason === 'restored' && root.parent !== undefined) {
+    // The revisions up to the restored one are the parent's, and a bump skips those that follow.
+    const firstOwn = root.parent.revision + Math.max(root.parent.bump, 1)
+    if (revision < firstOwn) return false
+  }
+  return revision <= last.end.revision || last.end.revision === 0
+}
+
+/** A time means the last timeline that had begun by then, unless an earlier one was still growing. */
+function timelinesAt(timelines: Timeline[], timeMs: number): Timeline[] {
+  const started = timelines.filter((timeline) => startMsOf(timeline) <= timeMs)
+  const latest = started.pop()
+  if (latest === undefined) return timelines.slice(0, 1)
+  // An earlier timeline competes if it grew after the latest began, and until about the time of the
+  // latest one's state. Two clusters ran at once then, or a clock was wrong.
+  const stateMs = Math.min(timeMs, latest.last.end.timeMs)
+  const sinceMs = Math.max(startMsOf(latest), stateMs - STALE_MS)
+  return [...started.filter(({ last }) => last.end.timeMs > sinceMs), latest]
+}
+
+function startMsOf({ histories }: Timeline): number {
+  return Math.min(...spansIn(histories).map(({ from }) => from.timeMs))
+}
+
+function disagreement(timelines: readonly Timeline[], target: Target): Disagreement {
+  const limit = limitOf(target)
+  const candidates = timelines.map(({ root, histories, last }): RivalHistory => {
+    const begun = histories.filter(({ spans }) => spans.some(({ from }) => !isBeyond(from, limit)))
+    const { clusterId, chainId, number, end } = begun.at(-1) ?? last
+    const reason = root.parent === undefined ? undefined : root.reason
+    return { clusterId, chainId, history: number, ...end, reason }
+  })
+  const { revision, timeMs } = target
+  return { kind: 'disagreement', target: { revision, timeMs }, candidates }
+}
+
+/** Plans the end of one of a timeline's histories. */
+export function planNewest(histories: readonly History[], last: History): RestorePlan | BrokenPlan {
+  return planInSpan(histories, last.newest, {
+    until: {},
+    revision: endOf(last.newest).revision,
+    timeMs: last.end.timeMs,
+    warnings: [],
+  })
+}
+
+/** With a time too, it repeats exactly what an earlier restore has chosen. */
+function planRevision(
+  { histories }: Timeline,
+  revision: number,
+  timeMs: number | undefined,
+): RestorePlan | SnapshotSearch | Refusal {
+  const spans = spansIn(histories)
+  const exact = spans.find(({ isPlain, from }) => isPlain === true && from.timeMs === timeMs)
+  const logged = spans.findLast(
+    (span) =>
+      span.isPlain !== true &&
+      span.snapshots.length > 0 &&
+      span.from.revision <= revision &&
+      revision <= span.to.revision,
+  )
+  if (logged !== undefined && exact === undefined) {
+    return planInSpan(histories, logged, atRevision({ revision, timeMs }))
+  }
+  const candidates = (exact === undefined ? spans : [exact]).flatMap((span) =>
+    span.snapshots
+      .filter(({ at }) => at.revision === 0 || at.revision >= revision)
+      .map((snapshot) => planOf(histories, span, atRevision({ revision }), [snapshot], undefined)),
+  )
+  const otherwise = lackingRevision(histories, revision)
+  return candidates.length === 0 ? otherwise : { kind: 'search', revision, candidates, otherwise }
+}
+
+/** Names the missing file if the log should have the revision. */
+function lackingRevision(histories: readonly History[], revision: number): RestorePlan | Refusal {
+  const spans = spansIn(histories)
+  const broken = spans.findLast(
+    ({ isPlain, from, extent }) =>
+      isPlain !== true && from.revision <= revision && revision <= extent.revision,
+  )
+  if (broken !== undefined) return planInSpan(histories, broken, atRevision({ revision }))
+  const before = spans.findLast(({ to }) => to.revision > 0 && to.revision < revision)
+  return { kind: 'no-revision', revision, before: before && lastRevisionOf(histories, before) }
+}
+
+function planTime({ histories }: Timeline, targetMs: number): RestorePlan | Refusal {
+  const spans = spansIn(histories)
+  const started = spans.filter(({ from }) => from.timeMs <= targetMs)
+  const span = started.findLast(({ isPlain }) => isPlain !== true)
+  const plain = started.findLast(({ isPlain }) => isPlain === true)
+
+  if (plain !== undefined && plain.to.timeMs > (span?.to.timeMs ?? 0)) {
+    const stateMs = plain.to.timeMs
+    return planInSpan(histories, plain, {
+      until: {},
+      revision: plain.from.revision,
+      timeMs: stateMs,
+      warnings: [{ kind: 'stale', targetMs, stateMs }],
+    })
+  }
+  if (span === undefined) {
+    const firstMs = Math.min(...spans.map(({ from }) => from.timeMs))
+    return { kind: 'too-early', targetMs, firstMs }
+  }
+  // A span with a missing file claims the later times too, so that the refusal names the file.
+  const isWithin = targetMs <= span.to.timeMs || isBeyond(span.extent, span.to)
+  return isWithin ? planTimeWithin(histories, span, targetMs) : planAfter(histories, span, targetMs)
+}
+
+function planTimeWithin(
+  histories: readonly History[],
+  span: Span,
+  targetMs: number,
+): RestorePlan | BrokenPlan {
+  const silence = silencesOf(span).find(
+    ({ from, to }) => from.timeMs < targetMs && targetMs <= to.timeMs,
+  )
+  return planInSpan(histories, span, {
+    until: { timeMs: targetMs },
+    revision: span.from.revision,
+    timeMs: silence?.from.timeMs ?? targetMs,
+    warnings: silence ? [{ kind: 'silence', targetMs, sinceMs: silence.from.timeMs }] : [],
+  })
+}
+
+/** A time after a span gets the span's end, unless revisions in between are lost. */
+function planAfter(
+  histories: readonly History[],
+  span: Span,
+  targetMs: number,
+): RestorePlan | Refusal {
+  const stateMs = span.to.timeMs
+  const hole = holesOf(spansIn(histories)).find(({ from }) => from === span.to)
+  // `backup --list` rounds times to seconds, and each time that it prints must work.
+  if (hole !== undefined && Math.floor(targetMs / 1000) > Math.ceil(stateMs / 1000)) {
+    const before = lastRevisionOf(histories, span)
+    return { kind: 'hole', fromMs: hole.from.timeMs, toMs: hole.to.timeMs, before }
+  }
+  return planInSpan(histories, span, {
+    until: { timeMs: stateMs },
+    revision: span.from.revision,
+    timeMs: stateMs,
+    warnings: targetMs - stateMs > STALE_MS ? [{ kind: 'stale', targetMs, stateMs }] : [],
+  })
+}
+
+/** The fields of a plan that describe its state, as opposed to its files. */
+interface Goal {
+  readonly until: Target
+  readonly revision: number
+  readonly timeMs: number | undefined
+  readonly warnings: readonly PlanWarning[]
+}
+
+function atRevision(until: Target & { readonly revision: number }): Goal {
+  return { until, revision: until.revision, timeMs: undefined, warnings: [] }
+}
+
+/** Lists the files that lead to the goal, and checks that the place has them all. */
+function planInSpan(
+  histories: readonly History[],
+  span: Span,
+  goal: Goal,
+): RestorePlan | BrokenPlan {
+  if (span.isPlain === true) return planOf(histories, span, goal, span.snapshots, undefined)
+
+  const limit = limitOf(goal.until)
+  const snapshots = span.snapshots.filter(({ at }) => !isBeyond(at, limit)).toReversed()
+  const [base] = snapshots
+  if (base === undefined) {
+    const { name, at } = pointFile(span.chain, 'db', span.from)
+    const attempt = planOf(histories, span, goal, isBeyond(at, limit) ? [] : [{ name, at }], [])
+    const obstacle = { kind: 'missing', name, before: attempt.fallback } as const
+    return { kind: 'broken', obstacle, attempt }
+  }
+
+  const { files, stop } = walkLog(span.chain, base.at, limit)
+  const plan = planOf(histories, span, goal, snapshots, files)
+  if (stop === undefined) return plan
+  const before = { history: plan.history, revision: stop.reached.revision }
+  return { kind: 'broken', obstacle: { kind: stop.kind, name: stop.name, before }, attempt: plan }
+}
+
+function planOf(
+  histories: readonly History[],
+  span: Span,
+  goal: Goal,
+  snapshots: readonly Snapshot[],
+  log: readonly string[] | undefined,
+): RestorePlan {
+  const { clusterId, chainId, number } = historyOf(histories, span)
+  const spans = spansIn(histories)
+  const earlier = spans
+    .slice(0, spans.indexOf(span))
+    .findLast((one) => one.snapshots.length > 0 && one.to.revision > 0)
+  return {
+    kind: 'plan',
+    clusterId,
+    chainId,
+    history: number,
+    snapshots: snapshots.map(({ name, at }) => ({ name, at })),
+    log,
+    ...goal,
+    fallback: earlier && lastRevisionOf(histories, earlier),
+  }
+}
+
+function limitOf({ revision = Infinity, timeMs = Infinity }: Target): Position {
+  return { revision, timeMs }
+}
+
+function spansIn(histories: readonly History[]): Span[] {
+  return histories.flatMap(({ spans }) => spans)
+}
+
+function historyOf(histories: readonly History[], span: Span): History {
+  const history = histories.find(({ spans }) => spans.includes(span))
+  assert(history !== undefined, 'a span belongs to a history of its timeline')
+  return history
+}
+
+function lastRevisionOf(histories: readonly History[], span: Span): SavedRevision {
+  return { history: historyOf(histories, span).number, revision: span.to.revision }
+}
